@@ -42,9 +42,9 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_LATE] =
         {"late",
          CODED(doubt_late_order,
-               "an order or a level came after a later order, so the rates by level may be off"),
-         "An order earns at the level of its arrival. Send levels first, and orders by time or "
-         "with their own points"},
+               "an order or a level or a trait came after later data, so a bonus may be off"),
+         "An order earns by the level and traits at its arrival. Send members first, and orders by "
+         "time or with their own points"},
     [DOUBT_UNMATCHED_LINES] = {"unmatched_lines",
                                CODED(doubt_refund_line,
                                      "a refund has a line that its order does not have"),

@@ -1,7 +1,7 @@
 #include <proto/earn_rules.h>
 
+#include <base/hash.h>
 #include <cluster/earn_where.h>
-#include <proto/earning.h>
 
 #include <assert.h>
 
@@ -20,7 +20,8 @@ static bool passes_all(const struct schema_earn *rule, bool is_line, struct reco
 {
     for (size_t i = 0; i < rule->n_where; i++) {
         const struct earn_test *t = &rule->where[i];
-        if (t->is_of_line == is_line && !passes(t, record_values_find(values, t->field->id), rate))
+        if (t->field && t->is_of_line == is_line &&
+            !passes(t, record_values_find(values, t->field->id), rate))
             return false;
     }
     return true;
@@ -29,6 +30,74 @@ static bool passes_all(const struct schema_earn *rule, bool is_line, struct reco
 bool earn_rule_holds(const struct schema_earn *rule, const struct earn_values *v)
 {
     return passes_all(rule, false, v->fields, v->rate);
+}
+
+uint32_t earn_rule_condition(const struct schema_earn *rule)
+{
+    return rule->condition.len > 0 ? (uint32_t)hash64(rule->condition) | 1 : 0;
+}
+
+uint32_t earn_rule_once(const struct schema_earn *rule)
+{
+    return rule->is_once_a_year
+               ? (uint32_t)hash_u64((uint64_t)rule->birthday << 32 | rule->counter->id) | 1
+               : 0;
+}
+
+/* `=` needs one listed element, and `!=` needs elements of which none is listed. */
+static bool set_passes(const struct earn_test *t, struct bytes view)
+{
+    struct fact f;
+    size_t n = 0, n_passing = 0;
+    for (struct facts_set set = facts_set_of(view, t->trait->id); facts_set_next(&set, &f); n++)
+        n_passing += earn_test_text(t, f.sub);
+    return n_passing > 0 && (t->accepts == EARN_SAME || n_passing == n);
+}
+
+/* As in a segment, a missing trait passes no comparison. */
+static bool person_passes(const struct earn_test *t, struct bytes view)
+{
+    if (!t->trait)
+        return facts_tag_is_on(view, t->texts[0]);
+    if (t->trait->type == TRAIT_SET)
+        return set_passes(t, view);
+    struct fact f = facts_trait(view, t->trait);
+    return t->n_texts > 0 ? f.type == FACT_TEXT && earn_test_text(t, f.text)
+                          : f.type == FACT_NUMBER && earn_test_number(t, f.number);
+}
+
+bool earn_rule_admits(const struct schema_earn *rule, struct bytes view)
+{
+    bool holds = true;
+    for (size_t i = 0; i < rule->n_where; i++) {
+        const struct earn_test *t = &rule->where[i];
+        if (t->follows_or && holds)
+            return true;
+        if (!t->field && (holds || t->follows_or))
+            holds = person_passes(t, view) != t->is_negated;
+    }
+    return holds;
+}
+
+static bool reads(const struct earn_test *t, const struct fact *f)
+{
+    if (t->trait)
+        return f->name == t->trait->id;
+    return !t->field && (f->kind == FACT_TAG || f->kind == FACT_LISTED) &&
+           bytes_equal(facts_tag_of(f), t->texts[0]);
+}
+
+msec_t earn_rule_last_write(const struct schema_earn *rule, struct bytes facts)
+{
+    msec_t last = INT64_MIN;
+    struct fact f;
+    for (struct facts_iter it = facts_iter_of(facts); facts_next(&it, &f);) {
+        for (size_t i = 0; i < rule->n_where; i++) {
+            if (reads(&rule->where[i], &f) && f.ts / MOMENTS_A_MS > last)
+                last = f.ts / MOMENTS_A_MS;
+        }
+    }
+    return last;
 }
 
 /* Sets a bit for each matching line, and returns their number. */
@@ -77,6 +146,11 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
                          .lines = {bits, n_matching < v->n_lines ? (v->n_lines + 7) / 8 : 0},
                          .levels = {levels, rule->n_levels * sizeof(name_id)},
                          .is_first = rule->is_first,
+                         .weekdays = with_days ? rule->weekdays : 0,
+                         .days = with_days ? rule->days : 0,
+                         .per = rule->per,
+                         .condition = earn_rule_condition(rule),
+                         .once = earn_rule_once(rule),
                          .birthday = SPANS[rule->birthday],
                          .birthday_of = rule->birthday_of ? rule->birthday_of->id : 0});
 }

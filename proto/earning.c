@@ -2,9 +2,11 @@
  *
  *   term   u8 base + the flags of its parts, u8 counter, varint rate; then the parts: u32 rule,
  *          u32 field, z from, z until, bytes lines, bytes levels, (u8 birthday + 4 if it is
- *          for a first record, u32 the birthday's trait)
+ *          for a first record + the flags of more parts, u32 the birthday's trait unless there is
+ *          no birthday and there are more parts); then those: varint per (for shares with u32
+ *          rule), (varint days, u8 weekdays), u32 condition, u32 once
  *   stamp  each u8 match of a birthday and u32 its trait, or u8 3 and u32 level, or u8 4 and u32
- *          whether it is the first, or u8 5 (late) and u32 0
+ *          whether it is the first, or u8 5 (late) and u32 0, or u8 earning_answer and u32 id
  */
 #include <proto/earning.h>
 
@@ -23,18 +25,66 @@ enum {
     HAS_LEVELS = 1 << 6,
     HAS_OCCASION = 1 << 7
 };
-enum { FOR_FIRST = 4 };
+enum {
+    BIRTHDAY_MASK = 3,
+    FOR_FIRST = 1 << 2,
+    HAS_PER = 1 << 3,
+    HAS_DAYS = 1 << 4,
+    HAS_CONDITION = 1 << 5,
+    HAS_ONCE = 1 << 6,
+    OCCASION_END = 1 << 7
+};
 enum { ANSWER_IS_LEVEL = EARNING_ON_DAY + 1, ANSWER_IS_FIRST, ANSWER_IS_LATE };
 enum { ANSWER_BYTES = 5 };
+/* In millionths. A converted refund may leave 99.999997, which must not cost a whole step. */
+enum { ROUNDING_SLACK = 50 };
 
 #define ONE_POINT ((wide_t)DECIMAL_ONE * DECIMAL_ONE)
 #define SUM_MAX (ONE_POINT * BOOKING_AMOUNT_MAX)
 
 /* --- terms --- */
 
+static void put_occasion(struct buf *out, const struct earning_term *t)
+{
+    uint8_t flags = (uint8_t)((int)t->birthday | (t->is_first ? FOR_FIRST : 0) |
+                              (t->per ? HAS_PER : 0) | (t->days || t->weekdays ? HAS_DAYS : 0) |
+                              (t->condition ? HAS_CONDITION : 0) | (t->once ? HAS_ONCE : 0));
+    buf_put_u8(out, flags);
+    if (t->birthday || flags < HAS_PER)
+        buf_put_u32(out, t->birthday_of);
+    if (t->per)
+        buf_put_varint(out, (uint64_t)t->per);
+    if (t->per && t->base == EARNING_OF_SHARES)
+        buf_put_u32(out, t->rule);
+    if (flags & HAS_DAYS) {
+        buf_put_varint(out, t->days);
+        buf_put_u8(out, t->weekdays);
+    }
+    if (t->condition)
+        buf_put_u32(out, t->condition);
+    if (t->once)
+        buf_put_u32(out, t->once);
+}
+
+static void take_occasion(struct reader *r, struct earning_term *out)
+{
+    uint8_t flags = reader_u8(r);
+    out->is_first = (flags & FOR_FIRST) != 0;
+    out->birthday = (enum earning_birthday)(flags & BIRTHDAY_MASK);
+    out->birthday_of = out->birthday || flags < HAS_PER ? reader_u32(r) : 0;
+    out->per = flags & HAS_PER ? (decimal_t)reader_varint(r) : 0;
+    if (out->per && out->base == EARNING_OF_SHARES)
+        out->rule = reader_u32(r);
+    out->days = flags & HAS_DAYS ? (uint32_t)reader_varint(r) : 0;
+    out->weekdays = flags & HAS_DAYS ? reader_u8(r) : 0;
+    out->condition = flags & HAS_CONDITION ? reader_u32(r) : 0;
+    out->once = flags & HAS_ONCE ? reader_u32(r) : 0;
+    r->ok = r->ok && flags < OCCASION_END && out->birthday <= EARNING_ON_DAY && out->per >= 0;
+}
+
 void earning_term_put(struct buf *out, const struct earning_term *t)
 {
-    uint8_t occasion = (uint8_t)((int)t->birthday | (t->is_first ? FOR_FIRST : 0));
+    bool occasion = t->birthday || t->is_first || t->per || t->days || t->weekdays || t->condition;
     buf_put_u8(out,
                (uint8_t)((int)t->base | (t->field ? HAS_FIELD : 0) | (t->has_from ? HAS_FROM : 0) |
                          (t->has_until ? HAS_UNTIL : 0) | (t->lines.len ? HAS_LINES : 0) |
@@ -53,10 +103,8 @@ void earning_term_put(struct buf *out, const struct earning_term *t)
         buf_put_bytes(out, t->lines);
     if (t->levels.len)
         buf_put_bytes(out, t->levels);
-    if (occasion) {
-        buf_put_u8(out, occasion);
-        buf_put_u32(out, t->birthday_of);
-    }
+    if (occasion)
+        put_occasion(out, t);
 }
 
 bool earning_term_next(struct reader *r, struct earning_term *out)
@@ -64,7 +112,7 @@ bool earning_term_next(struct reader *r, struct earning_term *out)
     if (!r->ok || reader_left(r) == 0)
         return false;
     uint8_t flags = reader_u8(r);
-    out->base = (enum earning_base)(flags & BASE_MASK);
+    *out = (struct earning_term){.base = (enum earning_base)(flags & BASE_MASK)};
     out->counter = reader_u8(r);
     out->rate = (decimal_t)reader_varint(r);
     out->rule = out->base == EARNING_OF_LINES ? reader_u32(r) : 0;
@@ -75,13 +123,25 @@ bool earning_term_next(struct reader *r, struct earning_term *out)
     out->until = out->has_until ? (int32_t)reader_zigzag(r) : 0;
     out->lines = flags & HAS_LINES ? reader_bytes(r) : bytes_of(NULL, 0);
     out->levels = flags & HAS_LEVELS ? reader_bytes(r) : bytes_of(NULL, 0);
-    uint8_t occasion = flags & HAS_OCCASION ? reader_u8(r) : 0;
-    out->is_first = (occasion & FOR_FIRST) != 0;
-    out->birthday = (enum earning_birthday)(occasion & ~FOR_FIRST);
-    out->birthday_of = flags & HAS_OCCASION ? reader_u32(r) : 0;
-    r->ok = r->ok && out->rate >= 0 && out->birthday <= EARNING_ON_DAY &&
-            out->levels.len % sizeof(uint32_t) == 0;
+    if (flags & HAS_OCCASION)
+        take_occasion(r, out);
+    r->ok = r->ok && out->rate >= 0 && out->levels.len % sizeof(uint32_t) == 0;
     return r->ok;
+}
+
+bool earning_days_have(uint32_t days, uint8_t weekdays, int32_t day)
+{
+    enum { THURSDAY = 3 }; /* day 0 */
+    int year, month, mday;
+    clock_date_of_day(day, &year, &month, &mday);
+    return (!days || (days >> (mday - 1) & 1)) &&
+           (!weekdays || (weekdays >> (day % 7 + 7 + THURSDAY) % 7 & 1));
+}
+
+bool earning_term_covers(const struct earning_term *t, int32_t day)
+{
+    return (!t->has_from || day >= t->from) && (!t->has_until || day <= t->until) &&
+           (!(t->days | t->weekdays) || earning_days_have(t->days, t->weekdays, day));
 }
 
 /* --- stamps --- */
@@ -118,6 +178,17 @@ static bool has_answer(struct bytes stamp, uint8_t kind, uint32_t value)
             return true;
     }
     return false;
+}
+
+void earning_stamp_put(struct buf *stamp, enum earning_answer answer, uint32_t id)
+{
+    buf_put_u8(stamp, (uint8_t)answer);
+    buf_put_u32(stamp, id);
+}
+
+bool earning_stamp_has(struct bytes stamp, enum earning_answer answer, uint32_t id)
+{
+    return has_answer(stamp, (uint8_t)answer, id);
 }
 
 bool earning_stamped_first(struct bytes stamp, bool *is_first)
@@ -183,7 +254,9 @@ static bool applies(const struct earning_term *t, const struct earning_basis *b)
 {
     enum earning_birthday match;
     bool is_first;
-    return (!t->has_from || b->day >= t->from) && (!t->has_until || b->day <= t->until) &&
+    return earning_term_covers(t, b->day) &&
+           (!t->condition || has_answer(b->stamp, EARNING_IF_HOLDS, t->condition)) &&
+           (!t->once || !has_answer(b->stamp, EARNING_BARRED, t->once)) &&
            (t->levels.len == 0 || has_level(t->levels, b->stamp)) &&
            (!t->is_first || (earning_stamped_first(b->stamp, &is_first) && is_first)) &&
            (!t->birthday ||
@@ -243,7 +316,7 @@ static decimal_t *used_by(struct earning_used *used, uint32_t rule)
     if (used->n == sizeof used->rules / sizeof *used->rules)
         return NULL;
     used->rules[used->n] = rule;
-    used->amounts[used->n] = 0;
+    used->amounts[used->n] = used->rests[used->n] = 0;
     return &used->amounts[used->n++];
 }
 
@@ -272,6 +345,18 @@ static decimal_t units_of(const struct earning_term *t, const struct earning_bas
     return units;
 }
 
+/* The lines of an order and of its exchanges fill a rule's steps together. */
+static wide_t full_steps(const struct earning_term *t, wide_t units, struct earning_used *used)
+{
+    const decimal_t *amount = used && t->rule ? used_by(used, t->rule) : NULL;
+    decimal_t *rest = amount ? &used->rests[amount - used->amounts] : NULL;
+    units += rest ? *rest : 0;
+    wide_t steps = (units + (t->per >= DECIMAL_ONE / 100 ? ROUNDING_SLACK : 0)) / t->per;
+    if (rest)
+        *rest = (decimal_t)(units - steps * t->per);
+    return steps < BOOKING_AMOUNT_MAX ? steps : BOOKING_AMOUNT_MAX;
+}
+
 wide_t earning_sum(struct bytes terms, size_t counter, const struct earning_basis *b)
 {
     name_id amount = name_id_of(NAME_FIELD, bytes_of_str("amount"));
@@ -279,7 +364,8 @@ wide_t earning_sum(struct bytes terms, size_t counter, const struct earning_basi
     wide_t sum = 0;
     for (struct reader r = reader_of(terms); sum < SUM_MAX && earning_term_next(&r, &t);) {
         decimal_t units = t.counter == counter && applies(&t, b) ? units_of(&t, b, amount) : 0;
-        sum += units > 0 ? (wide_t)units * t.rate : 0;
+        if (units > 0)
+            sum += (t.per ? full_steps(&t, units, b->used) * DECIMAL_ONE : units) * t.rate;
     }
     return sum < SUM_MAX ? sum : SUM_MAX;
 }

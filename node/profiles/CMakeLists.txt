@@ -22,7 +22,7 @@ oneid_layer(profiles
             points/ledger.c points/lots.c points/pending.c points/spend.c points/statement.c
             records/book.c records/filing.c records/history.c records/history_item.c records/records_apply.c
             records/records_move.c records/records_statement.c records/records_upkeep.c records/refunds.c
-            records/reversals.c records/sheet.c records/stamp.c records/standing.c
+            records/bonuses.c records/reversals.c records/sheet.c records/stamp.c records/standing.c
             records/keeps.c records/derived.c records/order_entries.c records/row_holds.c
             upkeep/ahead.c upkeep/check.c upkeep/forgetting.c upkeep/inspect.c upkeep/mend.c upkeep/prune.c
             upkeep/reshard.c upkeep/split.c upkeep/walk.c upkeep/withdrawn.c

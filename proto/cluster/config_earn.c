@@ -9,19 +9,24 @@ enum { GIVES_MAX = 1000000 };
 
 /* @keys events.NAME.earn[]: See [earning rules](docs/reference/earning.md).
  * @key counter: The trait of type `counter` that gets the points.
- * @key of: A number field of the event, or `line.FIELD` for its lines. It needs `rate`.
+ * @key of: A number field of the event, or `line.FIELD` for its lines. It needs `rate` or `per`.
  * @key rate: The points for one unit of `of`, from 0.000001 to 1,000,000.
- * @key gives: 1 to {GIVES_MAX} points for each event, in place of `of` and `rate`.
+ * @key gives: 1 to {GIVES_MAX} points for each event, or for each full `per`.
+ * @key per: An amount of `of`, from 0.000001 to 1,000,000. It needs `gives` in place of `rate`.
  * @key from (required): The first day. Set it after the day of your opening balances, or older
  * orders earn on top of them.
  * @key until: The last day, inclusive. Both days refer to `ts` in the cluster's time zone.
  * @key where: A condition that the event must meet.
+ * @key days: A list of the days of a month that earn, from 1 to 31.
+ * @key weekdays: A list of the weekdays that earn, from `mon` to `sun`.
+ * @key if: A condition on the person's traits and tags.
  * @key level: A list of levels that earn. `[silver]` does not include gold.
  * @key birthday: Only orders on the person's birthday, or in its month, earn.
  * @key first: Only the person's first order earns. */
 static const struct config_key RULE_KEYS[] = {
-    {"counter", true}, {"of", false},    {"rate", false},  {"gives", false},    {"from", false},
-    {"until", false},  {"where", false}, {"level", false}, {"birthday", false}, {"first", false}};
+    {"counter", true}, {"of", false},    {"rate", false},     {"gives", false},    {"from", false},
+    {"until", false},  {"where", false}, {"level", false},    {"birthday", false}, {"first", false},
+    {"per", false},    {"days", false},  {"weekdays", false}, {"if", false}};
 
 static const struct schema_trait *read_trait(struct config_node n, const struct schema *s,
                                              enum trait_type type)
@@ -59,8 +64,17 @@ static void read_of(struct config_node n, const struct schema_event *e, struct s
 static void read_basis(struct config_node n, const struct schema_event *e, struct schema_earn *rule)
 {
     struct config_node of = config_get(n, "of"), rate = config_get(n, "rate"),
-                       gives = config_get(n, "gives");
-    if (config_exists(of) != config_exists(rate) || config_exists(of) == config_exists(gives)) {
+                       gives = config_get(n, "gives"), per = config_get(n, "per");
+    if (config_exists(per) &&
+        (!config_exists(of) || !config_exists(gives) || config_exists(rate))) {
+        config_fail(per, CODED(earn_per_needs_gives,
+                               "expected 'per' with 'of' and 'gives', and without 'rate'"));
+    } else if (config_exists(per)) {
+        read_of(of, e, rule);
+        rule->per = config_read_rate(per);
+        rule->rate = config_int(gives, 1, GIVES_MAX, 1) * DECIMAL_ONE;
+    } else if (config_exists(of) != config_exists(rate) ||
+               config_exists(of) == config_exists(gives)) {
         config_fail(n, CODED(earn_needs_basis, "expected either 'of' with 'rate', or 'gives'"));
     } else if (config_exists(gives)) {
         rule->rate = config_int(gives, 1, GIVES_MAX, 1) * DECIMAL_ONE;
@@ -97,6 +111,18 @@ static void read_days(struct config_node n, struct schema_earn *rule)
         config_fail(until, CODED(earn_ends_too_early, "expected a day that is not before 'from'"));
 }
 
+static void read_recurring_days(struct config_node n, struct schema_earn *rule)
+{
+    static const char *const NAMES[] = {"mon", "tue", "wed", "thu", "fri", "sat", "sun"};
+    struct config_node days = config_get(n, "days"), weekdays = config_get(n, "weekdays");
+    size_t n_days = config_list(days, "day", 1, 31) ? config_count(days) : 0;
+    size_t n_weekdays = config_list(weekdays, "weekday", 1, 7) ? config_count(weekdays) : 0;
+    for (size_t i = 0; i < n_days; i++)
+        rule->days |= 1U << (config_int(config_item(days, i), 1, 31, 1) - 1);
+    for (size_t i = 0; i < n_weekdays; i++)
+        rule->weekdays |= (uint8_t)(1U << config_choice(config_item(weekdays, i), NAMES, 7, 0));
+}
+
 static name_id read_level(struct config_node n, const struct schema *s)
 {
     const char *name = config_name(n);
@@ -128,16 +154,31 @@ static void read_levels(struct config_node n, const struct schema *s, struct sch
     }
 }
 
+static void read_once(struct config_node n, const struct schema_event *e, struct schema_earn *rule)
+{
+    static const char *const PERIODS[] = {"year"};
+    rule->is_once_a_year = config_choice(n, PERIODS, 1, 1) == 0;
+    if (rule->is_once_a_year && e->history_days <= EARN_ONCE_DAYS)
+        config_fail(
+            n,
+            CODED(
+                earn_once_needs_history,
+                "expected 'history_days' above %d in '%s': the last bonus is found in the history"),
+            EARN_ONCE_DAYS, e->name);
+}
+
 static void read_birthday(struct config_node n, const struct schema *s,
                           const struct schema_event *e, struct schema_earn *rule)
 {
     /* @keys events.NAME.earn[].birthday
      * @key of: A date trait, the same in all rules of the event.
-     * @key in: `day` or `month`. */
-    static const struct config_key KEYS[] = {{"of", true}, {"in", true}};
+     * @key in: `day` or `month`.
+     * @key once: Only `year`. One order a year then gets the bonus. */
+    static const struct config_key KEYS[] = {{"of", true}, {"in", true}, {"once", false}};
     static const char *const SPANS[] = {"day", "month"};
-    if (!config_map(n, KEYS, 2))
+    if (!config_map(n, KEYS, 3))
         return;
+    read_once(config_get(n, "once"), e, rule);
     rule->birthday_of = read_trait(config_get(n, "of"), s, TRAIT_DATE);
     rule->birthday =
         config_choice(config_get(n, "in"), SPANS, 2, 0) ? EARN_BIRTH_MONTH : EARN_BIRTH_DAY;
@@ -160,8 +201,15 @@ static bool read_rule(struct config_node n, const struct schema *s, const struct
     rule->counter = read_trait(config_get(n, "counter"), s, TRAIT_COUNTER);
     read_basis(n, e, rule);
     read_days(n, rule);
+    read_recurring_days(n, rule);
     if (config_doc_ok(n.doc))
         config_read_where(config_get(n, "where"), e, rule);
+    config_read_if(config_get(n, "if"), s, rule);
+    if (!e->key && rule->condition.len > 0)
+        config_fail(
+            config_get(n, "if"),
+            CODED(earn_if_needs_key, "expected a 'key' in '%s': only a record earns by 'if'"),
+            e->name);
     read_levels(config_get(n, "level"), s, rule);
     read_birthday(config_get(n, "birthday"), s, e, rule);
     if (!e->key && (rule->n_levels > 0 || rule->birthday_of))
@@ -178,6 +226,13 @@ static bool read_rule(struct config_node n, const struct schema *s, const struct
     return rule->counter && config_doc_ok(n.doc);
 }
 
+static bool needs_bonus_rules(const struct schema_earn *rule)
+{
+    return rule->per || rule->days || rule->weekdays || rule->condition.len > 0 ||
+           rule->is_once_a_year;
+}
+
+/* Stored terms have these ids, so a key that a rule lacks must not change its id. */
 static uint32_t id_of_rule(struct config_node n, const struct schema_event *e,
                            const struct schema_earn *rule)
 {
@@ -189,6 +244,10 @@ static uint32_t id_of_rule(struct config_node n, const struct schema_event *e,
         hash = hash_u64(hash + parts[i]);
     for (size_t i = 0; i < rule->n_levels; i++)
         hash = hash_u64(hash + rule->levels[i]);
+    const uint64_t more[] = {(uint64_t)rule->per, rule->days, rule->weekdays,
+                             hash64(rule->condition), rule->is_once_a_year};
+    for (size_t i = 0; needs_bonus_rules(rule) && i < sizeof more / sizeof *more; i++)
+        hash = hash_u64(hash + more[i]);
     uint32_t id = (uint32_t)(rule->is_first ? hash_u64(hash) : hash);
     for (size_t i = 0; i < e->n_earn; i++) /* equal rules add up, so they need their own ids */
         id += e->earn[i].id == id;
@@ -207,6 +266,8 @@ static void read_rules(struct config_node n, struct schema *s, struct schema_eve
         if (!read_rule(config_item(n, i), s, e, &rule))
             return;
         s->has_first_key |= config_exists(config_get(config_item(n, i), "first"));
+        if (needs_bonus_rules(&rule))
+            s->loyalty_key = "an earning rule with 'per', 'days', 'weekdays', 'if' or 'once'";
         rule.id = id_of_rule(config_item(n, i), e, &rule);
         size_t at = e->n_earn++;
         for (; at > 0 && rules[at - 1].counter->id > rule.counter->id; at--)

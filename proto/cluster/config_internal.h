@@ -74,6 +74,8 @@ void config_read_earning(struct config_node events, struct cluster_config *c);
 /* The condition of a rule of `e` whose basis is read. */
 void config_read_where(struct config_node n, const struct schema_event *e,
                        struct schema_earn *rule);
+/* Call after config_read_where. */
+void config_read_if(struct config_node n, const struct schema *s, struct schema_earn *rule);
 void config_read_consents(struct config_node n, struct cluster_config *c);
 /* The name of a Kafka topic; NULL if absent. */
 const char *config_read_topic(struct config_node n);

@@ -1,10 +1,15 @@
 /* where = test { "and" test }
  * test  = field ( "=" | "!=" | "<" | "<=" | ">" | ">=" ) value
- *       | field [ "not" ] "in" "(" value { "," value } ")" */
+ *       | field [ "not" ] "in" "(" value { "," value } ")"
+ * if    = part { ( "and" | "or" ) part }
+ * part  = [ "not" ] ( "tag" "(" value ")" | test ), with a trait in place of the field */
 #include <cluster/earn_where.h>
 
 #include "config_internal.h"
 
+#include <base/clock.h>
+
+#include <stdio.h>
 #include <stdlib.h>
 
 static int compare_texts(const void *a, const void *b)
@@ -43,7 +48,10 @@ static bool expected(const struct where_reading *r, const char *what)
     unsigned column = 1;
     for (const char *p = r->text; p < r->at; p++)
         column += (*p & 0xC0) != 0x80;
-    config_fail(r->node, "expected %s at character %u of the condition", what, column);
+    config_fail(
+        r->node,
+        CODED_AROUND(earn_condition_expected, (1), "expected %s at character %u of the condition"),
+        what, column);
     return false;
 }
 
@@ -146,6 +154,19 @@ static bool read_text_test(struct where_reading *r, struct earn_test *t)
     return ok;
 }
 
+static bool read_date(struct where_reading *r, struct earn_test *t)
+{
+    char text[NAME_MAX_LEN];
+    int32_t day;
+    size_t len = next_word(r).len;
+    (void)snprintf(text, sizeof text, "%.*s", (int)len, r->at);
+    if (len != strlen("YYYY-MM-DD") || clock_parse_date(text, &day) != 0)
+        return expected(r, "YYYY-MM-DD");
+    t->number = day;
+    skip(r, len);
+    return true;
+}
+
 static bool read_number_test(struct where_reading *r, struct earn_test *t)
 {
     static const struct {
@@ -161,6 +182,8 @@ static bool read_number_test(struct where_reading *r, struct earn_test *t)
         t->accepts = take_sign(r, SIGNS[i].sign) ? SIGNS[i].accepts : 0;
     if (!t->accepts)
         return expected(r, "=, !=, <, <=, > or >=");
+    if (t->trait && t->trait->type == TRAIT_DATE)
+        return read_date(r, t);
     if (!decimal_parse(next_word(r), &t->number))
         return expected(r, CODED(word_a_number, "a number"));
     skip(r, next_word(r).len);
@@ -198,7 +221,8 @@ void config_read_where(struct config_node n, const struct schema_event *e, struc
     skip(&r, 0);
     do {
         if (rule->n_where == EARN_TESTS_MAX) {
-            config_fail(n, "expected at most %d tests in a condition", EARN_TESTS_MAX);
+            config_fail(n, CODED(earn_too_many_tests, "expected at most %d tests in a condition"),
+                        EARN_TESTS_MAX);
             return;
         }
         struct earn_test *t = &tests[rule->n_where++];
@@ -210,4 +234,56 @@ void config_read_where(struct config_node n, const struct schema_event *e, struc
     if (*r.at)
         (void)expected(&r,
                        "'and' or the end (quote a value with spaces; for 'or', write 'in (a, b)')");
+}
+
+static bool read_person_test(struct where_reading *r, const struct schema *s, struct earn_test *t)
+{
+    t->is_negated = take_word(r, "not");
+    if (take_sign(r, "tag(")) {
+        bool ok = read_text(r, t);
+        t->texts = r->texts++;
+        return ok && (take_sign(r, ")") || expected(r, "')'"));
+    }
+    t->trait = schema_trait_by_name(s, next_word(r));
+    if (!t->trait || t->trait->type == TRAIT_COUNTER || t->trait->is_birthday)
+        return expected(r,
+                        CODED(word_tag_or_trait,
+                              "tag(NAME) or a declared trait other than a counter or a birthday"));
+    skip(r, next_word(r).len);
+    return t->trait->type == TRAIT_NUMBER || t->trait->type == TRAIT_DATE ? read_number_test(r, t)
+                                                                          : read_text_test(r, t);
+}
+
+void config_read_if(struct config_node n, const struct schema *s, struct schema_earn *rule)
+{
+    const char *text = config_text(n, EARN_WHERE_MAX);
+    const size_t most = rule->n_where + EARN_TESTS_MAX;
+    if (!text[0])
+        return;
+    struct earn_test *tests = config_doc_alloc(n.doc, most, sizeof *tests);
+    struct where_reading r = {.node = n,
+                              .text = text,
+                              .at = text,
+                              .texts =
+                                  config_doc_alloc(n.doc, strlen(text) / 2 + 1, sizeof *r.texts)};
+    if (!tests || !r.texts)
+        return;
+    for (size_t i = 0; i < rule->n_where; i++)
+        tests[i] = rule->where[i];
+    rule->where = tests;
+    rule->condition = bytes_of_str(text);
+    skip(&r, 0);
+    for (bool follows_or = false; rule->n_where < most;) {
+        struct earn_test *t = &tests[rule->n_where++];
+        t->follows_or = follows_or;
+        if (!read_person_test(&r, s, t) || !*r.at)
+            return;
+        follows_or = take_word(&r, "or");
+        if (!follows_or && !take_word(&r, "and")) {
+            (void)expected(&r, CODED(word_and_or, "'and' or 'or'"));
+            return;
+        }
+    }
+    config_fail(n, CODED(earn_too_many_tests, "expected at most %d tests in a condition"),
+                EARN_TESTS_MAX);
 }

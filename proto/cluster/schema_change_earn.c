@@ -8,6 +8,8 @@
 
 static bool is_same_test(const struct earn_test *a, const struct earn_test *b)
 {
+    if (!a->field || !b->field) /* the texts of `if` are compared */
+        return a->field == b->field;
     return a->field->id == b->field->id && a->is_of_line == b->is_of_line &&
            a->accepts == b->accepts && a->number == b->number &&
            is_same_list(a->texts, a->n_texts, b->texts, b->n_texts);
@@ -21,7 +23,9 @@ static bool is_same_rule(const struct schema_earn *a, const struct schema_earn *
                  (a->of->id == b->of->id && a->of->is_derived == b->of->is_derived)) &&
                 a->rate == b->rate && a->from == b->from && a->n_where == b->n_where &&
                 a->n_levels == b->n_levels && a->birthday == b->birthday &&
-                a->is_first == b->is_first &&
+                a->is_first == b->is_first && a->per == b->per && a->days == b->days &&
+                a->weekdays == b->weekdays && a->is_once_a_year == b->is_once_a_year &&
+                bytes_equal(a->condition, b->condition) &&
                 (a->birthday == EARN_ANY_DAY || a->birthday_of->id == b->birthday_of->id);
     for (size_t i = 0; i < a->n_where && same; i++)
         same = is_same_test(&a->where[i], &b->where[i]);
@@ -97,6 +101,12 @@ void schema_compare_earning(const struct comparing *c, const struct schema_event
                      CODED(rule_end_effect,
                            "A stored record between the two ends changes only with its "
                            "next version, or with 'oneidctl import --correct'."));
+        if (!p.old_of[i] && now->earn[i].condition.len > 0)
+            say(c, SCHEMA_CHANGES,
+                CODED(earns_by_traits,
+                      "event %s: 'if' tests a person when the record arrives. A key that may write "
+                      "those traits or tags can change the points."),
+                now->name);
         if (!p.old_of[i] && now->key && is_before_discounts(&now->earn[i]))
             say(c, SCHEMA_CHANGES,
                 CODED(earns_before_discount,
@@ -104,4 +114,14 @@ void schema_compare_earning(const struct comparing *c, const struct schema_event
                       "paid, use spread and line.paid."),
                 now->name);
     }
+}
+
+void schema_compare_pending_from(const struct comparing *c, const struct schema_trait *was,
+                                 const struct schema_trait *now)
+{
+    if (now->pending_days && was->waits_from_earned != now->waits_from_earned)
+        say(c, SCHEMA_CHANGES,
+            CODED(pending_from_changed,
+                  "trait %s: 'pending_from' becomes '%s'. Present points keep their first day."),
+            now->name, now->waits_from_earned ? "earned" : "event");
 }

@@ -74,14 +74,18 @@ static enum error_code leave_out_personal_rules(struct preparing *r, const struc
     const struct schema_event *e = r->declared;
     for (size_t i = 0; i < e->n_earn; i++) {
         const struct schema_earn *rule = &e->earn[i];
-        if ((rule->n_levels > 0 || rule->birthday_of || rule->is_first) &&
+        if ((rule->n_levels > 0 || rule->birthday_of || rule->is_first ||
+             rule->condition.len > 0) &&
             earn_rule_covers(rule, r->day) && !is_named(r->event, rule->counter) &&
             earn_rule_holds(rule, v))
             return prepare_leave_out(
                 r, error_set(r->err, ERR_INVALID,
                              CODED(earning_needs_key,
                                    "event: '%s' earns %s only with its key; send '%s'"),
-                             e->name, rule->is_first ? "as the first" : "by level or birthday",
+                             e->name,
+                             rule->is_first            ? "as the first"
+                             : rule->condition.len > 0 ? "by 'if'"
+                                                       : "by level or birthday",
                              schema_any_field_by_id(e, e->key)->name));
     }
     return ERR_OK;

@@ -134,10 +134,10 @@ static bool has_later_record(struct bytes view, name_id event, msec_t ts)
            (span.ts > ts || span.number > ts);
 }
 
-static int32_t day_of_record(const struct version *v, const struct sheet *was)
+const struct version *stamp_timing(const struct version *v, const struct sheet *was)
 {
     const struct version *timing = was && !(v->flags & VERSION_IS_DATED) ? sheet_timing(was) : v;
-    return timing->flags & (VERSION_IS_VOID | VERSION_IS_REFUND) ? v->day : timing->day;
+    return timing->flags & (VERSION_IS_VOID | VERSION_IS_REFUND) ? v : timing;
 }
 
 static enum earning_birthday match_of(const struct schema_trait *t, struct bytes view, int32_t day)
@@ -184,9 +184,9 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
     if (lacks_level)
         level = level_of(m, was ? view_without(m, view, was) : view);
     if (lacks_birthday)
-        match =
-            match_of(schema_trait_by_id(m->o.schema, birth),
-                     facts.len > 0 ? facts_joined(m, view, facts) : view, day_of_record(v, was));
+        match = match_of(schema_trait_by_id(m->o.schema, birth),
+                         facts.len > 0 ? facts_joined(m, view, facts) : view,
+                         stamp_timing(v, was)->day);
     buf_reset(&m->row);
     buf_put(&m->row, kept.data, kept.len);
     if (lacks_level)
@@ -211,6 +211,13 @@ bool stamp_is_late(struct machine *m, const struct version *v, struct bytes view
     return level != lowest || level_of(m, view) != lowest;
 }
 
+bool stamp_answers(const struct version *v, const struct earning_term *t,
+                   enum earning_answer answer)
+{
+    return (t->condition && earning_stamp_has(v->stamp, answer, t->condition)) ||
+           (t->once && earning_stamp_has(v->stamp, answer, t->once));
+}
+
 bool stamp_is_doubtful(struct machine *m, const struct standing *s, size_t counter,
                        struct bytes view)
 {
@@ -218,9 +225,13 @@ bool stamp_is_doubtful(struct machine *m, const struct standing *s, size_t count
     struct earning_term t;
     enum earning_birthday then;
     for (struct reader r = reader_of(v->terms); earning_term_next(&r, &t);) {
-        if (t.counter != counter || (t.has_from && s->day < t.from) ||
-            (t.has_until && s->day > t.until))
+        if (t.counter != counter || !earning_term_covers(&t, s->day))
             continue;
+        /* A spare has no answer if its rule went before it counted. */
+        if (stamp_answers(v, &t, EARNING_DOUBTFUL) ||
+            (t.condition && !stamp_answers(v, &t, EARNING_IF_HOLDS) &&
+             !stamp_answers(v, &t, EARNING_IF_FAILS)))
+            return true;
         if (t.levels.len > 0 && stamp_is_late(m, v, view))
             return true;
         if (!t.birthday || !earning_stamped_birthday(v->stamp, t.birthday_of, &then))

@@ -5,10 +5,17 @@
 #include "machine_internal.h"
 #include "standing.h"
 
+#include <proto/earning.h>
+
 /* The stamp for a new version of the sheet `was` (NULL: none), in the scratch arena. It keeps the
  * answers that the record has. `view` is the person's before the message, which brings `facts`. */
 struct bytes stamp_make(struct machine *m, name_id event, const struct version *v,
                         const struct sheet *was, struct bytes view, struct bytes facts);
+/* The version whose time the record has with `v`. */
+const struct version *stamp_timing(const struct version *v, const struct sheet *was);
+/* Has the version this answer about the `if` or the `once` of its term? */
+bool stamp_answers(const struct version *v, const struct earning_term *t,
+                   enum earning_answer answer);
 /* Did the record come after a later one, for a person who has left the lowest level? */
 bool stamp_is_late(struct machine *m, const struct version *v, struct bytes view);
 /* Was it rated at the level that the person has now? */

@@ -2,7 +2,7 @@
 #ifndef PROTO_EARN_RULES_H
 #define PROTO_EARN_RULES_H
 
-#include <proto/records.h>
+#include <proto/earning.h>
 
 struct earn_values {
     struct record_values fields;
@@ -13,8 +13,18 @@ struct earn_values {
 
 static inline bool earn_rule_covers(const struct schema_earn *rule, int32_t day)
 {
-    return day >= rule->from && day <= rule->until;
+    return day >= rule->from && day <= rule->until &&
+           (!(rule->days | rule->weekdays) || earning_days_have(rule->days, rule->weekdays, day));
 }
+/* The id of the rule's `if`, which depends only on its text. 0: it has none. */
+uint32_t earn_rule_condition(const struct schema_earn *rule);
+/* The id of a bonus that is given once a year; 0: the rule has no `once`. Rules with one counter
+ * and one span share it, so that a changed rate gives no second bonus. */
+uint32_t earn_rule_once(const struct schema_earn *rule);
+/* Does a person with these facts meet the rule's `if`? */
+bool earn_rule_admits(const struct schema_earn *rule, struct bytes view);
+/* The time at which a trait or tag of its `if` was last written. INT64_MIN: `facts` have none. */
+msec_t earn_rule_last_write(const struct schema_earn *rule, struct bytes facts);
 /* Does the rule's `where` hold, apart from its tests on lines? */
 bool earn_rule_holds(const struct schema_earn *rule, const struct earn_values *v);
 /* Appends the rule's term (proto/earning.h) for the version's counter at that place. Appends
@@ -24,7 +34,7 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
 
 /* The `charges` of a version with these fields. */
 uint32_t earn_rules_charges(const struct schema_event *e, struct record_values fields);
-/* A new event's points on that day, without the rules by level or birthday. Its money must be
+/* A new event's points on that day, without the rules that ask about the person. Its money must be
  * converted, so `rate` is DECIMAL_ONE. */
 int64_t earn_rules_points(const struct schema_event *e, name_id counter, int32_t day,
                           const struct earn_values *v);

@@ -20,7 +20,7 @@ enum earning_birthday { EARNING_ANY_DAY, EARNING_IN_MONTH, EARNING_ON_DAY };
 struct earning_term {
     uint8_t counter; /* its place among the version's counters; that one has `is_earned` */
     enum earning_base base;
-    uint32_t rule;  /* with EARNING_OF_LINES: names its rule, whatever other rules come and go */
+    uint32_t rule;  /* with EARNING_OF_LINES, or shares and `per`: the id of its rule */
     name_id field;  /* 0: `amount`, which counts without the charges */
     decimal_t rate; /* points for each unit, or the fixed points; not negative */
     /* Inclusive days. A dated version needs neither, and no term whose days exclude its own. */
@@ -31,11 +31,22 @@ struct earning_term {
     enum earning_birthday birthday;
     name_id birthday_of; /* the trait, unless EARNING_ANY_DAY */
     bool is_first;       /* needs RULES_RUNS */
+    /* The rest needs RULES_BONUSES. 0: the term lacks that part. */
+    uint8_t
+        weekdays; /* this and `days` are as in struct schema_earn; a dated version needs neither */
+    uint32_t days;
+    decimal_t per;      /* `rate` is given for each full one of this */
+    uint32_t condition; /* see earn_rule_condition; the term needs EARNING_IF_HOLDS */
+    uint32_t once;      /* see earn_rule_once; EARNING_BARRED stops the term */
 };
 
 void earning_term_put(struct buf *out, const struct earning_term *t);
 /* False at the end, and at an invalid one (then `r->ok` is false). Borrows. */
 bool earning_term_next(struct reader *r, struct earning_term *out);
+/* Do the term's days include this one? */
+bool earning_term_covers(const struct earning_term *t, int32_t day);
+/* Is the day in both sets? They are as in struct schema_earn. */
+bool earning_days_have(uint32_t days, uint8_t weekdays, int32_t day);
 
 /* --- stamps: a list of answers --- */
 
@@ -52,6 +63,18 @@ bool earning_stamped_late(struct bytes stamp);
 bool earning_stamped_level(struct bytes stamp, name_id *level);
 bool earning_stamped_birthday(struct bytes stamp, name_id trait, enum earning_birthday *match);
 
+/* These answers need RULES_BONUSES. Each is about an id. Their numbers are stored. */
+enum earning_answer {
+    EARNING_IF_FAILS = 6, /* a term's `condition` */
+    EARNING_IF_HOLDS,
+    EARNING_BARRED,   /* a term's `once`: another record had that bonus */
+    EARNING_DOUBTFUL, /* either id: data from after the record gave the answer. It changes no points
+                       */
+    EARNING_WAITS     /* a counter: its `pending_days` count from the version's own day */
+};
+void earning_stamp_put(struct buf *stamp, enum earning_answer answer, uint32_t id);
+bool earning_stamp_has(struct bytes stamp, enum earning_answer answer, uint32_t id);
+
 /* Checks the terms and the stamp of a version from another process. */
 bool earning_check(const struct version *v);
 
@@ -61,6 +84,7 @@ bool earning_check(const struct version *v);
 struct earning_used {
     uint32_t rules[2 * EARN_RULES_MAX];
     decimal_t amounts[2 * EARN_RULES_MAX];
+    decimal_t rests[2 * EARN_RULES_MAX]; /* the units that have not filled a `per` yet */
     size_t n;
     /* The lines of the order and of all its exchanges. Those of each basis lie within them. */
     const struct record_values *lines;
