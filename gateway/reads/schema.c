@@ -56,6 +56,8 @@ static void emit_traits(struct emit *e, const struct schema *s, const struct gra
             emit_bool(e, "birthday", true);
         if (t->pending_days)
             emit_unsigned(e, "pending_days", t->pending_days);
+        if (t->waits_from_earned)
+            emit_string(e, "pending_from", "earned");
         emit_end(e);
     }
     emit_end(e);

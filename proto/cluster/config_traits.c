@@ -19,12 +19,14 @@
  * @key min: Only 0. A counter then refuses a negative amount that exceeds the balance.
  * @key expires (never): The expiry of a counter's points.
  * @key ledger: Keeps each change of a counter, for statements.
+ * @key pending_from (event): With `earned`, `pending_days` count from the first version of an order
+ * that earns.
  * @key pending_days (0): New points cannot be spent for 0 to {PENDING_DAYS_MAX} days. It must be
  * less than 28 for each month of `expires`. */
 static const struct config_key TRAIT_KEYS[] = {
-    {"name", true},      {"type", true},     {"merge", false},  {"sources", false},
-    {"min", false},      {"expires", false}, {"ledger", false}, {"pending_days", false},
-    {"birthday", false}, {"search", false}};
+    {"name", true},      {"type", true},     {"merge", false},       {"sources", false},
+    {"min", false},      {"expires", false}, {"ledger", false},      {"pending_days", false},
+    {"birthday", false}, {"search", false},  {"pending_from", false}};
 enum { N_TRAIT_KEYS = sizeof TRAIT_KEYS / sizeof *TRAIT_KEYS };
 
 static const char *const TYPE_WORDS[] = {
@@ -163,7 +165,14 @@ static void read_counter(struct config_node n, struct schema_trait *t)
 static void read_pending(struct config_node n, struct schema_trait *t, struct schema *s)
 {
     enum { SHORTEST_MONTH = 28 };
+    static const char *const STARTS[] = {"event", "earned"};
     struct config_node days = counter_key(n, t, "pending_days");
+    struct config_node from = counter_key(n, t, "pending_from");
+    t->waits_from_earned = config_choice(from, STARTS, 2, 0) == 1;
+    if (config_exists(from))
+        s->loyalty_key = "a schema with the key 'pending_from'";
+    if (config_exists(from) && !config_exists(days))
+        config_fail(from, CODED(pending_from_needs_days, "expected 'pending_days' too"));
     if (!config_exists(days))
         return;
     s->programme_key = "a schema with the key 'pending_days'";

@@ -211,6 +211,7 @@ static void compare_counter(const struct comparing *c, const struct schema_trait
             CODED(pending_changed, "trait %s: points that are added from now on are pending for %u "
                                    "days. Present ones keep their first day."),
             now->name, now->pending_days);
+    schema_compare_pending_from(c, was, now);
 }
 
 static void compare_birthday(const struct comparing *c, const struct schema_trait *was,

@@ -356,6 +356,20 @@ static enum error_code add_counter(struct preparing *r, const struct record_coun
     return ERR_OK;
 }
 
+/* With `pending_from: earned`, the days count from the version's change. They are stored as days
+ * after its own day, because shards have no time zone. */
+static uint16_t pending_days_of(const struct preparing *r, const struct schema_trait *t,
+                                int64_t days)
+{
+    const struct version *v = &r->version->v;
+    if (!t->waits_from_earned || days == 0)
+        return (uint16_t)days;
+    int32_t delay = clock_day_of_ms(v->updated / 1000) - r->day;
+    if (delay > 0 || !(v->flags & VERSION_IS_DATED))
+        days += delay;
+    return (uint16_t)(days < 0 ? 0 : days > UINT16_MAX ? UINT16_MAX : days);
+}
+
 enum error_code version_add_counter(struct preparing *r, const struct schema_trait *t,
                                     int64_t amount, bool is_in_spend)
 {
@@ -366,7 +380,7 @@ enum error_code version_add_counter(struct preparing *r, const struct schema_tra
         .amount = wide_bounded(amount < 0 ? -(wide_t)amount : amount),
         .expires = t->expires};
     if (!c.is_spent && r->is_whole && r->version->v.is_extended) {
-        c.pending_days = (uint16_t)points_pending_days(r, t);
+        c.pending_days = pending_days_of(r, t, points_pending_days(r, t));
         c.last_day = points_last_day(r, t);
         c.has_last_day = c.last_day != 0;
     }
@@ -378,7 +392,7 @@ enum error_code version_add_earned(struct preparing *r, const struct schema_trai
     struct record_counter c = {.id = t->id,
                                .expires = t->expires,
                                .is_earned = true,
-                               .pending_days = (uint16_t)t->pending_days};
+                               .pending_days = pending_days_of(r, t, t->pending_days)};
     return add_counter(r, &c, place);
 }
 

@@ -1,4 +1,5 @@
 #include "doubts.h"
+#include "bonuses.h"
 #include "derived.h"
 #include "points.h"
 #include "runs.h"
@@ -102,6 +103,8 @@ uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct prof
         doubts |= doubt_bit(DOUBT_TAKEN_BACK);
     if (m->o.schema->n_consents > 0 && repeats_lifted_no(m->o.schema, p->view, c->facts))
         doubts |= doubt_bit(DOUBT_REPEATED_NO);
+    if (m->o.schema->loyalty_key && bonuses_missed_facts(m, c, p, facts))
+        doubts |= doubt_bit(DOUBT_LATE);
     return doubts;
 }
 
@@ -378,6 +381,7 @@ static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
         e->debt = new_debt(m, e, NULL, NULL);
         doubts |= doubt_if(is_late(m, e, &plan->now.versions[0].v), DOUBT_LATE);
     }
+    doubts |= doubt_if(m->o.schema->loyalty_key && bonuses_are_late(plan), DOUBT_LATE);
     doubts |= doubt_if(spends_before_opening(m, e), DOUBT_OLD_SPEND);
     return doubts | doubt_if(earns_before_opening(m, e), DOUBT_EARNED_BEFORE_OPENING);
 }

@@ -1,3 +1,4 @@
+#include "bonuses.h"
 #include "derived.h"
 #include "layers.h"
 #include "points.h"
@@ -176,7 +177,8 @@ static void keep_rule(const struct sheet *was, struct record_counter *c)
             if (earlier.id != c->id || earlier.is_spent || c->is_spent)
                 continue;
             c->expires = earlier.expires;
-            c->pending_days = earlier.pending_days;
+            if (!earning_stamp_has(v->v.stamp, EARNING_WAITS, c->id))
+                c->pending_days = earlier.pending_days;
         }
     }
 }
@@ -236,6 +238,9 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
         s->versions->v.stamp =
             stamp_make(m, s->event, &s->versions->v, plan->has_was ? &plan->was : NULL,
                        p ? p->view : bytes_of(NULL, 0), c->facts);
+    if (m->o.schema->loyalty_key && s->versions->v.is_extended)
+        s->versions->v.stamp =
+            bonuses_stamp(m, plan, &s->versions->v, p ? p->view : bytes_of(NULL, 0), c->facts);
     s->versions->v.takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
     plan->is_kept = true;

@@ -390,14 +390,24 @@ static bool has_better(const struct sheet *s, size_t at, unsigned mask, unsigned
     return false;
 }
 
-/* The version's counters with the points that it has earned, which the statement still needs. */
-static struct bytes with_earned(const struct version *v, int32_t day, struct arena *arena)
+/* The version's counters with the points that it has earned, which the statement still needs.
+ * Points on a kept amount are included if they start a wait. */
+static struct bytes with_earned(const struct sheet *s, size_t at, struct arena *arena)
 {
+    const struct sheet_group all = {.versions = s->versions, .n = s->n};
+    const struct version *v = &s->versions[at].v,
+                         *kept = &keeps_version(&all, &s->versions[at], arena)->v;
+    struct version whole = *v;
+    whole.fields = kept->fields;
+    whole.charges = kept->charges;
+    int32_t day = sheet_timing(s)->day;
     struct reader r = reader_of(v->counters);
     struct record_counter c;
     struct buf out = {0};
     for (size_t place = 0; record_counter_next(&r, &c); place++) {
-        c.amount = c.is_earned ? earning_of_version(v, place, day, arena) : c.amount;
+        bool waits = earning_stamp_has(v->stamp, EARNING_WAITS, c.id);
+        c.amount =
+            c.is_earned ? earning_of_version(waits ? &whole : v, place, day, arena) : c.amount;
         assert(c.amount >= 0); /* as arena_must */
         record_counter_put(&out, &c);
     }
@@ -410,13 +420,13 @@ static struct bytes with_earned(const struct version *v, int32_t day, struct are
 static bool strip_outdone(struct sheet *s, struct arena *arena)
 {
     bool has_stripped = false;
-    for (size_t i = 0; i + 1 < s->n; i++) {
+    for (size_t i = s->n - 1; i-- > 0;) { /* a version may keep parts of lower ones */
         struct version *v = &s->versions[i].v;
         if (data_bytes(&s->versions[i]) + v->takes.len + v->terms.len == 0 ||
             !has_better(s, i, VERSION_HAS_UPDATED, VERSION_HAS_UPDATED))
             continue;
         if (v->terms.len > 0)
-            v->counters = with_earned(v, sheet_timing(s)->day, arena);
+            v->counters = with_earned(s, i, arena);
         v->fields = v->lines = v->takes = v->terms = bytes_of(NULL, 0);
         has_stripped = true;
     }

@@ -167,6 +167,38 @@ static int64_t earned_less_named(const struct standing *s, size_t counter, wide_
     return earned > named ? (int64_t)(earned - named) : 0;
 }
 
+/* The days after the record's `day` for which the first version that earns the counter waits. */
+static int32_t first_wait(const struct sheet *sheet, name_id counter, int32_t day,
+                          struct arena *arena)
+{
+    struct sheet_group g = sheet_group_at(sheet, &(size_t){0});
+    struct record_counter c;
+    int32_t days = 0;
+    for (size_t i = 0, place; i < g.n; i++) {
+        const struct version *v = &keeps_version(&g, &g.versions[i], arena)->v;
+        if ((v->flags & VERSION_IS_VOID) || !record_counters_find(v->counters, counter, false, &c))
+            continue;
+        days = c.pending_days +
+               (earning_stamp_has(v->stamp, EARNING_WAITS, counter) ? v->day - day : 0);
+        if (c.amount > 0 || (find_counter(v, counter, true, &place) &&
+                             earning_of_version(v, place, day, arena) > 0))
+            break;
+    }
+    return days;
+}
+
+/* For `pending_from: earned`. The ranks of versions decide, and not their arrival. */
+static void settle_waits(struct standing *s, const struct sheet *sheet, struct arena *arena)
+{
+    for (size_t i = 0; i < s->n_counters; i++) {
+        struct record_counter *c = &s->counters[i];
+        if (c->is_spent || !earning_stamp_has(s->best->v.stamp, EARNING_WAITS, c->id))
+            continue;
+        int32_t days = first_wait(sheet, c->id, s->day, arena);
+        c->pending_days = (uint16_t)(days < 0 ? 0 : days > UINT16_MAX ? UINT16_MAX : days);
+    }
+}
+
 /* --- the standing --- */
 
 static void settle_gross(struct standing *s, struct arena *arena)
@@ -219,6 +251,8 @@ struct standing standing_of(const struct sheet *s, struct arena *arena)
         settle_net(&out, voided, arena);
     else
         settle_gross(&out, arena);
+    if (s->n > 1 && out.best)
+        settle_waits(&out, s, arena);
     return out;
 }
 
