@@ -3,6 +3,7 @@
 They run one after the other on one state. Each writing workload has two rounds. A round ends with a checkpoint, and
 the workload with a fold.
 """
+import datetime
 import hashlib
 import json
 import random
@@ -48,9 +49,14 @@ RULES = """    earn:
       - {counter: points, of: amount, rate: 1, from: 2026-06-01, until: 2026-06-18}
       - {counter: points, of: line.amount, rate: 0.1, from: 2025-01-01, where: "category = c07"}
 """
+# Likewise: BONUS has each kind of bonus, and RATES as many plain rules. All days match that of the counted orders.
+BONUS, RATES = "bonus_order", "rates_order"
+BONUSES = ["per: 3, gives: 1", "rate: 1, days: [8, 15]", "rate: 1, weekdays: [mon]",
+           'rate: 1, if: "city != city0 and not tag(staff)"']
+GIFTS = {BONUS: "gives: 50, birthday: {of: birth, in: month, once: year}", RATES: "gives: 50"}
 # These have states of their own too. Those of SHARDS count only entries: valgrind cannot map 64 shards.
 SHARDS = {"event_at_6": 6, "event_at_64": 64}
-APART = (EARNED, "watched_event", "http_read", *SHARDS)
+APART = (EARNED, RATES, BONUS, "watched_event", "http_read", *SHARDS)
 IMPORT_WINDOW = 4096  # the most that an import keeps in flight at one router
 KEY = "key-of-the-costs"
 
@@ -59,6 +65,15 @@ Json = dict[str, Any]
 
 class Failed(Exception):
     pass
+
+
+def with_six_rules(text: str, only: str) -> str:
+    rules = [*(f"points, of: amount, {bonus if only == BONUS else 'rate: 1'}" for bonus in BONUSES),
+             f"points, {GIFTS[only]}", "waiting, of: amount, rate: 1"]
+    earn = "".join(f"      - {{counter: {rule}, from: 2025-01-01}}\n" for rule in rules)
+    start = ", pending_from: earned" if only == BONUS else ""
+    text = text.replace("\ntraits:\n", f"\ntraits:\n  - {{name: waiting, type: counter, pending_days: 7{start}}}\n")
+    return text.replace("\n  order:\n", f"\n  order:\n    earn:\n{earn}")
 
 
 def cluster_file(only: str | None = None) -> str:
@@ -72,6 +87,8 @@ def cluster_file(only: str | None = None) -> str:
     if only == "http_read":
         text += (f'gateways: [{{id: 1, listen: "http://127.0.0.1:{free_ports(1)[0]}"}}]\n'
                  f'sources: [{{name: app, key_sha256: "{hashlib.sha256(KEY.encode()).hexdigest()}", may: [read]}}]\n')
+    if only and only in GIFTS:
+        return with_six_rules(text, only)
     return text.replace("\n  order:\n", f"\n  order:\n{RULES}") if only == EARNED else text
 
 
@@ -83,6 +100,14 @@ class Person:
     events: Counter[str] = field(default_factory=Counter)
     orders: list[tuple[int, int]] = field(default_factory=list)  # days ago, cents
     n_ids: int = 0
+    gift_month: int = 0  # of the birthday, until an order has had its gift
+
+    def earn_bonuses(self, ago: int, cents: int) -> int:
+        day = datetime.date(1970, 1, 1) + datetime.timedelta(NOW_MS // DAY_MS - ago)
+        gift = 50 if day.month == self.gift_month else 0
+        self.gift_month = 0 if gift else self.gift_month
+        rate = (day.day in (8, 15)) + (day.weekday() == 0) + (self.city != "city0")
+        return cents // 300 + cents * rate // 100 + gift
 
     def spent(self, days: int) -> list[int]:
         return [cents for ago, cents in self.orders if ago < days]
@@ -130,7 +155,8 @@ class Script:
 
     def join(self) -> Person:
         n = len(self.people)
-        p = Person({"member": f"m{n}", "phone": f"139{n + 10000000}"}, f"city{self.pick(20)}", n_ids=2)
+        p = Person({"member": f"m{n}", "phone": f"139{n + 10000000}"}, f"city{self.pick(20)}", n_ids=2,
+                   gift_month=1 + n % 12)
         self.people.append(p)
         self.send(400, p.ids, traits={
             "city": p.city, "guide": f"g{self.pick(200)}", "birth": f"{1960 + n % 44}-{1 + n % 12:02}-{1 + n % 28:02}",
@@ -154,9 +180,12 @@ class Script:
                  for c in cents]
         p.events["order"] += 1
         p.orders.append((ago, sum(cents)))
-        own = {} if self.only == EARNED else {"counters": {"points": sum(cents) // 100}}
+        own = {} if self.only in (EARNED, *GIFTS) else {"counters": {"points": sum(cents) // 100}}
         promoted = sum(c for c, line in zip(cents, lines) if line["category"] == "c07")
-        p.points += sum(cents) // 100 if own else (sum(cents) * (20 if ago < 15 else 10) + promoted) // 1000
+        if self.only in GIFTS:
+            p.points += p.earn_bonuses(ago, sum(cents)) if self.only == BONUS else 4 * sum(cents) // 100 + 50
+        else:
+            p.points += sum(cents) // 100 if own else (sum(cents) * (20 if ago < 15 else 10) + promoted) // 1000
         self.send(ago, {"member": p.ids["member"]}, **own,
                   event={"name": "order", "order_no": f"T{len(self.expected)}", "amount": sum(cents) / 100,
                          "lines": lines})
@@ -304,9 +333,10 @@ class Script:
             small[self.only](self.only)
             return self
         members = self.set_up()
+        order = self.only if self.only and self.only in (EARNED, *GIFTS) else "order"
         workloads: dict[str, Callable[[str], None]] = {
             "known_event": lambda name: self.measure_members(name, self.visit, members),
-            EARNED if self.only == EARNED else "order": lambda name: self.measure_members(name, self.order, members),
+            order: lambda name: self.measure_members(name, self.order, members),
             "merge": lambda name: self.merges(name, members),
             "new_person": lambda name: self.measure(name, lambda _: self.join(), [[None] * (self.size // 2)] * 2,
                                                     [None] * PROBES),

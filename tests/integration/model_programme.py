@@ -8,7 +8,7 @@ from model_orders import EPOCH, orders_of
 
 PENDING_DAYS = 30
 CONSENTS = ["marketing.email", "marketing.sms", "profiling"]
-FIELDS = ["points", "bonus", "pending(bonus)", "stamps", *(f"consent({name})" for name in CONSENTS)]
+FIELDS = ["points", "bonus", "pending(bonus)", "stamps", "steps", *(f"consent({name})" for name in CONSENTS)]
 
 
 def schema(today):
@@ -17,12 +17,17 @@ def schema(today):
 
     counters = f"""  - {{name: bonus, type: counter, pending_days: {PENDING_DAYS}, expires: {{months: 36}}}}
   - {{name: stamps, type: counter}}
+  - {{name: steps, type: counter}}
 """
     rules = f"""    earn:
       - {{counter: points, gives: 7, from: {ago(999)}}}
       - {{counter: bonus, of: amount, rate: 0.7, from: {ago(99)}}}
       - {{counter: bonus, of: amount, rate: 1.15, from: {ago(30)}, until: {ago(2)}}}
       - {{counter: stamps, of: line.qty, rate: 1.5, from: {ago(999)}, where: "sku = N1"}}
+      - {{counter: steps, of: amount, per: 3, gives: 1, from: {ago(999)}, if: "not tag(staff)"}}
+      - {{counter: steps, gives: 9, from: {ago(999)}, if: "tag(staff)"}}
+      - {{counter: steps, of: line.qty, per: 2, gives: 10, from: {ago(999)}, days: {list(range(1, 32, 2))}}}
+      - {{counter: steps, of: amount, per: 2.5, gives: 2, from: {ago(999)}, weekdays: [mon, wed, fri]}}
 """
     return (model.SCHEMA.replace("events:\n", counters + "events:\n").replace("currency:", rules + "currency:")
             + "consents: {marketing: [email, sms], profiling: []}\n")
@@ -30,6 +35,13 @@ def schema(today):
 
 def bonus_of(order, age):
     return math.floor(order.amount * (Fraction("0.7") * (age <= 99) + Fraction("1.15") * (2 <= age <= 30)))
+
+
+def steps_of(order):
+    """Nobody has the tag, because its bonus would depend on the order of arrival."""
+    day = EPOCH + datetime.timedelta(model.day_of(order.ts))
+    return (order.amount // 3 + sum(line["qty"] for line in order.lines) // 2 * 10 * (day.day % 2)
+            + order.amount // Fraction("2.5") * 2 * (day.weekday() in (0, 2, 4)))
 
 
 def holds(name, messages):
@@ -47,4 +59,5 @@ def view(messages, today):
             sum(bonus_of(order, age) for order, age in orders if age >= PENDING_DAYS),
             sum(bonus_of(order, age) for order, age in orders if age < PENDING_DAYS),
             sum(3 * sum(line["qty"] for line in order.lines if line["sku"] == "N1") // 2 for order, _ in orders),
+            sum(steps_of(order) for order, _ in orders),
             *(holds(name, messages) for name in CONSENTS)]

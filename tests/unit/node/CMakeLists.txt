@@ -212,6 +212,8 @@ oneid_test(NAME test_index_search SOURCES test_index_search.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_standing SOURCES test_standing.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
     USES oneid_profiles oneid_prepare)
+oneid_test(NAME test_bonuses SOURCES test_bonuses.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
+    USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_paid SOURCES test_paid.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
     USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_keeps SOURCES test_keeps.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
