@@ -84,7 +84,7 @@ static void read_basis(struct config_node n, const struct schema_event *e, struc
     }
 }
 
-static int32_t read_day(struct config_node n)
+int32_t config_read_day(struct config_node n)
 {
     char shown[CONFIG_SHOW_MAX];
     const char *text = config_text(n, NAME_MAX_LEN);
@@ -105,8 +105,8 @@ static void read_days(struct config_node n, struct schema_earn *rule)
                      "on top of an opening balance"));
         return;
     }
-    rule->from = read_day(from);
-    rule->until = config_exists(until) ? read_day(until) : INT32_MAX;
+    rule->from = config_read_day(from);
+    rule->until = config_exists(until) ? config_read_day(until) : INT32_MAX;
     if (rule->until < rule->from && config_doc_ok(n.doc))
         config_fail(until, CODED(earn_ends_too_early, "expected a day that is not before 'from'"));
 }

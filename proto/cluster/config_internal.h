@@ -59,6 +59,10 @@ void config_join_hashes(struct config_node list, struct schema *s);
 void config_read_traits(struct config_node n, struct cluster_config *c);
 void config_read_tags(struct config_node n, struct cluster_config *c);
 void config_read_events(struct config_node n, struct cluster_config *c);
+/* Call after reading the traits, and the event's fields and key. */
+void config_read_inherit(struct config_node n, struct schema *s, struct schema_event *e);
+/* A date YYYY-MM-DD. */
+int32_t config_read_day(struct config_node n);
 void config_read_currency(struct config_node n, struct cluster_config *c);
 /* A positive decimal of at most a million. */
 decimal_t config_read_rate(struct config_node n);
