@@ -143,6 +143,7 @@ tags:
 #   passive       true: by One-ID, it keeps nobody through the undo of an import. For reports of deliveries
 #   history_days  how long each event is kept for `oneidctl history`, and can be changed
 #   lines         the fields of its lines, which segments know as order.line
+#   inherit       missing fields take the buyer's traits, such as the guide (docs/reference/commission.md)
 #   charges       money fields within `amount` that are not goods, and earn nothing: [shipping, tax]
 #   earn          rules that give points, unless the message brings its own (docs/reference/earning.md)
 events:

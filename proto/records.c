@@ -8,7 +8,7 @@
  *            digest, bytes source, in a refund bytes id, bytes currency, with one varint rate,
  *            bytes fields, bytes lines, bytes counters, bytes takes; if it is extended: u8 flags of
  *            its parts, and of these varint seq, varint charges, varint from_lines, in a void
- *            z void_day - day, bytes terms, bytes stamp, u8 keeps
+ *            z void_day - day, bytes terms, bytes stamp, u8 keeps, bytes (z from, values) inherited
  *   message  u32 event, bytes key, u64 plain message, version
  */
 #include <proto/records.h>
@@ -28,7 +28,7 @@ enum {
     HAS_TERMS = 1 << 4,
     HAS_STAMP = 1 << 5,
     HAS_KEEPS = 1 << 6,
-    PARTS_END = 1 << 7
+    HAS_INHERITED = 1 << 7
 };
 _Static_assert(RECORD_VALUES_MAX <= 32, "each field of a version has a bit in a uint32_t");
 /* Microseconds of such a time, and their differences, fit 64 bits. */
@@ -85,6 +85,15 @@ struct record_value *record_values_find(struct record_values v, name_id id)
             return &v.items[i];
     }
     return NULL;
+}
+
+size_t record_values_insert(struct record_values *v, struct record_value field)
+{
+    size_t at = v->n++;
+    for (; at > 0 && v->items[at - 1].id > field.id; at--)
+        v->items[at] = v->items[at - 1];
+    v->items[at] = field;
+    return at;
 }
 
 void record_values_fill(struct record_values v, struct behaviour *b)
@@ -203,6 +212,33 @@ bool record_take_next(struct reader *r, struct record_take *out)
     return r->ok;
 }
 
+/* --- inherited fields --- */
+
+void record_inherited_put(struct buf *out, const struct record_inherited *in)
+{
+    buf_put_zigzag(out, in->from);
+    record_values_put(out, in->values);
+}
+
+bool record_inherited_decode(struct bytes in, struct record_value *room,
+                             struct record_inherited *out)
+{
+    struct reader r = reader_of(in);
+    int64_t from = reader_zigzag(&r);
+    out->from = (int32_t)from;
+    bool ok = record_values_take(&r, room, &out->values) && from == out->from;
+    for (size_t i = 0; i < out->values.n; i++)
+        ok = ok && room[i].type == FIELD_ENUM;
+    return ok && reader_left(&r) == 0;
+}
+
+static bool inherited_check(struct bytes in)
+{
+    struct record_value room[RECORD_VALUES_MAX];
+    struct record_inherited inherited;
+    return record_inherited_decode(in, room, &inherited);
+}
+
 /* --- versions --- */
 
 static void put_extension(struct buf *out, const struct version *v)
@@ -211,7 +247,7 @@ static void put_extension(struct buf *out, const struct version *v)
                (uint8_t)((v->is_exchange ? IS_EXCHANGE : 0) | (v->seq ? HAS_SEQ : 0) |
                          (v->charges ? HAS_CHARGES : 0) | (v->from_lines ? HAS_FROM_LINES : 0) |
                          (v->terms.len ? HAS_TERMS : 0) | (v->stamp.len ? HAS_STAMP : 0) |
-                         (v->keeps ? HAS_KEEPS : 0)));
+                         (v->keeps ? HAS_KEEPS : 0) | (v->inherited.len ? HAS_INHERITED : 0)));
     if (v->seq)
         buf_put_varint(out, v->seq);
     if (v->charges)
@@ -226,6 +262,8 @@ static void put_extension(struct buf *out, const struct version *v)
         buf_put_bytes(out, v->stamp);
     if (v->keeps)
         buf_put_u8(out, v->keeps);
+    if (v->inherited.len)
+        buf_put_bytes(out, v->inherited);
 }
 
 void version_put(struct buf *out, const struct version *v)
@@ -277,7 +315,11 @@ static void take_extension(struct reader *r, struct version *out)
         out->stamp = reader_bytes(r);
     if (parts & HAS_KEEPS)
         out->keeps = reader_u8(r);
-    r->ok = r->ok && parts < PARTS_END && out->keeps < VERSION_KEEPS_END;
+    if (parts & HAS_INHERITED) {
+        out->inherited = reader_bytes(r);
+        r->ok = r->ok && out->inherited.len > 0;
+    }
+    r->ok = r->ok && out->keeps < VERSION_KEEPS_END;
 }
 
 bool version_take(struct reader *r, struct version *out)
@@ -369,6 +411,7 @@ bool version_check(const struct version *v)
            (v->lines.len == 0 || lines_check(v->lines)) && counters_check(v) &&
            (!v->keeps || !(v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND))) &&
            (!v->is_exchange || (v->flags & VERSION_IS_REFUND)) &&
+           (v->inherited.len == 0 || inherited_check(v->inherited)) &&
            (v->terms.len + v->stamp.len == 0 || earning_check(v));
 }
 
@@ -405,5 +448,6 @@ bool record_message_decode(struct bytes in, struct record_message *out)
     if (is_plain ? out->key.len > 0 || (v->flags & ~(unsigned)VERSION_IS_DATED) != VERSION_IS_PLAIN
                  : out->key.len == 0 || out->key.len > RECORD_KEY_MAX)
         return false;
-    return !(v->flags & VERSION_IS_RETIRED) && v->takes.len + v->stamp.len == 0 && version_check(v);
+    return !(v->flags & VERSION_IS_RETIRED) &&
+           v->takes.len + v->stamp.len + v->inherited.len == 0 && version_check(v);
 }

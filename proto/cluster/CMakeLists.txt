@@ -1,7 +1,7 @@
 # libsodium hashes the keys of sources, and the passwords of accounts.
 oneid_layer(cluster
     HEADERS include/cluster/accounts.h include/cluster/column_map.h include/cluster/config.h include/cluster/crossings.h
-            include/cluster/config_node.h
+            include/cluster/config_node.h include/cluster/inherit.h
             include/cluster/earn_where.h include/cluster/feeds.h include/cluster/gateways.h include/cluster/generation.h
             include/cluster/hashed.h include/cluster/listen.h include/cluster/map.h include/cluster/mapping.h
             include/cluster/outline.h include/cluster/password.h include/cluster/placement.h include/cluster/rules.h
@@ -10,7 +10,7 @@ oneid_layer(cluster
             include/cluster/terms.h include/cluster/webhook_text.h include/cluster/webhooks.h include/cluster/hold.h
             include/cluster/schema_addition.h include/cluster/adjustment.h include/cluster/zone.h
     SOURCES account_name.c accounts.c column_map.c column_values.c config.c config_cluster.c config_consents.c
-            column_lines.c
+            column_lines.c config_inherit.c schema_change_inherit.c
             config_earn.c config_events.c config_feeds.c config_gateways.c config_hash.c config_identities.c config_money.c
             config_paid.c
             config_names.c config_network.c config_node.c config_suspect.c config_search.c config_steps.c config_text.c config_traits.c

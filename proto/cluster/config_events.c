@@ -28,12 +28,13 @@ enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN
  * remove. Use it for delivery reports.
  * @key spread: Names a new field of lines, such as `paid`: their share of the order's `amount`.
  * @key carry: A list of enum fields that lines, refunds, voids and entries also get.
+ * @key inherit: Fills a record's missing enum fields with its buyer's traits.
  * @key entries: Adds the event `NAME.entry`, in which a refund is booked on its own day. */
 static const struct config_key EVENT_KEYS[] = {
-    {"fields", false},       {"metrics", true}, {"keep_days", true},    {"key", false},
-    {"history_days", false}, {"lines", false},  {"key_default", false}, {"charges", false},
-    {"earn", false},         {"search", false}, {"passive", false},     {"spread", false},
-    {"carry", false},        {"entries", false}};
+    {"fields", false},       {"metrics", true},  {"keep_days", true},    {"key", false},
+    {"history_days", false}, {"lines", false},   {"key_default", false}, {"charges", false},
+    {"earn", false},         {"search", false},  {"passive", false},     {"spread", false},
+    {"carry", false},        {"entries", false}, {"inherit", false}};
 enum { N_EVENT_KEYS = sizeof EVENT_KEYS / sizeof *EVENT_KEYS };
 
 struct events_reading {
@@ -291,6 +292,7 @@ static void read_event(struct events_reading *r, struct config_node key, struct 
     e->is_passive = config_bool(config_get(n, "passive"), false);
     r->schema->has_passive_key |= config_exists(config_get(n, "passive"));
     read_charges(r, config_get(n, "charges"), e);
+    config_read_inherit(config_get(n, "inherit"), r->schema, e);
     if (config_exists(config_get(n, "lines")))
         read_lines(r, key, n, e);
     bool has_texts = e->n_texts > 0 || (e->lines && e[1].n_texts > 0);

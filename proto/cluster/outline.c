@@ -36,6 +36,8 @@ static const struct {
     {"/events/*/earn", " counter of from until first days weekdays "},
     {"/events/*/earn/birthday", " of in once "},
     {"/events/*/fields", NULL},
+    {"/events/*/inherit", " from "},
+    {"/events/*/inherit/fields", NULL},
     {"/events/*/lines", NULL},
     {"/consents", NULL},
     {"/levels", " by "},

@@ -36,6 +36,8 @@ static inline bool is_same_list(const struct bytes *a, size_t n_a, const struct 
 
 void schema_compare_pending_from(const struct comparing *c, const struct schema_trait *was,
                                  const struct schema_trait *now);
+void schema_compare_inherit(const struct comparing *c, const char *event, const struct inherit *was,
+                            const struct inherit *now);
 void schema_compare_earning(const struct comparing *c, const struct schema_event *was,
                             const struct schema_event *now);
 

@@ -192,10 +192,7 @@ static void take_fields(struct version *v, const struct version *from, struct ar
         if (!(is_derived || (lacks_amount && (is_charge || f->id == amount))) ||
             record_values_find(own, f->id))
             continue;
-        size_t at = own.n++;
-        for (; at > 0 && own.items[at - 1].id > f->id; at--)
-            own.items[at] = own.items[at - 1];
-        own.items[at] = *f;
+        size_t at = record_values_insert(&own, *f);
         v->charges = with_bit(v->charges, at, is_charge);
         v->from_lines = with_bit(v->from_lines, at, is_derived);
     }
@@ -225,6 +222,23 @@ static void take_lines(struct version *v, const struct sheet_group *g, size_t n,
 }
 
 /* --- versions --- */
+
+void keeps_add_enums(struct version *v, struct record_values enums, struct arena *arena)
+{
+    struct record_value room[RECORD_VALUES_MAX];
+    struct reader r = reader_of(v->fields);
+    struct record_values own = values_of(&r, room);
+    struct buf out = {0};
+    for (size_t i = 0; i < enums.n && has_room(own); i++) {
+        if (enums.items[i].text.len == 0 || record_values_find(own, enums.items[i].id))
+            continue;
+        size_t at = record_values_insert(&own, enums.items[i]);
+        v->charges = with_bit(v->charges, at, false);
+        v->from_lines = with_bit(v->from_lines, at, false);
+    }
+    record_values_put(&out, own);
+    v->fields = moved_to(arena, &out);
+}
 
 struct version keeps_complete(const struct version *v, const struct sheet_group *g, size_t n,
                               struct arena *arena)

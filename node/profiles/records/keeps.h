@@ -14,5 +14,7 @@ struct version keeps_complete(const struct version *v, const struct sheet_group 
 /* The same for a version of the group. Without `keeps`, it is `v` itself. */
 const struct sheet_version *keeps_version(const struct sheet_group *g,
                                           const struct sheet_version *v, struct arena *arena);
+/* Gives `v` the enums that it lacks, except empty ones. Its fields then live in `arena`. */
+void keeps_add_enums(struct version *v, struct record_values enums, struct arena *arena);
 
 #endif

@@ -1,5 +1,6 @@
 #include "bonuses.h"
 #include "derived.h"
+#include "inherited.h"
 #include "layers.h"
 #include "points.h"
 #include "records.h"
@@ -242,6 +243,9 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
         s->versions->v.stamp =
             bonuses_stamp(m, plan, &s->versions->v, p ? p->view : bytes_of(NULL, 0), c->facts);
     s->versions->v.takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
+    if (plan->has_was || m->o.schema->loyalty_key)
+        s->versions->v.inherited = inherited_make(m, s, plan->has_was ? &plan->was : NULL,
+                                                  p ? p->view : bytes_of(NULL, 0), c->facts);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
     plan->is_kept = true;
     if (plan->now.kind == SHEET_RETIRED)

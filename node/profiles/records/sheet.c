@@ -164,7 +164,8 @@ static int copy_compare(const struct version *a, const struct version *b)
     c = c ? c : bytes_compare(a->counters, b->counters);
     c = c ? c : COMPARE(a->charges, b->charges);
     c = c ? c : COMPARE(a->from_lines, b->from_lines);
-    return c ? c : COMPARE(a->rate, b->rate);
+    c = c ? c : COMPARE(a->rate, b->rate);
+    return c ? c : bytes_compare(a->inherited, b->inherited);
 }
 
 /* Whose content is better. Whether the record is cancelled is another question. */

@@ -1,4 +1,5 @@
 #include "standing.h"
+#include "inherited.h"
 #include "keeps.h"
 #include "points.h"
 #include "refunds.h"
@@ -65,6 +66,8 @@ static const struct version *read_groups(const struct sheet *s, struct arena *ar
         struct sheet_group g = sheet_group_at(s, &at);
         if (!(g.best->v.flags & VERSION_IS_REFUND)) {
             out->best = keeps_version(&g, g.best, arena);
+            if (g.n > 1 || g.best->v.inherited.len > 0)
+                out->best = inherited_fill(&g, out->best, out->day, arena);
             out->is_corrected = is_corrected(&g);
             out->state = g.is_cancelled ? STANDING_VOID : STANDING_STANDS;
             voided = g.is_cancelled ? sheet_first_void(&g) : NULL;

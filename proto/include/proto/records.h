@@ -29,6 +29,8 @@ void record_values_put(struct buf *out, struct record_values v);
 bool record_values_take(struct reader *r, struct record_value *room, struct record_values *out);
 /* NULL: there is none. */
 struct record_value *record_values_find(struct record_values v, name_id id);
+/* `v` lacks the field, and has room for it. Returns its place. */
+size_t record_values_insert(struct record_values *v, struct record_value field);
 /* Gives the numbers and enums to an event that has no fields yet. */
 void record_values_fill(struct record_values v, struct behaviour *b);
 /* value * times / over, rounded half away from zero and clamped. `over` is positive. */
@@ -67,6 +69,17 @@ struct record_take {
 };
 void record_take_put(struct buf *out, const struct record_take *t);
 bool record_take_next(struct reader *r, struct record_take *out);
+
+/* --- inherited fields --- */
+
+struct record_inherited {
+    int32_t from;                /* they apply only while the record's day is not before this */
+    struct record_values values; /* enums; an empty text: the buyer lacked the trait */
+};
+void record_inherited_put(struct buf *out, const struct record_inherited *in);
+/* `room` takes RECORD_VALUES_MAX. Checks everything, and borrows. */
+bool record_inherited_decode(struct bytes in, struct record_value *room,
+                             struct record_inherited *out);
 
 /* --- versions --- */
 
@@ -118,6 +131,8 @@ struct version {
     uint64_t seq;        /* ranks after `updated` */
     struct bytes terms;  /* see proto/earning.h */
     struct bytes stamp;  /* likewise; set by shards */
+
+    struct bytes inherited; /* a record_inherited, or empty; set by shards, under RULES_LOYALTY */
 };
 
 void version_put(struct buf *out, const struct version *v);

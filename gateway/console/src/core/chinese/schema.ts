@@ -235,6 +235,12 @@ export const SCHEMA = {
   schema_entry_field_reserved: '设置了 entries 的事件不能有字段“entry”',
   schema_entries_name_too_long: '设置了 entries 的事件须使用更短的名称',
   schema_needs_enum_field: '应为 enum 类型的字段：请在字段中添加“$1: enum”',
+  inherit_needs_key: '“$1”须设置“key”，才能使用“inherit”',
+  inherit_key_part: '“$1”是“key”的一部分，不能沿用会员属性；请改用“key_default”',
+  inherit_needs_enum_trait: '应为枚举属性：请在“traits”中把“$1”声明为 enum',
+  inherit_removed: '事件 $1：新记录的 $2 不再沿用会员属性。已有记录的值不变。',
+  inherit_changed:
+    '事件 $1：自 $2 起，缺少 $3 的记录沿用会员的属性 $4，只取一次。这些日期的已有记录在下次更正或执行“oneidctl import --correct”时取值。能查看该事件的人都能看到这个值。',
   schema_option_needs_key: '“$1”须设置“key”，才能使用“spread”、“carry”或“entries”',
   schema_too_many_searches: '设置“search”的身份类型、属性和事件合计最多 $1 个',
   schema_source_twice: '来源不能重复',
