@@ -77,7 +77,7 @@ static size_t count_small_groups(const struct ask *a, const struct oneid_result 
 static void on_result(void *ctx, const struct oneid_result *r)
 {
     struct ask *a = ctx;
-    if (!allowance_note_groups(a->x, count_small_groups(a, r)))
+    if (!a->has_free_groups && !allowance_note_groups(a->x, count_small_groups(a, r)))
         return;
     allowance_note_result(a->x, r);
     if (oneid_result_code(r) == ONEID_OK)

@@ -25,6 +25,7 @@ struct ask {
     ask_recover_cb recover;    /* NULL: none */
     ask_delay_cb delay;        /* NULL: none */
     struct oneid_result *held; /* a copy that `delay` keeps for ask_answer_held */
+    bool has_free_groups;      /* they show no data of a person, so small ones are not limited */
     uint64_t call;
 };
 

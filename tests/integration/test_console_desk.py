@@ -132,10 +132,10 @@ class CounterTest(ConsoleTest):
     def check_sales(self, b):
         b.click("我的业绩")
         b.click("上月")
-        self.shows(b, "1,200.00", "只统计目前在您名下的客户")
-        self.assertEqual(b.find(".stats").text.split()[1::2], ["1,200.00", "25", "1", "48.00"])
+        self.shows(b, "8,200.00", "含已转出客户的订单")
+        self.assertEqual(b.find(".stats").text.split()[1::2], ["8,200.00", "26", "2", "315.38"])
         weeks = b.find("tbody").text.splitlines()
-        self.assertEqual(sum(int(week.split()[-1]) for week in weeks), 25)
+        self.assertEqual(sum(int(week.split()[-1]) for week in weeks), 26)
         for period in ("今天", "本周", "今年"):
             b.click(period)
             self.shows(b, "客单价")

@@ -93,6 +93,8 @@ ROUTES = {
         {"expr": "true", "of": "order.line", "by": ["order.line.sku"], "measure": ["count"], "format": "csv"}),
     "POST /v1/segments/top": alike({**SEGMENT, "sort": "spent", "limit": 2},
                                    {"expr": "true", "sort": "spent", "fields": ["name"]}),
+    # An outsider's order that names the caller would count: see test_programme_commission.py.
+    "GET /v1/my/sales": alike(None, "?during=30d&by=total"),
     "GET /v1/allowances": alike(),
     "GET /v1/schema": alike(),
     "GET /v1/schema/history": alike(),
@@ -168,7 +170,8 @@ traits:
   - {name: points, type: counter, min: 0, ledger: true}
 consents: {marketing: []}
 events:
-  order: {key: order_no, fields: {order_no: text, amount: number, shop: enum}, metrics: [count, sum(amount)],
+  order: {key: order_no, fields: {order_no: text, amount: number, shop: enum, guide: enum},
+          metrics: [count, sum(amount)],
           keep_days: 400, history_days: 400, search: true, lines: {sku: enum, qty: number, amount: number}}
   view: {metrics: [count], keep_days: 30}
 mapping: {identities: {userId: member, login_id: member}}
@@ -189,6 +192,7 @@ def person(member, n, name, city, **traits):
             "tags": ["ours" if traits.get("guide") == "g1" else "theirs"], "counters": {"points": 10 * n},
             "consent": {"marketing": n % 2 == 1},
             "event": {"name": "order", "order_no": f"A{n}", "amount": 100 * n, "shop": city,
+                      "guide": "g1" if member == f"m{n}" else "g2",
                       "lines": [{"sku": f"N{n}", "qty": 1, "amount": 100 * n}]}}
 
 

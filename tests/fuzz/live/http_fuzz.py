@@ -84,6 +84,7 @@ def parameters_for(r, method, pattern):
               "watch": {"from": r.choice(["now", "start"]), "ids": "member"}, "{name}": {"expr": expr} if method == "PUT" else {}}
     by_end.update(report={"expr": expr, "by": "city", "measure": "count, avg(points)"}, top={"expr": expr, "sort": "points"})
     by_end.update(update={"expr": expr, "job": f"j{r.randrange(10**9)}", "set": {"country": "c"}, "untag": "t"})
+    by_end.update(sales={"during": "30d", "by": r.choice(["day", "week", "month", "total"])})
     if pattern.startswith("/v1/traits"):
         return {"measure": "points * 2"} if method == "PUT" else {}
     if pattern == "/v1/automations/{name}":
@@ -270,8 +271,10 @@ def run(seconds, seed):
     receiver = Receiver()
     url = f"http://127.0.0.1:{receiver.server_port}/hooks/"
     targets = json.dumps([{"url": url, "networks": ["127.0.0.1"]}])
-    c = Cluster(nodes=1, shards=2, gateways=1, sources={"test": (KEY, ALL_RIGHTS)},
-                schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0"),
+    c = Cluster(nodes=1, shards=2, gateways=1, sources={"test": (KEY, ALL_RIGHTS, None, "assign: {guide: g1}")},
+                schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0")
+                .replace("traits:", "traits:\n  - {name: guide, type: enum}")
+                .replace("category: enum", "category: enum, guide: enum"),
                 sections=f"accounts: ./accounts.yml\nwebhook_targets: {targets}",
                 gateway_options="console: true, access_log: false, limits: {request_seconds: 2, idle_seconds: 2}")
     try:

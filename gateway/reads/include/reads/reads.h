@@ -51,6 +51,9 @@ void reads_activity(struct exchange *x);
 void reads_schema(struct exchange *x);
 void reads_schema_history(struct exchange *x);
 
+/* --- sales.c --- */
+void reads_my_sales(struct exchange *x);
+
 /* --- refused.c --- */
 void reads_ignored(struct exchange *x);
 void reads_refused(struct exchange *x);

@@ -113,6 +113,7 @@ export const GATEWAY = {
   force_needs_erase: '强制执行需要删除客户的权限',
   enrol_namespace_unknown: '未定义的身份类型',
   enrol_identity_denied: '您无权修改“$1”',
+  sales_need_assign: '您的账号没有对应的导购：请管理员在“新客归属”中填写导购工号',
   enrol_trait_assigned: '“$1”会自动填写，请留空',
   enrol_trait_denied: '属性：您无权修改“$1”',
   namespace_hidden_from_source: '您无权查看该身份类型',

@@ -2,9 +2,9 @@
 import { ReceiptText } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
-import { post } from '../../core/api';
+import { get, post } from '../../core/api';
 import * as format from '../../core/format';
-import { countedOrderOf } from '../../core/guesses';
+import { countedOrderOf, moneyOf } from '../../core/guesses';
 import { useKept } from '../../core/kept';
 import { useLoad } from '../../core/load';
 import { columnsOf, headlineOf, orderFigures, salesWords, valuesOf, written } from '../../core/sales';
@@ -18,7 +18,7 @@ import { Tabs } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
 import { Card, Page, Stat } from '../../ui/layout';
 import { Empty, Loaded, Notice } from '../../ui/states';
-import { daysName, daysOf, stepKey, stepsOf, windowOf } from '../reports/dates';
+import { daysName, daysOf, stepKey, stepsOf, type Unit, windowOf } from '../reports/dates';
 import './guide.css';
 
 const GUIDE = 'guide';
@@ -29,6 +29,14 @@ const t = texts({
   hint: [
     (guide: string) => `Orders with the guide ${guide}, net of refunds`,
     (guide: string) => `导购为 ${guide} 的订单，已扣除退款`,
+  ],
+  whole: [
+    'This covers all your orders, also of customers whom you handed over. A refund lowers the day of its order.',
+    '这里统计您的全部订单，含已转出客户的订单。退款从原订单当天的业绩中扣除。',
+  ],
+  needsAssign: [
+    'To see all your sales, ask an admin to add your guide to the account’s “Traits of enrolled customers”.',
+    '如需查看全部业绩，请管理员在账号的“新客归属”中填写您的导购工号。',
   ],
   covers: ['This covers only the customers who are yours now.', '这里只统计目前在您名下的客户。'],
   handover: [
@@ -44,8 +52,8 @@ const t = texts({
   this_year: ['Year', '今年'],
   none: ['Your account sees no guide on orders', '订单上没有您可查看的导购信息'],
   noneHint: [
-    'An admin must add the enum field guide to orders, and the tills must send it.',
-    '请管理员为订单添加枚举字段 guide，并由收银系统随订单上传。',
+    'An admin must add the enum field guide to orders. The tills send it, or orders inherit it from the member.',
+    '请管理员为订单添加枚举字段 guide，由收银系统随订单上传，或沿用会员的专属导购。',
   ],
 });
 
@@ -55,6 +63,10 @@ function ownGuide(): string {
   const named = tokensOf(scope).filter((_, i, all) => all[i - 2]?.value === GUIDE && is(all[i - 1], '='));
   return assign?.[GUIDE] ?? (named.length === 1 ? named[0]?.value : undefined) ?? name;
 }
+
+/** GET /v1/my/sales reads only `order.amount`. Other accounts and schemas get a report within the scope. */
+const suitsRoute = (order: SchemaEvent): boolean => order.name === 'order' && moneyOf(order) === 'amount';
+const seesAll = (order: SchemaEvent): boolean => suitsRoute(order) && Boolean(session.value?.assign?.[GUIDE]);
 
 interface Row {
   name: string;
@@ -66,9 +78,11 @@ async function readSales(order: SchemaEvent, period: Period, signal: AbortSignal
   const days = daysOf(period === 'today' ? '1d' : period, format.day(Date.now()));
   const where = `${GUIDE} = ${quoted(ownGuide())}`;
   const body = { expr: 'true', of, during: windowOf(days), where, measure: columnsOf(figures) };
-  const report = (by?: string) =>
-    post<{ rows: unknown[][]; partial: boolean }>('/v1/segments/report', { ...body, by }, signal);
-  const [all, split] = await Promise.all([report(), report(stepKey(`${of}.day`, unit))]);
+  const report = (by?: Unit): Promise<{ rows: unknown[][]; partial: boolean }> =>
+    seesAll(order)
+      ? get(`/v1/my/sales?during=${body.during}&by=${by ?? 'total'}`, signal)
+      : post('/v1/segments/report', { ...body, by: by && stepKey(`${of}.day`, by) }, signal);
+  const [all, split] = await Promise.all([report(), report(unit)]);
   const rows = stepsOf(days, unit).map((step): Row => ({
     name: unit === 'month' ? step.name : daysName({ from: step.from.slice(5), to: step.to.slice(5) }),
     values: valuesOf(figures, split.rows.find(([start]) => start === step.start)),
@@ -100,10 +114,15 @@ function Figures({ order }: { order: SchemaEvent }): JSX.Element {
                 </Stat>
               ))}
             </div>
-            <Notice tone="plain">
-              {t.covers}
-              <div class="muted small">{t.handover}</div>
-            </Notice>
+            {seesAll(order) ? (
+              <Notice tone="plain">{t.whole}</Notice>
+            ) : (
+              <Notice tone="plain">
+                {t.covers}
+                <div class="muted small">{t.handover}</div>
+                {suitsRoute(order) && <div class="muted small">{t.needsAssign}</div>}
+              </Notice>
+            )}
             {rows.length > 1 && (
               <Card flush>
                 <Table label={t[period]} rows={rows} columns={[{ title: t.period, cell: (r) => r.name }, ...columns]} />

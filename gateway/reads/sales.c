@@ -1,0 +1,88 @@
+/* GET /v1/my/sales (docs/reference/commission.md). It asks beyond the caller's scope, so the caller
+ * chooses only the days. The answer leaves out the report's notes and its counts of members. */
+#include "ask.h"
+
+#include <base/coded.h>
+#include <cluster/terms.h>
+#include <formats/table.h>
+#include <reads/reads.h>
+
+/* NULL: `by` is invalid. */
+static const char *report_key(const struct names *by)
+{
+    static const char *const KEYS[][2] = {{"day", "order.day"},
+                                          {"week", "week_of(order.day)"},
+                                          {"month", "month_of(order.day)"},
+                                          {"total", ""}};
+    for (size_t i = 0; by->n <= 1 && i < sizeof KEYS / sizeof *KEYS; i++) {
+        if (strcmp(by->n ? by->names[0] : "day", KEYS[i][0]) == 0)
+            return KEYS[i][1];
+    }
+    return NULL;
+}
+
+static const char *condition_of(struct exchange *x, struct bytes guide)
+{
+    char *text = exchange_alloc(x, sizeof "guide = \"\"" + 2 * guide.len);
+    char *at = stpcpy(text, "guide = \"");
+    for (size_t i = 0; i < guide.len; i++) {
+        if (guide.data[i] == '"' || guide.data[i] == '\\')
+            *at++ = '\\';
+        *at++ = (char)guide.data[i];
+    }
+    *at = '"';
+    return text;
+}
+
+/* The caller's name and its other permissions stay. */
+static struct oneid_client *unscoped_client(struct exchange *x)
+{
+    struct oneid_relay *relay = exchange_alloc(x, sizeof *relay);
+    *relay = *exchange_relay(x);
+    const char *lines = relay->permissions ? relay->permissions : "";
+    char *kept = exchange_alloc(x, strlen(lines) + 1);
+    struct bytes key, value;
+    for (const char *line = lines; terms_next(&lines, &key, &value); line = lines) {
+        if (!bytes_equal(key, bytes_of_str("scope")))
+            (void)strncat(kept, line, (size_t)(lines - line));
+    }
+    relay->permissions = kept;
+    return oneid_relay(exchange_gateway(x)->client, relay);
+}
+
+static void write_sales(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    (void)a;
+    emit_object(e, NULL);
+    table_emit_rows(e, oneid_result_table(r));
+    emit_bool(e, "partial", oneid_result_is_partial(r));
+    emit_end(e);
+}
+
+void reads_my_sales(struct exchange *x)
+{
+    struct bytes guide;
+    if (!terms_find(exchange_source(x)->assign, "guide", &guide)) {
+        exchange_fail(x, 403, "forbidden",
+                      CODED(sales_need_assign, "your account or source names no guide: ask an "
+                                               "admin to add 'guide' to its 'assign'"));
+        return;
+    }
+    struct ask *a = ask_begin(x, "during, by");
+    if (!a)
+        return;
+    struct oneid_report_query query = {.size = sizeof query,
+                                       .by = report_key(&a->query.by),
+                                       .measures =
+                                           "sum(order.amount), count, people, avg(order.amount)",
+                                       .sort = "1",
+                                       .ascending = true,
+                                       .of = "order",
+                                       .during = a->query.during,
+                                       .where = condition_of(x, guide)};
+    a->has_free_groups = true;
+    if (query.by)
+        ask_call(a, oneid_report(unscoped_client(x), "true", &query, 0), write_sales);
+    else
+        exchange_fail(x, 400, "invalid", "by: expected day, week, month or total");
+}
