@@ -3,6 +3,7 @@
 #include "ask.h"
 
 #include <base/iso_time.h>
+#include <cluster/inherit.h>
 #include <cluster/schema_version.h>
 #include <formats/schema_history.h>
 #include <proto/grant.h>
@@ -126,6 +127,19 @@ static void emit_derived(struct emit *e, const struct schema *s, const struct sc
     emit_end(e);
 }
 
+static void emit_inherit(struct emit *e, const struct inherit *rule, const struct grant *g)
+{
+    emit_object(e, "inherit");
+    emit_object(e, "fields");
+    for (const struct inherit_pair *p = rule->pairs; p < rule->pairs + rule->n; p++) {
+        if (grant_may_see(g, DATUM_TRAIT, bytes_of_str(p->trait->name)))
+            emit_string(e, p->field->name, p->trait->name);
+    }
+    emit_end(e);
+    emit_string(e, "from", iso_time_date(rule->from).text);
+    emit_end(e);
+}
+
 static void emit_events(struct emit *e, const struct schema *s, const struct grant *g)
 {
     emit_array(e, "events");
@@ -148,6 +162,8 @@ static void emit_events(struct emit *e, const struct schema *s, const struct gra
             emit_earns(e, s, event, g);
         if (event->is_deriving)
             emit_derived(e, s, event);
+        if (event->inherit)
+            emit_inherit(e, event->inherit, g);
         emit_end(e);
     }
     emit_end(e);
