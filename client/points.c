@@ -3,6 +3,7 @@
 #include "profile.h"
 
 #include <base/wide.h>
+#include <client/statement_rows.h>
 #include <proto/points.h>
 
 static struct oneid_date date_of(int32_t day)
@@ -93,4 +94,31 @@ struct oneid_call *oneid_points(struct oneid_client *c, const struct oneid_ident
 const struct oneid_statement *oneid_result_statement(const struct oneid_result *r)
 {
     return result_has(r, PART_STATEMENT) ? &r->statement : NULL;
+}
+
+static enum error_code read_rows(struct oneid_result *out, const struct response *r,
+                                 struct arena *scratch)
+{
+    (void)scratch;
+    out->statement_rows = builder_str(&out->memory, r->view);
+    return ERR_OK;
+}
+
+struct oneid_call *client_ask_statement_rows(struct oneid_client *c, uint64_t person,
+                                             const char *counter)
+{
+    static const struct result_type ROWS = {PART_STATEMENT_ROWS, read_rows};
+    struct step s = {.request = {.type = REQUEST_STATEMENT_ROWS,
+                                 .profile = person,
+                                 .name = bytes_of_str(counter)},
+                     .type = &ROWS,
+                     .then = call_tell_old_router};
+    return client_start(c, NULL, &s, 0);
+}
+
+struct bytes client_statement_rows(const struct oneid_result *r)
+{
+    return result_has(r, PART_STATEMENT_ROWS)
+               ? bytes_of(r->statement_rows.data, r->statement_rows.len)
+               : bytes_of(NULL, 0);
 }

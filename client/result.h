@@ -59,6 +59,7 @@ enum result_part {
 #define PART_ALLOWANCES (UINT64_C(1) << 40)
 #define PART_AUDIT_LINES (UINT64_C(1) << 44)
 #define PART_HELD_ROWS (UINT64_C(1) << 45)
+#define PART_STATEMENT_ROWS (UINT64_C(1) << 50)
 
 /* An ingest's event, decoded on demand. */
 struct decoded_event {
@@ -137,7 +138,7 @@ struct oneid_result {
         struct oneid_ignored_list ignored;
         struct oneid_mends mends;
         struct oneid_audit_lines audit_lines;
-        struct oneid_str held_rows;
+        struct oneid_str held_rows, statement_rows;
         struct {
             const struct oneid_imports *list;         /* either this ... */
             const struct oneid_undo_preview *preview; /* ... or this is NULL */

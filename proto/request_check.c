@@ -272,6 +272,8 @@ static bool check_profile(struct checker *c, const struct request *r)
         return fail(c, ERR_INVALID, "unknown aspect");
     if (r->aspect == ASPECT_HISTORY)
         return fail(c, ERR_INVALID, "a history needs a request of the type HISTORY");
+    if (r->aspect == ASPECT_STATEMENT_ROWS)
+        return fail(c, ERR_INVALID, "these rows need a request of the type STATEMENT_ROWS");
     if (r->aspect == ASPECT_SIDEBAR)
         return fail(c, ERR_INVALID, "a sidebar needs a request of the type SIDEBAR");
     if (r->id.ns.len == 0 && (r->profile == 0 || parts))
@@ -305,6 +307,13 @@ static bool check_history(struct checker *c, const struct request *r)
         return fail(c, ERR_INVALID, "cursor: not of a history; pass that of the page before");
     return check_event_names(c, r->events, r->n_events) &&
            check_event_names(c, r->excluded, r->n_excluded);
+}
+
+static bool check_statement_rows(struct checker *c, const struct request *r)
+{
+    if (r->profile == 0)
+        return fail(c, ERR_INVALID, "missing One-ID");
+    return check_text(c, r->name, NAME_MAX_LEN, "counter: the name is too long");
 }
 
 static bool check_sidebar(struct checker *c, const struct request *r)

@@ -233,6 +233,26 @@ static enum error_code start_history(struct starts *s, struct starting *w, const
                            saga_arena(w->place->saga), &w->start.in.read.query, err);
 }
 
+static enum error_code start_statement_rows(struct starts *s, struct starting *w,
+                                            const struct request *q, struct error *err)
+{
+    const struct schema_trait *t = schema_trait_by_name(schemas_current(s->schemas), q->name);
+    struct saga_read *in = &w->start.in.read;
+    if (!t || !t->has_ledger ||
+        !grant_may_see(gate_grant(s->gate, w->task->caller), DATUM_TRAIT, q->name))
+        return error_set(err, ERR_UNKNOWN_NAME, "counter: expected a visible one with a ledger");
+    enum error_code rc =
+        rules_require(s->schemas->catalogue->rules, RULES_LOYALTY,
+                      CODED(word_points_report, "a report or an export of points"), err);
+    if (rc == ERR_OK)
+        rc = start_read(s, w, q, err);
+    if (rc != ERR_OK)
+        return rc;
+    in->aspect = ASPECT_STATEMENT_ROWS;
+    in->query = arena_copy(saga_arena(w->place->saga), q->name);
+    return in->query.data ? ERR_OK : error_set(err, ERR_NOMEM, "request");
+}
+
 static enum error_code start_sidebar(struct starts *s, struct starting *w, const struct request *q,
                                      struct error *err)
 {
@@ -309,6 +329,8 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
         return start_ingest(s, w, q, err);
     if (request_is(q->type, REQUEST_IS_ADJUSTMENT))
         return start_adjustment(s, w, q, err);
+    if (q->type == REQUEST_STATEMENT_ROWS)
+        return start_statement_rows(s, w, q, err);
     if (q->type == REQUEST_HISTORY)
         return start_history(s, w, q, err);
     if (q->type == REQUEST_LINK_HASHES)

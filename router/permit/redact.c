@@ -2,6 +2,7 @@
 
 #include <cluster/adjustment.h>
 #include <oneid/v1/client.pb-c.h>
+#include <oneid/v1/statement.pb-c.h>
 #include <proto/history.h>
 #include <proto/points.h>
 #include <proto/sidebar.h>
@@ -117,6 +118,37 @@ static enum error_code put_statement(struct redactor *r, const struct grant *g, 
         strip_entries(g, &a);
         statement_put(&r->view, &a);
     }
+    return ERR_OK;
+}
+
+/* The key sees the counter. Starts from empty rows, as visible_part does. */
+static enum error_code put_statement_rows(struct redactor *r, const struct grant *g,
+                                          const struct schema *schema, struct bytes packed)
+{
+    struct error err;
+    const Oneid__V1__StatementRows *all =
+        generated_unpack(&oneid__v1__statement_rows__descriptor, packed, &r->arena, &err);
+    if (!all)
+        return err.code;
+    for (size_t i = 0; i < all->n_rows; i++) {
+        Oneid__V1__StatementRow *row = all->rows[i], was = *row;
+        const struct schema_event *e = was.event ? schema_event_by_id(schema, was.event) : NULL;
+        *row = (Oneid__V1__StatementRow){
+            GENERATED(statement_row), .kind = was.kind,     .day = was.day,      .ts = was.ts,
+            .amount = was.amount,     .fields = was.fields, .values = was.values};
+        if (grant_may_see(g, DATUM_CHANNELS, NO_NAME))
+            row->source = was.source;
+        if (was.kind == ONEID__V1__STATEMENT_KIND__STATEMENT_ADJUSTED)
+            row->message_id = was.message_id;
+        if (e && grant_may_see(g, DATUM_EVENT, bytes_of_str(e->name))) {
+            row->event = was.event;
+            row->n_fields = was.n_fields;
+            row->n_values = was.n_values;
+        }
+    }
+    Oneid__V1__StatementRows v = *all;
+    v.base.n_unknown_fields = 0;
+    generated_pack(&v.base, &r->view);
     return ERR_OK;
 }
 
@@ -283,6 +315,8 @@ enum error_code redact_answer(struct redactor *r, const struct grant *g,
         rc = put_profile(r, g, schema, resp->view);
     else if (resp->aspect == ASPECT_STATEMENT)
         rc = put_statement(r, g, resp->view);
+    else if (resp->aspect == ASPECT_STATEMENT_ROWS)
+        rc = put_statement_rows(r, g, schema, resp->view);
     else if (resp->aspect == ASPECT_CONSENT)
         rc = put_consents(r, g, schema, resp->view);
     else if (resp->aspect == ASPECT_HISTORY)

@@ -197,6 +197,8 @@ static bool pack_aspect(struct machine *m, msec_t now_ms, struct profile *p,
         return preview_pack(m, now_ms, p, c, arena, out);
     case ASPECT_STATEMENT:
         return statement_pack(m, p, arena, out);
+    case ASPECT_STATEMENT_ROWS:
+        return statement_pack_rows(m, p, c->content, arena, out);
     case ASPECT_CONSENT:
         return consents_pack(m, p, arena, out);
     case ASPECT_HISTORY:
@@ -237,7 +239,7 @@ static bool walks_large_book(struct machine *m, const struct profile *p, const s
     struct book book;
     bool walks = c->aspect == ASPECT_HISTORY || c->aspect == ASPECT_STATEMENT ||
                  c->aspect == ASPECT_UNLINK || c->aspect == ASPECT_FREE ||
-                 c->aspect == ASPECT_ERASE;
+                 c->aspect == ASPECT_ERASE || c->aspect == ASPECT_STATEMENT_ROWS;
     return walks && p->rec.book && book_open(m, p->rec.book, &book) &&
            book.bytes > SMALL_BOOK_BYTES;
 }

@@ -3,6 +3,11 @@
 #include "points.h"
 #include "records.h"
 
+#include <cluster/adjustment.h>
+#include <oneid/v1/statement.pb-c.h>
+#include <proto/generated.h>
+#include <proto/request.h>
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -19,6 +24,7 @@ struct line {
 struct lines {
     struct buf array; /* of struct line */
     size_t n_read;
+    name_id counter; /* 0: all */
 };
 
 static size_t lines_count(const struct lines *l)
@@ -51,6 +57,8 @@ static void keep_newest(struct lines *l)
 static void add_line(void *lines, name_id counter, const struct statement_entry *e)
 {
     struct lines *l = lines;
+    if (l->counter && l->counter != counter)
+        return;
     struct line line = {counter, l->n_read++, *e};
     buf_put(&l->array, &line, sizeof line);
     if (lines_count(l) == 2 * (size_t)STATEMENT_ENTRIES_MAX)
@@ -69,7 +77,7 @@ static uint64_t count_rows(struct machine *m, const struct record *r)
 static void add_ledger(struct machine *m, uint64_t handle, uint64_t all_rows, struct lines *l)
 {
     struct fragment f;
-    struct statement_entry e;
+    struct statement_entry e = {0};
     name_id counter;
     if (!fragment_get(m, handle, &f))
         return;
@@ -167,26 +175,106 @@ static void put_accounts(struct machine *m, struct bytes view, const struct line
     }
 }
 
-bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out)
+static struct lines read_lines(struct machine *m, struct profile *p, name_id counter)
 {
     const struct schema *s = m->o.schema;
-    struct lines l = {0};
+    struct lines l = {.counter = counter};
     overflow_fetch_ids(m, &p->rec);
     uint64_t all_rows = count_rows(m, &p->rec);
     /* At one time, records earn first and spend last. */
-    records_statement(m, p, false, add_line, &l);
+    records_statement(m, p, counter, false, add_line, &l);
     for (size_t i = 0; i < p->rec.n_ids; i++)
         add_ledger(m, p->rec.ids[i].handle, all_rows, &l);
-    records_statement(m, p, true, add_line, &l);
+    records_statement(m, p, counter, true, add_line, &l);
     for (size_t i = 0; i < s->n_traits; i++) {
         if (s->traits[i].expires.months)
             add_expiries(m, p->view, s->traits[i].id, &l);
         add_holds(m, p->view, &s->traits[i], &l);
     }
     keep_newest(&l);
+    return l;
+}
+
+bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out)
+{
+    struct lines l = read_lines(m, p, 0);
     buf_reset(&m->row);
     put_accounts(m, p->view, &l, &m->row);
     buf_free(&l.array);
+    *out = arena_copy(arena, buf_bytes(&m->row));
+    return out->len == m->row.len;
+}
+
+/* --- one counter, as rows --- */
+
+static Oneid__V1__StatementKind kind_of(const struct statement_entry *e)
+{
+    const size_t prefix = strlen(OPENING_ID_PREFIX);
+    if (e->event)
+        return e->is_of_spend ? ONEID__V1__STATEMENT_KIND__STATEMENT_SPENT
+                              : ONEID__V1__STATEMENT_KIND__STATEMENT_EARNED;
+    if (e->is_expiry)
+        return ONEID__V1__STATEMENT_KIND__STATEMENT_EXPIRED;
+    if (statement_is_hold(e))
+        return ONEID__V1__STATEMENT_KIND__STATEMENT_PENDING;
+    if (adjustment_is_id(e->message_id))
+        return ONEID__V1__STATEMENT_KIND__STATEMENT_ADJUSTED;
+    if (e->message_id.len > prefix && memcmp(e->message_id.data, OPENING_ID_PREFIX, prefix) == 0)
+        return ONEID__V1__STATEMENT_KIND__STATEMENT_CARRIED;
+    return e->amount < 0 ? ONEID__V1__STATEMENT_KIND__STATEMENT_SPENT
+                         : ONEID__V1__STATEMENT_KIND__STATEMENT_EARNED;
+}
+
+static void add_row(struct arena *arena, const struct statement_entry *e,
+                    Oneid__V1__StatementKind kind, Oneid__V1__StatementRows *all)
+{
+    if (e->amount == 0)
+        return;
+    Oneid__V1__StatementRow *row = all->rows[all->n_rows++] = arena_must(arena, sizeof *row);
+    *row = (Oneid__V1__StatementRow){
+        GENERATED(statement_row), .kind = kind,     .day = e->day, .ts = e->ts,
+        .amount = e->amount,      .event = e->event};
+    row->source = binary_of_bytes(e->source);
+    row->message_id = binary_of_bytes(e->message_id);
+    row->fields = arena_must(arena, (e->n_fields + 1) * sizeof *row->fields);
+    row->values = arena_must(arena, (e->n_fields + 1) * sizeof *row->values);
+    for (size_t i = 0; i < e->n_fields; i++) {
+        if (e->fields[i].type != FIELD_ENUM)
+            continue;
+        row->fields[row->n_fields++] = e->fields[i].id;
+        row->values[row->n_values++] = binary_of_bytes(e->fields[i].text);
+    }
+}
+
+static void put_rows(struct machine *m, struct profile *p, const struct schema_trait *t)
+{
+    struct lines l = read_lines(m, p, t->id);
+    size_t most = lines_count(&l) + 1;
+    struct statement_account a = {.entries = arena_must(&m->scratch, most * sizeof *a.entries)};
+    fill_entries(&l, t->id, lots_trait(m, p->view, t).sum, &a);
+    buf_free(&l.array);
+    Oneid__V1__StatementRows all = {GENERATED(statement_rows),
+                                    .rows = arena_must(&m->scratch, most * sizeof *all.rows),
+                                    .absorbed = p->rec.absorbed, .n_absorbed = p->rec.n_absorbed};
+    add_row(&m->scratch, &(struct statement_entry){.amount = a.carried},
+            ONEID__V1__STATEMENT_KIND__STATEMENT_CARRIED, &all);
+    for (size_t i = 0; i < a.n_entries; i++)
+        add_row(&m->scratch, &a.entries[i], kind_of(&a.entries[i]), &all);
+    for (size_t i = 0; i < p->rec.n_moved; i++) {
+        if (!p->rec.moved[i].is_freed && p->rec.moved[i].to > all.parted)
+            all.parted = p->rec.moved[i].to;
+    }
+    buf_reset(&m->row);
+    generated_pack(&all.base, &m->row);
+}
+
+bool statement_pack_rows(struct machine *m, struct profile *p, struct bytes counter,
+                         struct arena *arena, struct bytes *out)
+{
+    const struct schema_trait *t = schema_trait_by_name(m->o.schema, counter);
+    if (!t || t->type != TRAIT_COUNTER)
+        return true;
+    put_rows(m, p, t);
     *out = arena_copy(arena, buf_bytes(&m->row));
     return out->len == m->row.len;
 }

@@ -90,10 +90,9 @@ const char *records_finding(struct machine *m, const struct record *r, struct re
 /* --- records_statement.c --- */
 
 typedef void (*records_entry_cb)(void *ctx, name_id counter, const struct statement_entry *e);
-/* The newest records' earnings, or spends, for counters with a ledger. Texts live as long as the
- * command.
- */
-void records_statement(struct machine *m, const struct profile *p, bool of_spends,
+/* The newest records' earnings, or spends, for `counter`, or with 0 for all counters with a ledger.
+ * Texts live as long as the command. */
+void records_statement(struct machine *m, const struct profile *p, name_id counter, bool of_spends,
                        records_entry_cb cb, void *ctx);
 
 #endif

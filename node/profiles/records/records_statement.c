@@ -17,6 +17,7 @@ struct telling {
     records_entry_cb cb;
     void *ctx;
     size_t n_entries;
+    name_id counter; /* 0: all */
     bool of_spends;
     struct bytes view;
     /* Of the record at hand. */
@@ -37,7 +38,11 @@ static void put_entry(struct telling *t, const struct record_counter *c, int64_t
                                 .ts = t->standing->ts,
                                 .amount = c->is_spent ? -change : change,
                                 .source = by->source,
-                                .message_id = bytes_of(id, key.len + suffix.len)};
+                                .message_id = bytes_of(id, key.len + suffix.len),
+                                .event = t->sheet->event,
+                                .is_of_spend = c->is_spent,
+                                .fields = t->standing->fields.items,
+                                .n_fields = t->standing->fields.n};
     t->cb(t->ctx, c->id, &e);
     t->n_entries++;
 }
@@ -150,6 +155,19 @@ static bool is_first_mention(const struct sheet_group *g, const struct sheet_ver
     return true;
 }
 
+/* Few records spend, and a standing is costly. */
+static bool has_spend(const struct sheet *s)
+{
+    struct record_counter c;
+    for (size_t i = 0; i < s->n; i++) {
+        for (struct reader r = reader_of(s->versions[i].v.counters); record_counter_next(&r, &c);) {
+            if (c.is_spent)
+                return true;
+        }
+    }
+    return false;
+}
+
 static void tell_sheet(struct telling *t, const struct sheet *sheet)
 {
     struct standing standing = standing_of(sheet, &t->m->scratch);
@@ -162,17 +180,18 @@ static void tell_sheet(struct telling *t, const struct sheet *sheet)
         for (struct reader r = reader_of(v->v.counters); record_counter_next(&r, &c);) {
             const struct schema_trait *trait = schema_trait_by_id(t->m->o.schema, c.id);
             if (trait && trait->has_ledger && c.is_spent == t->of_spends &&
-                is_first_mention(&g, v, &c))
+                (!t->counter || t->counter == c.id) && is_first_mention(&g, v, &c))
                 tell_counter(t, &g, &c);
         }
     }
     t->standing = NULL;
 }
 
-void records_statement(struct machine *m, const struct profile *p, bool of_spends,
+void records_statement(struct machine *m, const struct profile *p, name_id counter, bool of_spends,
                        records_entry_cb cb, void *ctx)
 {
-    struct telling t = {.m = m, .cb = cb, .ctx = ctx, .of_spends = of_spends, .view = p->view};
+    struct telling t = {
+        .m = m, .cb = cb, .ctx = ctx, .counter = counter, .of_spends = of_spends, .view = p->view};
     struct book b;
     struct sheet_head h;
     struct sheet s;
@@ -184,6 +203,7 @@ void records_statement(struct machine *m, const struct profile *p, bool of_spend
         if (h.kind == SHEET_PLAIN || h.kind == SHEET_RETIRED || !book_read(&b, &h, &s))
             continue;
         bytes += h.all.len;
-        tell_sheet(&t, &s);
+        if (!of_spends || has_spend(&s))
+            tell_sheet(&t, &s);
     }
 }

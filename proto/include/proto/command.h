@@ -89,6 +89,8 @@ enum aspect {
     ASPECT_HISTORY,   /* proto/history.h; only for a HISTORY request */
     ASPECT_SIDEBAR,   /* proto/sidebar.h; only for a SIDEBAR request */
     ASPECT_CONSENT,   /* Consents of client.proto */
+    /* statement.proto; only for a STATEMENT_ROWS request. The content names the counter. */
+    ASPECT_STATEMENT_ROWS,
     ASPECT_END
 };
 

@@ -47,6 +47,8 @@ enum spend_step {
 
 /* --- statements --- */
 
+struct record_value;
+
 struct statement_lot {
     int32_t last_day;
     int64_t amount;
@@ -57,6 +59,11 @@ struct statement_entry {
     msec_t ts;   /* 0 in an expiry */
     int64_t amount;
     struct bytes source, message_id;
+    /* Of a record's entry. statement_entry_put leaves them out. */
+    name_id event;
+    bool is_of_spend;
+    const struct record_value *fields;
+    size_t n_fields;
 };
 /* An entry that holds pending points back until its day. It has no mark of its own, so that earlier
  * clients read it as an ordinary entry, and their sums agree. */

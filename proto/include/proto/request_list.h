@@ -250,7 +250,9 @@ enum request_flag {
     X(AUDIT_PEOPLE, 99, "audit_people", ADMIN, AUDIT_LINES, 0, check_job,                          \
       OTHER, ACTION, IS(WITHOUT_MAP), F(change))                                                   \
     X(ROW_HOLDS, 100, "row_holds", WRITER, ROW_HOLDS, 0, check_row_holds,                          \
-      OTHER, NO_LINE, IS(POINT), F(change))
+      OTHER, NO_LINE, IS(POINT), F(change))                                                        \
+    X(STATEMENT_ROWS, 104, "statement_rows", READER, SAGAS, 0, check_statement_rows,               \
+      PERSON, NO_LINE, IS(OPEN) IS(SCOPED) IS(POINT), F(profile) F(name))
 /* clang-format on */
 
 #endif
