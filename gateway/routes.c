@@ -133,6 +133,7 @@ static const struct route ROUTES[] = {
     {"DELETE", "/v1/webhooks/{name}", SOURCE_MANAGE, push_delete_webhook, 0, NULL, NULL},
     {"GET", "/v1/export", SOURCE_EXPORT, reads_export, 0, NULL, NULL},
     {"POST", "/v1/export", SOURCE_EXPORT, reads_export, 0, NULL, NULL},
+    {"POST", "/v1/points/report", SOURCE_EXPORT, reads_points_report, 0, NULL, NULL},
     {"POST", "/v1/events", SOURCE_WRITE, lines_post, ROUTE_CORS, NULL, NULL},
     {"POST", "/v1/imports/preview", SOURCE_IMPORT, imports_preview, ROUTE_UPLOAD, NULL, NULL},
     {"POST", "/v1/imports", SOURCE_IMPORT, imports_run, ROUTE_UPLOAD, NULL, NULL},

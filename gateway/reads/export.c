@@ -3,7 +3,8 @@
  *     page -> [its members' profiles] -> write -> drained -> page -> ...
  *
  * The answer begins with the first page, so early errors have their status. A later one writes an
- * error line and cuts the stream. With `history`, an exporter makes the text. */
+ * error line and cuts the stream. With `history` or `statement`, an exporter makes the text. It
+ * also makes the report of points, which has `counter`. */
 #include "ask.h"
 
 #include <cluster/schema_version.h>
@@ -18,6 +19,7 @@
 
 /* Each member of a page with identities is one of the client's calls, which all requests share. */
 enum { PAGE_ROWS = 2000, PAGE_ROWS_WITH_IDS = 128, EXPORTS_PER_SOURCE = 4 };
+enum { PROGRESS_PEOPLE = 1000 };
 
 struct exports {
     struct stream *first;
@@ -239,6 +241,25 @@ static void ask_page(void *ctx)
 
 /* --- histories --- */
 
+/* Writes the progress, or the whole report. */
+static void write_report(struct stream *s, const struct exporter_progress *p)
+{
+    struct exchange *x = s->ask->x;
+    struct emit e;
+    if (!s->has_begun) {
+        ask_add_notes(s->ask, p->first);
+        exchange_stream(x, 200, s->ask->query.progress ? "application/x-ndjson" : EXCHANGE_JSON);
+    }
+    s->has_begun = true;
+    s->people = p->people;
+    emit_init(&e, exchange_out(x));
+    exporter_emit_report(&e, p);
+    if (p->table)
+        exchange_end(release(s));
+    else
+        exchange_flush(x, NULL, NULL);
+}
+
 static void write_events(void *ctx)
 {
     struct stream *s = ctx;
@@ -249,14 +270,23 @@ static void write_events(void *ctx)
     if (exchange_is_gone(x))
         exporter_cancel(s->exporter);
     enum exporter_state state = exporter_step(s->exporter, &s->rows);
-    if (state == EXPORTER_WAITS)
+    if (state == EXPORTER_WAITS) {
+        if (s->ask->query.progress && p->people / PROGRESS_PEOPLE != s->people / PROGRESS_PEOPLE)
+            write_report(s, p);
         return;
+    }
     s->people = p->people;
     note_error(s, p->code, p->text);
+    if (state == EXPORTER_ENDED && p->note[0] && !p->table) /* rows have no place for a warning */
+        note_error(s, ONEID_ERR_CONFLICT, p->note);
     if (stop_if_failed(s))
         return;
+    if (p->table) {
+        write_report(s, p);
+        return;
+    }
     if (!s->has_begun)
-        begin_answer(s, p->first, s->ask->query.history);
+        begin_answer(s, p->first, s->ask->query.history ? s->ask->query.history : "statement");
     exchange_write(x, buf_bytes(&s->rows));
     buf_reset(&s->rows);
     s->is_draining = state == EXPORTER_IS_FULL;
@@ -287,6 +317,8 @@ static enum error_code open_exporter(struct stream *s, const struct oneid_schema
         return err->code;
     struct exporter_options o = {.expr = q->expr,
                                  .event = q->history,
+                                 .counter = q->counter ? q->counter : q->statement,
+                                 .by = q->counter ? &q->by : NULL,
                                  .has_lines = q->lines,
                                  .plan = &s->plan,
                                  .schema = schema_version_schema(s->schema),
@@ -346,11 +378,35 @@ static bool has_room(const struct exports *all, const char *source)
     return n < EXPORTS_PER_SOURCE;
 }
 
+static void begin_stream(struct ask *a, const struct export_plan *plan)
+{
+    struct exchange *x = a->x;
+    struct exports *all = exchange_module(x, &EXPORT_MODULE);
+    if (!has_room(all, exchange_source(x)->name)) {
+        exchange_fail(x, 429, "busy",
+                      CODED(too_many_exports, "this source has %d exports running: let one end"),
+                      EXPORTS_PER_SOURCE);
+        return;
+    }
+    struct stream *s = exchange_alloc(x, sizeof *s);
+    s->ask = a;
+    s->plan = *plan;
+    s->job = audited_job_of_export(s->plan.ids.names, s->plan.ids.n);
+    memcpy(s->source, exchange_source(x)->name, sizeof s->source);
+    s->next = all->first;
+    all->first = s;
+    exchange_on_gone(x, on_gone, s);
+    if (a->query.history || a->query.statement || a->query.counter)
+        ask_schema(s);
+    else
+        ask_page(s);
+}
+
 void reads_export(struct exchange *x)
 {
-    struct exports *all = exchange_module(x, &EXPORT_MODULE);
     struct ask *a = ask_begin(
-        x, "expr, fields, ids, format, raw, excel, bom, encoding, consent, history, lines");
+        x,
+        "expr, fields, ids, format, raw, excel, bom, encoding, consent, history, lines, statement");
     if (!a || !ask_require(a, "expr", a->query.expr))
         return;
     const struct query *q = &a->query;
@@ -366,24 +422,17 @@ void reads_export(struct exchange *x)
         exchange_fail(x, 400, "invalid", "%s", mistake);
         return;
     }
-    if (!has_room(all, exchange_source(x)->name)) {
-        exchange_fail(x, 429, "busy",
-                      CODED(too_many_exports, "this source has %d exports running: let one end"),
-                      EXPORTS_PER_SOURCE);
-        return;
-    }
-    struct stream *s = exchange_alloc(x, sizeof *s);
-    s->ask = a;
-    s->plan = plan;
-    s->job = audited_job_of_export(s->plan.ids.names, s->plan.ids.n);
-    memcpy(s->source, exchange_source(x)->name, sizeof s->source);
-    s->next = all->first;
-    all->first = s;
-    exchange_on_gone(x, on_gone, s);
-    if (q->history)
-        ask_schema(s);
+    if (q->statement && !(exchange_source(x)->rights & SOURCE_STATEMENT))
+        exchange_fail(x, 403, "forbidden", "statement: this also needs the right 'statement'");
     else
-        ask_page(s);
+        begin_stream(a, &plan);
+}
+
+void reads_points_report(struct exchange *x)
+{
+    struct ask *a = ask_begin(x, "expr, counter, by, progress");
+    if (a && ask_require(a, "expr", a->query.expr) && ask_require(a, "counter", a->query.counter))
+        begin_stream(a, &(struct export_plan){0});
 }
 
 static enum error_code start_module(const struct gateway *g, void **state, struct error *err)

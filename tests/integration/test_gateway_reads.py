@@ -13,7 +13,7 @@ import unittest
 from urllib.parse import quote, urlencode
 
 from described import Described
-from harness import BIN, LONG, WAIT_S, Cluster
+from harness import BIN, LONG, SCHEMA, WAIT_S, Cluster
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 TS = 1700000000123
@@ -193,7 +193,7 @@ class PartialTest(unittest.TestCase):
 
 class DescriptionTest(unittest.TestCase):
     def test_the_description_has_the_routes_of_the_table_and_their_answers(self):
-        cluster, api = start(self)
+        cluster, api = start(self, schema=SCHEMA.replace("{name: points,", "{name: points, ledger: true,"))
         cluster.events(PEOPLE)
         table = subprocess.run([f"{BIN}/oneid-gateway", "-R"], capture_output=True, text=True, check=True).stdout
         self.assertEqual(api.operations(), {tuple(line.split()[:2]) for line in table.splitlines()})
@@ -218,6 +218,7 @@ class DescriptionTest(unittest.TestCase):
         shared = {"Call": call, "Batch": {"batch": [call]}, "Form": form.encode()}
         own = {"sendEvents": lines, "findProfile": {"key": "member:m1"}, "getProfileFields": {}, "resumeWatch": b"start",
                "defineComputedTrait": {"measure": "points * 3"}, "resumeFieldWatch": b"start",
+               "reportPoints": {"expr": "true", "counter": "points", "by": ["month", "city"]},
                "breakDown": {"expr": "true", "by": ["city"]}, "listBest": {"expr": "true", "sort": "points"}}
         kind = operation.get("requestBody", {}).get("$ref", "").split("/")[-1]
         body = own.get(operation["operationId"], shared.get(kind, {"expr": "tag(vip)"})) if "requestBody" in operation else None

@@ -129,6 +129,7 @@ ROUTES = {
     "GET /v1/export": alike("?expr=true&history=order&format=csv", "?expr=true&history=order&lines=true"),
     "POST /v1/export": alike({**SEGMENT, "fields": ["name", "city"]},
                              {"expr": "true", "ids": ["member"], "consent": "marketing"}),
+    "POST /v1/points/report": alike({"expr": "true", "counter": "points", "by": ["city"]}),
     "POST /v1/events": alike(
         {**EVENT, "tags": ["seen"], "consent": {"marketing": False}},
         {**EVENT, "message_id": "first-$MEMBER"},  # a duplicate

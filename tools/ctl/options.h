@@ -84,6 +84,7 @@ struct options {
     const char *map, *sheet, *as_of, *envelope, *table; /* of import */
     const char *consent, *history;                      /* of export */
     bool lines;
+    const char *counter; /* of points-report, and export's --statement */
     bool backfill, add_balances;
     const char *withheld;
     const char *items, *items_sheet, *expect; /* of import */

@@ -7,13 +7,20 @@
  *
  * An unlink or an undo takes events to a new One-ID, which has the slot of the old one and is the
  * greatest there. So a second listing follows the last walk, and such members get a *late* walk.
- * It skips the events that were written for the person whom they have left. */
+ * It skips the events that were written for the person whom they have left.
+ *
+ * A walk of a statement is one read, and statements.c sees to merges. It skips the people that it
+ * has had, so a listing that was lost with its leader simply begins again. */
 #include "layout.h"
+#include "statements.h"
 
 #include <base/coded.h>
 #include <base/clock.h>
+#include <client/statement_rows.h>
 #include <cluster/slot.h>
 #include <exporter/written.h>
+#include <formats/codes.h>
+#include <formats/segments.h>
 
 #include <assert.h>
 #include <stdio.h>
@@ -21,7 +28,9 @@
 
 enum {
     PAGE_MEMBERS = 1000,
-    WALKS_MAX = 64,
+    WALKS_MAX = 128,
+    HISTORY_WALKS = 64,
+    LISTINGS_MAX = 8,
     FIRST_ITEMS = 100, /* of the page that is read ahead */
     LATER_ITEMS = 1000,
     VERDICTS_MAX = 4 * WRITTEN_TWINS_MAX,
@@ -38,6 +47,8 @@ struct request_slot {
 struct walk {
     uint64_t member; /* as it was listed */
     struct request_slot history, profile;
+    struct oneid_result *page; /* of the listing; it holds `values` */
+    const struct oneid_value *values;
 };
 
 /* Whether other members are the person of the page that is being written. */
@@ -55,6 +66,9 @@ struct kinship {
 struct exporter {
     struct exporter_options o;
     struct export_layout layout;
+    struct statements statements;
+    struct request_slot counting;
+    unsigned n_lost; /* listings */
     struct exporter_progress progress;
     char *expr;
     char last[NAME_MAX_LEN +
@@ -95,6 +109,11 @@ static bool fail(struct exporter *x, enum oneid_code code, const char *text)
     return false;
 }
 
+static bool fail_with(struct exporter *x, const struct error *err)
+{
+    return fail(x, err->code == ERR_USAGE ? ONEID_ERR_INVALID : ONEID_ERR_UNAVAILABLE, err->msg);
+}
+
 static void clear(struct request_slot *s)
 {
     assert(!s->is_open);
@@ -111,7 +130,12 @@ static void on_result(void *ctx, const struct oneid_result *r)
     s->result = oneid_result_copy(r);
     s->is_open = false;
     x->open--;
-    if (code != ONEID_OK && (code != ONEID_ERR_NOT_FOUND || s == &x->listing))
+    if (s == &x->counting)
+        x->progress.members = result_totals(r).count;
+    else if (x->o.counter && s == &x->listing && code == ONEID_ERR_TOO_OLD &&
+             ++x->n_lost < LISTINGS_MAX)
+        clear(s);
+    else if (code != ONEID_OK && (code != ONEID_ERR_NOT_FOUND || s == &x->listing))
         fail(x, code, oneid_result_text(r));
     if (x->o.on_answer)
         x->o.on_answer(x->o.ctx);
@@ -140,14 +164,18 @@ static void ask_history(struct exporter *x, struct request_slot *s, uint64_t per
 
 static void ask_members(struct exporter *x, const char *cursor)
 {
-    const char *field = x->last;
+    const struct names own = {{x->last}, .n = 1},
+                       *fields = x->o.counter ? &x->statements.listed : &own;
+    if (x->o.counter && !cursor)
+        x->progress.people = 0;
     x->next_member = 0;
     x->n_members = 0;
     x->has_members = false;
     struct oneid_client *c = x->o.client(x->o.ctx);
     start(x, &x->listing,
           x->is_late ? oneid_list(c, x->expr, cursor, PAGE_MEMBERS, 0)
-                     : audited_export(c, x->o.job, x->expr, &field, 1, cursor, PAGE_MEMBERS));
+                     : audited_export(c, x->o.job, x->expr, fields->names, fields->n, cursor,
+                                      PAGE_MEMBERS));
 }
 
 static bool is_late_member(const struct exporter *x, one_id member)
@@ -183,6 +211,15 @@ static bool take_members(struct exporter *x, const struct oneid_result *r)
     return true;
 }
 
+static void ask_statement(struct exporter *x, struct walk *w, size_t row)
+{
+    oneid_result_free(w->page);
+    w->page = oneid_result_copy(x->listing.result);
+    w->values = oneid_result_rows(w->page)->rows[row]->values;
+    start(x, &w->history,
+          client_ask_statement_rows(x->o.client(x->o.ctx), w->member, x->o.counter));
+}
+
 static void begin_walks(struct exporter *x, struct buf *out)
 {
     const struct oneid_result *r = x->listing.result;
@@ -190,20 +227,27 @@ static void begin_walks(struct exporter *x, struct buf *out)
         return;
     if (!x->first) {
         x->progress.first = x->first = oneid_result_copy(r);
-        export_write_head(out, &x->layout.plan);
+        if (x->o.by)
+            start(x, &x->counting, oneid_count(x->o.client(x->o.ctx), x->expr, 0));
+        else
+            export_write_head(out, x->o.counter ? &x->statements.plan : &x->layout.plan);
     }
-    while (x->n_walks < WALKS_MAX && x->next_member < x->n_members && !has_failed(x)) {
+    size_t most = x->o.by ? WALKS_MAX : HISTORY_WALKS;
+    while (x->n_walks < most && x->next_member < x->n_members && !has_failed(x)) {
         struct walk *w = &x->walks[(x->oldest + x->n_walks++) % WALKS_MAX];
         w->member = x->members[x->next_member++];
         x->progress.people++;
         x->progress.late += x->is_late;
-        ask_history(x, &w->history, w->member, FIRST_ITEMS, NULL);
+        if (x->o.counter)
+            ask_statement(x, w, x->next_member - 1);
+        else
+            ask_history(x, &w->history, w->member, FIRST_ITEMS, NULL);
     }
     if (x->next_member < x->n_members)
         return;
     if (*oneid_result_cursor(r)) {
         ask_members(x, oneid_result_cursor(r));
-    } else if (x->n_walks == 0 && !x->is_late && x->progress.people > 0) {
+    } else if (x->n_walks == 0 && !x->is_late && x->progress.people > 0 && !x->o.counter) {
         x->is_late = true;
         ask_members(x, NULL);
     }
@@ -339,6 +383,22 @@ static bool write_items(struct exporter *x, const struct walk *w,
     return true;
 }
 
+/* False: it has failed, or `out` is full. */
+static bool write_statement(struct exporter *x, const struct walk *w,
+                            const struct oneid_profile *profile, struct buf *out)
+{
+    struct export_id_list ids[EXPORT_NAMESPACES_MAX] = {0};
+    const struct statements_person p = {oneid_result_one_id(w->history.result),
+                                        client_statement_rows(w->history.result), w->values, ids};
+    struct error err;
+    if (out->len >= TEXT_BYTES)
+        return false;
+    arena_reset(&x->ids);
+    if (profile && !export_take_ids(ids, x->o.plan, profile, &x->ids))
+        return fail(x, ONEID_ERR_NOMEM, "out of memory");
+    return statements_take(&x->statements, &p, out, &err) == ERR_OK || fail_with(x, &err);
+}
+
 /* Writes a page of the oldest walk. True: that walk has ended. */
 static bool advance(struct exporter *x, struct buf *out)
 {
@@ -348,8 +408,10 @@ static bool advance(struct exporter *x, struct buf *out)
         return false;
     const struct oneid_history_page *page = oneid_result_history(w->history.result);
     const struct oneid_profile *p = needs_profile ? oneid_result_profile(w->profile.result) : NULL;
-    bool is_shown =
-        page && (!x->o.plan->consent || oneid_profile_has_consent(p, x->o.plan->consent));
+    bool consents = !x->o.plan->consent || oneid_profile_has_consent(p, x->o.plan->consent);
+    bool is_shown = page && consents;
+    if (x->o.counter && consents && !write_statement(x, w, p, out))
+        return false;
     if (is_shown && !write_items(x, w, page, p, out))
         return false;
     assert(x->kin.asked == 0);
@@ -378,6 +440,9 @@ enum exporter_state exporter_step(struct exporter *x, struct buf *out)
     if (!has_failed(x) && out->len >= TEXT_BYTES)
         return EXPORTER_IS_FULL;
     assert(x->open > 0 || x->n_walks == 0 || has_failed(x));
+    struct error err;
+    if (x->open == 0 && !has_failed(x) && statements_finish(&x->statements, &err) != ERR_OK)
+        fail_with(x, &err);
     return x->open > 0 ? EXPORTER_WAITS : EXPORTER_ENDED;
 }
 
@@ -395,6 +460,17 @@ static enum error_code narrow(struct exporter *x, struct error *err)
     return ERR_OK;
 }
 
+static enum error_code plan(struct exporter *x, struct error *err)
+{
+    if (!x->o.counter)
+        return export_layout_init(&x->layout, &x->o, err) ? err->code : narrow(x, err);
+    if (x->o.event)
+        return error_set(err, ERR_USAGE, "statement: it does not go with a history; export twice");
+    x->expr = strdup(x->o.expr);
+    return x->expr ? statements_init(&x->statements, &x->o, x->written, &x->progress, err)
+                   : error_set(err, ERR_NOMEM, "out of memory");
+}
+
 enum error_code exporter_open(const struct exporter_options *o, struct exporter **out,
                               struct error *err)
 {
@@ -404,8 +480,7 @@ enum error_code exporter_open(const struct exporter_options *o, struct exporter 
         return error_set(err, ERR_NOMEM, "out of memory");
     x->o = *o;
     x->seed = (uint64_t)clock_wall_us();
-    if (export_layout_init(&x->layout, o, err) || narrow(x, err) ||
-        written_open(&x->written, err)) {
+    if (written_open(&x->written, err) || plan(x, err)) {
         exporter_close(x);
         return err->code;
     }
@@ -423,6 +498,24 @@ const struct exporter_progress *exporter_progress(const struct exporter *x)
     return &x->progress;
 }
 
+void exporter_emit_report(struct emit *e, const struct exporter_progress *p)
+{
+    emit_object(e, NULL);
+    emit_unsigned(e, "read", p->people);
+    emit_unsigned(e, "count", p->table ? p->people : p->members);
+    if (p->table) {
+        table_emit_rows(e, p->table);
+        emit_unsigned(e, "in_flight_merges", result_totals(p->first).in_flight_merges);
+    }
+    if (p->table && p->note[0]) {
+        struct buf notes = {0};
+        buf_put_bytes(&notes, bytes_of_str(p->note));
+        codes_emit_list(e, "notes", buf_bytes(&notes));
+        buf_free(&notes);
+    }
+    emit_end(e);
+}
+
 void exporter_close(struct exporter *x)
 {
     if (!x)
@@ -430,7 +523,10 @@ void exporter_close(struct exporter *x)
     for (struct walk *w = x->walks; w < x->walks + WALKS_MAX; w++) {
         clear(&w->history);
         clear(&w->profile);
+        oneid_result_free(w->page);
     }
+    statements_close(&x->statements);
+    clear(&x->counting);
     clear(&x->listing);
     clear(&x->noting);
     clear(&x->kin.other);

@@ -26,7 +26,7 @@ static const struct parameter {
 } PARAMETERS[] = {
     /* clang-format off */
     ROW(key, TEXT) ROW(expr, TEXT) ROW(cursor, TEXT) ROW(format, TEXT) ROW(next, TEXT)
-    ROW(source, TEXT) ROW(consent, TEXT)
+    ROW(source, TEXT) ROW(consent, TEXT) ROW(statement, TEXT) ROW(counter, TEXT) ROW(progress, FLAG)
     ROW(class, TEXT) ROW(fields, LIST) ROW(ids, LIST) ROW(by, LIST) ROW(include, LIST)
     ROW(exclude, LIST) ROW(limit, LIMIT) ROW(raw, FLAG) ROW(counts, FLAG) ROW(event, LIST)
     ROW(job, TEXT) ROW(tag, TEXT) ROW(untag, TEXT) ROW(segments, LIST)

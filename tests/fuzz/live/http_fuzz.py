@@ -90,6 +90,8 @@ def parameters_for(r, method, pattern):
     if pattern == "/v1/automations/{name}":
         definition = {"when": expr, "control": 10, "steps": [{"name": "gift", "add": {"points": 1}}]}
         return {"PUT": definition, "GET": {"days": 3, "of": "order.amount"}}.get(method, {})
+    if pattern == "/v1/points/report":
+        return {"expr": expr, "counter": "points", "by": r.choice(["month,city", "day"]), "progress": r.random() < 0.5}
     if pattern == "/v1/watch":
         return {"fields": "city", **by_end["watch"]}
     return by_end.get(pattern.rsplit("/", 1)[1], {})
@@ -272,7 +274,7 @@ def run(seconds, seed):
     url = f"http://127.0.0.1:{receiver.server_port}/hooks/"
     targets = json.dumps([{"url": url, "networks": ["127.0.0.1"]}])
     c = Cluster(nodes=1, shards=2, gateways=1, sources={"test": (KEY, ALL_RIGHTS, None, "assign: {guide: g1}")},
-                schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0")
+                schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0, ledger: true")
                 .replace("traits:", "traits:\n  - {name: guide, type: enum}")
                 .replace("category: enum", "category: enum, guide: enum"),
                 sections=f"accounts: ./accounts.yml\nwebhook_targets: {targets}",

@@ -1,13 +1,17 @@
 /* export: members and chosen fields, page by page, in bounded memory. The next page is requested
  * before the current one is written. A new file appears only when it is complete. Standard output,
  * or a file that --cursor continues, always ends on a page boundary, and the cursor of the next
- * page is reported. An export with --history has no cursor. */
+ * page is reported. An export with --history or --statement has no cursor.
+ *
+ * points-report is an export of statements that prints only their sums. */
 #include "export.h"
 
 #include "audit/job_end.h"
 #include "commands.h"
+#include "health/ticker.h"
 #include "interrupt.h"
 #include "other_case.h"
+#include "table.h"
 
 #include <cluster/schema_version.h>
 #include <exporter/exporter.h>
@@ -55,6 +59,9 @@ struct export
     bool is_misused;       /* an option does not fit the schema */
     uint64_t written;
     msec_t began_ms, shown_ms;
+    const struct names *by; /* these three: of points-report */
+    struct table_form form;
+    struct ticker *ticker;
 };
 
 static void fail(struct export *x, const char *text)
@@ -65,6 +72,11 @@ static void fail(struct export *x, const char *text)
 }
 
 /* --- the plan --- */
+
+static bool uses_exporter(const struct options *o)
+{
+    return o->history || o->counter;
+}
 
 static bool ends_with(const char *path, const char *ending)
 {
@@ -81,6 +93,9 @@ static const char *find_conflict(const struct options *o)
         return "--history: stale replicas may disagree about a merge; leave --stale out";
     if (o->history && o->cursor)
         return "--cursor: an export with --history cannot be continued; begin it again";
+    if (o->counter && (o->stale || o->cursor))
+        return "--statement: it reads each member once, from the leaders; leave --stale and "
+               "--cursor out";
     return o->lines && !o->history ? "--lines: name their event, as in --history order" : NULL;
 }
 
@@ -174,7 +189,7 @@ static void show_progress(struct export *x, bool last)
     x->shown_ms = now;
     double seconds = (double)(now - x->began_ms) / 1000;
     (void)fprintf(stderr, "\r%" PRIu64 " %s, %.0f/s%s", x->written,
-                  x->o->history ? "rows" : "members",
+                  uses_exporter(x->o) ? "rows" : "members",
                   (double)x->written / (seconds > 0 ? seconds : 0.001), last ? "\n" : "");
 }
 
@@ -264,6 +279,16 @@ static void mark_incomplete(struct export *x)
         x->out);
 }
 
+static void print_report(const struct export *x, const struct exporter_progress *p)
+{
+    struct emit e;
+    emit_init(&e, stdout);
+    if (x->form.format == TABLE_JSON)
+        exporter_emit_report(&e, p);
+    else
+        table_print(&x->form, p->table, SIZE_MAX, NULL);
+}
+
 static void drive(struct export *x, struct exporter *e)
 {
     const struct exporter_progress *p = exporter_progress(e);
@@ -276,7 +301,14 @@ static void drive(struct export *x, struct exporter *e)
         else if (settle(x))
             x->written = p->rows;
         show_progress(x, state == EXPORTER_ENDED);
+        if (p->members)
+            ticker_say(x->ticker, "%" PRIu64 " of %" PRIu64 " members", p->people, p->members);
     }
+    ticker_hush(x->ticker);
+    if (p->note[0])
+        complain("warning: %s", p->note);
+    if (p->table)
+        print_report(x, p);
     x->at_end = p->code == ONEID_OK;
     x->is_lost = p->code == ONEID_ERR_TOO_OLD;
     x->unchecked = p->unchecked;
@@ -287,7 +319,7 @@ static void drive(struct export *x, struct exporter *e)
         x->uncertain = result_totals(p->first).in_flight_merges;
         return;
     }
-    if (p->first)
+    if (p->first && !x->by)
         mark_incomplete(x);
     if (p->code != ONEID_ERR_CANCELLED)
         complain_code(p->code, p->text);
@@ -299,6 +331,8 @@ static void export_events(struct export *x, const struct cluster_config *config)
     struct error err;
     struct exporter_options o = {.expr = x->expr,
                                  .event = x->o->history,
+                                 .counter = x->o->counter,
+                                 .by = x->by,
                                  .has_lines = x->o->lines,
                                  .plan = &x->plan,
                                  .schema = &config->schema,
@@ -327,8 +361,11 @@ static void run_histories(struct export *x)
     if (is_denied && x->session.config)
         export_events(x, x->session.config);
     else if (is_denied)
-        complain("--history: this key may not read the schema; give a cluster file with -c in "
-                 "place of --router");
+        complain("--%s: this key may not read the schema; give a cluster file with -c in "
+                 "place of --router",
+                 x->by           ? "counter"
+                 : x->o->counter ? "statement"
+                                 : "history");
     else if (!live)
         complain_code(oneid_result_code(r), oneid_result_text(r));
     else if (schema_version_open_with_steps(live->version, bytes_of_str(live->text),
@@ -359,9 +396,9 @@ static int conclude(struct export *x)
                  x->uncertain);
     if (x->at_end && !x->failed)
         return keep_file(x);
-    if (interrupted())
+    if (interrupted() && !x->by)
         complain("interrupted after %" PRIu64 " %s", x->written,
-                 x->o->history ? "rows" : "members");
+                 uses_exporter(x->o) ? "rows" : "members");
     if (x->replaces)
         complain("%s was not written", x->o->out);
     else if (x->cursor && !x->is_lost)
@@ -424,7 +461,7 @@ static void tell_merges_since(const struct export *x, int64_t before, int64_t un
         complain("note: %" PRIu64 " events look like many others, so a merge or an unlink during "
                  "the export may have doubled some; give events a key or their exact time",
                  x->unchecked);
-    if (now > before && !x->o->history)
+    if (now > before && !uses_exporter(x->o))
         complain("note: %" PRId64 " merges happened during the export: so many rows at most repeat "
                  "identities or values of another row",
                  now - before);
@@ -445,16 +482,17 @@ static int run(struct export *x)
     int64_t merges = count_merges(x);
     int64_t undo_ms = merges >= 0 && x->o->history ? find_newest_undo(x) : 0;
     do {
-        if (x->o->history)
+        if (uses_exporter(x->o))
             run_histories(x);
         else
             run_pages(x);
     } while (begin_again(x));
     tell_merges_since(x, merges, undo_ms);
-    if (x->at_end && x->written == 0 && !x->o->cursor)
+    if (x->at_end && (x->by ? x->people : x->written) == 0 && !x->o->cursor)
         other_case_tell(x->o, x->session.client);
     rc = conclude(x);
-    job_end_send(x->session.client, &x->job, x->o->history ? x->people : x->written, rc == EXIT_OK);
+    job_end_send(x->session.client, &x->job, uses_exporter(x->o) ? x->people : x->written,
+                 rc == EXIT_OK);
     return rc;
 }
 
@@ -490,6 +528,9 @@ static const struct command_option EXPORT_OPTIONS[] = {
     OPTION_ONCE("history", "EVENT", history,
                 "a row for each such event of the members, net of refunds: order"),
     OPTION_FLAG("lines", lines, "with --history: a row for each line of these events"),
+    OPTION_ONCE("statement", "COUNTER", counter,
+                "a row for each change of this counter: points\n"
+                "Then --fields chooses among the records' fields: order.shop"),
     OPTION_ONCE("consent", "NAME", consent,
                 "only members with this consent; it is tested again for each page\n"
                 "It leaves out the numbers and addresses that they have given up"),
@@ -509,3 +550,37 @@ static const struct command_option EXPORT_OPTIONS[] = {
 COMMAND(EXPORT_COMMAND, "export", "EXPR",
         "Export matching members or their orders, as JSON lines or CSV", .run = run_export,
         .n_args = 1, .options = EXPORT_OPTIONS);
+
+/* --- points-report --- */
+
+static int run_points_report(const struct options *o)
+{
+    struct names by = {0};
+    struct export x = {.o = o, .expr = o->args[0], .by = &by};
+    int rc = table_choose_form(o, &x.form);
+    if (rc == EXIT_OK && !names_split(&x.names, o->by, by.names, NAMES_MAX, &by.n)) {
+        complain("--by: expected names with commas between them");
+        rc = EXIT_USAGE;
+    }
+    x.ticker = ticker_open("points-report");
+    if (rc == EXIT_OK)
+        rc = run(&x);
+    ticker_close(x.ticker);
+    session_close(&x.session);
+    arena_close(&x.names);
+    return rc;
+}
+
+static const struct command_option POINTS_REPORT_OPTIONS[] = {
+    {{OPTION_ROW("counter", ARGUMENT_TEXT_ONCE, counter)},
+     "NAME",
+     "a counter with a ledger: points, or a coupon",
+     "--counter is missing; name one, as in --counter points"},
+    OPTION_ONCE("by", "A,B,...", by,
+                "up to 4 of: year, month, day; a record's field: order.shop;\n"
+                "a member's trait: store. A report has at most 50,000 groups"),
+    OPTIONS_END};
+COMMAND(POINTS_REPORT_COMMAND, "points-report", "EXPR",
+        "Add up the points that were given, spent and expired, and are owed",
+        .run = run_points_report, .n_args = 1, .options = POINTS_REPORT_OPTIONS,
+        .shared = TABLE_OPTIONS);

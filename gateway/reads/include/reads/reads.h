@@ -68,6 +68,7 @@ void reads_undo(struct exchange *x);
 
 /* --- export.c --- */
 void reads_export(struct exchange *x);
+void reads_points_report(struct exchange *x);
 extern const struct module EXPORT_MODULE;
 
 /* --- openapi.c --- */

@@ -1,18 +1,22 @@
 /* Exports the events of a segment's members (docs/reference/exports.md#orders). It lists the
  * members, and reads the histories of some of them ahead. It never waits: the caller polls the
- * client, on the same thread. Times are in the zone of clock_set_timezone. */
+ * client, on the same thread. Times are in the zone of clock_set_timezone.
+ *
+ * With `counter` it reads statements instead (docs/reference/points-report.md). */
 #ifndef EXPORTER_EXPORTER_H
 #define EXPORTER_EXPORTER_H
 
 #include <audit/calls.h>
 #include <cluster/schema.h>
-#include <formats/export.h>
+#include <formats/table.h>
 
 /* The exporter keeps all pointers. */
 struct exporter_options {
     const char *expr, *event;
+    const char *counter;            /* in place of `event` */
+    const struct names *by;         /* with `counter`: no rows, but a table with these keys */
     bool has_lines;                 /* a row for each line */
-    const struct export_plan *plan; /* without fields */
+    const struct export_plan *plan; /* with `event` it has no fields */
     const struct schema *schema;
     struct audited_job *job;                   /* the caller ends it */
     struct oneid_client *(*client)(void *ctx); /* for one call */
@@ -35,6 +39,10 @@ struct exporter_progress {
     uint64_t unchecked;    /* events with too many twins, which a merge may have doubled */
     enum oneid_code code;  /* the first error */
     char text[240];
+    /* With `counter`. */
+    uint64_t members;                /* about so many will be read */
+    const struct oneid_table *table; /* with `by`, at a good end */
+    char note[160];                  /* empty: none */
 };
 
 struct exporter;
@@ -47,6 +55,8 @@ enum exporter_state exporter_step(struct exporter *x, struct buf *out);
 /* Fails the export. Step until it has ended. */
 void exporter_cancel(struct exporter *x);
 const struct exporter_progress *exporter_progress(const struct exporter *x);
+/* Writes a report's progress as an object, with the table if there is one. */
+void exporter_emit_report(struct emit *e, const struct exporter_progress *p);
 /* No call may be open. Accepts NULL. */
 void exporter_close(struct exporter *x);
 

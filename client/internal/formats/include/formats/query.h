@@ -14,9 +14,10 @@ struct query {
     const char *key, *expr, *cursor, *format, *next, *class, *encoding, *sort, *source;
     struct names fields, ids, by, include, exclude, event, measure;
     const char *job, *tag, *untag, *consent, *of, *during, *where, *history;
+    const char *statement, *counter;
     struct names segments; /* not split at commas */
     uint32_t limit, days;  /* 1 to QUERY_LIMIT_MAX */
-    bool raw, counts, excel, bom, ascending, lines;
+    bool raw, counts, excel, bom, ascending, lines, progress;
     const char *text, *action, *other, *to, *ref, *token, *reason, *ticket;
     struct names leaves; /* not split at commas */
     bool force, forever, dry_run, leave_out;

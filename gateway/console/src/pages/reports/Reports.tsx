@@ -16,6 +16,7 @@ import { type CohortDraft, Cohorts } from './Cohorts';
 import { type FlowDraft, Flows } from './Flows';
 import { Funnel, type FunnelDraft } from './Funnel';
 import { type Audience, exprOf } from './inputs';
+import { Points } from './Points';
 import { Report, type ReportDraft } from './Report';
 import './reports.css';
 import { type RfmDraft, RfmGrid } from './RfmGrid';
@@ -33,6 +34,7 @@ const t = texts({
   report: ['Report', '分组报表'],
   trend: ['Trend', '趋势'],
   flows: ['Flows', '阶段流转'],
+  points: ['Points', '积分'],
   traits: ['Computed traits', '标签工厂'],
   needsOrders: ['This needs an event “order” that is counted.', '需要带计数指标的“order”事件。'],
   needsMoney: ['This needs the orders’ summed amount.', '需要订单金额的合计指标。'],
@@ -40,7 +42,7 @@ const t = texts({
   lacks: ['The schema lacks it, or it is hidden from your account.', '数据模型中没有该项，或您的账号无权查看。'],
 });
 
-const TABS = ['sales', 'cohorts', 'funnel', 'rfm', 'report', 'trend', 'flows', 'traits'] as const;
+const TABS = ['sales', 'cohorts', 'funnel', 'rfm', 'report', 'trend', 'flows', 'points', 'traits'] as const;
 /** The catalogue has today's date, and others may change definitions. */
 const REFRESH_MS = 300_000;
 
@@ -104,6 +106,7 @@ export default function Reports({ parts }: PageProps): JSX.Element {
     const shared = { catalogue, audience, onAudience: setAudience };
     if (tab === 'trend') return <Trend {...shared} {...draftOf('trend')} />;
     if (tab === 'flows') return <Flows {...shared} {...draftOf('flows')} />;
+    if (tab === 'points') return <Points {...shared} />;
     if (tab === 'traits') return <Traits catalogue={catalogue} onChange={load.reload} onReport={showReport} />;
     if (tab === 'report') return <Report {...shared} {...draftOf('report')} />;
     if (tab === 'funnel') {

@@ -1,0 +1,53 @@
+/* Turns members' statements into the rows of an export, or adds them up for a report. Each person
+ * is included once, however often the statement comes. */
+#ifndef EXPORTER_STATEMENTS_H
+#define EXPORTER_STATEMENTS_H
+
+#include <base/iso_time.h>
+#include <exporter/exporter.h>
+#include <exporter/points_sums.h>
+#include <exporter/written.h>
+
+/* A record's field, a period, or else one of the listing's fields. */
+struct statements_column {
+    name_id event, field;
+    size_t listed;                   /* the place of the listing's field */
+    size_t date_len;                 /* of a period: so much of the date names it */
+    char text[2 * NAME_MAX_LEN + 2]; /* room for its head, its field in the listing, or a number */
+};
+
+/* Zero it first. */
+struct statements {
+    struct export_plan plan;
+    struct names listed; /* the fields to ask the listing for */
+    struct statements_column columns[NAMES_MAX];
+    size_t n_columns;
+    struct points_sums *sums; /* NULL: it is an export */
+    struct exporter_progress *progress;
+    struct written *written; /* for each person, a place in the file */
+    int fd;                  /* open if `written` is set */
+    uint64_t file_bytes;
+    msec_t began_ms;
+    struct iso_text day; /* of the row at hand */
+    struct buf saved;
+    struct arena arena;
+};
+
+struct statements_person {
+    uint64_t one_id;
+    struct bytes packed;              /* StatementRows */
+    const struct oneid_value *values; /* of `listed` */
+    const struct export_id_list *ids; /* as in export_write_page */
+};
+
+/* Keeps all pointers. Errors as in exporter_open. */
+enum error_code statements_init(struct statements *s, const struct exporter_options *o,
+                                struct written *written, struct exporter_progress *progress,
+                                struct error *err);
+void statements_close(struct statements *s);
+enum error_code statements_take(struct statements *s, const struct statements_person *p,
+                                struct buf *out, struct error *err);
+/* Gives the progress its table, if it is a report. */
+enum error_code statements_finish(struct statements *s, struct error *err);
+
+#endif
