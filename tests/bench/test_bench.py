@@ -318,6 +318,10 @@ class RunTest(unittest.TestCase):
                     "CPU of an ad hoc top over 9,000 lines, to the baseline", "rate with 20 idle automations, to none")
 
     @long_only
+    def test_points_gives_rows(self):
+        self.expect(self.run_bench("--only", "points"), "report of points", "CPU of a count by a kept level")
+
+    @long_only
     def test_grouped_gives_rows(self):
         self.expect(self.run_bench("--only", "grouped"), "first import with --group", "  CPU of the node")
 
