@@ -54,6 +54,18 @@ notes_of(struct builder *b, Oneid__V1__SidebarNote *const *from, size_t n)
     return POINTERS_TO(b, to, n);
 }
 
+static const struct oneid_sidebar_coupon *const *
+coupons_of(struct builder *b, Oneid__V1__SidebarCoupon *const *from, size_t n)
+{
+    struct oneid_sidebar_coupon *to = builder_array(b, n, sizeof *to);
+    for (size_t i = 0; to && i < n; i++)
+        to[i] = (struct oneid_sidebar_coupon){text_of(b, from[i]->name), from[i]->amount,
+                                              from[i]->last_day.len ? text_of(b, from[i]->last_day)
+                                                                    : NULL,
+                                              (double)from[i]->value / DECIMAL_ONE};
+    return POINTERS_TO(b, to, n);
+}
+
 static enum error_code take_histories(struct builder *b, const Oneid__V1__Sidebar *from,
                                       struct arena *scratch, struct oneid_sidebar *out)
 {
@@ -108,7 +120,10 @@ static enum error_code read_sidebar(struct oneid_result *out, const struct respo
         .failed_fields = notes_of(b, from->failed_fields, from->n_failed_fields),
         .n_failed_fields = from->n_failed_fields,
         .failed_segments = notes_of(b, from->failed_segments, from->n_failed_segments),
-        .n_failed_segments = from->n_failed_segments};
+        .n_failed_segments = from->n_failed_segments,
+        .has_coupons = from->has_coupons,
+        .coupons = coupons_of(b, from->coupons, from->n_coupons),
+        .n_coupons = from->n_coupons};
     return take_packed(b, from, scratch, &out->sidebar);
 }
 

@@ -76,6 +76,8 @@ static const struct route ROUTES[] = {
     {"POST", "/v1/people/statement", SOURCE_STATEMENT, people_statement, 0, NULL, NULL},
     {"POST", "/v1/people/reveal", SOURCE_REVEAL, people_reveal, 0, NULL, NULL},
     {"POST", "/v1/people/adjust", SOURCE_ADJUST, people_adjust, 0, NULL, NULL},
+    {"POST", "/v1/people/redeem", SOURCE_REDEEM, people_redeem, 0, NULL, NULL},
+    {"GET", "/v1/coupons", SOURCE_READ, reads_coupons, 0, NULL, NULL},
     {"POST", "/v1/people/preview", SOURCE_PREVIEW, people_preview, 0, NULL, NULL},
     {"POST", "/v1/people/unlink", SOURCE_UNLINK, people_unlink, 0, NULL, NULL},
     {"POST", "/v1/people/link", SOURCE_LINK, people_link, 0, NULL, NULL},

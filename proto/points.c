@@ -18,14 +18,14 @@ static int32_t take_day(struct reader *r)
 
 /* --- bookings --- */
 
-enum { IS_SPEND = 1, HAS_DAYS = 2, IS_PAID = 4 };
+enum { IS_SPEND = 1, HAS_DAYS = 2, IS_PAID = 4, IS_NOT_VALID = 8 };
 
 void booking_put(struct buf *out, const struct booking *b)
 {
     bool has_days = b->pending_days || b->last_day;
     buf_put_u32(out, b->counter);
     buf_put_u8(out, (uint8_t)((b->is_spend ? IS_SPEND : 0) | (has_days ? HAS_DAYS : 0) |
-                              (b->is_paid ? IS_PAID : 0)));
+                              (b->is_paid ? IS_PAID : 0) | (b->is_not_valid ? IS_NOT_VALID : 0)));
     buf_put_zigzag(out, b->amount);
     if (has_days) {
         buf_put_zigzag(out, b->pending_days);
@@ -41,10 +41,12 @@ bool booking_next(struct reader *r, struct booking *out)
     uint8_t flags = reader_u8(r);
     out->is_spend = flags & IS_SPEND;
     out->is_paid = flags == IS_PAID;
+    out->is_not_valid = flags == (IS_SPEND | IS_NOT_VALID);
     out->amount = reader_zigzag(r);
     out->pending_days = flags & HAS_DAYS ? (uint32_t)take_day(r) : 0;
     out->last_day = flags & HAS_DAYS ? take_day(r) : 0;
-    r->ok = r->ok && (flags <= HAS_DAYS || out->is_paid) && out->pending_days <= BOOKING_DAY_MAX;
+    r->ok = r->ok && (flags <= HAS_DAYS || out->is_paid || out->is_not_valid) &&
+            out->pending_days <= BOOKING_DAY_MAX;
     bool may_spend = out->amount < 0 && out->amount >= -BOOKING_AMOUNT_MAX;
     r->ok = r->ok && out->counter != 0 &&
             (out->is_spend || out->is_paid ? may_spend : out->amount != 0);

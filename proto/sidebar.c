@@ -32,8 +32,9 @@ struct sidebar_section sidebar_section_of(struct bytes field)
 {
     static const char *const WORDS[] = {[SIDEBAR_SEGMENTS] = "segments",
                                         [SIDEBAR_HISTORY] = "history",
-                                        [SIDEBAR_STATEMENT] = "statement"};
-    for (enum sidebar_section_kind kind = SIDEBAR_SEGMENTS; kind <= SIDEBAR_STATEMENT; kind++) {
+                                        [SIDEBAR_STATEMENT] = "statement",
+                                        [SIDEBAR_COUPONS] = "coupons"};
+    for (enum sidebar_section_kind kind = SIDEBAR_SEGMENTS; kind <= SIDEBAR_COUPONS; kind++) {
         struct sidebar_section s = {.kind = kind};
         if (!begins_with(field, WORDS[kind]))
             continue;

@@ -157,6 +157,8 @@ static void note_error(struct batch *b, size_t position, enum oneid_code code, c
         r.code = "not_found";
     } else if (code == ONEID_ERR_TOO_OLD) {
         r.code = "too_old";
+    } else if (code == ONEID_ERR_NOT_VALID) {
+        r.code = "not_valid";
     } else if (code == ONEID_ERR_SHORT) {
         r.code = "short";
         /* A write key may be public, and a refused spend is free. */

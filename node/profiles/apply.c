@@ -720,7 +720,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
             erase_mark_files(m);
     }
     if (!find_profile(&a) || !load_content(&a) || is_answered(&a) ||
-        (c->is_adjustment && apply_stops_adjustment(&a)) || is_stopped_early(&a))
+        ((c->is_adjustment || c->is_trial) && apply_stops_adjustment(&a)) || is_stopped_early(&a))
         return;
     if (enrols_known_person(&a)) {
         apply_keep_enrolment(&a);

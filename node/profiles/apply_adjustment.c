@@ -1,4 +1,5 @@
-/* An adjustment takes effect whole, or is refused. These tests write nothing. */
+/* An adjustment takes effect whole, or is refused. These tests write nothing. From RULES_COUPONS,
+ * routers also send the trial of a redemption here. */
 #include "apply_internal.h"
 #include "effect.h"
 #include "points.h"

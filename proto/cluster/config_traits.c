@@ -22,11 +22,12 @@
  * @key pending_from (event): With `earned`, `pending_days` count from the first version of an order
  * that earns.
  * @key pending_days (0): New points cannot be spent for 0 to {PENDING_DAYS_MAX} days. It must be
- * less than 28 for each month of `expires`. */
+ * less than 28 for each month of `expires`, or less than its `days`.
+ * @key coupon: Makes a counter with `min: 0` a [coupon or a reward](docs/reference/coupons.md). */
 static const struct config_key TRAIT_KEYS[] = {
-    {"name", true},      {"type", true},     {"merge", false},       {"sources", false},
-    {"min", false},      {"expires", false}, {"ledger", false},      {"pending_days", false},
-    {"birthday", false}, {"search", false},  {"pending_from", false}};
+    {"name", true},      {"type", true},     {"merge", false},        {"sources", false},
+    {"min", false},      {"expires", false}, {"ledger", false},       {"pending_days", false},
+    {"birthday", false}, {"search", false},  {"pending_from", false}, {"coupon", false}};
 enum { N_TRAIT_KEYS = sizeof TRAIT_KEYS / sizeof *TRAIT_KEYS };
 
 static const char *const TYPE_WORDS[] = {
@@ -123,17 +124,28 @@ static void check_merge(struct config_node n, const struct schema_trait *t)
                           "expected no 'sources': only merge by source_priority uses them"));
 }
 
-static struct schema_expiry read_expiry(struct config_node n)
+static struct schema_expiry read_expiry(struct config_node n, struct schema *s)
 {
     /* @keys traits[].expires
      * @key months: Points are valid this long from the event's `ts`.
-     * @key at (`day`): They then last until the end of the `day`, `month_end` or `year_end`. */
-    static const struct config_key KEYS[] = {{"months", true}, {"at", false}};
+     * @key at (`day`): They then last until the end of the `day`, `month_end` or `year_end`.
+     * @key days: Replaces `months` and `at`: 1 to {EXPIRY_MONTHS_MAX} days, with the event's day.
+     */
+    static const struct config_key KEYS[] = {{"months", false}, {"at", false}, {"days", false}};
     static const char *const ENDS[] = {
         [EXPIRY_DAY] = "day", [EXPIRY_MONTH_END] = "month_end", [EXPIRY_YEAR_END] = "year_end"};
     struct schema_expiry e = {0};
     if (!config_map(n, KEYS, sizeof KEYS / sizeof *KEYS))
         return e;
+    struct config_node days = config_get(n, "days");
+    if (config_exists(days) && config_count(n) == 1) {
+        s->loyalty_key = "a schema with an expiry in 'days'";
+        return (struct schema_expiry){(uint32_t)config_int(days, 1, EXPIRY_MONTHS_MAX, 1),
+                                      EXPIRY_IN_DAYS};
+    }
+    if ((config_exists(days) || !config_exists(config_get(n, "months"))) && config_doc_ok(n.doc))
+        config_fail(
+            n, CODED(schema_expiry_unit, "expected the key 'months', or the key 'days' alone"));
     e.months = (uint32_t)config_int(config_get(n, "months"), 1, EXPIRY_MONTHS_MAX, 1);
     e.at = (enum expiry_at)config_choice(config_get(n, "at"), ENDS, sizeof ENDS / sizeof *ENDS,
                                          EXPIRY_DAY);
@@ -151,14 +163,14 @@ static struct config_node counter_key(struct config_node n, const struct schema_
     return value;
 }
 
-static void read_counter(struct config_node n, struct schema_trait *t)
+static void read_counter(struct config_node n, struct schema_trait *t, struct schema *s)
 {
     struct config_node min = counter_key(n, t, "min");
     if (config_int(min, INT32_MIN, INT32_MAX, 0) != 0)
         config_fail(min,
                     CODED(schema_minimum_not_zero, "expected 0: a balance has no other minimum"));
     t->has_min = config_exists(min);
-    t->expires = read_expiry(counter_key(n, t, "expires"));
+    t->expires = read_expiry(counter_key(n, t, "expires"), s);
     t->has_ledger = config_bool(counter_key(n, t, "ledger"), false);
 }
 
@@ -178,12 +190,12 @@ static void read_pending(struct config_node n, struct schema_trait *t, struct sc
     s->programme_key = "a schema with the key 'pending_days'";
     t->pending_days = (uint32_t)config_int(days, 0, PENDING_DAYS_MAX, 0);
     s->has_pending = s->has_pending || t->pending_days > 0;
-    if (t->expires.months && t->pending_days >= t->expires.months * SHORTEST_MONTH &&
-        config_doc_ok(n.doc))
+    uint32_t life = t->expires.months * (t->expires.at == EXPIRY_IN_DAYS ? 1 : SHORTEST_MONTH);
+    if (life && t->pending_days >= life && config_doc_ok(n.doc))
         config_fail(days,
                     CODED(schema_pending_too_long,
                           "expected fewer than %u days: points could expire before they begin"),
-                    t->expires.months * SHORTEST_MONTH);
+                    life);
 }
 
 static void read_birthday(struct config_node n, struct schema_trait *t, struct schema *s)
@@ -220,7 +232,7 @@ static struct schema_trait read_trait(struct config_node n, struct config_names 
                           "expected another name: '%s' is a word of the segment language"),
                     t.name);
     config_read_sources(config_get(n, "sources"), &t.sources, &t.n_sources);
-    read_counter(n, &t);
+    read_counter(n, &t, s);
     read_pending(n, &t, s);
     read_birthday(config_get(n, "birthday"), &t, s);
     t.is_searched = config_read_search(n, NAME_TRAIT, t.type == TRAIT_STRING, s);

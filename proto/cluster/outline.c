@@ -30,6 +30,7 @@ static const struct {
     {"/identities/hash", " of "},
     {"/traits", " name type merge min ledger pending_days pending_from birthday search "},
     {"/traits/expires", NULL},
+    {"/traits/coupon", " event stock "},
     {"/tags", " max_per_profile "},
     {"/events/*",
      " key history_days keep_days metrics charges search passive spread carry entries "},

@@ -274,6 +274,7 @@ static void compare_trait(const struct comparing *c, const struct schema_trait *
         return;
     compare_counter(c, was, now);
     compare_birthday(c, was, now);
+    schema_compare_coupon(c, was, now);
     compare_search(c, CODED(word_trait, "trait"), now->name, was->is_searched, now->is_searched);
 }
 

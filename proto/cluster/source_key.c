@@ -3,9 +3,10 @@
 #include <sodium.h>
 
 const char *const SOURCE_RIGHT_NAMES[SOURCE_RIGHTS] = {
-    "write",   "read",    "export", "watch",    "define", "tag",   "import",    "reveal", "why",
-    "graph",   "preview", "unlink", "link",     "free",   "erase", "statement", "schema", "refused",
-    "ignored", "status",  "undo",   "automate", "adjust", "enrol", "update",    "manage", "design"};
+    "write",    "read",      "export", "watch",   "define",  "tag",    "import",
+    "reveal",   "why",       "graph",  "preview", "unlink",  "link",   "free",
+    "erase",    "statement", "schema", "refused", "ignored", "status", "undo",
+    "automate", "adjust",    "enrol",  "update",  "manage",  "design", "redeem"};
 
 bool source_name_is_valid(const char *name)
 {

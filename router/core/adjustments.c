@@ -1,6 +1,7 @@
 #include "adjustments.h"
 
 #include <cluster/adjustment.h>
+#include <proto/reason.h>
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -33,12 +34,17 @@ static enum error_code check_trait(const struct schema_trait *t, const struct gr
     return ERR_OK;
 }
 
+bool adjustments_is_redemption(const struct request *q)
+{
+    return bytes_equal(q->reason, bytes_of_str(REASON_REDEEM));
+}
+
 enum error_code adjustments_check(const struct request *q, const struct schema *schema,
                                   const struct grant *grant, struct error *err)
 {
     const struct event_message *e = q->event;
-    if (!e->profile || e->message_id.len == 0 || e->n_spends || e->is_paid || e->import ||
-        e->is_opening ||
+    if (!e->profile || e->message_id.len == 0 || (e->n_spends && !adjustments_is_redemption(q)) ||
+        e->is_paid || e->import || e->is_opening ||
         (e->event.len > 0 && !bytes_equal(e->event, bytes_of_str(ADJUSTMENT_NOTE))))
         return error_set(err, ERR_INVALID,
                          "an adjustment has a One-ID and a message id, and no spend, import or "
@@ -58,6 +64,8 @@ enum error_code adjustments_check(const struct request *q, const struct schema *
 struct event_message adjustments_event(const struct request *q, const char *by, struct buf *id)
 {
     struct event_message e = *q->event;
+    if (adjustments_is_redemption(q))
+        return e;
     adjustment_put_id(id, e.message_id,
                       &(struct adjustment){q->reason, q->ticket, bytes_of_str(by)});
     e.message_id = buf_bytes(id);
@@ -84,6 +92,11 @@ static void put_changes(struct buf *out, const struct event_message *e, const st
         const struct schema_trait *t = schema_trait_by_name(schema, e->counters[i].name);
         if (t)
             put_line(out, "%s %+" PRId64, t->name, e->counters[i].integer);
+    }
+    for (size_t i = 0; i < e->n_spends; i++) {
+        const struct schema_trait *t = schema_trait_by_name(schema, e->spends[i].name);
+        if (t)
+            put_line(out, "%s -%" PRId64, t->name, e->spends[i].integer);
     }
     for (size_t i = 0; i < schema->n_traits; i++) {
         if (changes_trait(e, bytes_of_str(schema->traits[i].name)))

@@ -13,5 +13,7 @@ struct event_message adjustments_event(const struct request *q, const char *by, 
 /* For the audit log: the person, the reason, the ticket and each change, as lines. The caller frees
  * it. NULL: no memory. */
 char *adjustments_subject(const struct request *q, const struct schema *schema);
+/* A redemption has the trial and the audit of an adjustment, but is applied as a plain spend. */
+bool adjustments_is_redemption(const struct request *q);
 
 #endif

@@ -170,7 +170,14 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
                             .age_ms = a->age_ms};
     const struct schema_trait *spent =
         a->counter ? schema_trait_by_id(schemas_current(s->schemas), a->counter) : NULL;
-    if (spent) {
+    struct error why;
+    if (spent && a->code == ERR_NOT_VALID) {
+        (void)error_set(&why, a->code,
+                        CODED(coupon_not_valid, "spend: the event does not meet the condition of "
+                                                "the coupon '%s'; send it without the coupon"),
+                        spent->name);
+        resp.text = bytes_of_str(why.msg);
+    } else if (spent) {
         resp.counter = bytes_of_str(spent->name);
         resp.balance = a->balance;
     }

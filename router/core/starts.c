@@ -163,6 +163,10 @@ static enum error_code start_adjustment(struct starts *s, struct starting *w,
 {
     struct saga_ingest *in = &w->start.in.ingest;
     struct caller *caller = w->task->caller;
+    bool redeems = adjustments_is_redemption(q);
+    if (redeems &&
+        rules_require(s->schemas->catalogue->rules, RULES_COUPONS, "a redemption", err) != ERR_OK)
+        return err->code;
     if (rules_require(s->schemas->catalogue->rules, RULES_ALLOWANCES, "an adjustment", err) !=
             ERR_OK ||
         adjustments_check(q, schemas_current(s->schemas), gate_grant(s->gate, caller), err) !=
@@ -172,13 +176,13 @@ static enum error_code start_adjustment(struct starts *s, struct starting *w,
     struct event_message event = adjustments_event(q, caller->who.source, &id);
     struct request named = *q;
     named.event = &event;
-    enum error_code rc = start_event(s, w, &named, err);
+    enum error_code rc = (redeems ? start_ingest : start_event)(s, w, &named, err);
     buf_free(&id);
     if (rc == ERR_OK && q->id.ns.len > 0)
         rc = keep_key(s, w, q, err);
     if (rc != ERR_OK)
         return rc;
-    in->is_adjustment = true;
+    in->is_adjustment = !redeems;
     in->is_trial = q->type == REQUEST_ADJUST_TRIAL;
     w->place->activity.is_event = false;
     if (!in->is_trial && event.n_counters > 0 &&

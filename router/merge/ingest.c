@@ -292,6 +292,7 @@ static void on_apply(struct saga *s, const struct reply *r)
         answer_ok(s, r);
     } else if (r->status == REPLY_REFUSED) {
         s->answer = (struct saga_answer){.code = r->error != ERR_OK ? r->error : ERR_ERASED,
+                                         .counter = r->counter,
                                          .text = saga_copy(s, r->text)};
         ingest_conclude(s, r->other);
     } else if (r->status == REPLY_ERASING) {

@@ -270,7 +270,13 @@ static enum error_code put_sidebar(struct redactor *r, const struct grant *g,
                             .failed_fields = all->failed_fields,
                             .n_failed_fields = all->n_failed_fields,
                             .failed_segments = all->failed_segments,
-                            .n_failed_segments = all->n_failed_segments};
+                            .n_failed_segments = all->n_failed_segments,
+                            .has_coupons = all->has_coupons,
+                            .coupons = all->coupons};
+    for (size_t i = 0; i < all->n_coupons; i++) {
+        if (grant_may_see(g, DATUM_TRAIT, bytes_of_binary(all->coupons[i]->name)))
+            v.coupons[v.n_coupons++] = all->coupons[i];
+    }
     enum error_code rc =
         keep_part(r, put_profile(r, g, schema, bytes_of_binary(all->profile)), &v.profile);
     if (rc == ERR_OK)

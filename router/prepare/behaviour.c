@@ -445,6 +445,8 @@ enum error_code prepare_behaviour(struct preparing *r, struct saga_ingest *out)
     if (r->version)
         r->version->v.order = b.order;
     enum error_code rc = read_values(r, &values);
+    if (rc == ERR_OK && r->schema->has_coupons)
+        prepare_judge_coupons(r, &values);
     if (rc == ERR_OK && ev->n_earn > 0 && r->key.len == 0)
         rc = prepare_earned(r, &values);
     if (rc == ERR_OK && r->version && (ev->history_days || values.n_lines > 0))

@@ -129,6 +129,12 @@ enum error_code prepare_terms(struct preparing *r, const struct event_values *va
 /* For a plain event: books its points. */
 enum error_code prepare_earned(struct preparing *r, const struct event_values *values);
 
+/* --- coupons.c --- */
+
+/* Marks each booking that spends a coupon whose condition the event fails. `values` NULL: the
+ * message has no event. */
+void prepare_judge_coupons(struct preparing *r, const struct event_values *values);
+
 /* --- exchange.c --- */
 
 /* Does a line of the message have a negative number? */

@@ -230,6 +230,14 @@ static enum error_code take_history(struct planning *p, struct bytes field, stru
     return ERR_OK;
 }
 
+static enum error_code take_coupons(struct planning *p, struct bytes field)
+{
+    if (p->rules->catalogue->rules < RULES_COUPONS)
+        return note_failed(p, field, "coupons need rules 23: run oneidctl upgrade");
+    p->query.has_coupons = true;
+    return ERR_OK;
+}
+
 static enum error_code take_section(struct planning *p, struct bytes field,
                                     const struct sidebar_section *s)
 {
@@ -237,6 +245,8 @@ static enum error_code take_section(struct planning *p, struct bytes field,
         return refuse_at(p, ERR_SYNTAX, field, s->mistake, s->expected);
     if (s->kind == SIDEBAR_HISTORY)
         return take_history(p, field, s->inside);
+    if (s->kind == SIDEBAR_COUPONS)
+        return take_coupons(p, field);
     if (s->kind == SIDEBAR_SEGMENTS)
         take_segments(p);
     else
@@ -307,7 +317,7 @@ static bool needs_query(const struct planning *p)
     const Oneid__V1__SidebarQuery *q = &p->query;
     return p->too_early.code == ERR_OK &&
            (q->n_measures || q->has_segments || q->n_histories || q->has_statement ||
-            p->answer.n_unknown_fields || p->answer.n_failed_fields);
+            q->has_coupons || p->answer.n_unknown_fields || p->answer.n_failed_fields);
 }
 
 static bool may_be_of_old_catalogue(enum error_code code)

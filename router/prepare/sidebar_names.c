@@ -4,7 +4,7 @@
 
 static const char *const PARTS[] = {"one_id",   "identities", "current", "traits", "tags",
                                     "counters", "channels",   "metrics", "level",  "consents"};
-static const char *const SECTIONS[] = {"segments", "history", "statement"};
+static const char *const SECTIONS[] = {"segments", "history", "statement", "coupons"};
 
 static bool sees(const struct grant *g, enum datum kind, const char *name)
 {

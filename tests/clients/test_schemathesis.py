@@ -31,7 +31,8 @@ PEOPLE = [{"ids": {"member": "m1", "phone": "13800138000"}, "traits": {"city": "
 
 class SchemathesisTest(unittest.TestCase):
     def setUp(self):
-        c = self.cluster = make_cluster(self, sources={"test": (KEY, ALL_RIGHTS)}, gateway_options="console: true",
+        c = self.cluster = make_cluster(self, sources={"test": (KEY, ALL_RIGHTS + ", redeem")},
+                                        gateway_options="console: true",
                                         sections="accounts: ./accounts.yml")
         add_account(c, "root", "admin")
         c.start()

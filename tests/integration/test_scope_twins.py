@@ -40,7 +40,7 @@ THEN = int(time.time() - 3 * 86400) * 1000
 EXPRESSIONS = ["true", "not guide = g1", "guide = g2 or city = 拉萨", "city = 拉薩", "tag(theirs) or tag(their)",
                "name = 扎西", "not consent(marketing)", "count(order, 30d) >= 1", "true) or (true"]
 PERSON, SEGMENT = {"key": "$KEY"}, {"expr": "$EXPR"}
-SIDEBAR = ["traits", "segments", "statement", "history(order,5)", "sum(order.amount, 30d)", "spent"]
+SIDEBAR = ["traits", "segments", "statement", "coupons", "history(order,5)", "sum(order.amount, 30d)", "spent"]
 CALL = {"messageId": "c$N", "userId": "$MEMBER", "anonymousId": "tablet", "event": "view", "name": "view",
         "groupId": "g", "previousId": "tablet", "traits": {"city": "苏州"}}
 EVENT = {"message_id": "e$N", "ids": {"member": "$MEMBER"}}
@@ -75,6 +75,8 @@ ROUTES = {
     "POST /v1/people/adjust": alike(
         {**PERSON, "request_id": "r$N", "reason": "other", "counters": {"points": 1}, "tags": ["helped"]},
         {**PERSON, "request_id": "same", "reason": "other", "opt_out": ["marketing"]}),
+    "POST /v1/people/redeem": alike({**PERSON, "request_id": "r$N", "coupon": "mug"}),
+    "GET /v1/coupons": alike(),
     "POST /v1/people/statement": alike(PERSON),
     "POST /v1/people/reveal": alike({"ref": "$REF"}),
     **{f"POST /v1/people/{verb}": DENIED for verb in ("preview", "unlink", "link", "free", "erase", "receipt")},
@@ -169,6 +171,7 @@ traits:
   - {name: name, type: string, search: true}
   - {name: birth, type: date}
   - {name: points, type: counter, min: 0, ledger: true}
+  - {name: mug, type: counter, min: 0, coupon: {price: {points: 1}}}
 consents: {marketing: []}
 events:
   order: {key: order_no, fields: {order_no: text, amount: number, shop: enum, guide: enum},
@@ -180,7 +183,7 @@ mapping: {identities: {userId: member, login_id: member}}
 SCOPE = "guide = g1"
 SOURCES = {"all": (KEY, ALL_RIGHTS),
            "shop": ("key-of-shop", "write, read, export, tag, reveal, why, graph, statement, schema, adjust, enrol, "
-                    "update", None, f"scope: '{SCOPE}', mask: [birth], assign: {{guide: g1}}")}
+                    "update, redeem", None, f"scope: '{SCOPE}', mask: [birth], assign: {{guide: g1}}")}
 ACCOUNTS = ("guide", "admin")
 # Only the crowded cluster has "x9" and "x11". It has handed "moved" over, whom the bare one has erased.
 PEOPLE = ("m1", "x9", "x11", "moved")

@@ -27,6 +27,14 @@ struct oneid_sidebar_note {
     const char *text; /* NULL: none */
 };
 
+/* The coupons of one name and one last day that can be spent today. */
+struct oneid_sidebar_coupon {
+    const char *name;
+    int64_t amount;
+    const char *last_day; /* "YYYY-MM-DD"; NULL: they never expire */
+    double value;         /* of each; 0: the schema gives none */
+};
+
 struct oneid_sidebar {
     const struct oneid_profile *profile;             /* all of it, as oneid_get gives it */
     const struct oneid_sidebar_value *const *values; /* in the order of the fields */
@@ -43,6 +51,9 @@ struct oneid_sidebar {
     size_t n_failed_fields;
     const struct oneid_sidebar_note *const *failed_segments; /* likewise */
     size_t n_failed_segments;
+    bool has_coupons; /* they were asked for */
+    const struct oneid_sidebar_coupon *const *coupons;
+    size_t n_coupons;
 };
 
 /* Reads the person of `id`, or of `one_id` if `id` is NULL. Each of `fields` has one field, or

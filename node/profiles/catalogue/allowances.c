@@ -3,6 +3,7 @@
  * Row 'q' be64 bucket: u8 version, a packed AllowanceDay. Holders are hashed into the buckets, and
  * a new day replaces a whole row. So removed accounts need no clean-up. */
 #include "machine_internal.h"
+#include "stocks.h"
 
 #include <base/hash.h>
 #include <oneid/v1/allowances.pb-c.h>
@@ -66,6 +67,16 @@ static void save(struct machine *m, struct bytes holder, struct bucket *b, Proto
     store_put(m->o.store, key_of(m, holder), buf_bytes(&m->row));
 }
 
+static void reply_with(struct machine *m, Oneid__V1__AllowanceDay day, struct arena *arena,
+                       struct reply *out)
+{
+    buf_reset(&m->row);
+    generated_pack(&day.base, &m->row);
+    *out = (struct reply){.status = REPLY_OK, .rows = arena_copy(arena, buf_bytes(&m->row))};
+    if (out->rows.len != m->row.len)
+        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+}
+
 static void answer(struct machine *m, struct bytes holder, struct bytes exceeded,
                    struct arena *arena, struct reply *out)
 {
@@ -79,18 +90,17 @@ static void answer(struct machine *m, struct bytes holder, struct bytes exceeded
     b.day.n_uses = n;
     b.day.n_ids = 0;
     b.day.exceeded = binary_of_bytes(exceeded);
-    buf_reset(&m->row);
-    generated_pack(&b.day.base, &m->row);
-    *out = (struct reply){.status = REPLY_OK, .rows = arena_copy(arena, buf_bytes(&m->row))};
-    if (out->rows.len != m->row.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_with(m, b.day, arena, out);
 }
 
 void allowances_read(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                      struct reply *out)
 {
     (void)now_ms;
-    answer(m, c->name, bytes_of(NULL, 0), arena, out);
+    if (stocks_are_meant(m, c))
+        reply_with(m, stocks_read(m), arena, out);
+    else
+        answer(m, c->name, bytes_of(NULL, 0), arena, out);
 }
 
 static bool is_valid(const Oneid__V1__AllowanceReservation *r)
@@ -158,6 +168,8 @@ void allowances_reserve(struct machine *m, const struct command *c, struct arena
     else if (!is_valid(r))
         reply_fail(out, ERR_INVALID,
                    "reservation: expected an id of 16 bytes, and 1 to 64 charges with names");
+    else if (stocks_are_meant(m, c))
+        reply_with(m, stocks_reserve(m, r), arena, out);
     else
         answer(m, c->name, reserve(m, c->name, r), arena, out);
 }

@@ -112,7 +112,8 @@ static inline struct bytes pending_pruned(struct machine *m, struct bytes facts)
 bool bookings_are_valid(const struct command *c);
 /* Tests the spends of a non-duplicate APPLY against the LIVE profile that holds ids[0] (`p` NULL:
  * there is none). `record`: the event's, or NULL. `is_linked`: no identity of the event is left to
- * link. True: the event must stop, and `out` is BALANCE or SHORT. The caller saves the profile. */
+ * link. True: the event must stop, and `out` is BALANCE, SHORT or REFUSED. The caller saves the
+ * profile. */
 bool spend_stops(struct machine *m, struct profile *p, const struct command *c,
                  const struct record_message *record, bool is_linked, struct reply *out);
 

@@ -17,6 +17,7 @@ struct verdict {
     int64_t balance;
     int64_t offer; /* towards the whole spend: the balance, and what its record has paid already */
     bool is_short;
+    bool is_not_valid; /* `counter` is a coupon that the event may not spend */
 };
 
 static int64_t spent_by(const struct record_message *record, name_id counter)
@@ -32,18 +33,21 @@ static struct verdict test_record(struct machine *m, const struct records_plan *
     int64_t more = records_spends_more(m, plan, v.counter);
     int64_t whole = spent_by(plan->message, v.counter);
     v.is_short = v.is_short && more > 0 && v.balance < more;
+    v.is_not_valid = v.is_not_valid && more > 0;
     v.offer = more > 0 ? int64_add_saturating(v.balance, whole - more) : whole;
     return v;
 }
 
+/* Until the event is linked, another person may hold the record that has spent a coupon. */
 static struct verdict test_spends(struct machine *m, const struct profile *p,
-                                  const struct command *c, const struct record_message *record)
+                                  const struct command *c, const struct record_message *record,
+                                  bool is_linked)
 {
     struct bytes view = p ? p->view : bytes_of(NULL, 0);
     struct reader r = reader_of(c->bookings);
     struct verdict first = {0};
     struct booking b;
-    while (!first.is_short && booking_next(&r, &b)) {
+    while (!first.is_short && !first.is_not_valid && booking_next(&r, &b)) {
         if (!b.is_spend)
             continue;
         const struct schema_trait *t = schema_trait_by_id(m->o.schema, b.counter);
@@ -51,12 +55,13 @@ static struct verdict test_spends(struct machine *m, const struct profile *p,
         wide_t most =
             (wide_t)(balance > 0 ? balance : 0) + (t ? pending_adjustable(m, view, c, t) : 0);
         struct verdict v = {b.counter, balance, balance,
-                            most < bookings_spent(c->bookings, b.counter)};
+                            most < bookings_spent(c->bookings, b.counter),
+                            b.is_not_valid && is_linked && machine_rules(m) >= RULES_COUPONS};
         if (records_is_keyed(record)) {
             struct records_plan plan = records_plan(m, p, c, record);
             v = test_record(m, &plan, v);
         }
-        if (v.is_short || !first.counter)
+        if (v.is_short || v.is_not_valid || !first.counter)
             first = v;
     }
     return first;
@@ -100,10 +105,15 @@ static enum reply_status decide(enum spend_step step, bool is_short, bool is_lin
 bool spend_stops(struct machine *m, struct profile *p, const struct command *c,
                  const struct record_message *record, bool is_linked, struct reply *out)
 {
-    struct verdict v = test_spends(m, p, c, record);
+    struct verdict v = test_spends(m, p, c, record, is_linked);
     if (!v.counter)
         return false;
     bool was_refused = p && memory_has(m, &p->memory, refusal_hash(c));
+    if (v.is_not_valid && !was_refused) {
+        *out =
+            (struct reply){.status = REPLY_REFUSED, .error = ERR_NOT_VALID, .counter = v.counter};
+        return true;
+    }
     enum reply_status status =
         was_refused ? REPLY_SHORT : decide(c->spend_step, v.is_short, is_linked);
     if (status == REPLY_OK)

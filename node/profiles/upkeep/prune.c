@@ -12,7 +12,7 @@
 enum { PRUNE_ROWS = 512, ROWS_A_PROFILE = 4, PAGE_KEYS = 1024 };
 
 /* The first bytes of keys that may be foreign, in their order. */
-static const char KINDS[] = "BIJKPWXabinqvxy";
+static const char KINDS[] = "BIJKPWXabilnqvxy";
 
 static uint64_t number_of(struct bytes key)
 {
@@ -45,6 +45,7 @@ static bool is_foreign(struct machine *m, struct bytes key)
     case 'a':
     case 'b':
     case 'i':
+    case 'l':
     case 'n':
     case 'q':
     case 'v':

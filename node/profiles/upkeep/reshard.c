@@ -436,7 +436,7 @@ static void copy_settings(const struct machine_options *o, struct machine *const
         latest = sources[i]->today > latest->today ? sources[i] : latest;
     copy_kinds(latest->o.store, "CGdgjrsw", o->store);
     if (o->shard == MAP_AUTHORITY)
-        copy_kinds(sources[0]->o.store, "BJKabinv", o->store);
+        copy_kinds(sources[0]->o.store, "BJKabilnv", o->store);
 }
 
 static enum error_code error_of(const struct machine *m, struct error *err)

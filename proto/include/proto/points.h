@@ -20,9 +20,10 @@ enum {
  * entry. The event's facts have the same amount as a FACT_SUM. */
 struct booking {
     name_id counter;
-    bool is_spend;  /* the balance must cover it; the amount is negative */
-    bool is_paid;   /* from rules 20, in place of is_spend: it was spent on the event's day */
-    int64_t amount; /* never 0 */
+    bool is_spend;     /* the balance must cover it; the amount is negative */
+    bool is_paid;      /* from rules 20, in place of is_spend: it was spent on the event's day */
+    bool is_not_valid; /* from rules 23, with is_spend: the event fails its coupon's condition */
+    int64_t amount;    /* never 0 */
     /* Of a positive amount, from rules 18. */
     uint32_t pending_days;
     int32_t last_day; /* 0: by the counter's rule */

@@ -15,10 +15,11 @@ enum sidebar_section_kind {
     SIDEBAR_NO_SECTION,
     SIDEBAR_SEGMENTS,
     SIDEBAR_HISTORY,
-    SIDEBAR_STATEMENT
+    SIDEBAR_STATEMENT,
+    SIDEBAR_COUPONS
 };
 
-/* `segments`, `history` or `statement`, perhaps with parentheses. It borrows from the field. */
+/* A word such as `segments` or `history`, perhaps with parentheses. It borrows from the field. */
 struct sidebar_section {
     enum sidebar_section_kind kind;
     struct bytes inside;    /* of the parentheses, without spaces at its ends */

@@ -109,6 +109,7 @@ def person_for(r, route):
             "reveal": {"ref": "ref_" + r.randbytes(40).hex()},
             "adjust": {"key": key, "request_id": r.randbytes(2).hex(), "reason": "other", "ticket": "T-1",
                        **r.choice([{"counters": {"points": 1}}, {"traits": {"city": "a"}}, {"tags": {"add": ["t"]}}])},
+            "redeem": {"key": r.choice([key, "member:rich"]), "request_id": r.randbytes(2).hex(), "coupon": "mug"},
             "enrol": {"key": key, "request_id": r.randbytes(2).hex(), "traits": {"city": "a"}},
             "session": {"name": "anna", "password": "x" * 10}}.get(route, {"key": key})
 
@@ -273,9 +274,11 @@ def run(seconds, seed):
     receiver = Receiver()
     url = f"http://127.0.0.1:{receiver.server_port}/hooks/"
     targets = json.dumps([{"url": url, "networks": ["127.0.0.1"]}])
-    c = Cluster(nodes=1, shards=2, gateways=1, sources={"test": (KEY, ALL_RIGHTS, None, "assign: {guide: g1}")},
+    c = Cluster(nodes=1, shards=2, gateways=1,
+                sources={"test": (KEY, ALL_RIGHTS + ", redeem", None, "assign: {guide: g1}")},
                 schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0, ledger: true")
                 .replace("traits:", "traits:\n  - {name: guide, type: enum}")
+                .replace("traits:", "traits:\n  - {name: mug, type: counter, min: 0, coupon: {price: {points: 1}}}")
                 .replace("category: enum", "category: enum, guide: enum"),
                 sections=f"accounts: ./accounts.yml\nwebhook_targets: {targets}",
                 gateway_options="console: true, access_log: false, limits: {request_seconds: 2, idle_seconds: 2}")
@@ -286,6 +289,7 @@ def run(seconds, seed):
         c.start()
         c.ctl("directory", "secret")
         c.ctl("segment", "define", "all", "true")
+        c.events([{"ids": {"member": "rich"}, "counters": {"points": 10**6}}])
         # A password's check takes 64 MiB, which must not count as growth.
         session, half = session_headers(c, "boss"), math.ceil(seconds / 2 / ROUND_S)
         call_slow_routes(c, begin_round(r, c, session, url))

@@ -115,6 +115,18 @@ static void show_segments(FILE *out, const struct oneid_sidebar *s)
     (void)fputc('\n', out);
 }
 
+static void show_coupons(FILE *out, const struct oneid_sidebar *s)
+{
+    if (s->n_coupons == 0)
+        (void)fprintf(out, "%-10s (none)\n", "coupons");
+    for (size_t i = 0; i < s->n_coupons; i++) {
+        const struct oneid_sidebar_coupon *c = s->coupons[i];
+        (void)fprintf(out, "%-10s %s: %lld%s%s\n", i ? "" : "coupons", c->name,
+                      (long long)c->amount, c->last_day ? " valid until " : "",
+                      c->last_day ? c->last_day : "");
+    }
+}
+
 static void show_history(FILE *out, uint64_t person, const struct oneid_sidebar_history *h)
 {
     char id[17];
@@ -140,6 +152,8 @@ void sidebar_print(FILE *out, const struct oneid_result *r, const struct names *
     show_measures(out, s);
     if (s->has_segments)
         show_segments(out, s);
+    if (s->has_coupons)
+        show_coupons(out, s);
     for (size_t i = 0; i < s->n_histories; i++)
         show_history(out, s->profile->one_id, s->histories[i]);
     if (s->statement) {

@@ -41,6 +41,23 @@ static void emit_histories(struct emit *e, const struct oneid_sidebar *s)
     emit_end(e);
 }
 
+static void emit_coupons(struct emit *e, const struct oneid_sidebar *s)
+{
+    emit_array(e, "coupons");
+    for (size_t i = 0; i < s->n_coupons; i++) {
+        const struct oneid_sidebar_coupon *c = s->coupons[i];
+        emit_object(e, NULL);
+        emit_string(e, "name", c->name);
+        emit_integer(e, "amount", c->amount);
+        if (c->last_day)
+            emit_string(e, "last_day", c->last_day);
+        if (c->value > 0)
+            emit_real(e, "value", c->value);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
 /* The keys of a list of notes, and of a note's name and text. */
 struct note_keys {
     const char *list, *name, *text;
@@ -76,6 +93,8 @@ void sidebar_emit(struct emit *e, const struct oneid_sidebar *s, const struct na
         emit_histories(e, s);
     if (s->statement)
         statement_emit(e, "statement", s->statement);
+    if (s->has_coupons)
+        emit_coupons(e, s);
     emit_notes(e, &UNKNOWN_FIELDS, s->unknown_fields, s->n_unknown_fields);
     emit_notes(e, &FAILED_FIELDS, s->failed_fields, s->n_failed_fields);
     emit_notes(e, &FAILED_SEGMENTS, s->failed_segments, s->n_failed_segments);

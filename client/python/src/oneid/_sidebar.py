@@ -1,8 +1,8 @@
 """All that a sidebar shows of a person. See docs/reference/sidebar.md."""
 from collections.abc import Callable
-from typing import Any, TypedDict
+from typing import Any, NotRequired, TypedDict
 
-from ._ffi import HAS_PROGRAMME, ffi, lib
+from ._ffi import HAS_0_5, HAS_PROGRAMME, ffi, lib
 
 Measure = bool | int | float | str | None
 Converter = Callable[[Any], dict[str, Any]]
@@ -20,6 +20,7 @@ class Sidebar(TypedDict):
     unknown_fields: dict[str, str | None]  # each with a similar name
     failed_fields: dict[str, str | None]  # each with the reason
     failed_segments: dict[str, str | None]
+    coupons: NotRequired[list[dict[str, Any]]]  # if asked for: "name", "amount", "last_day" and "value"
 
 
 def _name(pointer: Any) -> str:
@@ -66,7 +67,7 @@ def _notes(sidebar: Any, field: str) -> dict[str, str | None]:
 
 def sidebar_of(result: Any, profile_of: Converter, item_of: Converter) -> Sidebar:
     s = lib.oneid_result_sidebar(result)
-    return {
+    sidebar: Sidebar = {
         "one_id": s.profile.one_id,
         "profile": profile_of(s.profile),
         "measures": {_name(v.value.name): _measure(v) for v in _all(s, "values")},
@@ -79,3 +80,7 @@ def sidebar_of(result: Any, profile_of: Converter, item_of: Converter) -> Sideba
         "failed_fields": _notes(s, "failed_fields"),
         "failed_segments": _notes(s, "failed_segments"),
     }
+    if HAS_0_5 and s.has_coupons:
+        sidebar["coupons"] = [{"name": _name(c.name), "amount": c.amount, "last_day": _name(c.last_day) or None,
+                               "value": c.value or None} for c in _all(s, "coupons")]
+    return sidebar

@@ -8,6 +8,9 @@ export type TraitType = Schema['traits'][number]['type'];
 export type EventField = EventFields[number];
 export type SchemaEvent = Schema['events'][number];
 
+export const isCoupon = (schema: Schema | undefined, counter: string): boolean =>
+  Boolean(schema?.traits.find(({ name }) => name === counter)?.coupon);
+
 export const useSchema = (): Load<Schema> => useLoad((signal) => get<Schema>('/v1/schema', signal), []);
 
 /** All events but the steps of automations, which only the cluster writes. */

@@ -102,6 +102,7 @@ const VALUES: Record<string, object> = {
     web: '网站',
     app: 'App',
     enrol: '导购录入',
+    redeem: '积分兑换',
     desk: '客服',
     console: '控制台',
     automation: '自动化',

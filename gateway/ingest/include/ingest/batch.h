@@ -21,7 +21,7 @@ struct batch_item {
 /* An event that would be refused again. */
 struct batch_refusal {
     size_t position, column;
-    const char *code; /* "invalid", "erased", "too_old" or "short" */
+    const char *code; /* "invalid", "erased", "too_old", "not_valid" or "short" */
     const char *reason;
     const char *counter; /* "short": the counter and its balance, if the source may read */
     int64_t balance;

@@ -14,6 +14,7 @@ void people_reveal(struct exchange *x);
 void people_receipt(struct exchange *x);
 
 void people_adjust(struct exchange *x);
+void people_redeem(struct exchange *x);
 
 void people_preview(struct exchange *x);
 void people_unlink(struct exchange *x);

@@ -47,6 +47,9 @@ void reads_top(struct exchange *x);
 void reads_sizes(struct exchange *x);
 void reads_activity(struct exchange *x);
 
+/* --- coupons.c --- */
+void reads_coupons(struct exchange *x);
+
 /* --- schema.c --- */
 void reads_schema(struct exchange *x);
 void reads_schema_history(struct exchange *x);

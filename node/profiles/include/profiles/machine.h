@@ -33,6 +33,7 @@
  *   'n' name                         the daily sizes of a saved segment; at shard 0 only
  *   'a', 'a' be64 place              the daily activity; at shard 0 only
  *   'q' be64 bucket                  today's use of allowances; at shard 0 only
+ *   'l' be64 trait                   the units taken of a coupon's stock; at shard 0 only
  *   's'                              the schema, under its number
  *   'v' be64 number                  a version of the schema; at shard 0 only
  *   'r'                              the active rules

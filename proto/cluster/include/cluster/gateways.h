@@ -56,7 +56,8 @@ enum source_right {
     SOURCE_ENROL = 1 << 23,
     SOURCE_UPDATE = 1 << 24,
     SOURCE_MANAGE = 1 << 25,
-    SOURCE_DESIGN = 1 << 26
+    SOURCE_DESIGN = 1 << 26,
+    SOURCE_REDEEM = 1 << 27
 };
 enum {
     /* Only unrestricted admins have these, and no key. */
@@ -64,9 +65,10 @@ enum {
     /* Only these go with a scope. */
     SOURCE_RIGHTS_IN_SCOPE = SOURCE_WRITE | SOURCE_READ | SOURCE_EXPORT | SOURCE_TAG |
                              SOURCE_REVEAL | SOURCE_WHY | SOURCE_GRAPH | SOURCE_STATEMENT |
-                             SOURCE_SCHEMA | SOURCE_ADJUST | SOURCE_ENROL | SOURCE_UPDATE
+                             SOURCE_SCHEMA | SOURCE_ADJUST | SOURCE_ENROL | SOURCE_UPDATE |
+                             SOURCE_REDEEM
 };
-enum { SOURCE_RIGHTS = 27, SOURCE_HASH_SIZE = 32, SOURCE_NAME_MAX = 64 };
+enum { SOURCE_RIGHTS = 28, SOURCE_HASH_SIZE = 32, SOURCE_NAME_MAX = 64 };
 /* The word for bit number `i`. */
 extern const char *const SOURCE_RIGHT_NAMES[SOURCE_RIGHTS];
 

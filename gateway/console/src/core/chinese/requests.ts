@@ -143,6 +143,8 @@ export const REQUESTS = {
   list_unavailable: '保存该列表的分片 0 无响应',
   person_changed: '预览之后客户有变化，请重新查看',
   spend_not_covered: '余额不足，未做此项扣减；重试须使用新的 message_id',
+  coupon_not_valid: 'spend：该事件不满足优惠券“$1”的使用条件；请去掉该券后重新发送',
+  word_coupon_not_valid: '不满足优惠券的使用条件',
   shards_timed_out: '分片超时未响应',
   import_not_listed: '该导入不存在',
   definitions_unavailable: '分片 0 无响应，它可能有更新的定义',

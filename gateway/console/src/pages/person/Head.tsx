@@ -2,6 +2,7 @@
 import { Copy } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
 import * as format from '../../core/format';
+import { isCoupon, type Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { Button } from '../../ui/controls';
@@ -24,10 +25,11 @@ const t = texts({
   since: [(day: string) => `known since ${day}`, (day: string) => `首次 ${day}`],
 });
 
-function Figures({ person, currency }: { person: Profile; currency?: string }): JSX.Element {
+function Figures({ person, schema }: { person: Profile; schema?: Schema }): JSX.Element {
+  const currency = schema?.currency;
   const orders = ordersOf(person);
   const spent = orders?.sums.amount;
-  const [counter, next] = Object.entries(person.counters ?? {});
+  const [counter, next] = Object.entries(person.counters ?? {}).filter(([name]) => !isCoupon(schema, name));
   const times = Object.values(person.channels ?? {});
   return (
     <div class="stats person-figures">
@@ -58,11 +60,11 @@ function Figures({ person, currency }: { person: Profile; currency?: string }): 
 interface HeadProps {
   person: Profile;
   graph?: Graph;
-  currency?: string;
+  schema?: Schema;
   children: ComponentChildren;
 }
 
-export function Head({ person, graph, currency, children }: HeadProps): JSX.Element {
+export function Head({ person, graph, schema, children }: HeadProps): JSX.Element {
   const phones = graph?.identities.filter(({ id }) => namespaceOf(id) === 'phone') ?? [];
   const current = phones.filter(({ id }) => phones.length === 1 || valueOf(id) === person.current?.phone);
   const phone = current.length === 1 ? current[0] : undefined;
@@ -96,7 +98,7 @@ export function Head({ person, graph, currency, children }: HeadProps): JSX.Elem
         </div>
         <div class="row person-actions">{children}</div>
       </header>
-      <Figures person={person} currency={currency} />
+      <Figures person={person} schema={schema} />
     </>
   );
 }

@@ -17,6 +17,7 @@ import { FreeDialog } from './changes/FreeDialog';
 import { LinkDialog } from './changes/LinkDialog';
 import { UnlinkDialog } from './changes/UnlinkDialog';
 import { Consent } from './Consent';
+import { Coupons } from './Coupons';
 import { Head } from './Head';
 import { type Change, Identities } from './identities/Identities';
 import { Revealed } from './identity';
@@ -63,7 +64,7 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
   const card = { oneId, person, schema, onAdjusted };
   return (
     <Revealed.Provider value={{ ids, set: (ref, id) => setIds((old) => ({ ...old, [ref]: id })) }}>
-      <Head person={person} graph={graph.data} currency={schema?.currency}>
+      <Head person={person} graph={graph.data} schema={schema}>
         {may('link') && (
           <Button icon={Link2} onClick={() => setChange({ action: 'link' })}>
             {t.link}
@@ -96,7 +97,10 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
             <Timeline oneId={oneId} schema={schema} />
             {schema?.step_event && <Steps oneId={oneId} event={schema.step_event} />}
           </div>
-          <div class={classOf('points')}>{may('statement') && <Points {...card} />}</div>
+          <div class={classOf('points')}>
+            {schema?.traits.some(({ coupon }) => coupon) && <Coupons {...card} />}
+            {may('statement') && <Points {...card} />}
+          </div>
         </div>
         <div class={classOf('about')}>
           <Traits {...card} />

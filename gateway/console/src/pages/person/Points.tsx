@@ -6,6 +6,7 @@ import { useState } from 'preact/hooks';
 import { post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
+import { isCoupon } from '../../core/schema';
 import { textOf, texts } from '../../core/texts';
 import { fieldName, valueName } from '../../core/words';
 import { Tabs } from '../../ui/controls';
@@ -29,6 +30,7 @@ const t = texts({
   by: [(name: string) => `by ${name}`, (name: string) => `操作人 ${name}`],
   ticket: [(ticket: string) => `ticket ${ticket}`, (ticket: string) => `工单 ${ticket}`],
   imported: ['Imported from a file', '文件导入'],
+  redeemed: [(coupon: string) => `Redeemed: ${coupon}`, (coupon: string) => `兑换：${coupon}`],
   none: ['No points yet', '暂无积分'],
   balance: ['Balance', '余额'],
   until: [(day: string) => `until ${day}`, (day: string) => `${day} 到期`],
@@ -78,6 +80,8 @@ function causeOf({ entry }: Row): string {
   if (reason) return reason;
   if (entry.expired) return t.expired;
   if (/^csv-[0-9a-f]{16}-\d+$/.test(entry.message_id ?? '')) return t.imported;
+  const [, coupon] = /^(\w+)\/[0-9a-f]{16}$/.exec(entry.message_id ?? '') ?? [];
+  if (coupon && entry.source === 'redeem') return t.redeemed(fieldName(coupon));
   const [, key, version] = REMARKED.exec(entry.message_id ?? '') ?? [];
   if (version) return `${key} · ${textOf(versions, version)}`;
   return [entry.amount > 0 ? t.earned : t.used, entry.message_id].filter(Boolean).join(' · ');
@@ -151,6 +155,7 @@ export function Points({ person, ...props }: CardProps): JSX.Element {
   );
   const [chosen, setChosen] = useState<string>();
   const accounts = Object.entries(statement.data?.counters ?? {}).filter(([, a]) => a.balance || a.entries.length);
+  accounts.sort(([a], [b]) => Number(isCoupon(props.schema, a)) - Number(isCoupon(props.schema, b)));
   const [name, account] = accounts.find(([counter]) => counter === chosen) ?? accounts[0] ?? [];
   const tabs = accounts.map(([counter]): [string, string] => [counter, fieldName(counter)]);
   const counters = (props.schema?.traits ?? []).flatMap((trait) =>

@@ -23,6 +23,7 @@ export const reasons = texts({
   goodwill: ['Goodwill', '客户关怀'],
   missing_order: ['A missing order', '漏单补录'],
   correction: ['A correction', '更正错误'],
+  redeem: ['A redemption', '积分兑换'],
   legal: ['A legal duty', '法律法规要求'],
   test_data: ['Test data', '测试数据'],
   other: ['Another reason', '其他原因'],
