@@ -8,7 +8,7 @@ oneid_layer(cluster
             include/cluster/schema.h include/cluster/schema_change.h include/cluster/schema_version.h
             include/cluster/slot.h include/cluster/split.h include/cluster/subnet.h include/cluster/walk_in.h
             include/cluster/terms.h include/cluster/webhook_text.h include/cluster/webhooks.h include/cluster/hold.h
-            include/cluster/schema_addition.h include/cluster/adjustment.h include/cluster/zone.h
+            include/cluster/schema_addition.h include/cluster/adjustment.h include/cluster/zone.h include/cluster/coupon.h
     SOURCES account_name.c accounts.c column_map.c column_values.c config.c config_cluster.c config_consents.c
             column_lines.c config_inherit.c schema_change_inherit.c
             config_earn.c config_events.c config_feeds.c config_gateways.c config_hash.c config_identities.c config_money.c
@@ -19,7 +19,7 @@ oneid_layer(cluster
             placement_moves.c placement_plan.c placement_steps.c plain.c rules.c schema.c schema_change.c
             schema_change_earn.c schema_key.c
             schema_addition.c schema_version.c slot.c source_key.c split.c subnet.c terms.c walk_in.c webhook_state.c
-            adjustment.c column_options.c zone.c
+            adjustment.c column_options.c zone.c config_coupons.c schema_change_coupon.c
     USES oneid_base
     OWNS PkgConfig::YAML PkgConfig::SODIUM)
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
