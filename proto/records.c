@@ -171,7 +171,7 @@ bool record_counter_next(struct reader *r, struct record_counter *out)
     uint64_t months = reader_varint(r);
     uint8_t at = reader_u8(r);
     out->expires = (struct schema_expiry){(uint32_t)months, (enum expiry_at)at};
-    r->ok = r->ok && out->id != 0 && months <= EXPIRY_MONTHS_MAX && at <= EXPIRY_YEAR_END;
+    r->ok = r->ok && out->id != 0 && months <= EXPIRY_MONTHS_MAX && at <= EXPIRY_IN_DAYS;
     if (flags <= IS_SPENT)
         return r->ok;
     uint64_t pending_days = flags & HAS_PENDING ? reader_varint(r) : 0;

@@ -1,6 +1,7 @@
 /* The running cluster's schema as JSON. Routers deny the schema to a restricted caller, so the
  * gateway asks in its own name, and leaves out what the caller may not see. */
 #include "ask.h"
+#include "coupons.h"
 
 #include <base/iso_time.h>
 #include <cluster/inherit.h>
@@ -53,6 +54,8 @@ static void emit_traits(struct emit *e, const struct schema *s, const struct gra
             emit_bool(e, "latest", true);
         if (t->merge == MERGE_SOURCE_PRIORITY)
             emit_bool(e, "ranked", true);
+        if (t->coupon)
+            coupons_emit_terms(e, "coupon", t, g);
         if (t->is_birthday)
             emit_bool(e, "birthday", true);
         if (t->pending_days)

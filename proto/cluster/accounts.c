@@ -30,7 +30,8 @@ unsigned account_rights(const struct account *a)
                           SOURCE_REVEAL | SOURCE_ADJUST | SOURCE_ENROL,
         [ACCOUNT_ANALYST] = BOTH | SOURCE_EXPORT | SOURCE_WATCH | SOURCE_DEFINE | SOURCE_TAG |
                             SOURCE_REFUSED | SOURCE_IGNORED | SOURCE_STATUS | SOURCE_UPDATE,
-        [ACCOUNT_ADMIN] = (1U << SOURCE_RIGHTS) - 1};
+        /* Only a shop's own program redeems. */
+        [ACCOUNT_ADMIN] = ((1U << SOURCE_RIGHTS) - 1) & ~(unsigned)SOURCE_REDEEM};
     if (terms_have_scope(a->permissions))
         return RIGHTS[a->role] & SOURCE_RIGHTS_IN_SCOPE;
     return RIGHTS[a->role] & ~(a->permissions ? (unsigned)UNRESTRICTED : 0);

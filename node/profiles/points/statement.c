@@ -165,7 +165,7 @@ static void put_accounts(struct machine *m, struct bytes view, const struct line
         if (t->type != TRAIT_COUNTER)
             continue;
         struct fact balance = lots_trait(m, view, t);
-        if (balance.type == FACT_NULL && !t->has_ledger)
+        if (balance.type == FACT_NULL && (!t->has_ledger || t->coupon))
             continue;
         struct statement_account a = {
             .counter = bytes_of_str(t->name), .balance = balance.number, .entries = room};

@@ -29,7 +29,8 @@ export const countersOf = ({ traits }: Schema): string[] =>
   traits.filter(({ type }) => type === 'counter').map(({ name }) => name);
 
 export const pointsOf = (schema: Schema): string | undefined =>
-  schema.traits.find(({ ledger }) => ledger)?.name ?? countersOf(schema).find((name) => /point|积分/i.test(name));
+  schema.traits.find(({ ledger, coupon }) => ledger && !coupon)?.name ??
+  countersOf(schema).find((name) => /point|积分/i.test(name));
 
 /** A new message asks for the consent that is named like its webhook, and is not sent at night. */
 export const postingOf = ({ consents }: Schema, webhook: Webhook): Omit<Step, 'name'> => ({
@@ -76,7 +77,7 @@ export function startOf(template: Template, schema: Schema, [webhook]: Webhook[]
       return { when, once: 'day', rest: '30d', exit: `last(${o}) > 90d ago`, control: 10, brake, steps };
     }
     case 'expiring': {
-      const ledger = schema.traits.find((trait) => trait.ledger);
+      const ledger = schema.traits.find((trait) => trait.ledger && !trait.coupon);
       if (!ledger) return { lacks: 'ledger' };
       const due = `expiring(${quoted(ledger.name)}, this_month)`;
       // All are due on the first of the month.
