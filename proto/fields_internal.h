@@ -385,7 +385,8 @@
     FIELD(X, 8, BYTES, level, ANY)                                                                 \
     FIELD(X, 9, LIST, current, ANY, named_identity)                                                \
     FIELD(X, 10, LIST, consents, ANY, profile_consent)                                             \
-    FIELD(X, 18, STRINGS, given_up, ANY)
+    FIELD(X, 18, STRINGS, given_up, ANY) \
+    FIELD(X, 24, BYTES, level_until, ANY)
 
 #define FIELDS_history_query(X)                                                                    \
     FIELD(X, 1, U32, limit, HISTORY_LIMIT_MAX)                                                     \

@@ -7,9 +7,6 @@
 
 enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN + 8 };
 
-/* Levels are whole units of a decimal (base/decimal.h); this is safely inside its range. */
-#define LEVEL_MAX INT64_C(9000000000000)
-
 /* @keys events.NAME: See [orders](docs/reference/orders.md) for events with a `key`.
  * @key fields: Up to {EVENT_FIELDS_MAX} fields of type `number`, `money` or `enum`, and
  * {EVENT_TEXTS_MAX} of type `text`. Texts need a history, and segments cannot use them.
@@ -367,65 +364,4 @@ void config_read_events(struct config_node n, struct cluster_config *c)
             add_reversal(n.doc, s, e, REVERSAL_ENTRY);
         config_read_paid(own, &r.fields, s, e);
     }
-}
-
-static const struct schema_trait *read_level_by(struct config_node n, const struct schema *s)
-{
-    const struct schema_trait *t = NULL;
-    const char *name = config_name(n);
-    for (size_t i = 0; i < s->n_traits; i++) {
-        if (strcmp(s->traits[i].name, name) == 0)
-            t = &s->traits[i];
-    }
-    if (config_doc_ok(n.doc) && (!t || (t->type != TRAIT_COUNTER && t->type != TRAIT_NUMBER)))
-        config_fail(n,
-                    CODED_AROUND(schema_needs_numeric_trait, (2),
-                                 "expected a trait of type counter or number, '%s' is %s"),
-                    name,
-                    t ? CODED(word_of_another_type, "of another type")
-                      : CODED(word_not_declared, "not declared"));
-    return t;
-}
-
-static int compare_level(const void *a, const void *b)
-{
-    int64_t x = ((const struct schema_level *)a)->at_least;
-    int64_t y = ((const struct schema_level *)b)->at_least;
-    return (x > y) - (x < y);
-}
-
-static void read_steps(struct config_node n, struct schema *s)
-{
-    if (!config_free_map(n, "level", 1, SCHEMA_LEVELS_MAX) ||
-        !(s->levels = config_doc_alloc(n.doc, config_count(n), sizeof *s->levels)))
-        return;
-    struct config_names names = config_names_of(n.doc, NAME_LEVEL, config_count(n));
-    for (size_t i = 0; i < config_count(n); i++) {
-        struct config_node key = config_pair_key(n, i), value = config_pair_value(n, i);
-        struct schema_level l = {.name = config_name(key),
-                                 .at_least = config_int(value, -LEVEL_MAX, LEVEL_MAX, 0)};
-        config_names_add(&names, key, l.name, false);
-        for (size_t j = 0; j < i && config_doc_ok(n.doc); j++) {
-            if (s->levels[j].at_least == l.at_least)
-                config_fail(
-                    value,
-                    CODED(schema_threshold_twice, "expected another threshold than that of '%s'"),
-                    s->levels[j].name);
-        }
-        s->levels[s->n_levels++] = l;
-    }
-    qsort(s->levels, s->n_levels, sizeof *s->levels, compare_level);
-}
-
-void config_read_levels(struct config_node n, struct cluster_config *c)
-{
-    /* @keys levels
-     * @key by: The counter or number trait that decides the level.
-     * @key steps: Up to {SCHEMA_LEVELS_MAX} names with thresholds, such as `{silver: 1000, gold:
-     * 5000}`. */
-    static const struct config_key KEYS[] = {{"by", true}, {"steps", true}};
-    if (!config_map(n, KEYS, 2))
-        return;
-    c->schema.level_by = read_level_by(config_get(n, "by"), &c->schema);
-    read_steps(config_get(n, "steps"), &c->schema);
 }

@@ -41,7 +41,8 @@ static const struct {
     {"/events/*/inherit/fields", NULL},
     {"/events/*/lines", NULL},
     {"/consents", NULL},
-    {"/levels", " by "},
+    {"/levels", " by keep "},
+    {"/levels/given", " level until "},
     {"/limits", NULL},
 };
 

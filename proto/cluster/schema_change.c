@@ -4,6 +4,7 @@
 #include "schema_comparing.h"
 
 #include <cluster/hashed.h>
+#include <cluster/levels.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -556,16 +557,6 @@ static void compare_consents(const struct comparing *c, const struct schema *was
     }
 }
 
-static bool has_same_levels(const struct schema *a, const struct schema *b)
-{
-    name_id by_a = a->level_by ? a->level_by->id : 0, by_b = b->level_by ? b->level_by->id : 0;
-    bool same = by_a == by_b && a->n_levels == b->n_levels;
-    for (size_t i = 0; i < a->n_levels && same; i++)
-        same = a->levels[i].at_least == b->levels[i].at_least &&
-               strcmp(a->levels[i].name, b->levels[i].name) == 0;
-    return same;
-}
-
 static void compare_number(const struct comparing *c, const char *what, uint32_t was, uint32_t now)
 {
     if (was != now)
@@ -648,9 +639,7 @@ void schema_compare(const struct cluster_config *was, const struct cluster_confi
     compare_derived(&c, &was->schema, &now->schema);
     compare_consents(&c, &was->schema, &now->schema);
     compare_money(&c, &was->schema, &now->schema);
-    if (!has_same_levels(&was->schema, &now->schema))
-        say(&c, SCHEMA_CHANGES,
-            CODED(levels_changed, "The levels change: each person's level follows the new steps."));
+    schema_compare_levels(&c, &was->schema, &now->schema);
     compare_number(&c, "tags.max_per_profile", was->schema.tags_max, now->schema.tags_max);
     compare_number(&c, "limits.dedup_hours", was->dedup_hours, now->dedup_hours);
     compare_number(&c, "limits.dedup_min", was->dedup_min, now->dedup_min);
@@ -732,7 +721,7 @@ bool schema_changes_consent(const struct schema *was, const struct schema_consen
 
 bool schema_changes_index(const struct schema *was, const struct schema *now, bool has_singles)
 {
-    bool changes = false;
+    bool changes = schema_changes_levels(was, now);
     for (size_t i = 0; i < now->n_traits && !changes; i++)
         changes = schema_changes_trait(was, &now->traits[i]);
     for (size_t i = 0; i < now->n_events && !changes; i++)

@@ -40,6 +40,8 @@ void schema_compare_inherit(const struct comparing *c, const char *event, const 
                             const struct inherit *now);
 void schema_compare_coupon(const struct comparing *c, const struct schema_trait *was,
                            const struct schema_trait *now);
+void schema_compare_levels(const struct comparing *c, const struct schema *was,
+                           const struct schema *now);
 void schema_compare_earning(const struct comparing *c, const struct schema_event *was,
                             const struct schema_event *now);
 

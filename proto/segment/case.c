@@ -1,6 +1,8 @@
 /* `case COND: X, COND: Y, else Z`, and what the bare names among its results mean. */
 #include "parser.h"
 
+#include <cluster/levels.h>
+
 struct arms {
     struct expr_list conditions; /* NULL for `else` */
     struct operand_list results;
@@ -11,7 +13,7 @@ bool parser_at_case(const struct parser *p)
     if (!token_is_word(&p->token, "case") || lexer_continues_name(&p->lexer))
         return false;
     return lexer_peek(&p->lexer, 1).kind != TOKEN_MINUS ||
-           !schema_trait_by_name(p->schema, p->token.text);
+           !levels_readable_trait(p->schema, p->token.text);
 }
 
 static enum error_code parse_condition(struct parser *p, struct expr **out)
@@ -36,7 +38,7 @@ static enum error_code parse_arm(struct parser *p, struct arms *arms, bool *is_l
     struct operand *result = NULL;
     bool is_else =
         token_is_word(&p->token, "else") &&
-        !(schema_trait_by_name(p->schema, p->token.text) && lexer_continues_name(&p->lexer));
+        !(levels_readable_trait(p->schema, p->token.text) && lexer_continues_name(&p->lexer));
     if (is_else && arms->results.n == 0)
         return error_set(
             p->err, ERR_SYNTAX,
@@ -60,7 +62,7 @@ static enum error_code parse_arm(struct parser *p, struct arms *arms, bool *is_l
 static bool is_none(const struct parser *p, const struct operand *o)
 {
     return operand_is_word(o) && token_is_word(&o->token, "none") &&
-           !schema_trait_by_name(p->schema, o->token.text);
+           !levels_readable_trait(p->schema, o->token.text);
 }
 
 static bool is_name(const struct operand *o)

@@ -2,6 +2,8 @@
 #include "catalogue_internal.h"
 #include "lexer.h"
 
+#include <cluster/levels.h>
+
 #include <stdlib.h>
 
 /* The arguments for "%.*s". */
@@ -169,7 +171,7 @@ static bool is_bare(struct bytes name)
 /* All three stand for themselves among the fields of a profile. NULL: the name is free. */
 static const char *kind_in_schema(const struct schema *schema, struct bytes name)
 {
-    if (schema_trait_by_name(schema, name))
+    if (levels_readable_trait(schema, name))
         return CODED(word_a_trait, "a trait");
     if (schema_namespace_by_name(schema, name))
         return CODED(word_an_identity, "an identity");

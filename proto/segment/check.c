@@ -1,6 +1,8 @@
 #include "amount.h"
 #include "parser.h"
 
+#include <cluster/levels.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -82,7 +84,7 @@ struct suggestion check_similar_trait(const struct parser *p, struct bytes name)
 enum error_code check_trait(struct parser *p, const struct token *name,
                             const struct schema_trait **out)
 {
-    *out = schema_trait_by_name(p->schema, name->text);
+    *out = levels_readable_trait(p->schema, name->text);
     if (*out)
         return ERR_OK;
     if (schema_event_by_name(p->schema, name->text))

@@ -1,6 +1,8 @@
 /* The arguments of expiring(counter, period) and pending(counter). */
 #include "parser.h"
 
+#include <cluster/levels.h>
+
 enum { PERIOD_DAYS_MAX = 36600 };
 
 static enum error_code check_expiring_counter(struct parser *p, const struct token *name,
@@ -30,12 +32,25 @@ static enum error_code check_period(struct parser *p, const struct token *period
                      period->column, PERIOD_DAYS_MAX);
 }
 
-enum error_code parse_expiring(struct parser *p, struct expr *term)
+static enum error_code parse_counter_or_level(struct parser *p, struct expr *term)
 {
     struct token name;
+    if (p->token.keyword == KEYWORD_LEVEL) {
+        if (!p->schema->level_rules)
+            return parser_invalid(
+                p, p->token.column,
+                CODED(level_has_no_end,
+                      "expected a counter; a level ends only with 'keep', 'given' or 'paid'"));
+        term->trait = &LEVEL_TRAITS[LEVEL_RANK];
+        return parser_advance(p);
+    }
     enum error_code rc = parser_take_name(p, CODED(word_a_counter, "a counter"), &name);
-    if (!rc)
-        rc = check_expiring_counter(p, &name, term);
+    return rc ? rc : check_expiring_counter(p, &name, term);
+}
+
+enum error_code parse_expiring(struct parser *p, struct expr *term)
+{
+    enum error_code rc = parse_counter_or_level(p, term);
     if (!rc)
         rc = parser_take(p, TOKEN_COMMA, CODED(word_comma_and_period, "',' and a period"));
     if (!rc)

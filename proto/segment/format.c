@@ -3,6 +3,7 @@
 #include <base/clock.h>
 #include <base/decimal.h>
 #include <base/iso_time.h>
+#include <cluster/levels.h>
 #include <segment/expr.h>
 
 #include <inttypes.h>
@@ -169,7 +170,10 @@ static void put_trait_term(struct buf *out, const struct expr *e)
 void format_expiring(struct buf *out, const struct expr *e)
 {
     put(out, e->is_pending ? "pending(" : "expiring(");
-    format_name(out, bytes_of_str(e->trait->name));
+    if (levels_is_column(e->trait))
+        put(out, "level");
+    else
+        format_name(out, bytes_of_str(e->trait->name));
     if (!e->window_days && !e->is_pending)
         put(out, e->is_next_month ? ", next_month" : ", this_month");
     put_metric_rest(out, e);

@@ -1,6 +1,8 @@
 /* An operand becomes a measure or a condition: names, literals and types. */
 #include "parser.h"
 
+#include <cluster/levels.h>
+
 const char *type_text(enum measure_type type)
 {
     static const char *const texts[] = {
@@ -44,14 +46,14 @@ static enum measure_type type_of_trait(const struct schema_trait *trait)
 
 const struct measure *parser_computed(const struct parser *p, struct bytes name)
 {
-    if (!p->scope || !p->scope->computed || schema_trait_by_name(p->schema, name))
+    if (!p->scope || !p->scope->computed || levels_readable_trait(p->schema, name))
         return NULL;
     return p->scope->computed(p->scope->ctx, name);
 }
 
 bool parser_knows(const struct parser *p, struct bytes name, enum measure_type *type)
 {
-    const struct schema_trait *trait = schema_trait_by_name(p->schema, name);
+    const struct schema_trait *trait = levels_readable_trait(p->schema, name);
     const struct measure *definition = parser_computed(p, name);
     if (type && trait)
         *type = type_of_trait(trait);
@@ -84,7 +86,7 @@ void operand_read_day(struct parser *p, struct operand *o)
 {
     bool is_today = token_is_word(&o->token, "today");
     if (!operand_is_word(o) || (!is_today && !token_is_word(&o->token, "yesterday")) ||
-        schema_trait_by_name(p->schema, o->token.text))
+        levels_readable_trait(p->schema, o->token.text))
         return;
     p->is_new = true;
     o->token.kind = TOKEN_DAYS;

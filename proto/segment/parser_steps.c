@@ -1,6 +1,8 @@
 /* The steps that all rules of the grammar share: tokens, errors, bounds and new nodes. */
 #include "parser.h"
 
+#include <cluster/levels.h>
+
 enum error_code parser_nomem(const struct parser *p)
 {
     return error_set(p->err, ERR_NOMEM, "no memory for the expression");
@@ -9,7 +11,7 @@ enum error_code parser_nomem(const struct parser *p)
 /* Does the schema declare this word? Such words are not personal data. */
 static bool is_schema_word(const struct schema *s, struct bytes word)
 {
-    if (schema_trait_by_name(s, word) || schema_event_by_name(s, word) ||
+    if (levels_readable_trait(s, word) || schema_event_by_name(s, word) ||
         schema_namespace_by_name(s, word))
         return true;
     for (size_t i = 0; i < s->n_levels; i++) {

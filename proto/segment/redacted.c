@@ -3,6 +3,7 @@
  * but the names of tags and channels. */
 #include "format.h"
 
+#include <cluster/levels.h>
 #include <segment/redacted.h>
 
 #include <stdlib.h>
@@ -80,7 +81,7 @@ static bool stays(const struct token *t, const struct schema *schema, const stru
     bool is_duration = t->kind >= TOKEN_DAYS && t->kind <= TOKEN_MINUTES;
     if (t->kind >= TOKEN_OPEN || is_duration || (t->kind == TOKEN_WORD && t->keyword))
         return true;
-    return schema_trait_by_name(schema, t->text) || schema_event_by_name(schema, t->text) ||
+    return levels_readable_trait(schema, t->text) || schema_event_by_name(schema, t->text) ||
            schema_namespace_by_name(schema, t->text) ||
            bsearch(&t->text, words->data, words->len / sizeof t->text, sizeof t->text, by_bytes);
 }

@@ -2,6 +2,7 @@
 
 #include "scoped.h"
 
+#include <cluster/levels.h>
 #include <segment/suggestion.h>
 
 enum { PARSE_ARENA_MAX = 16 << 20, LISTING_BITS = 40 };
@@ -237,6 +238,12 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
 
 /* --- expressions --- */
 
+/* NULL stands for the level. */
+static bool sees_trait(const struct grant *g, const struct schema_trait *t)
+{
+    return t && !levels_is_column(t) ? sees(g, DATUM_TRAIT, t->name) : sees(g, DATUM_LEVEL, "");
+}
+
 /* Of the node alone, without its children. */
 static bool sees_term(struct permit_view *v, const struct expr *e)
 {
@@ -262,7 +269,7 @@ static bool sees_term(struct permit_view *v, const struct expr *e)
     case EXPR_EXPIRING:
     case EXPR_VALUES:
     case EXPR_RANGE:
-        return e->trait ? sees(g, DATUM_TRAIT, e->trait->name) : sees(g, DATUM_LEVEL, "");
+        return sees_trait(g, e->trait);
     case EXPR_COUNT:
     case EXPR_SUM:
     case EXPR_FIRST:
@@ -277,7 +284,7 @@ static bool sees_part(struct permit_view *v, const struct measure *m)
 {
     switch (m->kind) {
     case MEASURE_TRAIT:
-        return sees(v->grant, DATUM_TRAIT, m->trait->name);
+        return sees_trait(v->grant, m->trait);
     case MEASURE_LEVEL:
         return sees(v->grant, DATUM_LEVEL, "");
     case MEASURE_EXPIRING:

@@ -77,8 +77,10 @@ static struct profile_view visible_part(const struct grant *g, const struct sche
     v.n_counters = keep_traits(g, v.counters, all->n_counters);
     if (grant_may_see(g, DATUM_CHANNELS, NO_NAME))
         v.n_channels = all->n_channels;
-    if (grant_may_see(g, DATUM_LEVEL, NO_NAME))
+    if (grant_may_see(g, DATUM_LEVEL, NO_NAME)) {
         v.level = all->level;
+        v.level_until = all->level_until;
+    }
     return v;
 }
 

@@ -6,6 +6,7 @@
 #include "stamp.h"
 
 #include <base/hash.h>
+#include <cluster/levels.h>
 #include <cluster/rules.h>
 #include <proto/consent.h>
 #include <proto/doubt.h>
@@ -251,6 +252,9 @@ msec_t doubts_level_since(struct machine *m, const struct command *c, const stru
     if (c->facts.len == 0 || !p->rec.book || !stamp_level_changes(m, p->view, facts))
         return 0;
     const struct schema_trait *by = m->o.schema->level_by;
+    const struct level_rules *rules = m->o.schema->level_rules;
+    if (rules && rules->given && facts_trait(facts, rules->given).type != FACT_NULL)
+        by = rules->given;
     bool is_first = by->type != TRAIT_COUNTER && facts_trait(p->view, by).type == FACT_NULL;
     return c->is_opening || (c->import && is_first) ? 1 : c->ts;
 }

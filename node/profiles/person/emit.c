@@ -1,5 +1,6 @@
 /* Turns the differences between two views into updates for the segment index. Names that are not in
  * the current schema are not indexed. */
+#include "level.h"
 #include "points.h"
 #include "records.h"
 
@@ -77,7 +78,7 @@ struct view_diff {
     struct waiting *waiting;
     /* Beside the words of lists, a tag depends on several facts, and waits too. */
     enum { TAGS_UNCHANGED, TAGS_PLAIN, TAGS_WAITING } tags;
-    bool has_consents_waiting;
+    bool has_consents_waiting, has_level_waiting;
 };
 
 static bool is_number(const struct schema_trait *t)
@@ -129,6 +130,12 @@ static void defer_trait(struct view_diff *d, const struct schema_trait *t)
     struct waiting *w = arena_must(&d->m->scratch, sizeof *w);
     *w = (struct waiting){t, d->waiting};
     d->waiting = w;
+}
+
+static void defer_level(struct view_diff *d, const struct schema_trait *changed)
+{
+    if (d->m->o.schema->level_rules && levels_read_trait(d->m->o.schema, changed->id))
+        d->has_level_waiting = true;
 }
 
 static void emit_set(const struct view_diff *d, const struct schema_trait *t)
@@ -195,6 +202,8 @@ static void emit_deferred(const struct view_diff *d)
         emit_tags(d);
     if (d->has_consents_waiting)
         emit_consents(d);
+    if (d->has_level_waiting)
+        level_emit(d->m, d->p);
     for (const struct waiting *w = d->waiting; w; w = w->next) {
         if (w->trait->merge == MERGE_UNION) {
             emit_set(d, w->trait);
@@ -214,6 +223,7 @@ static void diff_trait(struct view_diff *d, const struct fact *before, const str
         d->p->has_new_current |= f->kind == FACT_ELEMENT;
         return;
     }
+    defer_level(d, t);
     if (facts_kind_of_merge(t->merge) != f->kind || f->kind == FACT_UNION ||
         f->kind == FACT_SOURCE || t->expires.months || t->pending_days ||
         (f->kind != FACT_SUM && facts_trait_is_mixed(d->p->view, t)))
@@ -285,6 +295,7 @@ static void diff_lot(struct view_diff *d, const struct fact *before, const struc
     op.number = wide_bounded((after ? after->sum : 0) - (before ? before->sum : 0));
     if (last.day >= d->m->today)
         emit(d->m, &op);
+    defer_level(d, t);
     defer_trait(d, t);
 }
 

@@ -1,6 +1,8 @@
 /* Interprets the trees of conditions and measures for one person. */
 #include "person_internal.h"
 
+#include <cluster/levels.h>
+
 /* The steps for a term or a measure, and the operands that need no allocation. */
 enum { NODE_STEPS = 8, FEW_OPERANDS = 4 };
 
@@ -35,9 +37,9 @@ static struct measure_value trait_value(struct person *p, const struct schema_tr
 static struct bytes level_of(struct person *p)
 {
     const struct schema *s = p->m->o.schema;
-    struct measure_value by = s->level_by ? trait_value(p, s->level_by) : NO_VALUE;
+    struct measure_value by = s->level_by ? trait_value(p, levels_indexed_by(s)) : NO_VALUE;
     for (size_t i = s->n_levels; by.is_present && i-- > 0;) {
-        if (by.above >= wide_bounded(s->levels[i].at_least * by.below))
+        if (by.above >= wide_bounded(levels_indexed_from(s, i) * by.below))
             return bytes_of_str(s->levels[i].name);
     }
     return bytes_of_str("none");

@@ -1,5 +1,6 @@
 /* Builds GET's answer: the unified view, with the schema's names. */
 #include "consents.h"
+#include "level.h"
 #include "points.h"
 #include "machine_internal.h"
 
@@ -144,6 +145,14 @@ static void shape_level(struct shaping *s)
     const struct schema *schema = s->m->o.schema;
     if (!schema->level_by)
         return;
+    if (schema->level_rules) {
+        struct level_term now = level_of_view(s->m, s->view);
+        if (now.rank > 0)
+            s->v->level = bytes_of_str(schema->levels[now.rank - 1].name);
+        if (now.last_day != LEVEL_NO_END)
+            s->v->level_until = text_of_day(s, now.last_day);
+        return;
+    }
     struct fact f = find_trait(s, schema->level_by);
     if (f.type != FACT_NUMBER)
         return;

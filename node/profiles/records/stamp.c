@@ -1,5 +1,6 @@
 #include "stamp.h"
 #include "book.h"
+#include "level.h"
 #include "points.h"
 
 #include <base/birthday.h>
@@ -32,6 +33,10 @@ static struct bytes view_without(struct machine *m, struct bytes view, const str
 static name_id level_of(struct machine *m, struct bytes view)
 {
     const struct schema *schema = m->o.schema;
+    if (schema->level_rules) {
+        uint32_t rank = level_of_view(m, view).rank;
+        return rank ? name_id_of(NAME_LEVEL, bytes_of_str(schema->levels[rank - 1].name)) : 0;
+    }
     struct fact f = lots_trait(m, view, schema->level_by);
     int64_t value = f.type == FACT_NUMBER ? f.number : 0;
     wide_t unit = schema->level_by->type == TRAIT_NUMBER ? DECIMAL_ONE : 1;
@@ -54,7 +59,8 @@ bool stamp_level_changes(struct machine *m, struct bytes view, struct bytes fact
     const struct schema_trait *by = m->o.schema->level_by;
     struct fact f;
     for (struct facts_iter it = facts_iter_of(facts); by && facts_next(&it, &f);) {
-        if (f.name == by->id)
+        if (f.name == by->id ||
+            (m->o.schema->level_rules && levels_read_trait(m->o.schema, f.name)))
             return level_of(m, view) != level_of(m, facts_joined(m, view, facts));
     }
     return false;

@@ -53,7 +53,7 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
     }
     for (size_t i = 0; i < c->schema->n_consents; i++)
         set_remove_chunk(&c->mem, &c->consents[i].members, chunk, gone);
-    for (size_t i = 0; i < c->schema->n_traits; i++) {
+    for (size_t i = 0; i < core_n_traits(c); i++) {
         struct trait_index *t = &c->traits[i];
         if (trait_is_single_text(t->schema->type))
             clean_single(c, t, chunk, gone);

@@ -13,10 +13,11 @@ static void open_columns(struct core *c, const struct schema *schema)
     c->namespaces = mem_resize_zero(m, NULL, 0, schema->n_namespaces * sizeof *c->namespaces);
     c->id_digests = mem_resize_zero(m, NULL, 0, schema->n_namespaces * sizeof *c->id_digests);
     c->consents = mem_resize_zero(m, NULL, 0, schema->n_consents * sizeof *c->consents);
-    c->traits = mem_resize_zero(m, NULL, 0, schema->n_traits * sizeof *c->traits);
+    c->traits = mem_resize_zero(m, NULL, 0, core_n_traits(c) * sizeof *c->traits);
     c->events = mem_resize_zero(m, NULL, 0, schema->n_events * sizeof *c->events);
-    for (size_t i = 0; i < schema->n_traits; i++) {
-        c->traits[i].schema = &schema->traits[i];
+    for (size_t i = 0; i < core_n_traits(c); i++) {
+        c->traits[i].schema =
+            i < schema->n_traits ? &schema->traits[i] : &LEVEL_TRAITS[i - schema->n_traits];
         expiry_init(&c->traits[i].lots);
         expiry_init(&c->traits[i].pending);
     }
@@ -43,7 +44,7 @@ static void close_columns(struct core *c, struct mem *m)
     }
     for (size_t i = 0; i < s->n_consents; i++)
         set_close(m, &c->consents[i].members);
-    for (size_t i = 0; i < s->n_traits; i++) {
+    for (size_t i = 0; i < core_n_traits(c); i++) {
         dict_close(m, &c->traits[i].dict);
         column_close(m, &c->traits[i].column);
         metric_close(m, &c->traits[i].lots);
@@ -58,7 +59,7 @@ static void close_columns(struct core *c, struct mem *m)
     (void)mem_resize(m, c->namespaces, s->n_namespaces * sizeof *c->namespaces, 0);
     (void)mem_resize(m, c->id_digests, s->n_namespaces * sizeof *c->id_digests, 0);
     (void)mem_resize(m, c->consents, s->n_consents * sizeof *c->consents, 0);
-    (void)mem_resize(m, c->traits, s->n_traits * sizeof *c->traits, 0);
+    (void)mem_resize(m, c->traits, core_n_traits(c) * sizeof *c->traits, 0);
     (void)mem_resize(m, c->events, s->n_events * sizeof *c->events, 0);
 }
 
@@ -106,12 +107,15 @@ static void move_columns(const struct core *from, struct core *to)
         if (old)
             *old = (struct consent_index){0};
     }
-    for (size_t i = 0; i < to->schema->n_traits; i++) {
-        struct trait_index *old = core_trait(from, to->schema->traits[i].id);
+    for (size_t i = 0; i < core_n_traits(to); i++) {
+        const struct schema_trait *now = to->traits[i].schema;
+        struct trait_index *old = core_trait(from, now->id);
         if (old) {
             to->traits[i] = *old;
-            to->traits[i].schema = &to->schema->traits[i];
+            to->traits[i].schema = now;
             *old = (struct trait_index){.schema = old->schema};
+        } else { /* stored people have a level at once */
+            to->traits[i].is_refilling = levels_is_column(now);
         }
     }
     for (size_t i = 0; i < to->schema->n_events; i++) {
@@ -171,6 +175,8 @@ struct trait_index *core_trait(const struct core *c, name_id id)
     for (size_t i = 0; i < c->schema->n_traits; i++)
         if (c->schema->traits[i].id == id)
             return &c->traits[i];
+    if (c->schema->level_rules && id >= LEVEL_COLUMN_ID)
+        return &c->traits[c->schema->n_traits + (id - LEVEL_COLUMN_ID)];
     return NULL;
 }
 
@@ -278,6 +284,10 @@ int core_sum_column(const struct event_index *e, name_id field)
 
 size_t core_level_of(const struct schema *s, int64_t value)
 {
+    if (s->level_rules) {
+        size_t rank = (size_t)value + s->level_rules->first_rank;
+        return rank > 0 && rank <= s->n_levels ? rank - 1 : s->n_levels;
+    }
     int64_t unit = s->level_by->type == TRAIT_NUMBER ? DECIMAL_ONE : 1;
     /* value >= at_least * unit, without overflow: compare with the floor of value / unit. */
     int64_t whole = value / unit - (value % unit < 0);

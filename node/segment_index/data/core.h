@@ -12,6 +12,8 @@
 #include "remembered.h"
 #include "watch.h"
 
+#include <cluster/levels.h>
+
 #include <segment_index/index.h>
 
 /* A chunk is cleaned at each multiple of this many dead ordinals, unless a listing has one. */
@@ -119,6 +121,12 @@ int core_sum_column(const struct event_index *e, name_id field);
 /* The last-seen days of a channel; empty if the channel is new. */
 struct recency *core_ensure_seen(struct core *c, uint32_t channel);
 
+/* The length of `traits`: the schema's, and then the columns of the level. */
+static inline size_t core_n_traits(const struct core *c)
+{
+    return c->schema->n_traits + (c->schema->level_rules ? LEVEL_COLUMNS : 0);
+}
+
 /* NULL if the index has no such name. */
 struct trait_index *core_trait(const struct core *c, name_id id);
 struct event_index *core_event(const struct core *c, name_id id);
@@ -128,9 +136,13 @@ struct consent_index *core_consent(const struct core *c, name_id id);
 struct pairs *core_pairs(struct core *c, name_id field);
 /* Also NULL if its periods have another length than those of `like`. */
 struct pairs *core_pairs_like(struct core *c, const struct pairs *like);
-/* The level index for a value of the schema's level_by trait; n_levels if below the first. */
+/* The level index for a value of levels_indexed_by; n_levels if below the first. */
 size_t core_level_of(const struct schema *s, int64_t value);
 
+static inline bool trait_has_lots(const struct schema_trait *t)
+{
+    return t->type == TRAIT_COUNTER || levels_is_column(t);
+}
 static inline bool trait_is_single_text(enum trait_type type)
 {
     return type == TRAIT_ENUM || type == TRAIT_STRING;

@@ -160,7 +160,7 @@ static uint64_t digest_core(const struct core *c)
     }
     for (size_t i = 0; i < s->n_consents; i++)
         sum += digest_set(c, &c->consents[i].members, mix(23, s->consents[i].id));
-    for (size_t i = 0; i < s->n_traits; i++) {
+    for (size_t i = 0; i < core_n_traits(c); i++) {
         const struct trait_index *t = &c->traits[i];
         const struct dict *texts = trait_is_single_text(t->schema->type) ? &t->dict : NULL;
         sum += digest_dict(c, &t->dict, mix(5, t->schema->id));

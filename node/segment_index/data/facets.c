@@ -4,6 +4,7 @@
 #include "watch.h"
 
 #include <base/hash.h>
+#include <cluster/levels.h>
 #include <segment/value.h>
 
 enum facet_kind {
@@ -87,7 +88,7 @@ static uint64_t facets_of_term(const struct expr *e, const struct schema *s)
         return facet_of_name(FACET_CONSENT, e->consent->id);
     case EXPR_VALUES:
         if (!trait)
-            trait = s->level_by;
+            trait = levels_indexed_by(s);
         return trait ? facet_of_name(FACET_TRAIT, trait->id) : 0;
     case EXPR_EXISTS:
     case EXPR_RANGE:
@@ -130,7 +131,7 @@ static bool note_measure(void *ctx, const struct measure *m)
     struct needs *n = ctx;
     const struct schema_trait *trait = m->kind == MEASURE_TRAIT ? m->trait : NULL;
     if (m->kind == MEASURE_LEVEL && n->schema)
-        trait = n->schema->level_by;
+        trait = levels_indexed_by(n->schema);
     if (m->kind == MEASURE_EXPIRING)
         trait = m->condition->trait;
     n->facets |= trait ? facet_of_name(FACET_TRAIT, trait->id) : 0;

@@ -82,7 +82,7 @@ void index_get_memory(const struct index *ix, struct index_memory *out)
     }
     for (size_t i = 0; i < c->schema->n_consents; i++)
         out->sets += bytes_of_set(&c->consents[i].members);
-    for (size_t i = 0; i < c->schema->n_traits; i++) {
+    for (size_t i = 0; i < core_n_traits(c); i++) {
         add_dict(&c->traits[i].dict, out);
         add_column(&c->traits[i].column, out);
         add_metric(&c->traits[i].lots, out);

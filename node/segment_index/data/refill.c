@@ -28,7 +28,7 @@ static void empty_event(struct core *c, struct event_index *e, const struct sche
 /* A refill that is under way starts again. Listings end: their removed members have no profile. */
 static void restart(struct core *c)
 {
-    for (size_t i = 0; i < c->schema->n_traits; i++) {
+    for (size_t i = 0; i < core_n_traits(c); i++) {
         if (c->traits[i].is_refilling)
             empty_trait(c, &c->traits[i]);
     }
@@ -51,7 +51,7 @@ static void restart(struct core *c)
 
 static void end_refill(struct core *c)
 {
-    for (size_t i = 0; i < c->schema->n_traits; i++)
+    for (size_t i = 0; i < core_n_traits(c); i++)
         c->traits[i].is_refilling = false;
     for (size_t i = 0; i < c->schema->n_events; i++)
         c->events[i].is_refilling = c->events[i].is_upgrading = false;
@@ -91,6 +91,10 @@ void refill_begin(struct core *c, const struct schema *next)
     for (size_t i = 0; i < next->n_traits; i++) {
         if (schema_changes_trait(c->schema, &next->traits[i]))
             empty_trait(c, core_trait(c, next->traits[i].id));
+    }
+    for (size_t i = c->schema->n_traits; i < core_n_traits(c); i++) {
+        if (schema_changes_levels(c->schema, next))
+            empty_trait(c, &c->traits[i]);
     }
     for (size_t i = 0; i < next->n_events; i++) {
         struct event_index *e = core_event(c, next->events[i].id);

@@ -34,6 +34,8 @@ uint64_t file_schema_digest(const struct core *c)
         buf_put_u32(&b, s->consents[i].id);
     for (uint32_t i = 0; i < c->n_pairs; i++)
         buf_put_u32(&b, c->pairs[i].field);
+    if (s->level_rules)
+        buf_put_u64(&b, levels_digest(s));
     uint64_t digest = hash64(buf_bytes(&b));
     buf_free(&b);
     return digest;
@@ -154,7 +156,7 @@ static void save_dicts(struct saver *s)
     const struct core *c = s->core;
     save_dict(s, DICT_TAGS, 0, &c->tags);
     save_dict(s, DICT_CHANNELS, 0, &c->channels);
-    for (uint32_t i = 0; i < c->schema->n_traits; i++)
+    for (uint32_t i = 0; i < core_n_traits(c); i++)
         save_dict(s, DICT_TRAIT, i, &c->traits[i].dict);
 }
 
@@ -233,7 +235,7 @@ static void save_codes(struct saver *s, uint32_t place, const struct trait_index
 static void save_columns(struct saver *s)
 {
     const struct schema *schema = s->core->schema;
-    for (uint32_t i = 0; i < schema->n_traits; i++) {
+    for (uint32_t i = 0; i < core_n_traits(s->core); i++) {
         const struct trait_index *t = &s->core->traits[i];
         if (trait_is_single_text(t->schema->type))
             save_codes(s, i, t);
@@ -318,9 +320,9 @@ static void save_metrics(struct saver *s)
         save_event(s, i, &s->core->events[i].metric);
         save_metric(s, PART_METRIC, i, &s->core->events[i].metric);
     }
-    for (uint32_t i = 0; i < s->core->schema->n_traits; i++)
+    for (uint32_t i = 0; i < core_n_traits(s->core); i++)
         save_metric(s, PART_LOTS, i, &s->core->traits[i].lots);
-    for (uint32_t i = 0, n = (uint32_t)s->core->schema->n_traits; i < n; i++)
+    for (uint32_t i = 0, n = (uint32_t)core_n_traits(s->core); i < n; i++)
         save_metric(s, PART_LOTS, n + i, &s->core->traits[i].pending);
 }
 

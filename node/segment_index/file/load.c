@@ -155,7 +155,7 @@ static struct dict *dict_of(const struct loader *l, uint8_t family, uint32_t pla
         return &l->core->tags;
     if (family == DICT_CHANNELS && place == 0)
         return &l->core->channels;
-    if (family != DICT_TRAIT || place >= l->core->schema->n_traits)
+    if (family != DICT_TRAIT || place >= core_n_traits(l->core))
         return NULL;
     struct trait_index *t = &l->core->traits[place];
     return trait_is_text(t->schema->type) ? &t->dict : NULL;
@@ -188,7 +188,7 @@ static bool load_set(struct loader *l, struct reader *r)
 
 static struct column *column_of(const struct loader *l, uint8_t family, uint32_t place)
 {
-    if (family == COLUMN_TRAIT && place < l->core->schema->n_traits)
+    if (family == COLUMN_TRAIT && place < core_n_traits(l->core))
         return &l->core->traits[place].column;
     if (family == COLUMN_IDS && place < l->core->schema->n_namespaces)
         return &l->core->id_digests[place];
@@ -257,7 +257,7 @@ static bool load_column(struct loader *l, struct reader *r)
     c->exists = mem_bitmap_new(m);
     memcpy(c->exists, exists, sizeof exists);
     bool is_code =
-        family == COLUMN_TRAIT && trait_is_single_text(l->core->schema->traits[place].type);
+        family == COLUMN_TRAIT && trait_is_single_text(l->core->traits[place].schema->type);
     return settle_chunk(column, c, is_code ? &l->core->traits[place].dict : NULL);
 }
 
@@ -373,14 +373,13 @@ static bool load_rows(struct loader *l, struct reader *r)
 
 static bool load_lots(struct loader *l, struct reader *r)
 {
-    const struct schema *s = l->core->schema;
+    const size_t n = core_n_traits(l->core);
     uint32_t place = reader_u32(r);
-    if (place >= 2 * s->n_traits)
+    if (place >= 2 * n)
         return false;
-    bool is_pending = place >= s->n_traits;
-    struct trait_index *t = &l->core->traits[is_pending ? place - s->n_traits : place];
-    return t->schema->type == TRAIT_COUNTER &&
-           load_blocks(l, r, is_pending ? &t->pending : &t->lots);
+    bool is_pending = place >= n;
+    struct trait_index *t = &l->core->traits[is_pending ? place - n : place];
+    return trait_has_lots(t->schema) && load_blocks(l, r, is_pending ? &t->pending : &t->lots);
 }
 
 static bool load_pairs(struct core *c, struct reader *r)

@@ -425,7 +425,7 @@ static enum error_code compile_level_name(struct compiler *k, const struct measu
     const struct schema *schema = k->core->schema;
     if (!schema->level_by)
         return error_set(k->err, ERR_UNKNOWN_NAME, "the index has no levels");
-    enum error_code code = refill_check(k->core, schema->level_by, NULL, k->err);
+    enum error_code code = refill_check(k->core, levels_indexed_by(schema), NULL, k->err);
     if (code == ERR_OK)
         code = begin_case(k, AS_TEXT, schema->n_levels + 1, out);
     for (size_t i = 0; i <= schema->n_levels && code == ERR_OK; i++) {

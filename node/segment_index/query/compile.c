@@ -245,8 +245,8 @@ static enum error_code unknown(struct compiler *k, const char *what)
 
 static int64_t level_threshold(const struct schema *s, size_t i)
 {
-    if (s->level_by->type != TRAIT_NUMBER)
-        return s->levels[i].at_least;
+    if (levels_indexed_by(s)->type != TRAIT_NUMBER)
+        return levels_indexed_from(s, i);
     int64_t v;
     if (__builtin_mul_overflow(s->levels[i].at_least, (int64_t)DECIMAL_ONE, &v))
         return s->levels[i].at_least < 0 ? INT64_MIN : INT64_MAX;
@@ -256,7 +256,7 @@ static int64_t level_threshold(const struct schema *s, size_t i)
 enum error_code compile_level(struct compiler *k, size_t i, struct node **out)
 {
     const struct schema *s = k->core->schema;
-    const struct trait_index *t = core_trait(k->core, s->level_by->id);
+    const struct trait_index *t = core_trait(k->core, levels_indexed_by(s)->id);
     if (!t)
         return unknown(k, "level");
     bool none = i == s->n_levels;
@@ -546,8 +546,8 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
 {
     const struct trait_index *t;
     bool is_level = e->kind == EXPR_VALUES && !e->trait;
-    if (refill_check(k->core, is_level ? k->core->schema->level_by : e->trait, e->event, k->err) !=
-        ERR_OK)
+    if (refill_check(k->core, is_level ? levels_indexed_by(k->core->schema) : e->trait, e->event,
+                     k->err) != ERR_OK)
         return ERR_BUSY;
     if (e->event && moment_is_past(&k->moment))
         return compile_as_comparison(k, e, out);

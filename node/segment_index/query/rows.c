@@ -85,7 +85,7 @@ static enum error_code fill_levels(struct rows *r, size_t field)
 {
     const struct core *c = &r->s.ix->core;
     const struct trait_index *t =
-        c->schema->level_by ? core_trait(c, c->schema->level_by->id) : NULL;
+        c->schema->level_by ? core_trait(c, levels_indexed_by(c->schema)->id) : NULL;
     if (!t)
         return error_set(r->err, ERR_UNKNOWN_NAME, "the index has no levels");
     if (refill_check(c, t->schema, NULL, r->err) != ERR_OK)

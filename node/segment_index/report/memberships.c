@@ -276,7 +276,7 @@ static struct slice gather_column(const struct membership_slice *s, struct gathe
 void memberships_from_levels(struct gathered *g, const struct core *c, uint32_t chunk,
                              const struct formulas *f, size_t i)
 {
-    const struct trait_index *t = core_trait(c, c->schema->level_by->id);
+    const struct trait_index *t = core_trait(c, levels_indexed_by(c->schema)->id);
     assert(t && formulas_n_arms(f, i) == c->schema->n_levels + 1);
     g->from = GATHER_LEVELS;
     g->column = (struct formula_column){.values = column_chunk_at(&t->column, chunk),

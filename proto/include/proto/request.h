@@ -238,6 +238,7 @@ struct profile_view {
     size_t n_consents;
     struct bytes *given_up; /* namespaces whose `current` is none, and those of their hashes */
     size_t n_given_up;
+    struct bytes level_until; /* "YYYY-MM-DD"; empty: the level has no end */
 };
 
 struct named_refusal {

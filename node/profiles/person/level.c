@@ -1,0 +1,99 @@
+#include "level.h"
+#include "points.h"
+
+#include <string.h>
+
+enum { LOT_SIZE_MIN = 1 + 4 + 1 + 4 + 1 }; /* in a view: kind, name, the day with its length, sum */
+
+/* Writes the lots at `*room`, and moves that on. */
+static struct level_counter counter_of(struct bytes view, const struct schema_trait *t,
+                                       struct level_lot **room)
+{
+    struct level_counter c = {.lots = *room};
+    struct statement_lot lot;
+    struct fact f;
+    if (!t->expires.months) {
+        f = facts_trait(view, t);
+        c.lasting = f.type == FACT_NUMBER ? f.number : 0;
+    } else if (facts_seek(&view, FACT_SUM, t->id, bytes_of(NULL, 0), &f)) {
+        for (struct lots_iter it = lots_of(view, t->id); lots_next(&it, &lot); c.n_lots++) {
+            *(*room)++ = (struct level_lot){lot.last_day, lot.amount};
+            f.sum -= lot.amount;
+        }
+        c.lasting = wide_bounded(f.sum);
+    }
+    return c;
+}
+
+static void read_given(struct bytes view, const struct level_rules *rules, struct level_basis *out)
+{
+    struct fact level = facts_trait(view, rules->given);
+    if (level.type != FACT_TEXT)
+        return;
+    struct fact until = facts_trait(view, rules->given_until);
+    out->given = level.text;
+    out->has_given_until = until.type == FACT_NUMBER;
+    out->given_until = (int32_t)until.number;
+}
+
+static void course_of(struct machine *m, struct bytes view, struct level_course *out)
+{
+    const struct schema *s = m->o.schema;
+    const struct level_rules *rules = s->level_rules;
+    struct arena_mark mark = arena_mark(&m->scratch);
+    /* The schema names no counter twice, so each lot is copied at most once. */
+    struct level_lot *room = arena_must(&m->scratch, (view.len / LOT_SIZE_MIN + 1) * sizeof *room);
+    struct level_basis basis = {.by = counter_of(view, s->level_by, &room)};
+    for (size_t i = 0; i < rules->n_paid; i++)
+        basis.paid[i] = counter_of(view, rules->paid[i], &room);
+    if (rules->given)
+        read_given(view, rules, &basis);
+    levels_course(s, &basis, m->today, out);
+    arena_rewind(&m->scratch, mark);
+}
+
+struct level_term level_of_view(struct machine *m, struct bytes view)
+{
+    struct level_course course;
+    course_of(m, view, &course);
+    return course.terms[0];
+}
+
+static int64_t value_in(const struct machine *m, enum level_column column, struct level_term t)
+{
+    if (column == LEVEL_RANK)
+        return (int64_t)t.rank - (int64_t)m->o.schema->level_rules->first_rank;
+    return t.last_day == LEVEL_NO_END ? 0 : t.last_day;
+}
+
+/* When the index subtracts a term's lot at midnight, the column has the next term's value. */
+static void emit_falls(struct machine *m, one_id member, enum level_column column,
+                       const struct level_course *course, int sign)
+{
+    for (const struct level_term *t = course->terms; t->last_day != LEVEL_NO_END; t++) {
+        struct index_event last = {.day = t->last_day};
+        struct index_op op = {
+            .kind = INDEX_LOT, .member = member, .name = LEVEL_TRAITS[column].id, .event = &last};
+        op.number = sign * (value_in(m, column, t[0]) - value_in(m, column, t[1]));
+        m->o.emit(m->o.emit_ctx, &op);
+    }
+}
+
+void level_emit(struct machine *m, const struct profile *p)
+{
+    struct level_course was, is;
+    course_of(m, p->shown, &was);
+    course_of(m, p->view, &is);
+    if (was.n == is.n && memcmp(was.terms, is.terms, is.n * sizeof *is.terms) == 0)
+        return;
+    for (enum level_column column = LEVEL_RANK; column < LEVEL_COLUMNS; column++) {
+        emit_falls(m, p->id, column, &was, -1);
+        emit_falls(m, p->id, column, &is, 1);
+        struct index_op op = {
+            .kind = INDEX_NUMBER, .member = p->id, .name = LEVEL_TRAITS[column].id};
+        op.number = value_in(m, column, is.terms[0]);
+        op.on = op.number != 0;
+        if (op.number != value_in(m, column, was.terms[0]))
+            m->o.emit(m->o.emit_ctx, &op);
+    }
+}

@@ -1,0 +1,14 @@
+/* The level of a view, under a schema with `level_rules`. */
+#ifndef PROFILES_LEVEL_H
+#define PROFILES_LEVEL_H
+
+#include "machine_internal.h"
+
+#include <cluster/levels.h>
+
+/* On the day of the log. */
+struct level_term level_of_view(struct machine *m, struct bytes view);
+/* Tells the index how the level of `p->view` differs from that of `p->shown`. */
+void level_emit(struct machine *m, const struct profile *p);
+
+#endif

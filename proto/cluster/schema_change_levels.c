@@ -1,0 +1,85 @@
+#include "schema_comparing.h"
+
+#include <base/coded.h>
+#include <cluster/levels.h>
+
+#include <string.h>
+
+static bool has_same_steps(const struct schema *a, const struct schema *b)
+{
+    name_id by_a = a->level_by ? a->level_by->id : 0, by_b = b->level_by ? b->level_by->id : 0;
+    bool same = by_a == by_b && a->n_levels == b->n_levels;
+    for (size_t i = 0; i < a->n_levels && same; i++)
+        same = a->levels[i].at_least == b->levels[i].at_least &&
+               strcmp(a->levels[i].name, b->levels[i].name) == 0;
+    return same;
+}
+
+static void compare_kept(const struct comparing *c, const struct schema *was,
+                         const struct schema_trait *by)
+{
+    const struct schema_trait *old = schema_trait_by_id(was, by->id);
+    if (old && old->expires.months &&
+        (old->expires.months != by->expires.months || old->expires.at != by->expires.at))
+        say(c, SCHEMA_REFUSED,
+            CODED(kept_expiry_fixed, "trait %s: 'expires' cannot change, because kept levels read "
+                                     "the past from it. Declare a counter of another name."),
+            by->name);
+    else
+        say(c, SCHEMA_CHANGES,
+            CODED(kept_levels_rated,
+                  "Kept levels are rated again from the whole past of %s, so a level can fall at "
+                  "once. Stored orders count only if they have earned that counter."),
+            by->name);
+}
+
+static void say_given_level_removed(const struct comparing *c, const char *trait, const char *level)
+{
+    char text[TEXT_MAX], held_by[TEXT_MAX / 2], advice[TEXT_MAX];
+    (void)snprintf(text, sizeof text,
+                   CODED(given_level_removed, "The level %s cannot be given any more."), level);
+    (void)snprintf(held_by, sizeof held_by, "%s = \"%s\"", trait, level);
+    (void)snprintf(
+        advice, sizeof advice,
+        CODED(give_another_level, "Keep the level, or first give another one to these people: %s"),
+        held_by);
+    c->cb(c->ctx, &(struct schema_change){SCHEMA_REMOVES, text, held_by, advice});
+}
+
+static void compare_given(const struct comparing *c, const struct schema *was,
+                          const struct schema *now)
+{
+    const struct schema_trait *given = now->level_rules->given;
+    const struct schema_trait *old = was->level_rules ? was->level_rules->given : NULL;
+    if (old && old->id == given->id) {
+        for (size_t i = 0; i < was->n_levels; i++) {
+            if (!levels_rank_of_name(now, bytes_of_str(was->levels[i].name)))
+                say_given_level_removed(c, given->name, was->levels[i].name);
+        }
+    } else if (schema_trait_by_id(was, given->id)) {
+        say(c, SCHEMA_CHANGES,
+            CODED(given_levels_stored,
+                  "trait %s: a stored value gives a level only if it is exactly a level's name. "
+                  "List the values with: oneidctl report true --by %s"),
+            given->name, given->name);
+    }
+}
+
+void schema_compare_levels(const struct comparing *c, const struct schema *was,
+                           const struct schema *now)
+{
+    if (has_same_steps(was, now) && levels_digest(was) == levels_digest(now))
+        return;
+    say(c, SCHEMA_CHANGES,
+        CODED(levels_changed, "The levels change: each person's level follows the new steps."));
+    if (now->level_rules && now->level_rules->keeps)
+        compare_kept(c, was, now->level_by);
+    if (now->level_rules && now->level_rules->given)
+        compare_given(c, was, now);
+}
+
+bool schema_changes_levels(const struct schema *was, const struct schema *now)
+{
+    return now->level_rules &&
+           (levels_digest(was) != levels_digest(now) || schema_changes_trait(was, now->level_by));
+}
