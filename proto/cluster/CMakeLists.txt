@@ -3,7 +3,7 @@ oneid_layer(cluster
     HEADERS include/cluster/accounts.h include/cluster/column_map.h include/cluster/config.h include/cluster/crossings.h
             include/cluster/config_node.h include/cluster/inherit.h
             include/cluster/earn_where.h include/cluster/feeds.h include/cluster/gateways.h include/cluster/generation.h
-            include/cluster/hashed.h include/cluster/listen.h include/cluster/map.h include/cluster/mapping.h
+            include/cluster/hashed.h include/cluster/levels.h include/cluster/listen.h include/cluster/map.h include/cluster/mapping.h
             include/cluster/outline.h include/cluster/password.h include/cluster/placement.h include/cluster/rules.h
             include/cluster/schema.h include/cluster/schema_change.h include/cluster/schema_version.h
             include/cluster/slot.h include/cluster/split.h include/cluster/subnet.h include/cluster/walk_in.h
@@ -12,6 +12,7 @@ oneid_layer(cluster
     SOURCES account_name.c accounts.c column_map.c column_values.c config.c config_cluster.c config_consents.c
             column_lines.c config_inherit.c schema_change_inherit.c
             config_earn.c config_events.c config_feeds.c config_gateways.c config_hash.c config_identities.c config_money.c
+            config_levels.c levels.c schema_change_levels.c
             config_paid.c
             config_names.c config_network.c config_node.c config_suspect.c config_search.c config_steps.c config_text.c config_traits.c
             config_webhooks.c earn_where.c expiry.c generation.c hashed.c listen.c map.c map_codec.c mapping.c nobody.c

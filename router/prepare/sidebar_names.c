@@ -57,6 +57,7 @@ bool sidebar_visible_schema(const struct grant *g, const struct schema *schema, 
     }
     if (sees(g, DATUM_LEVEL, "")) {
         out->level_by = schema->level_by;
+        out->level_rules = schema->level_rules;
         out->levels = schema->levels;
         out->n_levels = schema->n_levels;
     }
