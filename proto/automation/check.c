@@ -2,6 +2,7 @@
 #include "words.h"
 
 #include <base/birthday.h>
+#include <cluster/levels.h>
 #include <segment/expr.h>
 #include <segment/suggestion.h>
 
@@ -71,6 +72,9 @@ static enum error_code check_change(const struct automation_change *c, const str
                                                  "would keep the change twice; use a counter"),
                          AUTOMATION_CHANGE_WORDS[c->kind], c->name);
     const char *expected = c->value ? expected_value(t, bytes_of_str(c->value)) : NULL;
+    if (c->value && schema->level_rules && t == schema->level_rules->given &&
+        !levels_can_give(schema, bytes_of_str(c->value)))
+        expected = CODED(word_level_name, "the name of a level in the schema");
     return expected ? error_set(err, ERR_INVALID,
                                 CODED_AROUND(step_wrong_value, (1), "set: expected %s for '%s'"),
                                 expected, c->name)
@@ -88,10 +92,26 @@ static bool adds_expiring_points(const struct automation_step *s, const struct s
     return false;
 }
 
+static bool changes_trait(const struct automation_step *s, const struct schema_trait *t)
+{
+    bool changes = false;
+    for (const struct automation_change *c = s->changes; c && c < s->changes + s->n_changes; c++)
+        changes |= c->kind != AUTOMATION_TAG && c->kind != AUTOMATION_UNTAG &&
+                   strcmp(c->name, t->name) == 0;
+    return changes;
+}
+
 static enum error_code check_step(const struct automation_step *s, const struct expr_scope *scope,
                                   struct error *err)
 {
     enum error_code rc = check_condition("if", s->condition, scope, err);
+    const struct level_rules *levels = scope->schema->level_rules;
+    if (!rc && levels && levels->given && changes_trait(s, levels->given_until) &&
+        !changes_trait(s, levels->given))
+        rc =
+            error_set(err, ERR_INVALID,
+                      CODED(given_date_alone, "traits: '%s' belongs to a level; send '%s' with it"),
+                      levels->given_until->name, levels->given->name);
     if (!rc && s->consent && !schema_consent_by_name(scope->schema, bytes_of_str(s->consent)))
         rc = error_set(err, ERR_UNKNOWN_NAME,
                        CODED(step_unknown_consent,

@@ -4,6 +4,7 @@
 #include <base/birthday.h>
 #include <base/hash.h>
 #include <base/iso_time.h>
+#include <cluster/levels.h>
 #include <cluster/rules.h>
 #include <cluster/walk_in.h>
 #include <prepare/hashes.h>
@@ -289,6 +290,63 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
     return ERR_OK;
 }
 
+static enum error_code read_given_level(struct preparing *r, const struct named_value *v,
+                                        struct fact *out)
+{
+    const struct schema_trait *t = r->schema->level_rules->given;
+    enum error_code rc = set_value(r, t, v, out);
+    if (rc != ERR_OK || levels_can_give(r->schema, out->text))
+        return rc;
+    return prepare_wrong_type(r, "traits", t->name,
+                              CODED(word_level_name, "the name of a level in the schema"));
+}
+
+/* Writes both traits or neither. So no later event, merge or undo pairs a level with the date of
+ * another. `level` or `until` may be NULL. */
+static enum error_code add_given_level(struct preparing *r, const struct named_value *level,
+                                       const struct named_value *until)
+{
+    const struct level_rules *rules = r->schema->level_rules;
+    struct fact name = {.kind = FACT_LATEST, .name = rules->given->id};
+    struct fact day = {.kind = FACT_LATEST, .name = rules->given_until->id};
+    if (!level)
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(given_date_alone, "traits: '%s' belongs to a level; send '%s' with it"),
+            rules->given_until->name, rules->given->name);
+    enum error_code rc = level->type == VALUE_NULL ? ERR_OK : read_given_level(r, level, &name);
+    if (rc == ERR_OK && name.type != FACT_NULL && until && until->type != VALUE_NULL &&
+        !value_is_blank(until))
+        rc = set_value(r, rules->given_until, until, &day);
+    if (rc != ERR_OK)
+        return error_wrap(r->err, CODED(level_not_given, "no level is given"));
+    /* At one time the higher level wins. A tie would be broken for each trait alone. */
+    name.ts = day.ts =
+        r->moment + (r->event->order ? 0 : levels_rank_of_name(r->schema, name.text));
+    facts_builder_add(&r->builder, &name);
+    facts_builder_add(&r->builder, &day);
+    return ERR_OK;
+}
+
+static enum error_code add_traits(struct preparing *r)
+{
+    const struct level_rules *rules = r->schema->level_rules;
+    const bool gives = rules && rules->given;
+    const struct named_value *level = NULL, *until = NULL;
+    enum error_code rc = ERR_OK;
+    for (size_t i = 0; i < r->event->n_traits && rc == ERR_OK; i++) {
+        const struct named_value *v = &r->event->traits[i];
+        if (gives && bytes_equal(v->name, bytes_of_str(rules->given->name)))
+            level = v;
+        else if (gives && bytes_equal(v->name, bytes_of_str(rules->given_until->name)))
+            until = v;
+        else
+            rc = prepare_leave_out(r, add_trait(r, v));
+    }
+    return rc == ERR_OK && (level || until) ? prepare_leave_out(r, add_given_level(r, level, until))
+                                            : rc;
+}
+
 /* A record's counters count from its version. `is_in_spend`: the event has it in `spend`. */
 static enum error_code add_sum(struct preparing *r, const struct schema_trait *t, int64_t amount,
                                bool is_in_spend)
@@ -330,6 +388,11 @@ static enum error_code add_spend(struct preparing *r, const struct named_value *
     if (t->type != TRAIT_COUNTER)
         return error_set(r->err, ERR_INVALID,
                          CODED(spend_not_counter, "spend: '%s' is not a counter"), t->name);
+    if (t == r->schema->level_by && r->schema->level_rules && r->schema->level_rules->keeps)
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(spend_of_kept_level, "spend: '%s' decides kept levels; spend another counter"),
+            t->name);
     if (!value_whole(r, v, &amount) || (amount < 0 && r->is_whole))
         return prepare_wrong_type(
             r, "spend", t->name, CODED(word_natural_number, "a whole number that is not negative"));
@@ -390,8 +453,8 @@ static enum error_code prepare_facts(struct preparing *r)
     enum error_code rc = e->last_day.len > 0 ? points_read_last_day(r) : ERR_OK;
     if (rc == ERR_OK && (e->is_paid || e->keeps))
         rc = points_check_marks(r);
-    for (size_t i = 0; i < e->n_traits && rc == ERR_OK; i++)
-        rc = prepare_leave_out(r, add_trait(r, &e->traits[i]));
+    if (rc == ERR_OK && e->n_traits > 0)
+        rc = add_traits(r);
     for (size_t i = 0; i < e->n_spends && rc == ERR_OK; i++)
         rc = add_spend(r, &e->spends[i]);
     for (size_t i = 0; i < e->n_counters && rc == ERR_OK; i++)

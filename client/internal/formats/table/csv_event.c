@@ -7,6 +7,7 @@
 #include <base/coded.h>
 #include <base/hash.h>
 #include <base/wide.h>
+#include <cluster/levels.h>
 #include <cluster/walk_in.h>
 
 #include <stdio.h>
@@ -512,6 +513,9 @@ static bool leave_out(struct csv_events *e, size_t i, const char *reason)
     if (column->role != COLUMN_TRAIT || reason == NO_MEMORY || reason == CSV_UNCLEAR_MARK ||
         reason == CSV_UNCLEAR_ORDER || reason == CSV_UNCLEAR_SERIAL)
         return false;
+    const struct level_rules *levels = e->map->schema->level_rules;
+    if (levels && levels->given && column->trait == levels->given_until)
+        return false; /* without its date, the level would never end */
     (void)snprintf(note, sizeof note,
                    CODED(trait_cell_unreadable, "traits: '%s' has a cell that cannot be read"),
                    column->target);
