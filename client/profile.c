@@ -65,6 +65,7 @@ static struct oneid_profile *profile_of(struct builder *b, const struct profile_
         .n_consents = v->n_consents,
         .given_up = builder_strs(b, v->given_up, v->n_given_up),
         .n_given_up = v->n_given_up,
+        .level_until = v->level_until.len ? builder_text(b, v->level_until) : NULL,
     };
     return p;
 }

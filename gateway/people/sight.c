@@ -197,6 +197,7 @@ const struct oneid_profile *sight_profile(const struct job *j, const struct onei
                                 .channels = p->channels,
                                 .n_channels = sees(j, DATUM_CHANNELS, "") ? p->n_channels : 0,
                                 .level = sees(j, DATUM_LEVEL, "") ? p->level : NULL};
+    v->level_until = v->level ? p->level_until : NULL;
     v->ids = keep_ids(j, p->ids, &v->n_ids);
     v->current = keep_ids(j, p->current, &v->n_current);
     v->traits = keep_traits(j, p->traits, &v->n_traits);

@@ -5,6 +5,7 @@
 
 #include <base/iso_time.h>
 #include <cluster/inherit.h>
+#include <cluster/levels.h>
 #include <cluster/schema_version.h>
 #include <formats/schema_history.h>
 #include <proto/grant.h>
@@ -180,7 +181,20 @@ static void emit_levels(struct emit *e, const struct schema *s, const struct gra
         emit_object(e, NULL);
         emit_string(e, "name", s->levels[i].name);
         emit_integer(e, "from", s->levels[i].at_least);
+        if (i >= levels_n_steps(s))
+            emit_bool(e, "paid", true);
         emit_end(e);
+    }
+    emit_end(e);
+    const struct level_rules *rules = s->level_rules;
+    if (n == 0 || !rules)
+        return;
+    emit_object(e, "level_rules");
+    emit_bool(e, "keep", rules->keeps);
+    if (rules->given && grant_may_see(g, DATUM_TRAIT, bytes_of_str(rules->given->name)) &&
+        grant_may_see(g, DATUM_TRAIT, bytes_of_str(rules->given_until->name))) {
+        emit_string(e, "given", rules->given->name);
+        emit_string(e, "given_until", rules->given_until->name);
     }
     emit_end(e);
 }

@@ -456,6 +456,8 @@ struct oneid_profile {
      * hashes. Their `ids` still find the person, but may have a new holder: send them nothing. */
     const struct oneid_str *given_up;
     size_t n_given_up;
+    /* The last day of a kept, given or paid level, as "YYYY-MM-DD". NULL: it has no end. */
+    const char *level_until;
 };
 
 /* Finds only the One-ID. ONEID_ERR_NOT_FOUND. */

@@ -77,7 +77,9 @@ void person_show(FILE *out, const struct oneid_profile *p)
     show_channels(out, p);
     show_metrics(out, p);
     consent_show_states(out, p->consents, p->n_consents);
-    if (p->level)
+    if (p->level && p->level_until)
+        (void)fprintf(out, "%-10s %s until %s\n", "level", p->level, p->level_until);
+    else if (p->level)
         (void)fprintf(out, "%-10s %s\n", "level", p->level);
     free(ids);
     free(tags);

@@ -205,6 +205,8 @@ void profile_emit(struct emit *e, const struct oneid_profile *p, const struct na
         emit_string(e, "level", p->level);
     else
         emit_null(e, "level");
+    if (p->level && p->level_until)
+        emit_string(e, "level_until", p->level_until);
 }
 
 void profile_emit_old_keys(struct emit *e, const struct oneid_profile *p)

@@ -59,6 +59,8 @@ void profile_api_traits(struct emit *e, const struct oneid_profile *p,
     struct oneid_str *sorted = profile_sort_tags(p);
     struct oneid_value level = {
         .name = "level", .type = ONEID_TEXT, .text = oneid_str_of(p->level)};
+    struct oneid_value until = {
+        .name = "level_until", .type = ONEID_TEXT, .text = oneid_str_of(p->level_until)};
     struct oneid_value tags = {
         .name = "tags", .type = ONEID_LIST, .list = sorted, .n_list = p->n_tags};
     emit_object(e, NULL);
@@ -66,6 +68,7 @@ void profile_api_traits(struct emit *e, const struct oneid_profile *p,
     emit_traits(e, p->traits, p->n_traits, page);
     emit_traits(e, p->counters, p->n_counters, page);
     emit_traits(e, &level, p->level && !oneid_profile_value(p, "level"), page);
+    emit_traits(e, &until, p->level_until != NULL, page);
     emit_traits(e, &tags, p->n_tags > 0 && !oneid_profile_value(p, "tags"), page);
     page_end(e, page);
     free(sorted);

@@ -170,6 +170,7 @@ def _profile(p):
                                      "sums": _values(m, "sums"), "last_fields": _values(m, "last_fields")}
                     for m in _items(p, "metrics")},
         "level": _name(p.level),
+        **({"level_until": _name(p.level_until)} if HAS_0_5 and p.level_until else {}),
         **({"consents": states_of(p, "consents")} if HAS_PROGRAMME and p.n_consents else {}),
         **_given_up(p),
     }

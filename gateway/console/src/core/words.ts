@@ -49,6 +49,7 @@ const fields = texts({
   text: ['Text', '内容'],
   author: ['Author', '记录人'],
   level: ['Level', '等级'],
+  level_until: ['Level until', '等级有效期'],
   tags: ['Tags', '标签'],
   channels: ['Channels', '渠道'],
 });

@@ -40,6 +40,7 @@ export const traitsOf = ({ schema, computed }: Names): Subject[] => [
     type: TYPES[type] ?? 'number',
     listing: type === 'enum' || type === 'set' ? { by: name } : undefined,
   })),
+  ...(schema.level_rules ? [{ name: 'level_until', type: 'date' as const }] : []),
   ...computed.map(({ name, type }) => ({
     name,
     type: TYPES[type] ?? 'number',

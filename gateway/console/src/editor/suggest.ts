@@ -143,10 +143,8 @@ function argumentFor(names: Names, call: Token | undefined, isFirst: boolean): C
   }
   if (!is(call, 'expiring')) return undefined;
   if (!isFirst) return plain('window', ['this_month', 'next_month', ...spans(90)]);
-  return named(
-    'trait',
-    schema.traits.filter(({ type }) => type === 'counter').map(({ name }) => name),
-  );
+  const counters = schema.traits.filter(({ type }) => type === 'counter').map(({ name }) => name);
+  return [...named('trait', counters), ...plain('keyword', schema.level_rules ? ['level'] : [])];
 }
 
 /** undefined: any operand or operator may follow. */

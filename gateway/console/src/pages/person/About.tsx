@@ -111,7 +111,9 @@ export function Traits({ person, schema, ...props }: CardProps): JSX.Element {
   const settable = settableTraits(schema).filter(({ name }) => mayAdjust('trait', name));
   const edit = settable.length > 0 && (
     <Opener text={t.correct} icon={Pencil}>
-      {(onClose) => <TraitDialog {...props} traits={settable} values={person.traits} onClose={onClose} />}
+      {(onClose) => (
+        <TraitDialog {...props} schema={schema} traits={settable} values={person.traits} onClose={onClose} />
+      )}
     </Opener>
   );
   return (

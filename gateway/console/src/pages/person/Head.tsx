@@ -17,6 +17,7 @@ const t = texts({
   copy: ['Copy the One-ID', '复制 One-ID'],
   copied: ['The One-ID is copied.', '已复制 One-ID。'],
   notCopied: ['The browser did not allow copying.', '浏览器不允许复制。'],
+  until: [(day: string) => `until ${day}`, (day: string) => `有效期至 ${day}`],
   orders: ['Orders', '订单数'],
   lastOrder: [(day: string) => `last on ${day}`, (day: string) => `最近 ${day}`],
   spent: ['Total spent', '累计消费'],
@@ -81,6 +82,7 @@ export function Head({ person, graph, schema, children }: HeadProps): JSX.Elemen
           <div class="row">
             <h1>{nameOf(person)}</h1>
             <Level person={person} />
+            {person.level_until && <span class="muted">{t.until(person.level_until)}</span>}
           </div>
           <div class="person-keys">
             <span class="row">

@@ -1,8 +1,9 @@
 /** Corrects or removes one trait. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Schema } from '../../../core/schema';
 import { texts } from '../../../core/texts';
-import { fieldName } from '../../../core/words';
+import { fieldName, valueName } from '../../../core/words';
 import { Choice } from '../../../ui/fields';
 import type { Values } from '../answers';
 import { Check } from '../parts';
@@ -16,21 +17,31 @@ const t = texts({
   trait: ['Trait', '修改项目'],
   now: [(value: string) => `At present: ${value}`, (value: string) => `当前：${value}`],
   value: ['New value', '修改为'],
+  until: ['Last day (empty: no end)', '有效期至（留空为长期有效）'],
   remove: ['Remove the value', '清空此项'],
 });
 
-export function TraitDialog(props: AdjustProps & { traits: Trait[]; values?: Values }): JSX.Element {
-  const { traits, values } = props;
-  const [{ name, value }, setDraft] = useState<{ name: string; value?: string | number | null }>({
-    name: traits[0]?.name ?? '',
-  });
+interface Draft {
+  name: string;
+  value?: string | number | null;
+  /** A given level is sent together with its last day. */
+  until?: string | number;
+}
+
+export function TraitDialog(props: AdjustProps & { schema?: Schema; traits: Trait[]; values?: Values }): JSX.Element {
+  const { schema, values } = props;
+  const end = props.traits.find((other) => other.name === schema?.level_rules?.given_until);
+  const traits = props.traits.filter((other) => other !== end);
+  const [{ name, value, until }, setDraft] = useState<Draft>({ name: traits[0]?.name ?? '' });
+  const levels = name === schema?.level_rules?.given ? schema.levels : undefined;
   const trait = traits.find((other) => other.name === name);
+  const lastDay = end && until ? { [end.name]: until } : {};
   return (
     <AdjustDialog
       {...props}
       title={t.title}
       reasons={['correction', 'customer_request', 'other']}
-      change={value === undefined ? null : { traits: { [name]: value } }}
+      change={value === undefined ? null : { traits: { [name]: value, ...lastDay } }}
     >
       <Choice
         label={t.trait}
@@ -39,7 +50,18 @@ export function TraitDialog(props: AdjustProps & { traits: Trait[]; values?: Val
         value={name}
         onChange={(other) => setDraft({ name: other })}
       />
-      {trait && value !== null && (
+      {levels && value !== null && (
+        <>
+          <Choice
+            label={t.value}
+            choices={[{ name: '' }, ...levels].map((level) => [level.name, valueName('level', level.name)])}
+            value={String(value ?? '')}
+            onChange={(level) => setDraft({ name, value: level || undefined, until })}
+          />
+          {end && <TraitInput label={t.until} trait={end} onChange={(day) => setDraft({ name, value, until: day })} />}
+        </>
+      )}
+      {trait && !levels && value !== null && (
         <TraitInput key={name} label={t.value} trait={trait} onChange={(next) => setDraft({ name, value: next })} />
       )}
       {values?.[name] !== undefined && (
