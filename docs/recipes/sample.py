@@ -42,10 +42,10 @@ SAMPLES = {
                 traits={"name": name, "birth": f"1992-{ahead(days):%m-%d}"})
         for key, name, days in [("phone:13900024001", "Lan", 2), ("phone:13900024002", "Mei", 30)]],
     "levels": [
-        order(key, number, ago(days), amount, traits={"name": name}, counters={"growth": amount},
-              tags=["levels_sample"])
-        for key, name, number, days, amount in [("member:A5001", "Hui", "SO-5001", 500, 6000),
-                                                ("member:A5002", "Jun", "SO-5002", 30, 1500)]],
+        order(key, number, months_ago(months, 10), amount, traits={"name": name}, tags=["levels_sample"])
+        for key, name, number, months, amount in [("member:A5001", "Hui", "SO-5001", 16, 3000),
+                                                  ("member:A5001", "Hui", "SO-5002", 11, 2500),
+                                                  ("member:A5002", "Jun", "SO-5003", 1, 1500)]],
     "overdue": [
         order(key, f"SO-{name}-{days}", ago(days), 200, traits={"name": name}, tags=["overdue_sample"])
         for key, name, visits in [("member:A8001", "Shan", [160, 130, 100]), ("member:A8002", "Tao", [500, 300, 100])]

@@ -20,6 +20,7 @@ from pages import ROOT, STEP, PageTest, read, with_free_ports
 RECIPES = sorted(f"recipes/{page.name}" for page in (ROOT / "docs/recipes").glob("*.md") if page.name != "README.md")
 NEEDS_POSTGRESQL = "recipes/bi-tool.md"  # test_export_orders.py runs it
 NEEDS_MAVEN = "recipes/java.md"  # tests/clients runs it
+NEEDS_OWN_CLUSTER = "recipes/levels.md"  # it changes the levels that other recipes show
 DEMO = [sys.executable, str(ROOT / "tools/demo")]
 LANGUAGE = ["concepts.md",
             *(f"reference/{name}.md" for name in ("segment-language", "measures", "computed-traits", "reports"))]
@@ -85,7 +86,7 @@ class ExamplesTest(PageTest):
 
     def follow_recipes(self, names, years_later=0):
         self.assertGreaterEqual(len(names), 12)
-        for name in (name for name in names if name not in (NEEDS_POSTGRESQL, NEEDS_MAVEN)):
+        for name in (name for name in names if name not in (NEEDS_POSTGRESQL, NEEDS_MAVEN, NEEDS_OWN_CLUSTER)):
             with self.subTest(name):
                 before = (self.top / "cluster.yml").read_bytes()
                 self.follow_recipe(self.page(name, years_later), self.top)
@@ -146,6 +147,12 @@ class ExamplesTest(PageTest):
         self.start(replicas=1, programme=True)
         self.follow_recipes(RECIPES[::-1], years_later=1)
         self.assertEqual(self.refused_in_prose(RECIPES), {})
+
+    def test_the_recipe_of_levels(self):
+        self.start(replicas=1, programme=True)
+        self.follow_recipe(self.page(NEEDS_OWN_CLUSTER), self.top)
+        self.assert_nothing_crashed()
+        self.assertNotRegex(self.shell("oneidctl ignored\n")[0], "doubt: |refused request: ", "check would warn")
 
     def test_the_reference_and_the_guide_of_accounts(self):
         self.start(replicas=1)
