@@ -57,10 +57,9 @@ for (const type of ['mousedown', 'mouseup', 'click']) addEventListener(type, (ev
 """
 # True if the click has missed. A click that has loaded a new document leaves no aim.
 END_AIM = "const missed = window.oneidAim?.signal.aborted === false; window.oneidAim?.abort(); return missed"
-# The list of an earlier keystroke is disabled, and takes no click.
-COMPLETION = ".cm-tooltip:not(.cm-tooltip-autocomplete-disabled) .cm-completionLabel"
+COMPLETION = ".editor [role=option]"
 CLICKABLE = "button, a, summary, [role=option], [role=button], [type=checkbox], [type=radio]"
-FILLABLE = "input, textarea, [contenteditable=true]"
+FILLABLE = "input, textarea"
 
 
 class Browser:

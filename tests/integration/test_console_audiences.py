@@ -31,12 +31,12 @@ class AudiencesTest(browser.ConsoleTest):
                "schema": SCHEMA.replace("traits:\n", "traits:\n  - {name: name, type: string}\n")}
 
     def editor(self):
-        return self.b.find("[contenteditable]", "Condition")
+        return self.b.find("textarea", "Condition")
 
     def counts(self, text, n):
         script = "return {...document.querySelector('[data-for]')?.dataset}"
         self.b.wait(lambda: self.b.script(script) == {"for": text, "count": str(n)}, f"{text} counts {n}")
-        self.assertEqual(self.editor().text, text)
+        self.assertEqual(self.editor().get_property("value"), text)
 
     def rows(self):
         return self.b.script("""return [...document.querySelectorAll('.audiences-row')].map((row) =>
@@ -53,6 +53,7 @@ class AudiencesTest(browser.ConsoleTest):
         self.b.click("New audience")
         self.build_by_clicking()
         self.edit_the_text()
+        self.complete_and_undo_by_keys()
         self.complete_values()
         self.save_and_export()
         self.tag_and_watch()
@@ -95,9 +96,27 @@ class AudiencesTest(browser.ConsoleTest):
         for pinyin in ("h", "hang'zhou"):
             b.driver.execute_cdp_cmd("Input.imeSetComposition",
                                      {"text": pinyin, "selectionStart": len(pinyin), "selectionEnd": len(pinyin)})
-            b.wait(lambda: pinyin in self.editor().text, "the input method shows its letters")
+            b.wait(lambda: pinyin in self.editor().get_property("value"), "the input method shows its letters")
+        b.find("textarea.composing")
+        self.assertIsNone(b.peek(".editor-error"))
         b.driver.execute_cdp_cmd("Input.insertText", {"text": "杭州"})
         self.counts("city = 杭州", 20)
+
+    def complete_and_undo_by_keys(self):
+        b, keys = self.b, browser.webdriver.Keys
+        b.fill("Condition", "city = 上")
+        option = b.find(browser.COMPLETION, "上海")
+        self.assertEqual(self.editor().get_attribute("aria-activedescendant"), option.get_attribute("id"))
+        self.editor().send_keys(keys.ESCAPE)
+        self.assertIsNone(b.peek(browser.COMPLETION))
+        self.editor().send_keys(keys.CONTROL, " ")
+        b.find(browser.COMPLETION, "上海")
+        self.editor().send_keys(keys.DOWN, keys.ENTER)
+        self.counts("city = 上海", 20)
+        b.click("Invert the rule")
+        for key, text, n in (("z", "city = 上海", 20), ("z", "city = 上", 0), ("y", "city = 上海", 20)):
+            self.editor().send_keys(keys.CONTROL, key)
+            self.counts(text, n)
 
     def complete_values(self):
         b = self.b
@@ -105,7 +124,7 @@ class AudiencesTest(browser.ConsoleTest):
         b.act(browser.COMPLETION, HOSTILE, None, lambda option: option.click())
         self.counts(f'city = "{HOSTILE}"', 20)
         self.editor().send_keys(browser.webdriver.Keys.TAB)
-        self.assertFalse(b.script("return document.activeElement.matches('.editor-box')"))
+        self.assertFalse(b.script("return document.activeElement.closest('.editor')"))
         b.choose("Break down by", "city")
         b.find(".bars-label", HOSTILE)
         self.assertIsNone(b.peek("img[src=x]"))

@@ -8,7 +8,7 @@ from browser import confirmed, session_headers
 from screenshots import ROOT, demo
 from test_console_data import FileTest
 
-# All that a reader sees or hears, but for code and the editor's shadow root. A row's button may name its code.
+# All that a reader sees or hears, but for code. A row's button may name its code.
 WORDS = """
 const isShown = (e) => (e.closest('select') ?? e).checkVisibility() && !e.closest('code, pre, textarea, .mono');
 return [...document.body.querySelectorAll('*')].filter(isShown).flatMap((e) => [

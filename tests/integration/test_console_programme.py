@@ -107,12 +107,12 @@ class ProgrammeTest(ConsoleTest):
                             ("count(order.v", "order.void")):
             b.fill("Condition", typed)
             b.act(COMPLETION, word, None, lambda option: option.click())
-            self.assertEqual(b.find(".cm-content").text, f"{typed.split('(')[0]}({word}")
+            self.assertEqual(b.find("textarea", "Condition").get_property("value"), f"{typed.split('(')[0]}({word}")
         b.fill("Condition", "consent(marketing.s")
         option = b.find(COMPLETION, "marketing.sms")
         b.find(".editor-error")  # it follows after a pause, and must leave the open list alone
         option.click()
-        self.assertEqual(b.find(".cm-content").text, "consent(marketing.sms")
+        self.assertEqual(b.find("textarea", "Condition").get_property("value"), "consent(marketing.sms")
 
     def read_in_chinese(self, b):
         self.open_anna(b)

@@ -1,18 +1,19 @@
 /** An input for the segment language, with colours, completion, and the server's error at its place. */
-import { history, historyKeymap, standardKeymap } from '@codemirror/commands';
-import { Annotation, Compartment, EditorState, type Extension } from '@codemirror/state';
-import { EditorView, keymap, placeholder as placeholderOf } from '@codemirror/view';
 import { CircleAlert } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { partsOfError } from '../core/api';
 import { withoutColumn } from '../core/refusals';
 import { texts } from '../core/texts';
+import { Options } from '../ui/Options';
 import { Failure } from '../ui/states';
-import { completion } from './completion';
+import { Colours } from './Colours';
+import { complete, type Completions } from './completion';
 import './editor.css';
-import { look, markMistake } from './look';
-import { placeOf } from './tokens';
+import type { Names } from './names';
+import { tokensOf } from './tokens';
+import { UndoList, type Version } from './undo';
+import { readNames } from './vocabulary';
 
 export interface EditorProps {
   /** Its accessible name. */
@@ -31,47 +32,12 @@ const t = texts({
   at: [(n: string) => `At character ${n}: `, (n: string) => `第 ${n} 个字符处有误：`],
 });
 
-const fromProps = Annotation.define<true>();
-const wording = new Compartment();
-/** New phrases make CodeMirror rebuild the open list of completions, which then loses a click. */
-const phrases = new Compartment();
+const ARROWS: Record<string, number> = { ArrowDown: 1, ArrowUp: -1 };
+const LEAVING_KEYS = ['ArrowLeft', 'ArrowRight', 'ArrowUp', 'ArrowDown', 'Home', 'End', 'PageUp', 'PageDown'];
+/** Safari ends a composition before the Enter that confirms it. Only this code marks that key. */
+const INPUT_METHOD_KEY = 229;
 
-const wordingOf = ({ label, placeholder, error }: EditorProps): Extension => [
-  EditorView.contentAttributes.of({ 'aria-label': label, 'aria-invalid': String(error !== undefined) }),
-  placeholder ? placeholderOf(placeholder) : [],
-];
-
-/** Typing over coloured text, Chrome would copy the colour into a style attribute, which the policy forbids. */
-const plainTyping = EditorView.domEventHandlers({
-  beforeinput({ inputType, data }, view) {
-    if (inputType !== 'insertText' || !data || view.compositionStarted || view.state.selection.main.empty) return false;
-    view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
-    return true;
-  },
-});
-
-/** No key map has Tab, so it moves the focus. */
-const extensionsOf = (now: { current: EditorProps }, onComposing: (is: boolean) => void): Extension => [
-  // A carriage return stays in the text, so that the server's columns fit.
-  EditorState.lineSeparator.of('\n'),
-  EditorView.lineWrapping,
-  history(),
-  keymap.of([...standardKeymap, ...historyKeymap]),
-  look,
-  plainTyping,
-  completion(() => now.current.kind === 'list'),
-  wording.of([]),
-  phrases.of([]),
-  EditorView.domEventObservers({
-    compositionstart: () => onComposing(true),
-    compositionend: (_, view) => void setTimeout(() => onComposing(view.compositionStarted), 60),
-  }),
-  EditorView.updateListener.of(({ docChanged, transactions, state }) => {
-    if (docChanged && !transactions.some((change) => change.annotation(fromProps))) {
-      now.current.onChange(state.sliceDoc());
-    }
-  }),
-];
+const versionOf = (area: HTMLTextAreaElement): Version => ({ text: area.value, caret: area.selectionEnd });
 
 function Refusal({ error }: { error: Error }): JSX.Element {
   const [, column] = /^(?:[\w ]+: )?column (\d+): /.exec(error.message) ?? [];
@@ -87,44 +53,108 @@ function Refusal({ error }: { error: Error }): JSX.Element {
   );
 }
 
-export function Editor(props: EditorProps): JSX.Element {
-  const { label, value, placeholder } = props;
-  // Pinyin in the making is no mistake, and a change of the editor's elements would end its composition.
+export function Editor({ label, kind, value, placeholder, onChange, error: refusal }: EditorProps): JSX.Element {
+  const id = useId();
+  const area = useRef<HTMLTextAreaElement>(null);
+  const names = useRef<Promise<Names | undefined>>(null);
+  const question = useRef(0);
+  const [undoList] = useState(() => new UndoList());
+  const [list, setList] = useState<Completions & { active: number; left: number }>();
+  // Pinyin in the making is no mistake.
   const [isComposing, setIsComposing] = useState(false);
-  const error = isComposing ? undefined : props.error;
-  const box = useRef<HTMLDivElement>(null);
-  const view = useRef<EditorView>(null);
-  const now = useRef(props);
-  now.current = props;
+  const error = isComposing ? undefined : refusal;
 
-  // Only within a shadow root does CodeMirror add its styles in a way that the content security policy allows.
+  /** It also drops a list that is still being read. */
+  const close = (): void => {
+    question.current++;
+    setList(undefined);
+  };
+  const open = async (version: Version, isAsked = false): Promise<void> => {
+    const own = ++question.current;
+    const known = await (names.current ??= readNames().catch(() => undefined));
+    const found = known && (await complete(version, known, kind === 'list', isAsked));
+    if (!found || own !== question.current) return;
+    const word = area.current?.nextElementSibling?.querySelectorAll('span')[tokensOf(found.before).length - 1];
+    setList({ ...found, active: 0, left: word ? word.offsetLeft + word.offsetWidth : 0 });
+  };
+  const show = (version: Version | undefined): void => {
+    if (!version || !area.current) return;
+    close();
+    area.current.value = version.text;
+    area.current.setSelectionRange(version.caret, version.caret);
+    undoList.add(version, false);
+    onChange(version.text);
+  };
+  const pick = (picked?: string): void => {
+    if (!list || !picked) return;
+    const version = { text: list.before + picked + list.after, caret: list.before.length + picked.length };
+    show(version);
+    if (/[( ]$/.test(picked)) void open(version);
+  };
+  const onTyped = (version: Version, opens: boolean): void => {
+    undoList.add(version, true);
+    if (opens) void open(version);
+  };
+  /** Tab is left to the browser, so it moves the focus. */
+  const onKeyDown = (event: KeyboardEvent & { currentTarget: HTMLTextAreaElement }): void => {
+    const { key, ctrlKey, metaKey, altKey, shiftKey } = event;
+    const step = ARROWS[key];
+    const n = list?.options.length ?? 0;
+    if (event.isComposing || event.keyCode === INPUT_METHOD_KEY || altKey) return;
+    if ((ctrlKey || metaKey) && key.toLowerCase() === 'z') show(undoList.move(shiftKey ? 1 : -1));
+    else if (ctrlKey && key === 'y') show(undoList.move(1));
+    else if (ctrlKey && key === ' ') void open(versionOf(event.currentTarget), true);
+    else if (list && step) setList({ ...list, active: (list.active + step + n) % n });
+    else if (list && key === 'Enter') pick(list.options[list.active]?.value);
+    else if (list && key === 'Escape') close();
+    else return LEAVING_KEYS.includes(key) ? close() : undefined;
+    event.preventDefault();
+  };
   useLayoutEffect(() => {
-    const root = box.current?.attachShadow({ mode: 'open' });
-    const extensions = extensionsOf(now, setIsComposing);
-    const made = (view.current = new EditorView({ root, parent: root, doc: value, extensions }));
-    return () => made.destroy();
-  }, []);
-  useLayoutEffect(() => {
-    const old = view.current?.state.sliceDoc() ?? value;
-    if (old === value) return;
-    view.current?.dispatch({
-      changes: { from: 0, to: old.length, insert: value },
-      selection: { anchor: value.length },
-      annotations: fromProps.of(true),
-    });
+    if (area.current && area.current.value !== value) {
+      area.current.value = value;
+      close();
+    }
+    if (!isComposing) undoList.add({ text: value, caret: value.length }, false);
   }, [value]);
-  useLayoutEffect(() => {
-    if (isComposing) return;
-    const place = error && placeOf(value, error.message);
-    view.current?.dispatch({ effects: [wording.reconfigure(wordingOf(props)), markMistake.of(place)] });
-  }, [label, placeholder, error, error && value, isComposing]);
-  useLayoutEffect(() => {
-    view.current?.dispatch({ effects: phrases.reconfigure(EditorState.phrases.of({ Completions: t.completions })) });
-  }, [t.completions]);
 
   return (
     <div class="editor">
-      <div ref={box} class={error ? 'editor-box refused' : 'editor-box'} />
+      <div class="editor-field mono" style={{ '--word-left': `${list?.left ?? 0}px` }}>
+        <div class={error ? 'editor-box refused' : 'editor-box'}>
+          <textarea
+            ref={area}
+            rows={1}
+            class={isComposing ? 'composing' : undefined}
+            placeholder={placeholder}
+            spellcheck={false}
+            autocapitalize="off"
+            autocomplete="off"
+            aria-label={label}
+            aria-invalid={error !== undefined}
+            aria-autocomplete="list"
+            aria-controls={list && id}
+            aria-activedescendant={list && `${id}-${list.active}`}
+            // Definitions change on other pages, so the names are read again at each focus.
+            onFocus={() => void (names.current = readNames().catch(() => undefined))}
+            onBlur={close}
+            onClick={close}
+            onKeyDown={onKeyDown}
+            onCompositionStart={() => setIsComposing(true)}
+            onCompositionEnd={({ currentTarget }) => {
+              setIsComposing(false);
+              onTyped(versionOf(currentTarget), true);
+            }}
+            onInput={({ currentTarget, inputType, isComposing: isUnfinished }) => {
+              close();
+              onChange(currentTarget.value);
+              if (!isUnfinished) onTyped(versionOf(currentTarget), list !== undefined || /Text$/.test(inputType));
+            }}
+          />
+          <Colours text={value} error={error} />
+        </div>
+        {list && <Options id={id} label={t.completions} options={list.options} active={list.active} onPick={pick} />}
+      </div>
       {error && <Refusal error={error} />}
     </div>
   );

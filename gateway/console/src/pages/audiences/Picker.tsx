@@ -1,14 +1,15 @@
 /** Inputs for one value or several, with a list of the known ones. Any other value can be typed. */
 import { X } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useId, useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
-import { common, texts } from '../../core/texts';
+import { texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import type { Listing } from '../../editor/names';
 import { pathOfKey } from '../../editor/tokens';
 import { matching, type Value, valuesOf } from '../../editor/vocabulary';
+import { Options } from '../../ui/Options';
 
 const t = texts({
   choose: ['Choose or type', '选择或输入'],
@@ -36,7 +37,6 @@ interface PickerProps {
 
 export function Picker({ label, choices, value, onInput, onPick, without, placeholder }: PickerProps): JSX.Element {
   const id = useId();
-  const list = useRef<HTMLUListElement>(null);
   /** null: the list is closed. It opens with all values, and narrows with typing. */
   const [typed, setTyped] = useState<string | null>(null);
   const [active, setActive] = useState(-1);
@@ -60,7 +60,11 @@ export function Picker({ label, choices, value, onInput, onPick, without, placeh
           typed,
           (v) => `${choiceName(choices, v.value)}\n${v.value}`,
         );
-  useLayoutEffect(() => list.current?.children[active]?.scrollIntoView({ block: 'nearest' }), [active]);
+  const options = shown.map(({ value: choice, count }) => ({
+    name: nameOf(choice),
+    value: choice,
+    detail: count === undefined ? undefined : format.number(count),
+  }));
 
   const open = (text: string | null): void => {
     setTyped(text);
@@ -101,22 +105,7 @@ export function Picker({ label, choices, value, onInput, onPick, without, placeh
         }}
       />
       {(shown.length > 0 || listed.isLoading) && (
-        <ul ref={list} id={id} role="listbox" aria-label={label} tabIndex={-1} onMouseDown={(e) => e.preventDefault()}>
-          {listed.isLoading && <li class="muted">{common.loading}</li>}
-          {shown.map(({ value: choice, count }, i) => (
-            <li
-              key={choice}
-              id={`${id}-${i}`}
-              role="option"
-              aria-label={nameOf(choice)}
-              aria-selected={i === active}
-              onClick={() => pick(choice)}
-            >
-              <span>{nameOf(choice)}</span>
-              {count !== undefined && <span class="muted small">{format.number(count)}</span>}
-            </li>
-          ))}
-        </ul>
+        <Options id={id} label={label} options={options} active={active} isLoading={listed.isLoading} onPick={pick} />
       )}
     </span>
   );
