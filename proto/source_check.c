@@ -50,6 +50,19 @@ enum error_code source_check_daily(const char *lines, const struct schema *schem
     return ERR_OK;
 }
 
+static enum error_code check_budget(const char *lines, const struct schema *schema,
+                                    struct error *err)
+{
+    for (struct bytes name, value; terms_next(&lines, &name, &value);) {
+        const struct schema_trait *t = schema_trait_by_name(schema, name);
+        if (!t || t->type != TRAIT_COUNTER)
+            return error_set(err, ERR_INVALID,
+                             CODED(bad_account_budget, "budget: expected a counter, found '%.*s'"),
+                             (int)name.len, (const char *)name.data);
+    }
+    return ERR_OK;
+}
+
 enum error_code source_check(const struct cluster_source *s, const struct schema *schema,
                              struct error *err)
 {
@@ -60,6 +73,7 @@ enum error_code source_check(const struct cluster_source *s, const struct schema
     bool fits = !schema || (grant_check(grant, schema, &why) == ERR_OK &&
                             check_assign(s->assign, schema, &why) == ERR_OK &&
                             check_inside(s->assign, grant, schema, &why) == ERR_OK &&
+                            check_budget(s->budget, schema, &why) == ERR_OK &&
                             source_check_daily(s->daily, schema, &why) == ERR_OK);
     grant_drop(grant);
     return fits ? ERR_OK : error_set(err, ERR_INVALID, "%s", why.msg);

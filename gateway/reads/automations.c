@@ -1,4 +1,5 @@
 /* The definitions of automations, and their figures. */
+#include "budget.h"
 #include "reviewer.h"
 
 #include <baseline/baseline.h>
@@ -78,10 +79,16 @@ void reads_automation_resume(struct exchange *x)
         reviewer_change(a, REVIEW_RESUME, NULL);
 }
 
+static void drop(void *ctx)
+{
+    struct ask *a = ctx;
+    ask_call(a, oneid_automation_drop(exchange_client(a->x), exchange_param(a->x, "name"), 0),
+             ask_write_change);
+}
+
 void reads_automation_drop(struct exchange *x)
 {
     struct ask *a = ask_begin(x, "");
     if (a)
-        ask_call(a, oneid_automation_drop(exchange_client(x), exchange_param(x, "name"), 0),
-                 ask_write_change);
+        budget_guard(x, NULL, drop, a);
 }

@@ -1,5 +1,7 @@
 #include "reviewer.h"
 
+#include "budget.h"
+
 #include <baseline/baseline.h>
 
 struct reviewer {
@@ -66,6 +68,15 @@ static void answer(struct exchange *x, const struct review *r)
     exchange_send(x, 200, EXCHANGE_JSON);
 }
 
+static void finish(void *ctx)
+{
+    struct reviewer *v = ctx;
+    if (v->review.change.kind == REVIEW_NO_CHANGE || v->review.change.is_dry_run)
+        answer(v->ask->x, &v->review);
+    else
+        change(v);
+}
+
 static void advance(struct reviewer *v)
 {
     const struct review *r = &v->review;
@@ -76,10 +87,8 @@ static void advance(struct reviewer *v)
         exchange_abort(x);
     else if (!review_is_over(r))
         ask_next(v);
-    else if (r->change.kind == REVIEW_NO_CHANGE || r->change.is_dry_run)
-        answer(x, r);
     else
-        change(v);
+        budget_guard(x, r, finish, v);
 }
 
 static void on_result(void *ctx, const struct oneid_result *result)

@@ -12,14 +12,16 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-const char *const ACCOUNT_ROLE_NAMES[ACCOUNT_ROLES] = {"agent", "analyst", "admin", "guide",
-                                                       "desk"};
+const char *const ACCOUNT_ROLE_NAMES[ACCOUNT_ROLES] = {"agent", "analyst", "admin",
+                                                       "guide", "desk",    "marketer"};
 
 unsigned account_rights(const struct account *a)
 {
     enum {
         BOTH = SOURCE_READ | SOURCE_SCHEMA | SOURCE_STATEMENT | SOURCE_WHY | SOURCE_GRAPH,
         AGENT = BOTH | SOURCE_PREVIEW | SOURCE_REVEAL | SOURCE_UNLINK | SOURCE_LINK | SOURCE_FREE,
+        ANALYST = BOTH | SOURCE_EXPORT | SOURCE_WATCH | SOURCE_DEFINE | SOURCE_TAG |
+                  SOURCE_REFUSED | SOURCE_IGNORED | SOURCE_STATUS | SOURCE_UPDATE,
         UNRESTRICTED = SOURCE_DEFINE | SOURCE_UNDO | SOURCE_AUTOMATE | SOURCE_RIGHTS_OF_ADMINS
     };
     static const unsigned RIGHTS[ACCOUNT_ROLES] = {
@@ -28,8 +30,8 @@ unsigned account_rights(const struct account *a)
         /* Only a graph has the ref with which a guide reveals a phone. */
         [ACCOUNT_GUIDE] = SOURCE_GRAPH | SOURCE_READ | SOURCE_SCHEMA | SOURCE_STATEMENT |
                           SOURCE_REVEAL | SOURCE_ADJUST | SOURCE_ENROL,
-        [ACCOUNT_ANALYST] = BOTH | SOURCE_EXPORT | SOURCE_WATCH | SOURCE_DEFINE | SOURCE_TAG |
-                            SOURCE_REFUSED | SOURCE_IGNORED | SOURCE_STATUS | SOURCE_UPDATE,
+        [ACCOUNT_ANALYST] = ANALYST,
+        [ACCOUNT_MARKETER] = ANALYST | SOURCE_AUTOMATE,
         /* Only a shop's own program redeems. */
         [ACCOUNT_ADMIN] = ((1U << SOURCE_RIGHTS) - 1) & ~(unsigned)SOURCE_REDEEM};
     if (terms_have_scope(a->permissions))
@@ -65,7 +67,7 @@ static void read_account(struct config_node n, struct account *a)
     static const struct config_key KEYS[] = {
         {"name", true},    {"role", true},   {"password", false}, {"fields", false},
         {"mask", false},   {"write", false}, {"watch", false},    {"scope", false},
-        {"assign", false}, {"daily", false}};
+        {"assign", false}, {"daily", false}, {"budget", false}};
     struct config_node name = config_get(n, "name"), password = config_get(n, "password");
     struct cluster_source terms = {0};
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
@@ -81,6 +83,9 @@ static void read_account(struct config_node n, struct account *a)
     a->permissions = terms.permissions;
     a->assign = terms.assign;
     a->daily = terms.daily;
+    a->budget = terms.budget;
+    if (a->budget && a->role != ACCOUNT_MARKETER)
+        config_fail(config_get(n, "budget"), "only the role marketer has a budget");
     if (a->role == ACCOUNT_GUIDE && config_doc_ok(n.doc) && !terms_have_scope(a->permissions))
         config_fail(
             n,
@@ -223,7 +228,7 @@ void accounts_write(const struct accounts *list, struct buf *out)
 struct cluster_source account_terms(const struct account *a)
 {
     return (struct cluster_source){
-        .permissions = a->permissions, .assign = a->assign, .daily = a->daily};
+        .permissions = a->permissions, .assign = a->assign, .daily = a->daily, .budget = a->budget};
 }
 
 void account_emit(const struct account *a, struct emit *e)
@@ -251,6 +256,7 @@ struct cluster_source account_source(const struct accounts *list, const struct a
     struct cluster_source s = account_terms(a);
     s.rights = account_rights(a);
     s.is_account = true;
+    s.budget = NULL;
     (void)snprintf(s.name, sizeof s.name, ACCOUNT_SOURCE_PREFIX "%s", a->name);
     account_key(list, a, "source", s.hash);
     return s;

@@ -86,7 +86,8 @@ enum error_code access_form_account(struct bytes body, const char *name, struct 
                                     struct error *err)
 {
     json_t *item = NULL;
-    enum error_code rc = load(body, "role, password, " SHARED_KEYS, arena, &item, form, err);
+    enum error_code rc =
+        load(body, "role, password, " SHARED_KEYS ", budget", arena, &item, form, err);
     if (rc == ERR_OK)
         rc = take_password(item, arena, form, err);
     const char *text = rc == ERR_OK ? text_of(item, name, arena) : NULL;

@@ -42,6 +42,7 @@ static void print_account(const struct account *a)
     print_terms("", a->permissions);
     print_terms("assign.", a->assign);
     print_terms("daily.", a->daily);
+    print_terms("budget.", a->budget);
     (void)putchar('\n');
 }
 
@@ -102,9 +103,10 @@ static const struct verb {
 } VERBS[] = {
     {"list", "", NULL, 0},
     {"add",
-     "NAME --role agent|analyst|admin|guide|desk [permissions] [one way to give the password]",
+     "NAME --role agent|analyst|admin|guide|desk|marketer [permissions] [one way to give the "
+     "password]",
      "added", NEW | TERMS | PASSWORD},
-    {"set", "NAME [--role agent|analyst|admin|guide|desk] [--unrestricted] [permissions]",
+    {"set", "NAME [--role agent|analyst|admin|guide|desk|marketer] [--unrestricted] [permissions]",
      "changed", TERMS},
     {"password", "NAME [--password-stdin | --generate | --no-password]", "changed", PASSWORD},
     {"remove", "NAME", "removed", GONE},
@@ -245,7 +247,7 @@ static bool fits(const struct verb *v, const struct change *c)
 {
     const struct options *o = c->o;
     bool has_terms = o->role || o->fields || o->mask || o->write || o->watch || o->scope ||
-                     o->assign || o->daily || o->unrestricted;
+                     o->assign || o->daily || o->budget || o->unrestricted;
     int ways = o->password_stdin + o->generate + o->no_password;
     return o->n_args == (v->changes ? 2U : 1U) && has_terms == ((v->changes & TERMS) != 0) &&
            ways <= ((v->changes & PASSWORD) != 0) &&
@@ -294,7 +296,9 @@ static const struct command_option ACCOUNT_OPTIONS[] = {
                 "work on the cluster's directory instead, which all gateways read"),
     OPTION_ONCE("role", "ROLE", role,
                 "guide (own customers), agent (helps customers), desk (also adjusts),\n"
-                "analyst (audiences and reports), or admin"),
+                "analyst (audiences and reports), marketer (also automations), or admin"),
+    OPTION_ONCE("budget", "A=N,...", budget,
+                "the most of a counter that each automation of a marketer may give"),
     OPTION_ONCE("watch", "A,B,...", watch,
                 "the saved segments and fields that a restricted account may watch"),
     OPTION_ONCE("scope", "CONDITION", scope, "it sees only these people, such as 'guide = g021'"),

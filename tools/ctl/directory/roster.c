@@ -266,7 +266,8 @@ enum error_code roster_read(struct directory_access *d, const struct options *o,
     struct roster r = {.d = d, .o = *o, .account_heads = o->name ? given : ACCOUNT_HEADS};
     r.role = o->role ? given_terms_role(o) : ACCOUNT_GUIDE;
     if (r.role == ACCOUNT_ROLES)
-        return error_set(err, ERR_USAGE, "--role: expected guide, agent, desk, analyst or admin");
+        return error_set(err, ERR_USAGE,
+                         "--role: expected guide, agent, desk, analyst, marketer or admin");
     enum error_code rc = read_head(&r, err);
     if (rc == ERR_OK)
         rc = read_rows(&r, cb, ctx, err);

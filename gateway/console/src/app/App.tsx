@@ -48,7 +48,8 @@ function OpenPage({ page, parts }: { page: PageEntry; parts: string[] }): JSX.El
 }
 
 function Frame({ account }: { account: Session }): JSX.Element {
-  const [name = ['analyst', 'admin'].includes(account.role) ? 'overview' : 'person', ...parts] = useStore(place);
+  const home = ['analyst', 'marketer', 'admin'].includes(account.role) ? 'overview' : 'person';
+  const [name = home, ...parts] = useStore(place);
   const page = allowedPages().find((entry) => entry.name === name);
   const main = useRef<HTMLElement>(null);
   const signOut = useAction(async () => {

@@ -35,6 +35,7 @@ enum account_role {
     ACCOUNT_ADMIN,
     ACCOUNT_GUIDE,
     ACCOUNT_DESK,
+    ACCOUNT_MARKETER,
     ACCOUNT_ROLES
 };
 extern const char *const ACCOUNT_ROLE_NAMES[ACCOUNT_ROLES];
@@ -44,6 +45,7 @@ struct account {
     enum account_role role;
     const char *password; /* its hash (cluster/password.h); NULL: only a proxy signs it in */
     const char *permissions, *assign, *daily; /* as of a source */
+    const char *budget; /* of each automation of a marketer, in the form of `daily`; NULL: none */
 };
 
 struct accounts {

@@ -89,6 +89,7 @@ struct cluster_source {
     /* cluster/terms.h */
     const char *assign; /* the traits of the people that it enrols: "store=s01\n" */
     const char *daily;  /* its allowances: "points=2000\n" */
+    const char *budget; /* as of an account; only account_terms sets it */
 };
 
 enum { SOURCES_EXPOSED_MAX = 255 }; /* bytes of the names that a gateway reports to `check` */

@@ -2,7 +2,10 @@
 import { FlaskConical } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import * as format from '../../core/format';
+import { session } from '../../core/session';
 import { common, texts } from '../../core/texts';
+import { menuName } from '../../core/words';
 import type { Names } from '../../editor/names';
 import { Button, Dialog, Field } from '../../ui/controls';
 import { Card, Page } from '../../ui/layout';
@@ -40,7 +43,13 @@ const t = texts({
   controlHint: ['They get nothing, so that you can measure the effect.', '对照组不会收到任何内容，用于衡量效果。'],
   budget: ['Budget of points', '积分预算'],
   budgetHint: ['It pauses before it would give more. Empty: no limit.', '即将超出预算时自动暂停；留空表示不限。'],
+  ownBudget: [(most: string) => `A gift needs one. Your limit: ${most}.`, (most: string) => `有赠送时必填。您的上限：${most}。`],
 });
+
+function budgetHint(): string {
+  const most = Object.entries(session.value?.budget ?? {}).map(([name, n]) => `${menuName(name)} ${format.number(n)}`);
+  return session.value?.role === 'marketer' ? t.ownBudget(most.join(', ') || '0') : t.budgetHint;
+}
 
 interface Props {
   start: Draft;
@@ -86,7 +95,7 @@ function Settings(props: { draft: Draft; isSaved: boolean; set: (part: Partial<D
       <Field label={t.control} hint={t.controlHint}>
         <NumberInput label={t.control} value={draft.control} onChange={(control) => set({ control })} />
       </Field>
-      <Field label={t.budget} hint={t.budgetHint}>
+      <Field label={t.budget} hint={budgetHint()}>
         <NumberInput label={t.budget} value={draft.budget} onChange={(budget) => set({ budget })} />
       </Field>
     </div>

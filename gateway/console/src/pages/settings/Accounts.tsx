@@ -33,6 +33,7 @@ const duties = texts({
   agent: ['Finds customers, and corrects their identities.', '查找客户，合并或拆分其身份。'],
   desk: ['An agent who also adjusts points and traits.', '在客服的基础上，还可调整积分和资料。'],
   analyst: ['Saves, tags and exports audiences.', '保存和导出人群，批量打标签。'],
+  marketer: ['An analyst who also runs automations, within a budget.', '在分析师的基础上，还可在预算内运行自动化。'],
   admin: ['Does everything. With restrictions, has no Settings.', '拥有全部权限；设有范围或字段权限时不能进入设置。'],
 });
 
@@ -47,7 +48,7 @@ function Form({ entry, schema, onClose }: CallerProps<AccountEntry>): JSX.Elemen
   const name = draft.name.toLowerCase();
   const change = async (): Promise<void> => {
     const password = draft.password === 'keep' ? undefined : draft.password === 'make';
-    const body = { ...termsOf(terms), version: entry?.version, role: draft.role, password };
+    const body = { ...termsOf(terms, draft.role), version: entry?.version, role: draft.role, password };
     finish((await call<AccessChange>('PUT', pathOf('accounts', name), body)).password);
   };
   if (secret) {
@@ -66,7 +67,7 @@ function Form({ entry, schema, onClose }: CallerProps<AccountEntry>): JSX.Elemen
         <Choice label={t.role} hint={duty} choices={Object.entries(roleNames)} {...bind('role')} />
         <Choice label={t.password} choices={Object.entries(passwords).slice(entry ? 0 : 1)} {...bind('password')} />
       </div>
-      <TermsInputs schema={schema} bind={bindTerms} needsScope={draft.role === 'guide'} />
+      <TermsInputs schema={schema} bind={bindTerms} role={draft.role} />
     </ChangeDialog>
   );
 }

@@ -20,6 +20,8 @@ const t = texts({
   assignHint: ['They must put the customer into the scope.', '录入会员时自动写入，须符合数据范围。'],
   daily: ['Daily allowances', '每日额度'],
   dailyHint: ['Points without an allowance cannot be adjusted.', '未设置额度的积分不能调整。'],
+  budget: ['Budget of each automation', '单个自动化的预算上限'],
+  budgetHint: ['Points and coupons without a budget cannot be given.', '未设置预算的积分和优惠券不能发放。'],
   lists: ['Permissions for fields', '字段权限'],
   fields: ['Sees only', '仅可查看'],
   mask: ['Never sees', '不可查看'],
@@ -37,10 +39,11 @@ const allowances = texts({
 
 const LISTS = ['fields', 'mask', 'write', 'watch'] as const;
 type List = (typeof LISTS)[number];
-type Terms = Pick<AccountForm, List | 'scope' | 'assign' | 'daily'>;
+type Paired = 'assign' | 'daily' | 'budget';
+type Terms = Pick<AccountForm, List | Paired | 'scope'>;
 
 /** An absent list restricts nothing, whereas an empty one allows nothing. */
-type Draft = Partial<Record<List, string>> & Record<'assign' | 'daily', Record<string, string>> & { scope: string };
+type Draft = Partial<Record<List, string>> & Record<Paired, Record<string, string>> & { scope: string };
 
 const mapped = <A, B>(all: Record<string, A>, map: (value: A) => B): Record<string, B> =>
   Object.fromEntries(Object.entries(all).map(([name, value]) => [name, map(value)]));
@@ -53,19 +56,23 @@ export const draftOf = (terms: Terms = {}): Draft => ({
   scope: terms.scope ?? '',
   assign: terms.assign ?? {},
   daily: mapped(terms.daily ?? {}, String),
+  budget: mapped(terms.budget ?? {}, String),
 });
 
-export const termsOf = (draft: Draft): Terms => ({
+export const termsOf = (draft: Draft, role?: string): Terms => ({
   ...Object.fromEntries(LISTS.map((list) => [list, draft[list] === undefined ? undefined : namesOf(draft[list])])),
   scope: draft.scope.trim() || undefined,
   assign: unlessEmpty(draft.assign),
   daily: unlessEmpty(mapped(draft.daily, Number)),
+  budget: role === 'marketer' ? unlessEmpty(mapped(draft.budget, Number)) : undefined,
 });
 
 export function TermsSummary({ terms }: { terms: Terms }): JSX.Element {
-  const daily = Object.entries(terms.daily ?? {}).map(([name, n]) => `${allowanceName(name)} ${n}`);
   const lists = LISTS.flatMap((list) => (terms[list] ? `${t[list]}: ${terms[list].join(', ') || t.none}` : []));
-  if (daily.length) lists.push(`${t.daily}: ${daily.join(', ')}`);
+  for (const key of ['daily', 'budget'] as const) {
+    const limits = Object.entries(terms[key] ?? {}).map(([name, n]) => `${allowanceName(name)} ${n}`);
+    if (limits.length) lists.push(`${t[key]}: ${limits.join(', ')}`);
+  }
   return (
     <div class="settings-text">
       {terms.scope && <code>{terms.scope}</code>}
@@ -115,13 +122,16 @@ function ListInput({ schema, bind, list }: Props & { list: List }): JSX.Element 
   );
 }
 
-export function TermsInputs({ schema, bind, needsScope }: Props & { needsScope?: boolean }): JSX.Element {
+export function TermsInputs({ schema, bind, role }: Props & { role?: string }): JSX.Element {
   const [hadLists] = useState(LISTS.some((list) => bind(list).value !== undefined));
   const traits = (...types: string[]): Choices => choicesOf(schema.traits.filter(({ type }) => types.includes(type)));
   const limited = [...traits('counter'), ...Object.entries(allowances)];
   return (
     <>
-      <Entry label={t.scope} hint={t.scopeHint} required={needsScope} {...bind('scope')} />
+      {role === 'marketer' && (
+        <Pairs label={t.budget} hint={t.budgetHint} type="number" choices={traits('counter')} {...bind('budget')} />
+      )}
+      <Entry label={t.scope} hint={t.scopeHint} required={role === 'guide'} {...bind('scope')} />
       <div class="settings-grid">
         <Pairs label={t.assign} hint={t.assignHint} choices={traits('enum', 'string')} {...bind('assign')} />
         <Pairs label={t.daily} hint={t.dailyHint} type="number" choices={limited} {...bind('daily')} />

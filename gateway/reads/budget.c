@@ -1,0 +1,149 @@
+#include "budget.h"
+
+#include <base/coded.h>
+#include <cluster/levels.h>
+#include <cluster/terms.h>
+#include <http/account.h>
+#include <ingest/schema.h>
+
+#include <inttypes.h>
+
+/* Lives as long as its exchange. */
+struct guard {
+    struct exchange *x;
+    const struct review *review;
+    const char *budget;
+    void (*then)(void *ctx);
+    void *ctx;
+};
+
+static enum error_code check_change(const struct guard *g, const struct automation *a,
+                                    const struct automation_change *c, struct error *err)
+{
+    const struct schema *s = intake_rules(g->x).schema;
+    const struct schema_trait *t = schema_trait_by_name(s, bytes_of_str(c->name));
+    int64_t most;
+    if ((c->kind == AUTOMATION_SET || c->kind == AUTOMATION_UNSET) && t &&
+        levels_read_trait(s, t->id))
+        return error_set(err, ERR_DENIED,
+                         CODED(marketer_sets_level,
+                               "a step changes '%s', which decides the level; ask an admin"),
+                         c->name);
+    if (c->kind != AUTOMATION_ADD)
+        return ERR_OK;
+    if (!terms_daily(g->budget, c->name, &most) || most == 0)
+        return error_set(
+            err, ERR_DENIED,
+            CODED(marketer_lacks_counter, "your account has no budget of '%s'; ask an admin"),
+            c->name);
+    if (strcmp(c->name, a->counter) != 0)
+        return error_set(
+            err, ERR_DENIED,
+            CODED(marketer_second_counter,
+                  "a budget covers one counter; give '%s' in an automation of its own"),
+            c->name);
+    if (a->budget == 0 || a->budget > most)
+        return error_set(err, ERR_DENIED,
+                         CODED(marketer_over_budget,
+                               "your account may run it only with a budget of '%s' up to %" PRId64),
+                         c->name, most);
+    return ERR_OK;
+}
+
+static enum error_code check(const struct guard *g, const struct automation *a, struct error *err)
+{
+    for (size_t i = 0; i < a->n_steps; i++) {
+        for (size_t k = 0; k < a->steps[i].n_changes; k++) {
+            if (check_change(g, a, &a->steps[i].changes[k], err) != ERR_OK)
+                return ERR_DENIED;
+        }
+    }
+    return ERR_OK;
+}
+
+static bool is_of_audience(const struct review *r)
+{
+    return r && (r->change.kind == REVIEW_SEGMENT || r->change.kind == REVIEW_TRAIT);
+}
+
+/* The review of an audience has a note only if it could not count the entrants. */
+static bool is_concerned(const struct guard *g, const char *name)
+{
+    const struct review *r = g->review;
+    if (!is_of_audience(r))
+        return strcmp(name, exchange_param(g->x, "name")) == 0;
+    for (size_t i = 0; i < r->n_entrants; i++) {
+        if (strcmp(r->entrants[i].automation, name) == 0)
+            return r->entrants[i].people > 0 || r->n_notes > 0;
+    }
+    return false;
+}
+
+static enum error_code check_stored(const struct guard *g, const struct oneid_automation *stored,
+                                    struct error *err)
+{
+    struct automation a;
+    if (!is_concerned(g, stored->name) ||
+        (automation_parse(bytes_of_str(stored->name), bytes_of_str(stored->text),
+                          exchange_arena(g->x), &a, err) == ERR_OK &&
+         check(g, &a, err) == ERR_OK))
+        return ERR_OK;
+    return error_wrap(
+        err,
+        is_of_audience(g->review)
+            ? CODED(marketer_lets_in, "only an admin may let people into '%s', so leave them out")
+            : CODED(marketer_only_pauses, "only an admin may change or resume '%s'"),
+        stored->name);
+}
+
+static void on_automations(void *ctx, const struct oneid_result *result)
+{
+    const struct guard *g = ctx;
+    const struct oneid_automations *all = oneid_result_automations(result);
+    struct error err;
+    enum error_code rc = ERR_OK;
+    if (!all) {
+        exchange_fail_call(g->x, oneid_result_code(result), oneid_result_text(result));
+        return;
+    }
+    for (size_t i = 0; rc == ERR_OK && i < all->n_automations; i++)
+        rc = check_stored(g, all->automations[i], &err);
+    if (rc == ERR_OK && g->review && !is_of_audience(g->review))
+        rc = check(g, &g->review->definition, &err);
+    if (rc == ERR_OK)
+        g->then(g->ctx);
+    else
+        exchange_fail(g->x, 403, "forbidden", "%s", err.msg);
+}
+
+static void on_schema(void *guard, struct exchange *x)
+{
+    enum oneid_code code =
+        oneid_then(oneid_automations(exchange_client(x), NULL, 0), on_automations, guard);
+    if (code != ONEID_OK)
+        exchange_fail_call(x, code, oneid_error_text());
+}
+
+static bool is_harmless(const struct review *r)
+{
+    if (is_of_audience(r))
+        return r->change.is_dry_run || r->change.leaves_out || r->n_entrants == 0;
+    return r && r->change.kind == REVIEW_NO_CHANGE && !r->is_dry_run;
+}
+
+void budget_guard(struct exchange *x, const struct review *r, void (*then)(void *ctx), void *ctx)
+{
+    const struct cluster_source *s = exchange_source(x);
+    const struct account *a =
+        s->is_account ? exchange_find_account(x, s->name + strlen(ACCOUNT_SOURCE_PREFIX)) : NULL;
+    if (!s->is_account || (a && a->role == ACCOUNT_ADMIN) || is_harmless(r)) {
+        then(ctx);
+        return;
+    }
+    /* A reload may replace the account during the wait. */
+    const char *budget = a && a->budget ? a->budget : "";
+    const size_t size = strlen(budget) + 1;
+    struct guard *g = exchange_alloc(x, sizeof *g);
+    *g = (struct guard){x, r, memcpy(exchange_alloc(x, size), budget, size), then, ctx};
+    intake_await(x, on_schema, g);
+}
