@@ -5,7 +5,8 @@ target_link_libraries(oneid_quick PRIVATE oneid_warnings PkgConfig::SIMDJSON)
 # Formats that the tools and the gateway read and write. The gateway sees jansson, simdjson and zlib only
 # through it.
 oneid_layer(formats
-    HEADERS include/formats/csv.h include/formats/csv_code.h include/formats/csv_event.h include/formats/csv_look.h include/formats/event_line.h
+    HEADERS include/formats/csv.h include/formats/csv_code.h include/formats/csv_event.h include/formats/csv_level.h
+            include/formats/csv_look.h include/formats/event_line.h
             include/formats/export.h include/formats/gzip.h include/formats/history.h include/formats/imports.h
             include/formats/job.h include/formats/multipart.h include/formats/names.h include/formats/overlap.h
             include/formats/people.h include/formats/profile.h include/formats/profile_api.h include/formats/query.h
@@ -27,6 +28,7 @@ oneid_layer(formats
             table/envelope_holds.c table/holding.c table/holding_join.c table/holding_trial.c
             table/charset.c table/csv.c table/csv_account.c table/csv_answer.c table/csv_cell.c table/csv_code.c table/csv_consent.c
             table/csv_early.c table/csv_event.c table/csv_guess.c table/csv_guess_consent.c table/csv_guess_ledger.c
+            table/csv_guess_level.c table/csv_level.c
             table/csv_guess_order.c table/csv_guess_outlet.c table/csv_guess_person.c table/csv_guess_programme.c
             table/csv_guess_refund.c table/csv_guess_sample.c table/csv_guess_text.c table/csv_list.c table/csv_look.c
             table/csv_join.c

@@ -415,6 +415,8 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
                          CODED(no_head_line, "no head line; the first row must name the columns"));
     }
     struct csv_sample *sample = csv_sample_open(&t->head);
+    if (sample)
+        csv_sample_label(sample, t->labels);
     if (sample && t->is_restricted)
         csv_sample_restrict(sample);
     enum error_code rc =

@@ -11,9 +11,11 @@
 #include <base/iso_time.h>
 #include <base/whole_file.h>
 #include <cluster/rules.h>
+#include <formats/csv_level.h>
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
 #include <importer/spellings.h>
+#include <oneid/directory.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -298,6 +300,19 @@ static void list_known_values(const struct table_setup *s, struct buf *out)
     known_close(&k);
 }
 
+/* Only an admin's key gets them. Without them, the first pass asks for the levels. */
+static void fetch_labels(const struct table_setup *s, struct buf *out)
+{
+    if (!csv_level_trait(schema_version_schema(s->schema)))
+        return;
+    struct oneid_result *r =
+        session_wait(oneid_directory_get(s->session->client, ONEID_ENTRY_LABELS, "labels", 0));
+    const struct oneid_entries *found = oneid_result_entries(r);
+    if (found && found->n_entries > 0)
+        buf_put(out, found->entries[0]->value.data, found->entries[0]->value.len);
+    oneid_result_free(r);
+}
+
 /* NULL: out of memory. */
 static const struct reconciliation *keep_findings(struct table_setup *s, size_t file,
                                                   struct table *t)
@@ -363,11 +378,14 @@ static enum error_code guess(struct table_setup *s, size_t file, struct pass *p,
     const struct options *o = s->options;
     struct buf *text = &s->files[file].guess;
     char problem[CSV_PROBLEM_MAX] = "";
-    struct buf known = {0};
+    struct buf known = {0}, labels = {0};
+    fetch_labels(s, &labels);
+    p->table.labels = buf_bytes(&labels);
     list_known_values(s, &known);
     p->table.known = buf_bytes(&known);
     enum error_code rc = table_guess_whole(&p->table, text, NULL, problem, err);
     buf_free(&known);
+    buf_free(&labels);
     progress_clear(&p->progress);
     if (rc == ERR_OK && !o->json)
         (void)fwrite(text->data, 1, text->len, stdout);

@@ -33,6 +33,7 @@ enum error_code csv_events_open(const struct column_map *map, const struct csv_r
         csv_events_close(e);
         return rc;
     }
+    csv_level_bind(e);
     *out = e;
     return ERR_OK;
 }
@@ -555,7 +556,8 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
     const struct csv_place *p = &e->places[i];
     const char *reason = NULL;
     e->out.hash += csv_hash_cell(e, i, row->cells[i]);
-    if (!p->column || (row->change && !is_read_in_change(e, row, p->column)) ||
+    if (!p->column || i == e->level || i == e->level_until ||
+        (row->change && !is_read_in_change(e, row, p->column)) ||
         (row->before && csv_update_skips(e, row, i)))
         return true;
     size_t first_id = e->out.event.n_ids;
@@ -747,6 +749,7 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
     if (e->out.is_unpaid)
         return &e->out;
     if (!csv_order_read(e, row, why) || !read_places(e, row, false, why) ||
+        (e->level < e->n_places && !csv_level_read(e, row, why)) ||
         (e->has_consents && !envelope_is_gone(row) && !csv_consents_read(e, row, why)))
         return NULL;
     if (e->out.is_exchange && !drop_zero_counters(e))

@@ -679,6 +679,8 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;
     propose(g);
+    if (!g->has_events && !g->number && !g->is_export)
+        guess_levels(g, sample->labels);
     guess_write(g, out);
     const char *found = find_problem(g);
     (void)snprintf(problem, CSV_PROBLEM_MAX, "%s", found ? found : "");

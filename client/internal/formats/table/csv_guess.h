@@ -25,6 +25,7 @@ struct csv_sample {
     bool has_first;        /* the first rows are complete */
     bool has_changes;      /* the rows are from messages: those with one key are versions */
     bool is_restricted;    /* see csv_sample_restrict */
+    struct bytes labels;   /* see csv_sample_label */
     struct sights *sights; /* of each column */
 };
 
@@ -195,6 +196,10 @@ void guess_companions(struct guess *g);
 /* --- csv_guess_consent.c --- */
 
 void guess_consents(struct guess *g);
+
+/* --- csv_guess_level.c --- */
+
+void guess_levels(struct guess *g, struct bytes labels_text);
 
 /* --- csv_guess_ledger.c --- */
 

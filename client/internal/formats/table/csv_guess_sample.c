@@ -38,6 +38,11 @@ struct csv_sample *csv_sample_open(const struct csv_row *head)
     return NULL;
 }
 
+void csv_sample_label(struct csv_sample *s, struct bytes labels)
+{
+    s->labels = labels;
+}
+
 void csv_sample_restrict(struct csv_sample *s)
 {
     s->is_restricted = true;

@@ -29,6 +29,7 @@ struct csv_events {
     struct csv_place places[COLUMNS_MAX];
     size_t n_places, n_cells;      /* with and without the made columns */
     size_t first_of[COLUMN_ROLES]; /* the first place of each role; n_places: none */
+    size_t level, level_until;     /* the places that csv_level.c reads; likewise */
     size_t *parts;                 /* COLUMN_PARTS_MAX places for each made column */
     struct arena made;             /* the cells of the last row, if columns are made */
     unsigned zone_credit;          /* see csv_zone.c */
@@ -165,6 +166,12 @@ bool csv_consents_read(struct csv_events *e, const struct csv_row *rows, struct 
 /* If the refused rows withdraw a consent and name nobody, adds that to the reason. */
 void csv_consents_note_refusal(struct csv_events *e, const struct csv_row *rows,
                                struct complaint *why);
+
+/* --- csv_level.c --- */
+
+void csv_level_bind(struct csv_events *e);
+/* Gives the event the traits of `levels.given`. False: refused. */
+bool csv_level_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
 
 /* --- csv_event.c --- */
 

@@ -37,6 +37,7 @@ static const char *const SYNONYMS[] = {
     "birthyear|yearofbirth|出生年份|出生年|",
     "age|年龄|",
     "registered|registeredat|registrationdate|joined|joinedat|joindate|signupdate|membersince|"
+    "joinedon|joineddate|registeredon|registerdate|enrolled|enrolledat|加入时间|加入日期|办卡日期|"
     "dateregistered|成为会员时间|注册时间|注册日期|入会时间|入会日期|开卡时间|开卡日期|",
     "points|point|loyaltypoints|pointsbalance|pointbalance|积分|积分余额|当前积分|可用积分|"
     "剩余积分|",

@@ -1,5 +1,7 @@
-/* Stops and choices for the columns of consents, opt-outs and calendars. */
+/* Stops and choices for the columns of consents, opt-outs, calendars and given levels. */
 #include "reconcile_internal.h"
+
+#include <formats/csv_level.h>
 
 enum { CONSENTS_OFFERED = 8 };
 
@@ -13,6 +15,8 @@ void answers_open(struct reconcile *r)
         if (reads_optouts && c->is_skipped && (c->hints & CSV_NAME_OPT_OUT) &&
             !(c->hints & CSV_NAME_FLAG) && csv_look_is_circumstance(c->name))
             c->hints = CSV_NAME_THING | CSV_NAME_DETAIL;
+        c->has_answers |= c->is_enum && !r->map->is_verbatim &&
+                          c->column->trait == csv_level_trait(r->map->schema);
         c->may_withdraw = reads_consents && c->is_skipped && (c->hints & CSV_NAME_OPT_OUT);
     }
 }
@@ -21,6 +25,8 @@ void answers_open(struct reconcile *r)
 bool answers_is_unknown(const struct reconcile *r, const struct evidence *c, struct bytes text)
 {
     enum { CODE_MAX = 2 }; /* bytes */
+    if (c->is_enum)
+        return text.len > 0 && !csv_level_of(r->map->schema, text);
     if (csv_answer_of(role_of(c), text) != CSV_ANSWER_UNKNOWN)
         return false;
     return role_of(c) != COLUMN_OPTOUT ||
@@ -37,6 +43,38 @@ static void choose_word(struct reconcile *r, const struct evidence *c, struct by
     stop_edit_value(r, c, value, word);
 }
 
+static void ask_level(struct reconcile *r, const struct evidence *c, const struct value *v)
+{
+    const struct schema *s = r->map->schema;
+    stop_begin(r, "unknown_level", c, v->text, &v->unknown,
+               "has a level that the schema lacks; say which level it is");
+    for (size_t i = 0; i < s->n_levels; i++)
+        choose_word(r, c, v->text, s->levels[i].name);
+    choose_word(r, c, v->text, "none");
+    stop_end(r, false);
+}
+
+void answers_note_levels(struct reconcile *r, const struct evidence *c)
+{
+    const struct schema *s = r->map->schema;
+    struct share lost = {0};
+    if (!c->is_skipped || r->has_events || !r->map->reconciles || r->map->is_verbatim ||
+        s->n_levels == 0 || csv_level_trait(s) || !csv_level_is_head(c->name))
+        return;
+    for (size_t i = 0; i < c->n_values; i++) {
+        const char *level = csv_level_of(s, c->values[i]->text);
+        if (!level || level[0])
+            share_add(&lost, c->values[i]->all.rows, 0, c->values[i]->all.line);
+    }
+    if (lost.rows == 0)
+        return;
+    stop_begin(r, "skipped_level", c, (struct bytes){0}, &lost,
+               "is skipped, so these members do not get their levels; add 'given' to the schema's "
+               "levels, and guess again");
+    stop_mark_note(r);
+    stop_end(r, true);
+}
+
 void answers_judge(struct reconcile *r, const struct evidence *c)
 {
     bool is_calendar = role_of(c) == COLUMN_CALENDAR;
@@ -45,6 +83,10 @@ void answers_judge(struct reconcile *r, const struct evidence *c)
         if (v->unknown.rows == 0)
             continue;
         n++;
+        if (c->is_enum) {
+            ask_level(r, c, v);
+            continue;
+        }
         stop_begin(
             r, "unknown_word", c, v->text, &v->unknown,
             is_calendar ? "has a word that is not understood; say whether it means lunar or solar"

@@ -235,7 +235,7 @@ bool cells_is_fresh(const struct evidence *c, const struct value *v)
         if (bytes_equal(known[i], v->text))
             return false;
     }
-    return c->was_told && c->is_enum;
+    return c->was_told && c->is_enum && !c->has_answers;
 }
 
 static void describe_values(struct reconcile *r, struct evidence *c, struct reconciled_column *out)

@@ -761,5 +761,6 @@ void meanings_judge(struct reconcile *r)
         if (!judge_values(r, c))
             judge_filled(r, c, is_sparse, c == restated);
         judge_opt_outs(r, c);
+        answers_note_levels(r, c);
     }
 }

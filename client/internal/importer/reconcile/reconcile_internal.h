@@ -138,7 +138,7 @@ struct evidence {
     bool is_skipped;             /* also by the joined columns */
     bool is_status, is_figure, is_enum, is_date;
     bool may_withdraw; /* it is skipped and named like an opt-out, while another gives consent */
-    bool has_answers;  /* see csv_answer_of */
+    bool has_answers;  /* see csv_answer_of; of an enum, csv_level_of */
     bool is_unread;    /* the mapping would not notice a value that says "return" */
     bool was_told;     /* by reconcile_know */
     struct buf known;  /* struct bytes: what it was told */
@@ -403,6 +403,8 @@ void meanings_judge(struct reconcile *r);
 void answers_open(struct reconcile *r);
 bool answers_is_unknown(const struct reconcile *r, const struct evidence *c, struct bytes text);
 void answers_judge(struct reconcile *r, const struct evidence *c);
+/* Notes a column of levels that the schema has no place for. */
+void answers_note_levels(struct reconcile *r, const struct evidence *c);
 /* For a skipped column of opt-outs: adds a choice for each declared consent. */
 void answers_choose_consents(struct reconcile *r, const struct evidence *c);
 

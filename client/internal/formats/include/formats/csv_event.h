@@ -178,6 +178,8 @@ struct csv_sample *csv_sample_open(const struct csv_row *head);
 void csv_sample_close(struct csv_sample *s);
 /* The rows are of a sender with restrictions, so the guess maps no `spend`. */
 void csv_sample_restrict(struct csv_sample *s);
+/* Keeps the directory's entry of labels, by which the guess translates levels. It may be empty. */
+void csv_sample_label(struct csv_sample *s, struct bytes labels);
 /* Reads the rows that `csv` holds. CSV_WAIT: feed it and call again. CSV_END: no more are of use,
  * or can be read. CSV_FAILED: out of memory. */
 enum csv_status csv_sample_take(struct csv_sample *s, struct csv *csv);

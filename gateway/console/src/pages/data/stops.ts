@@ -1,5 +1,6 @@
 /** The words for stops and their choices (docs/reference/reconciliation.md). Later kinds keep the gateway's. */
 import { textOf, texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import { meaningName, readings } from './meanings';
 import type { Findings, Stop, StopChoice } from './routes';
 
@@ -12,6 +13,11 @@ const kinds = texts({
   skipped_opt_out: ['A skipped column says who wants no messages', '被跳过的列中含有退订信息'],
   skipped_refund: ['A skipped column has money that was paid back', '被跳过的列中含有退款金额'],
   unknown_word: ['A word that is not understood', '无法识别的取值'],
+  unknown_level: ['A level that is not understood', '无法识别的会员等级'],
+  skipped_level: [
+    'These members do not get their levels. First allow given levels in the programme',
+    '这些会员的等级不会导入。请先在“会员体系”中允许导入原有等级',
+  ],
   several_balances: ['Somebody has several balances, and only one would count', '同一人有多行余额，只有一行会计入'],
   no_shop: ['Orders are known by shop and number, but no column is the shop', '订单按店铺和订单号区分，但未指定店铺列'],
   no_amount: ['The orders have no amount', '订单没有金额'],
@@ -141,9 +147,11 @@ export const stopsAndNotes = (found?: Findings | null): Stop[] => [
   ...(found?.notes ?? []).map((note) => (note.kind === 'skipped_status' ? { ...note, kind: 'closed_accounts' } : note)),
 ];
 
+const MERE_NOTES = ['closed_accounts', 'skipped_level'];
+
 /** The gateway takes an edited guess for a saved mapping. So the page itself stops it at the notes on its layout. */
 export const stopsOf = (found: Findings, isSaved = false): Stop[] =>
-  isSaved ? found.stops : stopsAndNotes(found).filter(({ kind }) => kind !== 'closed_accounts');
+  isSaved ? found.stops : stopsAndNotes(found).filter(({ kind }) => !MERE_NOTES.includes(kind));
 
 export const kindName = (kind: string): string => textOf(kinds, kind);
 
@@ -167,6 +175,7 @@ export function choiceName({ code, column, yaml, edits }: StopChoice, { kind }: 
   }
   if (code === 'accept' && kind === 'skipped_status') return codes.ignore;
   if (code === 'translate' && kind === 'unknown_word') return `→ ${textOf(words, String(edits[0]?.value))}`;
+  if (kind === 'unknown_level') return `→ ${valueName('level', String(edits[0]?.value))}`;
   if (code === 'translate') return `→ ${String(edits[0]?.value)}`;
   if (code === 'currency') return `${codes.currency} ${String(edits[0]?.value)}`;
   const table = [readings, codes].find((one) => Object.hasOwn(one, code));

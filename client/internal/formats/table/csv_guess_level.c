@@ -1,0 +1,69 @@
+/* Finds the columns of `levels.given` in a list of people. */
+#include "csv_cell.h"
+#include "csv_guess.h"
+
+#include <base/coded.h>
+#include <formats/csv_level.h>
+
+#include <jansson.h>
+
+/* Cards and points expire too, so the name must speak of the level. */
+static bool is_until_head(struct bytes head)
+{
+    return guess_head_mentions(head, "level|tier|等级|级别|保级|") &&
+           guess_head_mentions(head, "expir|until|end|有效期|到期|过期|失效|截止|") &&
+           !guess_head_mentions(head, "start|from|spend|开始|起|");
+}
+
+/* `t` NULL: the column stays skipped. */
+static struct proposal *take(struct guess *g, const struct schema_trait *t, guess_cell_cb is_head)
+{
+    struct proposal *p = t ? guess_with_role(g, COLUMN_TRAIT, t->name) : NULL;
+    for (size_t i = 0; !p && i < g->n_columns; i++) {
+        if (proposal_is_free(&g->columns[i]) && is_head(g->head->cells[i]))
+            p = &g->columns[i];
+    }
+    if (p && t)
+        p->column = (struct column){.role = COLUMN_TRAIT, .target = t->name, .trait = t};
+    return p;
+}
+
+/* NULL: no level has such a label, or several have. */
+static const char *find_labelled(const struct schema *s, const json_t *labels, struct bytes word)
+{
+    const char *found = NULL;
+    for (size_t i = 0; i < s->n_levels; i++) {
+        char key[sizeof "level." + NAME_MAX_LEN];
+        (void)snprintf(key, sizeof key, "level.%s", s->levels[i].name);
+        const json_t *label = json_object_get(labels, key);
+        if (!csv_level_is_same(word,
+                               bytes_of_str(json_string_value(json_object_get(label, "zh")))) &&
+            !csv_level_is_same(word, bytes_of_str(json_string_value(json_object_get(label, "en")))))
+            continue;
+        if (found)
+            return NULL;
+        found = s->levels[i].name;
+    }
+    return found;
+}
+
+void guess_levels(struct guess *g, struct bytes labels_text)
+{
+    const struct schema_trait *given = csv_level_trait(g->schema);
+    struct proposal *p = take(g, given, csv_level_is_head);
+    struct bytes words[WORDS_MAX];
+    if (p && !given)
+        p->note =
+            CODED(levels_need_given, "to import these levels, add 'given' to the schema's levels");
+    if (!p || !given)
+        return;
+    if (!take(g, g->schema->level_rules->given_until, is_until_head))
+        p->note = CODED(levels_never_end, "without a column of last days, these levels never end");
+    json_t *labels = json_loadb((const char *)labels_text.data, labels_text.len, 0, NULL);
+    for (size_t i = 0, n = guess_words(g, p, words); i < n; i++) {
+        const char *level = find_labelled(g->schema, labels, words[i]);
+        if (level && levels_rank_of_name(g->schema, words[i]) == 0)
+            guess_translate(p, words[i], level);
+    }
+    json_decref(labels);
+}
