@@ -80,16 +80,14 @@ static void test_the_file_is_written_as_it_is_read(void **state)
 static void test_the_hash_of_a_source_follows_name_and_password_only(void **state)
 {
     const struct accounts list = {.secret = {1}}, other = {.secret = {2}};
-    const struct account anna = {"anna", ACCOUNT_AGENT, "x", NULL, NULL, NULL};
-    const struct cluster_source own = account_source(&list, &anna),
-                                same = account_source(&list,
-                                                      &(struct account){"anna", ACCOUNT_ADMIN, "x",
-                                                                        "mask=a\n", NULL, NULL}),
-                                others[] = {
-                                    account_source(&other, &anna),
-                                    account_source(
-                                        &list, &(struct account){.name = "anna", .password = "y"}),
-                                    account_source(&list, &(struct account){.name = "annax"})};
+    const struct account anna = {"anna", ACCOUNT_AGENT, "x", NULL, NULL, NULL, NULL};
+    const struct cluster_source
+        own = account_source(&list, &anna),
+        same = account_source(
+            &list, &(struct account){"anna", ACCOUNT_ADMIN, "x", "mask=a\n", NULL, NULL, NULL}),
+        others[] = {account_source(&other, &anna),
+                    account_source(&list, &(struct account){.name = "anna", .password = "y"}),
+                    account_source(&list, &(struct account){.name = "annax"})};
     (void)state;
     assert_memory_equal(own.hash, same.hash, sizeof own.hash);
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
