@@ -2,7 +2,7 @@
 import collections
 from datetime import timedelta
 
-LEVELS = (None, "silver", "gold", "plus")
+LEVELS = ("none", "silver", "gold", "plus")
 STEPS = (0, 1000, 3000)
 COUPON_DAYS, COUPON_PRICE, COUPON_STOCK = 7, 50, 5
 
