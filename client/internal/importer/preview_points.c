@@ -69,8 +69,8 @@ static void complete_from_lines(const struct schema_event *e, struct earn_values
     }
 }
 
-static struct earn_values read_values(const struct schema *s, const struct schema_event *declared,
-                                      const struct oneid_event *e, struct record_values *lines)
+struct earn_values preview_earn_values(const struct schema *s, const struct schema_event *declared,
+                                       const struct oneid_event *e, struct record_values *lines)
 {
     const struct oneid_value *code = oneid_find_value(e->fields, e->n_fields, "currency");
     decimal_t rate = code ? csv_rate_of(s, bytes_of_str_of(code->text)) : DECIMAL_ONE;
@@ -105,7 +105,7 @@ size_t table_foresees_points(const struct table *t, const struct csv_event *e,
         oneid_find_value(sent->fields, sent->n_fields, "void"))
         return 0;
     struct record_values *lines = zalloc_or_abort((sent->n_lines + 1) * sizeof *lines);
-    struct earn_values v = read_values(t->map.schema, declared, sent, lines);
+    struct earn_values v = preview_earn_values(t->map.schema, declared, sent, lines);
     size_t n = 0;
     for (size_t i = 0; i < declared->n_earn; i++) {
         const struct schema_trait *c = declared->earn[i].counter;

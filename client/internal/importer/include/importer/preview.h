@@ -3,6 +3,7 @@
 #define IMPORTER_PREVIEW_H
 
 #include <importer/table.h>
+#include <proto/earn_rules.h>
 
 struct preview_count {
     uint64_t checked, refused;
@@ -11,6 +12,11 @@ struct preview_count {
 /* True: a router will refuse the event, for its time or its currency for example. */
 bool table_foresees_refusal(const struct table *t, const struct csv_event *e,
                             struct complaint *why);
+
+/* An event's values as the earning rules get them from a router. `lines` has room for its lines.
+ * The caller frees the `items` of the fields and of each line. */
+struct earn_values preview_earn_values(const struct schema *s, const struct schema_event *declared,
+                                       const struct oneid_event *e, struct record_values *lines);
 
 /* The points that the schema's `earn` gives an order, before its refunds, and without the rules
  * for levels and birthdays. Returns the number of counters. */
