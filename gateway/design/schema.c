@@ -2,6 +2,9 @@
  * counts the holders of removed names, and then answers or applies. */
 #include <design/design.h>
 
+#include "moves.h"
+#include "sample.h"
+
 #include <cluster/schema_addition.h>
 #include <formats/design.h>
 #include <formats/schema_preview.h>
@@ -28,6 +31,7 @@ struct edit {
     struct design_edit wanted;
     bool applies;
     struct schema_preview preview;
+    struct moves *moves; /* NULL: they are not counted */
     step_cb next;
 };
 
@@ -48,13 +52,17 @@ static bool take(struct edit *d, const struct oneid_result *r)
     return d->next(d, r);
 }
 
+static void close_edit(struct edit *d)
+{
+    schema_preview_close(&d->preview);
+    free(d);
+}
+
 static void on_result(void *ctx, const struct oneid_result *r)
 {
     struct edit *d = ctx;
-    if (take(d, r))
-        return;
-    schema_preview_close(&d->preview);
-    free(d);
+    if (!take(d, r))
+        close_edit(d);
 }
 
 static bool ask(struct edit *d, struct oneid_call *call, step_cb next)
@@ -69,6 +77,7 @@ static bool ask(struct edit *d, struct oneid_call *call, step_cb next)
 /* `in_force` 0: it is left out. */
 static bool answer(struct edit *d, uint32_t in_force)
 {
+    struct error err;
     struct emit e;
     emit_init(&e, exchange_out(d->x));
     emit_object(&e, NULL);
@@ -76,6 +85,12 @@ static bool answer(struct edit *d, uint32_t in_force)
     emit_bool(&e, "needs_convert", d->preview.needs_convert);
     if (in_force)
         emit_unsigned(&e, "version", in_force);
+    if (!d->applies && d->wanted.sample.len > 0 &&
+        sample_emit(d->wanted.sample, schema_version_schema(d->preview.to), exchange_arena(d->x),
+                    &e, &err) != ERR_OK)
+        return fail(d, ONEID_ERR_INVALID, err.msg);
+    if (d->moves)
+        moves_emit(d->moves, &e);
     emit_end(&e);
     exchange_send(d->x, 200, EXCHANGE_JSON);
     return false;
@@ -102,6 +117,12 @@ static bool apply(struct edit *d)
                on_applied);
 }
 
+static void on_moves(void *ctx)
+{
+    (void)answer(ctx, 0);
+    close_edit(ctx);
+}
+
 static bool on_holders(struct edit *d, const struct oneid_result *r);
 
 static bool advance(struct edit *d)
@@ -109,7 +130,10 @@ static bool advance(struct edit *d)
     const char *held_by = schema_preview_question(&d->preview);
     if (held_by)
         return ask(d, oneid_count(exchange_client(d->x), held_by, 0), on_holders);
-    return d->applies ? apply(d) : answer(d, 0);
+    if (d->applies)
+        return apply(d);
+    bool counts = d->wanted.counts_moves && d->preview.n_refused == 0;
+    return (counts && moves_count(d->x, &d->preview, on_moves, d, &d->moves)) || answer(d, 0);
 }
 
 static bool on_holders(struct edit *d, const struct oneid_result *r)
@@ -140,7 +164,8 @@ static bool compare_draft(struct edit *d)
     struct schema_version *draft = NULL;
     struct error err;
     enum error_code rc =
-        d->wanted.addition.len > 0
+        d->wanted.set.len > 0 ? schema_addition_set(d->preview.from, d->wanted.set, &draft, &err)
+        : d->wanted.addition.len > 0
             ? schema_addition_apply(d->preview.from, d->wanted.addition, &draft, &err)
             : schema_version_open(0, d->wanted.text, &draft, &err);
     if (rc != ERR_OK)
@@ -170,10 +195,19 @@ static bool on_history(struct edit *d, const struct oneid_result *r)
                 : fail(d, ONEID_ERR_NOT_FOUND, NO_VERSION);
 }
 
+static bool open_live(struct edit *d, const struct oneid_schema *live)
+{
+    struct error err;
+    return schema_version_open(live->version, bytes_of_str(live->text), &d->preview.from, &err) ==
+               ERR_OK ||
+           fail(d, ONEID_ERR_UNAVAILABLE,
+                CODED(gateway_too_old_for_schema,
+                      "this gateway cannot read the schema: upgrade it"));
+}
+
 static bool on_schema(struct edit *d, const struct oneid_result *r)
 {
     const struct oneid_schema *live = oneid_result_schema(r);
-    struct error err;
     if (d->wanted.replaces && d->wanted.replaces != live->version) {
         exchange_fail(
             d->x, 409, "conflict",
@@ -182,10 +216,8 @@ static bool on_schema(struct edit *d, const struct oneid_result *r)
             live->version, d->wanted.replaces);
         return false;
     }
-    if (schema_version_open(live->version, bytes_of_str(live->text), &d->preview.from, &err))
-        return fail(
-            d, ONEID_ERR_UNAVAILABLE,
-            CODED(gateway_too_old_for_schema, "this gateway cannot read the schema: upgrade it"));
+    if (!open_live(d, live))
+        return false;
     return d->wanted.version ? ask(d, oneid_schema_history(exchange_client(d->x), 0), on_history)
                              : compare_draft(d);
 }
@@ -200,6 +232,24 @@ static bool on_version(struct edit *d, const struct oneid_result *r)
     emit_object(&e, NULL);
     emit_unsigned(&e, "version", d->wanted.version);
     emit_string(&e, "text", text);
+    emit_end(&e);
+    exchange_send(d->x, 200, EXCHANGE_JSON);
+    return false;
+}
+
+static bool on_programme(struct edit *d, const struct oneid_result *r)
+{
+    struct error err;
+    struct emit e;
+    if (!open_live(d, oneid_result_schema(r)))
+        return false;
+    emit_init(&e, exchange_out(d->x));
+    emit_object(&e, NULL);
+    emit_unsigned(&e, "version", d->preview.from->number);
+    emit_object(&e, "programme");
+    if (schema_addition_emit(d->preview.from, &e, &err) != ERR_OK)
+        return fail(d, ONEID_ERR_NOMEM, NULL);
+    emit_end(&e);
     emit_end(&e);
     exchange_send(d->x, 200, EXCHANGE_JSON);
     return false;
@@ -225,6 +275,10 @@ static void start_edit(struct exchange *x, bool applies)
     struct error err;
     if (design_read_edit(exchange_body(x), exchange_arena(x), &d.wanted, &err) != ERR_OK) {
         exchange_fail_input(x, &err);
+    } else if (d.wanted.set.len == 0 && !(exchange_source(x)->rights & SOURCE_DESIGN)) {
+        /* The changed lines of other edits can show blocked identities. */
+        exchange_fail(x, 403, "forbidden",
+                      "only an admin may preview text, add or version: send set");
     } else if (applies && !d.wanted.replaces) {
         exchange_fail(x, 400, "invalid", "replaces: missing. Send the `from` of the preview");
     } else {
@@ -235,7 +289,22 @@ static void start_edit(struct exchange *x, bool applies)
 
 void design_schema_preview(struct exchange *x)
 {
-    start_edit(x, false);
+    if (exchange_source(x)->is_account)
+        start_edit(x, false);
+    else
+        exchange_fail(x, 403, "forbidden",
+                      CODED(source_lacks_right, "the source lacks the permission for this path"));
+}
+
+void design_schema_programme(struct exchange *x)
+{
+    if (exchange_limits(x)->grant)
+        exchange_fail(
+            x, 403, "forbidden",
+            CODED(programme_restricted,
+                  "the programme names all fields, so it needs an unrestricted source or account"));
+    else
+        start((struct edit){.x = x, .next = on_programme}, oneid_schema_get);
 }
 
 void design_schema_put(struct exchange *x)

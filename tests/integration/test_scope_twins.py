@@ -100,6 +100,7 @@ ROUTES = {
     "GET /v1/allowances": alike(),
     "GET /v1/schema": alike(),
     "GET /v1/schema/history": alike(),
+    "GET /v1/schema/programme": DENIED,
     "POST /v1/schema/preview": DENIED,
     "PUT /v1/schema": DENIED,
     "GET /v1/schema/versions": DENIED,

@@ -1,5 +1,7 @@
 #include <formats/design.h>
 
+#include <base/decimal.h>
+
 #include <jansson.h>
 
 enum {
@@ -53,28 +55,87 @@ static bool read_version(const json_t *v, uint32_t *out)
     return !v || (number > 0 && number <= UINT32_MAX);
 }
 
+/* jansson would write 0.1 with 17 digits, and 0.00001 with an exponent, which no schema takes.
+ * Values that lie deeper than any in a schema become null. */
+static void emit_json(struct emit *e, const char *key, json_t *v)
+{
+    char digits[DECIMAL_TEXT_MAX];
+    decimal_t number;
+    if (json_is_null(v) || e->depth + 1 >= EMIT_DEPTH_MAX) {
+        emit_null(e, key);
+    } else if (json_is_object(v)) {
+        emit_object(e, key);
+        for (void *it = json_object_iter(v); it; it = json_object_iter_next(v, it))
+            emit_json(e, json_object_iter_key(it), json_object_iter_value(it));
+        emit_end(e);
+    } else if (json_is_array(v)) {
+        emit_array(e, key);
+        for (size_t i = 0; i < json_array_size(v); i++)
+            emit_json(e, NULL, json_array_get(v, i));
+        emit_end(e);
+    } else if (json_is_string(v)) {
+        emit_string(e, key, json_string_value(v));
+    } else if (json_is_boolean(v)) {
+        emit_bool(e, key, json_is_true(v));
+    } else if (json_is_integer(v)) {
+        emit_integer(e, key, json_integer_value(v));
+    } else if (decimal_of_double(json_real_value(v), &number)) {
+        emit_digits(e, key, bytes_of(digits, decimal_format(number, digits)));
+    } else {
+        emit_real(e, key, json_real_value(v));
+    }
+}
+
+static enum error_code keep_object(const char *key, json_t *v, struct arena *arena,
+                                   struct bytes *out, struct error *err)
+{
+    struct buf text = {0};
+    struct emit e;
+    if (!json_is_object(v))
+        return v ? error_set(err, ERR_INVALID, "%s: expected an object", key) : ERR_OK;
+    emit_init_buf(&e, &text);
+    emit_json(&e, NULL, v);
+    buf_put_u8(&text, 0);
+    *out = bytes_of(arena_copy(arena, buf_bytes(&text)).data, text.len - 1);
+    buf_free(&text);
+    return out->data ? ERR_OK : error_set(err, ERR_NOMEM, "out of memory");
+}
+
+static bool is_empty_object(const json_t *v)
+{
+    return json_is_object(v) && json_object_size(v) == 0;
+}
+
 static enum error_code read_edit(json_t *root, struct arena *arena, struct design_edit *out,
                                  struct error *err)
 {
-    json_t *text = NULL, *add = NULL, *version = NULL, *replaces = NULL;
-    int convert = 0;
-    int rc = json_unpack(root, "{s?o s?o s?o s?o s?b !}", "text", &text, "add", &add, "version",
-                         &version, "replaces", &replaces, "convert", &convert);
+    json_t *text = NULL, *add = NULL, *set = NULL, *version = NULL, *replaces = NULL,
+           *sample = NULL;
+    int convert = 0, moves = 0;
+    int rc = json_unpack(root, "{s?o s?o s?o s?o s?o s?b s?o s?b !}", "text", &text, "add", &add,
+                         "set", &set, "version", &version, "replaces", &replaces, "convert",
+                         &convert, "sample", &sample, "moves", &moves);
     /* Generated clients send an empty object for a part that the caller has not set. */
-    if ((text || version) && json_is_object(add) && json_object_size(add) == 0)
+    if ((text || version || set) && is_empty_object(add))
         add = NULL;
-    if (rc != 0 || (text != NULL) + (add != NULL) + (version != NULL) != 1)
-        return error_set(err, ERR_INVALID,
-                         "expected one of text, add and version, and besides only replaces and "
-                         "convert (true or false)");
+    if ((text || version || add) && is_empty_object(set))
+        set = NULL;
+    if (rc != 0 || (text != NULL) + (add != NULL) + (set != NULL) + (version != NULL) != 1)
+        return error_set(
+            err, ERR_INVALID,
+            "expected one of text, add, set and version, and besides only replaces, sample, "
+            "moves and convert (true or false)");
     if (!read_version(version, &out->version) || !read_version(replaces, &out->replaces))
         return error_set(err, ERR_INVALID, "version, replaces: expected a whole number from 1");
     if (text && !json_is_string(text))
         return error_set(err, ERR_INVALID, "text: expected a string with YAML");
-    if (add && !json_is_object(add))
-        return error_set(err, ERR_INVALID, "add: expected an object with sections of a schema");
     out->convert = convert;
-    return text ? keep(text, arena, &out->text, err) : keep(add, arena, &out->addition, err);
+    out->counts_moves = moves;
+    if (keep_object("add", add, arena, &out->addition, err) != ERR_OK ||
+        keep_object("set", set, arena, &out->set, err) != ERR_OK ||
+        keep_object("sample", sample, arena, &out->sample, err) != ERR_OK)
+        return err->code;
+    return keep(text, arena, &out->text, err);
 }
 
 enum error_code design_read_edit(struct bytes body, struct arena *arena, struct design_edit *out,

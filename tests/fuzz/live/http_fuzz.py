@@ -128,7 +128,12 @@ def setting_for(r, state, route, ahead=0):
             # It keeps its URL: a mutated one could name another host.
             "PUT /v1/webhooks/{name}": {"version": state.webhook_version + ahead, "ids": ["member"], "parallel": 2,
                                         "new_secret": True, **r.choice([{"segment": "all"}, {"fields": ["city"]}])},
-            "POST /v1/schema/preview": r.choice([addition, {"text": SCHEMA}, {"version": 1, "convert": True}]),
+            "POST /v1/schema/preview": r.choice([
+                addition, {"text": SCHEMA}, {"version": 1, "convert": True},
+                {"set": {**addition["add"], "levels": {"by": "points", "steps": {"gold": 5}}, "events": {"order": {
+                    "earn": [{"counter": "points", "of": "amount", "rate": 0.5, "from": "2020-01-01"}]}}},
+                 "moves": True, "sample": {"event": "order", "day": "2027-01-08", "fields": {"amount": 9.5},
+                                           "lines": [], "level": "gold", "first": True}}]),
             "PUT /v1/schema": {**addition, "replaces": state.schema_version + ahead},
             "PUT /v1/labels": {"labels": {"city": {"en": "Town", "zh": "城市"}, "city.a": None}},
             "PUT /v1/reports/{name}": {"kind": "report", "expr": 'city = "a"', "options": {"by": "city"}}}.get(route)

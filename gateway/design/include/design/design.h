@@ -5,6 +5,7 @@
 #include <http/exchange.h>
 
 void design_schema_preview(struct exchange *x);
+void design_schema_programme(struct exchange *x);
 void design_schema_put(struct exchange *x);
 void design_schema_version(struct exchange *x);
 

@@ -8,12 +8,13 @@
 #include <base/emit.h>
 #include <base/error.h>
 
-/* Exactly one of `text`, `addition` and `version` is set. */
+/* Exactly one of `text`, `addition`, `set` and `version` is given. */
 struct design_edit {
-    struct bytes text, addition;
+    struct bytes text, addition, set;
+    struct bytes sample; /* JSON; empty: none */
     uint32_t version;
     uint32_t replaces; /* 0: not given */
-    bool convert;
+    bool convert, counts_moves;
 };
 enum error_code design_read_edit(struct bytes body, struct arena *arena, struct design_edit *out,
                                  struct error *err);

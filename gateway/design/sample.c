@@ -1,0 +1,141 @@
+#include "sample.h"
+
+#include <base/coded.h>
+#include <cluster/config_node.h>
+#include <cluster/levels.h>
+#include <cluster/schema_addition.h>
+#include <importer/preview.h>
+#include <proto/earning.h>
+
+#include <stdlib.h>
+
+static const struct config_key KEYS[] = {{"event", true},  {"day", false},   {"fields", false},
+                                         {"lines", false}, {"level", false}, {"birthday", false},
+                                         {"first", false}, {"if", false}};
+
+static void require(bool fits, struct config_node n)
+{
+    char shown[CONFIG_SHOW_MAX];
+    if (!fits && config_exists(n))
+        config_fail(n,
+                    CODED(sample_misfit, "the sample order cannot have %s: use the schema's names "
+                                         "and types, and a day as YYYY-MM-DD"),
+                    config_show(n, shown));
+}
+
+static struct oneid_line read_fields(struct config_node n, const struct schema_event *event)
+{
+    struct oneid_value *all = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *all);
+    if (!all || !config_free_map(n, "field", 0, EVENT_FIELDS_MAX + EVENT_TEXTS_MAX))
+        return (struct oneid_line){0};
+    for (size_t i = 0; i < config_count(n); i++) {
+        const char *name = config_name(config_pair_key(n, i));
+        const char *text = config_text_or_empty(config_pair_value(n, i), STRING_VALUE_MAX);
+        const struct schema_field *f =
+            event ? schema_any_field_by_name(event, bytes_of_str(name)) : NULL;
+        bool is_number = f && f->type == FIELD_NUMBER && text[0];
+        decimal_t number = 0;
+        require(f && (!is_number || decimal_parse(bytes_of_str(text), &number)),
+                config_pair_key(n, i));
+        all[i] = (struct oneid_value){name,
+                                      is_number ? ONEID_REAL
+                                      : text[0] ? ONEID_TEXT
+                                                : ONEID_NULL,
+                                      .real = (double)number / DECIMAL_ONE,
+                                      .text = {text, strlen(text)}};
+    }
+    return (struct oneid_line){all, config_count(n)};
+}
+
+/* Gives the answers that a shard would find in the buyer's profile. */
+static void read_stamp(struct config_node n, const struct schema *s,
+                       const struct schema_event *event, struct buf *out)
+{
+    struct bytes level = bytes_of_str(config_text_or_empty(config_get(n, "level"), NAME_MAX_LEN));
+    require(level.len == 0 || levels_rank_of_name(s, level), config_get(n, "level"));
+    earning_stamp_level(out, level.len ? name_id_of(NAME_LEVEL, level) : 0);
+    earning_stamp_first(out, config_bool(config_get(n, "first"), false));
+    for (size_t i = 0; i < event->n_earn; i++) {
+        if (config_bool(config_get(n, "birthday"), false) && event->earn[i].birthday_of)
+            earning_stamp_birthday(out, event->earn[i].birthday_of->id, EARNING_ON_DAY);
+        if (config_bool(config_get(n, "if"), false))
+            earning_stamp_put(out, EARNING_IF_HOLDS, earn_rule_condition(&event->earn[i]));
+    }
+}
+
+static void emit_counters(struct emit *e, const struct schema_event *event,
+                          const struct earn_values *v, int32_t day, struct bytes stamp)
+{
+    struct earning_basis basis = {.day = day,
+                                  .stamp = stamp,
+                                  .fields = v->fields,
+                                  .charges = earn_rules_charges(event, v->fields),
+                                  .lines = v->lines,
+                                  .n_lines = v->n_lines};
+    emit_array(e, "sample");
+    for (size_t i = 0; i < event->n_earn;) {
+        const struct schema_trait *counter = event->earn[i].counter;
+        wide_t total = 0;
+        emit_object(e, NULL);
+        emit_string(e, "counter", counter->name);
+        emit_array(e, "rules");
+        for (; i < event->n_earn && event->earn[i].counter == counter; i++) {
+            struct buf term = {0};
+            if (earn_rule_holds(&event->earn[i], v))
+                earn_rule_put(&term, &event->earn[i], v, 0, true);
+            wide_t sum = earning_sum(buf_bytes(&term), 0, &basis);
+            emit_real(e, NULL, (double)wide_bounded(sum / DECIMAL_ONE) / DECIMAL_ONE);
+            total += sum;
+            buf_free(&term);
+        }
+        emit_end(e);
+        emit_integer(e, "points", earning_points(total));
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void rate(struct config_node n, const struct schema *s, const struct schema_event *event,
+                 struct emit *e)
+{
+    struct config_node list = config_get(n, "lines"), date = config_get(n, "day");
+    size_t n_lines = config_list(list, "line", 0, EVENT_LINES_MAX) ? config_count(list) : 0;
+    struct oneid_line own = read_fields(config_get(n, "fields"), event);
+    struct oneid_line *lines = config_doc_alloc(n.doc, n_lines + 1, sizeof *lines);
+    struct record_values *room = config_doc_alloc(n.doc, n_lines + 1, sizeof *room);
+    struct buf stamp = {0};
+    int32_t day = clock_day_of_ms(clock_wall_ms());
+    require(clock_parse_date(config_text(date, NAME_MAX_LEN), &day) == 0, date);
+    require(n_lines == 0 || event->lines, list);
+    for (size_t i = 0; lines && i < n_lines; i++)
+        lines[i] = read_fields(config_item(list, i), schema_event_by_id(s, event->lines));
+    read_stamp(n, s, event, &stamp);
+    if (lines && room && config_doc_ok(n.doc)) {
+        struct oneid_event order = {
+            .fields = own.fields, .n_fields = own.n_fields, .lines = lines, .n_lines = n_lines};
+        struct earn_values v = preview_earn_values(s, event, &order, room);
+        emit_counters(e, event, &v, day, buf_bytes(&stamp));
+        for (size_t i = 0; i < n_lines; i++)
+            free(room[i].items);
+        free(v.fields.items);
+    }
+    buf_free(&stamp);
+}
+
+enum error_code sample_emit(struct bytes json, const struct schema *s, struct arena *arena,
+                            struct emit *e, struct error *err)
+{
+    struct config_doc *doc = NULL;
+    if (config_doc_open("sample", json, arena, &doc, err) != ERR_OK)
+        return err->code;
+    struct config_node n = config_doc_root(doc), name = config_get(n, "event");
+    const struct schema_event *event = schema_event_by_name(s, bytes_of_str(config_name(name)));
+    if (config_map(n, KEYS, sizeof KEYS / sizeof *KEYS) && event)
+        rate(n, s, event, e);
+    require(event != NULL, name);
+    enum error_code rc = config_doc_result(doc, err);
+    if (rc == ERR_CONFIG)
+        schema_addition_drop_position(err);
+    config_doc_close(doc);
+    return rc;
+}
