@@ -108,6 +108,8 @@ class BrandCluster(TravellingCluster):
         super().__init__(when, nodes=nodes, replicas=nodes, schema=SCHEMA, sources=SOURCES, gateway_role="admin",
                          gateway_options="console: true", limits=SETTINGS)
         add_account(self, "analyst", "analyst")
+        add_account(self, "admin", "admin")
+        add_account(self, "marketer", "marketer", "--budget", "points=1000")
 
     def command(self, key, args):
         """A client is too brief to meet a jump, so it need not read the clock's file at each call."""

@@ -3,7 +3,7 @@ from datetime import timedelta
 
 from brand_stories import Stories, cells
 from model_brand import Message, Version
-from model_brand_programme import COUPON_PRICE, COUPON_STOCK, Coupon, Given, level
+from model_brand_programme import COUPON_PRICE, COUPON_STOCK, LEVELS, Coupon, Given, level
 
 
 class ProgrammeStories(Stories):
@@ -25,6 +25,22 @@ class ProgrammeStories(Stories):
                         Message((person.who,), card=day)) for day in days])
         yield
 
+    def new_steps(self):
+        """A marketer previews a harder silver and an easier gold, and an admin saves them."""
+        def ranks():
+            return [LEVELS.index(level(person, self.model)) for person in self.model.people()]
+
+        c, steps, before = self.cluster, self.model.level_steps, ranks()
+        steps.update(silver=steps["silver"] + 200, gold=steps["gold"] - 600)
+        changes = [now - was for was, now in zip(before, ranks(), strict=True)]
+        schema = c.call("marketer", "schema/programme", None, "GET").json
+        edit = {"set": {"levels": {**schema["programme"]["levels"], "steps": steps}}}
+        moves = c.call("marketer", "schema/preview", {**edit, "moves": True}).json["moves"]
+        self.test.assertEqual((moves["rise"], moves["fall"]),
+                              (sum(n > 0 for n in changes), sum(n < 0 for n in changes)))
+        c.call("admin", "schema", {**edit, "replaces": schema["version"]}, "PUT")
+        yield
+
     def service(self, who, stars, ticket=None, stage="done", **parts):
         record = {"name": "service", "ticket": ticket or f"S{next(self.numbers)}", "stage": stage,
                   "updated": self.moment().isoformat()}
@@ -33,7 +49,7 @@ class ProgrammeStories(Stories):
     def salon(self):
         """A service earns by the member's level, whether that is kept, given or paid."""
         rates = {"gold": 20, "plus": 30}
-        self.send([self.service(p.who, 1 + rates.get(level(p, self.model.sales, self.model.today), 0))
+        self.send([self.service(p.who, 1 + rates.get(level(p, self.model), 0))
                    for p in self.some(30, lambda person: person.orders() or person.all("given") or person.all("card"))])
         yield
 
@@ -82,4 +98,4 @@ class ProgrammeStories(Stories):
         yield
 
     def all(self):
-        return [*super().all(), self.old_levels, self.paid_card, self.salon, self.party, self.coupons]
+        return [*super().all(), self.old_levels, self.paid_card, self.new_steps, self.salon, self.party, self.coupons]

@@ -435,7 +435,9 @@ class Stories:
     def flood(self):
         """A tag goes to too many. The brake stops its gift, and the operator leaves the others out."""
         c, name, people = self.cluster, f"promo{next(self.numbers)}", self.some(BRAKE + 4, self.is_free)
-        c.define(name, f"tag({name})", [{"name": "gift", "add": {"points": 7}}], since="now", brake=f"{BRAKE}/d")
+        c.call("marketer", f"automations/{name}",
+               {"when": f"tag({name})", "from": "now", "brake": f"{BRAKE}/d", "budget": {"points": 1000},
+                "steps": [{"name": "gift", "add": {"points": 7}}]}, "PUT")
         self.send([(self.event(p.who, tags=[name]), Message((p.who,))) for p in people])
         c.wait(lambda: c.state(name)["state"] == "paused" or c.records(name) > BRAKE, "the brake holds")
         c.automation("resume", name, "--leave-out")

@@ -122,10 +122,10 @@ class Person:
         return any(0 <= (today - birth.replace(year=year)).days <= BIRTHDAY_DAYS
                    for birth in self.all("birth")[-1:] for year in (today.year - 1, today.year))
 
-    def view(self, today, sales):
-        return {"identities": self.identities, "points": self.points(), "bonus": self.bonus(today),
+    def view(self, brand):
+        return {"identities": self.identities, "points": self.points(), "bonus": self.bonus(brand.today),
                 "revenue": self.revenue(), "lines": self.lines(), "consents": self.consents(), "guide": self.guide(),
-                "paid": self.paid_for_lines(), "entries": self.revenue(), **model_brand_programme.view(self, sales, today),
+                "paid": self.paid_for_lines(), "entries": self.revenue(), **model_brand_programme.view(self, brand),
                 "steps": sorted((key_of(step), step.outcome) for step in self.steps())}
 
 
@@ -133,6 +133,7 @@ class Brand:
     def __init__(self, today):
         self.today, self.vip_from, self.journal = today, 1500, []
         self.sales = {}  # by the order's number
+        self.level_steps = {"silver": 1000, "gold": 3000}
 
     def people(self):
         groups = {}

@@ -3,7 +3,6 @@ import collections
 from datetime import timedelta
 
 LEVELS = ("none", "silver", "gold", "plus")
-STEPS = (0, 1000, 3000)
 COUPON_DAYS, COUPON_PRICE, COUPON_STOCK = 7, 50, 5
 
 Sale = collections.namedtuple("Sale", "who time guide")  # the buyer's guide when the order first came
@@ -19,11 +18,11 @@ def a_year_after(day):
     return (day - timedelta((day.month, day.day) == (2, 29))).replace(year=day.year + 1)
 
 
-def kept_rank(purchases, today):
+def kept_rank(purchases, steps, today):
     """Replays pairs of a day and an amount, month by month."""
     def reached(month):
         spent = sum(amount for day, amount in purchases if month - 12 < month_of(day) <= month)
-        return max(rank for rank, least in enumerate(STEPS) if spent >= least)
+        return max(rank for rank, least in enumerate((0, *steps.values())) if spent >= least)
 
     rank, last_month = 0, None
     for month in range(month_of(min((day for day, _ in purchases), default=today)), month_of(today) + 1):
@@ -34,8 +33,9 @@ def kept_rank(purchases, today):
     return rank
 
 
-def level(person, sales, today):
-    ranks = [kept_rank([(sales[order.key].time.date(), order.amount) for order in person.orders()], today)]
+def level(person, brand):
+    today, purchases = brand.today, [(brand.sales[order.key].time.date(), order.amount) for order in person.orders()]
+    ranks = [kept_rank(purchases, brand.level_steps, today)]
     ranks += [LEVELS.index(given.level) for given in person.all("given")[-1:] if today <= given.until]
     paid_until = None
     for day in sorted(person.all("card")):
@@ -49,9 +49,9 @@ def stars_of(order, sale):
             + 7 * (sale.guide == "g2"))
 
 
-def view(person, sales, today):
-    orders = {order.key: order for order in person.orders()}
-    return {"level": level(person, sales, today),
+def view(person, brand):
+    today, sales, orders = brand.today, brand.sales, {order.key: order for order in person.orders()}
+    return {"level": level(person, brand),
             "stars": sum(stars_of(order, sales[key]) for key, order in orders.items()) + sum(person.all("stars")),
             "commission": sum(order.amount for key, order in orders.items() if sales[key].guide == "g1"),
             "coupons": sum((today - c.day).days < COUPON_DAYS and c.order not in orders for c in person.all("coupon"))}

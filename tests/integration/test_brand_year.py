@@ -36,7 +36,7 @@ class Year:
 
     def compare(self, posts):
         c, found = self.cluster, {}
-        wanted = {person.who: person.view(self.model.today, self.model.sales) for person in self.model.people()}
+        wanted = {person.who: person.view(self.model) for person in self.model.people()}
         moment = f"on {self.model.today}, after {', '.join(self.told)}"
 
         def has_all_steps(keys):

@@ -121,6 +121,18 @@ class SwitchTest(unittest.TestCase):
         for name, value in (("spread", "paid"), ("carry", "[shop]"), ("entries", "true")):
             yield name, self.apply("    key: order_no\n", f"    {name}: {value}\n")
 
+    def inputs_of_rules_23(self):
+        """Likewise."""
+        for name, keys in (("per", "of: amount, per: 3"), ("days", "days: [8]"), ("weekdays", "weekdays: [tue]"),
+                           ("if", 'if: "tag(staff)"'), ("once", "birthday: {of: birth, in: month, once: year}")):
+            yield name, self.apply("    earn:\n", f"      - {{counter: gifts, gives: 1, {keys}, from: 2030-01-01}}\n")
+        for name, keys in (("days", "expires: {days: 7}"), ("coupon", "min: 0, coupon: {value: 20}"),
+                           ("pending_from", "pending_days: 7, pending_from: earned")):
+            yield name, self.apply("\ntraits:\n", f"  - {{name: with_{name}, type: counter, {keys}}}\n")
+        yield "inherit", self.apply("    key: order_no\n", "    inherit: {fields: {guide: guide}, from: 2030-01-01}\n")
+        yield "paid", self.apply("\nlevels:\n", "  paid: {plus: card}\n")
+        yield "report", self.ctl("points-report", "true", "--counter", "points")
+
     def points(self, member):
         """None: there is no such member."""
         out = self.cluster.ctl("get", f"member:{member}", "--json", *PATIENT, check=False)
@@ -161,6 +173,11 @@ class SwitchTest(unittest.TestCase):
             with self.subTest(name, rules=19):
                 self.assertFalse(is_taken, told)
                 self.assertRegex(told, f"{name}.*{REFUSAL.replace('20', '21')}")
+        self.assertTrue(*self.apply("\ntraits:\n", "  - {name: card, type: counter, expires: {months: 12}}\n"))
+        for name, (is_taken, told) in self.inputs_of_rules_23():
+            with self.subTest(name, rules=19):
+                self.assertFalse(is_taken, told)
+                self.assertRegex(told, f"{name}.*{REFUSAL.replace('20', '23')}")
         self.assertEqual([member for member in POINTS if self.points(member) is not None], [])
         self.assertEqual(self.load_old_files(), [0, 0, 0])
         self.assertEqual(self.do_plain_work("earlier"), 80)
@@ -170,8 +187,8 @@ class SwitchTest(unittest.TestCase):
 
         c.ctl("upgrade", "--yes", *PATIENT)
         self.assertEqual(self.do_plain_work("later"), 20)
-        for name, (is_taken, told) in (*self.new_inputs(), *self.inputs_of_rules_21()):
-            with self.subTest(name, rules=21):
+        for name, (is_taken, told) in (*self.new_inputs(), *self.inputs_of_rules_21(), *self.inputs_of_rules_23()):
+            with self.subTest(name, rules=23):
                 self.assertTrue(is_taken, told)
         self.assertEqual({member: self.points(member) for member in POINTS}, POINTS)
         self.assertEqual(self.load_old_files(), [1, 1, 1])
