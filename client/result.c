@@ -63,7 +63,9 @@ struct oneid_result *result_of_answer(const struct result_type *type, const stru
 {
     uint64_t parts = parts_of(type, r->code);
     size_t kept = parts & PART_EVENT ? request.len : 0;
-    struct oneid_result *out = allocate(code_of_error(r->code), r->text, kept + room_for(r));
+    /* A router tells a coupon's refusal as ERR_INVALID with the coupon's name. */
+    enum error_code code = r->code == ERR_INVALID && r->counter.len > 0 ? ERR_NOT_VALID : r->code;
+    struct oneid_result *out = allocate(code_of_error(code), r->text, kept + room_for(r));
     if (!out)
         return result_out_of_memory();
     out->parts = parts;

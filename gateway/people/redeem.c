@@ -42,13 +42,22 @@ static void send_swap(struct job *j, bool is_trial, job_step_cb then)
              then);
 }
 
-/* A person applies a message id once, so both together name one unit. */
+static uint64_t hash_of_key(const struct key *k)
+{
+    if (!key_id(k))
+        return k->one_id;
+    struct bytes value = bytes_of(k->id.value.data, k->id.value.len);
+    return k->one_id ^ hash64_seed(value, hash64(bytes_of_str(k->id.ns)));
+}
+
+/* Copies share a unit only if they must reach the same person, who applies a message id once. The
+ * One-ID does not ensure that: a swap follows its key, and an unlink may part two keys. */
 static void charge_stock(struct job *j, uint64_t units, job_step_cb then)
 {
     const struct redeeming *d = j->ctx;
     const struct oneid_allowance_charge charge = {.name = j->query.coupon, .amount = units};
     uint8_t id[ONEID_RESERVATION_ID_SIZE] = {0};
-    bytes_store_u64(id, d->person.one_id);
+    bytes_store_u64(id, hash_of_key(&d->person));
     bytes_store_u64(id + sizeof(uint64_t), hash64(bytes_of_str(d->message_id)));
     job_call(
         j,
@@ -99,8 +108,7 @@ static void on_reserved(struct job *j, const struct oneid_result *r)
         send_swap(j, false, on_swapped);
 }
 
-/* A coupon without a price gets its trial too, because a retry may come after the price has gone.
- */
+/* A coupon without a price gets its trial too: a retry may come after the price has gone. */
 static void on_trial(struct job *j, const struct oneid_result *r)
 {
     const struct redeeming *d = j->ctx;
@@ -124,8 +132,7 @@ static void on_resolved(struct job *j, const struct oneid_result *r)
     send_swap(j, true, on_trial);
 }
 
-/* False: ENDS the exchange. The message id leaves the price out, which may change before a retry.
- */
+/* False: ENDS the exchange. The message id lacks the price, which may change before a retry. */
 static bool read_request(struct job *j, struct redeeming *d)
 {
     struct bytes request = bytes_of_str(j->query.request_id), name = bytes_of_str(j->query.coupon);

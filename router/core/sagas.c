@@ -171,15 +171,18 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     const struct schema_trait *spent =
         a->counter ? schema_trait_by_id(schemas_current(s->schemas), a->counter) : NULL;
     struct error why;
-    if (spent && a->code == ERR_NOT_VALID) {
+    if (spent) {
+        resp.counter = bytes_of_str(spent->name);
+        resp.balance = a->balance;
+    }
+    /* Released libraries would take this code for a fault of the cluster, and stop or retry. */
+    if (a->code == ERR_NOT_VALID) {
         (void)error_set(&why, a->code,
                         CODED(coupon_not_valid, "spend: the event does not meet the condition of "
                                                 "the coupon '%s'; send it without the coupon"),
-                        spent->name);
+                        spent ? spent->name : "");
+        resp.code = ERR_INVALID;
         resp.text = bytes_of_str(why.msg);
-    } else if (spent) {
-        resp.counter = bytes_of_str(spent->name);
-        resp.balance = a->balance;
     }
     if (n > 0 && request_is(t->type, REQUEST_IS_ALL_OR_NOTHING)) {
         resp.code = ERR_CONFLICT;

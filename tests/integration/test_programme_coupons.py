@@ -2,14 +2,18 @@
 import datetime
 import itertools
 import json
+import signal
+import subprocess
 import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import released
 from browser import ConsoleTest
 from described import Described
-from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest
+from harness import ALL_RIGHTS, KEY, PATIENT, ClusterTest, SharedClusterTest
+from marks import long_form, unsanitized
 from test_activity import zone_at_noon
 from test_restore import ArchiveCase
 
@@ -39,6 +43,7 @@ events:
 SOURCES = {"all": (KEY, ALL_RIGHTS + ", redeem"), "till": ("till", "write, read", None, "mask: [mug, points]"),
            "desk": ("desk", "adjust", None, "daily: {off20: 5}"), "app": ("app", "redeem")}
 OPTIONS = {"nodes": 1, "shards": 2, "gateways": 1, "schema": SCHEMA, "timezone": ZONE, "sources": SOURCES}
+SLOTS = 16384
 NUMBERS = itertools.count()
 
 
@@ -226,6 +231,58 @@ class CouponsTest(SharedClusterTest):
         listed = {s["name"]: s["terms"] for s in api.get("/v1/coupons", key="till")["coupons"]}
         self.assertEqual((listed["off20"], "mug" in listed), (terms, False))
         self.assertLessEqual(api.operations_of("coupons"), api.succeeded)
+
+
+class UnlinkTest(ClusterTest):
+    options = {**OPTIONS, "nodes": 2}
+
+    def key_at_shard_1(self, namespace):
+        """Returns the key of a new person with 10 points, for whom shard 0 is not needed."""
+        c = self.cluster
+        while True:
+            value = f"139{next(NUMBERS):08}"
+            c.events([{"ids": {namespace: value}, "counters": {"points": 10}}])
+            slot = (int(c.json("get", f"{namespace}:{value}")["one_id"], 16) >> 10) % SLOTS
+            if slot >= SLOTS // 2:
+                return f"{namespace}:{value}"
+
+    def test_copies_that_an_unlink_parts_do_not_share_a_unit(self):
+        """Both pass their trial at one person, and then wait for the stock at the stopped node."""
+        c = self.cluster
+        keys = [self.key_at_shard_1("member"), self.key_at_shard_1("phone")]
+        c.events([{"ids": dict(key.split(":") for key in keys)}])
+        self.assertEqual(stock(c, "pen"), (0, 1))
+
+        def send(key):
+            return c.http("POST", "/v1/people/redeem", {"key": key, "coupon": "pen", "request_id": "r"}, "app").status
+
+        with ThreadPoolExecutor(2) as pool:
+            c.processes["node-1"].send_signal(signal.SIGSTOP)
+            try:
+                statuses = pool.map(send, keys)
+                for _ in range(10):
+                    c.http("POST", "/v1/profiles", {"key": keys[0]})
+                c.ctl("unlink", *keys, "--yes", *PATIENT)
+            finally:
+                c.processes["node-1"].send_signal(signal.SIGCONT)
+        self.assertLessEqual(c.count("pen > 0"), 1)
+        # A slow machine may answer 503.
+        self.assertIn(sorted(statuses), ([200, 409], [200, 503], [409, 503], [503, 503]))
+
+
+@long_form
+@unsanitized
+class ReleasedTest(ClusterTest):
+    options = {"nodes": 1, "shards": 1, "schema": SCHEMA, "secure": False}
+
+    def test_release_0_4_rejects_the_line_and_goes_on(self):
+        lines = [{"message_id": "a", "ids": {"member": "m"}, "spend": {"off20": 1}},
+                 {"message_id": "b", "ids": {"member": "m"}}]
+        command = [released.built("0.4") / "build/bin/oneidctl", "--router", self.cluster.router_ends[0], "import", "-"]
+        out = subprocess.run([*command, *PATIENT], input="\n".join(map(json.dumps, lines)), cwd="/", text=True,
+                             capture_output=True, check=False)
+        self.assertIn("line 1: spend: the event does not meet the condition of the coupon 'off20'", out.stderr)
+        self.assertIn("accepted 1, duplicates 0, rejected 1", out.stdout)
 
 
 class RestoreTest(ArchiveCase):
