@@ -19,8 +19,9 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
                                  "the source has repeated an undated no, which ended a later yes"),
                            "If the no is the old one, undo the import. Give each no its date"},
     [DOUBT_TAKEN_BACK] = {"taken_back",
-                          CODED(doubt_value_replaced,
-                                "a value from a handover or an update was replaced"),
+                          CODED(
+                              doubt_value_replaced,
+                              "a given level or a value from a handover or an update was replaced"),
                           "If the sender is out of date, correct it there. Then undo the import, "
                           "or hand over again"},
     [DOUBT_RETURNED] = {"returned",

@@ -99,6 +99,8 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
         a->fresh = false;
     } else {
         merge_local(m, winner, loser);
+        if (m->o.schema->level_rules) /* level_merged_view may have written it */
+            a->fragment = (struct fragment){0};
     }
     if (q_wins)
         *p = *q;

@@ -279,6 +279,8 @@ void profile_move(struct machine *m, struct profile *p, uint8_t to);
 void profile_bind(struct machine *m, struct profile *p, struct identity id, uint32_t version);
 /* Recomputes the join of its fragments and of its book's facts, in the scratch arena. */
 struct bytes profile_fold(struct machine *m, const struct record *r);
+/* A copy with all identities, including this command's. It writes nothing. */
+struct record profile_all_ids(struct machine *m, const struct record *r);
 
 /* --- the overflow table of a record (overflow.c) --- */
 

@@ -72,6 +72,11 @@ void schema_compare_levels(const struct comparing *c, const struct schema *was,
         return;
     say(c, SCHEMA_CHANGES,
         CODED(levels_changed, "The levels change: each person's level follows the new steps."));
+    if (!was->level_rules && now->level_rules && now->level_rules->first_rank > 0)
+        say(c, SCHEMA_CHANGES,
+            CODED(levels_begin_at_zero, "People without a value of %s get the level %s, and may "
+                                        "enter its segments and automations."),
+            now->level_by->name, now->levels[now->level_rules->first_rank - 1].name);
     if (now->level_rules && now->level_rules->keeps)
         compare_kept(c, was, now->level_by);
     if (now->level_rules && now->level_rules->given)

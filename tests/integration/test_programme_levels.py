@@ -10,6 +10,7 @@ from harness import KEY, Cluster, faketime_library, write_clock
 from marks import unsanitized
 from test_activity import zone_at_noon
 from test_days import DAY_S, ShiftedCluster
+from test_push import SECRET, Receiver
 
 ZONE, NOW = zone_at_noon()
 TODAY, YEAR_END = NOW.date(), f"{NOW.year}-12-31"
@@ -27,9 +28,11 @@ events:
     key: order_no
     history_days: 1100
     fields: {{order_no: text, amount: number}}
+    lines: {{sku: enum, qty: number, amount: number}}
     metrics: [count]
     keep_days: 1100
     earn:
+      - {{counter: plus_card, of: line.qty, rate: 1, from: 2020-01-01, where: "sku = PLUS"}}
       - {{counter: year_spend, of: amount, rate: 1, from: 2020-01-01}}
       - {{counter: points, of: amount, rate: 1, from: {NOW.year}-01-01}}
       - {{counter: points, of: amount, rate: 1, from: {NOW.year}-01-01, level: [gold]}}
@@ -38,6 +41,10 @@ levels: {{by: year_spend, steps: {{silver: 1000, gold: 5000}}{NEW_KEYS}}}
 UPGRADE = """when: level = silver
 from: start
 steps: [{name: give, set: {given_level: gold, given_until: 2099-03-01}}]
+"""
+REMINDER = """when: expiring(level, 30d) > 0
+from: start
+steps: [{name: remind, add: {points: 7}}]
 """
 SOURCES = {"all": (KEY, "read, schema"), "till": ("till-key", "read", None, "fields: [level]"),
            "kiosk": ("kiosk-key", "read", None, "fields: [points]"),
@@ -132,6 +139,57 @@ class LevelsTest(LevelsCase):
         for change, why in (("given_level: glod", "the name of a level"), ("given_until: 2099-01-01", "with it")):
             text = f"when: tag(new)\nsteps:\n  - name: give\n    set: {{{change}}}\n"
             self.assertIn(why, c.ctl("automation", "define", "gift", "-", data=text, check=False).stderr)
+
+    def test_a_webhook_and_a_reminder_follow_the_level(self):
+        receiver = Receiver()
+        self.addCleanup(receiver.close)
+        hook = {"name": "crm", "fields": ["level", "level_until"], "url": receiver.url, "secret_file": "secret",
+                "from": "start"}
+        c = Cluster(nodes=1, shards=2, gateways=1, schema=SCHEMA, timezone=ZONE,
+                    sections=f"webhooks: {json.dumps([hook])}")
+        self.addCleanup(c.stop)
+        pathlib.Path(c.folder, "secret").write_text(SECRET, encoding="ascii")
+        c.start()
+        c.ctl("automation", "define", "reminder", "-", data=REMINDER)
+        ends = [str(TODAY + datetime.timedelta(days)) for days in (40, 20)]
+        c.events([gift("ann", "gold", ends[0]), gift("bo", "gold", ends[1])])
+        c.wait(lambda: c.count("points = 7 and expiring(level, 30d) = 2") == 1, "bo is reminded")
+        c.wait(lambda: len(receiver.told.seen) == 2, "both levels are posted")
+        posted = [json.loads(body)["traits"] for _, _, body in receiver.posts]
+        self.assertEqual({(p["level"], p["level_until"]) for p in posted}, {("gold", end) for end in ends})
+        self.assertEqual(c.count("points > 0"), 1)
+
+    def load(self, columns, text):
+        mapping, table = (pathlib.Path(self.cluster.folder, name) for name in ("list.yml", "list.csv"))
+        mapping.write_text(f"columns: {{m: id member, {columns}}}\n", encoding="ascii")
+        table.write_text(text, encoding="utf-8")
+        return self.cluster.json("import", str(table), "--map", str(mapping))
+
+    def test_an_opening_balance_gives_a_level_and_a_lowered_gift_is_told(self):
+        c = self.start()
+        self.load("s: balance year_spend", "m,s\nann,6000\nbo,999\n")
+        c.events([order("bo", 1)])
+        self.assertEqual(self.exported(), [f"{level},{NOW.year + 1}-12-31" for level in ("gold", "silver")])
+        c.events([gift("cy", "gold"), gift("di", "gold", "2020-01-01"), gift("ed", "silver")])
+        summary = self.load("l: trait given_level", "m,l\ncy,普通会员\ndi,普通会员\ned,金卡\n")
+        self.assertEqual(summary["doubts"]["taken_back"], {"rows": 1, "first": [{"line": 2}]})
+
+    def test_the_card_of_a_rule_stays_until_its_line_is_returned(self):
+        c = self.start()
+        card, tea = ({"sku": sku, "qty": 1, "amount": 100} for sku in ("PLUS", "TEA"))
+        for part, cards in (({"amount": 300, "lines": [card, tea, tea]}, 1), ({"refund": "a", "lines": [tea]}, 1),
+                            ({"refund": "b", "amount": 10}, 1), ({"refund": "c", "lines": [card]}, 0)):
+            c.events([{"ids": {"member": "ann"}, "event": {"name": "order", "order_no": "1", **part}}])
+            self.assertEqual(c.count("level = plus"), cards, part)
+
+    def test_adding_given_to_plain_levels_names_the_only_change(self):
+        c = self.start(schema=SCHEMA.replace(NEW_KEYS, "").replace("silver: ", "basic: 0, silver: "))
+        c.events([order("ann", 4000, years_ago=1), order("ann", 1000), order("bo", 4999), gift("cy", None)])
+        keys = ("member:ann", "member:bo", "member:cy")
+        self.assertEqual([c.json("get", key).get("level") for key in keys], ["gold", "silver", None])
+        self.assertIn("without a value of year_spend get the level basic",
+                      self.apply("5000}", "5000}, given: {level: given_level, until: given_until}"))
+        self.assertEqual([c.json("get", key).get("level") for key in keys], ["gold", "silver", "basic"])
 
     def test_each_change_of_the_schema_rates_stored_people_again(self):
         c = self.start(schema=SCHEMA.replace(NEW_KEYS, ""))

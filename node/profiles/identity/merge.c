@@ -5,6 +5,7 @@
 #include "causes.h"
 #include "erase.h"
 #include "layers.h"
+#include "level.h"
 #include "peek.h"
 #include "records.h"
 #include "aliases.h"
@@ -63,7 +64,7 @@ void merge_local(struct machine *m, struct profile *w, struct profile *l)
     l->rec = overflow_whole(m, &l->rec);
     emit_remove(m, l->id);
     causes_move(m, INDEX_CAUSE_MERGE, l->id, w->id);
-    profile_set_view(w, facts_joined(m, w->view, l->view));
+    profile_set_view(w, level_merged_view(m, w, l));
     take_over(m, w, &l->rec);
     join_memory(m, w, &l->memory, false, records_merge(m, w, &l->rec));
     record_add_absorbed(&w->rec, &m->scratch, l->id);
@@ -368,7 +369,7 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
     if (!content->born_merging)
         causes_absorb(m, w->id, &(struct profile){.id = c->other, .rec = l, .view = view},
                       content->book);
-    profile_set_view(w, facts_joined(m, w->view, view));
+    profile_set_view(w, level_merged_view(m, w, &(struct profile){.rec = l, .view = view}));
     struct memory brought;
     memory_import(m, content->message_ids, &brought);
     take_over(m, w, &l);

@@ -1,6 +1,7 @@
 #include "doubts.h"
 #include "bonuses.h"
 #include "derived.h"
+#include "level.h"
 #include "points.h"
 #include "runs.h"
 #include "stamp.h"
@@ -100,7 +101,8 @@ uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct prof
     uint32_t doubts = 0;
     if (c->facts.len == 0 || c->is_adjustment || machine_rules(m) < RULES_WITHDRAWALS)
         return 0;
-    if (follow_handovers(m, c, p, facts))
+    if (follow_handovers(m, c, p, facts) ||
+        (m->o.schema->level_rules && level_loses_gift(m, p->view, facts)))
         doubts |= doubt_bit(DOUBT_TAKEN_BACK);
     if (m->o.schema->n_consents > 0 && repeats_lifted_no(m->o.schema, p->view, c->facts))
         doubts |= doubt_bit(DOUBT_REPEATED_NO);
@@ -355,6 +357,22 @@ static uint32_t doubts_of_refunds(const struct standing *s, const struct version
     return doubts;
 }
 
+/* A partial refund takes its share of a counter that the sender has named: a whole card. */
+static bool loses_card(const struct level_rules *rules, const struct version *v,
+                       const struct standing *s)
+{
+    struct record_counter c;
+    for (size_t i = 0; rules && s->state == STANDING_STANDS && i < rules->n_paid; i++) {
+        name_id card = rules->paid[i]->id;
+        if (!((v->flags & VERSION_IS_REFUND) &&
+              record_counters_find(v->counters, card, false, &c)) &&
+            record_counters_find(s->best->v.counters, card, false, &c) && !c.is_earned &&
+            standing_amount(s, card, false) < c.amount)
+            return true;
+    }
+    return false;
+}
+
 static uint32_t doubts_of_change(struct machine *m, struct effect_event *e)
 {
     const struct version *v = &e->record->version;
@@ -365,6 +383,8 @@ static uint32_t doubts_of_change(struct machine *m, struct effect_event *e)
     e->debt = new_debt(m, e, &before, &after);
     bool is_replaced = before.state == STANDING_STANDS && !(v->flags & VERSION_IS_REFUND);
     return (is_replaced ? doubts_of_version(e, &before, &after) : doubts_of_refunds(&after, v)) |
+           doubt_if(!is_replaced && loses_card(m->o.schema->level_rules, v, &after),
+                    DOUBT_STRIPPED) |
            doubt_if(!before.best && is_late(m, e, &after.best->v), DOUBT_LATE);
 }
 

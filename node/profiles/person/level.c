@@ -1,6 +1,8 @@
 #include "level.h"
+#include "layers.h"
 #include "points.h"
 
+#include <assert.h>
 #include <string.h>
 
 enum { LOT_SIZE_MIN = 1 + 4 + 1 + 4 + 1 }; /* in a view: kind, name, the day with its length, sum */
@@ -57,6 +59,82 @@ struct level_term level_of_view(struct machine *m, struct bytes view)
     struct level_course course;
     course_of(m, view, &course);
     return course.terms[0];
+}
+
+/* All zero: the view has no given level that still runs. */
+static struct level_term running_gift(const struct machine *m, struct bytes view)
+{
+    const struct schema *s = m->o.schema;
+    struct level_basis basis = {0};
+    if (s->level_rules && s->level_rules->given)
+        read_given(view, s->level_rules, &basis);
+    struct level_term gift = {levels_rank_of_name(s, basis.given),
+                              basis.has_given_until ? basis.given_until : LEVEL_NO_END};
+    return gift.rank > 0 && gift.last_day >= m->today ? gift : (struct level_term){0};
+}
+
+bool level_loses_gift(struct machine *m, struct bytes view, struct bytes facts)
+{
+    uint32_t rank = running_gift(m, view).rank;
+    return rank > 0 && running_gift(m, facts_joined(m, view, facts)).rank < rank;
+}
+
+static bool is_better(struct level_term a, struct level_term b)
+{
+    return a.rank != b.rank ? a.rank > b.rank : a.last_day > b.last_day;
+}
+
+struct renewal {
+    struct machine *m;
+    const struct schema_trait *given;
+    struct fact was;
+    struct bytes facts;
+};
+
+static struct bytes renew_layer(void *ctx, struct bytes facts)
+{
+    const struct renewal *r = ctx;
+    struct fact f = facts_trait(facts, r->given);
+    bool is_origin = f.type == FACT_TEXT && f.ts == r->was.ts && bytes_equal(f.text, r->was.text);
+    return is_origin ? facts_joined(r->m, facts, r->facts) : facts;
+}
+
+/* Makes the gift of `p` the newest in `view`. It stays with its identity and its import, so an
+ * unlink or an undo still takes it away. */
+static struct bytes renew_gift(struct machine *m, const struct profile *p, struct bytes view)
+{
+    const struct level_rules *rules = m->o.schema->level_rules;
+    struct renewal r = {.m = m, .given = rules->given, .was = facts_trait(p->view, rules->given)};
+    struct fact pair[] = {r.was, facts_trait(p->view, rules->given_until)}, newest;
+    struct facts_builder b;
+    assert(r.was.type == FACT_TEXT);
+    facts_builder_init(&b, &m->scratch);
+    for (struct fact *f = pair; f < pair + 2; f++) {
+        /* At the end of its ms, so that the sender's next event does not tie with it. */
+        if (facts_find(view, FACT_LATEST, f->name, bytes_of(NULL, 0), &newest))
+            f->ts = int64_add_saturating(newest.ts, 1) | (MOMENTS_A_MS - 1);
+        facts_builder_add(&b, f);
+    }
+    r.facts = facts_built(m, &b);
+    struct record all = profile_all_ids(m, &p->rec);
+    for (size_t i = 0; i < all.n_ids; i++) {
+        struct fragment f;
+        if (fragment_get(m, all.ids[i].handle, &f) && layers_change(m, &f, renew_layer, &r)) {
+            fragment_put(m, all.ids[i].handle, &f);
+            view = facts_joined(m, view, r.facts);
+        }
+    }
+    return view;
+}
+
+struct bytes level_merged_view(struct machine *m, const struct profile *a, const struct profile *b)
+{
+    struct bytes view = facts_joined(m, a->view, b->view);
+    if (!m->o.schema->level_rules)
+        return view;
+    const struct profile *p = is_better(running_gift(m, a->view), running_gift(m, b->view)) ? a : b;
+    return is_better(running_gift(m, p->view), running_gift(m, view)) ? renew_gift(m, p, view)
+                                                                      : view;
 }
 
 static int64_t value_in(const struct machine *m, enum level_column column, struct level_term t)

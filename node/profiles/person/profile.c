@@ -354,16 +354,22 @@ void profile_bind(struct machine *m, struct profile *p, struct identity id, uint
     m->dirty = true;
 }
 
-struct bytes profile_fold(struct machine *m, const struct record *r)
+struct record profile_all_ids(struct machine *m, const struct record *r)
 {
     struct record all = *r;
-    struct book book;
-    size_t n = 0;
     overflow_fetch_ids(m, &all);
     for (size_t i = r->stored_ids; r->more.n > 0 && i < r->n_ids; i++) {
         if (i >= RECORD_IDS) /* this command has added it */
             record_add_id(&all, &m->scratch, &r->ids[i]);
     }
+    return all;
+}
+
+struct bytes profile_fold(struct machine *m, const struct record *r)
+{
+    const struct record all = profile_all_ids(m, r);
+    struct book book;
+    size_t n = 0;
     struct bytes *parts = arena_must(&m->scratch, (all.n_ids + 2) * sizeof *parts);
     for (size_t i = 0; i < all.n_ids; i++) {
         struct fragment f;

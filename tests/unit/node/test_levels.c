@@ -5,6 +5,7 @@
 #include <base/rng.h>
 #include <cluster/rules.h>
 #include <prepare/prepare.h>
+#include <proto/doubt.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -184,6 +185,46 @@ static void test_a_given_level_and_its_date_stay_together(void **state)
     world_check(w);
 }
 
+/* Some pairs share a shard, and either person may be the older. */
+static void test_a_merge_keeps_the_best_running_gift(void **state)
+{
+    struct world *w = *state;
+    const char *const newer[][2] = {
+        {"silver", NULL}, {"plus", "2020-01-01"}, {"none", NULL}, {"gold", "2029-01-01"}};
+    for (unsigned i = 0; i < 96; i++) {
+        unsigned a = 4 * i + 1, b = a + 1;
+        uint32_t import = i % 3 == 0 ? import_begin(w, 7) : 0;
+        SEND("%u id=a%u", a, i);
+        for (int k = 0; i % 3 == 1 && k < 2; k++) /* the gift will wait in the inbox */
+            SEND("%u %u id=b%u-%d", a, a + 2, i, k);
+        run(w, gift(w, a, "gold", "2030-01-01", 0), import);
+        GIVE(b, newer[i % 4][0], newer[i % 4][1]);
+        SEND("%u %u id=link%u", i & 4 ? a : b, i & 4 ? b : a, i);
+        expect_level(w, b, "gold", "2030-01-01");
+        world_check(w);
+        if (import)
+            import_undo(w, import);
+        else
+            unlink_people(w, a, b);
+        bool runs = i % 4 == 0 || i % 4 == 3;
+        expect_level(w, b, runs ? newer[i % 4][0] : "none", i % 4 == 3 ? "2029-01-01" : "");
+    }
+    world_check(w);
+    world_replay(w);
+}
+
+static void test_a_partial_refund_that_takes_a_card_is_told(void **state)
+{
+    struct world *w = *state;
+    for (unsigned who = 1; who <= 3; who++)
+        SEND("%u card=1 | order_no=A amount=300", who);
+    assert_int_equal(send_event(w, "1 | order_no=A refund=R amount=10").doubts,
+                     doubt_bit(DOUBT_STRIPPED));
+    assert_int_equal(send_event(w, "2 card=0 | order_no=A refund=R amount=10").doubts, 0);
+    assert_int_equal(send_event(w, "3 | order_no=A refund=R").doubts, 0);
+    assert_int_equal(count(w, "level = plus"), 1);
+}
+
 static void test_without_keep_the_balance_decides(void **state)
 {
     struct world *w = *state;
@@ -324,6 +365,22 @@ static void link_by_hand(struct world *w, unsigned a, unsigned b)
     run(w, start, 0);
 }
 
+/* At a merge, the better running gift of the two counts as given again. */
+static struct deed best_gift(const struct model *m, unsigned pair, int now)
+{
+    struct deed last[2] = {0}, best = {0};
+    for (const struct deed *d = m->deeds; d < m->deeds + STEPS; d++) {
+        if (d->kind == GIFT && (d->who - 1) / 2 == pair)
+            last[d->who % 2] = *d;
+    }
+    for (const struct deed *d = last; d < last + 2; d++) {
+        if (d->amount > 0 && d->day >= now &&
+            (d->amount > best.amount || (d->amount == best.amount && d->day > best.day)))
+            best = *d;
+    }
+    return best;
+}
+
 static void take_step(struct world *w, struct model *m, struct rng *rng, int step)
 {
     int dice = below(rng, 12), earlier = step - below(rng, step < 30 ? step + 1 : 30);
@@ -335,6 +392,8 @@ static void take_step(struct world *w, struct model *m, struct rng *rng, int ste
         else
             link_by_hand(w, 2 * pair + 1, 2 * pair + 2);
         m->is_linked[pair] = !m->is_linked[pair];
+        if (m->is_linked[pair])
+            m->deeds[step] = best_gift(m, pair, today(w) - m->first_day);
     } else if (dice == 1) {
         uint32_t import = import_begin(w, 7);
         add_deed(w, m, rng, step, import);
@@ -390,6 +449,8 @@ int main(void)
         TEST(test_last_years_gold_earns_double, setup_years),
         TEST(test_a_second_card_begins_when_the_first_ends, setup),
         TEST(test_a_given_level_and_its_date_stay_together, setup),
+        TEST(test_a_merge_keeps_the_best_running_gift, setup),
+        TEST(test_a_partial_refund_that_takes_a_card_is_told, setup),
         TEST(test_without_keep_the_balance_decides, setup_balance),
         cmocka_unit_test(test_levels_equal_a_replay_day_by_day),
     };

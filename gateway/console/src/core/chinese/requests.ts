@@ -92,7 +92,7 @@ export const REQUESTS = {
   doubt_undated_version: '缺少 updated 的订单版本未被采用，且与已有订单不一致',
   doubt_shared_number: '该客户在其他店铺或其他时间已有同号订单，只计入其中一笔',
   doubt_undated_no: '来源重复了未注明日期的退订，使后来的同意失效',
-  doubt_value_replaced: '通过交接或批量更新设置的值被覆盖',
+  doubt_value_replaced: '指定的等级，或通过交接或批量更新设置的值被覆盖',
   doubt_spend_returned: '订单的新版本退还了已使用的积分',
   doubt_overdrawn: '已使用的积分超过了客户的余额',
   doubt_spend_kept: '部分退款未退还订单使用的积分',

@@ -125,6 +125,7 @@ export const SCHEMA = {
   given_date_alone: '属性“$1”是等级的有效期，须与“$2”一起填写',
   level_not_given: '未能指定等级',
   spend_of_kept_level: '“$1”用于保级，不能扣减；请扣减其他计数器',
+  levels_begin_at_zero: '没有 $1 的客户将获得等级 $2，并可能进入相应的人群和自动化。',
   levels_changed: '等级有变化，所有会员按新门槛重新定级。',
   conversion_not_asked: '需要确认转换：$1',
   mapping_needs_orders: '需要先选择订单事件，并指定订单号列。',

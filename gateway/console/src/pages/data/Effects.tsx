@@ -67,9 +67,9 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
   ],
   taken_back: [
     (n: string) =>
-      `Rows that replaced a value from a handover or an update: ${n}. ` +
+      `Rows that replaced a given level or a value from a handover or an update: ${n}. ` +
       'If the file is out of date, undo the import, and correct the system that made the file.',
-    (n: string) => `${n} 行覆盖了通过交接或批量更新设置的值。如果文件已过时，请撤销导入，并在来源系统中更正。`,
+    (n: string) => `${n} 行覆盖了指定的等级，或通过交接或批量更新设置的值。如果文件已过时，请撤销导入，并在来源系统中更正。`,
   ],
   unmarked: [
     (n: string) => `Rows of people with too many events to treat as history: ${n}. They may enter automations.`,
