@@ -166,6 +166,28 @@ class PointsTest(SharedClusterTest):
         _, warnings = export_around(c, expr, lambda: c.ctl("unlink", *(f"openid:{who}" for who in pair), "--yes"))
         self.assertIn("people were separated meanwhile", warnings)
 
+    def test_a_person_who_merges_twice_during_an_export_is_included_once(self):
+        c, expr, n = self.cluster, "store = gus", 2400
+        gifts = [event(f"gus{i}", message_id="y" * 120 + str(i), counters={"points": 10}) for i in range(n)]
+        c.events(gifts[:50])  # each shard gets some of the oldest One-IDs
+        c.events(gifts[50:])
+        rows = map(json.loads, c.ctl("export", expr, "--ids", "openid", *PATIENT).stdout.splitlines())
+        people = [(row["one_id"], row["ids"]["openid"][0]) for row in rows]
+
+        def merge(chain):
+            """The smaller One-ID remains, so each merge has another winner."""
+            names = [name for _, name in sorted(chain, reverse=True)]
+            self.send({"ids": {"openid": names[:2]}}, {"ids": {"openid": names[1:]}})
+
+        read, unread = people[200], sorted(people[1000:])[:2]
+        self.assertGreater(read, max(unread))
+        text, warnings = export_around(c, expr, lambda: merge([read, *unread]))
+        self.assertEqual((sums_of(text, "kind"), warnings), ({"earned": 10 * n}, ""))
+        self.assertEqual(sums_of(text, "one_id"), balances(c, expr))
+        self.assertEqual(text.count(",earned,-10,"), 1)
+        _, warnings = export_around(c, expr, lambda: merge(people[:3]))
+        self.assertIn(f"merged several times meanwhile, such as {min(people[:3])[0]}", warnings)
+
     def test_scopes_masks_and_the_audit_log(self):
         c = self.cluster
         self.send(order("ours", "O1", amount=31337, shop="a"), order("theirs", "T1", amount=5))
@@ -199,6 +221,25 @@ class PointsTest(SharedClusterTest):
         self.assertEqual((report(self.cluster, "false"), report(self.cluster, "false", "month")), ([{}], []))
 
 
+class ProgrammeTest(unittest.TestCase):
+    def test_rows_have_inherited_shops_points_that_wait_from_delivery_and_rewards(self):
+        schema = (ONE_A_YUAN.replace("pending_days: 14", "pending_days: 14, pending_from: earned")
+                  .replace("{months: 1},", "{months: 1}, coupon: {price: {points: 500}},")
+                  .replace("{months: 60},", "{months: 60}, min: 0,")
+                  + "      - {counter: later, of: amount, rate: 1, from: 2020-01-01}\n"
+                  + "    inherit: {fields: {shop: store}, from: 2020-01-01}\n")
+        c = Cluster(nodes=1, shards=1, gateways=1, schema=schema, sources={"test": (KEY, "redeem")})
+        self.addCleanup(c.stop)
+        c.start().events([event("ann", ts=f"{YEAR}-01-01")])
+        c.events([order("ann", "A1", {"ts": f"{YEAR}-03-05"}, amount=700)])
+        answer = c.http("POST", "/v1/people/redeem", {"key": "openid:ann", "request_id": "1", "coupon": "off20"})
+        self.assertEqual(answer.status, 200, answer.body)
+        self.assertEqual(report(c, "true", "order.shop"),
+                         [{"spent": 500, "owed": -500}, {"order.shop": "ann", "given": 700, "owed": 700}])
+        self.assertEqual(report(c, "true", counter="off20"), [{"given": 1, "owed": 1}])
+        self.assertEqual(report(c, "true", counter="later"), [{"given": 700, "pending": 700, "owed": 700}])
+
+
 @unsanitized
 class YearsTest(unittest.TestCase):
     @unittest.skipUnless(faketime_library(), "skipped: needs Debian's libfaketime")
@@ -220,7 +261,6 @@ class YearsTest(unittest.TestCase):
         c.start().events(self.baskets("sorted"))
         shuffled = self.baskets("shuffled")
         random.Random(1).shuffle(shuffled)
-        c.events(shuffled)
 
         def crash():
             for node in (1, 2):
@@ -228,6 +268,13 @@ class YearsTest(unittest.TestCase):
                 c.start_node(node)
                 c.wait_serving()
 
+        lines = [json.dumps(one).encode() + b"\n" for one in shuffled]
+        with subprocess.Popen([f"{BIN}/oneidctl", "import", "-", "-c", c.file, *PATIENT],
+                              stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as importer:
+            importer.stdin.writelines(lines[:len(lines) // 2])
+            crash()
+            importer.stdin.writelines(lines[len(lines) // 2:])
+        self.assertEqual(importer.returncode, 0)
         text, _ = export_around(c, "store = shuffled", crash)
         self.assertEqual(sums_of(text, "kind"), {"earned": 200_874})
         self.assertEqual(sums_of(text, "one_id"), balances(c, "store = shuffled"))

@@ -10,7 +10,8 @@
  * It skips the events that were written for the person whom they have left.
  *
  * A walk of a statement is one read, and statements.c sees to merges. It skips the people that it
- * has had, so a listing that was lost with its leader simply begins again. */
+ * has had, so a listing that was lost with its leader simply begins again. Its late walks are
+ * for the members whom the second listing lacks. */
 #include "layout.h"
 #include "statements.h"
 
@@ -166,7 +167,7 @@ static void ask_members(struct exporter *x, const char *cursor)
 {
     const struct names own = {{x->last}, .n = 1},
                        *fields = x->o.counter ? &x->statements.listed : &own;
-    if (x->o.counter && !cursor)
+    if (x->o.counter && !cursor && !x->is_late)
         x->progress.people = 0;
     x->next_member = 0;
     x->n_members = 0;
@@ -200,7 +201,10 @@ static bool take_members(struct exporter *x, const struct oneid_result *r)
         one_id *greatest = &x->greatest[slot_of_one_id(member)];
         if (first && member > *greatest)
             *greatest = member;
-        if (first || is_late_member(x, member))
+        struct error err;
+        if (!first && x->o.counter && statements_mark_listed(&x->statements, member, &err))
+            return fail_with(x, &err);
+        if (first || (!x->o.counter && is_late_member(x, member)))
             x->members[x->n_members++] = member;
     }
     x->has_members = x->o.job->has_begun = true;
@@ -215,9 +219,17 @@ static void ask_statement(struct exporter *x, struct walk *w, size_t row)
 {
     oneid_result_free(w->page);
     w->page = oneid_result_copy(x->listing.result);
-    w->values = oneid_result_rows(w->page)->rows[row]->values;
+    w->values = x->is_late ? NULL : oneid_result_rows(w->page)->rows[row]->values;
     start(x, &w->history,
           client_ask_statement_rows(x->o.client(x->o.ctx), w->member, x->o.counter));
+}
+
+static void take_unlisted(struct exporter *x)
+{
+    struct error err;
+    x->next_member = 0;
+    if (statements_next_unlisted(&x->statements, x->members, PAGE_MEMBERS, &x->n_members, &err))
+        fail_with(x, &err);
 }
 
 static void begin_walks(struct exporter *x, struct buf *out)
@@ -232,12 +244,15 @@ static void begin_walks(struct exporter *x, struct buf *out)
         else
             export_write_head(out, x->o.counter ? &x->statements.plan : &x->layout.plan);
     }
+    bool rechecks = x->o.counter && x->is_late;
+    if (rechecks && !*oneid_result_cursor(r) && x->next_member == x->n_members)
+        take_unlisted(x);
     size_t most = x->o.by ? WALKS_MAX : HISTORY_WALKS;
     while (x->n_walks < most && x->next_member < x->n_members && !has_failed(x)) {
         struct walk *w = &x->walks[(x->oldest + x->n_walks++) % WALKS_MAX];
         w->member = x->members[x->next_member++];
-        x->progress.people++;
-        x->progress.late += x->is_late;
+        x->progress.people += !rechecks;
+        x->progress.late += x->is_late && !rechecks;
         if (x->o.counter)
             ask_statement(x, w, x->next_member - 1);
         else
@@ -247,7 +262,7 @@ static void begin_walks(struct exporter *x, struct buf *out)
         return;
     if (*oneid_result_cursor(r)) {
         ask_members(x, oneid_result_cursor(r));
-    } else if (x->n_walks == 0 && !x->is_late && x->progress.people > 0 && !x->o.counter) {
+    } else if (x->n_walks == 0 && !x->is_late && x->progress.people > 0) {
         x->is_late = true;
         ask_members(x, NULL);
     }
@@ -396,7 +411,9 @@ static bool write_statement(struct exporter *x, const struct walk *w,
     arena_reset(&x->ids);
     if (profile && !export_take_ids(ids, x->o.plan, profile, &x->ids))
         return fail(x, ONEID_ERR_NOMEM, "out of memory");
-    return statements_take(&x->statements, &p, out, &err) == ERR_OK || fail_with(x, &err);
+    enum error_code rc = x->is_late ? statements_recheck(&x->statements, w->member, &p, out, &err)
+                                    : statements_take(&x->statements, &p, out, &err);
+    return rc == ERR_OK || fail_with(x, &err);
 }
 
 /* Writes a page of the oldest walk. True: that walk has ended. */

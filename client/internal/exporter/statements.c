@@ -24,7 +24,8 @@ static const uint64_t UNREAD = UINT64_MAX, ABSORBED = UINT64_MAX - 1;
 
 /* The member's cell for each column follows, and then the packed rows. */
 struct saved_head {
-    uint64_t len, n_absorbed, parted;
+    uint64_t is_listed; /* by the second listing */
+    uint64_t one_id, len, n_absorbed, parted;
 };
 
 /* --- columns --- */
@@ -243,6 +244,13 @@ static enum error_code load(const struct statements *s, uint64_t at, void *to, s
     return n == (ssize_t)len ? ERR_OK : scratch_error(n < 0 ? errno : EIO, err);
 }
 
+static enum error_code store(const struct statements *s, uint64_t at, const void *from, size_t len,
+                             struct error *err)
+{
+    ssize_t n = pwrite(s->fd, from, len, (off_t)at);
+    return n == (ssize_t)len ? ERR_OK : scratch_error(n < 0 ? errno : ENOSPC, err);
+}
+
 /* Fills `head` if `*at` is an offset. */
 static enum error_code find_saved(struct statements *s, uint64_t person, uint64_t *at,
                                   struct saved_head *head, struct error *err)
@@ -282,7 +290,8 @@ static enum error_code save(struct statements *s, const struct statements_person
                             const Oneid__V1__StatementRows *all, const struct bytes *cells,
                             struct error *err)
 {
-    struct saved_head head = {.n_absorbed = all->n_absorbed, .parted = all->parted};
+    struct saved_head head = {
+        .one_id = p->one_id, .n_absorbed = all->n_absorbed, .parted = all->parted};
     buf_reset(&s->saved);
     buf_put(&s->saved, &head, sizeof head);
     for (size_t k = 0; k < s->n_columns; k++)
@@ -290,9 +299,9 @@ static enum error_code save(struct statements *s, const struct statements_person
     buf_put(&s->saved, p->packed.data, p->packed.len);
     head.len = s->saved.len - sizeof head;
     memcpy(s->saved.data, &head, sizeof head);
-    ssize_t n = pwrite(s->fd, s->saved.data, s->saved.len, (off_t)s->file_bytes);
+    uint64_t at = s->file_bytes;
     s->file_bytes += s->saved.len;
-    return n == (ssize_t)s->saved.len ? ERR_OK : scratch_error(n < 0 ? errno : ENOSPC, err);
+    return store(s, at, s->saved.data, s->saved.len, err);
 }
 
 static enum error_code take_member(struct statements *s, const struct statements_person *p,
@@ -347,6 +356,60 @@ enum error_code statements_take(struct statements *s, const struct statements_pe
     if (supersede(s, p, s->file_bytes, out, err) || save(s, p, all, cells, err))
         return err->code;
     return put_rows(s, p, all, cells, out, err);
+}
+
+/* --- chains of merges: if A merges into B and B into C, then C's statement names only B --- */
+
+enum error_code statements_mark_listed(struct statements *s, uint64_t member, struct error *err)
+{
+    struct saved_head head = {0};
+    uint64_t at;
+    enum error_code rc = find_saved(s, member, &at, &head, err);
+    head.is_listed = true;
+    return rc == ERR_OK && at < ABSORBED ? store(s, at, &head, sizeof head, err) : rc;
+}
+
+enum error_code statements_next_unlisted(struct statements *s, uint64_t *people, size_t most,
+                                         size_t *n, struct error *err)
+{
+    struct saved_head head;
+    for (*n = 0; most > 0 && s->scanned_bytes < s->file_bytes; most--) {
+        if (load(s, s->scanned_bytes, &head, sizeof head, err))
+            return err->code;
+        s->scanned_bytes += sizeof head + head.len;
+        if (!head.is_listed || most == 1)
+            people[(*n)++] = head.one_id;
+    }
+    return ERR_OK;
+}
+
+enum error_code statements_recheck(struct statements *s, uint64_t member,
+                                   const struct statements_person *p, struct buf *out,
+                                   struct error *err)
+{
+    struct saved_head own, winner = {0};
+    uint64_t at, winner_at;
+    if (p->packed.len == 0 || p->one_id == member)
+        return ERR_OK;
+    arena_reset(&s->arena);
+    const Oneid__V1__StatementRows *all = unpack(s, p->packed, err);
+    if (!all || find_saved(s, member, &at, &own, err) ||
+        find_saved(s, p->one_id, &winner_at, &winner, err))
+        return err->code;
+    bool is_once = at == ABSORBED;
+    for (size_t i = 0; i < all->n_absorbed; i++)
+        is_once |= all->absorbed[i] == member;
+    if (is_once)
+        return ERR_OK;
+    if (winner_at < ABSORBED && winner.n_absorbed == all->n_absorbed)
+        return supersede(s, &(struct statements_person){.one_id = member, .ids = p->ids}, ABSORBED,
+                         out, err);
+    (void)snprintf(s->progress->note, sizeof s->progress->note,
+                   CODED(points_people_merged,
+                         "people merged several times meanwhile, such as %016" PRIx64
+                         ", and their points may be included twice; run it again"),
+                   p->one_id);
+    return ERR_OK;
 }
 
 enum error_code statements_finish(struct statements *s, struct error *err)

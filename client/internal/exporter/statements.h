@@ -26,7 +26,7 @@ struct statements {
     struct exporter_progress *progress;
     struct written *written; /* for each person, a place in the file */
     int fd;                  /* open if `written` is set */
-    uint64_t file_bytes;
+    uint64_t file_bytes, scanned_bytes;
     msec_t began_ms;
     struct iso_text day; /* of the row at hand */
     struct buf saved;
@@ -47,6 +47,16 @@ enum error_code statements_init(struct statements *s, const struct exporter_opti
 void statements_close(struct statements *s);
 enum error_code statements_take(struct statements *s, const struct statements_person *p,
                                 struct buf *out, struct error *err);
+/* After the last statement, mark each member of a second listing. */
+enum error_code statements_mark_listed(struct statements *s, uint64_t member, struct error *err);
+/* Gets the unmarked people among the next `most`, and always the last of those, so that the caller
+ * returns to its loop between steps. `*n` is 0 at the end. */
+enum error_code statements_next_unlisted(struct statements *s, uint64_t *people, size_t most,
+                                         size_t *n, struct error *err);
+/* `p` is a new read of `member`, without values. */
+enum error_code statements_recheck(struct statements *s, uint64_t member,
+                                   const struct statements_person *p, struct buf *out,
+                                   struct error *err);
 /* Gives the progress its table, if it is a report. */
 enum error_code statements_finish(struct statements *s, struct error *err);
 

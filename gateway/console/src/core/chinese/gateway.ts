@@ -151,6 +151,7 @@ export const GATEWAY = {
   export_too_many_namespaces: '最多可导出 16 种身份类型',
   export_namespace_unknown: '只能导出网关的集群文件中定义的身份类型',
   points_too_many_groups: '积分报表最多 $1 个分组，请减少分组维度，或导出积分明细',
+  points_people_merged: '统计期间有客户多次合并（例如 $1），其积分可能重复计入，请重新统计',
   points_people_parted: '统计期间有客户被拆分（例如 $1），其积分可能未计入，请重新统计',
   word_points_report: '积分报表或积分明细导出',
   too_many_exports: '已有 $1 个导出在进行，请等待其结束',

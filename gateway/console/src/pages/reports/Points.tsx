@@ -12,7 +12,7 @@ import { menuName, valueName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Progress, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
-import { Empty, Loaded, Notes } from '../../ui/states';
+import { Empty, Loaded, Notes, Notice } from '../../ui/states';
 import { AudienceInput, exprOf, MenuInput } from './inputs';
 import { More, type QuestionProps } from './Question';
 import { words } from './words';
@@ -22,8 +22,13 @@ const t = texts({
   run: ['Add up', '开始统计'],
   lacks: ['This needs a counter with a ledger, and the right to export.', '需要记录明细的积分，以及导出权限。'],
   hint: [
-    'Owed is the total at the month’s end, with pending points. Carried has opening balances and older entries.',
-    '结余为月末累计，含待生效部分。结转包括期初余额和较早的记录。',
+    'Owed is the total at the month’s end, with pending points. Carried has opening balances and older entries. ' +
+      'A later refund, undo or erase changes earlier months, so keep each month’s file.',
+    '结余为月末累计，含待生效部分。结转包括期初余额和较早的记录。之后的退款、撤销导入或删除会员会改变以往月份，请按月保存文件。',
+  ],
+  merging: [
+    (n: number) => `People were merging, so up to ${n} may be missing or included twice. Add up again.`,
+    (n: number) => `统计时有会员正在合并，最多 ${n} 人可能被遗漏或重复计算。请重新统计。`,
   ],
   carried: ['Carried', '结转'],
   given: ['Given', '发放'],
@@ -57,6 +62,7 @@ function Answer({ report, by }: { report: PointsReport; by: string }): JSX.Eleme
   const save = <Button onClick={() => download(csvFile([heads, ...rows]), 'points.csv')}>CSV</Button>;
   return (
     <Card flush title={words.table} hint={t.hint} actions={save}>
+      {!!report.in_flight_merges && <Notice tone="warn">{t.merging(report.in_flight_merges)}</Notice>}
       <Notes notes={report.notes} parts={report.notes_parts} />
       <Table label={words.table} columns={columns} rows={rows.slice(0, ROWS_SHOWN)} total={total} />
       {rows.length > ROWS_SHOWN && <More />}
