@@ -7,13 +7,16 @@ from model_brand_programme import COUPON_PRICE, COUPON_STOCK, LEVELS, Coupon, Gi
 
 
 class ProgrammeStories(Stories):
-    stock = COUPON_STOCK
+    def __init__(self, *parts):
+        super().__init__(*parts)
+        self.stock = COUPON_STOCK
+        self.gifts = [Given(name, self.model.today + timedelta(n)) for name, n in (("silver", 280), ("gold", 330))]
 
     def old_levels(self):
-        """A list brings levels from another system. Some end within the year."""
+        """A list brings levels from another system. They end within the year."""
         pairs = []
-        for person in self.some(5, lambda person: not person.all("given")):
-            given = Given(self.rng.choice(("silver", "gold")), self.model.today + timedelta(self.rng.randrange(120)))
+        for person in self.some(10, lambda person: not person.all("given")):
+            given = self.rng.choice(self.gifts)
             pairs.append(({**cells(person.who), **given._asdict()}, Message((person.who,), given=given)))
         yield from self.perhaps_undo(self.table(pairs))
 

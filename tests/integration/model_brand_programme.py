@@ -36,7 +36,7 @@ def kept_rank(purchases, steps, today):
 def level(person, brand):
     today, purchases = brand.today, [(brand.sales[order.key].time.date(), order.amount) for order in person.orders()]
     ranks = [kept_rank(purchases, brand.level_steps, today)]
-    ranks += [LEVELS.index(given.level) for given in person.all("given")[-1:] if today <= given.until]
+    ranks += [LEVELS.index(given.level) for given in person.all("given") if today <= given.until]
     paid_until = None
     for day in sorted(person.all("card")):
         paid_until = a_year_after(max(day, paid_until or day))
