@@ -141,7 +141,7 @@ static void check_last_fields(struct world *w, const struct ghost *g, struct byt
     for (size_t i = 0; i < n; i++) {
         if (fields[i].id == name_id_of(NAME_FIELD, bytes_of_str("amount")))
             amount = fields[i].number;
-        else if (fields[i].type == FIELD_ENUM)
+        else if (fields[i].id == name_id_of(NAME_FIELD, bytes_of_str("kind")))
             kind = fields[i].text;
     }
     expect(w, g, "a last amount of", amount, last->is.amount);

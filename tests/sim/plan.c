@@ -368,6 +368,8 @@ static void plan_programme(struct world *w)
 
     p->has_programme = is_chosen && p->has_sales && p->first_rules >= RULES_PROGRAMME;
     p->rates_people = p->has_programme && w->seed % 19 % 2 == 0;
+    p->has_bonuses = p->has_programme && p->first_rules >= RULES_BONUSES &&
+                     w->mutation == MUTATION_NONE && w->seed % 19 < 9;
 }
 
 /* No kept seed has the rules for them. */

@@ -6,6 +6,8 @@
 
 enum { ALWAYS = SALE_DAYS_BACK + 5, PERCENT = 100 };
 enum basis { OF_AMOUNT, OF_LINES, FIXED }; /* only lines of kind 1 earn */
+enum occasion { ANY, ON_DAYS, ON_WEEKDAYS, IF_TRUE, IF_FALSE };
+enum { STEP_SLACK = 50 }; /* millionths that a full step may lack */
 
 static const struct rule {
     enum sale_counter counter;
@@ -15,6 +17,9 @@ static const struct rule {
     bool needs_silver;
     enum sale_birthday birthday;
     uint32_t edition; /* the first that has it */
+    /* These need the plan's `has_bonuses`. */
+    int per;
+    enum occasion occasion;
 } RULES[] = {
     {COINS, OF_AMOUNT, 50, .from = 25},
     {COINS, OF_AMOUNT, 25, .from = 10, .until = 3},
@@ -24,6 +29,12 @@ static const struct rule {
     {COINS, OF_AMOUNT, 75, .from = ALWAYS, .needs_silver = true},
     {COINS, FIXED, 2000, .from = ALWAYS, .birthday = SALE_IN_MONTH},
     {MILES, FIXED, 700, .from = ALWAYS, .birthday = SALE_ON_DAY},
+    {COINS, OF_AMOUNT, 200, .from = ALWAYS, .per = 30},
+    {MILES, OF_LINES, 100, .from = ALWAYS, .per = 7},
+    {COINS, OF_AMOUNT, 15, .from = ALWAYS, .occasion = ON_DAYS},
+    {MILES, FIXED, 300, .from = ALWAYS, .occasion = ON_WEEKDAYS},
+    {COINS, FIXED, 200, .from = ALWAYS, .occasion = IF_TRUE},
+    {COINS, FIXED, 900, .from = ALWAYS, .occasion = IF_FALSE},
     {COINS, OF_AMOUNT, 11, .from = ALWAYS, .edition = 2},
     {MILES, OF_AMOUNT, 13, .from = ALWAYS, .edition = 2},
     {COINS, FIXED, 300, .from = ALWAYS, .edition = 3},
@@ -65,32 +76,52 @@ enum sale_birthday rewards_birthday(int32_t born, int32_t day)
     return a.tm_mday == b.tm_mday ? SALE_ON_DAY : SALE_IN_MONTH;
 }
 
-void rewards_print(char out[REWARDS_TEXT_MAX], uint32_t edition, bool rates_people)
+/* The model has no stamp without a level, which `if` makes. So no schema has both kinds of rule. */
+static bool is_in_schema(const struct rule *r, uint32_t edition)
 {
-    static const char *const BASES[] = {"of: amount, rate",
-                                        "of: line.amount, where: \"kind = k1\", rate", "gives"};
+    const struct plan *p = &the_world.plan;
+
+    return r->edition <= edition && (p->has_bonuses || !(r->per || r->occasion)) &&
+           (p->rates_people ? r->occasion < IF_TRUE : !r->needs_silver && !r->birthday);
+}
+
+void rewards_print(char out[REWARDS_TEXT_MAX], uint32_t edition)
+{
+    static const char *const BASES[] = {"of: amount, ", "of: line.amount, where: \"kind = k1\", ",
+                                        ""};
+    static const char *const OCCASIONS[] = {"", ", days: [5, 10, 15, 20, 25, 30]",
+                                            ", weekdays: [sun, mon, tue]", ", if: not tag(nobody)",
+                                            ", if: tag(nobody)"};
     static const char *const BIRTHDAYS[] = {"", ", birthday: {of: birth, in: month}",
                                             ", birthday: {of: birth, in: day}"};
     size_t n = 0;
 
     for (const struct rule *r = RULES; r < RULES + N_RULES; r++) {
-        if (r->edition > edition || (!rates_people && (r->needs_silver || r->birthday)))
+        if (!is_in_schema(r, edition))
             continue;
+        char per[24] = "";
+        if (r->per)
+            (void)snprintf(per, sizeof per, "per: %d, ", r->per);
         struct rewards_date from = rewards_date_of(FIRST_DAY - r->from);
         struct rewards_date until = rewards_date_of(FIRST_DAY - r->until);
         n += (size_t)snprintf(
-            out + n, REWARDS_TEXT_MAX - n, "%s{counter: %s, %s: %g, from: %s%s%s%s%s}",
-            n ? ", " : "[", shop_counter(r->counter), BASES[r->basis], (double)r->percent / PERCENT,
-            from.text, r->until ? ", until: " : "", r->until ? until.text : "",
-            r->needs_silver ? ", level: [silver]" : "", BIRTHDAYS[r->birthday]);
+            out + n, REWARDS_TEXT_MAX - n, "%s{counter: %s, %s%s%s: %g, from: %s%s%s%s%s%s}",
+            n ? ", " : "[", shop_counter(r->counter), BASES[r->basis], per,
+            r->per || r->basis == FIXED ? "gives" : "rate", (double)r->percent / PERCENT, from.text,
+            r->until ? ", until: " : "", r->until ? until.text : "",
+            r->needs_silver ? ", level: [silver]" : "", BIRTHDAYS[r->birthday],
+            OCCASIONS[r->occasion]);
     }
     (void)snprintf(out + n, REWARDS_TEXT_MAX - n, "]");
 }
 
 static bool applies(const struct rule *r, const struct sale *version, int32_t day)
 {
-    return r->edition <= version->edition && day >= FIRST_DAY - r->from &&
-           (!r->until || day <= FIRST_DAY - r->until) &&
+    return is_in_schema(r, version->edition) && r->occasion != IF_FALSE &&
+           (r->occasion != IF_TRUE || version->key) &&
+           (r->occasion != ON_DAYS || calendar_of(day).tm_mday % 5 == 0) &&
+           (r->occasion != ON_WEEKDAYS || calendar_of(day).tm_wday <= 2) &&
+           day >= FIRST_DAY - r->from && (!r->until || day <= FIRST_DAY - r->until) &&
            (!r->needs_silver || (version->stamp.counts && version->stamp.is_silver)) &&
            version->stamp.birthday >= r->birthday;
 }
@@ -105,8 +136,11 @@ int64_t rewards_points(const struct sale *version, enum sale_counter c, int32_t 
     const int64_t bases[] = {
         [OF_AMOUNT] = goods, [OF_LINES] = lines < goods ? lines : goods, [FIXED] = SALE_UNIT};
     for (const struct rule *r = RULES; r < RULES + N_RULES && goods > 0; r++) {
+        int64_t units = bases[r->basis];
+        if (r->per)
+            units = (units + STEP_SLACK) / (r->per * SALE_UNIT) * SALE_UNIT;
         if (r->counter == c && applies(r, version, day))
-            sum += bases[r->basis] * r->percent;
+            sum += units * r->percent;
     }
     return sum / (PERCENT * SALE_UNIT);
 }

@@ -5,11 +5,11 @@
 
 #include "sale.h"
 
-enum { REWARDS_SILVER_COINS = 40, REWARDS_TEXT_MAX = 2000 };
+enum { REWARDS_SILVER_COINS = 40, REWARDS_TEXT_MAX = 2600 };
 
 uint32_t rewards_pending_days(enum sale_counter c);
 /* Writes the YAML list of the rules. Each edition, from 1, has more than the one before. */
-void rewards_print(char out[REWARDS_TEXT_MAX], uint32_t edition, bool rates_people);
+void rewards_print(char out[REWARDS_TEXT_MAX], uint32_t edition);
 /* A version's points by its edition and stamp, on what is `left` of a sale of that day. */
 int64_t rewards_points(const struct sale *version, enum sale_counter c, int32_t day,
                        const struct sale_state *left);

@@ -61,7 +61,7 @@ static const char PLAIN_SALE_TEXT[] = "  sale: {fields: {amount: number, kind: e
 static const char SALE_TEXT[] =
     "  sale: {fields: {amount: number, kind: enum, no: text, note: text%s}, metrics: [count, "
     "sum(amount)], keep_days: %u, history_days: %u, key: no, lines: {sku: enum, kind: enum, qty: "
-    "number, amount: number}%s%s%s}\n";
+    "number, amount: number}%s%s%s%s}\n";
 static const char *const PAID_TEXTS[] = {"", ", spread: paid, entries: true",
                                          ", spread: paid, carry: [kind]"};
 
@@ -94,10 +94,12 @@ WRAP(enum error_code, schema_version_open, uint32_t number, struct bytes text,
 static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool devices_bridge,
                                     uint32_t history_days)
 {
-    char nodes[64 * NODES_MAX] = "", sale[sizeof SALE_TEXT + REWARDS_TEXT_MAX + 120] = "";
+    char nodes[64 * NODES_MAX] = "", sale[sizeof SALE_TEXT + REWARDS_TEXT_MAX + 200] = "";
     char traits[sizeof PROGRAMME_TEXT + 30] = "", rules[REWARDS_TEXT_MAX] = "";
     char text[sizeof FILE_TEXT + sizeof nodes + sizeof traits + sizeof sale + 100];
     char days[32] = "";
+    /* A sale keeps an inherited city when that city's message is undone, which check 26 forbids. */
+    bool inherits = p->has_bonuses && !p->changes_people;
     struct cluster_config *config;
     struct error err;
 
@@ -109,15 +111,19 @@ static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool 
     if (p->has_programme) {
         snprintf(traits, sizeof traits, PROGRAMME_TEXT, rewards_pending_days(COINS),
                  rewards_pending_days(MILES), REWARDS_SILVER_COINS);
-        rewards_print(rules, 1 + history_days - p->history_days, p->rates_people);
+        rewards_print(rules, 1 + history_days - p->history_days);
     } else if (p->has_sales) {
         snprintf(traits, sizeof traits, "%s", SALE_COUNTERS_TEXT);
     }
     if (p->has_sales && history_days)
-        snprintf(sale, sizeof sale, SALE_TEXT, p->has_programme ? ", shipping: money" : "",
+        snprintf(sale, sizeof sale, SALE_TEXT,
+                 p->has_bonuses     ? ", shipping: money, town: enum"
+                 : p->has_programme ? ", shipping: money"
+                                    : "",
                  SALE_KEEP_DAYS, history_days,
                  p->has_programme ? ", charges: [shipping], earn: " : "", rules,
-                 p->first_rules >= RULES_PAID ? PAID_TEXTS[(history_days + p->n_shards) % 3] : "");
+                 p->first_rules >= RULES_PAID ? PAID_TEXTS[(history_days + p->n_shards) % 3] : "",
+                 inherits ? ", inherit: {fields: {town: city}, from: 2000-01-01}" : "");
     else if (p->has_sales)
         snprintf(sale, sizeof sale, PLAIN_SALE_TEXT, SALE_KEEP_DAYS);
     snprintf(text, sizeof text, FILE_TEXT, p->n_shards, p->n_replicas, nodes, phones,

@@ -520,7 +520,8 @@ struct plan {                      /* the seed's choices */
     uint32_t n_strangers; /* the last identities: two people and a device, whom few messages name */
     bool has_sales, spends_miles, has_guides;
     bool has_programme, rates_people; /* the second: by level and birthday */
-    bool switches_rules;              /* the cluster begins before records */
+    bool has_bonuses;    /* `inherit`, and rules with `per`, `days`, `weekdays` and `if` */
+    bool switches_rules; /* the cluster begins before records */
     uint32_t first_rules, last_rules;
     bool has_laggard; /* the last shard misses the switch until the faults end */
     uint32_t n_keys, history_days, jump_days;
