@@ -204,6 +204,9 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
     if (lacks_level && asked.level && machine_rules(m) >= RULES_RUNS &&
         has_later_record(view, event, v->ts))
         earning_stamp_late(&m->row);
+    if (v->currency.len > 0 && v->rate != DECIMAL_ONE && machine_rules(m) >= RULES_BONUSES &&
+        !earning_stamp_has(kept, EARNING_FOREIGN, 0))
+        earning_stamp_put(&m->row, EARNING_FOREIGN, 0);
     return arena_must_copy(&m->scratch, buf_bytes(&m->row));
 }
 

@@ -128,6 +128,20 @@ static bool find_counter(const struct version *v, name_id id, bool is_earned, si
     return false;
 }
 
+/* A refund is converted to its order's currency, and the rest is converted back. That may leave
+ * 599.999998 of 600, so such a record gets a thousandth of a point before it is rounded down. */
+static wide_t conversion_slack(const struct standing *s)
+{
+    const struct version *order = &s->best->v;
+    for (size_t i = 0; i < s->n_refunds; i++) {
+        struct bytes currency = s->refunds[i].version->currency;
+        if (currency.len > 0 && !bytes_equal(currency, order->currency) &&
+            earning_stamp_has(order->stamp, EARNING_FOREIGN, 0))
+            return (wide_t)DECIMAL_ONE * DECIMAL_ONE / 1000;
+    }
+    return 0;
+}
+
 /* The lines of an exchange earn by its own terms, which say which of them match. */
 static int64_t earned_on_rest(const struct standing *s, const struct refunds_result *left,
                               size_t counter)
@@ -149,7 +163,7 @@ static int64_t earned_on_rest(const struct standing *s, const struct refunds_res
             sum += earning_sum(v->terms, place, &b);
     }
     free(used.shares);
-    return earning_points(sum);
+    return earning_points(sum + conversion_slack(s));
 }
 
 /* A refund that names the counter takes that number, and not its share as well. */

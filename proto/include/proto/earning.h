@@ -68,9 +68,9 @@ enum earning_answer {
     EARNING_IF_FAILS = 6, /* a term's `condition` */
     EARNING_IF_HOLDS,
     EARNING_BARRED,   /* a term's `once`: another record had that bonus */
-    EARNING_DOUBTFUL, /* either id: data from after the record gave the answer. It changes no points
-                       */
-    EARNING_WAITS     /* a counter: its `pending_days` count from the version's own day */
+    EARNING_DOUBTFUL, /* either id: data from after the record gave the answer */
+    EARNING_WAITS,    /* a counter: its `pending_days` count from the version's own day */
+    EARNING_FOREIGN   /* 0: the record's points allow for the rounding of converted refunds */
 };
 void earning_stamp_put(struct buf *stamp, enum earning_answer answer, uint32_t id);
 bool earning_stamp_has(struct bytes stamp, enum earning_answer answer, uint32_t id);

@@ -20,8 +20,8 @@
     assert_int_equal(send_event(w, __VA_ARGS__).doubts >> DOUBT_LATE & 1, is)
 
 /* It is Tuesday, 2026-11-10. The rig can set only `city` and `likes`, so `city` takes any type. */
-static struct world *open_world(void **state, const char *city, const char *points,
-                                const char *rules)
+static struct world *open_under(uint32_t version, void **state, const char *city,
+                                const char *points, const char *rules)
 {
     static char yaml[2048];
     (void)snprintf(
@@ -32,14 +32,16 @@ static struct world *open_world(void **state, const char *city, const char *poin
         "identities: [{name: order, limit: 1000}]\n"
         "traits: [{name: city, type: %s}, {name: likes, type: set},\n"
         "         {name: points, type: counter, ledger: true%s}]\n"
+        "currency: CNY\nrates: {USD: 7}\n"
         "events:\n"
         "  order: {key: no, keep_days: 800, metrics: [count, sum(amount)], spread: paid,\n"
         "          fields: {no: text, amount: number, stage: enum},\n"
         "          lines: {sku: enum, qty: number, amount: number}, earn: [%s]}\n",
         city, points, rules);
-    assert_int_equal(records_setup_from(state, yaml, RULES_NEWEST), 0);
+    assert_int_equal(records_setup_from(state, yaml, version), 0);
     return *state;
 }
+#define open_world(...) open_under(RULES_NEWEST, __VA_ARGS__)
 
 /* The `updated` of the rig for noon of that day. */
 static int days_ago(int days)
@@ -195,6 +197,37 @@ static void test_an_undone_delivery_starts_no_wait(void **state)
     assert_int_equal(count(w, "points = 0 and pending(points) = 400"), 1);
 }
 
+static void test_points_that_would_expire_first_do_not_wait(void **state)
+{
+    struct world *w =
+        open_world(state, "enum", WAITS ", expires: {days: 20}", RULE("of: amount, rate: 1"));
+    SEND("1 ago=17 | no=A amount=500");
+    SEND("1 ago=500 | no=B amount=30");
+    SEND("1 | no=C amount=4");
+    for (int day = 0; day < 9; day++) {
+        assert_int_equal(count(w, day < 3   ? "points = 500"
+                                  : day < 7 ? "points = 0"
+                                            : "points = 4 and pending(points) = 0"),
+                         1);
+        world_check(w);
+        pass_days(w, 1);
+    }
+}
+
+static void test_a_converted_refund_costs_no_extra_point(void **state)
+{
+    for (uint32_t rules = RULES_BONUSES - 1; rules <= RULES_BONUSES; rules++) {
+        struct world *w = open_under(rules, state, "enum", "", RULE("of: amount, rate: 1"));
+        SEND("1 | no=A amount=100 currency=USD");
+        SEND("1 | no=A refund=R amount=200 currency=CNY");
+        assert_points(1, rules < RULES_BONUSES ? 499 : 500);
+        SEND("1 | no=A refund=S amount=0.01 currency=CNY");
+        assert_points(1, 499);
+        world_check(w);
+        assert_int_equal(world_teardown(state), 0);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, world_teardown)
 
 int main(void)
@@ -208,6 +241,8 @@ int main(void)
         TEST(test_an_undo_frees_the_bonus_and_a_new_rate_does_not),
         TEST(test_points_wait_from_the_delivery_in_any_order),
         TEST(test_an_undone_delivery_starts_no_wait),
+        TEST(test_points_that_would_expire_first_do_not_wait),
+        cmocka_unit_test(test_a_converted_refund_costs_no_extra_point),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
