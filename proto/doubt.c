@@ -43,9 +43,9 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_LATE] =
         {"late",
          CODED(doubt_late_order,
-               "an order or a level or a trait came after later data, so a bonus may be off"),
-         "An order earns by the level and traits at its arrival. Send members first, and orders by "
-         "time or with their own points"},
+               "an order or a level or a trait came late, so a bonus or a guide may be wrong"),
+         "An order takes the level and traits of its arrival. Send members first, and orders by "
+         "time or with their own points and guide"},
     [DOUBT_UNMATCHED_LINES] = {"unmatched_lines",
                                CODED(doubt_refund_line,
                                      "a refund has a line that its order does not have"),

@@ -28,7 +28,7 @@ enum {
     HAS_TERMS = 1 << 4,
     HAS_STAMP = 1 << 5,
     HAS_KEEPS = 1 << 6,
-    HAS_INHERITED = 1 << 7
+    HAS_INHERITED = 1 << 7 /* bit 7 of `keeps` is reserved to announce further parts */
 };
 _Static_assert(RECORD_VALUES_MAX <= 32, "each field of a version has a bit in a uint32_t");
 /* Microseconds of such a time, and their differences, fit 64 bits. */

@@ -6,6 +6,7 @@ import unittest
 import urllib.parse
 from pathlib import Path
 
+import test_shops_holds as shop
 from browser import ConsoleTest, session_headers
 from described import Described
 from harness import KEY, PATIENT, SharedClusterTest
@@ -117,6 +118,24 @@ class CommissionTest(SharedClusterTest):
         for key, fields in ((KEY, {"guide": "guide", "shop": "store"}), ("key-of-g1", {"guide": "guide"})):
             self.assertEqual(self.api("g1").get("/v1/schema", key=key)["events"][0]["inherit"],
                              {"fields": fields, "from": ago(40)})
+
+
+class HeldOrdersTest(shop.Importing, SharedClusterTest):
+    options = {"nodes": 1, "shards": 2, "schema": shop.SCHEMA.replace("shop: enum", "shop: enum, guide: enum").replace(
+        "traits: [", "traits: [{name: guide, type: enum}, {name: store, type: enum}, ") + INHERIT}
+
+    def test_later_items_keep_the_guide_and_a_later_order_is_told(self):
+        c = self.cluster
+        self.folder, self.ctl = Path(c.folder), c.ctl
+        early, *its_items = shop.basket("A", buyer="a")
+        late, *waiting_items = shop.basket("B", buyer="a", amount=250)
+        send(c, assign("a", "g1"))
+        self.assertNotIn("doubts", self.send([early, *waiting_items]))
+        c.ctl("update", "guide = g1", "--set", "guide=g2", "--job", "handover", *PATIENT)
+        self.assertNotIn("doubts", self.send(its_items))
+        self.assertEqual(list(self.send([late])["doubts"]), ["late"])
+        self.assertEqual(self.standing("a"), {"SO-A": (300, [80, 220]), "SO-B": (250, [80, 220])})
+        self.assertEqual(head_office(c), {"g1": 300, "g2": 250})
 
 
 class StoredOrdersTest(ArchiveCase):

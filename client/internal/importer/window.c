@@ -132,6 +132,7 @@ void window_know_schema(struct window *w, const struct schema *schema)
     w->knows_schema = true;
     w->rates_on_arrival = !schema;
     for (size_t i = 0; schema && i < schema->n_events; i++) {
+        w->rates_on_arrival |= schema->events[i].inherit != NULL;
         for (size_t k = 0; k < schema->events[i].n_earn; k++) {
             const struct schema_earn *rule = &schema->events[i].earn[k];
             w->rates_on_arrival |= rule->n_levels > 0 || rule->birthday_of || rule->is_first ||

@@ -7,6 +7,7 @@
 #include "stamp.h"
 
 #include <base/hash.h>
+#include <cluster/inherit.h>
 #include <cluster/levels.h>
 #include <cluster/rules.h>
 #include <proto/consent.h>
@@ -52,6 +53,30 @@ static bool follow_handovers(struct machine *m, const struct command *c, struct 
         } else if (!c->import && !memory_has(m, &p->memory, mark_of(&f))) {
             memory_add(m, &p->memory, mark_of(&f), 0);
         }
+    }
+    return false;
+}
+
+/* Has a new order inherited a value from after its time? Daily files rewrite traits before the
+ * day's orders arrive, so within a day only a handover counts. */
+static bool inherits_later_value(struct machine *m, const struct effect_event *e)
+{
+    const struct version *v = &e->record->version;
+    const struct schema_event *event =
+        m->o.schema->loyalty_key ? schema_event_by_id(m->o.schema, e->record->event) : NULL;
+    const struct inherit *rule = event ? event->inherit : NULL;
+    struct record_value room[RECORD_VALUES_MAX];
+    struct record_values named = {0};
+    struct reader r = reader_of(v->fields);
+    if (!rule || v->day < rule->from ||
+        (v->fields.len > 0 && !record_values_take(&r, room, &named)))
+        return false;
+    for (const struct inherit_pair *p = rule->pairs; p < rule->pairs + rule->n; p++) {
+        struct fact f = facts_trait(e->person->view, p->trait);
+        msec_t written = f.ts / MOMENTS_A_MS;
+        if (f.type == FACT_TEXT && written > v->ts && !record_values_find(named, p->field->id) &&
+            (written > v->ts + MSEC_PER_DAY || memory_has(m, &e->person->memory, mark_of(&f))))
+            return true;
     }
     return false;
 }
@@ -169,6 +194,8 @@ static bool is_late(struct machine *m, const struct effect_event *e, const struc
     struct book book;
     struct sheet_head head;
     struct sheet next;
+    if (inherits_later_value(m, e))
+        return true;
     if (!stamp_is_late(m, v, view))
         return false;
     if (!stamp_has_level(m, v, view) || !book_find(m, e->person->rec.book, &book))

@@ -2,6 +2,7 @@
 
 #include <proto/lost_copy.h>
 #include <base/rng.h>
+#include <cluster/inherit.h>
 #include <importer/feeder.h>
 
 #include <setjmp.h>
@@ -108,6 +109,9 @@ static void test_rows_that_need_earlier_ones_wait_for_a_wide_window(void **state
         assert_int_equal(window_admits(&w, &order), i == 0);
         assert_true(window_admits(&w, &PLAIN));
     }
+    struct schema_event inheriting = {.inherit = &(struct inherit){.n = 1}};
+    window_know_schema(&w, &(struct schema){.events = &inheriting, .n_events = 1});
+    assert_false(window_admits(&w, &order));
     window_close(&w);
 }
 

@@ -103,7 +103,36 @@ static void test_only_shards_set_the_part(void **state)
     buf_free(&message);
 }
 
+/* The flags of the extension's parts are used up, so a later format needs this bit. */
+static void test_the_bit_for_further_parts_is_refused(void **state)
+{
+    struct buf out = {0};
+    struct version read;
+    (void)state;
+    version_put(&out, &(struct version){.is_extended = true, .keeps = VERSION_KEEPS_LINES});
+    struct reader r = reader_of(buf_bytes(&out));
+    assert_true(version_take(&r, &read));
+    out.data[out.len - 1] |= 1 << 7;
+    r = reader_of(buf_bytes(&out));
+    assert_false(version_take(&r, &read));
+    buf_free(&out);
+}
+
 /* --- one person --- */
+
+static void test_a_guide_from_after_the_order_is_told(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=joins ago=2 city=g1");
+    assert_int_equal(send_event(w, "1 ago=1 | no=A amount=1").doubts, 0);
+    assert_int_equal(send_event(w, "1 ago=5 | no=B amount=1").doubts, doubt_bit(DOUBT_LATE));
+    assert_int_equal(send_event(w, "1 ago=5 | no=B amount=2").doubts, 0);
+    assert_int_equal(send_event(w, "1 ago=5 | no=C amount=1 guide=g a=g b=g c=g").doubts, 0);
+    SEND("1 | no=D refund=R amount=1");
+    assert_int_equal(send_event(w, "1 ago=5 | no=D amount=2").doubts, doubt_bit(DOUBT_LATE));
+    assert_false(send_event(w, "1 ago=%d | no=E amount=1", FROM_AGO + 1).doubts &
+                 doubt_bit(DOUBT_LATE));
+}
 
 static void test_kept_lines_and_charges_stay_in_place(void **state)
 {
@@ -306,6 +335,8 @@ int main(void)
         cmocka_unit_test(test_mistakes_are_named),
         cmocka_unit_test_teardown(test_the_key_waits_for_its_rules, world_teardown),
         cmocka_unit_test(test_only_shards_set_the_part),
+        cmocka_unit_test(test_the_bit_for_further_parts_is_refused),
+        TEST(test_a_guide_from_after_the_order_is_told),
         TEST(test_kept_lines_and_charges_stay_in_place),
         TEST(test_an_order_that_turns_out_older_inherits_nothing),
         TEST(test_a_handover_changes_no_closed_month),

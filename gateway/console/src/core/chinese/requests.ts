@@ -97,7 +97,7 @@ export const REQUESTS = {
   doubt_overdrawn: '已使用的积分超过了客户的余额',
   doubt_spend_kept: '部分退款未退还订单使用的积分',
   doubt_parts_removed: '订单的新版本移除了原有的商品明细、字段或积分',
-  doubt_late_order: '订单、等级或属性未按时间顺序到达，加赠的积分可能有误',
+  doubt_late_order: '订单、等级或属性未按时间顺序到达，加赠的积分或导购归属可能有误',
   doubt_refund_line: '退款中的商品不在原订单中',
   doubt_earned_before_opening: '早于客户期初余额的订单获得了积分',
   doubt_backfill_too_large: '该客户的事件过多，无法按历史数据处理，可能会进入自动化',

@@ -133,8 +133,8 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
     (n: string) => `${n} 笔订单原有的商品明细、字段或积分因文件中没有而被移除。`,
   ],
   late: [
-    (n: string) => `Orders, levels or traits that came late: ${n}. An order earns by the profile at its arrival.`,
-    (n: string) => `${n} 条订单、等级或属性未按时间顺序导入，积分按订单导入时的会员资料计算。`,
+    (n: string) => `Orders, levels or traits that came late: ${n}. Their bonus or guide may be wrong.`,
+    (n: string) => `${n} 条订单、等级或属性未按时间顺序导入，积分和导购归属以订单导入时的会员资料为准。`,
   ],
   unmatched_lines: [
     (n: string) => `Refunds with an item that the order does not have: ${n}. Without an amount, it refunds nothing.`,
