@@ -9,7 +9,7 @@ from pathlib import Path
 import test_shops_holds as shop
 from browser import ConsoleTest, session_headers
 from described import Described
-from harness import KEY, PATIENT, SharedClusterTest
+from harness import KEY, PATIENT, SharedClusterTest, read_files
 from test_activity import zone_at_noon
 from test_restore import ArchiveCase
 
@@ -118,6 +118,23 @@ class CommissionTest(SharedClusterTest):
         for key, fields in ((KEY, {"guide": "guide", "shop": "store"}), ("key-of-g1", {"guide": "guide"})):
             self.assertEqual(self.api("g1").get("/v1/schema", key=key)["events"][0]["inherit"],
                              {"fields": fields, "from": ago(40)})
+
+
+class EraseTest(SharedClusterTest):
+    options = {"nodes": 1, "shards": 1, "timezone": ZONE, "schema": PLAIN + INHERIT,
+               "limits": "limits: {scrub_seconds: 4}"}
+
+    def test_an_erase_removes_the_inherited_value(self):
+        def files():
+            return [path for path, data in read_files(f"{c.folder}/data") if b"only-hers" in data]
+
+        c = self.cluster
+        send(c, assign("a", "only-hers"), order("a", "A1", 100), assign("a", "g2"), order("a", "A1", 80))
+        self.assertEqual(head_office(c), {"only-hers": 80})
+        self.assertTrue(files())
+        one_id = c.json("erase", "member:a", "--yes", *PATIENT)["one_id"]
+        c.wait(lambda: c.json("erased", one_id, *PATIENT)["files_clean"], "the files are clean")
+        self.assertEqual(files(), [])
 
 
 class HeldOrdersTest(shop.Importing, SharedClusterTest):
