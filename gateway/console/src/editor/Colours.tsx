@@ -15,7 +15,7 @@ export function Colours({ text, error }: { text: string; error?: Error }): JSX.E
   const place = error && placeOf(text, error.message);
   const mistake = place && tokens.find(({ to }) => place.from < to);
   return (
-    <pre aria-hidden="true" class={place && !mistake ? 'cut-short' : undefined}>
+    <pre aria-hidden="true" class={place && !mistake ? 'cm-content cut-short' : 'cm-content'}>
       {tokens.map((token, i) => [
         text.slice(tokens[i - 1]?.to ?? 0, token.from),
         <span class={`token-${classOf(token, tokens[i + 1])} ${token === mistake ? 'mistake' : ''}`}>

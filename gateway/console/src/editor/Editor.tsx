@@ -120,7 +120,7 @@ export function Editor({ label, kind, value, placeholder, onChange, error: refus
 
   return (
     <div class="editor">
-      <div class="editor-field mono" style={{ '--word-left': `${list?.left ?? 0}px` }}>
+      <div class="editor-field cm-tooltip mono" style={{ '--word-left': `${list?.left ?? 0}px` }}>
         <div class={error ? 'editor-box refused' : 'editor-box'}>
           <textarea
             ref={area}

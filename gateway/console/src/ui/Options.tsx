@@ -34,7 +34,7 @@ export function Options({ id, label, options, active, isLoading, onPick }: Props
           aria-selected={i === active}
           onClick={() => onPick(value)}
         >
-          <span>{name}</span>
+          <span class="cm-completionLabel">{name}</span>
           {detail && <span class="muted small">{detail}</span>}
         </li>
       ))}
