@@ -15,7 +15,7 @@ import { countersOf, pointsOf, postingOf } from './templates';
 
 const t = texts({
   change: ['Change', '操作'],
-  add: ['Give points', '发放积分'],
+  add: ['Give points or coupons', '发放积分或优惠券'],
   tag: ['Add a tag', '添加标签'],
   untag: ['Remove a tag', '移除标签'],
   set: ['Set a trait', '设置属性'],

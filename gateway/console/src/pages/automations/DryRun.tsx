@@ -20,6 +20,7 @@ const t = texts({
   matching: [(n: string) => `of ${n} who match now`, (n: string) => `当前符合条件 ${n} 人`],
   underWay: ['Under way', '进行中'],
   points: ['Points for them', '预计发放积分'],
+  coupons: ['Coupons for them', '预计发放优惠券'],
   most: ['at most', '上限'],
   edit: [
     'This replaces the saved one. Members who have finished get no added step.',
@@ -35,7 +36,7 @@ const t = texts({
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
 });
 
-function Outcome({ run }: { run: DryRun }): JSX.Element {
+function Outcome({ run, givesCoupons }: { run: DryRun; givesCoupons: boolean }): JSX.Element {
   return (
     <>
       <div class="stats automations-stats">
@@ -44,7 +45,7 @@ function Outcome({ run }: { run: DryRun }): JSX.Element {
         </Stat>
         {run.replaces && <Stat label={t.underWay}>{format.number(run.under_way)}</Stat>}
         {run.points > 0 && (
-          <Stat label={t.points} hint={t.most}>
+          <Stat label={givesCoupons ? t.coupons : t.points} hint={t.most}>
             {format.number(run.points)}
           </Stat>
         )}
@@ -58,10 +59,11 @@ function Outcome({ run }: { run: DryRun }): JSX.Element {
 interface Props {
   name: string;
   definition: Definition;
+  givesCoupons: boolean;
   onClose: () => void;
 }
 
-export function DryRunDialog({ name, definition, onClose }: Props): JSX.Element {
+export function DryRunDialog({ name, definition, givesCoupons, onClose }: Props): JSX.Element {
   const run = useLoad((signal) => call<DryRun>('PUT', `${pathOf(name)}?dry_run=true`, definition, signal), []);
   const save = useAction(async () => {
     await call('PUT', pathOf(name), definition);
@@ -77,7 +79,7 @@ export function DryRunDialog({ name, definition, onClose }: Props): JSX.Element 
           <p>{t.meanwhile}</p>
         </Notice>
       )}
-      <Loaded load={run}>{(data) => <Outcome run={data} />}</Loaded>
+      <Loaded load={run}>{(data) => <Outcome run={data} givesCoupons={givesCoupons} />}</Loaded>
       <Facts facts={definition.steps.map((step, i) => [`${i + 1}. ${step.name}`, stepText(step)])} />
     </Dialog>
   );

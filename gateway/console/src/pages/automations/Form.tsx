@@ -14,7 +14,7 @@ import { useDraft } from '../audiences/draft';
 import { NumberInput, Select } from '../audiences/inputs';
 import type { Webhook } from './answers';
 import { Condition } from './Condition';
-import { definitionOf, type Draft, faultsOf } from './draft';
+import { budgetedCounter, budgetedCoupon, definitionOf, type Draft, faultsOf } from './draft';
 import { DryRunDialog } from './DryRun';
 import { Back, froms, onces, words } from './parts';
 import { Quantity, Steps } from './Steps';
@@ -43,12 +43,24 @@ const t = texts({
   controlHint: ['They get nothing, so that you can measure the effect.', '对照组不会收到任何内容，用于衡量效果。'],
   budget: ['Budget of points', '积分预算'],
   budgetHint: ['It pauses before it would give more. Empty: no limit.', '即将超出预算时自动暂停；留空表示不限。'],
-  ownBudget: [(most: string) => `A gift needs one. Your limit: ${most}.`, (most: string) => `有赠送时必填。您的上限：${most}。`],
+  couponBudget: [(name: string) => `Budget of the coupon “${name}”`, (name: string) => `“${name}”预算（张）`],
+  ownBudget: [
+    (most: string) => `It pauses before it would give more. Empty: your limit of ${most}.`,
+    (most: string) => `即将超出预算时自动暂停；留空则按您的上限 ${most}。`,
+  ],
+  noBudget: [
+    (name: string) => `Your account cannot give “${name}”. Remove that change, or ask an admin for a budget.`,
+    (name: string) => `您的账号不能发放“${name}”。请删除该操作，或向管理员申请预算。`,
+  ],
 });
 
-function budgetHint(): string {
-  const most = Object.entries(session.value?.budget ?? {}).map(([name, n]) => `${menuName(name)} ${format.number(n)}`);
-  return session.value?.role === 'marketer' ? t.ownBudget(most.join(', ') || '0') : t.budgetHint;
+/** A marketer's limit for the counter that the draft gives. */
+const ownLimit = (draft: Draft): number | undefined => session.value?.budget?.[budgetedCounter(draft) ?? ''];
+
+function budgetHint(draft: Draft): string {
+  const [counter, most] = [budgetedCounter(draft), ownLimit(draft)];
+  if (!counter || session.value?.role !== 'marketer') return t.budgetHint;
+  return most ? t.ownBudget(format.number(most)) : t.noBudget(menuName(counter));
 }
 
 interface Props {
@@ -62,8 +74,16 @@ interface Props {
 
 const choicesOf = <K extends string>(table: Record<K, string>): [K, string][] => Object.entries(table) as [K, string][];
 
-function Settings(props: { draft: Draft; isSaved: boolean; set: (part: Partial<Draft>) => void }): JSX.Element {
-  const { draft, isSaved, set } = props;
+interface SettingsProps {
+  draft: Draft;
+  isSaved: boolean;
+  /** The name of the budgeted counter, if it is a coupon. */
+  coupon?: string;
+  set: (part: Partial<Draft>) => void;
+}
+
+function Settings({ draft, isSaved, coupon, set }: SettingsProps): JSX.Element {
+  const budgetLabel = coupon ? t.couponBudget(menuName(coupon)) : t.budget;
   return (
     <div class="stack">
       <fieldset class="stack" disabled={isSaved}>
@@ -95,8 +115,8 @@ function Settings(props: { draft: Draft; isSaved: boolean; set: (part: Partial<D
       <Field label={t.control} hint={t.controlHint}>
         <NumberInput label={t.control} value={draft.control} onChange={(control) => set({ control })} />
       </Field>
-      <Field label={t.budget} hint={budgetHint()}>
-        <NumberInput label={t.budget} value={draft.budget} onChange={(budget) => set({ budget })} />
+      <Field label={budgetLabel} hint={budgetHint(draft)}>
+        <NumberInput label={budgetLabel} value={draft.budget} onChange={(budget) => set({ budget })} />
       </Field>
     </div>
   );
@@ -109,6 +129,8 @@ export function Form({ start, isSaved, takenNames, names, webhooks }: Props): JS
   const set = (part: Partial<Draft>): void => setText(JSON.stringify({ ...draft, ...part }));
   const saved = isSaved ? start.steps : [];
   const faults = faultsOf(draft, takenNames, saved);
+  const budget = draft.budget || String(ownLimit(draft) || '');
+  const coupon = budgetedCoupon(draft, names.schema);
   const close = (): void => setChecking(false);
   const condition = (key: 'when' | 'exit'): JSX.Element => (
     <Card title={words[key]} hint={t[`${key}Hint`]}>
@@ -133,7 +155,7 @@ export function Form({ start, isSaved, takenNames, names, webhooks }: Props): JS
         </div>
         <div class="automations-settings stack tight">
           <Card title={t.settings}>
-            <Settings draft={draft} isSaved={isSaved} set={set} />
+            <Settings draft={draft} isSaved={isSaved} coupon={coupon} set={set} />
           </Card>
           <Button kind="primary" icon={FlaskConical} onClick={() => setChecking(true)}>
             {t.check}
@@ -151,7 +173,12 @@ export function Form({ start, isSaved, takenNames, names, webhooks }: Props): JS
         </Dialog>
       )}
       {isChecking && faults.length === 0 && (
-        <DryRunDialog name={draft.name.trim()} definition={definitionOf(draft)} onClose={close} />
+        <DryRunDialog
+          name={draft.name.trim()}
+          definition={definitionOf({ ...draft, budget })}
+          givesCoupons={coupon !== undefined}
+          onClose={close}
+        />
       )}
     </Page>
   );

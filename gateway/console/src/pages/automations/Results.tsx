@@ -19,6 +19,7 @@ import { Drill } from '../../ui/Drill';
 import { Card, Page, Stat } from '../../ui/layout';
 import { Failure, Loaded, Notice, toast } from '../../ui/states';
 import { type Definition, pathOf, type Report, type Saved } from './answers';
+import { budgetedCoupon, draftOf } from './draft';
 import { Effect } from './Effect';
 import { Back, froms, onces, quantityText, State, stepText, words } from './parts';
 import { Remarks } from './Remarks';
@@ -44,6 +45,7 @@ const t = texts({
   entered: ['Entered', '已进入'],
   exited: ['Exited', '已退出'],
   points: ['Points given', '已发放积分'],
+  coupons: ['Coupons given', '已发放优惠券'],
   budget: [(n: string) => `of a budget of ${n}`, (n: string) => `预算 ${n}`],
   people: ['Members by step', '各步骤人数'],
   waiting: ['Waiting', '等待中'],
@@ -73,6 +75,7 @@ function readReport(name: string, days: number, schema: Schema, signal: AbortSig
 
 function People({ report, schema }: { report: Report; schema: Schema }): JSX.Element {
   const event = schema.events.find(({ name }) => name === schema.step_event);
+  const coupon = budgetedCoupon(draftOf(report.name, report.definition), schema);
   const [budget] = Object.values(report.definition.budget ?? {});
   const columns: Column<Report['steps'][number]>[] = [
     { title: words.step, cell: ({ name }) => name },
@@ -108,7 +111,7 @@ function People({ report, schema }: { report: Report; schema: Schema }): JSX.Ele
         <Stat label={t.entered}>{format.number(report.entered)}</Stat>
         <Stat label={t.waiting}>{format.number(report.steps.reduce((sum, step) => sum + step.waiting, 0))}</Stat>
         <Stat label={t.exited}>{format.number(report.exited)}</Stat>
-        <Stat label={t.points} hint={budget !== undefined && t.budget(format.number(budget))}>
+        <Stat label={coupon ? t.coupons : t.points} hint={budget !== undefined && t.budget(format.number(budget))}>
           {format.number(report.points)}
         </Stat>
       </div>

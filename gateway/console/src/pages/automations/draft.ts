@@ -1,4 +1,5 @@
 /** A definition while it is edited. Values are kept as they were typed. */
+import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { hasBlank } from '../audiences/tree';
 import type { Definition, Step } from './answers';
@@ -92,10 +93,13 @@ function stepOf({ name, wait, hours, rate, post, consent, changes, ...rest }: St
   return step;
 }
 
-function budgetedCounter({ counter = 'points', steps }: Draft): string | undefined {
+export function budgetedCounter({ counter = 'points', steps }: Draft): string | undefined {
   const given = steps.flatMap((step) => Object.keys(stepOf(step).add ?? {}));
   return given.includes(counter) ? counter : given[0];
 }
+
+export const budgetedCoupon = (draft: Draft, { traits }: Schema): string | undefined =>
+  traits.find(({ name, coupon }) => coupon && name === budgetedCounter(draft))?.name;
 
 const restOf = ({ once, rest = '' }: Draft): string | undefined =>
   once !== 'ever' && partsOf(rest)[0] ? rest : undefined;

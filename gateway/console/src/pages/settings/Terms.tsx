@@ -21,7 +21,10 @@ const t = texts({
   daily: ['Daily allowances', '每日额度'],
   dailyHint: ['Points without an allowance cannot be adjusted.', '未设置额度的积分不能调整。'],
   budget: ['Budget of each automation', '单个自动化的预算上限'],
-  budgetHint: ['Points and coupons without a budget cannot be given.', '未设置预算的积分和优惠券不能发放。'],
+  budgetHint: [
+    'Points and coupons without a budget cannot be given. It is not a total, and running automations keep theirs.',
+    '未设置预算的积分和优惠券不能发放。此上限不是总额，调低后不影响运行中的自动化。',
+  ],
   lists: ['Permissions for fields', '字段权限'],
   fields: ['Sees only', '仅可查看'],
   mask: ['Never sees', '不可查看'],
