@@ -6,6 +6,7 @@ set_target_properties(codes_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BI
 # The console's pure modules. The browser tests are in tests/integration.
 if(ONEID_NODE AND EXISTS ${PROJECT_SOURCE_DIR}/gateway/console/node_modules/esbuild)
     add_test(NAME test_console_conditions COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_conditions.mjs)
+    add_test(NAME test_console_drafts COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_drafts.mjs)
     add_test(NAME test_console_translation
         COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_chinese.mjs $<TARGET_FILE:codes_probe>)
     add_test(NAME test_codes

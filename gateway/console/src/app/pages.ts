@@ -1,6 +1,7 @@
 /** The pages. Each is loaded when it is first opened. */
 import {
   ChartColumn,
+  Crown,
   Database,
   LayoutDashboard,
   type LucideIcon,
@@ -19,6 +20,7 @@ export const titles = texts({
   overview: ['Overview', '概览'],
   audiences: ['Audiences', '人群'],
   automations: ['Automations', '自动化'],
+  programme: ['Loyalty', '会员体系'],
   reports: ['Reports', '报表'],
   person: ['Person', '客户'],
   sales: ['My sales', '我的业绩'],
@@ -32,6 +34,7 @@ export const manualPages: typeof titles = texts({
   overview: ['docs/console.md#overview', 'docs/zh-CN/console.md#概览'],
   audiences: ['docs/console.md#audiences', 'docs/zh-CN/console.md#人群'],
   automations: ['docs/console.md#automations', 'docs/zh-CN/console.md#自动化'],
+  programme: ['docs/console.md#loyalty', 'docs/zh-CN/console.md#会员体系'],
   reports: ['docs/console.md#reports', 'docs/zh-CN/console.md#报表'],
   person: ['docs/console.md#person', 'docs/zh-CN/console.md#客户'],
   sales: ['docs/recipes/guides.md', 'docs/zh-CN/recipes/guides.md'],
@@ -51,6 +54,7 @@ const PAGES: PageEntry[] = [
   { name: 'overview', icon: LayoutDashboard, needs: 'read', load: () => import('../pages/overview/Overview') },
   { name: 'audiences', icon: Users, needs: 'read', load: () => import('../pages/audiences/Audiences') },
   { name: 'automations', icon: Workflow, needs: 'read', load: () => import('../pages/automations/Automations') },
+  { name: 'programme', icon: Crown, needs: 'automate', load: () => import('../pages/programme/Programme') },
   { name: 'reports', icon: ChartColumn, needs: 'read', load: () => import('../pages/reports/Reports') },
   { name: 'person', icon: UserSearch, needs: 'read', load: () => import('../pages/person/Person') },
   { name: 'sales', icon: ChartColumn, needs: 'read', load: () => import('../pages/guide/MySales') },
@@ -64,5 +68,7 @@ export const seesAutomations = (): boolean => !session.value?.restricted;
 
 const suitsRole = ({ name }: PageEntry): boolean => name === 'person' || isGuide() === (name === 'sales');
 
+const suitsFields = ({ name }: PageEntry): boolean => !['automations', 'programme'].includes(name) || seesAutomations();
+
 export const allowedPages = (): PageEntry[] =>
-  PAGES.filter((page) => may(page.needs) && suitsRole(page) && (page.name !== 'automations' || seesAutomations()));
+  PAGES.filter((page) => may(page.needs) && suitsRole(page) && suitsFields(page));

@@ -15,6 +15,9 @@ const fields = texts({
   interests: ['Interests', '兴趣'],
   points: ['Points', '积分'],
   growth: ['Growth', '成长值'],
+  year_spend: ['Yearly spend', '年消费额'],
+  given_level: ['Given level', '指定等级'],
+  given_until: ['Given level until', '指定等级有效期'],
   order: ['Order', '订单'],
   line: ['Line', '明细'],
   refund: ['Refund', '退款'],
@@ -136,7 +139,7 @@ export const fieldName = (path: string): string =>
 
 /** `path` is that of a trait or a field, or `level`, `tag` or `channel`, also in the plural. */
 export function valueName(path: string, value: string): string {
-  const of = path.replace(/^(tag|channel)s$/, '$1');
+  const of = path.replace(/^(tag|channel)s$/, '$1').replace(/^given_level$/, 'level');
   const own = ownLabel(`${of}.${value}`) ?? ownLabel(`${ofOrder(of)}.${value}`) ?? ownLabel(`${lastOf(of)}.${value}`);
   return own ?? (isChinese() ? textOf({ ...VALUES[lastOf(of)] }, value) : value);
 }

@@ -1,0 +1,129 @@
+/** The form Levels. It declares the counters, traits and rules that they need. */
+import { Plus, X } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { common, texts } from '../../core/texts';
+import { Button, Dialog } from '../../ui/controls';
+import { Check, Choice, Entry } from '../../ui/fields';
+import { Card } from '../../ui/layout';
+import { Notice } from '../../ui/states';
+import * as drafts from './draft';
+import { Figure, FirstRule, type FormProps } from './inputs';
+import { counterWords, ends, freshName, levelName, rename, say, traitName, w } from './sentences';
+import { textOfTest } from './where';
+
+const t = texts({
+  hint: ['To keep levels for a year, let them go by a year’s spend.', '如需保级，请按年消费额定级。'],
+  at: ['After 12 months', '满 12 个月后'],
+  from: ['From', '门槛'],
+  add: ['Add a level', '添加等级'],
+  paid: ['Add a paid level', '添加付费等级'],
+  sku: ['The card’s SKU', '会员卡的商品编码'],
+  skuHint: ['Its buyers rank above all other levels.', '购买该商品即获得此等级，高于其他等级。'],
+});
+
+/** Warns if the levels go by a counter that only now gets a rule. */
+export function StoredOrders({ saved, draft }: drafts.Work): JSX.Element | null {
+  const ruleOf = (d: drafts.Draft): drafts.Rule | undefined =>
+    drafts.rulesOf(d).find(([, { counter }]) => counter === draft.levels?.by)?.[1];
+  const rule = ruleOf(draft);
+  if (!rule || ruleOf(saved)) return null;
+  const name = traitName(draft, rule.counter);
+  return (
+    <Notice tone="warn">
+      {say(`Stored orders will not count for “${name}”. `, `已有的订单不会计入${name}。`)}
+      {!drafts.traitOf(saved, rule.counter) &&
+        say('Members begin at 0, and lose the levels that they earned. ', '所有会员从 0 开始，原先达到的等级不保留。')}
+      {drafts.eventOf(saved).key && say(
+        `After saving, import their levels, or import the orders since ${rule.from} as a correction (More settings).`,
+        `保存后，请导入会员的原有等级，或重新导入 ${rule.from} 以来的订单，并在“更多设置”中选择更正。`,
+      )}
+    </Notice>
+  );
+}
+
+function PaidDialog({ name, today, change, onClose }: FormProps & { name: string; onClose: () => void }): JSX.Element {
+  const [label, setLabel] = useState('');
+  const [sku, setSku] = useState('');
+  const [months, setMonths] = useState<number | undefined>(12);
+  const add = ({ draft }: drafts.Work): void => {
+    const counter = drafts.declare(draft, { name: `${name}_card`, type: 'counter', expires: { months } }).name;
+    const order = drafts.declareOrder(draft);
+    const where = textOfTest({ field: 'sku', sign: 'in', values: [sku] });
+    order.lines = { sku: 'enum', qty: 'number', ...order.lines };
+    drafts.addRule(draft, { counter, of: 'line.qty', rate: 1, from: today, where });
+    if (draft.levels) (draft.levels.paid ??= {})[name] = counter;
+    rename(draft, `level.${name}`, label);
+    rename(draft, counter, label);
+    onClose();
+  };
+  return (
+    <Dialog title={t.paid} confirm={{ text: w.ok, run: () => change(add) }} onClose={onClose}>
+      <Entry required label={common.name} value={label} onChange={setLabel} />
+      <Entry required label={t.sku} hint={t.skuHint} value={sku} onChange={setSku} />
+      <Figure required min={1} label={w.months} value={months} onChange={setMonths} />
+    </Dialog>
+  );
+}
+
+function allowGiven(work: drafts.Work, isOn: boolean): void {
+  const { draft, saved } = work;
+  const given = saved.levels?.given ?? { level: 'given_level', until: 'given_until' };
+  for (const trait of [{ name: given.level, type: 'enum' }, { name: given.until, type: 'date' }]) {
+    if (!isOn) drafts.withdraw(work, trait.name);
+    else if (!saved.levels?.given) drafts.declare(draft, trait);
+  }
+  if (draft.levels) draft.levels.given = isOn ? given : undefined;
+}
+
+export function Levels(props: FormProps): JSX.Element {
+  const { saved, draft, change } = props;
+  const [isAdding, setAdding] = useState(false);
+  const { by = '', steps = {}, keep, given, paid } = draft.levels ?? {};
+  const { expires, type } = drafts.traitOf(draft, by) ?? {};
+  const fresh = freshName('level', [saved, draft].flatMap(drafts.levelsOf));
+  const set = (part: Partial<drafts.Levels>): void => change((work) => Object.assign(work.draft.levels ?? {}, part));
+  const setName = (name: string, text: string): void => change((work) => rename(work.draft, `level.${name}`, text));
+  const setStep = (name: string, n?: number): void => set({ steps: { ...steps, [name]: n } });
+  const add = (): void => {
+    setStep(fresh, 2 * Math.max(500, ...Object.values(steps).map((n) => n ?? 0)));
+    setName(fresh, say('New level', '新等级'));
+  };
+  const rows = drafts.levelsOf(draft).map((name) => {
+    const card = drafts.traitOf(draft, paid?.[name]);
+    return (
+      <div key={name} class="row settings-pair" role="group" aria-label={levelName(draft, name)}>
+        <Entry label={common.name} value={levelName(draft, name)} onChange={(text) => setName(name, text)} />
+        {card && <p class="field muted">{say('Paid; ', '付费，') + counterWords(draft, card)}</p>}
+        {!card && <Figure label={t.from} value={steps[name]} onChange={(n) => setStep(name, n)} />}
+        <Button kind="quiet" icon={X} label={common.delete} disabled={!card && Object.keys(steps).length < 2}
+          onClick={() => change((work) => drafts.removeLevel(work, name))} />
+      </div>
+    );
+  });
+  const bases = [...new Set([saved.levels?.by ?? by, 'growth', 'year_spend'])];
+  return (
+    <Card title={w.levels} hint={t.hint}>
+      <div class="settings-grid">
+        <Choice label={w.by} choices={bases.map((name) => [name, name ? traitName(draft, name) : common.none])}
+          value={by} onChange={(name) => change((work) => drafts.chooseBasis(work, name))} />
+        {expires?.at && !drafts.traitOf(saved, by) && (
+          <Choice label={t.at} choices={Object.entries(ends).slice(1)} value={expires.at}
+            onChange={(at) => change((work) => Object.assign(drafts.traitOf(work.draft, by)?.expires ?? {}, { at }))} />
+        )}
+        {expires?.at?.endsWith('_end') && (
+          <Check label={w.keep} checked={!!keep} onChange={(isOn) => set({ keep: isOn || undefined })} />
+        )}
+        {by && <Check label={w.given} checked={!!given} onChange={(on) => change((work) => allowGiven(work, on))} />}
+      </div>
+      {type === 'counter' && <FirstRule {...props} counter={by} />}
+      <StoredOrders {...props} />
+      {rows}
+      <div class="row">
+        <Button icon={Plus} disabled={!by} onClick={add}>{t.add}</Button>
+        <Button icon={Plus} disabled={!by} onClick={() => setAdding(true)}>{t.paid}</Button>
+      </div>
+      {isAdding && <PaidDialog {...props} name={fresh} onClose={() => setAdding(false)} />}
+    </Card>
+  );
+}

@@ -1,0 +1,88 @@
+/** Four forms on one draft, which is saved as one version of the schema. */
+import type { Programme as Answer } from 'openapi';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { titles } from '../../app/pages';
+import { get } from '../../core/api';
+import { useLoad } from '../../core/load';
+import { go, type PageProps } from '../../core/route';
+import type { Schema } from '../../core/schema';
+import { session } from '../../core/session';
+import { Store, useStore } from '../../core/store';
+import { texts } from '../../core/texts';
+import { Button, Tabs } from '../../ui/controls';
+import { Page } from '../../ui/layout';
+import { Loaded, Loading } from '../../ui/states';
+import { Coupons } from './Coupons';
+import { draftOf, isSame, type Work } from './draft';
+import { Levels } from './Levels';
+import { Points } from './Points';
+import './programme.css';
+import { Review } from './Review';
+import { Rules } from './Rules';
+import { Sample } from './Sample';
+import { w } from './sentences';
+
+const t = texts({
+  hint: ['Changes apply once they are previewed and saved.', '修改须预览并保存后才会生效。'],
+  blank: ['Each level needs a name and a threshold.', '请填写每个等级的名称和门槛。'],
+  discard: ['Discard changes', '放弃修改'],
+  review: ['Preview changes…', '预览变更…'],
+});
+
+const TABS = [['points', Points], ['rules', Rules], ['levels', Levels], ['coupons', Coupons]] as const;
+
+type Versioned = Work & { version: number };
+
+/** It outlasts a visit to another page. */
+const unsaved = new Store<Versioned | null>(null);
+session.subscribe(() => unsaved.set(null));
+addEventListener('beforeunload', (event) => unsaved.value && event.preventDefault());
+
+async function read(signal: AbortSignal): Promise<Versioned> {
+  const { version, programme } = await get<Answer>('/v1/schema/programme', signal);
+  const { today } = await get<Schema>('/v1/schema', signal);
+  return { version, today, saved: draftOf(programme), draft: draftOf(programme) };
+}
+
+export default function Programme({ parts }: PageProps): JSX.Element {
+  const [open, Form] = TABS.find(([name]) => name === parts[0]) ?? TABS[0];
+  const load = useLoad(read, [], { every: 60_000 });
+  const draft = useStore(unsaved)?.draft;
+  const [isReviewing, setReviewing] = useState(false);
+  const reset = (): void => {
+    setReviewing(false);
+    unsaved.set(null);
+    load.reload();
+  };
+  const forms = (stored: Versioned): JSX.Element => {
+    const work = (): Versioned => ({ ...stored, ...unsaved.value, today: stored.today });
+    const change = (edit: (next: Work) => unknown): void => {
+      const next = structuredClone(work());
+      edit(next);
+      unsaved.set(isSame(next.draft, next.saved) ? null : next);
+    };
+    return (
+      <div class="programme">
+        <Form {...work()} change={change} />
+        <Sample {...work()} />
+        {isReviewing && <Review {...work()} onSaved={reset} onClose={() => setReviewing(false)} />}
+      </div>
+    );
+  };
+  const hasBlank = Object.values(draft?.levels?.steps ?? {}).includes(undefined) ||
+    Object.values(draft?.labels ?? {}).some(({ zh, en }) => zh === '' || en === '');
+  const actions = (
+    <>
+      <Button disabled={!draft} onClick={reset}>{t.discard}</Button>
+      <Button kind="primary" disabled={!draft || hasBlank} onClick={() => setReviewing(true)}>{t.review}</Button>
+    </>
+  );
+  return (
+    <Page title={titles.programme} hint={hasBlank ? t.blank : t.hint} actions={actions}>
+      <Tabs<string> label={titles.programme} tabs={TABS.map(([name]) => [name, w[name]])} value={open}
+        onChange={(name) => go('programme', name)} />
+      {load.isLoading ? <Loading /> : <Loaded load={load}>{forms}</Loaded>}
+    </Page>
+  );
+}

@@ -1,0 +1,80 @@
+/** The changes in words, and the members who rise and fall. An admin then saves them. */
+import type { LevelMoves, SchemaPreview } from 'openapi';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { post, send } from '../../core/api';
+import * as format from '../../core/format';
+import { refreshLabels } from '../../core/labels';
+import { useAction, useLoad } from '../../core/load';
+import { serverText } from '../../core/refusals';
+import { may } from '../../core/session';
+import { common, texts } from '../../core/texts';
+import { Dialog } from '../../ui/controls';
+import { Loaded, Notes, Notice, toast } from '../../ui/states';
+import { eventOf, isSame, rulesOf, setOf, type Work } from './draft';
+import { StoredOrders } from './Levels';
+import { linesOf, say } from './sentences';
+
+const t = texts({
+  title: ['Preview', '变更预览'],
+  saved: ['Saved.', '已保存。'],
+  admin: ['Only an admin can save these changes.', '这些修改须由管理员保存。'],
+  stale: ['Somebody has changed the schema. Discard your changes, and begin again.', '设置刚被其他人修改，请放弃修改后重新填写。'],
+  key: [
+    'Orders now need their number. Do not import stored orders again: they may count twice.',
+    '此后订单须带订单号。请勿重新导入已有的订单，否则可能重复计入。',
+  ],
+  details: ['Effects on stored data', '对已有数据的影响'],
+});
+
+function movesWords({ rise = 0, fall = 0, approximate }: LevelMoves): string {
+  const [up, down] = [rise, fall].map((n) => (approximate ? say('about ', '约 ') : '') + format.number(n));
+  return say(`Members who rise: ${up}. Members who fall: ${down}.`, `${up} 位会员升级，${down} 位会员降级。`);
+}
+
+/** Equal rules add up, so each of `others` cancels only one line. */
+const without = (lines: string[], others: string[]): string[] =>
+  others.reduce((rest, other) => rest.filter((_, i) => i !== rest.indexOf(other)), lines);
+
+export function Review(props: Work & { version: number; onSaved: () => void; onClose: () => void }): JSX.Element {
+  const { saved, draft, version } = props;
+  const body = { set: setOf(props), moves: !isSame(saved.levels, draft.levels) };
+  const load = useLoad((signal) => post<SchemaPreview>('/v1/schema/preview', body, signal), []);
+  // If only the labels fail, the next click sends only them.
+  const [isStored, setStored] = useState(isSame(saved, { ...draft, labels: {} }));
+  const save = useAction(async () => {
+    if (!isStored) await send('PUT', '/v1/schema', { ...body, replaces: version });
+    setStored(true);
+    if (!isSame(draft.labels, {})) await send('PUT', '/v1/labels', { labels: draft.labels });
+    await refreshLabels();
+    toast(t.saved);
+    props.onSaved();
+  });
+  const [before, after] = [linesOf(saved), linesOf(draft)];
+  const disabled = load.data?.from !== version || load.data.refused.length > 0;
+  const confirm = may('design') ? { ...save, text: common.save, disabled } : undefined;
+  const effects = ({ from, moves, refused, refused_parts, ...preview }: SchemaPreview): JSX.Element => (
+    <>
+      {from !== version && <Notice tone="bad">{t.stale}</Notice>}
+      {refused.map((text, i) => <Notice key={i} tone="bad">{serverText(text, refused_parts?.[i])}</Notice>)}
+      {moves?.known && <Notice tone={moves.fall ? 'warn' : 'accent'}>{movesWords(moves)}</Notice>}
+      <Notes notes={preview.notes} parts={preview.notes_parts} />
+      <details class="settings-more" open={rulesOf(draft).length < rulesOf(saved).length}>
+        <summary>{t.details}</summary>
+        {preview.changes.map((text, i) => <p key={i}>{serverText(text, preview.changes_parts?.[i])}</p>)}
+      </details>
+    </>
+  );
+  return (
+    <Dialog wide title={t.title} confirm={confirm} staysOpen={save.isBusy} onClose={props.onClose}>
+      <div class="stack tight">
+        {without(before, after).map((line, i) => <del key={i} class="muted">{line}</del>)}
+        {without(after, before).map((line, i) => <p key={i}>+ {line}</p>)}
+      </div>
+      <StoredOrders {...props} />
+      {!eventOf(saved).key && eventOf(draft).key && <Notice tone="warn">{t.key}</Notice>}
+      <Loaded load={load}>{effects}</Loaded>
+      {!confirm && <p class="muted">{t.admin}</p>}
+    </Dialog>
+  );
+}

@@ -1,0 +1,181 @@
+/** The schema's own declarations. The forms change a copy key by key, so keys that they do not know stay. */
+import type { Label } from 'openapi';
+import { dateBefore } from '../../core/days';
+import { orderAmong } from '../../core/guesses';
+
+export interface Trait {
+  name: string;
+  type: string;
+  min?: number;
+  ledger?: boolean;
+  expires?: { months?: number; days?: number; at?: string };
+  pending_days?: number;
+  pending_from?: string;
+  coupon?: { event?: string; where?: string; value?: number; price?: Record<string, number>; stock?: number };
+}
+
+export interface Rule {
+  counter: string;
+  from: string;
+  until?: string;
+  of?: string;
+  rate?: number;
+  per?: number;
+  gives?: number;
+  days?: number[];
+  weekdays?: string[];
+  level?: string[];
+  birthday?: { of: string; in: string; once?: string };
+  first?: boolean;
+  where?: string;
+  if?: string;
+}
+
+interface Event {
+  key?: string | string[];
+  fields?: Record<string, string>;
+  lines?: Record<string, string>;
+  spread?: string;
+  metrics: string[];
+  keep_days: number;
+  history_days?: number;
+  earn?: Rule[];
+}
+
+export interface Levels {
+  by: string;
+  steps: Record<string, number | undefined>;
+  keep?: boolean;
+  given?: { level: string; until: string };
+  paid?: Record<string, string>;
+}
+
+export interface Draft {
+  traits: Trait[];
+  events: Record<string, Event>;
+  levels: Levels | null;
+  /** Only the changed ones. */
+  labels: Record<string, Label>;
+}
+
+export interface Work {
+  saved: Draft;
+  draft: Draft;
+  today: string;
+}
+
+export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+export const isNumber = (type?: string): boolean => type === 'number' || type === 'money';
+export const traitOf = (d: Draft, name?: string): Trait | undefined => d.traits.find((trait) => trait.name === name);
+export const levelsOf = ({ levels }: Draft): string[] => Object.keys({ ...levels?.steps, ...levels?.paid });
+export const rulesOf = (d: Draft): [event: string, rule: Rule][] =>
+  Object.entries(d.events).flatMap(([event, { earn = [] }]) => earn.map((rule): [string, Rule] => [event, rule]));
+export const pointsOf = (d: Draft): string =>
+  (traitOf(d, 'points') ?? d.traits.find(({ ledger, coupon }) => ledger && !coupon))?.name ?? 'points';
+export const orderOf = (d: Draft): string => orderAmong(Object.keys(d.events)) ?? 'order';
+/** An order that the schema lacks has the usual declaration. */
+export const eventOf = (d: Draft, name = orderOf(d)): Event =>
+  d.events[name] ?? { fields: { amount: 'number' }, metrics: ['count', 'sum(amount)'], keep_days: 1100 };
+export const amountOf = (d: Draft): string =>
+  Object.entries(eventOf(d).fields ?? {}).find(
+    ([name, type]) => isNumber(type) && /amount|total|paid|revenue/.test(name) && !eventOf(d).fields?.amount,
+  )?.[0] ?? 'amount';
+
+export function draftOf(programme: Partial<Draft>): Draft {
+  const { traits = [], events = {}, levels } = structuredClone(programme);
+  const steps = Object.entries(levels?.steps ?? {}).sort(([, a = 0], [, b = 0]) => a - b);
+  return { traits, events, levels: levels ? { ...levels, steps: Object.fromEntries(steps) } : null, labels: {} };
+}
+
+/** Returns the trait of that name, which may have been there before. */
+export function declare(d: Draft, trait: Trait): Trait {
+  if (!traitOf(d, trait.name)) d.traits.push(trait);
+  return traitOf(d, trait.name) ?? trait;
+}
+
+export const declarePoints = (d: Draft): Trait =>
+  declare(d, { name: pointsOf(d), type: 'counter', min: 0, ledger: true });
+
+/** Refunds, bonuses and coupons all need the order's key. */
+export function declareOrder(d: Draft): Event {
+  const order = (d.events[orderOf(d)] = eventOf(d));
+  const fields = (order.fields ??= {});
+  if (order.key) return order;
+  order.key = fields.order_id === 'text' ? 'order_id' : 'order_no';
+  fields[order.key] ??= 'text';
+  order.history_days = Math.max(order.history_days ?? 0, order.keep_days);
+  return order;
+}
+
+export function addRule(d: Draft, rule: Rule, name = orderOf(d)): void {
+  const event = name === orderOf(d) ? declareOrder(d) : eventOf(d, name);
+  if (rule.counter === pointsOf(d)) declarePoints(d);
+  if (rule.birthday) declare(d, { name: rule.birthday.of, type: 'date' });
+  if (rule.of === 'amount') (event.fields ??= {}).amount ??= 'number';
+  (event.earn ??= []).push(rule);
+}
+
+export const plainRule = (d: Draft, counter: string, from: string): Rule =>
+  ({ counter, of: amountOf(d), rate: 1, from });
+
+const isSameButEnd = (a: Rule, b: Rule): boolean => isSame({ ...a, until: undefined }, { ...b, until: undefined });
+
+export const hasBegun = ({ saved, today }: Work, event: string, rule: Rule): boolean =>
+  rule.from <= today && (saved.events[event]?.earn ?? []).some((other) => isSameButEnd(other, rule));
+
+/** Without `next`, the rule ends. One that is in force stays until today, or corrected orders would lose its points. */
+export function replaceRule(work: Work, event: string, old: Rule, next?: Rule): void {
+  const { draft, today } = work;
+  const earn = eventOf(draft, event).earn ?? [];
+  const at = earn.findIndex((rule) => isSame(rule, old));
+  if (next && isSameButEnd(old, next)) {
+    earn[at] = next;
+  } else if (hasBegun(work, event, old) && (old.until ?? today) >= today) {
+    earn[at] = { ...old, until: today };
+    if (next) addRule(draft, { ...next, from: dateBefore(today, -1) }, event);
+  } else {
+    earn.splice(at, 1);
+    if (next) addRule(draft, next, event);
+  }
+}
+
+/** Takes back a trait that was never saved, with its rules and its label. */
+export function withdraw({ saved, draft }: Work, name = ''): void {
+  if (traitOf(saved, name)) return;
+  draft.traits = draft.traits.filter((trait) => trait.name !== name);
+  for (const event of Object.values(draft.events)) event.earn &&= event.earn.filter((rule) => rule.counter !== name);
+  delete draft.labels[name];
+}
+
+/** A new year's spend earns from last January, so that imported history gives levels. */
+export function chooseBasis(work: Work, by: string): void {
+  const { saved, draft, today } = work;
+  const isYear = by === 'year_spend';
+  withdraw(work, draft.levels?.by);
+  if (!traitOf(draft, by)) {
+    declare(draft, { name: by, type: 'counter', expires: isYear ? { months: 12, at: 'month_end' } : undefined });
+    addRule(draft, plainRule(draft, by, isYear ? `${parseInt(today) - 1}-01-01` : today));
+  }
+  draft.levels = { ...(draft.levels ?? { steps: { silver: 1000, gold: 5000 } }), by };
+  draft.levels.keep = by === saved.levels?.by ? saved.levels.keep : undefined;
+}
+
+/** The schema refuses a rule that names an unknown level. */
+export function removeLevel(work: Work, name: string): void {
+  const { levels, labels, events } = work.draft;
+  if (!levels) return;
+  withdraw(work, levels.paid?.[name]);
+  delete levels.steps[name];
+  delete levels.paid?.[name];
+  delete labels[`level.${name}`];
+  if (isSame(levels.paid, {})) delete levels.paid;
+  for (const [, rule] of rulesOf(work.draft)) rule.level &&= rule.level.filter((level) => level !== name);
+  for (const event of Object.values(events)) event.earn &&= event.earn.filter((rule) => rule.level?.length !== 0);
+}
+
+/** The `set` of a preview or a save. */
+export const setOf = ({ saved, draft }: Work): object => ({
+  traits: draft.traits.filter((trait) => !isSame(trait, traitOf(saved, trait.name))),
+  events: Object.fromEntries(Object.entries(draft.events).filter(([name, own]) => !isSame(own, saved.events[name]))),
+  levels: isSame(draft.levels, saved.levels) ? undefined : draft.levels,
+});

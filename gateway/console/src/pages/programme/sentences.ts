@@ -1,0 +1,141 @@
+/** The programme in words, and the names of its parts. */
+import { ownLabel, labels } from '../../core/labels';
+import { language } from '../../core/settings';
+import { textOf, texts } from '../../core/texts';
+import { fieldName, valueName } from '../../core/words';
+import { type Draft, eventOf, isNumber, orderOf, type Rule, rulesOf, type Trait } from './draft';
+import { type Subjects, testsOf } from './where';
+
+export const w = texts({
+  points: ['Points', '积分'],
+  rules: ['Earning rules', '积分规则'],
+  levels: ['Levels', '等级'],
+  coupons: ['Coupons', '优惠券'],
+  ok: ['OK', '确定'],
+  edit: ['Edit', '编辑'],
+  where: ['Conditions on the order', '订单条件'],
+  first: ['First order', '首单'],
+  day: ['On the birthday', '生日当天'],
+  month: ['In the birthday’s month', '生日当月'],
+  once: ['Once a year', '每年一次'],
+  keep: ['Keep a level until it is reviewed', '保级：有效期内不降级，到期重新评定'],
+  given: ['Levels can be imported or given', '允许导入原有等级或手动指定'],
+  ledger: ['Keep statements, for the report', '记录明细（报表需要）'],
+  earned: ['Wait from the day when the order earns', '从订单满足规则（如确认收货）时起算'],
+  months: ['Valid for (months)', '有效期（月）'],
+  days: ['Valid for (days)', '有效期（天）'],
+  pending: ['Pending days', '冻结天数'],
+  value: ['Value', '面值'],
+  price: ['Price in points', '兑换所需积分'],
+  stock: ['Stock', '兑换库存'],
+  by: ['Levels go by', '定级依据'],
+});
+export const signs = texts({ in: ['is', '是'], 'not in': ['is not', '不是'] });
+export const ends = texts({
+  day: ['Ends on that day', '期满当天到期'],
+  month_end: ['Ends with that month', '期满当月月底到期'],
+  year_end: ['Ends with that year', '期满当年年底到期'],
+});
+
+/** The parts of a sentence have another order in each language. */
+export const say = (en: string, zh: string): string => (language.value === 'zh' ? zh : en);
+const listed = (all: unknown[] = []): string => all.join(say(', ', '、'));
+const joined = (parts: unknown[]): string => parts.filter(Boolean).join(say('; ', '，'));
+
+export const SIGNS = { '>=': '≥', '>': '>', '<=': '≤', '<': '<', '=': '=', '!=': '≠' };
+export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
+export const weekdayName = (day: string): string =>
+  new Date(2024, 0, 1 + WEEKDAYS.indexOf(day)).toLocaleDateString(language.value, { weekday: 'short' });
+
+export const traitName = (d: Draft, name: string): string => d.labels[name]?.[language.value] ?? fieldName(name);
+export const levelName = (d: Draft, name: string): string =>
+  d.labels[`level.${name}`]?.[language.value] ?? valueName('level', name);
+export const pathName = (path: string): string =>
+  (path.includes('.line.') ? say('Line: ', '明细') : '') + fieldName(path === 'tag' ? 'tags' : path);
+
+/** A generated name says nothing to a reader, so its first label serves both languages. */
+export function rename(d: Draft, key: string, text: string): void {
+  d.labels[key] = { ...(labels.value[key] ?? (/_\d/.test(key) && { zh: text, en: text })), [language.value]: text };
+}
+
+/** A name that has a label was used before, and members may still have it. */
+export function freshName(stem: string, taken: string[], n = 1): string {
+  const name = `${stem}_${n}`;
+  return taken.includes(name) || ownLabel(`${stem}.${name}`) ? freshName(stem, taken, n + 1) : name;
+}
+
+const subjects = (prefix: string, fields: [string, string][]): Subjects =>
+  Object.fromEntries(fields.map(([name, type]) => [name, { path: prefix + name, isNumber: isNumber(type) }]));
+
+/** In a rule for lines, their fields hide the event's. */
+export function eventSubjects(d: Draft, event = orderOf(d), of = ''): Subjects {
+  const { fields = {}, lines = {}, key } = eventOf(d, event);
+  return {
+    ...subjects(`${event}.`, Object.entries(fields).filter(([name]) => name !== [key].flat().at(-1))),
+    ...(of.startsWith('line.') && subjects(`${event}.line.`, Object.entries(lines))),
+  };
+}
+
+export function memberSubjects(d: Draft): Subjects {
+  const traits = d.traits.filter(({ type }) => type === 'enum' || type === 'number');
+  return subjects('', [['tag', ''], ...traits.map(({ name, type }): [string, string] => [name, type])]);
+}
+
+const testWords = (text: string | undefined, all: Subjects): unknown[] =>
+  testsOf(text, all)?.map(({ field, sign, values }) => {
+    const path = all[field]?.path ?? field;
+    return `${pathName(path)} ${textOf({ ...signs, ...SIGNS }, sign)} ${listed(values.map((v) => valueName(path, v)))}`;
+  }) ?? [text];
+
+export function ruleWords(d: Draft, event: string, rule: Rule): string {
+  const gain = `${rule.rate ?? rule.gives ?? '?'} ${say('to ', '')}${traitName(d, rule.counter)}`;
+  const [name, of, per] = [fieldName(event), pathName(`${event}.${rule.of}`), rule.per ?? 1];
+  return joined([
+    listed(rule.level?.map((level) => levelName(d, level))),
+    rule.days && say(`On day ${listed(rule.days)} of a month`, `每月 ${listed(rule.days)} 日`),
+    listed(rule.weekdays?.map(weekdayName)),
+    rule.birthday && textOf(w, rule.birthday.in),
+    rule.birthday?.once && w.once,
+    rule.first && w.first,
+    ...testWords(rule.if, memberSubjects(d)),
+    ...testWords(rule.where, eventSubjects(d, event, rule.of)),
+    rule.of
+      ? say(
+          `${name} adds ${gain} for each ${rule.per ? 'full ' : ''}${per} of ${of}`,
+          `${name}${of}每${rule.per ? '满' : ''} ${per}${/amount|paid/.test(rule.of) ? ' 元' : ' '}得 ${gain}`,
+        )
+      : say(`Each ${name} adds ${gain}`, `每笔${name}得 ${gain}`),
+  ]);
+}
+
+export const spanWords = ({ from, until }: Rule): string =>
+  until ? `${from} – ${until}` : say(`From ${from}`, `${from} 起`);
+
+export function counterWords(d: Draft, { expires, coupon, ...trait }: Trait): string {
+  const { months, days, at = 'day' } = expires ?? {};
+  const figures = { value: coupon?.value, price: Object.values(coupon?.price ?? {})[0], stock: coupon?.stock };
+  return joined([
+    ...testWords(coupon?.where, eventSubjects(d, coupon?.event)),
+    days && say(`Valid for ${days} days`, `${days} 天内有效`),
+    months && joined([say(`Valid for ${months} months`, `有效期 ${months} 个月`), textOf(ends, at)]),
+    ...Object.entries({ ...figures, pending: trait.pending_days }).map(
+      ([key, figure]) => figure !== undefined && `${textOf(w, key)} ${figure}`,
+    ),
+    trait.pending_from === 'earned' && w.earned,
+    !coupon && trait.ledger && w.ledger,
+  ]);
+}
+
+/** The review shows the lines in which two drafts differ. */
+export function linesOf(d: Draft): string[] {
+  const { by, steps, keep, given, paid } = d.levels ?? {};
+  return [
+    ...d.traits.map((trait) => trait.type === 'counter' && joined([traitName(d, trait.name), counterWords(d, trait)])),
+    by && `${w.by}${say(': ', '：')}${traitName(d, by)}`,
+    ...Object.entries(steps ?? {}).map(([name, from]) => `${levelName(d, name)} ≥ ${from}`),
+    ...Object.keys(paid ?? {}).map((name) => levelName(d, name)),
+    keep && w.keep,
+    given && w.given,
+    ...rulesOf(d).map(([event, rule]) => joined([ruleWords(d, event, rule), spanWords(rule)])),
+  ].flatMap((line) => line || []);
+}

@@ -1,0 +1,145 @@
+"""In Chinese and by clicking alone, an admin sets up a programme on the cluster of `oneidctl init`."""
+import datetime
+import json
+import subprocess
+import unittest
+import zoneinfo
+
+from browser import PASSWORD, Browser, needs_browser
+from test_init import ENV, FolderTest
+
+PLAIN = "订单金额每 1 元得 1 积分"
+
+
+@needs_browser
+class PageTest(FolderTest):
+    def setUp(self):
+        super().setUp()
+        self.init()
+        for role in ("admin", "marketer"):
+            subprocess.run(["oneidctl", "account", "add", role, "--role", role, "--password-stdin"], cwd=self.folder,
+                           env=ENV, input=PASSWORD + "\n", text=True, capture_output=True, check=True)
+        self.ctl("up")
+        self.b = Browser(f"http://127.0.0.1:{self.port}", language="zh")
+        self.addCleanup(self.b.close)
+        self.today = datetime.datetime.now(zoneinfo.ZoneInfo("Asia/Shanghai")).date()
+
+    def test_a_programme_from_an_empty_cluster(self):
+        b = self.b
+        b.sign_in("admin")
+        b.click("会员体系")
+        self.set_up_points()
+        self.set_up_levels()
+        self.set_up_rules()
+        self.set_up_a_coupon()
+        b.click("预览变更…")
+        b.see("已有的订单不会计入年消费额", "至尊卡 ≥ 10000")
+        b.click("保存")
+        b.wait(lambda: not b.peek("h2", "变更预览"), "the programme is saved")
+        self.import_members()
+        self.earn()
+        self.spend_the_coupon()
+        self.preview_as_a_marketer()
+        self.assertEqual(b.faults(), [])
+
+    def group(self, name):
+        return self.b.find("[role=group]", name)
+
+    def profile(self, member):
+        return json.loads(self.ctl("get", f"member:{member}", "--json").stdout)
+
+    def send(self, *events):
+        (self.folder / "events.json").write_text("\n".join(map(json.dumps, events)))
+        self.ctl("import", "events.json", "--in-flight", "1")
+
+    def order(self, member, amount):
+        self.send({"message_id": member, "ids": {"member": member},
+                   "event": {"name": "order", "order_no": member, "amount": amount}})
+        return self.profile(member)
+
+    def set_up_points(self):
+        self.b.click("设为每消费 1 元得 1")
+        self.b.fill("有效期（月）", "24")
+        self.b.choose("到期方式", "期满当年年底到期")
+        self.assertEqual(self.b.find("a", "积分报表").get_attribute("hash"), "#/reports/points")
+
+    def set_up_levels(self):
+        b = self.b
+        b.click("等级")
+        b.choose("定级依据", "年消费额")
+        b.click("保级：有效期内不降级，到期重新评定")
+        b.click("允许导入原有等级或手动指定")
+        b.click("删除", self.group("黑卡"))
+        b.click("添加等级")
+        b.fill("名称", "至尊卡", self.group("新等级"))
+
+    def set_up_rules(self):
+        b = self.b
+        b.click("积分规则")
+        b.click("新建规则")
+        b.click("金卡")
+        b.click("确定")
+        b.click("新建规则")
+        b.fill("每满多少（可不填）", "100")
+        b.fill("发放数量", "10")
+        b.choose("会员日", "每月指定日期")
+        for day in (self.today, self.today + datetime.timedelta(1)):  # the test may run over midnight
+            b.click(str(day.day))
+        b.click("确定")
+        b.see(f"金卡，{PLAIN}", "日，订单金额每满 100 元得 10 积分")
+
+    def set_up_a_coupon(self):
+        b = self.b
+        b.click("优惠券")
+        b.click("新建优惠券")
+        b.click("订单条件")
+        for name, text in (("名称", "满100减20"), ("面值", "20"), ("有效期（天）", "7"), ("兑换所需积分", "500"),
+                           ("兑换库存", "100"), ("取值", "100")):
+            b.fill(name, text)
+        b.click("收银系统对接示例")
+        self.till = [json.loads(line) for line in b.find("pre").text.splitlines()]
+        b.click("确定")
+        b.see("金额 ≥ 100，7 天内有效，面值 20，兑换所需积分 500，兑换库存 100")
+
+    def import_members(self):
+        b, until, file = self.b, str(self.today + datetime.timedelta(200)), self.folder / "会员.csv"
+        file.write_text(f"会员号,会员等级,等级有效期\nM1,金卡,{until}\nM2,银卡,{until}\nM3,至尊卡,{until}\n", "utf-8")
+        b.click("数据")
+        b.wait(lambda: b.driver.find_element("css selector", "[type=file]"), "a file").send_keys(str(file))
+        b.click("开始导入")
+        b.see("导入完成")
+        self.assertEqual([(p["level"], p["level_until"]) for p in map(self.profile, ("M1", "M2", "M3"))],
+                         [("gold", until), ("silver", until), ("level_1", until)])
+
+    def earn(self):
+        b = self.b
+        b.click("会员体系")
+        b.choose("等级", "金卡")
+        b.find("b", "408")
+        self.assertEqual([word for word in self.group("积分").text.split() if word[0] == "+"], ["+199", "+199", "+10"])
+        self.assertEqual(self.order("M1", 199)["counters"], {"points": 408, "year_spend": 199})
+        b.set_date("下单日期", self.today + datetime.timedelta(2))
+        b.find("b", "398")
+
+    def spend_the_coupon(self):
+        self.till[1]["event"]["amount"] = 150
+        self.send({"message_id": "gift", "ids": {"member": "M1"}, "counters": {"coupon_1": 2}}, *self.till)
+        counters = self.profile("M1")["counters"]
+        self.assertEqual((counters["coupon_1"], counters["year_spend"]), (1, 199 + 150))
+
+    def preview_as_a_marketer(self):
+        b = self.b
+        self.assertEqual(self.order("M4", 4500)["level"], "silver")
+        b.click("退出登录")
+        b.wait(lambda: "#" not in b.driver.current_url, "the console loads anew")
+        b.sign_in("marketer")
+        b.click("会员体系")
+        b.click("等级")
+        b.fill("门槛", "4000", self.group("金卡"))
+        b.click("预览变更…")
+        b.see("1 位会员升级，0 位会员降级", "这些修改须由管理员保存")
+        self.assertIsNone(b.peek("button", "保存"))
+
+
+if __name__ == "__main__":
+    unittest.main()
