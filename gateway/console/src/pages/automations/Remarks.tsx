@@ -9,8 +9,8 @@ import { Notice, type Tone } from '../../ui/states';
 const t = texts({
   paused: ['It is paused, and stays so until you resume it.', '该自动化已暂停，保存后仍需手动恢复。'],
   budget: [
-    (n: string) => `Only ${n} points of the budget are left, so it may pause before all are served.`,
-    (n: string) => `预算仅剩 ${n} 积分，可能在全部发完之前自动暂停。`,
+    (n: string) => `The budget has only ${n} left, so it may pause before all are served.`,
+    (n: string) => `预算仅剩 ${n} 积分（优惠券按张计），可能在全部发完之前自动暂停。`,
   ],
   leftOut: [
     'Members who match already are left out. You can change that under Settings, but only before the start.',
@@ -34,8 +34,8 @@ const t = texts({
     '下一周期开始时仍符合条件的会员会立即再次进入，建议设置再次进入的间隔。',
   ],
   tagged: [
-    'Anybody who may set its tag can give points, outside any allowance. Set a budget or a brake.',
-    '能添加该标签的人都可借此发放积分，且不受额度限制。建议设置预算或每日进入上限。',
+    'Anybody who may set its tag can give its gifts, outside any allowance. Set a budget or a brake.',
+    '能添加该标签的人都可借此发放积分或优惠券，且不受额度限制。建议设置预算或每日进入上限。',
   ],
   missed: [
     (n: string) => `Members missed in 30 days: ${n}. Their day fell in a pause or an outage, or their data came later.`,

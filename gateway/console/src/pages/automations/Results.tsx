@@ -31,7 +31,7 @@ const t = texts({
   pause: ['Pause', '暂停'],
   resume: ['Resume', '恢复'],
   paused: ['Nobody enters or gets a step until you resume it.', '恢复之前，不会有会员进入，也不会执行任何步骤。'],
-  spent: ['Its budget covers no further gift. Raise it, and then resume.', '积分预算已不足。请先提高预算，再恢复运行。'],
+  spent: ['Its budget covers no further gift. Raise it, and then resume.', '优惠券或积分预算已不足。请先提高预算，再恢复运行。'],
   braked: [
     'More members would enter than its brake allows in a day. When you resume it, you can leave them out.',
     '当日进入人数已达上限。恢复运行时，可以排除正在等待的会员。',

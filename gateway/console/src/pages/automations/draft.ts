@@ -14,7 +14,7 @@ const t = texts({
   blank: ['Complete the rules that have a dashed frame, and remove empty groups.', '请补全虚线框中的规则，并删除空的规则组。'],
   control: ['The control group is a whole percentage below 100.', '对照组比例须为小于 100 的整数。'],
   budget: ['A budget is a whole number above 0.', '预算须为正整数。'],
-  unused: ['No step gives points, so leave the budget empty.', '没有发放积分的步骤，请将预算留空。'],
+  unused: ['No step gives points or coupons, so leave the budget empty.', '没有发放积分或优惠券的步骤，请将预算留空。'],
   steps: ['Add a step.', '请添加步骤。'],
   both: ['One edit can add steps or remove steps, but not both.', '一次修改不能同时添加和删除步骤，请分两次保存。'],
   step: [(n: number, fault: string) => `Step ${n}: ${fault}`, (n: number, fault: string) => `第 ${n} 步：${fault}`],

@@ -65,7 +65,7 @@ const t = texts({
   untag: [(name: string) => `remove the tag ${name}`, (name: string) => `移除标签“${name}”`],
   unset: [(name: string) => `clear ${name}`, (name: string) => `清空${name}`],
   skip: [(time: string) => `skipped if ${time} late`, (time: string) => `逾期 ${time}则跳过`],
-  valid: [(time: string) => `points end after ${time}`, (time: string) => `积分 ${time}后到期`],
+  valid: [(time: string) => `points end after ${time}`, (time: string) => `发放 ${time}后到期`],
   comma: [', ', '，'],
 });
 

@@ -48,7 +48,7 @@ export const kinds = texts({
   automation_fails: ['A step of an automation fails', '自动化的步骤执行失败'],
   automation_unattended: ['No gateway runs the automations', '没有网关在执行自动化'],
   automation_braked: ['The brake has paused an automation', '自动化因进入人数超限而暂停'],
-  automation_budget_spent: ['An automation has spent its budget', '自动化的积分预算已用完'],
+  automation_budget_spent: ['An automation has spent its budget', '自动化的预算已用完'],
   feed_unattended: ['A feed does not run', '数据流未运行'],
   feed_stopped: ['A feed has stopped a partition', '数据流有分区已中止'],
   feed_fails: ['A feed fails', '数据流出错'],
