@@ -263,7 +263,7 @@ static const char *obstacle_of(const struct schema *was, const struct schema *no
         if (!old && t == now->level_by)
             return CODED(moves_new_trait,
                          "their trait is new, so everybody begins at 0, and stored orders earn it "
-                         "only when they are imported again with --correct");
+                         "only when they are imported again as a correction");
         if (old && levels_read_trait(now, t->id) &&
             (old->merge != t->merge || (old->pending_days && !t->pending_days)))
             return CODED(moves_trait_changes,

@@ -9,6 +9,14 @@ from browser import PASSWORD, Browser, needs_browser
 from test_init import ENV, FolderTest
 
 PLAIN = "订单金额每 1 元得 1 积分"
+# The page takes its day from the cluster, whose clock a test cannot set.
+SET_DAY = """
+const [today] = arguments, real = window.realFetch ??= fetch;
+window.fetch = async (url, options) => {
+    const answer = await real(url, options);
+    return url.endsWith('/v1/schema') && !options.body ? Response.json({...await answer.json(), today}) : answer;
+};
+"""
 
 
 @needs_browser
@@ -34,13 +42,17 @@ class PageTest(FolderTest):
         self.set_up_a_coupon()
         b.click("预览变更…")
         b.see("已有的订单不会计入年消费额", "至尊卡 ≥ 10000")
-        b.click("保存")
-        b.wait(lambda: not b.peek("h2", "变更预览"), "the programme is saved")
+        self.save()
         self.import_members()
         self.earn()
         self.spend_the_coupon()
+        self.edit_over_midnight()
         self.preview_as_a_marketer()
         self.assertEqual(b.faults(), [])
+
+    def save(self):
+        self.b.click("保存")
+        self.b.wait(lambda: not self.b.peek("h2", "变更预览"), "the programme is saved")
 
     def group(self, name):
         return self.b.find("[role=group]", name)
@@ -127,6 +139,24 @@ class PageTest(FolderTest):
         counters = self.profile("M1")["counters"]
         self.assertEqual((counters["coupon_1"], counters["year_spend"]), (1, 199 + 150))
 
+    def edit_over_midnight(self):
+        b = self.b
+        before = self.ctl("schema", "show").stdout
+        b.click("积分规则")
+        b.click("今日结束", self.group(PLAIN))
+        b.click("预览变更…")
+        day = self.today + datetime.timedelta(2)
+        b.script(SET_DAY, str(day))
+        b.click("保存")
+        b.see("生效日期已过")
+        self.assertEqual(self.ctl("schema", "show").stdout, before)
+        b.click("取消")
+        b.click("放弃修改")
+        b.click("今日结束", self.group(PLAIN))
+        b.click("预览变更…")
+        self.save()
+        self.assertRegex(self.ctl("schema", "show").stdout, f'until: "?{day}')
+
     def preview_as_a_marketer(self):
         b = self.b
         self.assertEqual(self.order("M4", 4500)["level"], "silver")
@@ -135,6 +165,11 @@ class PageTest(FolderTest):
         b.sign_in("marketer")
         b.click("会员体系")
         b.click("等级")
+        b.fill("名称", "金卡", self.group("至尊卡"))
+        b.see("名称不能重复")
+        b.click("放弃修改")
+        b.fill("门槛", "1000", self.group("金卡"))
+        self.assertIn("金卡", b.find("[role=alert]").text)
         b.fill("门槛", "4000", self.group("金卡"))
         b.click("预览变更…")
         b.see("1 位会员升级，0 位会员降级", "这些修改须由管理员保存")

@@ -37,6 +37,10 @@ test('a new last day, or a rule that has not begun, needs no successor', () => {
   assert.deepEqual(replaced(later), []);
 });
 
+test('a rule that began and ended today can be deleted', () => {
+  assert.deepEqual(replaced({ ...RULE, from: '2026-12-31', until: '2026-12-31' }), []);
+});
+
 test('a rule declares its birthday, and the key of an order that lacks one', () => {
   const work = workOf([], { fields: { amount: 'money' }, keep_days: 400, history_days: 30 });
   addRule(work.draft, { ...RULE, birthday: { of: 'birth', in: 'day' } });
@@ -67,7 +71,8 @@ test('a condition is read whole, or not at all', () => {
   const rewritten = (text) =>
     testsOf(text, { shop: {}, tag: {}, qty: { isNumber: true } })?.map(textOfTest).join(' and ');
   assert.equal(rewritten(`shop not in (旗舰店, 'a, b and "c"') and qty>=2.5 and not tag(staff) and shop = s-1`),
-    `shop not in ("旗舰店", 'a, b and "c"') and qty >= 2.5 and not tag("staff") and shop in ("s-1")`);
+    `shop not in ('旗舰店', 'a, b and "c"') and qty >= 2.5 and not tag('staff') and shop in ('s-1')`);
+  assert.equal(rewritten(`shop = "Sam's"`), `shop in ("Sam's")`);
   assert.equal(rewritten(undefined), '');
   for (const text of ['shop = a or qty = 1', 'not shop = a', 'qty in (1, 2)', 'shop > a', 'city = a']) {
     assert.equal(rewritten(text), undefined, text);

@@ -30,7 +30,7 @@ export const GATEWAY = {
   no_such_report: '没有这个名称的报表',
   moves_unknown: '无法统计等级变化：$1',
   moves_partial: '有分片未响应，请重新预览',
-  moves_new_trait: '定级所用的字段是新建的，所有人都从 0 开始；已有订单须用 --correct 重新导入才会计入',
+  moves_new_trait: '定级所用的字段是新建的，所有人都从 0 开始；已有订单须以更正方式重新导入才会计入',
   moves_trait_changes: '本次修改还会改变定级所用的数值',
   programme_restricted: '会员体系会列出所有字段，因此需要不受限的数据源或账号',
   sample_misfit: '示例订单中的 $1 有误：请使用数据模型中的名称和类型，日期写作 YYYY-MM-DD',

@@ -35,8 +35,10 @@ export function StoredOrders({ saved, draft }: drafts.Work): JSX.Element | null 
       {!drafts.traitOf(saved, rule.counter) &&
         say('Members begin at 0, and lose the levels that they earned. ', '所有会员从 0 开始，原先达到的等级不保留。')}
       {drafts.eventOf(saved).key && say(
-        `After saving, import their levels, or import the orders since ${rule.from} as a correction (More settings).`,
-        `保存后，请导入会员的原有等级，或重新导入 ${rule.from} 以来的订单，并在“更多设置”中选择更正。`,
+        `After saving, import their levels. Or export the orders since ${rule.from} anew, and import them ` +
+          'as a correction (More settings). That replaces their points, and gives none twice.',
+        `保存后，请导入会员的原有等级，或重新导出 ${rule.from} 以来的订单，导入时在“更多设置”中选择更正。` +
+          '这些订单的积分会重新计算，不会重复发放。',
       )}
     </Notice>
   );
@@ -94,7 +96,7 @@ export function Levels(props: FormProps): JSX.Element {
     return (
       <div key={name} class="row settings-pair" role="group" aria-label={levelName(draft, name)}>
         <Entry label={common.name} value={levelName(draft, name)} onChange={(text) => setName(name, text)} />
-        {card && <p class="field muted">{say('Paid; ', '付费，') + counterWords(draft, card)}</p>}
+        {card && <p class="field muted">{say('Paid · ', '付费，') + counterWords(draft, card)}</p>}
         {!card && <Figure label={t.from} value={steps[name]} onChange={(n) => setStep(name, n)} />}
         <Button kind="quiet" icon={X} label={common.delete} disabled={!card && Object.keys(steps).length < 2}
           onClick={() => change((work) => drafts.removeLevel(work, name))} />

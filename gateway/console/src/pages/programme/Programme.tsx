@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
 import { get } from '../../core/api';
+import { refreshLabels } from '../../core/labels';
 import { useLoad } from '../../core/load';
 import { go, type PageProps } from '../../core/route';
 import type { Schema } from '../../core/schema';
@@ -14,18 +15,18 @@ import { Button, Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Loaded, Loading } from '../../ui/states';
 import { Coupons } from './Coupons';
-import { draftOf, isSame, type Work } from './draft';
+import { draftOf, isSame, levelsOf, type Work } from './draft';
 import { Levels } from './Levels';
 import { Points } from './Points';
 import './programme.css';
 import { Review } from './Review';
 import { Rules } from './Rules';
 import { Sample } from './Sample';
-import { w } from './sentences';
+import { levelName, w } from './sentences';
 
 const t = texts({
   hint: ['Changes apply once they are previewed and saved.', '修改须预览并保存后才会生效。'],
-  blank: ['Each level needs a name and a threshold.', '请填写每个等级的名称和门槛。'],
+  blank: ['Each level needs a name of its own, and a threshold.', '请填写每个等级的名称和门槛，名称不能重复。'],
   discard: ['Discard changes', '放弃修改'],
   review: ['Preview changes…', '预览变更…'],
 });
@@ -42,6 +43,7 @@ addEventListener('beforeunload', (event) => unsaved.value && event.preventDefaul
 async function read(signal: AbortSignal): Promise<Versioned> {
   const { version, programme } = await get<Answer>('/v1/schema/programme', signal);
   const { today } = await get<Schema>('/v1/schema', signal);
+  await refreshLabels(signal); // another admin may have named a level
   return { version, today, saved: draftOf(programme), draft: draftOf(programme) };
 }
 
@@ -56,7 +58,7 @@ export default function Programme({ parts }: PageProps): JSX.Element {
     load.reload();
   };
   const forms = (stored: Versioned): JSX.Element => {
-    const work = (): Versioned => ({ ...stored, ...unsaved.value, today: stored.today });
+    const work = (): Versioned => unsaved.value ?? stored;
     const change = (edit: (next: Work) => unknown): void => {
       const next = structuredClone(work());
       edit(next);
@@ -70,16 +72,18 @@ export default function Programme({ parts }: PageProps): JSX.Element {
       </div>
     );
   };
-  const hasBlank = Object.values(draft?.levels?.steps ?? {}).includes(undefined) ||
+  const names = draft ? levelsOf(draft).map((name) => levelName(draft, name)) : [];
+  const isUnfinished = new Set(names).size < names.length ||
+    Object.values(draft?.levels?.steps ?? {}).includes(undefined) ||
     Object.values(draft?.labels ?? {}).some(({ zh, en }) => zh === '' || en === '');
   const actions = (
     <>
       <Button disabled={!draft} onClick={reset}>{t.discard}</Button>
-      <Button kind="primary" disabled={!draft || hasBlank} onClick={() => setReviewing(true)}>{t.review}</Button>
+      <Button kind="primary" disabled={!draft || isUnfinished} onClick={() => setReviewing(true)}>{t.review}</Button>
     </>
   );
   return (
-    <Page title={titles.programme} hint={hasBlank ? t.blank : t.hint} actions={actions}>
+    <Page title={titles.programme} hint={isUnfinished ? t.blank : t.hint} actions={actions}>
       <Tabs<string> label={titles.programme} tabs={TABS.map(([name]) => [name, w[name]])} value={open}
         onChange={(name) => go('programme', name)} />
       {load.isLoading ? <Loading /> : <Loaded load={load}>{forms}</Loaded>}

@@ -2,24 +2,31 @@
 import type { LevelMoves, SchemaPreview } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { post, send } from '../../core/api';
+import { get, post, send } from '../../core/api';
 import * as format from '../../core/format';
 import { refreshLabels } from '../../core/labels';
 import { useAction, useLoad } from '../../core/load';
+import type { Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
+import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { common, texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
-import { Loaded, Notes, Notice, toast } from '../../ui/states';
-import { eventOf, isSame, rulesOf, setOf, type Work } from './draft';
+import { Notes, Notice, toast } from '../../ui/states';
+import { altersRules, eventOf, isSame, rulesOf, setOf, type Work } from './draft';
+import { Previewed } from './inputs';
 import { StoredOrders } from './Levels';
-import { linesOf, say } from './sentences';
+import { labelled, linesOf, say } from './sentences';
 
 const t = texts({
   title: ['Preview', '变更预览'],
   saved: ['Saved.', '已保存。'],
   admin: ['Only an admin can save these changes.', '这些修改须由管理员保存。'],
   stale: ['Somebody has changed the schema. Discard your changes, and begin again.', '设置刚被其他人修改，请放弃修改后重新填写。'],
+  late: [
+    'Nothing was saved, because the rules were edited before midnight. Discard your changes, and begin again.',
+    '规则是在今天之前修改的，生效日期已过，因此没有保存。请放弃修改后重新填写。',
+  ],
   key: [
     'Orders now need their number. Do not import stored orders again: they may count twice.',
     '此后订单须带订单号。请勿重新导入已有的订单，否则可能重复计入。',
@@ -42,7 +49,12 @@ export function Review(props: Work & { version: number; onSaved: () => void; onC
   const load = useLoad((signal) => post<SchemaPreview>('/v1/schema/preview', body, signal), []);
   // If only the labels fail, the next click sends only them.
   const [isStored, setStored] = useState(isSame(saved, { ...draft, labels: {} }));
+  const [isLate, setLate] = useState(false);
   const save = useAction(async () => {
+    if (!isStored && altersRules(props) && (await get<Schema>('/v1/schema')).today !== props.today) {
+      setLate(true);
+      return;
+    }
     if (!isStored) await send('PUT', '/v1/schema', { ...body, replaces: version });
     setStored(true);
     if (!isSame(draft.labels, {})) await send('PUT', '/v1/labels', { labels: draft.labels });
@@ -51,29 +63,32 @@ export function Review(props: Work & { version: number; onSaved: () => void; onC
     props.onSaved();
   });
   const [before, after] = [linesOf(saved), linesOf(draft)];
-  const disabled = load.data?.from !== version || load.data.refused.length > 0;
+  const disabled = isLate || load.data?.from !== version || load.data.refused.length > 0;
   const confirm = may('design') ? { ...save, text: common.save, disabled } : undefined;
-  const effects = ({ from, moves, refused, refused_parts, ...preview }: SchemaPreview): JSX.Element => (
+  const moves = load.data?.moves;
+  const worded = (text: string, parts?: Parts): string => labelled(draft, saved, serverText(text, parts));
+  const effects = ({ from, refused, refused_parts, ...preview }: SchemaPreview): JSX.Element => (
     <>
       {from !== version && <Notice tone="bad">{t.stale}</Notice>}
-      {refused.map((text, i) => <Notice key={i} tone="bad">{serverText(text, refused_parts?.[i])}</Notice>)}
-      {moves?.known && <Notice tone={moves.fall ? 'warn' : 'accent'}>{movesWords(moves)}</Notice>}
+      {refused.map((text, i) => <Notice key={i} tone="bad">{worded(text, refused_parts?.[i])}</Notice>)}
       <Notes notes={preview.notes} parts={preview.notes_parts} />
       <details class="settings-more" open={rulesOf(draft).length < rulesOf(saved).length}>
         <summary>{t.details}</summary>
-        {preview.changes.map((text, i) => <p key={i}>{serverText(text, preview.changes_parts?.[i])}</p>)}
+        {preview.changes.map((text, i) => <p key={i}>{worded(text, preview.changes_parts?.[i])}</p>)}
       </details>
     </>
   );
   return (
     <Dialog wide title={t.title} confirm={confirm} staysOpen={save.isBusy} onClose={props.onClose}>
+      {moves?.known && <Notice tone={moves.fall ? 'warn' : 'accent'}>{movesWords(moves)}</Notice>}
+      <StoredOrders {...props} />
       <div class="stack tight">
         {without(before, after).map((line, i) => <del key={i} class="muted">{line}</del>)}
         {without(after, before).map((line, i) => <p key={i}>+ {line}</p>)}
       </div>
-      <StoredOrders {...props} />
       {!eventOf(saved).key && eventOf(draft).key && <Notice tone="warn">{t.key}</Notice>}
-      <Loaded load={load}>{effects}</Loaded>
+      <Previewed {...props} load={load}>{effects}</Previewed>
+      {isLate && <Notice tone="bad">{t.late}</Notice>}
       {!confirm && <p class="muted">{t.admin}</p>}
     </Dialog>
   );

@@ -141,7 +141,7 @@ export function Rules(props: FormProps): JSX.Element {
       <div key={i} class={`row programme-item ${isOver ? 'muted' : ''}`} role="group" aria-label={sentence}>
         <div class="grow">{sentence}<p class="muted small">{words.spanWords(rule)}</p></div>
         {!isOver && <Button little onClick={() => open([event, rule])}>{w.edit}</Button>}
-        {!(isOver && rule.until === today) && (
+        {!(isOver && rule.until === today && rule.from < today) && (
           <Button little onClick={() => change((work) => drafts.replaceRule(work, event, rule))}>
             {hasBegun && !isOver ? t.end : common.delete}
           </Button>

@@ -9,10 +9,9 @@ import { common, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { Check, Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
-import { Loaded } from '../../ui/states';
 import { Picker } from '../audiences/Picker';
 import { amountOf, eventOf, levelsOf, orderOf, setOf, type Work } from './draft';
-import { Day, Figure } from './inputs';
+import { Day, Figure, Previewed } from './inputs';
 import { eventSubjects, levelName, ruleWords, traitName, w } from './sentences';
 
 const t = texts({
@@ -73,7 +72,7 @@ export function Sample(work: Work): JSX.Element {
             onChange={(isOn) => setOrder({ ...order, [key]: isOn })} />
         ))}
       </div>
-      <Loaded load={load}>{results}</Loaded>
+      <Previewed {...work} load={load}>{results}</Previewed>
     </Card>
   );
 }

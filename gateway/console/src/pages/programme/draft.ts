@@ -130,7 +130,7 @@ export function replaceRule(work: Work, event: string, old: Rule, next?: Rule): 
   const at = earn.findIndex((rule) => isSame(rule, old));
   if (next && isSameButEnd(old, next)) {
     earn[at] = next;
-  } else if (hasBegun(work, event, old) && (old.until ?? today) >= today) {
+  } else if (hasBegun(work, event, old) && (!old.until || old.until > today)) {
     earn[at] = { ...old, until: today };
     if (next) addRule(draft, { ...next, from: dateBefore(today, -1) }, event);
   } else {
@@ -138,6 +138,10 @@ export function replaceRule(work: Work, event: string, old: Rule, next?: Rule): 
     if (next) addRule(draft, next, event);
   }
 }
+
+/** Such edits hold only on the day when they were made. Later, they would reach the orders since midnight. */
+export const altersRules = ({ saved, draft }: Work): boolean =>
+  rulesOf(saved).some((old) => !rulesOf(draft).some((rule) => isSame(rule, old)));
 
 /** Takes back a trait that was never saved, with its rules and its label. */
 export function withdraw({ saved, draft }: Work, name = ''): void {

@@ -1,14 +1,17 @@
 /** Inputs that several forms use. */
 import { Plus, X } from 'lucide-preact';
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { ApiError, partsOfError } from '../../core/api';
+import type { Load } from '../../core/load';
+import { serverText } from '../../core/refusals';
 import { common, texts } from '../../core/texts';
 import { Button, Field } from '../../ui/controls';
 import { Choice, Entry } from '../../ui/fields';
-import { Notice } from '../../ui/states';
+import { Loaded, Notice } from '../../ui/states';
 import { ManyPicker } from '../audiences/Picker';
 import { addRule, plainRule, rulesOf, type Work } from './draft';
-import { pathName, say, SIGNS, signs, traitName } from './sentences';
+import { labelled, pathName, say, SIGNS, signs, traitName } from './sentences';
 import { type Subjects, type Test, testsOf, textOfTest } from './where';
 
 const t = texts({
@@ -90,6 +93,13 @@ export function Tests({ label, subjects, value, onChange }: Bound<string> & { su
       <div><Button little icon={Plus} onClick={() => begin(tests.length)}>{label}</Button></div>
     </div>
   );
+}
+
+/** As `Loaded`, but the refusal of a draft has its labels. */
+export function Previewed<T>(props: Work & { load: Load<T>; children: (data: T) => ComponentChildren }): JSX.Element {
+  const { draft, saved, load: { error } } = props;
+  if (!(error instanceof ApiError && error.status === 400)) return <Loaded {...props} />;
+  return <Notice tone="bad">{labelled(draft, saved, serverText(error.message, partsOfError(error)))}</Notice>;
 }
 
 /** Offers the usual rule for a counter that has none. */

@@ -3,7 +3,7 @@ import { ownLabel, labels } from '../../core/labels';
 import { language } from '../../core/settings';
 import { textOf, texts } from '../../core/texts';
 import { fieldName, valueName } from '../../core/words';
-import { type Draft, eventOf, isNumber, orderOf, type Rule, rulesOf, type Trait } from './draft';
+import { amountOf, type Draft, eventOf, isNumber, levelsOf, orderOf, type Rule, rulesOf, type Trait } from './draft';
 import { type Subjects, testsOf } from './where';
 
 export const w = texts({
@@ -40,7 +40,7 @@ export const ends = texts({
 /** The parts of a sentence have another order in each language. */
 export const say = (en: string, zh: string): string => (language.value === 'zh' ? zh : en);
 const listed = (all: unknown[] = []): string => all.join(say(', ', '、'));
-const joined = (parts: unknown[]): string => parts.filter(Boolean).join(say('; ', '，'));
+const joined = (parts: unknown[]): string => parts.filter(Boolean).join(say(' · ', '，'));
 
 export const SIGNS = { '>=': '≥', '>': '>', '<=': '≤', '<': '<', '=': '=', '!=': '≠' };
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
@@ -52,6 +52,18 @@ export const levelName = (d: Draft, name: string): string =>
   d.labels[`level.${name}`]?.[language.value] ?? valueName('level', name);
 export const pathName = (path: string): string =>
   (path.includes('.line.') ? say('Line: ', '明细') : '') + fieldName(path === 'tag' ? 'tags' : path);
+
+/** A server's sentence in the page's terms. An expression keeps its names, which stand in double quotes. */
+export function labelled(d: Draft, saved: Draft, text: string): string {
+  const levels = [d, saved].flatMap(levelsOf);
+  const counters = d.traits.filter(({ type }) => type === 'counter').map(({ name }) => name);
+  return text
+    .replace("'oneidctl import --correct'", 'an import as a correction')
+    .replace(/"[^"]*"|\w+/g, (word) => {
+      if (levels.includes(word)) return levelName(d, word);
+      return counters.includes(word) && traitName(d, word).toLowerCase() !== word ? traitName(d, word) : word;
+    });
+}
 
 /** A generated name says nothing to a reader, so its first label serves both languages. */
 export function rename(d: Draft, key: string, text: string): void {
@@ -87,11 +99,21 @@ const testWords = (text: string | undefined, all: Subjects): unknown[] =>
     return `${pathName(path)} ${textOf({ ...signs, ...SIGNS }, sign)} ${listed(values.map((v) => valueName(path, v)))}`;
   }) ?? [text];
 
+function gainWords(d: Draft, event: string, { counter, of, per, rate, gives }: Rule): string {
+  const [n, name, gift] = [rate ?? gives ?? '?', fieldName(event), traitName(d, counter)];
+  const gain = gift === 'Points' ? `earns ${n} ${n === 1 ? 'point' : 'points'}` : `adds ${n} to “${gift}”`;
+  const each = `Each ${name.toLowerCase()} ${gain}`;
+  if (!of) return say(each, `每笔${name}得 ${n} ${gift}`);
+  const basis = pathName(`${event}.${of}`);
+  return say(
+    `${each} for every ${per ? `full ${per}` : 1} ${of === amountOf(d) ? 'spent' : `in “${basis}”`}`,
+    `${name}${basis}每${per ? `满 ${per}` : ' 1'}${/amount|paid/.test(of) ? ' 元' : ' '}得 ${n} ${gift}`,
+  );
+}
+
 export function ruleWords(d: Draft, event: string, rule: Rule): string {
-  const gain = `${rule.rate ?? rule.gives ?? '?'} ${say('to ', '')}${traitName(d, rule.counter)}`;
-  const [name, of, per] = [fieldName(event), pathName(`${event}.${rule.of}`), rule.per ?? 1];
   return joined([
-    listed(rule.level?.map((level) => levelName(d, level))),
+    rule.level && say('For ', '') + listed(rule.level.map((level) => levelName(d, level))),
     rule.days && say(`On day ${listed(rule.days)} of a month`, `每月 ${listed(rule.days)} 日`),
     listed(rule.weekdays?.map(weekdayName)),
     rule.birthday && textOf(w, rule.birthday.in),
@@ -99,12 +121,7 @@ export function ruleWords(d: Draft, event: string, rule: Rule): string {
     rule.first && w.first,
     ...testWords(rule.if, memberSubjects(d)),
     ...testWords(rule.where, eventSubjects(d, event, rule.of)),
-    rule.of
-      ? say(
-          `${name} adds ${gain} for each ${rule.per ? 'full ' : ''}${per} of ${of}`,
-          `${name}${of}每${rule.per ? '满' : ''} ${per}${/amount|paid/.test(rule.of) ? ' 元' : ' '}得 ${gain}`,
-        )
-      : say(`Each ${name} adds ${gain}`, `每笔${name}得 ${gain}`),
+    gainWords(d, event, rule),
   ]);
 }
 

@@ -28,9 +28,9 @@ export function testsOf(text = '', subjects: Subjects): Test[] | undefined {
   return !text.replace(TEST, '') && tests.every(({ field, sign }) => subjects[field] && sign) ? tests : undefined;
 }
 
-/** A test without a value is written as `?`. */
+/** A test without a value is written as `?`. Single quotes stay readable in the schema's text. */
 export function textOfTest({ field, sign, values }: Test): string {
-  const list = values.map((value) => (value.includes('"') ? `'${value}'` : `"${value}"`)).join(', ');
+  const list = values.map((value) => (value.includes("'") ? `"${value}"` : `'${value}'`)).join(', ');
   if (!list) return '?';
   if (field === 'tag') return `${sign === 'in' ? '' : 'not '}tag(${list})`;
   return `${field} ${sign} ${sign.endsWith('in') ? `(${list})` : values.join()}`;
