@@ -13,7 +13,7 @@ import released
 from browser import ConsoleTest
 from described import Described
 from harness import ALL_RIGHTS, KEY, PATIENT, ClusterTest, SharedClusterTest
-from marks import long_form, unsanitized
+from marks import long_form, promise, unsanitized
 from test_activity import zone_at_noon
 from test_restore import ArchiveCase
 
@@ -77,6 +77,7 @@ def stock(c, coupon):
                 if s["name"] == coupon)
 
 
+@promise("programme")
 class CouponsTest(SharedClusterTest):
     """Each test has its own members, and its own stock."""
 

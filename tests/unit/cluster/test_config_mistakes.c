@@ -541,9 +541,10 @@ static void test_config_reports_the_first_mistake_in_file_order(void **state)
                    "t.yml:5:17: unknown key 'lisen', expected one of id, listen, metrics, bind, "
                    "memory_mb, weight, zone");
     /* The consequence of a later error is not reported: there is no trait to level by. */
-    expect_mistake(bytes_of_str("levels: {by: growth, steps: {a: 1}}\ntraits: [7]\n"),
-                   "t.yml:2:10: expected a mapping, found '7'; its keys are name, type, merge, "
-                   "sources, min, expires, ledger, pending_days, birthday, search, pending_from");
+    expect_mistake(
+        bytes_of_str("levels: {by: growth, steps: {a: 1}}\ntraits: [7]\n"),
+        "t.yml:2:10: expected a mapping, found '7'; its keys are name, type, merge, "
+        "sources, min, expires, ledger, pending_days, birthday, search, pending_from, coupon");
 }
 
 static void test_config_names_the_keys_that_are_missing(void **state)

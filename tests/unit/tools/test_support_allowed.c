@@ -197,11 +197,13 @@ static bool is_shown_somewhere(const char *key)
                                             {"identities: [{", "}]"},
                                             {"identities: [{hash: {", "}}]"},
                                             {"traits: [{", "}]"},
+                                            {"traits: [{coupon: {", "}}]"},
                                             {"tags: {", "}"},
                                             {"events: {order: {", "}}"},
                                             {"events: {order: {earn: [{", "}]}}"},
                                             {"events: {order: {earn: [{birthday: {", "}}]}}"},
-                                            {"levels: {", "}"}};
+                                            {"levels: {", "}"},
+                                            {"levels: {given: {", "}}"}};
     struct buf out = {0};
     for (size_t i = 0; i < sizeof PLACES / sizeof *PLACES; i++) {
         char text[160];
@@ -240,11 +242,12 @@ static void test_each_key_of_the_cluster_file_is_shown_or_withheld(void **state)
     static const char OTHERS[] =
         /* withheld */
         " anonymous block ca_file key_check key_sha256 mapping mask own_message_ids rates recipe "
-        "secret_file segment steps token_secret_file url watch write gives key_default level where "
-        "brokers options_file rejects snapshots tables topic scope assign daily "
+        "secret_file segment steps token_secret_file url watch write gives key_default where "
+        "brokers options_file rejects snapshots tables topic scope assign daily if paid price "
+        "value "
         /* mappings, whose own keys are judged */
         "events expires gateways hash identities levels limits lines nodes routers tags tls "
-        "traits webhooks consents earn cap feeds webhook_targets "
+        "traits webhooks consents earn cap feeds webhook_targets coupon given inherit "
         /* only in the directory */
         "new_secret origin restart version "
         /* in a mapping that is shown whole */
