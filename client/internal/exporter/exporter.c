@@ -29,7 +29,8 @@
 
 enum {
     PAGE_MEMBERS = 1000,
-    WALKS_MAX = 128,
+    WALKS_MAX = 1536,
+    CALLS_MAX = WALKS_MAX / 2, /* a report adds up one half while the shards read the other */
     HISTORY_WALKS = 64,
     LISTINGS_MAX = 8,
     FIRST_ITEMS = 100, /* of the page that is read ahead */
@@ -122,6 +123,8 @@ static void clear(struct request_slot *s)
     s->result = NULL;
 }
 
+static void begin_walks(struct exporter *x, struct buf *out);
+
 /* A member that was erased meanwhile has no events. */
 static void on_result(void *ctx, const struct oneid_result *r)
 {
@@ -138,6 +141,8 @@ static void on_result(void *ctx, const struct oneid_result *r)
         clear(s);
     else if (code != ONEID_OK && (code != ONEID_ERR_NOT_FOUND || s == &x->listing))
         fail(x, code, oneid_result_text(r));
+    if (x->o.by && x->listing.result && !has_failed(x)) /* the client sends these before the step */
+        begin_walks(x, NULL);
     if (x->o.on_answer)
         x->o.on_answer(x->o.ctx);
 }
@@ -248,7 +253,8 @@ static void begin_walks(struct exporter *x, struct buf *out)
     if (rechecks && !*oneid_result_cursor(r) && x->next_member == x->n_members)
         take_unlisted(x);
     size_t most = x->o.by ? WALKS_MAX : HISTORY_WALKS;
-    while (x->n_walks < most && x->next_member < x->n_members && !has_failed(x)) {
+    while (x->n_walks < most && x->open < CALLS_MAX && x->next_member < x->n_members &&
+           !has_failed(x)) {
         struct walk *w = &x->walks[(x->oldest + x->n_walks++) % WALKS_MAX];
         w->member = x->members[x->next_member++];
         x->progress.people += !rechecks;

@@ -12,6 +12,7 @@
 #include <oneid/v1/statement.pb-c.h>
 #include <proto/generated.h>
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -251,7 +252,7 @@ static enum error_code store(const struct statements *s, uint64_t at, const void
     return n == (ssize_t)len ? ERR_OK : scratch_error(n < 0 ? errno : ENOSPC, err);
 }
 
-/* Fills `head` if `*at` is an offset. */
+/* Fills `head` if `*at` is an offset. It may be NULL. */
 static enum error_code find_saved(struct statements *s, uint64_t person, uint64_t *at,
                                   struct saved_head *head, struct error *err)
 {
@@ -259,7 +260,7 @@ static enum error_code find_saved(struct statements *s, uint64_t person, uint64_
     size_t n;
     enum error_code rc = written_find(s->written, hash_u64(person), found, &n, err);
     *at = found[0];
-    return rc == ERR_OK && *at < ABSORBED ? load(s, *at, head, sizeof *head, err) : rc;
+    return rc == ERR_OK && head && *at < ABSORBED ? load(s, *at, head, sizeof *head, err) : rc;
 }
 
 /* Reverses the person's saved rows, if there are any, and notes their new place. */
@@ -362,11 +363,10 @@ enum error_code statements_take(struct statements *s, const struct statements_pe
 
 enum error_code statements_mark_listed(struct statements *s, uint64_t member, struct error *err)
 {
-    struct saved_head head = {0};
-    uint64_t at;
-    enum error_code rc = find_saved(s, member, &at, &head, err);
-    head.is_listed = true;
-    return rc == ERR_OK && at < ABSORBED ? store(s, at, &head, sizeof head, err) : rc;
+    static_assert(offsetof(struct saved_head, is_listed) == 0, "the mark begins a head");
+    uint64_t at, is_listed = true;
+    enum error_code rc = find_saved(s, member, &at, NULL, err);
+    return rc == ERR_OK && at < ABSORBED ? store(s, at, &is_listed, sizeof is_listed, err) : rc;
 }
 
 enum error_code statements_next_unlisted(struct statements *s, uint64_t *people, size_t most,

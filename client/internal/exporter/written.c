@@ -23,7 +23,8 @@ struct written {
     uint32_t *directory; /* the bucket for each value of the lowest `depth` bits */
     unsigned depth;
     uint32_t n_buckets;
-    uint32_t at; /* the number of `bucket`, whose page in the file may be older */
+    uint32_t at;     /* the number of `bucket` */
+    bool is_changed; /* its page in the file is older */
     struct bucket bucket;
 };
 
@@ -62,9 +63,10 @@ static enum error_code visit(struct written *w, uint64_t print, struct error *er
     uint32_t at = w->directory[print & ((UINT64_C(1) << w->depth) - 1)];
     if (at == w->at)
         return ERR_OK;
-    if (store(w, w->at, &w->bucket, err) != ERR_OK)
+    if (w->is_changed && store(w, w->at, &w->bucket, err) != ERR_OK)
         return err->code;
     w->at = at;
+    w->is_changed = false;
     ssize_t n = pread(w->fd, &w->bucket, sizeof w->bucket, (off_t)(at * sizeof w->bucket));
     if (n == (ssize_t)sizeof w->bucket && w->bucket.n <= BUCKET_ENTRIES &&
         w->bucket.depth <= w->depth)
@@ -96,6 +98,7 @@ static enum error_code split(struct written *w, struct error *err)
     for (uint64_t i = (low->entries[0].print & (bit - 1)) | bit; !(i >> w->depth); i += 2 * bit)
         w->directory[i] = w->n_buckets;
     low->n = 0;
+    w->is_changed = true;
     for (size_t i = 0; i < BUCKET_ENTRIES; i++) {
         struct bucket *to = low->entries[i].print & bit ? &high : low;
         to->entries[to->n++] = low->entries[i];
@@ -135,5 +138,6 @@ enum error_code written_put(struct written *w, uint64_t print, size_t i, uint64_
     b->n += k == b->n;
     b->entries[k].print = print;
     b->entries[k].member = member;
+    w->is_changed = true;
     return ERR_OK;
 }

@@ -182,10 +182,11 @@ static struct lines read_lines(struct machine *m, struct profile *p, name_id cou
     overflow_fetch_ids(m, &p->rec);
     uint64_t all_rows = count_rows(m, &p->rec);
     /* At one time, records earn first and spend last. */
-    records_statement(m, p, counter, false, add_line, &l);
+    bool may_spend = records_statement(m, p, counter, false, add_line, &l);
     for (size_t i = 0; i < p->rec.n_ids; i++)
         add_ledger(m, p->rec.ids[i].handle, all_rows, &l);
-    records_statement(m, p, counter, true, add_line, &l);
+    if (may_spend)
+        (void)records_statement(m, p, counter, true, add_line, &l);
     for (size_t i = 0; i < s->n_traits; i++) {
         if (s->traits[i].expires.months)
             add_expiries(m, p->view, s->traits[i].id, &l);

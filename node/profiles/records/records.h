@@ -91,8 +91,8 @@ const char *records_finding(struct machine *m, const struct record *r, struct re
 
 typedef void (*records_entry_cb)(void *ctx, name_id counter, const struct statement_entry *e);
 /* The newest records' earnings, or spends, for `counter`, or with 0 for all counters with a ledger.
- * Texts live as long as the command. */
-void records_statement(struct machine *m, const struct profile *p, name_id counter, bool of_spends,
+ * Texts live as long as the command. False: a call for the spends would find none. */
+bool records_statement(struct machine *m, const struct profile *p, name_id counter, bool of_spends,
                        records_entry_cb cb, void *ctx);
 
 #endif

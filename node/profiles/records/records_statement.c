@@ -187,7 +187,7 @@ static void tell_sheet(struct telling *t, const struct sheet *sheet)
     t->standing = NULL;
 }
 
-void records_statement(struct machine *m, const struct profile *p, name_id counter, bool of_spends,
+bool records_statement(struct machine *m, const struct profile *p, name_id counter, bool of_spends,
                        records_entry_cb cb, void *ctx)
 {
     struct telling t = {
@@ -196,14 +196,18 @@ void records_statement(struct machine *m, const struct profile *p, name_id count
     struct sheet_head h;
     struct sheet s;
     size_t bytes = 0;
+    bool any_spends = false;
     if (!p->rec.book || !book_open(m, p->rec.book, &b))
-        return;
+        return false;
     struct book_walk w = book_older_than(&b, NULL);
     while (bytes < BYTES_READ_MAX && t.n_entries < STATEMENT_ENTRIES_MAX && book_next(&w, &h)) {
         if (h.kind == SHEET_PLAIN || h.kind == SHEET_RETIRED || !book_read(&b, &h, &s))
             continue;
         bytes += h.all.len;
-        if (!of_spends || has_spend(&s))
+        bool spends = has_spend(&s);
+        any_spends |= spends;
+        if (!of_spends || spends)
             tell_sheet(&t, &s);
     }
+    return any_spends || t.n_entries >= STATEMENT_ENTRIES_MAX;
 }
