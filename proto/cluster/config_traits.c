@@ -127,7 +127,7 @@ static void check_merge(struct config_node n, const struct schema_trait *t)
 static struct schema_expiry read_expiry(struct config_node n, struct schema *s)
 {
     /* @keys traits[].expires
-     * @key months: Points are valid this long from the event's `ts`.
+     * @key months (required without `days`): Points are valid this long from the event's `ts`.
      * @key at (`day`): They then last until the end of the `day`, `month_end` or `year_end`.
      * @key days: Replaces `months` and `at`: 1 to {EXPIRY_MONTHS_MAX} days, with the event's day.
      */
@@ -146,7 +146,7 @@ static struct schema_expiry read_expiry(struct config_node n, struct schema *s)
     if ((config_exists(days) || !config_exists(config_get(n, "months"))) && config_doc_ok(n.doc))
         config_fail(
             n, CODED(schema_expiry_unit, "expected the key 'months', or the key 'days' alone"));
-    e.months = (uint32_t)config_int(config_get(n, "months"), 1, EXPIRY_MONTHS_MAX, 1);
+    e.months = (uint32_t)config_int(config_get(n, "months"), 1, EXPIRY_MONTHS_MAX, 0);
     e.at = (enum expiry_at)config_choice(config_get(n, "at"), ENDS, sizeof ENDS / sizeof *ENDS,
                                          EXPIRY_DAY);
     return e;

@@ -96,7 +96,8 @@ def view_of(answer):
             "bonus": counters.get("bonus", 0), "revenue": measures[REVENUE] or 0, "lines": measures[LINES],
             "consents": measures["consent(marketing.sms)"], "guide": answer.get("traits", {}).get("guide"),
             "paid": measures[PAID] or 0, "entries": measures[ENTRIES] or 0,
-            "level": answer.get("level") or "none", "stars": counters.get("stars", 0) + (measures["pending(stars)"] or 0),
+            "level": answer.get("level") or "none",
+            "stars": counters.get("stars", 0) + (measures["pending(stars)"] or 0),
             "commission": measures[COMMISSION] or 0, "coupons": counters.get("off20", 0),
             "steps": outcomes(answer["history"]["step"])}
 

@@ -81,7 +81,7 @@ def console(ctx: Context, args: argparse.Namespace) -> None:
         page.settle()
         ctx.rows.add("first load", "KB", sum(page.script(FILES)) / 1000)
         page.open("audiences", "new")
-        page.find("[contenteditable=true]")
+        page.find(".editor textarea")
         ctx.rows.add("first load, with the editor", "KB", sum(page.script(FILES)) / 1000)
         ctx.quiet()
         rounds = [sorted(keystrokes(system, page)) for _ in range(ctx.size.rounds + 1)][1:]

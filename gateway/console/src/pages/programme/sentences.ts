@@ -24,7 +24,7 @@ export const w = texts({
   earned: ['Wait from the day when the order earns', '从订单满足规则（如确认收货）时起算'],
   months: ['Valid for (months)', '有效期（月）'],
   days: ['Valid for (days)', '有效期（天）'],
-  pending: ['Pending days', '冻结天数'],
+  pending: ['Pending days', '待生效天数'],
   value: ['Value', '面值'],
   price: ['Price in points', '兑换所需积分'],
   stock: ['Stock', '兑换库存'],
