@@ -24,7 +24,6 @@ NEEDS_OWN_CLUSTER = "recipes/levels.md"  # it changes the levels that other reci
 DEMO = [sys.executable, str(ROOT / "tools/demo")]
 LANGUAGE = ["concepts.md",
             *(f"reference/{name}.md" for name in ("segment-language", "measures", "computed-traits", "reports"))]
-CHANGE_THE_RULE = ("recipes/move-a-programme.md", "recipes/points.md")  # each expects the shipped earning rule
 REFERENCE = [f"reference/{name}.md" for name in ("orders", "points", "sidebar", "updates", "watch", "people", "events")]
 
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```\n", re.M | re.S)
@@ -88,11 +87,7 @@ class ExamplesTest(PageTest):
         self.assertGreaterEqual(len(names), 12)
         for name in (name for name in names if name not in (NEEDS_POSTGRESQL, NEEDS_MAVEN, NEEDS_OWN_CLUSTER)):
             with self.subTest(name):
-                before = (self.top / "cluster.yml").read_bytes()
                 self.follow_recipe(self.page(name, years_later), self.top)
-                if name in CHANGE_THE_RULE:
-                    (self.top / "cluster.yml").write_bytes(before)
-                    self.shell("oneidctl schema apply --yes\n")
                 self.assert_nothing_crashed()
         self.assertNotRegex(self.shell("oneidctl ignored\n")[0], "doubt: |refused request: ", "check would warn")
 

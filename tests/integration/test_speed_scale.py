@@ -12,6 +12,7 @@ from pathlib import Path
 from harness import ALL_RIGHTS, BIN, KEY, WAIT_S, Cluster
 from marks import optimised
 from pages import ROOT, STEP, PageTest, read, with_free_ports
+from test_doc_examples import with_recent_dates
 
 
 @optimised
@@ -76,7 +77,7 @@ class FirstImportTest(PageTest):
         self.assertGreater(self.ask("stats")["events"], 400)
         self.assertGreater(self.ask("count 'consent(marketing.sms)'")["count"], 0)
         for name in ("points", "opt-out", "levels"):
-            self.follow(read("recipes/README.md") + read(f"recipes/{name}.md"), self.top)
+            self.follow(read("recipes/README.md") + with_recent_dates(read(f"recipes/{name}.md"), 0), self.top)
         self.shell("oneidctl segment drop loyal\n")  # it loads again, but into a cluster that has people
         self.assertEqual(self.quickstart(STOP_AT="--persons").returncode, 130)
         self.assertEqual([t["replicas_after"] for t in self.ask("node tasks")["tasks"]], [1, 3])
