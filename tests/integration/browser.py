@@ -1,5 +1,6 @@
 """Real Chromium on the console of a real cluster. It finds things as a person does: by their visible words."""
 import os
+import pathlib
 import shutil
 import tempfile
 import time
@@ -57,6 +58,18 @@ for (const type of ['mousedown', 'mouseup', 'click']) addEventListener(type, (ev
 """
 # True if the click has missed. A click that has loaded a new document leaves no aim.
 END_AIM = "const missed = window.oneidAim?.signal.aborted === false; window.oneidAim?.abort(); return missed"
+AXE = pathlib.Path(__file__).resolve().parents[2] / "build/sdks/node_modules/axe-core/axe.min.js"
+# WCAG 2.2 at the levels A and AA, with axe-core's best practices and experimental rules. Colours must have settled.
+VIOLATIONS = """
+const [done] = arguments;
+const runOnly = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice', 'experimental'];
+const still = new CSSStyleSheet();
+still.replaceSync('* { transition: none !important; animation: none !important }');
+document.adoptedStyleSheets = [...document.adoptedStyleSheets, still];
+axe.run(document, {runOnly, preload: false, resultTypes: ['violations']}).then(
+    ({violations}) => violations.flatMap(({id, nodes}) => nodes.map((n) => `${id}: ${n.html} ${n.failureSummary}`)),
+    (error) => [String(error)]).then(done);
+"""
 COMPLETION = ".editor [role=option]"
 CLICKABLE = "button, a, summary, [role=option], [role=button], [type=checkbox], [type=radio]"
 FILLABLE = "input, textarea"
@@ -202,6 +215,15 @@ class Browser:
         self.driver.execute_async_script("setTimeout(arguments[0], 300)")  # bars grow for 200 ms
         self.driver.save_screenshot(path)
         self.resize(size)
+
+    def check_access(self):
+        """Fails if axe-core finds a fault of accessibility in what the page shows now."""
+        self.settle()
+        if not self.script("return 'axe' in window"):
+            self.script(AXE.read_text())
+        self.driver.set_script_timeout(WAIT_S)
+        found = self.driver.execute_async_script(VIOLATIONS)
+        assert not found, "\n".join([self.driver.current_url, *found])
 
     def faults(self):
         """Errors of scripts and breaches of the content security policy, since the last call."""
