@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { textOf, texts } from '../../core/texts';
 import { CALENDAR, type ValueType } from '../../editor/names';
+import { operatorName, periods } from '../../editor/phrases';
 import { type Comparison, isList, isRange, type Operator } from './form';
 import { choiceName, type Choices, fixedOf, ManyPicker, Picker } from './Picker';
 
@@ -23,48 +24,7 @@ const t = texts({
   dates: ['between dates', '指定日期范围'],
   any: ['at any time', '不限时间'],
   kept: [(n: number) => `in all ${n} kept days`, (n: number) => `保留的 ${n} 天内`],
-  today: ['today', '今天'],
-  yesterday: ['yesterday', '昨天'],
-  this_week: ['this week', '本周'],
-  last_week: ['last week', '上周'],
-  this_month: ['this month', '本月'],
-  last_month: ['last month', '上月'],
-  this_quarter: ['this quarter', '本季度'],
-  last_quarter: ['last quarter', '上季度'],
-  this_year: ['this year', '今年'],
-  last_year: ['last year', '去年'],
-  ever: ['ever', '历史累计'],
 });
-
-const plain = texts({
-  '=': ['is', '等于'],
-  '!=': ['is not', '不等于'],
-  '>=': ['is at least', '不低于'],
-  '>': ['is above', '高于'],
-  '<=': ['is at most', '不高于'],
-  '<': ['is below', '低于'],
-  in: ['is one of', '是其中之一'],
-  'not in': ['is none of', '不是其中任一'],
-  between: ['is between', '介于'],
-  'not between': ['is not between', '不介于'],
-  exists: ['has a value', '有值'],
-  holds: ['is true', '成立'],
-});
-
-const WORDINGS: Partial<Record<ValueType, Partial<Record<Operator, string>>>> = {
-  set: texts({
-    '=': ['contains', '包含'],
-    '!=': ['lacks', '不包含'],
-    in: ['contains any of', '包含任一'],
-    'not in': ['contains none of', '均不包含'],
-  }),
-  date: texts({
-    '>': ['is after', '晚于'],
-    '>=': ['is on or after', '不早于'],
-    '<': ['is before', '早于'],
-    '<=': ['is on or before', '不晚于'],
-  }),
-};
 
 interface Input<T> {
   label: string;
@@ -117,7 +77,7 @@ function DayInput({ label, value, onChange }: Input<string>): JSX.Element {
       <Select
         label={t.kindOfDay}
         value={kind}
-        options={(['ago', 'date', 'today', 'yesterday'] as const).map((other) => [other, t[other]])}
+        options={(['ago', 'date', 'today', 'yesterday'] as const).map((other) => [other, { ...t, ...periods }[other]])}
         onChange={(other) => onChange(starts[other])}
       />
     </>
@@ -152,7 +112,7 @@ export function ComparisonInput({ type, operators, choices, value, onChange }: C
       <Select
         label={t.comparison}
         value={op}
-        options={operators.map((other) => [other, WORDINGS[type]?.[other] ?? plain[other]])}
+        options={operators.map((other) => [other, operatorName(other, type)])}
         onChange={(other) => onChange({ op: other, values: values.filter(Boolean) })}
       />
       {isList(op) ? (
@@ -180,7 +140,7 @@ export function WindowInput({ keepDays = 0, isEndless, value, onChange }: Window
   const [from = '', to = ''] = value.split('..');
   const calendar = Object.entries(CALENDAR).flatMap(([word, days]) => (days <= keepDays ? [word] : []));
   const kinds = ['recent', ...calendar, ...(keepDays ? ['dates'] : []), ...(isEndless ? [] : ['ever'])];
-  const options = kinds.map((other): [string, string] => [other, textOf(t, other)]);
+  const options = kinds.map((other): [string, string] => [other, textOf({ ...t, ...periods }, other)]);
   const starts: Record<string, string> = { recent: `${Math.min(30, keepDays || 30)}d`, dates: '..' };
   return (
     <>
