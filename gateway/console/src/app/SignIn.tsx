@@ -23,7 +23,7 @@ const t = texts({
   ],
   wecom: ['Sign in with WeCom', '企业微信登录'],
   wecomFailed: ['WeCom could not sign you in. Try again.', '企业微信登录未成功，请重试。'],
-  how: ['An operator makes accounts with', '账号由管理员创建：'],
+  how: ['For an account or a new password, ask your admin.', '开通账号或忘记密码，请联系管理员。'],
 });
 
 /** Why a sign-in, by password or by a proxy, has failed. */
@@ -81,9 +81,7 @@ export function SignIn({ previous }: { previous?: string }): JSX.Element {
         <Button submits kind="primary" busy={signIn.isBusy}>
           {t.signIn}
         </Button>
-        <p class="muted small">
-          {t.how} <code>oneidctl account add</code>
-        </p>
+        <p class="muted small">{t.how}</p>
       </form>
       <Switches />
     </main>

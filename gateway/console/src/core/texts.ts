@@ -34,5 +34,6 @@ export const common = texts({
   none: ['(none)', '（无）'],
   members: ['Members', '会员'],
   name: ['Name', '名称'],
+  actions: ['Actions', '操作'],
   more: ['Show more', '显示更多'],
 });

@@ -1,5 +1,5 @@
 /** Names and values as a reader sees them: the brand's label, or else the usual word, or else as they are stored. */
-import { ownLabel } from './labels';
+import { labels, ownLabel } from './labels';
 import { language } from './settings';
 import { textOf, texts } from './texts';
 
@@ -151,10 +151,25 @@ export const fieldName = (path: string): string =>
   ownLabel(path) ?? ownLabel(ofOrder(path)) ?? textOf(fields, path === 'task.name' ? 'kind' : lastOf(path));
 
 /** `path` is that of a trait or a field, or `level`, `tag` or `channel`, also in the plural. */
-export function valueName(path: string, value: string): string {
+function prefixesOf(path: string): [own: string, ofOrder: string, last: string] {
   const of = path.replace(/^(tag|channel)s$/, '$1').replace(/^given_level$/, 'level');
-  const own = ownLabel(`${of}.${value}`) ?? ownLabel(`${ofOrder(of)}.${value}`) ?? ownLabel(`${lastOf(of)}.${value}`);
-  return own ?? (isChinese() ? textOf({ ...VALUES[lastOf(of)] }, value) : value);
+  return [of, ofOrder(of), lastOf(of)];
+}
+
+export function valueName(path: string, value: string, tongue = language.value): string {
+  const prefixes = prefixesOf(path);
+  const own = prefixes.map((of) => labels.value[`${of}.${value}`]?.[tongue]).find(Boolean);
+  return own ?? (tongue === 'zh' ? textOf(VALUES[prefixes[2]] ?? {}, value) : value);
+}
+
+/** In both languages, without the value itself. */
+export const namesOfValue = (path: string, value: string): string[] =>
+  [valueName(path, value, 'zh'), valueName(path, value, 'en')].filter((name) => name !== value);
+
+export function labelledValues(path: string): string[] {
+  const under = (of: string): string[] =>
+    Object.keys(labels.value).flatMap((key) => (key.startsWith(`${of}.`) ? key.slice(of.length + 1) : []));
+  return [...new Set(prefixesOf(path).flatMap(under))];
 }
 
 /** For a menu beside an expression. Without a label, English keeps the schema's name, to match the expression. */

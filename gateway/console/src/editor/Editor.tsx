@@ -13,6 +13,7 @@ import './editor.css';
 import type { Names } from './names';
 import { tokensOf } from './tokens';
 import { UndoList, type Version } from './undo';
+import { withCodes } from './values';
 import { readNames } from './vocabulary';
 
 export interface EditorProps {
@@ -62,7 +63,8 @@ export function Editor({ label, kind, value, placeholder, onChange, error: refus
   const [list, setList] = useState<Completions & { active: number; left: number }>();
   // Pinyin in the making is no mistake.
   const [isComposing, setIsComposing] = useState(false);
-  const error = isComposing ? undefined : refusal;
+  const [doubt, setDoubt] = useState<{ value: string; error: Error }>();
+  const error = isComposing ? undefined : doubt?.value === value ? doubt.error : refusal;
 
   /** It also drops a list that is still being read. */
   const close = (): void => {
@@ -90,6 +92,12 @@ export function Editor({ label, kind, value, placeholder, onChange, error: refus
     const version = { text: list.before + picked + list.after, caret: list.before.length + picked.length };
     show(version);
     if (/[( ]$/.test(picked)) void open(version);
+  };
+  const leave = async (): Promise<void> => {
+    close();
+    const known = await names.current;
+    const text = known ? await withCodes(value, known) : value;
+    if (text !== value && area.current?.value === value) onChange(text);
   };
   const onTyped = (version: Version, opens: boolean): void => {
     undoList.add(version, true);
@@ -137,7 +145,7 @@ export function Editor({ label, kind, value, placeholder, onChange, error: refus
             aria-activedescendant={list && `${id}-${list.active}`}
             // Definitions change on other pages, so the names are read again at each focus.
             onFocus={() => void (names.current = readNames().catch(() => undefined))}
-            onBlur={close}
+            onBlur={() => void leave().catch((thrown: Error) => setDoubt({ value, error: thrown }))}
             onClick={close}
             onKeyDown={onKeyDown}
             onCompositionStart={() => setIsComposing(true)}

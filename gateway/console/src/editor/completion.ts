@@ -1,12 +1,14 @@
 /** The editor's list of completions. */
 import * as format from '../core/format';
 import { texts } from '../core/texts';
+import { namesOfValue, valueName } from '../core/words';
 import type { Option } from '../ui/Options';
 import type { Names } from './names';
 import { suggest, type Suggestion } from './suggest';
-import { quoted, tokensOf } from './tokens';
+import { pathOfKey, quoted, tokensOf } from './tokens';
 import type { Version } from './undo';
-import { matching, valuesOf } from './vocabulary';
+import { knownValues } from './values';
+import { matching } from './vocabulary';
 
 /** The chosen option goes between `before` and `after`. */
 export interface Completions {
@@ -33,8 +35,12 @@ async function optionsOf({ choice, typed }: Suggestion): Promise<Option[]> {
     const words = matching(choice, typed, (word) => word.label);
     return words.map(({ kind, label, text }) => ({ name: label, value: text, detail: kinds[kind] }));
   }
-  const values = matching(await valuesOf(choice), typed, ({ value }) => value);
-  return values.map(({ value, count = 0 }) => ({ name: value, value: quoted(value), detail: format.number(count) }));
+  const namesOf = (value: string): string[] => namesOfValue(pathOfKey(choice.by), value);
+  const values = matching(await knownValues(choice), typed, ({ value }) => [value, ...namesOf(value)].join('\n'));
+  return values.map(({ value, count = 0 }) => {
+    const name = valueName(pathOfKey(choice.by), value);
+    return { name: value, value: quoted(value), detail: (name === value ? '' : `${name} · `) + format.number(count) };
+  });
 }
 
 /** `isAsked`: by Ctrl-Space. */

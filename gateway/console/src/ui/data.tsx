@@ -2,6 +2,7 @@
 import { ArrowDown, ArrowUp } from 'lucide-preact';
 import { type ComponentChildren, type CSSProperties, Fragment, type JSX } from 'preact';
 import * as format from '../core/format';
+import { common } from '../core/texts';
 import type { Tone } from './states';
 
 export const Badge = (props: { tone?: Tone; children: ComponentChildren }): JSX.Element => (
@@ -50,7 +51,7 @@ export function Table<R>({ label, columns, rows, total }: TableProps<R>): JSX.El
                     {c.sort.order && (c.sort.order === 'ascending' ? <ArrowUp size={12} /> : <ArrowDown size={12} />)}
                   </button>
                 ) : (
-                  c.title
+                  c.title || <span class="unseen">{common.actions}</span>
                 )}
               </th>
             ))}

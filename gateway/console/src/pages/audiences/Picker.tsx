@@ -5,9 +5,10 @@ import { useId, useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { texts } from '../../core/texts';
-import { valueName } from '../../core/words';
+import { namesOfValue, valueName } from '../../core/words';
 import type { Listing } from '../../editor/names';
 import { pathOfKey } from '../../editor/tokens';
+import { distinctName, meaningOf, withLabelled } from '../../editor/values';
 import { matching, type Value, valuesOf } from '../../editor/vocabulary';
 import { Options } from '../../ui/Options';
 
@@ -33,35 +34,27 @@ interface PickerProps {
   onPick?: (value: string) => void;
   without?: string[];
   placeholder?: string;
+  required?: boolean;
 }
 
-export function Picker({ label, choices, value, onInput, onPick, without, placeholder }: PickerProps): JSX.Element {
+export function Picker(props: PickerProps): JSX.Element {
+  const { label, choices, value, onInput, onPick, without, placeholder, required } = props;
   const id = useId();
   /** null: the list is closed. It opens with all values, and narrows with typing. */
   const [typed, setTyped] = useState<string | null>(null);
   const [active, setActive] = useState(-1);
   const listing = typed !== null && !Array.isArray(choices) && !choices?.values ? choices : undefined;
   const listed = useLoad(listing ? () => valuesOf(listing) : null, [listing?.by]);
-  const all: Value[] = fixedOf(choices)?.map((choice) => ({ value: choice })) ?? listed.data ?? [];
-  const named = (name: string): Value[] => all.filter((v) => choiceName(choices, v.value) === name);
-  /** Values that read alike, such as female and 女, must be told apart. */
-  const nameOf = (choice: string): string => {
-    const name = choiceName(choices, choice);
-    return name !== choice && named(name).length > 1 ? `${name} (${choice})` : name;
-  };
-  /** A typed label stands for its value, unless two values have it. */
-  const [only, second] = all.some((v) => v.value === value) ? [] : named(value);
-  const meant = only && !second ? only.value : value;
-  const shown =
-    typed === null
-      ? []
-      : matching(
-          all.filter((v) => !without?.includes(v.value)),
-          typed,
-          (v) => `${choiceName(choices, v.value)}\n${v.value}`,
-        );
+  const fixed = fixedOf(choices)?.map((choice) => ({ value: choice })) ?? [];
+  const all: Value[] = listing ? withLabelled(listing, listed.data ?? []) : fixed;
+  const path = !choices || Array.isArray(choices) ? '' : pathOfKey(choices.by);
+  const codes = all.map((v) => v.value);
+  /** With a doubt, the list stays open and the form cannot be sent. */
+  const { code: meant, doubt } = typed === null ? { code: value } : meaningOf(path, value, codes);
+  const offered = typed === null ? [] : all.filter((v) => !without?.includes(v.value));
+  const shown = matching(offered, typed?.trim() ?? '', (v) => [...namesOfValue(path, v.value), v.value].join('\n'));
   const options = shown.map(({ value: choice, count }) => ({
-    name: nameOf(choice),
+    name: distinctName(path, choice, codes),
     value: choice,
     detail: count === undefined ? undefined : format.number(count),
   }));
@@ -71,6 +64,7 @@ export function Picker({ label, choices, value, onInput, onPick, without, placeh
     setActive(-1);
   };
   const pick = (picked: string): void => {
+    if (doubt && picked === meant) return;
     open(null);
     if (picked) (onPick ?? onInput)(picked);
   };
@@ -80,14 +74,16 @@ export function Picker({ label, choices, value, onInput, onPick, without, placeh
     if (step && typed === null) open('');
     else if (step) setActive(Math.max(0, Math.min(shown.length - 1, active + step)));
     else if (event.key === 'Enter' && typed !== null) pick(shown[active]?.value ?? meant);
-    else if (event.key === 'Escape' && shown.length > 0) open(null);
+    else if (event.key === 'Escape' && shown.length > 0 && !doubt) open(null);
     else return;
     event.preventDefault();
   };
   return (
     <span class="audiences-picker">
       <input
+        ref={(input) => input?.setCustomValidity(doubt ?? '')}
         role="combobox"
+        required={required}
         aria-label={label}
         aria-autocomplete="list"
         aria-expanded={shown.length > 0}
@@ -97,13 +93,14 @@ export function Picker({ label, choices, value, onInput, onPick, without, placeh
         placeholder={placeholder ?? (choices && t.choose)}
         value={typed ? value : choiceName(choices, value)}
         onClick={() => open(typed ?? '')}
-        onBlur={() => (onPick || meant !== value ? pick(meant) : open(null))}
+        onBlur={() => (onPick || doubt || meant !== value ? pick(meant) : open(null))}
         onKeyDown={onKeyDown}
         onInput={({ currentTarget }) => {
           open(currentTarget.value);
           onInput(currentTarget.value);
         }}
       />
+      {doubt && <span class="editor-error" role="alert">{doubt}</span>}
       {(shown.length > 0 || listed.isLoading) && (
         <Options id={id} label={label} options={options} active={active} isLoading={listed.isLoading} onPick={pick} />
       )}

@@ -48,7 +48,7 @@ function Form({ entry, schema, onClose }: CallerProps<AccountEntry>): JSX.Elemen
   const name = draft.name.toLowerCase();
   const change = async (): Promise<void> => {
     const password = draft.password === 'keep' ? undefined : draft.password === 'make';
-    const body = { ...termsOf(terms, draft.role), version: entry?.version, role: draft.role, password };
+    const body = { ...(await termsOf(terms, schema, draft.role)), version: entry?.version, role: draft.role, password };
     finish((await call<AccessChange>('PUT', pathOf('accounts', name), body)).password);
   };
   if (secret) {

@@ -78,7 +78,7 @@ function Form({ entry, schema, onClose }: CallerProps<SourceEntry>): JSX.Element
   const [key, finish] = useSecret(onClose);
   const change = async (): Promise<void> => {
     const body: SourceForm = {
-      ...termsOf(terms),
+      ...(await termsOf(terms, schema)),
       version: entry?.version,
       rights: draft.rights,
       rate: Number(draft.rate) || undefined,

@@ -5,17 +5,14 @@ import { useState } from 'preact/hooks';
 import type { Schema } from '../../core/schema';
 import { textOf, texts } from '../../core/texts';
 import { consentName, menuName, menuNamespace } from '../../core/words';
-import { Check, type Choices, Entry } from '../../ui/fields';
+import { quoted } from '../../editor/tokens';
+import { Check, type Choices } from '../../ui/fields';
 import { eventsOf } from './declared';
-import { Adder, type Bind, choicesOf, namesOf, Pairs } from './inputs';
+import { Adder, type Bind, choicesOf, enumsAmong, namesOf, Pairs } from './inputs';
+import { Matches, Scope, scopeOf } from './Scope';
 import { words } from './words';
 
 const t = texts({
-  scope: ['Only these customers', '数据范围'],
-  scopeHint: [
-    'Such as guide = g021, or store in (s01, s02). Empty: everybody.',
-    '例如 guide = g021 或 store in (s01, s02)。留空表示全部客户。',
-  ],
   assign: ['Traits of enrolled customers', '新客归属'],
   assignHint: ['They must put the customer into the scope.', '录入会员时自动写入，须符合数据范围。'],
   daily: ['Daily allowances', '每日额度'],
@@ -62,9 +59,9 @@ export const draftOf = (terms: Terms = {}): Draft => ({
   budget: mapped(terms.budget ?? {}, String),
 });
 
-export const termsOf = (draft: Draft, role?: string): Terms => ({
+export const termsOf = async (draft: Draft, schema: Schema, role?: string): Promise<Terms> => ({
   ...Object.fromEntries(LISTS.map((list) => [list, draft[list] === undefined ? undefined : namesOf(draft[list])])),
-  scope: draft.scope.trim() || undefined,
+  scope: (await scopeOf(draft.scope, schema)) || undefined,
   assign: unlessEmpty(draft.assign),
   daily: unlessEmpty(mapped(draft.daily, Number)),
   budget: role === 'marketer' ? unlessEmpty(mapped(draft.budget, Number)) : undefined,
@@ -129,14 +126,25 @@ export function TermsInputs({ schema, bind, role }: Props & { role?: string }): 
   const [hadLists] = useState(LISTS.some((list) => bind(list).value !== undefined));
   const traits = (...types: string[]): Choices => choicesOf(schema.traits.filter(({ type }) => types.includes(type)));
   const limited = [...traits('counter'), ...Object.entries(allowances)];
+  const assign = { ...bind('assign'), choices: traits('enum', 'string'), listingOf: enumsAmong(schema.traits) };
+  const assigned = Object.entries(assign.value).filter(([, value]) => value);
+  /** A guide's new customers must fall into the scope. */
+  const follow = (trait: string, values: string[]): void => {
+    if (role !== 'guide' || !schema.traits.some(({ name, latest }) => name === trait && latest)) return;
+    const { [trait]: old = '', ...others } = assign.value;
+    if (!values.includes(old)) assign.onChange(values[0] ? { ...others, [trait]: values[0] } : others);
+  };
   return (
     <>
       {role === 'marketer' && (
         <Pairs label={t.budget} hint={t.budgetHint} type="number" choices={traits('counter')} {...bind('budget')} />
       )}
-      <Entry label={t.scope} hint={t.scopeHint} required={role === 'guide'} {...bind('scope')} />
+      <Scope schema={schema} onPick={follow} required={role === 'guide'} {...bind('scope')} />
       <div class="settings-grid">
-        <Pairs label={t.assign} hint={t.assignHint} choices={traits('enum', 'string')} {...bind('assign')} />
+        <div class="field">
+          <Pairs label={t.assign} hint={t.assignHint} {...assign} />
+          <Matches text={assigned.map((pair) => pair.map(quoted).join(' = ')).join(' and ')} schema={schema} />
+        </div>
         <Pairs label={t.daily} hint={t.dailyHint} type="number" choices={limited} {...bind('daily')} />
       </div>
       <details class="settings-more" open={hadLists}>

@@ -12,7 +12,7 @@ import { Choice, type Choices } from '../../ui/fields';
 import { Failure, Notice } from '../../ui/states';
 import { plain } from '../data/wording';
 import { eventsOf } from './declared';
-import { choicesOf, Pairs, useDraft } from './inputs';
+import { choicesOf, enumsAmong, Pairs, useDraft } from './inputs';
 import { words } from './words';
 
 const t = texts({
@@ -77,6 +77,7 @@ export function TestEvent({ title, source, secret, schema, onClose, children }: 
     bind('fields').onChange({});
   };
   const ownFields = choicesOf(event?.fields ?? [], (field) => fieldName(`${name}.${field}`));
+  const listingOf = enumsAmong(event?.fields ?? [], `${name}.`);
   const names: Choices = [['', common.none], ...choicesOf(events)];
   const settable = schema.traits.filter(({ type }) => type !== 'counter');
   return (
@@ -88,10 +89,10 @@ export function TestEvent({ title, source, secret, schema, onClose, children }: 
       </div>
       <div class="settings-grid">
         <Pairs label={words.identity} choices={choicesOf(schema.identities, menuNamespace)} {...bind('ids')} />
-        <Pairs label={words.trait} choices={choicesOf(settable)} {...bind('traits')} />
+        <Pairs label={words.trait} choices={choicesOf(settable)} listingOf={enumsAmong(settable)} {...bind('traits')} />
         <div class="stack tight">
           <Choice label={words.event} choices={names} value={name} onChange={choose} />
-          {event && <Pairs label={words.fields} choices={ownFields} {...bind('fields')} />}
+          {event && <Pairs label={words.fields} choices={ownFields} listingOf={listingOf} {...bind('fields')} />}
         </div>
       </div>
       <pre class="settings-code">{`POST ${URL_OF_EVENTS}\nAuthorization: Bearer …\n\n${body}`}</pre>

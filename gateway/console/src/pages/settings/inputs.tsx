@@ -4,8 +4,10 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { texts } from '../../core/texts';
 import { menuName } from '../../core/words';
+import type { Listing } from '../../editor/names';
 import { Button } from '../../ui/controls';
 import { type Choices, Entry } from '../../ui/fields';
+import { Picker } from '../audiences/Picker';
 import { words } from './words';
 
 const t = texts({
@@ -67,12 +69,17 @@ interface PairsProps {
   hint?: string;
   type?: 'number';
   choices: Choices;
+  /** Where the values of a choice are listed, if they are. */
+  listingOf?: (name: string) => Listing | undefined;
   value: Record<string, string>;
   onChange: (value: Record<string, string>) => void;
 }
 
+export const enumsAmong = (all: { name: string; type: string }[], prefix = ''): PairsProps['listingOf'] => (name) =>
+  all.some((one) => one.name === name && one.type === 'enum') ? { by: prefix + name } : undefined;
+
 /** Values for some of the choices. */
-export function Pairs({ label, hint, type, choices, value, onChange }: PairsProps): JSX.Element {
+export function Pairs({ label, hint, type, choices, listingOf, value, onChange }: PairsProps): JSX.Element {
   const pairs = Object.entries(value);
   const unused = choices.filter(([name]) => !Object.hasOwn(value, name));
   const set = (name: string, text = ''): void => onChange({ ...value, [name]: text });
@@ -83,9 +90,18 @@ export function Pairs({ label, hint, type, choices, value, onChange }: PairsProp
       {hint && <span class="muted small">{hint}</span>}
       {pairs.map(([name, text]) => {
         const title = new Map(choices).get(name) ?? name;
+        const listing = listingOf?.(name);
+        const input = { required: true, label: title, value: text };
         return (
           <div key={name} class="row settings-pair">
-            <Entry required type={type} label={title} value={text} onChange={(typed) => set(name, typed)} />
+            {listing ? (
+              <div class="field">
+                <span class="field-label">{title}</span>
+                <Picker {...input} choices={listing} onInput={(typed) => set(name, typed)} />
+              </div>
+            ) : (
+              <Entry {...input} type={type} onChange={(typed) => set(name, typed)} />
+            )}
             <Button kind="quiet" icon={X} label={words.remove(title)} onClick={() => drop(name)} />
           </div>
         );

@@ -3,12 +3,12 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { isGuide } from '../../../core/session';
 import { texts } from '../../../core/texts';
-import { valueName } from '../../../core/words';
+import { distinctName, meaningOf } from '../../../editor/values';
 import { Field } from '../../../ui/controls';
 import { Checks, type Choices } from '../../../ui/fields';
 import { AdjustDialog, type AdjustProps } from './AdjustDialog';
 import { mayAdjust } from './rights';
-import { useKnownValues, valueAmong } from './TraitInput';
+import { useKnownValues } from './TraitInput';
 
 const OFFERED = 16;
 
@@ -25,19 +25,21 @@ export function TagsDialog(props: AdjustProps & { tags: string[] }): JSX.Element
   const [ticked, setTicked] = useState(tags);
   const [typed, setTyped] = useState('');
   const offered = [...new Set([...tags, ...known.slice(0, OFFERED)])].filter((tag) => mayAdjust('tag', tag));
-  const wanted = new Set([...ticked, ...typed.split(/[,，、]/).map((text) => valueAmong(known, 'tag', text))]);
+  const meant = typed.split(/[,，、]/).map((text) => meaningOf('tag', text, known));
+  const doubt = meant.find((one) => one.doubt)?.doubt;
+  const wanted = new Set([...ticked, ...meant.map(({ code }) => code)]);
   const add = [...wanted].filter((tag) => tag && !tags.includes(tag));
   const remove = tags.filter((tag) => offered.includes(tag) && !wanted.has(tag));
-  const options: Choices = offered.map((tag) => [tag, valueName('tag', tag)]);
+  const options: Choices = offered.map((tag) => [tag, distinctName('tag', tag, known)]);
   return (
     <AdjustDialog
       {...props}
       title={t.title}
       reasons={isGuide() ? [] : ['correction', 'customer_request', 'goodwill', 'other']}
-      change={add.length + remove.length > 0 ? { tags: { add, remove } } : null}
+      change={!doubt && add.length + remove.length > 0 ? { tags: { add, remove } } : null}
     >
       {options.length > 0 && <Checks title={t.usual} options={options} values={ticked} onChange={setTicked} />}
-      <Field label={t.new} hint={t.several}>
+      <Field label={t.new} hint={doubt ?? t.several}>
         <input autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} />
       </Field>
     </AdjustDialog>

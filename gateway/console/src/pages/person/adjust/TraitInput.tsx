@@ -1,11 +1,9 @@
 /** The input for a trait's value. An enum has a menu, so that 女 does not become a value beside female. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { labels } from '../../../core/labels';
 import { useLoad } from '../../../core/load';
 import { texts } from '../../../core/texts';
-import { valueName } from '../../../core/words';
-import { valuesOf } from '../../../editor/vocabulary';
+import { distinctName, knownCodes, meaningOf } from '../../../editor/values';
 import { Field } from '../../../ui/controls';
 import type { Trait } from './rights';
 
@@ -22,15 +20,9 @@ const t = texts({
 
 /** The values of the account's own customers, and those with a label. `path` is a trait, or `tag`. */
 export function useKnownValues(path: string): string[] {
-  const used = useLoad(() => valuesOf({ by: path === 'tag' ? 'tags' : path }), [path]).data ?? [];
-  const labelled = Object.keys(labels.value).filter((key) => key.startsWith(`${path}.`));
-  const all = [...used.map(({ value }) => value), ...labelled.map((key) => key.slice(path.length + 1))];
+  const all = useLoad(() => knownCodes({ by: path === 'tag' ? 'tags' : path }), [path]).data ?? [];
   return [...new Set(all.some((value) => GENDERS.includes(value)) ? [...GENDERS, ...all] : all)];
 }
-
-/** A typed label stands for its value. */
-export const valueAmong = (known: string[], path: string, typed: string): string =>
-  known.find((value) => valueName(path, value) === typed.trim()) ?? typed.trim();
 
 interface InputProps {
   label: string;
@@ -46,23 +38,23 @@ function EnumInput({ label, trait: { name }, onChange }: InputProps): JSX.Elemen
     setTyped(menu.selectedIndex === menu.length - 1);
     onChange(menu.value || undefined);
   };
+  const type = (input: HTMLInputElement): void => {
+    const { code, doubt = '' } = meaningOf(name, input.value, known);
+    input.setCustomValidity(doubt);
+    onChange(code || undefined);
+  };
   return (
     <Field label={label}>
       <select onChange={(event) => choose(event.currentTarget)}>
         <option value="" />
         {known.slice(0, MENU_MAX).map((value) => (
           <option key={value} value={value}>
-            {valueName(name, value)}
+            {distinctName(name, value, known)}
           </option>
         ))}
         <option value="">{t.other}</option>
       </select>
-      {isTyped && (
-        <input
-          aria-label={label}
-          onInput={(event) => onChange(valueAmong(known, name, event.currentTarget.value) || undefined)}
-        />
-      )}
+      {isTyped && <input aria-label={label} onInput={(event) => type(event.currentTarget)} />}
     </Field>
   );
 }

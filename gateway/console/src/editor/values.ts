@@ -1,0 +1,66 @@
+/** A typed display name stands for its value. A code wins over a name, and a name of two values is never guessed. */
+import { texts } from '../core/texts';
+import { labelledValues, namesOfValue, valueName } from '../core/words';
+import { levelsOf, type Listing, type Names } from './names';
+import { suggest } from './suggest';
+import { isName, pathOfKey, quoted, tokensOf } from './tokens';
+import { type Value, valuesOf } from './vocabulary';
+
+const t = texts({
+  several: [
+    (name: string, codes: string[]) => `“${name}” is the name of ${codes.join(' and ')}. Say which one you mean.`,
+    (name: string, codes: string[]) => `“${name}”有重名：${codes.join('、')}，请指定其中一个。`,
+  ],
+});
+
+/** Adds the values that have a label but no member yet, such as a new guide. */
+export function withLabelled({ by }: Listing, used: Value[]): Value[] {
+  const seen = new Set(used.map(({ value }) => value));
+  return [...used, ...labelledValues(pathOfKey(by)).flatMap((value) => (seen.has(value) ? [] : { value }))];
+}
+
+export const knownValues = async (listing: Listing): Promise<Value[]> => withLabelled(listing, await valuesOf(listing));
+export const knownCodes = async (listing: Listing): Promise<string[]> =>
+  (await knownValues(listing)).map(({ value }) => value);
+
+/** A list of thousands of guides is asked once for each option or cell. */
+const indexes = new WeakMap<string[], Map<string, string[]>>();
+
+function codesByName(path: string, codes: string[]): Map<string, string[]> {
+  const index = new Map<string, string[]>();
+  for (const code of codes) {
+    const names = new Set(namesOfValue(path, code).map((name) => name.toLowerCase()));
+    for (const name of names) index.set(name, [...(index.get(name) ?? []), code]);
+  }
+  indexes.set(codes, index);
+  return index;
+}
+
+/** Any other text is a new value. With a `doubt`, show that and save nothing. */
+export function meaningOf(path: string, typed: string, codes: string[]): { code: string; doubt?: string } {
+  const text = codes.includes(typed) ? typed : typed.trim();
+  if (codes.includes(text)) return { code: text };
+  const meant = (indexes.get(codes) ?? codesByName(path, codes)).get(text.toLowerCase()) ?? [];
+  return meant.length > 1 ? { code: text, doubt: t.several(text, meant) } : { code: meant[0] ?? text };
+}
+
+/** Values that read alike, such as female and 女, must be told apart. */
+export function distinctName(path: string, code: string, codes: string[]): string {
+  const name = valueName(path, code);
+  return !codes.includes(code) || meaningOf(path, name, codes).code === code ? name : `${name} (${code})`;
+}
+
+/** The expression with codes in place of display names. It throws a doubt. */
+export async function withCodes(text: string, names: Names): Promise<string> {
+  let result = text;
+  for (const { from, to, value } of tokensOf(text).filter(isName).reverse()) {
+    const { choice } = suggest(`${text.slice(0, from)} `, names, false);
+    const isLevel = Array.isArray(choice);
+    if (isLevel && choice[0]?.label !== 'none') continue;
+    const [path, codes] = isLevel ? ['level', levelsOf(names)] : [pathOfKey(choice.by), await knownCodes(choice)];
+    const { code, doubt } = meaningOf(path, value, codes);
+    if (doubt) throw new Error(doubt);
+    if (code !== value.trim()) result = result.slice(0, from) + quoted(code) + result.slice(to);
+  }
+  return result;
+}
