@@ -4,6 +4,7 @@
 #include "coupons.h"
 
 #include <base/iso_time.h>
+#include <cluster/hashed.h>
 #include <cluster/inherit.h>
 #include <cluster/levels.h>
 #include <cluster/schema_version.h>
@@ -35,6 +36,8 @@ static void emit_identities(struct emit *e, const struct schema *s, const struct
         emit_object(e, NULL);
         emit_string(e, "name", ns->name);
         emit_string(e, "normalize", NORMALIZE_NAMES[ns->normalize]);
+        if (ns->country && hashed_national(ns, bytes_of_str("+8613800138000")).len == 0)
+            emit_bool(e, "abroad", true);
         emit_end(e);
     }
     emit_end(e);

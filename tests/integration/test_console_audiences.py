@@ -142,7 +142,7 @@ class AudiencesTest(browser.ConsoleTest):
                          {"沪上": "city = 上海", "生日/gold": GOLD_BIRTHDAYS})
         b.fill("Compare with", "沪上\n")
         b.see(f"{sum(i >= 20 for i in self.chosen)} members are in none of the others")
-        for name in ("Export", "member", "name", "Download"):
+        for name in ("Export", "member", "Download"):
             b.click(name)
         name, data = b.downloaded()
         self.assertTrue(name.endswith(".csv") and data.startswith("\ufeff".encode()))

@@ -195,7 +195,7 @@ static void say_away(struct look *l, const struct oneid_node *named)
     if (place)
         finding_says(f,
                      CODED_AROUND(node_silent_at, (2), "node %u does not answer: %.80s, at %.80s"),
-                     f->node, named->text, place->endpoint);
+                     f->node, named->text, reporters_endpoint(l->v, f->node));
     else
         finding_says(f, CODED(node_silent, "node %u does not answer: ") "%.80s", f->node,
                      named->text);

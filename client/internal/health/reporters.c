@@ -6,7 +6,7 @@
 
 enum { NAMED_MAX = 4 };
 
-static const char *endpoint_of(const struct cluster_status *v, uint16_t node)
+const char *reporters_endpoint(const struct cluster_status *v, uint16_t node)
 {
     for (size_t i = 0; v->config && i < v->config->n_nodes; i++) {
         if (v->config->nodes[i].id == node)
@@ -34,7 +34,7 @@ void reporters_list(const struct cluster_status *v, struct reporters *out)
         if (!n || !n->setup)
             continue;
         *to = (struct reporter){
-            .node = n->node, .endpoint = endpoint_of(v, n->node), .setup = n->setup};
+            .node = n->node, .endpoint = reporters_endpoint(v, n->node), .setup = n->setup};
         (void)snprintf(to->name, sizeof to->name, CODED(node_named, "node %u"), n->node);
         to++;
     }

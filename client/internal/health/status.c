@@ -173,7 +173,7 @@ static void emit_nodes(struct emit *e, const struct cluster_status *v)
         emit_bool(e, "up", n != NULL);
         const struct oneid_map_node *place = cluster_status_place(v, any->nodes[i]->node);
         if (place) {
-            emit_string(e, "endpoint", place->endpoint);
+            emit_string(e, "endpoint", reporters_endpoint(v, place->node));
             emit_string(e, "state", node_state_name(place->state));
             emit_unsigned(e, "replicas", place->replicas);
         }

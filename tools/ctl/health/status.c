@@ -39,7 +39,7 @@ static void show_node(const struct cluster_status *v, const struct oneid_node *n
     }
     if (!n) {
         (void)printf("node    %-4u does not answer: %s%s%s\n", named->node, named->text,
-                     place ? ", at " : "", place ? place->endpoint : "");
+                     place ? ", at " : "", place ? reporters_endpoint(v, named->node) : "");
         return;
     }
     (void)printf("node    %-4u up %" PRId64 " min, log %.1f MiB", n->node, n->up_ms / MINUTE_MS,

@@ -6,6 +6,12 @@ export function csvText(text: string): string {
   return `"${(needsGuard ? `'${text.trimStart()}` : text).replaceAll('"', '""')}"`;
 }
 
+/** As the gateway writes a text for Excel: ="007" shows as 007, and without a quote no text can leave that formula. */
+export function excelText(text: string): string {
+  const isMisread = /^[\d .($=+\-@'＝＋－＠][^"\p{Cc}]{0,254}$/u.test(text) && !/^\d{4}-\d\d-\d\d$/.test(text);
+  return isMisread ? `"=""${text}"""` : csvText(text);
+}
+
 const HEAD_BYTES_MAX = 65_536;
 
 /** Replaces the first line of the gateway's file for Excel. The rows stay. */

@@ -179,7 +179,7 @@ export const SCHEMA = {
   config_in_quotes: '（带引号）',
   config_hint_and_line: '$1。第 $2 行：$3',
   yaml_tab: '不是有效的 YAML：请用空格缩进，不要用制表符',
-  yaml_invalid: '不是有效的 YAML：$1$2$3',
+  yaml_invalid: '不是有效的 YAML：请检查此处及之前的缩进、括号、引号和逗号',
   config_empty: '内容为空，或只有注释',
   config_unknown_key: '未定义的键 $1，可用的有 $2',
   needs_mapping: '应为键值映射，实际为 $1；可用的键有 $2',
@@ -256,7 +256,7 @@ export const SCHEMA = {
   inherit_needs_enum_trait: '应为枚举属性：请在“traits”中把“$1”声明为 enum',
   inherit_removed: '事件 $1：新记录的 $2 不再沿用会员属性。已有记录的值不变。',
   inherit_changed:
-    '事件 $1：自 $2 起，缺少 $3 的记录沿用会员的属性 $4，只取一次。这些日期的已有记录在下次更正或执行“oneidctl import --correct”时取值。能查看该事件的人都能看到这个值。',
+    '事件 $1：自 $2 起，缺少 $3 的记录沿用会员的属性 $4，只取一次。这些日期的已有记录在下次更正或以更正方式重新导入时取值。能查看该事件的人都能看到这个值。',
   schema_option_needs_key: '“$1”须设置“key”，才能使用“spread”、“carry”或“entries”',
   schema_too_many_searches: '设置“search”的身份类型、属性和事件合计最多 $1 个',
   schema_source_twice: '来源不能重复',

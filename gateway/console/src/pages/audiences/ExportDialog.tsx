@@ -16,6 +16,8 @@ import { PartialNotice, toast } from '../../ui/states';
 import { countConsenting, type Target } from './count';
 import { Select } from './inputs';
 import { useLeaving } from './leaving';
+import { columnsOf } from './Members';
+import { readable } from './readable';
 
 const t = texts({
   title: [(n: string) => `Export ${n} members`, (n: string) => `导出 ${n} 位会员`],
@@ -32,6 +34,8 @@ const t = texts({
   anyone: ['None: export all members', '不限：导出全部会员'],
   consentHint: ['It is tested as each row is written.', '导出每一行时都会重新核对授权。'],
   format: ['Format', '文件格式'],
+  named: ['For Excel, with display names', 'Excel 名单（使用显示名称）'],
+  codes: ['Values are written as their stored codes. ', '此格式的取值为原始编码。'],
   excel: ['CSV for Excel', 'CSV（用 Excel 打开）'],
   csv: ['CSV for other programs', 'CSV（供其他系统导入）'],
   jsonl: ['JSON lines', 'JSON Lines'],
@@ -41,7 +45,12 @@ const t = texts({
   done: ['The export is complete', '导出完成'],
 });
 
-const FORMATS = { excel: { format: 'csv', excel: true }, csv: { format: 'csv' }, jsonl: { format: 'jsonl' } };
+const FORMATS = {
+  named: { format: 'jsonl' },
+  excel: { format: 'csv', excel: true },
+  csv: { format: 'csv' },
+  jsonl: { format: 'jsonl' },
+};
 const LINE_FEED = 10;
 
 /** Some proxies hide a cut. Then the file ends within a row, or with the gateway's error line. */
@@ -72,8 +81,22 @@ interface Props extends Target {
 
 export function ExportDialog({ expr, members, isPartial, name = 'members', names, onClose }: Props): JSX.Element {
   const [ids, setIds] = useState<string[]>([]);
-  const [fields, setFields] = useState<string[]>([]);
-  const [form, setForm] = useState<keyof typeof FORMATS>('excel');
+  const [ticks, setTicks] = useState(new Map<string, boolean>());
+  const [form, setForm] = useState<keyof typeof FORMATS>('named');
+  const list = columnsOf(names.schema);
+  const own = traitsOf(names).map((trait) => trait.name);
+  const others = (['level', 'tags', 'channels'] as const).filter(
+    (field) => !own.includes(field) && (field !== 'level' || levelsOf(names).length > 0),
+  );
+  const titles = new Map([...others.map((field) => [field, t[field]] as const), ...list.heads]);
+  /** A file for people begins with the list's columns; one for programs has only what is asked for. */
+  const first = form === 'named' ? list.fields : [];
+  const offered = [...new Set([...first, ...others, ...own, ...list.heads.keys()])];
+  const fields = offered.filter((field) => ticks.get(field) ?? first.includes(field));
+  const tick = (next: string[]): void => {
+    const changed = offered.find((field) => next.includes(field) !== fields.includes(field)) ?? '';
+    setTicks(new Map(ticks).set(changed, next.includes(changed)));
+  };
   const [lines, setLines] = useState(0);
   const [consent, setConsent] = useState('');
   const consents = (names.schema.consents ?? []).map((one): [string, string] => [one, consentName(one)]);
@@ -84,17 +107,15 @@ export function ExportDialog({ expr, members, isPartial, name = 'members', names
   const run = useAction(async () => {
     setLines(0);
     const asked = { ...(fields.length > 0 && { fields }), ...(ids.length > 0 && { ids }), ...(consent && { consent }) };
-    const file = await fileOf(await send('POST', '/v1/export', { expr, ...asked, ...FORMATS[form] }, signal), setLines);
-    const heads = ['One-ID', ...fields.map(menuName), ...ids.map(menuNamespace)];
-    const named = form === 'excel' && language.value === 'zh' ? await withHeads(file, heads) : file;
-    download(named, `${name}-${format.day(Date.now())}.${FORMATS[form].format}`);
+    let file = await fileOf(await send('POST', '/v1/export', { expr, ...asked, ...FORMATS[form] }, signal), setLines);
+    const heads = ['One-ID', ...fields.map((f) => list.heads.get(f) ?? menuName(f)), ...ids.map(menuNamespace)];
+    if (form === 'named') file = await readable(file, heads, fields, ids, names);
+    if (form === 'excel' && language.value === 'zh') file = await withHeads(file, heads);
+    signal.throwIfAborted();
+    download(file, `${name}-${format.day(Date.now())}.${form === 'jsonl' ? form : 'csv'}`);
     toast(t.done);
     onClose();
   });
-  const own = traitsOf(names).map((trait) => trait.name);
-  const others = (['level', 'tags', 'channels'] as const).filter(
-    (field) => !own.includes(field) && (field !== 'level' || levelsOf(names).length > 0),
-  );
   return (
     <Dialog title={title} onClose={onClose} confirm={{ ...run, text: t.download }}>
       {isPartial && <PartialNotice />}
@@ -106,20 +127,20 @@ export function ExportDialog({ expr, members, isPartial, name = 'members', names
       />
       <Checks
         title={t.fields}
-        options={[...others, ...own].map((field, i) => [field, others[i] ? t[others[i]] : menuName(field)])}
+        options={offered.map((field) => [field, titles.get(field) ?? menuName(field)])}
         values={fields}
-        onChange={setFields}
+        onChange={tick}
       />
       {consents.length > 0 && (
         <Field label={t.consent} hint={t.consentHint}>
           <Select label={t.consent} value={consent} options={[['', t.anyone], ...consents]} onChange={setConsent} />
         </Field>
       )}
-      <Field label={t.format} hint={t.hint}>
+      <Field label={t.format} hint={(form === 'named' ? '' : t.codes) + t.hint}>
         <Select
           label={t.format}
           value={form}
-          options={(['excel', 'csv', 'jsonl'] as const).map((other) => [other, t[other]])}
+          options={(['named', 'excel', 'csv', 'jsonl'] as const).map((other) => [other, t[other]])}
           onChange={setForm}
         />
       </Field>

@@ -52,6 +52,17 @@ function figuresOf(schema: Schema): Figure[] {
   return [...spend, ['orders', `count(${event}, ever)`], ['last', `last(${event})`]];
 }
 
+/** An export begins with these too. */
+export function columnsOf(schema: Schema) {
+  const figures = figuresOf(schema);
+  const naming = schema.traits.filter(({ name }) => NAME.test(name)).map(({ name }) => name);
+  const enums = schema.traits.filter(({ name, type }) => type === 'enum' && !NAME.test(name));
+  const details = enums.slice(0, 1).map(({ name }) => name);
+  const levels = schema.levels.length > 0 ? ['level'] : [];
+  const fields = [...naming, ...details, ...levels, ...figures.map(([, measure]) => measure)];
+  return { figures, naming, details, levels, fields, heads: new Map(figures.map(([name, of]) => [of, t[name]])) };
+}
+
 /** Profiles are read in turn, so the count finds a free connection. */
 async function readPage(expr: string, order: Order, from: number, fields: string[], signal: AbortSignal) {
   const { oneIds, count, partial } = await readTop({ expr, ...order, limit: from + PAGE }, signal);
@@ -76,15 +87,10 @@ function figureOf(member: Profile, [name, measure]: Figure): string {
 }
 
 export function Members({ expr, members, isOld, round, names: { schema } }: InsightProps): JSX.Element {
-  const figures = figuresOf(schema);
+  const { figures, naming, details, levels, fields } = columnsOf(schema);
   const [order, setOrder] = useState<Order>({ sort: figures[0]?.[1] ?? ANY_ORDER, ascending: false });
   const [place, setPlace] = useState({ expr, order, from: 0 });
   const from = place.expr === expr && place.order === order && place.from < members ? place.from : 0;
-  const naming = schema.traits.filter(({ name }) => NAME.test(name)).map(({ name }) => name);
-  const enums = schema.traits.filter(({ name, type }) => type === 'enum' && !NAME.test(name));
-  const details = enums.slice(0, 1).map(({ name }) => name);
-  const levels = schema.levels.length > 0 ? ['level'] : [];
-  const fields = [...naming, ...details, ...levels, ...figures.map(([, measure]) => measure)];
   const read = expr ? (signal: AbortSignal) => readPage(expr, order, from, fields, signal) : null;
   const load = useLoad(read, [expr, order, from, round], { keep: true });
 

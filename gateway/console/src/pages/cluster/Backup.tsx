@@ -16,9 +16,9 @@ const t = texts({
   restored: ['Last restored', '上次恢复'],
   unknown: ['No node answers, so the backup is unknown.', '没有节点响应，无法获知备份状态。'],
   begin: [
-    'Nothing could be restored at present. To back up without a pause, run `oneid-backup run URL --follow`, ' +
+    'Nothing could be restored at present. Ask your operator to run `oneid-backup run URL --follow`, ' +
       'where URL is a folder or an S3 bucket.',
-    '目前没有可用于恢复的备份。运行 `oneid-backup run URL --follow` 即可开始持续备份，URL 为目录或 S3 存储桶。',
+    '目前没有可用于恢复的备份。请运维人员在服务器上运行 `oneid-backup run URL --follow` 开始持续备份，URL 为目录或 S3 存储桶。',
   ],
   resume: [
     'See whether `oneid-backup` still runs, and read its log.',

@@ -5,6 +5,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { type Schema, useSchema } from '../../core/schema';
 import { common, textOf, texts } from '../../core/texts';
+import { consentName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
 import { Choice, type Choices, Entry } from '../../ui/fields';
@@ -18,6 +19,8 @@ import { words } from './words';
 const t = texts({
   hint: ['To change or remove one, edit the schema’s text.', '如需修改或删除字段，请到“数据模型”中编辑全文。'],
   add: ['New field', '新建字段'],
+  addConsent: ['New consent purpose', '新建授权用途'],
+  usual: ['Usual purposes', '常用用途'],
   search: ['Search', '搜索'],
   label: ['Shown as', '显示名称'],
   kind: ['Kind', '类别'],
@@ -38,6 +41,8 @@ const TYPES: Record<string, (keyof typeof types)[]> = {
   identity: ['none', 'lower', 'phone', 'email'],
 };
 
+const PURPOSES = ['marketing.sms', 'marketing.wechat', 'marketing.phone', 'marketing.email', 'profiling'];
+
 type Draft = Record<'kind' | 'name' | 'type' | 'event' | 'limit' | 'days' | 'zh' | 'en', string>;
 
 function additionOf({ kind, name, type, event, limit, days }: Draft): SchemaEdit['add'] {
@@ -56,13 +61,15 @@ function additionOf({ kind, name, type, event, limit, days }: Draft): SchemaEdit
   }
 }
 
-function AddDialog({ schema, onClose }: { schema: Schema; onClose: () => void }): JSX.Element {
+function AddDialog({ schema, of, onClose }: { schema: Schema; of: string; onClose: () => void }): JSX.Element {
   const events = choicesOf(eventsOf(schema));
-  const first = { kind: 'trait', name: '', type: 'enum', event: events[0]?.[0] ?? '', limit: '1', days: '400' };
+  const first = { kind: of, name: '', type: 'enum', event: events[0]?.[0] ?? '', limit: '1', days: '400' };
   const [draft, bind] = useDraft<Draft>({ ...first, zh: '', en: '' });
   const { kind, name, event, zh, en } = draft;
   const prefix = kind === 'field' ? `${event}.` : kind === 'line' ? `${event}.line.` : '';
   const choices: Choices | undefined = TYPES[kind]?.map((type) => [type, types[type]]);
+  const lacking = PURPOSES.filter((one) => !schema.consents?.includes(one));
+  const usual: Choices = lacking.map((one) => [one, consentName(one)]);
   const setKind = (chosen: string): void => {
     bind('kind').onChange(chosen);
     bind('type').onChange(TYPES[chosen]?.[0] ?? '');
@@ -75,6 +82,7 @@ function AddDialog({ schema, onClose }: { schema: Schema; onClose: () => void })
       <div class="settings-grid">
         <Choice label={t.kind} choices={Object.entries(kinds)} value={kind} onChange={setKind} />
         {prefix && <Choice label={words.event} choices={events} {...bind('event')} />}
+        {kind === 'consent' && usual.length > 0 && <Choice label={t.usual} choices={usual} {...bind('name')} />}
         <Entry label={common.name} hint={kind === 'consent' ? t.consentRule : t.nameRule} {...bind('name')} />
         {choices && <Choice label={t.type} hint={t.lasts} choices={choices} {...bind('type')} />}
         {kind === 'identity' && <Entry type="number" label={t.limit} hint={t.limitHint} {...bind('limit')} />}
@@ -88,7 +96,7 @@ function AddDialog({ schema, onClose }: { schema: Schema; onClose: () => void })
 
 export function Fields(): JSX.Element {
   const load = useSchema();
-  const [isAdding, setAdding] = useState(false);
+  const [adding, setAdding] = useState('');
   const [text, setText] = useState('');
   const isFound = (row: Declared): boolean =>
     `${row.key} ${row.shown} ${kinds[row.kind]}`.toLowerCase().includes(text.trim().toLowerCase());
@@ -99,13 +107,14 @@ export function Fields(): JSX.Element {
     { title: t.type, cell: ({ type = '' }) => textOf(types, type), wideOnly: true },
   ];
   const onClose = (): void => {
-    setAdding(false);
+    setAdding('');
     load.reload();
   };
   const actions = (
     <>
       <Search label={t.search} value={text} onChange={setText} />
-      <Button kind="primary" icon={Plus} disabled={load.isLoading} onClick={() => setAdding(true)}>
+      <Button icon={Plus} disabled={load.isLoading} onClick={() => setAdding('consent')}>{t.addConsent}</Button>
+      <Button kind="primary" icon={Plus} disabled={load.isLoading} onClick={() => setAdding('trait')}>
         {t.add}
       </Button>
     </>
@@ -115,7 +124,7 @@ export function Fields(): JSX.Element {
       <Loaded load={load}>
         {(schema) => <Table label={words.fields} columns={columns} rows={declaredBy(schema).filter(isFound)} />}
       </Loaded>
-      {isAdding && load.data && <AddDialog schema={load.data} onClose={onClose} />}
+      {adding && load.data && <AddDialog schema={load.data} of={adding} onClose={onClose} />}
     </Card>
   );
 }

@@ -18,9 +18,12 @@ import { Pager, Search, useDraft, useTrail } from './inputs';
 import { words } from './words';
 
 const t = texts({
-  hint: ['Conditions and applications keep using the names.', '只改变页面上的叫法，筛选条件和接口仍使用原名称。'],
+  hint: ['Pages show them, and accept them as values. Applications use the codes.', '用于页面显示，填写取值时也可直接输入；接口仍使用原编码。'],
   add: ['Label a value', '为取值命名'],
   search: ['Name or label', '搜索名称'],
+  segment: ['Audience', '人群'],
+  automation: ['Automation', '自动化'],
+  step: ['Step', '自动化步骤'],
   field: ['Field', '字段'],
   value: ['Value', '取值'],
   valueHint: ['As it is stored, such as s01.', '与写入的数据一致，如 s01。'],
@@ -40,6 +43,7 @@ function LabelDialog({ schema, labels, name, onClose }: Known & { name: string; 
     ...declaredBy(schema)
       .filter(({ type }) => type === 'enum' || type === 'set' || type === 'string')
       .map(({ key, shown }): [string, string] => [key, `${shown} · ${key}`]),
+    ...(['segment', 'automation', 'step'] as const).map((key): [string, string] => [key, t[key]]),
     ['tag', words.tags],
     ['channel', words.channels],
   ];

@@ -10,13 +10,13 @@ import { Check, type Choices } from '../../ui/fields';
 import { eventsOf } from './declared';
 import { Adder, type Bind, choicesOf, enumsAmong, namesOf, Pairs } from './inputs';
 import { Matches, Scope, scopeOf } from './Scope';
-import { words } from './words';
+import { permissionName, words } from './words';
 
 const t = texts({
   assign: ['Traits of enrolled customers', '新客归属'],
   assignHint: ['They must put the customer into the scope.', '录入会员时自动写入，须符合数据范围。'],
   daily: ['Daily allowances', '每日额度'],
-  dailyHint: ['Points without an allowance cannot be adjusted.', '未设置额度的积分不能调整。'],
+  dailyHint: ['Adjusting points and claiming members need an allowance.', '未设置额度时，不能调整积分或认领会员。'],
   budget: ['Budget of each automation', '单个自动化的预算上限'],
   budgetHint: [
     'Points and coupons without a budget cannot be given. It is not a total, and running automations keep theirs.',
@@ -33,6 +33,7 @@ const t = texts({
 
 const allowances = texts({
   enrol: ['Enrolments', '录入会员次数'],
+  claim: ['Claims', '认领会员次数'],
   reveal: ['Revealed phones', '查看完整号码次数'],
   people: ['Customers seen', '查看客户人数'],
 });
@@ -68,7 +69,8 @@ export const termsOf = async (draft: Draft, schema: Schema, role?: string): Prom
 });
 
 export function TermsSummary({ terms }: { terms: Terms }): JSX.Element {
-  const lists = LISTS.flatMap((list) => (terms[list] ? `${t[list]}: ${terms[list].join(', ') || t.none}` : []));
+  const namesIn = (list: List): string => terms[list]?.map(permissionName).join(', ') || t.none;
+  const lists = LISTS.filter((list) => terms[list]).map((list) => `${t[list]}: ${namesIn(list)}`);
   for (const key of ['daily', 'budget'] as const) {
     const limits = Object.entries(terms[key] ?? {}).map(([name, n]) => `${allowanceName(name)} ${n}`);
     if (limits.length) lists.push(`${t[key]}: ${limits.join(', ')}`);

@@ -33,14 +33,19 @@ function TextDialog({ first, onClose }: { first: SchemaText; onClose: () => void
   const [text, setText] = useState(first.text);
   return (
     <SchemaDialog title={t.edit} edit={{ text, replaces: first.version }} onClose={onClose}>
-      <textarea
-        class="mono"
-        rows={18}
-        spellcheck={false}
-        aria-label={words.schema}
-        value={text}
-        onInput={(event) => setText(event.currentTarget.value)}
-      />
+      {/* A hidden copy of the text wraps as the text does, and so places the lines' numbers. */}
+      <div class="settings-lines mono">
+        <div>
+          <ol aria-hidden>{text.split('\n').map((line, i) => <li key={i}><span>{line || ' '}</span></li>)}</ol>
+          <textarea
+            class="mono"
+            spellcheck={false}
+            aria-label={words.schema}
+            value={text}
+            onInput={(event) => setText(event.currentTarget.value)}
+          />
+        </div>
+      </div>
     </SchemaDialog>
   );
 }
@@ -48,7 +53,7 @@ function TextDialog({ first, onClose }: { first: SchemaText; onClose: () => void
 const changesCell = ({ changes, changes_parts }: Version): JSX.Element[] =>
   changes.map((text, i) => (
     <div key={text} class="settings-text">
-      {serverText(text, changes_parts?.[i])}
+      {serverText(text, changes_parts?.[i]).replace("'oneidctl import --correct'", 'an import that corrects it')}
     </div>
   ));
 

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { call } from '../../core/api';
 import type { Catalogue } from '../../core/catalogue';
 import { common, texts } from '../../core/texts';
-import { consentName, menuNamespace } from '../../core/words';
+import { consentName, menuNamespace, valueName } from '../../core/words';
 import { Dialog } from '../../ui/controls';
 import { Check, Checks, Choice, type Choices, Entry } from '../../ui/fields';
 import { Notice } from '../../ui/states';
@@ -38,6 +38,7 @@ const t = texts({
 });
 export { t as webhookWords };
 
+export const audienceName = (name: string): string => valueName('segment', name);
 export const NAME = '[a-z][a-z0-9_]*';
 
 export const subjects = texts({
@@ -109,7 +110,7 @@ function Content({ draft, bind, catalogue }: { draft: Draft; bind: Bind<Draft>; 
       <div class="settings-grid">
         <Choice label={t.subject} choices={Object.entries(subjects)} {...bind('subject')} />
         {draft.subject === 'segment' && (
-          <Choice label={t.segment} choices={optional(segments, String, draft.segment)} {...bind('segment')} />
+          <Choice label={t.segment} choices={optional(segments, audienceName, draft.segment)} {...bind('segment')} />
         )}
         <Consent bind={bind} catalogue={catalogue} />
       </div>

@@ -12,15 +12,18 @@ import { Badge, type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Empty, Loaded, Notice, type Tone } from '../../ui/states';
 import { type FormProps, useChanges } from './changes';
-import { subjectOf, subjects, WebhookDialog, webhookWords } from './WebhookDialog';
+import { audienceName, subjectOf, subjects, WebhookDialog, webhookWords } from './WebhookDialog';
 import { ProviderDialog, providers } from './WebhookProvider';
 import { words } from './words';
 
 const t = texts({
   hint: ['They post changes to your other systems, or messages to members.', '把会员的变动实时推送给其他系统，或向会员发送消息。'],
-  noTargets: [
-    'No address is allowed yet. Ask your operator to add webhook_targets to cluster.yml. SMS and WeChat need none.',
-    '尚未允许任何推送地址。请运维人员先在 cluster.yml 中添加 webhook_targets。接入短信或微信无需此项。',
+  noTargets: ['No address is allowed yet. SMS and WeChat need none.', '尚未允许任何推送地址。接入短信或微信无需此项。'],
+  allow: ['Allow an address', '如何开通推送地址'],
+  ask: [
+    'Members’ data goes only where your operator allows. Ask them to add the receiver to cluster.yml as below, ' +
+      'and to restart the gateways. Only a receiver in your own network needs the last line.',
+    '为防止会员数据外泄，推送地址须由运维人员开通。请将接收方地址和下面的示例发给运维人员，写入 cluster.yml 并重启网关后，即可新建推送。仅内网地址需要最后一行。',
   ],
   receiver: ['Receiver', '接收方'],
   state: ['State', '状态'],
@@ -39,12 +42,13 @@ const states: Record<WebhookEntry['state'], string> = texts({
   unknown: ['Unknown', '未知'],
 });
 
+const TARGETS = 'webhook_targets:\n  - url: https://crm.example/hooks/\n    networks: [10.0.3.0/24]';
 const TONES: Record<string, Tone> = { ok: 'good', steps: 'good', starting: 'accent', off: 'warn', unknown: 'plain' };
 
 const subjectCell = (hook: WebhookEntry): JSX.Element => (
   <div class="settings-text">
     {hook.provider ? textOf(providers, hook.provider) : subjects[subjectOf(hook)]}
-    <div class="muted small">{hook.segment ?? hook.fields?.map(menuName).join(', ')}</div>
+    <div class="muted small">{hook.segment ? audienceName(hook.segment) : hook.fields?.map(menuName).join(', ')}</div>
   </div>
 );
 
@@ -88,6 +92,11 @@ export function Webhooks(): JSX.Element {
     <>
       {changes.dialog ?? connecting.dialog}
       {list.data && !targets.length && <Notice tone="accent">{t.noTargets}</Notice>}
+      <details class="settings-more" open={list.data && !targets.length}>
+        <summary>{t.allow}</summary>
+        <p>{t.ask}</p>
+        <pre class="settings-code">{TARGETS}</pre>
+      </details>
       <Card flush title={title} hint={t.hint} actions={add}>
         <Loaded load={list}>
           {({ webhooks: rows }) =>

@@ -1,10 +1,12 @@
 /** Words for the lines of the audit log. An unknown action or key is shown as it is. */
 import type { AuditPage } from 'openapi';
+import * as format from '../../core/format';
 import type { Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { textOf, texts } from '../../core/texts';
-import { consentName, fieldName, namespaceName } from '../../core/words';
+import { consentName, fieldName, namespaceName, valueName } from '../../core/words';
 import { reasons } from '../person/changes/reason';
+import { permissionName } from './words';
 
 export type Line = AuditPage['lines'][number]['line'] & { changes_parts?: Parts[] };
 
@@ -22,6 +24,7 @@ export const actions = texts({
   automation_pause: ['Pause an automation', '暂停自动化'],
   automation_resume: ['Resume an automation', '恢复自动化'],
   automation_drop: ['Delete an automation', '删除自动化'],
+  automation_test: ['Send a test message', '发送测试消息'],
   export: ['Export', '导出'],
   update: ['Tag, update or hand over', '打标签、批量修改或交接'],
   import_begin: ['Begin an import', '开始导入'],
@@ -67,6 +70,8 @@ const parts = texts({
   segment: ['audience', '人群'],
   trait: ['trait', '属性'],
   automation: ['automation', '自动化'],
+  step: ['step', '步骤'],
+  claim: ['Claimed by a guide', '导购认领'],
   version: ['version', '版本'],
   previous: ['previous', '上一版本'],
   fields: ['fields', '字段'],
@@ -104,8 +109,17 @@ const adjustmentOf = (text: string): string =>
     Object.hasOwn(parts, word) ? textOf(parts, word) : (text.startsWith('opt_out ') ? consentName : fieldName)(word),
   );
 
-/** Also "guide = g022", whose value stays as it is. */
-const updateOf = (text: string): string => text.replace(/^[^=]*/, adjustmentOf);
+/** Also "guide = g022". */
+function updateOf(text: string): string {
+  const [name = '', value] = text.split(/ = (.*)/);
+  return adjustmentOf(name) + (value ? ` = ${valueName(name, value)}` : '');
+}
+
+function plainOf(key: string, value: unknown): string {
+  if (Array.isArray(value)) return value.map(String).map(permissionName).join(', ');
+  if (typeof value === 'object') return String(Object.values<number>({ ...value }).reduce((all, n) => all + n, 0));
+  return key === 'since' ? format.time(Date.parse(String(value))) : valueName(key, String(value));
+}
 
 function detailOf(line: Line, key: string): string {
   const value = line[key];
@@ -119,10 +133,10 @@ function detailOf(line: Line, key: string): string {
   const wording = (text: string, i: number): string =>
     line.action === 'adjust' ? adjustmentOf(text) : serverText(text, line.changes_parts?.[i]);
   if (key === 'changes' && Array.isArray(value)) return value.map(String).map(wording).join(' ');
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
-  if (key === 'reason') return textOf(reasons, text);
+  const text = plainOf(key, value);
+  if (key === 'reason') return textOf({ ...parts, ...reasons }, text);
   if (key === 'namespace') return namespaceName(text);
-  if (key !== 'entry') return `${textOf(parts, key)} ${text}`;
+  if (key !== 'entry') return text && `${textOf(parts, key)} ${text}`;
   const [verb = '', kind = '', ...name] = text.split(' ');
   return [textOf(parts, verb), textOf(parts, kind), ...(kind === 'labels' ? [] : name)].join(' ');
 }

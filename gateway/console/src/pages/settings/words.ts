@@ -1,5 +1,6 @@
 /** Words that several tabs use. */
 import { texts } from '../../core/texts';
+import { consentName, menuName, namespaceName } from '../../core/words';
 
 export const words = texts({
   hint: ['Changes reach all gateways within seconds, and are logged.', '修改将在几秒内对所有网关生效，并记入审计日志。'],
@@ -28,6 +29,12 @@ export const words = texts({
   zh: ['Chinese label', '中文名称'],
   en: ['English label', '英文名称'],
 });
+
+/** Of id:phone, trait:city or level. */
+export function permissionName(text: string): string {
+  const [name = '', kind] = text.split(':').reverse();
+  return (kind === 'id' ? namespaceName : kind === 'consent' ? consentName : menuName)(name);
+}
 
 /** An account, a source and a cluster key may have the same name. */
 export function actorOf(source?: string | null, key?: string | null): string {
