@@ -5,7 +5,8 @@ readers do not see, says what a person does by hand. These notes stand before a 
 
     write FILE       saves the block as FILE
     append FILE      adds the block to the end of FILE
-    add FILE         adds the block's lines under its first line, or the whole block if FILE lacks that line
+    add FILE         adds the block's lines under its first line, or the whole block if FILE lacks that line;
+                     nothing if FILE has them
     edit FILE        replaces the block's `-` lines with its `+` lines
     fails            the block's command exits with status 1
     repeat           the block's command is typed again until it succeeds
@@ -39,7 +40,10 @@ PATIENTLY = """patiently() {
 
 
 def added(text, block):
-    key = "\n" + block.splitlines(keepends=True)[0]
+    first, _, rest = block.partition("\n")
+    if rest and f"\n{rest}" in text:
+        return text
+    key = f"\n{first}\n"
     return f"\n{text}".replace(key, f"\n{block}", 1)[1:] if key in f"\n{text}" else text + block
 
 

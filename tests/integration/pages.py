@@ -18,6 +18,9 @@ PORT = re.compile(r"(?<=127\.0\.0\.1:)\d+")
 ONE_ID = re.compile(r"\b[0-9a-f]{16}\b")
 TIME_OR_SPEED = re.compile(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d:[\d.]+Z|(?<=valid until )\d{4}-\d\d-\d\d"
                            r"|[\d.]+ s, \d+ events/s")
+# The recipes' index announces this note.
+DEMO_NOTE = re.compile(r"^(# )?automations: these rows are (news.* enter newborn_gift\n.*|history.* newborn_gift)\n",
+                       re.M)
 END_OF_STEP = "-- end of step --\n"
 
 
@@ -39,7 +42,7 @@ def stable(outputs):
     def number(one_id):
         return f"<One-ID {numbers.setdefault(one_id[0], len(numbers) + 1)}>"
 
-    return [ONE_ID.sub(number, TIME_OR_SPEED.sub("<varies>", output)) for output in outputs]
+    return [ONE_ID.sub(number, TIME_OR_SPEED.sub("<varies>", DEMO_NOTE.sub("", output))) for output in outputs]
 
 
 def matches(shown, printed):

@@ -51,12 +51,13 @@ def expressions_in_prose(page):
 
 
 class ExamplesTest(PageTest):
-    def start(self, replicas, programme=False):
+    def start(self, replicas, programme=False, options=()):
         self.ports, self.top = {}, self.make_repository("cluster.yml")
         (self.top / "sample.py").symlink_to(ROOT / "docs/recipes/sample.py")
         shipped = read("../cluster.yml")
         if programme:
-            shipped = subprocess.check_output([*DEMO, "--cluster-file", ROOT / "cluster.yml"], encoding="utf-8")
+            shipped = subprocess.check_output([*DEMO, "--cluster-file", ROOT / "cluster.yml", *options],
+                                              encoding="utf-8")
         shipped = with_free_ports(shipped, self.ports)
         self.file = shipped.replace("\nreplicas: 3 ", f"\nreplicas: {replicas} ")
         (self.top / "cluster.yml").write_text(self.file, encoding="utf-8")
@@ -127,9 +128,14 @@ class ExamplesTest(PageTest):
 
     @promise("segments")
     def test_the_recipes_after_the_quickstart(self):
-        self.start(replicas=3, programme=True)
-        demo = shlex.join([*DEMO, "--programme", "--persons", "300", "--events", "1500"])
-        self.shell(f"{demo} | oneidctl import -\n")
+        self.start(replicas=3, programme=True, options=["--showcase"])
+        (self.top / "tools").mkdir()
+        (self.top / "tools/demo").symlink_to(ROOT / "tools/demo")
+        (self.top / "tools/quickstart").write_text(read("../tools/quickstart").replace("7080", self.ports["7080"]),
+                                                   encoding="utf-8")
+        self.shell("ONEID_QUICKSTART_BIN=build/release/bin ONEID_QUICKSTART_PERSONS=300 ONEID_QUICKSTART_EVENTS=1500 "
+                   "bash tools/quickstart\n")
+        demo = shlex.join(DEMO)
         shown, labels = map(json.loads, self.shell("oneidctl get phone:13912340001 --json\n", f"{demo} --labels\n"))
         self.assertIn("--assign guide={guide},store={store} ".format(**shown["traits"]), read("../tools/quickstart"))
         self.assertIn(f"guide.{shown['traits']['guide']}", labels["labels"])

@@ -50,6 +50,18 @@ class FirstImportTest(PageTest):
         return subprocess.run([self.top / "tools/quickstart"], env=env, capture_output=True, text=True,
                               timeout=WAIT_S * 2, check=False)
 
+    def assert_showcase(self):
+        def count(condition):
+            return self.ask(f"count '{condition}'")["count"]
+
+        old, control = "tag(newborn) and joined < 7d ago", 'bucket("automation/newborn_gift") < 20'
+        self.assertEqual(self.ask("automation show newborn_gift")["steps"][0]["effect"]["people"],
+                         {"done": count(f"{old} and not {control}"), "control": count(f"{old} and {control}")})
+        self.assertEqual(count("baby_coupon < 0 or baby_coupon > 1"), 0)
+        for condition in (old, "exists(level_until)", "wipes = 1", "first(order) < 730d ago"):
+            self.assertGreater(count(condition), 0, condition)
+        self.assertIn("marketer", self.shell("oneidctl account list --in-cluster\n")[0])
+
     def test_the_page(self):
         lines = (json.dumps({"message_id": f"m{i}", "ids": {"member": f"m{i}"}}) + "\n" for i in range(200))
         (self.top / "history.jsonl").write_text("".join(lines))
@@ -67,6 +79,8 @@ class FirstImportTest(PageTest):
         self.assertEqual(stopped.returncode, 130, stopped.stderr)
         self.assertIn("only one replica: run tools/quickstart again", stopped.stderr)
         self.shell("oneidctl down\n")
+        self.assertEqual(self.quickstart(STOP_AT="--past-runs").returncode, 130)
+        self.assertEqual(self.ask("count 'count(step, ever) > 0'")["count"], 0)
         for text in ("1 to 3 replicas", "An earlier run has loaded"):
             done = self.quickstart()
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -76,7 +90,8 @@ class FirstImportTest(PageTest):
             self.assertEqual(self.replicas(), [3] * 6)
         self.assertGreater(self.ask("stats")["events"], 400)
         self.assertGreater(self.ask("count 'consent(marketing.sms)'")["count"], 0)
-        for name in ("points", "opt-out", "levels"):
+        self.assert_showcase()
+        for name in ("points", "opt-out"):
             self.follow(read("recipes/README.md") + with_recent_dates(read(f"recipes/{name}.md"), 0), self.top)
         self.shell("oneidctl segment drop loyal\n")  # it loads again, but into a cluster that has people
         self.assertEqual(self.quickstart(STOP_AT="--persons").returncode, 130)
@@ -92,6 +107,13 @@ class FirstImportTest(PageTest):
         self.assertIn("lacks the recipes' earning rule", done.stdout)
         self.assertEqual(self.shell("oneidctl schema show\n"), [schema])
         self.assertFalse((self.top / "data/quickstart").exists())
+
+    def test_the_quickstart_adds_no_coupons_to_an_earlier_copy(self):
+        self.install_quickstart()
+        self.shell("mkdir -pm 700 keys data data/quickstart; cd data/quickstart\n",
+                   "../../tools/demo --cluster-file ../../cluster.yml | tee cluster.yml >.unedited.yml\n")
+        self.assertEqual(self.quickstart(STOP_AT="--persons").returncode, 130)
+        self.assertNotIn("baby_coupon", (self.top / "data/quickstart/cluster.yml").read_text(encoding="utf-8"))
 
     @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
     def test_the_quickstart_after_edits_and_after_its_data_was_deleted(self):
