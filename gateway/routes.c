@@ -77,6 +77,7 @@ static const struct route ROUTES[] = {
     {"GET", PROFILE_API "links", SOURCE_READ, reads_links, 0, NULL, NULL},
     {"POST", "/v1/people/search", SOURCE_READ, people_search, 0, NULL, NULL},
     {"POST", "/v1/people/enrol", SOURCE_ENROL, people_enrol, 0, NULL, NULL},
+    {"POST", "/v1/people/claim", SOURCE_ADJUST, people_claim, 0, NULL, NULL},
     {"POST", "/v1/people/graph", SOURCE_GRAPH, people_graph, 0, NULL, NULL},
     {"POST", "/v1/people/why", SOURCE_WHY, people_why, 0, NULL, NULL},
     {"POST", "/v1/people/statement", SOURCE_STATEMENT, people_statement, 0, NULL, NULL},

@@ -363,7 +363,8 @@ static bool check_ingest(struct checker *c, const struct request *r)
 static bool check_adjust(struct checker *c, const struct request *r)
 {
     bool redeems = bytes_equal(r->reason, bytes_of_str(REASON_REDEEM)) && r->ticket.len == 0;
-    return check_ingest(c, r) && (redeems || check_reason(c, r));
+    bool claims = bytes_equal(r->reason, bytes_of_str(REASON_CLAIM)) && r->ticket.len == 0;
+    return check_ingest(c, r) && (redeems || claims || check_reason(c, r));
 }
 
 static bool check_resolve(struct checker *c, const struct request *r)

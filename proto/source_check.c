@@ -2,6 +2,7 @@
 
 #include <cluster/terms.h>
 #include <proto/grant.h>
+#include <proto/reason.h>
 #include <segment/within.h>
 
 static struct bytes assigned(const void *lines, const struct schema_trait *trait)
@@ -40,7 +41,8 @@ enum error_code source_check_daily(const char *lines, const struct schema *schem
 {
     for (struct bytes name, value; terms_next(&lines, &name, &value);) {
         const struct schema_trait *t = schema_trait_by_name(schema, name);
-        if (!(t && t->type == TRAIT_COUNTER) && terms_is_counter(name))
+        if (!(t && t->type == TRAIT_COUNTER) && terms_is_counter(name) &&
+            !bytes_equal(name, bytes_of_str(REASON_CLAIM)))
             return error_set(
                 err, ERR_INVALID,
                 CODED(bad_daily_allowance,

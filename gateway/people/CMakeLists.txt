@@ -1,7 +1,7 @@
 # The routes that find, explain and change one person.
 oneid_layer(gateway_people
     HEADERS include/people/people.h
-    SOURCES adjust.c change.c enrol.c explain.c job.c link.c me.c preview.c redeem.c seal.c search.c
-            sight.c spellings.c
+    SOURCES adjust.c change.c claim.c enrol.c explain.c job.c link.c me.c preview.c redeem.c seal.c
+            search.c sight.c spellings.c
     USES oneid_audit oneid_gateway_mask oneid_formats oneid_proto
     OWNS PkgConfig::SODIUM)

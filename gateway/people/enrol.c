@@ -17,6 +17,7 @@ struct enrolment {
     struct key key;
     struct oneid_value traits[QUERY_VALUES_MAX + TERMS_PAIRS_MAX];
     size_t n_traits;
+    struct oneid_consent *consents;
     char message_id[sizeof "enrol-" + (size_t)2 * ID_BYTES];
     struct oneid_event event;
 };
@@ -72,30 +73,13 @@ static void enrol(struct job *j, struct enrolment *e)
                                     .ids = &e->key.id,
                                     .n_ids = 1,
                                     .traits = e->traits,
-                                    .n_traits = e->n_traits};
+                                    .n_traits = e->n_traits,
+                                    .consents = e->consents,
+                                    .n_consents = j->query.opt_in.n};
     if (terms_daily(exchange_source(j->x)->daily, CHARGE.name, &limit))
         job_call(j, audited_enrol_trial(job_client(j), &e->event), on_tried);
     else
         send_enrolment(j);
-}
-
-static bool check_identity(struct job *j, const struct oneid_identity *id)
-{
-    struct bytes normal;
-    const struct schema_namespace *ns =
-        schema_namespace_by_name(job_schema(j), bytes_of_str(id->ns));
-    if (!ns)
-        return job_fail(j, 400, "invalid",
-                        CODED(enrol_namespace_unknown, "key: unknown namespace"));
-    if (!grant_may_write_ids(exchange_limits(j->x)->grant, ns))
-        return job_fail(
-            j, 403, "forbidden",
-            CODED(enrol_identity_denied, "key: your permissions do not let you write '%s'"),
-            ns->name);
-    enum identity_verdict verdict = schema_normalize(ns, bytes_of(id->value.data, id->value.len),
-                                                     exchange_arena(j->x), &normal);
-    return verdict == IDENTITY_OK || job_fail(j, 400, "invalid", "the value of namespace '%s' %s",
-                                              ns->name, identity_verdict_text(verdict));
 }
 
 /* The router names an unknown trait. */
@@ -113,7 +97,6 @@ static bool check_trait(struct job *j, const char *name)
                     t ? t->name : "an unknown trait");
 }
 
-/* Copies the source's terms, which may be reloaded while the allowance is reserved. */
 static bool take_traits(struct job *j, struct enrolment *e)
 {
     struct error err;
@@ -123,10 +106,26 @@ static bool take_traits(struct job *j, struct enrolment *e)
         if (!check_trait(j, e->traits[i].name))
             return false;
     }
-    const char *lines = exchange_source(j->x)->assign;
-    for (struct bytes name, value; terms_next(&lines, &name, &value);)
-        e->traits[e->n_traits++] = (struct oneid_value){
-            exchange_keep(j->x, name), ONEID_TEXT, .text = {exchange_keep(j->x, value), value.len}};
+    e->n_traits += job_assigned(j, e->traits + e->n_traits);
+    return true;
+}
+
+/* The proof is the caller, and the router gives the time. */
+static bool take_consents(struct job *j, struct enrolment *e)
+{
+    const struct names *given = &j->query.opt_in;
+    const char *proof = exchange_keep(j->x, bytes_of_str(exchange_source(j->x)->name));
+    e->consents = exchange_alloc(j->x, (given->n + 1) * sizeof *e->consents);
+    for (size_t i = 0; i < given->n; i++) {
+        struct bytes name = bytes_of_str(given->names[i]);
+        if (!schema_consent_by_name(job_schema(j), name))
+            return job_fail(j, 400, "invalid", "opt_in: expected names of the schema's consents");
+        if (!grant_may_write(exchange_limits(j->x)->grant, DATUM_CONSENT, name))
+            return job_fail(j, 403, "forbidden",
+                            "opt_in: your permissions do not let you write '%s'", given->names[i]);
+        e->consents[i] =
+            (struct oneid_consent){given->names[i], true, .proof = oneid_str_of(proof)};
+    }
     return true;
 }
 
@@ -136,12 +135,11 @@ static void start(struct job *j)
     struct enrolment *e = j->ctx = exchange_alloc(j->x, sizeof *e);
     if (q->request_id && (!*q->request_id || strlen(q->request_id) > MESSAGE_ID_MAX))
         job_fail(j, 400, "invalid", "request_id: expected 1 to %d bytes", MESSAGE_ID_MAX);
-    else if (job_identity(j, "key", q->key, &e->key) && check_identity(j, &e->key.id) &&
-             take_traits(j, e))
+    else if (job_writable_key(j, &e->key) && take_traits(j, e) && take_consents(j, e))
         enrol(j, e);
 }
 
 void people_enrol(struct exchange *x)
 {
-    job_begin(x, "key, traits, request_id", start);
+    job_begin(x, "key, traits, opt_in, request_id", start);
 }

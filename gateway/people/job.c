@@ -4,6 +4,7 @@
 
 #include <cluster/terms.h>
 #include <ingest/schema.h>
+#include <proto/grant.h>
 #include <proto/source_check.h>
 #include <base/coded.h>
 
@@ -90,6 +91,16 @@ void job_begin(struct exchange *x, const char *allowed, void (*start)(struct job
         job_fail(j, 500, "internal", "libsodium cannot start");
     else
         intake_await(x, on_schema, j);
+}
+
+size_t job_assigned(const struct job *j, struct oneid_value *out)
+{
+    size_t n = 0;
+    const char *lines = exchange_source(j->x)->assign;
+    for (struct bytes name, value; terms_next(&lines, &name, &value);)
+        out[n++] = (struct oneid_value){exchange_keep(j->x, name), ONEID_TEXT,
+                                        .text = {exchange_keep(j->x, value), value.len}};
+    return n;
 }
 
 /* --- calls --- */
@@ -186,6 +197,28 @@ bool job_key(struct job *j, const char *name, const char *text, struct key *out)
     return (oneid_parse(text, &out->one_id) && out->one_id != 0) ||
            take_identity(j, name, text, "namespace:value, a ref, or a One-ID of 16 hex digits",
                          out);
+}
+
+bool job_writable_key(struct job *j, struct key *out)
+{
+    if (!job_identity(j, "key", j->query.key, out))
+        return false;
+    const struct oneid_identity *id = &out->id;
+    struct bytes normal;
+    const struct schema_namespace *ns =
+        schema_namespace_by_name(job_schema(j), bytes_of_str(id->ns));
+    if (!ns)
+        return job_fail(j, 400, "invalid",
+                        CODED(enrol_namespace_unknown, "key: unknown namespace"));
+    if (!grant_may_write_ids(exchange_limits(j->x)->grant, ns))
+        return job_fail(
+            j, 403, "forbidden",
+            CODED(enrol_identity_denied, "key: your permissions do not let you write '%s'"),
+            ns->name);
+    enum identity_verdict verdict = schema_normalize(ns, bytes_of(id->value.data, id->value.len),
+                                                     exchange_arena(j->x), &normal);
+    return verdict == IDENTITY_OK || job_fail(j, 400, "invalid", "the value of namespace '%s' %s",
+                                              ns->name, identity_verdict_text(verdict));
 }
 
 const char *job_ref(const struct job *j, const struct oneid_identity *id)

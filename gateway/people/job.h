@@ -31,6 +31,8 @@ struct job {
 void job_begin(struct exchange *x, const char *allowed, void (*start)(struct job *j));
 /* Borrowed for this turn. */
 const struct schema *job_schema(const struct job *j);
+/* Copies the source's `assign`, which a reload may change. Returns at most TERMS_PAIRS_MAX. */
+size_t job_assigned(const struct job *j, struct oneid_value *out);
 
 /* The client for one call in the source's name, but with only the scope of its permissions: sight.h
  * must filter the result. The call carries the query's reason and ticket. */
@@ -71,6 +73,8 @@ static inline const struct oneid_identity *key_id(const struct key *k)
 bool job_identity(struct job *j, const char *name, const char *text, struct key *out);
 /* The same, or a One-ID, which is never 0. */
 bool job_key(struct job *j, const char *name, const char *text, struct key *out);
+/* The parameter `key`: a valid identity that the source may write. */
+bool job_writable_key(struct job *j, struct key *out);
 /* The ref of an identity that is not masked yet. */
 const char *job_ref(const struct job *j, const struct oneid_identity *id);
 

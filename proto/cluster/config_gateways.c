@@ -353,8 +353,8 @@ static void read_source(struct config_node n, struct cluster_source *s)
      * @key scope (everybody): A condition that limits the source to [some
      * people](docs/reference/permissions.md#scopes).
      * @key assign: Up to {TERMS_PAIRS_MAX} traits with values for the people whom it enrols.
-     * @key daily: Up to {TERMS_PAIRS_MAX} daily allowances: `enrol`, `reveal`, `people` or a
-     * counter.
+     * @key daily: Up to {TERMS_PAIRS_MAX} daily allowances: `enrol`, `claim`, `reveal`, `people` or
+     * a counter.
      * @key public: The key is [in a web page or an app](docs/public-keys.md). It needs `write`,
      * `show` or `redeem`.
      * @key anonymous (`anon`, else `device`): A public source's namespace of anonymous ids. Never

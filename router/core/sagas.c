@@ -147,6 +147,9 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     static const struct saga_answer KNOWN = {.code = ERR_OK, .duplicate = true};
     if (t->type == REQUEST_ENROL && a->code == ERR_ERASED) /* the gate hides all but the code */
         a = &KNOWN;
+    static const struct saga_answer TAKEN = {.code = ERR_CONFLICT};
+    if (p->is_claim && a->duplicate) /* the audit log must not show two winners */
+        a = &TAKEN;
     if (p->n_ignored > 0)
         note_ignored(s, p, a->code == ERR_OK);
     struct named_refusal refused[EVENT_IDENTITIES_MAX * 2];

@@ -46,6 +46,8 @@ static enum error_code prepare(struct starts *s, struct starting *w, const struc
     if (request_is(q->type, REQUEST_IS_ENROLMENT))
         return prepare_enrolment(q->event, rules, grant_within(w->task->caller->terms.grant),
                                  &s->scratch, in, err);
+    if (w->place->is_claim)
+        return prepare_claim(q->event, rules, &s->scratch, in, err);
     enum error_code rc = prepare_event(q->event, rules, &s->scratch, in, &w->place->n_ignored, err);
     if (rc == ERR_OK || request_is(q->type, REQUEST_IS_ADJUSTMENT))
         return rc;
@@ -176,6 +178,7 @@ static enum error_code start_adjustment(struct starts *s, struct starting *w,
         adjustments_check(q, schemas_current(s->schemas), gate_grant(s->gate, caller), err) !=
             ERR_OK)
         return err->code;
+    w->place->is_claim = adjustments_is_claim(q);
     struct buf id = {0};
     struct event_message event = adjustments_event(q, caller->who.source, &id);
     struct request named = *q;

@@ -34,7 +34,8 @@ struct saga_place {
     enum peeks_case peeks_case;
     uint32_t open_call; /* the APPLY or UPDATE whose first copy has no reply; 0: none */
     bool has_lost_copy; /* of such a call, which may have counted */
-    bool is_by_one_id;  /* of an event */
+    bool is_claim;
+    bool is_by_one_id; /* of an event */
 };
 
 /* A saga that only lacks its identity cache lookups. The next events are prepared during the

@@ -4,6 +4,8 @@
 #include <proto/facts.h>
 #include <segment/within.h>
 
+#include <stdio.h>
+
 /* True if the time alone decides against other writes. Sources that are not listed rank last. */
 static bool yields(const struct schema_trait *t, struct bytes source)
 {
@@ -17,8 +19,10 @@ static enum error_code check_parts(const struct event_message *e, const struct s
                                    struct error *err)
 {
     size_t others = e->n_tags_add + e->n_tags_remove + e->n_counters + e->n_spends + e->event.len +
-                    e->n_traits_remove + e->n_traits_replace + e->n_current + e->n_consents +
-                    e->n_ignored + e->import;
+                    e->n_traits_remove + e->n_traits_replace + e->n_current + e->n_ignored +
+                    e->import;
+    for (size_t i = 0; i < e->n_consents; i++) /* a known person's no would be lost */
+        others += !e->consents[i].is_given || e->consents[i].at.len > 0;
     if (e->n_ids != 1 || others > 0)
         return error_set(err, ERR_INVALID,
                          "an enrolment takes one identity and traits; send the rest as an event");
@@ -48,7 +52,8 @@ static bool negate_times(struct bytes *facts, struct arena *arena)
     struct fact f;
     facts_builder_init(&builder, arena);
     for (struct facts_iter it = facts_iter_of(*facts); facts_next(&it, &f);) {
-        f.ts = -f.ts;
+        if (f.kind != FACT_CONSENT && f.kind != FACT_STATEMENT)
+            f.ts = -f.ts;
         facts_builder_add(&builder, &f);
     }
     bool ok = facts_builder_finish(&builder, &out);
@@ -56,6 +61,21 @@ static bool negate_times(struct bytes *facts, struct arena *arena)
     ok = ok && (out.len == 0 || facts->data);
     buf_free(&out);
     return ok;
+}
+
+/* NULL: no memory. */
+static struct consent_message *dated_consents(const struct event_message *e, msec_t now_ms,
+                                              struct arena *arena)
+{
+    char digits[24];
+    (void)snprintf(digits, sizeof digits, "%lld", (long long)now_ms);
+    struct bytes at = arena_copy(arena, bytes_of_str(digits));
+    struct consent_message *all = arena_alloc(arena, (e->n_consents + 1) * sizeof *all);
+    for (size_t i = 0; all && i < e->n_consents; i++) {
+        all[i] = e->consents[i];
+        all[i].at = at;
+    }
+    return at.data ? all : NULL;
 }
 
 static struct bytes text_of(const void *facts, const struct schema_trait *trait)
@@ -72,7 +92,11 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
                                            .ids = e->ids,
                                            .n_ids = e->n_ids,
                                            .traits = e->traits,
-                                           .n_traits = e->n_traits};
+                                           .n_traits = e->n_traits,
+                                           .consents = dated_consents(e, rules->now_ms, arena),
+                                           .n_consents = e->n_consents};
+    if (!timeless.consents)
+        return error_set(err, ERR_NOMEM, "event");
     struct error left_out = {0};
     struct prepare_rules noting = *rules;
     uint32_t n_ignored;
@@ -94,4 +118,14 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
                   "the new person would be outside the scope; ask an admin to set assign"));
     out->is_enrolment = true;
     return negate_times(&out->facts, arena) ? ERR_OK : error_set(err, ERR_NOMEM, "event");
+}
+
+enum error_code prepare_claim(const struct event_message *e, const struct prepare_rules *rules,
+                              struct arena *arena, struct saga_ingest *out, struct error *err)
+{
+    uint32_t n_ignored;
+    enum error_code rc = prepare_event(e, rules, arena, out, &n_ignored, err);
+    if (rc == ERR_OK && !negate_times(&out->facts, arena))
+        return error_set(err, ERR_NOMEM, "event");
+    return rc;
 }

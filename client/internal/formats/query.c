@@ -37,7 +37,7 @@ static const struct parameter {
     ROW(forever, FLAG) ROW(of, TEXT) ROW(during, TEXT) ROW(where, TEXT)
     ROW(history, TEXT) ROW(lines, FLAG) ROW(dry_run, FLAG) ROW(leave_out, FLAG)
     ROW(request_id, TEXT) ROW(coupon, TEXT) ROW(note, TEXT) ROW(opt_out, LIST) ROW(traits, NESTED)
-    ROW(counters, NESTED) ROW(tags, TAGS) ROW(set, NESTED) ROW(task, TEXT)
+    ROW(counters, NESTED) ROW(tags, TAGS) ROW(set, NESTED) ROW(task, TEXT) ROW(opt_in, LIST)
     /* clang-format on */
 };
 

@@ -8,6 +8,8 @@ enum { REASON_MAX = 24, TICKET_MAX = 24, TICKET_DIGITS_MAX = 10 };
 
 /* Makes an adjustment's request a redemption (docs/internals/adjustments.md). Also its source. */
 #define REASON_REDEEM "redeem"
+/* Makes it a guide's claim of a member (docs/internals/scopes.md). Also its allowance. */
+#define REASON_CLAIM "claim"
 
 /* These follow "expected" in an error text. */
 extern const char REASON_WORDS[], ADJUSTMENT_REASONS[], TICKET_FORM[];

@@ -295,7 +295,7 @@ def run(seconds, seed):
     url = f"http://127.0.0.1:{receiver.server_port}/hooks/"
     targets = json.dumps([{"url": url, "networks": ["127.0.0.1"]}])
     c = Cluster(nodes=1, shards=2, gateways=1,
-                sources={"test": (KEY, ALL_RIGHTS + ", redeem", None, "assign: {guide: g1}"),
+                sources={"test": (KEY, ALL_RIGHTS + ", redeem", None, "assign: {guide: g1}, daily: {claim: 100000}"),
                          "mini": ("mini", "write", 10000, "public: true, token_secret_file: web.secret, redeem: [mug], "
                                   "show: [points, statement, 'gone + 1']")},
                 schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0, ledger: true")

@@ -19,6 +19,7 @@ import './app.css';
 import { allowedPages, manualPages, type PageEntry, titles } from './pages';
 import { Brand, Switches } from './parts';
 import { PasswordButton } from './Password';
+import { keepScroll } from './scroll';
 import { SignIn, SignInFailure } from './SignIn';
 import { tellTabs } from './tabs';
 import { isInWecom, pauseWecom } from './wecom';
@@ -32,11 +33,17 @@ const t = texts({
     'Some fields are hidden from your account. They, and the audiences that use them, look absent.',
     '您的账号无权查看部分字段。这些字段及用到它们的人群不会显示，并不代表没有数据。',
   ],
-  scoped: [
-    (scope: string) => `All figures and searches cover only your customers: ${scope}`,
-    (scope: string) => `所有数据和搜索仅包含您负责的客户：${scope}`,
-  ],
+  scoped: ['All figures and searches cover only your customers: ', '所有数据和搜索仅包含您负责的客户：'],
 });
+
+function Scope({ text }: { text: string }): JSX.Element {
+  const words = useLoad(() => import('../ui/Sentence'), []).data;
+  return (
+    <p class="restricted muted small">
+      <span>{[t.scoped, words && <words.Sentence text={text} />]}</span>
+    </p>
+  );
+}
 
 /** A script that fails to load belongs to an earlier release of the gateway, so only a reload helps. */
 function OpenPage({ page, parts }: { page: PageEntry; parts: string[] }): JSX.Element {
@@ -64,6 +71,7 @@ function Frame({ account }: { account: Session }): JSX.Element {
   const title = page ? `${titles[page.name]} · oneid` : 'oneid';
   useEffect(() => void (document.title = title), [title]);
   useEffect(() => scrollTo(0, 0), [name]);
+  useEffect(keepScroll, []);
   useEffect(findManual, []);
   const showsManual = useStore(hasManual);
   return (
@@ -102,7 +110,7 @@ function Frame({ account }: { account: Session }): JSX.Element {
       </aside>
       <main ref={main} tabIndex={-1}>
         {signOut.error && <Failure error={signOut.error} />}
-        {account.scope !== undefined && <p class="restricted muted small">{t.scoped(account.scope)}</p>}
+        {account.scope !== undefined && <Scope text={account.scope} />}
         {hidesFields() && (
           <p class="restricted muted small">
             <EyeOff size={14} />

@@ -5,6 +5,7 @@
 #include <http/exchange.h>
 
 void people_search(struct exchange *x);
+void people_claim(struct exchange *x);
 void people_enrol(struct exchange *x);
 
 void people_graph(struct exchange *x);

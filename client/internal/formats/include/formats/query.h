@@ -23,7 +23,7 @@ struct query {
     bool force, forever, dry_run, leave_out;
     const char *request_id, *note, *coupon, *task;
     const char *traits, *counters, *tags; /* objects or arrays, as compact JSON with sorted keys */
-    struct names opt_out;
+    struct names opt_in, opt_out;
     const char *set; /* as `traits` */
     uint64_t given;  /* private */
 };

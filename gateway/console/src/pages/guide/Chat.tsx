@@ -33,8 +33,8 @@ const t = texts({
   unknown: ['Not recognised as one of your members', '尚未识别为您的会员'],
   next: [
     'Ask the customer to sign in to your mini-program, and check again. Or find them by phone. ' +
-      'A colleague’s customer needs a handover from your manager.',
-    '可请客户登录会员小程序后重新识别，或按手机号查找。如果是同事的客户，请联系店长转到您名下。',
+      'A colleague’s customer needs a handover by an admin.',
+    '可请客户登录会员小程序后重新识别，或按手机号查找。如果是同事的客户，请联系管理员转到您名下。',
   ],
   changed: ['Nothing was saved, because the chat has changed.', '当前聊天已切换，本次操作未保存。'],
   again: ['Check again', '重新识别'],

@@ -1,5 +1,5 @@
 /** A guide's customers, birthdays, sleepers and tasks. Top lists hold no listing, which all accounts would share. */
-import { ChevronLeft, ChevronRight, UserPlus, Users } from 'lucide-preact';
+import { Check, ChevronLeft, ChevronRight, UserPlus, Users } from 'lucide-preact';
 import type { Count, Tasks } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -7,21 +7,25 @@ import { get, post } from '../../core/api';
 import * as format from '../../core/format';
 import { countedOrderOf, isBirthday, moneyOf } from '../../core/guesses';
 import { useKept } from '../../core/kept';
-import { type Load, useLoad } from '../../core/load';
+import { type Load, useAction, useLoad } from '../../core/load';
 import { go } from '../../core/route';
 import { ANY_ORDER, readTop, type Top, TOP_MAX } from '../../core/sample';
 import type { Schema } from '../../core/schema';
-import { may, session } from '../../core/session';
+import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
 import { Button, Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Empty, Failure, Loaded, Loading } from '../../ui/states';
+import { mayAdjust } from '../person/adjust/rights';
 import { Allowances } from '../person/Allowances';
 import type { Parts } from '../person/answers';
 import { Brief } from '../person/Brief';
+import { isNote, NOTE } from '../person/Timeline';
 import { money, ordersOf, TASK, taskName } from '../person/words';
+import { ClaimDialog, claimWords, mayClaim } from './ClaimDialog';
 import { EnrolDialog } from './EnrolDialog';
+import { CONTACTS, type Filter, Filters, seesTags } from './Filters';
 import './guide.css';
 
 const PAGE = 20;
@@ -33,6 +37,7 @@ const t = texts({
   birthdays: ['Birthdays', '近期生日'],
   sleepers: ['Sleepers', '沉睡客户'],
   task: [(name: string) => `Task: ${name}`, (name: string) => `待办：${name}`],
+  marks: [' The tick marks a customer as contacted.', '点 ✓ 可标记已联系。'],
   nobody: ['No customers here', '暂无客户'],
   never: ['No order yet', '尚未购买'],
   last: [(day: string) => `Last order ${day}`, (day: string) => `最近购买 ${day}`],
@@ -41,6 +46,9 @@ const t = texts({
     (days: number) => `Birthday ${['today', 'tomorrow'][days] ?? `in ${days} days`}`,
     (days: number) => `${['今天', '明天'][days] ?? `${days} 天后`}生日`,
   ],
+  contacted: [(day: string) => `Contacted ${day}`, (day: string) => `已联系 ${day}`],
+  mark: ['Mark as contacted', '标记已联系'],
+  note: ['Contacted.', '已联系。'],
   previous: ['Previous page', '上一页'],
   next: ['Next page', '下一页'],
 });
@@ -48,7 +56,10 @@ const t = texts({
 const hints = texts({
   all: ['The latest buyers come first.', '最近购买的排在前面。'],
   birthdays: ['Today and in the next 6 days.', '今天起 7 天内过生日的客户。'],
-  sleepers: ['Their last order was over 90 days ago. The best come first.', '超过 90 天未再购买，消费多的排在前面。'],
+  sleepers: [
+    'They have bought before, but not in the last 90 days. The best come first.',
+    '买过，但近 90 天未购买，消费多的排在前面。',
+  ],
   task: ['Open a customer to finish the task.', '联系客户后，在客户页点击“完成”。'],
 });
 
@@ -56,7 +67,6 @@ interface View {
   name: string;
   title: string;
   hint?: string;
-  count?: number;
   top: Omit<Top, 'limit'>;
 }
 
@@ -75,11 +85,12 @@ function viewsOf(schema: Schema, open?: Tasks): [View, ...View[]] {
   if (order) {
     const [event, amount] = [quoted(order.name), moneyOf(order)];
     const sort = amount ? `sum(${event}.${quoted(amount)}, ever)` : `count(${event}, ever)`;
-    views.push({ name: 'sleepers', title: t.sleepers, hint: hints.sleepers, top: { expr: `${last} < 90d ago`, sort } });
+    const top = { expr: `${last} <= 90d ago`, sort };
+    views.push({ name: 'sleepers', title: t.sleepers, hint: hints.sleepers, top });
   }
-  for (const { name, count } of open?.tasks ?? []) {
+  for (const { name } of open?.tasks ?? []) {
     const [title, top] = [t.task(taskName(name)), { expr: `tag(${quoted(TASK + name)})`, sort: last }];
-    views.push({ name: TASK + name, title, hint: hints.task, count: open?.partial ? undefined : count, top });
+    views.push({ name: TASK + name, title, hint: hints.task, top });
   }
   return views;
 }
@@ -92,9 +103,36 @@ function purchasesOf(person: Parts, schema: Schema): string[] {
   return [t.last(format.day(orders.last)), ...(spent ? [t.spent(money(spent, schema.currency))] : [])];
 }
 
-function List({ view, schema }: { view: View; schema: Schema }): JSX.Element {
-  const [wanted, setWanted] = useKept(`customers.${view.name}`, 1);
-  const top = useLoad((signal) => readTop({ ...view.top, limit: wanted * PAGE }, signal), [wanted]);
+function contactOf({ metrics }: Parts): string[] {
+  const last = Math.max(...CONTACTS.map((event) => metrics?.[event]?.last ?? 0));
+  return last ? [t.contacted(format.day(last))] : [];
+}
+
+const mayMark = (schema: Schema): boolean => schema.events.some(isNote) && mayAdjust('event', NOTE);
+
+/** The mark is a note. Its id is the day, so a second tap writes none. */
+function Customer({ oneId, schema, due }: { oneId: string; schema: Schema; due: string | false }): JSX.Element {
+  const [isMarked, setMarked] = useState(false);
+  const mark = useAction(async () => {
+    await post('/v1/people/adjust', { key: oneId, request_id: `contact-${format.today()}`, note: t.note });
+    setMarked(true);
+  });
+  return (
+    <div class="guide-customer">
+      <Brief key={isMarked} oneId={oneId} facts={(person) => [...purchasesOf(person, schema), ...contactOf(person)]}>
+        {due && <span class="guide-due small">{due}</span>}
+      </Brief>
+      {mayMark(schema) && (
+        <Button icon={Check} label={t.mark} busy={mark.isBusy} disabled={isMarked} onClick={mark.run} />
+      )}
+      {mark.error && <Failure error={mark.error} />}
+    </div>
+  );
+}
+
+function List({ view, expr, schema }: { view: View; expr: string; schema: Schema }): JSX.Element {
+  const [wanted, setWanted] = useKept(`customers.${expr}`, 1);
+  const top = useLoad((signal) => readTop({ ...view.top, expr, limit: wanted * PAGE }, signal), [wanted]);
   const pages = Math.ceil(Math.min(top.data?.count ?? 0, TOP_MAX) / PAGE);
   const page = Math.min(wanted, pages);
   const from = (page - 1) * PAGE;
@@ -104,13 +142,10 @@ function List({ view, schema }: { view: View; schema: Schema }): JSX.Element {
         <>
           {pages === 0 && !partial && <Empty icon={Users} title={t.nobody} />}
           <div class="person-briefs">
-            {oneIds.slice(from).map((oneId, i) => (
-              <Brief key={oneId} oneId={oneId} facts={(person) => purchasesOf(person, schema)}>
-                {view.name === 'birthdays' && (
-                  <span class="guide-due small">{t.birthday(Number(values[from + i]))}</span>
-                )}
-              </Brief>
-            ))}
+            {oneIds.slice(from).map((oneId, i) => {
+              const due = view.name === 'birthdays' && t.birthday(Number(values[from + i]));
+              return <Customer key={oneId} oneId={oneId} schema={schema} due={due} />;
+            })}
           </div>
           {pages > 1 && (
             <div class="row guide-pager">
@@ -126,44 +161,47 @@ function List({ view, schema }: { view: View; schema: Schema }): JSX.Element {
 }
 
 function Views({ schema }: { schema: Schema }): JSX.Element {
-  const seesTags = session.value?.fields?.includes('tags') ?? true;
-  const tasks = useLoad(seesTags ? (signal) => get<Tasks>('/v1/tasks', signal) : null, []);
+  const [filter, setFilter] = useKept<Filter>('customers-filter', {});
+  const exprOf = ({ top }: View): string => [top.expr, ...Object.values(filter)].filter(Boolean).join(' and ');
+  const tasks = useLoad(seesTags() ? (signal) => get<Tasks>('/v1/tasks', signal) : null, []);
   const views = viewsOf(schema, tasks.data);
   const [chosen, setChosen] = useKept('customers', 'all');
   const view = views.find(({ name }) => name === chosen) ?? (tasks.isLoading ? undefined : views[0]);
   const counts = useLoad(
-    (signal) => Promise.all(views.map(({ top: { expr } }) => post<Count>('/v1/segments/count', { expr }, signal))),
-    [],
+    (signal) => Promise.all(views.map(exprOf).map((expr) => post<Count>('/v1/segments/count', { expr }, signal))),
+    [filter, views.length],
   );
-  const tabs = views.map(({ name, title, count }, i): [string, string] => {
+  const tabs = views.map(({ name, title }, i): [string, string] => {
     const answer = counts.data?.[i];
-    const n = answer && !answer.partial ? answer.count : count;
-    return [name, n === undefined ? title : `${title} ${format.number(n)}`];
+    return [name, answer && !answer.partial ? `${title} ${format.number(answer.count)}` : title];
   });
   if (!view) return <Loading />;
   return (
     <div class="stack tight guide-views" aria-busy={counts.isLoading || tasks.isLoading}>
       {tasks.error && <Failure error={tasks.error} onRetry={tasks.reload} />}
       <Tabs label={t.title} tabs={tabs} value={view.name} onChange={setChosen} />
-      {view.hint && <p class="muted small">{view.hint}</p>}
-      <List key={view.name} view={view} schema={schema} />
+      <Filters schema={schema} filter={filter} onChange={setFilter} />
+      <p class="muted small">{[view.hint, mayMark(schema) && t.marks]}</p>
+      <List key={exprOf(view)} view={view} expr={exprOf(view)} schema={schema} />
     </div>
   );
 }
 
 export function Customers({ schema, search }: { schema: Load<Schema>; search: JSX.Element }): JSX.Element {
-  const [isEnrolling, setEnrolling] = useState(false);
+  const [dialog, setDialog] = useState<'enrol' | 'claim'>();
+  const Opened = dialog === 'claim' ? ClaimDialog : EnrolDialog;
+  const claim = mayClaim() && <Button onClick={() => setDialog('claim')}>{claimWords.title}</Button>;
   const enrol = may('enrol') && (
-    <Button kind="primary" icon={UserPlus} disabled={!schema.data} onClick={() => setEnrolling(true)}>
+    <Button kind="primary" icon={UserPlus} disabled={!schema.data} onClick={() => setDialog('enrol')}>
       {t.enrol}
     </Button>
   );
   return (
-    <Page title={t.title} actions={enrol}>
+    <Page title={t.title} actions={[claim, enrol]}>
       {search}
       <Loaded load={schema}>{(data) => <Views schema={data} />}</Loaded>
-      {isEnrolling && schema.data ? (
-        <EnrolDialog schema={schema.data} onOpen={(oneId) => go('person', oneId)} onClose={() => setEnrolling(false)} />
+      {dialog && schema.data ? (
+        <Opened schema={schema.data} onOpen={(oneId) => go('person', oneId)} onClose={() => setDialog(undefined)} />
       ) : (
         <Allowances />
       )}

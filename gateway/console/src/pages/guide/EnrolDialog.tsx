@@ -4,11 +4,12 @@ import { useRef, useState } from 'preact/hooks';
 import { post } from '../../core/api';
 import { isBirthday } from '../../core/guesses';
 import { useAction } from '../../core/load';
-import type { Schema } from '../../core/schema';
+import { narrowest, type Schema } from '../../core/schema';
 import { session } from '../../core/session';
 import { texts } from '../../core/texts';
-import { fieldName, namespaceName } from '../../core/words';
-import { Dialog, Field } from '../../ui/controls';
+import { consentName, fieldName } from '../../core/words';
+import { Button, Dialog } from '../../ui/controls';
+import { Checks } from '../../ui/fields';
 import { Notice, toast } from '../../ui/states';
 import { mayWrite, settableTraits, type Trait } from '../person/adjust/rights';
 import { TraitInput } from '../person/adjust/TraitInput';
@@ -16,6 +17,8 @@ import { Allowances } from '../person/Allowances';
 import { Brief } from '../person/Brief';
 import { isUnsure, Unsure, useRequestId } from '../person/changes/repeats';
 import { readProfile } from '../person/reads';
+import { ClaimDialog, claimWords, mayClaim } from './ClaimDialog';
+import { type KeyDialogProps, useKey } from './key';
 
 const t = texts({
   title: ['Enrol a customer', '录入会员'],
@@ -24,28 +27,18 @@ const t = texts({
   done: ['Enrolled as your customer.', '已录入，现在是您的客户。'],
   yours: ['This is your customer already. Nothing was changed.', '这位会员已经是您的客户，资料未作改动。'],
   unread: ['The enrolment was sent, but its result cannot be read.', '录入已提交，但暂时无法查看结果。'],
-  mistyped: [
-    'A mainland mobile has 11 digits. Check the number, or begin a foreign one with + and its country code.',
-    '中国大陆手机号应为 11 位，请核对。其他国家或地区的号码请以“+”和区号开头。',
+  consent: ['The customer agrees to', '客户授权'],
+  ask: [
+    'Tick only what the customer has agreed to. The time and your account are kept as proof.',
+    '请征得客户本人同意后再勾选，系统会记录授权时间和您的账号。',
   ],
+  noConsent: ['No consent was recorded. A member gives it personally.', '本次勾选的授权未登记，已有会员须由本人授权。'],
+  handover: ['Ask an admin for a handover.', '如需转到您名下，请联系管理员。'],
   taken: [
-    'This customer was not added to yours, and is probably a member already. Ask your manager for a handover.',
-    '未能加入您的客户，对方可能已经是会员。如需转到您名下，请联系店长。',
+    'This customer was not added to yours, and is probably a member already. The attempt counts as an enrolment.',
+    '未能加入您的客户，对方可能已经是会员。本次仍占用 1 次录入额度。',
   ],
 });
-
-/** The phone, or else the strongest identity. */
-function namespaceOf({ identities }: Schema): Schema['identities'][number] | undefined {
-  const writable = identities.filter(({ name }) => mayWrite('id', name));
-  return writable.find(({ normalize }) => normalize === 'phone') ?? writable[0];
-}
-
-/** The cluster takes any ten digits, because landlines have ten. No area code begins with 13 to 19. */
-function isMistypedMobile(phone: string): boolean {
-  const plain = phone.normalize('NFKC').replace(/[\s\p{Cf}().-]/gu, '');
-  const mobile = /^(?:\+?86|0086)?(1[3-9]\d*)$/.exec(plain)?.[1];
-  return mobile !== undefined && mobile.length !== 11;
-}
 
 /** The usual questions at a counter, and the other traits. */
 function traitsOf(schema: Schema): [usual: Trait[], others: Trait[]] {
@@ -57,30 +50,25 @@ function traitsOf(schema: Schema): [usual: Trait[], others: Trait[]] {
   return [usual, all.filter((trait) => !usual.includes(trait))];
 }
 
-interface EnrolProps {
-  schema: Schema;
-  onOpen: (oneId: string) => void;
-  onClose: () => void;
-}
-
-export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Element {
-  const { name: namespace = '', normalize } = namespaceOf(schema) ?? {};
+export function EnrolDialog(props: KeyDialogProps): JSX.Element {
+  const { schema, onOpen, onClose } = props;
   const [usual, others] = traitsOf(schema);
-  const [id, setId] = useState('');
+  const { id, key, input, check } = useKey(schema);
+  const consents = narrowest(schema.consents ?? []).filter((name) => mayWrite('consent', name));
+  const [agreed, setAgreed] = useState<string[]>([]);
   const [traits, setTraits] = useState<Record<string, string | number | undefined>>({});
   const [known, setKnown] = useState<{ key: string; oneId?: string }>();
-  const key = `${namespace}:${id}`;
-  const request_id = useRequestId([key, traits]);
+  const request_id = useRequestId([key, traits, agreed]);
   const [accepted, setAccepted] = useState('');
-  const [mistyped, setMistyped] = useState<string>();
+  const [isClaiming, setClaiming] = useState(false);
   const sent = useRef('');
   const enrol = useAction(async () => {
-    if (normalize === 'phone' && isMistypedMobile(id)) return setMistyped(id);
+    if (!check()) return undefined;
     const find = async (): Promise<string | undefined> => (await readProfile(key, ['tags']))?.one_id;
     const before = sent.current === request_id ? undefined : await find();
     if (before) return setKnown({ key, oneId: before });
     sent.current = request_id;
-    await post('/v1/people/enrol', { key, traits, request_id });
+    await post('/v1/people/enrol', { key, traits, request_id, opt_in: agreed.length > 0 ? agreed : undefined });
     setAccepted(request_id);
     const oneId = await find();
     if (!oneId) return setKnown({ key });
@@ -97,18 +85,24 @@ export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Elemen
   );
   const isKnown = known?.key === key;
   const yours = isKnown && known.oneId;
+  if (isClaiming) return <ClaimDialog {...props} typed={id} />;
+  const next = mayClaim() ? <Button onClick={() => setClaiming(true)}>{claimWords.title}</Button> : <p>{t.handover}</p>;
   return (
     <Dialog title={t.title} confirm={{ ...enrol, text: t.confirm, disabled: !id || isKnown }} onClose={onClose}>
       <div class="stack person-form">
-        <Field label={namespaceName(namespace)}>
-          <input
-            inputMode={normalize === 'phone' ? 'tel' : 'text'}
-            autocomplete="off"
-            onInput={(event) => setId(event.currentTarget.value.trim())}
-          />
-        </Field>
-        {mistyped === id && <Notice tone="warn">{t.mistyped}</Notice>}
+        {input}
         {usual.map(inputOf)}
+        {consents.length > 0 && (
+          <div class="stack tight">
+            <Checks
+              title={t.consent}
+              options={consents.map((name) => [name, consentName(name)])}
+              values={agreed}
+              onChange={setAgreed}
+            />
+            <p class="muted small">{t.ask}</p>
+          </div>
+        )}
         {others.length > 0 && (
           <details class="guide-more">
             <summary>{t.more}</summary>
@@ -118,7 +112,8 @@ export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Elemen
       </div>
       <Allowances key={known} only="enrol" />
       {isKnown && <Notice tone="warn">{yours ? t.yours : t.taken}</Notice>}
-      {yours && <Brief oneId={yours} onPick={() => onOpen(yours)} />}
+      {isKnown && agreed.length > 0 && <p class="muted small">{t.noConsent}</p>}
+      {yours ? <Brief oneId={yours} onPick={() => onOpen(yours)} /> : isKnown && next}
       {enrol.error && accepted === request_id && <Notice tone="plain">{t.unread}</Notice>}
       {isUnsure(enrol.error) && <Unsure />}
     </Dialog>

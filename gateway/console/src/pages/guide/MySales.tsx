@@ -1,5 +1,6 @@
 /** The orders that name the guide. No period has more than 20 rows, which would need the right to export. */
 import { ReceiptText } from 'lucide-preact';
+import type { Count } from 'openapi';
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
 import { get, post } from '../../core/api';
@@ -18,8 +19,9 @@ import { Tabs } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
 import { Card, Page, Stat } from '../../ui/layout';
 import { Empty, Loaded, Notice } from '../../ui/states';
-import { daysName, daysOf, stepKey, stepsOf, type Unit, windowOf } from '../reports/dates';
+import { dateAfter, type Days, daysName, daysOf, lengthOf, stepKey, stepsOf, type Unit, windowOf } from '../reports/dates';
 import './guide.css';
+import { MyOrders } from './MyOrders';
 
 const GUIDE = 'guide';
 const UNITS = { today: 'day', this_week: 'day', this_month: 'week', last_month: 'week', this_year: 'month' } as const;
@@ -43,6 +45,11 @@ const t = texts({
     'Your sales to anybody else, such as customers whom you handed over, are missing here. They still count for you ' +
       'in the brand’s report. Earlier orders of customers whom you took over stay with their old guide.',
     '您卖给已转出客户或其他客户的订单不在此显示，但在总部报表中仍算您的业绩。转入客户以前的订单仍归原导购。',
+  ],
+  enrolled: [(n: string) => `Members enrolled: ${n}`, (n: string) => `录入会员 ${n} 人`],
+  enrolledHint: [
+    'Your present customers who were enrolled in this period. A handover moves them, and claims do not count.',
+    '目前在您名下、于该时段录入的会员。随客户转入转出，不含认领。',
   ],
   period: ['Period', '时段'],
   today: ['Today', '今天'],
@@ -68,6 +75,8 @@ function ownGuide(): string {
 const suitsRoute = (order: SchemaEvent): boolean => order.name === 'order' && moneyOf(order) === 'amount';
 const seesAll = (order: SchemaEvent): boolean => suitsRoute(order) && Boolean(session.value?.assign?.[GUIDE]);
 
+const daysIn = (period: Period): Days => daysOf(period === 'today' ? '1d' : period, format.today());
+
 interface Row {
   name: string;
   values: (number | null)[];
@@ -75,7 +84,7 @@ interface Row {
 
 async function readSales(order: SchemaEvent, period: Period, signal: AbortSignal) {
   const [of, figures, unit] = [quoted(order.name), orderFigures(order), UNITS[period]];
-  const days = daysOf(period === 'today' ? '1d' : period, format.day(Date.now()));
+  const days = daysIn(period);
   const where = `${GUIDE} = ${quoted(ownGuide())}`;
   const body = { expr: 'true', of, during: windowOf(days), where, measure: columnsOf(figures) };
   const report = (by?: Unit): Promise<{ rows: unknown[][]; partial: boolean }> =>
@@ -90,11 +99,23 @@ async function readSales(order: SchemaEvent, period: Period, signal: AbortSignal
   return { total: valuesOf(figures, all.rows[0]), rows: rows.reverse(), partial: all.partial || split.partial };
 }
 
+/** The window of a channel always ends today. */
+function Enrolments({ from, to }: Days): JSX.Element {
+  const since = (day: string): string => `channel(enrol, ${lengthOf({ from: day, to: format.today() })}d)`;
+  const expr = to < format.today() ? `${since(from)} and not ${since(dateAfter(to, 1))}` : since(from);
+  const load = useLoad((signal) => post<Count>('/v1/segments/count', { expr }, signal), [expr]);
+  return (
+    <Loaded load={load}>{({ count }) => <Card title={t.enrolled(format.number(count))} hint={t.enrolledHint} />}</Loaded>
+  );
+}
+
 function Figures({ order }: { order: SchemaEvent }): JSX.Element {
   const periods = (Object.keys(UNITS) as Period[]).filter((name) => CALENDAR[name] <= order.keep_days);
   const [period, setPeriod] = useKept<Period>('my-sales', periods.includes('this_month') ? 'this_month' : 'today');
   const sales = useLoad((signal) => readSales(order, period, signal), [period]);
   const figures = orderFigures(order);
+  const { fields, mask } = session.value ?? {};
+  const seesChannels = (fields?.includes('channels') ?? true) && !mask?.includes('channels');
   const columns = figures.map((figure, i): Column<Row> => ({
     title: salesWords[figure.name],
     number: true,
@@ -131,6 +152,8 @@ function Figures({ order }: { order: SchemaEvent }): JSX.Element {
           </>
         )}
       </Loaded>
+      {seesChannels && <Enrolments {...daysIn(period)} />}
+      {seesAll(order) && order.history_days > 0 && <MyOrders guide={ownGuide()} during={windowOf(daysIn(period))} />}
     </div>
   );
 }

@@ -11,6 +11,7 @@ const t = texts({ left: ['Left today: ', '今日剩余额度：'] });
 
 const uses = texts({
   enrol: ['Enrolments', '录入会员'],
+  claim: ['Claims', '认领会员'],
   reveal: ['Whole numbers', '查看完整号码'],
   people: ['Customers to view', '查看客户'],
 });

@@ -1,0 +1,148 @@
+/* POST /v1/people/claim (docs/internals/scopes.md):
+ *
+ *   reserve ──> read, beyond the scope ──> [the adjustment] ──> read, within the scope
+ *
+ * It reserves first, so that each guess costs. The shard decides between two guides. */
+#include "job.h"
+
+#include <base/coded.h>
+#include <cluster/terms.h>
+#include <people/people.h>
+#include <proto/reason.h>
+#include <segment/within.h>
+
+#define GUIDE "guide"
+
+struct claim {
+    struct key key;
+    struct oneid_value traits[TERMS_PAIRS_MAX]; /* of `assign` */
+    size_t n_traits;
+    const struct oneid_profile *person; /* only during on_found */
+};
+
+static const struct allowance_charge CHARGE = {REASON_CLAIM, 1, false};
+
+/* Empty: there is none. */
+static struct bytes text_among(const struct oneid_value *values, size_t n, const char *name)
+{
+    const struct oneid_value *v = oneid_find_value(values, n, name);
+    return v ? bytes_of(v->text.data, v->text.len) : bytes_of(NULL, 0);
+}
+
+static struct bytes trait_of(const struct oneid_profile *p, const char *name)
+{
+    return text_among(p->traits, p->n_traits, name);
+}
+
+/* A within_value_cb. */
+static struct bytes trait_after(const void *claim, const struct schema_trait *t)
+{
+    const struct claim *c = claim;
+    struct bytes own = trait_of(c->person, t->name);
+    return own.len > 0 ? own : text_among(c->traits, c->n_traits, t->name);
+}
+
+static struct oneid_client *unscoped_client(struct job *j)
+{
+    struct oneid_relay *relay = exchange_alloc(j->x, sizeof *relay);
+    *relay = (struct oneid_relay){
+        .size = sizeof *relay, .source = exchange_relay(j->x)->source, .reason = REASON_CLAIM};
+    return oneid_relay(exchange_gateway(j->x)->client, relay);
+}
+
+/* False: ENDS the exchange. Errors that tell of the person pass, and all get the same answer. */
+static bool check_call(struct job *j, const struct oneid_result *r)
+{
+    enum oneid_code code = oneid_result_code(r);
+    return code == ONEID_ERR_NOT_FOUND || code == ONEID_ERR_ERASED || code == ONEID_ERR_CONFLICT ||
+           job_check(j, r);
+}
+
+static void on_outcome(struct job *j, const struct oneid_result *r)
+{
+    const struct claim *c = j->ctx;
+    const struct oneid_profile *p = oneid_result_profile(r);
+    struct bytes guide = schema_trimmed(text_among(c->traits, c->n_traits, GUIDE));
+    if (!check_call(j, r))
+        return;
+    if (p && bytes_equal(schema_trimmed(trait_of(p, GUIDE)), guide)) {
+        emit_one_id(job_answer(j), "one_id", p->one_id);
+        job_send(j);
+    } else {
+        job_fail(j, 409, "conflict",
+                 CODED(not_claimable, "this is no member whom you can claim; enrol a new customer, "
+                                      "or ask an admin for a handover"));
+    }
+}
+
+static void read_outcome(struct job *j, const struct oneid_result *r)
+{
+    const struct claim *c = j->ctx;
+    if (check_call(j, r))
+        job_call(j, oneid_get(job_client(j), &c->key.id, 0, 0), on_outcome);
+}
+
+/* All claims of one person have the same message id, so only one counts. */
+static void send_claim(struct job *j, const struct claim *c)
+{
+    char id[17];
+    struct oneid_value lacking[TERMS_PAIRS_MAX];
+    oneid_format(c->person->one_id, id);
+    struct oneid_event e = {.size = sizeof e,
+                            .message_id = oneid_str_of(id),
+                            .one_id = c->person->one_id,
+                            .ids = &c->key.id,
+                            .n_ids = 1,
+                            .traits = lacking};
+    for (size_t i = 0; i < c->n_traits; i++) {
+        if (trait_of(c->person, c->traits[i].name).len == 0)
+            lacking[e.n_traits++] = c->traits[i];
+    }
+    job_call(j, oneid_adjust(unscoped_client(j), &e, false, 0), read_outcome);
+}
+
+static void on_found(struct job *j, const struct oneid_result *r)
+{
+    struct claim *c = j->ctx;
+    struct bytes scope = {0};
+    (void)terms_find(exchange_source(j->x)->permissions, "scope", &scope);
+    c->person = oneid_result_profile(r);
+    if (c->person && trait_of(c->person, GUIDE).len == 0 &&
+        within_accepts(scope, job_schema(j), trait_after, c))
+        send_claim(j, c);
+    else
+        read_outcome(j, r);
+}
+
+static void find_person(struct job *j)
+{
+    const struct claim *c = j->ctx;
+    job_call(j, oneid_get(unscoped_client(j), &c->key.id, 0, 0), on_found);
+}
+
+/* The allowance of a counter that is named `claim` grants nothing here. */
+static bool is_granted(const struct job *j, const struct claim *c)
+{
+    int64_t limit;
+    const struct schema_trait *t = schema_trait_by_name(job_schema(j), bytes_of_str(CHARGE.name));
+    return terms_daily(exchange_source(j->x)->daily, CHARGE.name, &limit) &&
+           !(t && t->type == TRAIT_COUNTER) && oneid_find_value(c->traits, c->n_traits, GUIDE);
+}
+
+static void start(struct job *j)
+{
+    struct claim *c = j->ctx = exchange_alloc(j->x, sizeof *c);
+    const struct allowance_request request = {&CHARGE, 1, CHARGE.name, bytes_of_str(j->query.key)};
+    c->n_traits = job_assigned(j, c->traits);
+    if (!is_granted(j, c))
+        job_fail(j, 403, "forbidden",
+                 CODED(claim_not_granted, "claiming needs the daily allowance 'claim', and 'guide' "
+                                          "in 'assign'; ask an admin to add them"));
+    else if (job_writable_key(j, &c->key))
+        job_reserve(j, &request, find_person);
+}
+
+void people_claim(struct exchange *x)
+{
+    job_begin(x, "key", start);
+}
