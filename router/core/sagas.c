@@ -393,6 +393,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     p->n_ignored = 0;
     p->open_call = 0;
     p->has_lost_copy = false;
+    p->is_claim = false;
     p->sidebar = NULL;
     p->record_key = bytes_of(NULL, 0);
     p->outcome = NULL;

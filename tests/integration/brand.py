@@ -82,7 +82,7 @@ SOURCES = {"desk": ("desk", "read, adjust, update, redeem", None, "daily: {point
            "mini": ("mini", "write", None, "public: true, token_secret_file: mini.secret, "
                     "show: [points, 'pending(points)', level], redeem: [off20]"),
            "guide": ("guide", "read, enrol, adjust", None,
-                     'scope: "guide = g1", assign: {guide: g1}, daily: {enrol: 100}')}
+                     'scope: "guide = g1", assign: {guide: g1}, daily: {enrol: 100, claim: 100}')}
 ROLES = {"member": "id member", "tmall": "id tmall", "phone": "id phone", "birth": "trait birth",
          "balance": "balance points", "sms": "consent marketing.sms", "stop": "optout marketing.sms",
          "order_no": "field order_no", "amount": "field amount", "spend": "spend points", "time": "time",

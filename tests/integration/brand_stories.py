@@ -147,9 +147,11 @@ class Stories:
         self.cluster.adjust(who, opt_out=["marketing.sms"])
         self.model.journal.append(self.no(who))
 
-    def enrol(self, phone):
-        self.cluster.call("guide", "people/enrol", {"key": phone, "request_id": f"e{next(self.numbers)}"})
-        self.model.journal.append(Message((phone,), enrolled_by="g1"))
+    def enrol(self, phone, *opt_in):
+        yes = (self.model.today, "agrees") if opt_in and not self.model.person(phone) else None
+        body = {"key": phone, "request_id": f"e{next(self.numbers)}", "opt_in": opt_in}
+        self.cluster.call("guide", "people/enrol", body)
+        self.model.journal.append(Message((phone,), enrolled_by="g1", consent=yes))
 
     def repeat_welcome(self, who):
         """As a gateway does that has missed the answer."""
@@ -374,8 +376,15 @@ class Stories:
         yield
 
     def guides(self):
-        self.enrol(self.phone())
+        """A guide enrols a customer who agrees to messages, and claims a member who has refused them."""
+        self.enrol(self.phone(), "marketing.sms")
+        member = self.phone()
+        self.reserved.add(member)
+        self.send([(self.event(member, consent={"marketing.sms": False}), self.no(member))])
         yield
+        self.enrol(member, "marketing.sms")
+        self.cluster.call("guide", "people/claim", {"key": member})
+        self.model.journal.append(Message((member,), guide="g1"))
         old, new = self.rng.sample(("g1", "g2", "g3"), 2)
         job = {"expr": f"guide = {old}", "job": f"handover-{next(self.numbers)}", "set": {"guide": new}}
         self.cluster.call("desk", "segments/update", job)

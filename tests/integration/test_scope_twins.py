@@ -106,7 +106,10 @@ ROUTES = {
     "POST /v1/segments/tag": alike({**SEGMENT, "job": "j$N", "tag": "called"}),
     "POST /v1/segments/update": alike({**SEGMENT, "job": "j$N", "set": {"birth": "1990-05-01"}}),
     # An outsider's identity would be new to the bare cluster: test_enrolling.py compares those answers.
-    "POST /v1/people/enrol": alike({"key": "member:m1", "traits": {"name": "王五"}}, status=202),
+    "POST /v1/people/enrol": alike({"key": "member:m1", "traits": {"name": "王五"}},
+                                   {"key": "member:m1", "opt_in": ["marketing"]}, status=202),
+    # A member without a guide would be taken in: see test_guide_claims.py.
+    "POST /v1/people/claim": alike({"key": "member:x9"}, {"key": "member:moved"}, status=409),
     "POST /v1/segments/report": alike(
         {**SEGMENT, "by": ["city"], "measure": ["count", "max(points)", "sum(spent)", "count(not guide = g1)"]},
         {**SEGMENT, "of": "order", "by": ["order.shop"], "measure": ["sum(order.amount)", "people"]},
@@ -339,7 +342,7 @@ class TwinsTest(unittest.TestCase):
             self.add_wecom(c)
         for role in ACCOUNTS:
             add_account(clusters[0], role, role, "--scope", SCOPE, "--assign", "guide=g1",
-                        "--daily", "points=1000,enrol=1000,reveal=1000")
+                        "--daily", "points=1000,enrol=1000,claim=1000,reveal=1000")
         shutil.copy(f"{clusters[0].folder}/accounts.yml", clusters[1].folder)  # so that refs are equal
         self.bare, self.crowded = Twin(clusters[0], []), Twin(clusters[1], OUTSIDERS)
         self.bare.one_ids = {**self.crowded.one_ids, **self.bare.one_ids}

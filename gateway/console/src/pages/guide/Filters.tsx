@@ -6,7 +6,7 @@ import { session } from '../../core/session';
 import { texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
-import { knownValues } from '../../editor/values';
+import { valuesOf } from '../../editor/vocabulary';
 import { Choice, type Choices } from '../../ui/fields';
 import { TASK } from '../person/words';
 
@@ -28,7 +28,7 @@ export const CONTACTS = ['note', 'task'];
 
 export function Filters(props: { schema: Schema; filter: Filter; onChange: (filter: Filter) => void }): JSX.Element {
   const { schema, filter, onChange } = props;
-  const tags = useLoad(seesTags() ? () => knownValues({ by: 'tags' }) : null, []).data ?? [];
+  const tags = useLoad(seesTags() ? () => valuesOf({ by: 'tags' }) : null, []).data ?? [];
   const events = schema.events.filter(({ name }) => CONTACTS.includes(name));
   const contacted = events.map(({ name }) => `last(${name}) > 7d ago`).join(' or ');
   const menu = (name: keyof Filter, choices: Choices): JSX.Element | false =>
@@ -40,7 +40,7 @@ export function Filters(props: { schema: Schema; filter: Filter; onChange: (filt
         onChange={(condition) => onChange({ ...filter, [name]: condition })}
       />
     );
-  const used = tags.filter(({ value, count }) => count && !value.startsWith(TASK));
+  const used = tags.filter(({ value }) => !value.startsWith(TASK));
   return (
     <div class="guide-filters">
       {menu('level', (schema.levels ?? []).map(({ name }) => [`level = ${quoted(name)}`, valueName('level', name)]))}
