@@ -3,6 +3,7 @@
 #include <base/coded.h>
 #include <base/alloc.h>
 #include <formats/multipart.h>
+#include <http/mirror.h>
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
 #include <oneid/automations.h>
@@ -140,6 +141,7 @@ enum error_code errand_reopen(struct errand *a)
     table_close(&a->table);
     a->table.tally.memory_max = TALLY_MAX;
     a->table.rules = a->rules;
+    a->table.labels = buf_bytes(&a->labels);
     a->table.expected = a->expected;
     a->table.is_restricted = a->grant != NULL;
     a->table.as_of = a->as_of[0] ? a->as_of : NULL;
@@ -247,7 +249,7 @@ void errand_close(struct errand *a)
     unpack_close(a->unpack);
     schema_version_drop(a->version);
     buf_free(&a->sheets);
-    buf_free(&a->wanted);
+    buf_free(&a->labels);
     buf_free(&a->known);
     oneid_result_free(a->schema);
     oneid_result_free(a->automations);
@@ -342,6 +344,9 @@ void errand_start(struct errand *a, struct exchange *x, const struct errand_kind
     a->body = exchange_body(x);
     a->type = exchange_header(x, "Content-Type");
     a->grant = grant_keep(exchange_limits(x)->grant);
+    const struct oneid_directory_entry *e = mirror_find(g->mirror, ONEID_ENTRY_LABELS, "labels");
+    if (e && grant_may_see(a->grant, DATUM_LEVEL, bytes_of_str("")))
+        buf_put(&a->labels, e->value.data, e->value.len);
     a->done_fd = eventfd(0, EFD_CLOEXEC);
     if (exchange_query_name(x, 0))
         (void)error_set(&a->err, ERR_INVALID,

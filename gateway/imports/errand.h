@@ -23,10 +23,6 @@ struct errand_kind {
     void (*close)(struct errand *a);
 };
 
-struct errand_wish {
-    const char *trait;
-};
-
 /* Of a file that is read without being sent; gzip may unpack to a thousand times its size. */
 #define ERRAND_TEXT_MAX (UINT64_C(4) << 30)
 
@@ -45,9 +41,10 @@ struct errand {
     bool corrects, keeps_undo, is_backfill, adds_balances;
     struct buf sheets; /* as in struct unpack_plan */
     struct table table;
-    uint64_t text_max; /* bytes; more is ERR_TOO_LARGE. 0: no bound */
-    struct buf wanted; /* struct errand_wish */
-    struct buf known;  /* values for the guess, as in struct table */
+    uint64_t text_max;                 /* bytes; more is ERR_TOO_LARGE. 0: no bound */
+    const struct schema_trait *wanted; /* by the guess; may be NULL */
+    struct buf labels;                 /* a copy of the directory's */
+    struct buf known;                  /* values for the guess, as in struct table */
 
     /* Private. */
     const struct errand_kind *kind;
@@ -80,10 +77,7 @@ enum error_code errand_pass(struct errand *a);
 /* For a step, after errand_pass: returns to the first row, and keeps the findings. */
 enum error_code errand_reread(struct errand *a);
 
-/* For a step: the next errand_learn asks for this trait, or for the mapping's enum traits. */
-void errand_want(struct errand *a, const struct schema_trait *trait);
-void errand_want_mapped(struct errand *a);
-/* Asks the cluster for the wanted traits' values, if the source may count them. They go to the
+/* Asks the cluster for the values that are wanted, if the source may count them. They go to the
  * table's reconciliation, or else to `known`. Then it runs `then`, perhaps at once, and also if the
  * cluster is away or the errand is cancelled. */
 void errand_learn(struct errand *a, void (*then)(struct errand *a));

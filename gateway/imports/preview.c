@@ -4,12 +4,10 @@
 #include "options.h"
 
 #include <formats/value.h>
-#include <http/mirror.h>
 #include <importer/preview.h>
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
 #include <formats/codes.h>
-#include <proto/grant.h>
 
 enum { SAMPLE_ROWS = 50, SAMPLE_VALUES = 3, SAMPLE_BYTES = 80 };
 
@@ -18,7 +16,6 @@ struct preview {
     struct buf answer; /* empty: the request has failed */
     struct emit e;
     struct buf guess;
-    struct buf labels; /* a copy for the errand's thread */
     struct arena arena;
     const char *notes[COLUMNS_MAX];
     struct bytes values[COLUMNS_MAX][SAMPLE_VALUES];
@@ -269,7 +266,7 @@ static void begin_answer(struct preview *p, const char *problem)
 static void prepare(struct errand *a)
 {
     if (a->err.code == ERR_OK && a->mapping.len == 0)
-        errand_want(a, csv_guess_trait(schema_version_schema(a->table.schema)));
+        a->wanted = csv_guess_trait(schema_version_schema(a->table.schema));
 }
 
 /* The guess from the beginning finds the head again. It stands if the file is cut or damaged. */
@@ -279,14 +276,12 @@ static void guess(struct preview *p, char problem[CSV_PROBLEM_MAX])
     struct buf unused = {0};
     char unused_problem[CSV_PROBLEM_MAX];
     a->table.known = buf_bytes(&a->known);
-    a->table.labels = buf_bytes(&p->labels);
     a->text_max = ERRAND_TEXT_MAX;
     bool has_guessed =
         table_guess_whole(&a->table, &p->guess, p->notes, problem, &a->err) == ERR_OK;
     if (errand_reopen(a) != ERR_OK)
         return;
     a->table.known = buf_bytes(&a->known);
-    a->table.labels = buf_bytes(&p->labels);
     if (has_guessed)
         a->err.code = table_guess(&a->table, &unused, NULL, unused_problem, &a->err);
     else
@@ -316,8 +311,6 @@ static void read_file(struct errand *a)
         return;
     if (errand_pass(a) != ERR_OK)
         codes_emit_string(&p->e, "unread", a->err.msg);
-    if (a->table.reconcile)
-        errand_want_mapped(a);
 }
 
 static void end_answer(struct errand *a)
@@ -379,11 +372,6 @@ static void start_reading(struct errand *a)
 
 static void begin(struct errand *a)
 {
-    struct preview *p = (struct preview *)a;
-    const struct oneid_directory_entry *e =
-        mirror_find(exchange_gateway(a->x)->mirror, ONEID_ENTRY_LABELS, "labels");
-    if (e && grant_may_see(a->grant, DATUM_LEVEL, bytes_of_str("")))
-        buf_put(&p->labels, e->value.data, e->value.len);
     errand_learn(a, start_reading);
 }
 
@@ -392,7 +380,6 @@ static void close_preview(struct errand *a)
     struct preview *p = (struct preview *)a;
     buf_free(&p->answer);
     buf_free(&p->guess);
-    buf_free(&p->labels);
     arena_close(&p->arena);
 }
 

@@ -320,8 +320,6 @@ static void prepare(struct errand *a)
         a->err.code = reconcile_start(&a->table, &a->err);
     else if (errand_pass(a) == ERR_OK)
         (void)errand_reread(a);
-    if (a->err.code == ERR_OK)
-        errand_want_mapped(a);
 }
 
 /* ENDS. A stop's text has no cell of the file. */

@@ -585,18 +585,18 @@ static void read_keeps(struct config_node n, struct column_map *m)
 static void read_map(struct config_node root, struct column_map *m)
 {
     static const struct config_key KEYS[] = {
-        {"columns", true},       {"joined", false},        {"constants", false},
-        {"values", false},       {"accept", false},        {"formats", false},
-        {"scale", false},        {"event", false},         {"source", false},
-        {"key", false},          {"dates", false},         {"decimal", false},
-        {"serial_dates", false}, {"lists", false},         {"verbatim", false},
-        {"currency", false},     {"tags_again", false},    {"reconcile", false},
-        {"negative", false},     {"revive_erased", false}, {"keep_deleted", false},
-        {"instants", false},     {"keeps", false},         {"items", false},
-        {"hold", false},         {"timezone", false},      {"current", false},
-        {"updates", false},      {"first_row", false}};
+        {"columns", true},       {"joined", false},       {"constants", false},
+        {"values", false},       {"accept", false},       {"formats", false},
+        {"scale", false},        {"translate", false},    {"event", false},
+        {"source", false},       {"key", false},          {"dates", false},
+        {"decimal", false},      {"serial_dates", false}, {"lists", false},
+        {"verbatim", false},     {"currency", false},     {"tags_again", false},
+        {"reconcile", false},    {"negative", false},     {"revive_erased", false},
+        {"keep_deleted", false}, {"instants", false},     {"keeps", false},
+        {"items", false},        {"hold", false},         {"timezone", false},
+        {"current", false},      {"updates", false},      {"first_row", false}};
     if (!config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS,
-                              N_SECTIONS + 1)) /* and scale */
+                              N_SECTIONS + 2)) /* and scale and translate */
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
     m->event = schema_event_by_name(m->schema, bytes_of_str(config_name(event)));

@@ -131,11 +131,14 @@ void column_options_read(struct config_node root, struct column_map *m)
     for (size_t i = 0; i < n; i++)
         read_current(config_item(current, i), m);
     read_updates(config_get(root, "updates"), m);
+    m->maps_elements =
+        config_choice(config_get(root, "translate"), (const char *[]){"elements"}, 1, -1) == 0;
 }
 
 uint64_t column_options_hash(const struct column_map *m)
 {
     uint64_t hash = (m->zone ? hash64(bytes_of_str(m->timezone)) : 0) + m->sets_only_changed;
+    hash += m->maps_elements ? 2 : 0;
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
         if (c->scale || c->is_current)
             hash += hash64_seed(bytes_of_str(c->name), (uint64_t)c->scale);

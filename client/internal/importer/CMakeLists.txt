@@ -11,7 +11,7 @@ oneid_layer(importer
             sequel.c sorter.c table.c tally.c window.c
             balances.c opt_out.c preview_points.c change.c messages.c spellings.c
             reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
-            reconcile/expected.c reconcile/items.c
+            reconcile/expected.c reconcile/items.c reconcile/names.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
             reconcile/answers.c reconcile/formatted.c reconcile/seen.c reconcile/stop.c
             reconcile/former_key.c reconcile/structure.c

@@ -9,7 +9,6 @@
 #include <formats/value.h>
 
 #include <stdlib.h>
-#include <strings.h>
 
 enum { PREVIEW_ROWS = 10 };
 
@@ -34,23 +33,6 @@ static const char *check_time(const struct table *t, struct oneid_str text)
                : NULL;
 }
 
-static bool is_code(struct oneid_str text, const char *code)
-{
-    return text.len == CURRENCY_LEN && strncasecmp(text.data, code, CURRENCY_LEN) == 0;
-}
-
-static const char *check_currency(const struct schema *s, struct oneid_str text)
-{
-    if (is_code(text, "RMB") || bytes_equal(bytes_of_str_of(text), bytes_of_str("人民币")))
-        text = oneid_str_of("CNY");
-    bool is_known = !s->currency || is_code(text, s->currency);
-    for (size_t i = 0; i < s->n_rates; i++)
-        is_known |= is_code(text, s->rates[i].currency);
-    return is_known ? NULL
-                    : CODED(row_currency_lacks_rate,
-                            "the schema has no rate for its currency; add one to `rates`");
-}
-
 static const char *check_event(const struct table *t, const struct oneid_event *e)
 {
     const struct oneid_value *updated = oneid_find_value(e->fields, e->n_fields, "updated");
@@ -58,8 +40,11 @@ static const char *check_event(const struct table *t, const struct oneid_event *
     const char *why = check_time(t, e->time);
     if (!why && updated && column_map_find(&t->map, COLUMN_UPDATED))
         why = check_time(t, updated->text);
-    if (!why && currency && !oneid_find_value(e->fields, e->n_fields, "void"))
-        why = check_currency(t->map.schema, currency->text);
+    if (!why && currency && csv_rate_of(t->map.schema, bytes_of_str_of(currency->text)) == 0 &&
+        (!oneid_find_value(e->fields, e->n_fields, "void") || e->n_lines > 0 ||
+         oneid_find_value(e->fields, e->n_fields, "amount")))
+        why = CODED(row_currency_lacks_rate,
+                    "the schema has no rate for its currency; add one to `rates`");
     if (!why && e->message_id.len && schema_is_junk_message_id(bytes_of_str_of(e->message_id)))
         why =
             CODED(message_id_unusable, "its message id is rounded, or stands for a missing value");

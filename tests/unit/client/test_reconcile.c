@@ -495,8 +495,8 @@ static void test_the_json_shows_values_extremes_and_shapes(void **state)
     begin(&run, LIST ", g: trait gender, b: trait birth, p: id phone}\n",
           bytes_of_str("m,g,b,p,免打扰\nm1,女,1990/5/21,13900010001,是\nm1,女,soon,13900010001,\n"
                        "m3,female,1930-12-30,13900010003/13900010004,\n"));
-    struct bytes known = bytes_of_str("female");
-    reconcile_know(run.table.reconcile, "gender", &known, 1);
+    assert_string_equal(reconcile_wish(run.table.reconcile), "gender");
+    reconcile_know(run.table.reconcile, bytes_of("female", sizeof "female"));
     emit_init_buf(&e, &json);
     reconciliation_emit(&e, NULL, result_of(&run));
     buf_put_u8(&json, 0);

@@ -11,7 +11,6 @@
 #include <base/iso_time.h>
 #include <base/whole_file.h>
 #include <cluster/rules.h>
-#include <formats/csv_level.h>
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
 #include <importer/spellings.h>
@@ -85,8 +84,6 @@ static enum error_code read_map(struct table_setup *s, struct error *err)
 static enum error_code save_map(const char *path, struct bytes text, struct error *err)
 {
     struct whole_file file = {0};
-    if (access(path, F_OK) == 0)
-        return error_set(err, ERR_IO, "%s exists; use it with --map, or remove it", path);
     enum error_code rc = whole_file_open(&file, path, S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH, err);
     if (rc == ERR_OK) {
         (void)fwrite(text.data, 1, text.len, file.out);
@@ -175,6 +172,7 @@ static enum error_code open_table(struct table_setup *s, size_t file, struct tab
     const struct options *o = s->options;
     t->rules = s->rules;
     t->as_of = o->as_of;
+    t->labels = buf_bytes(&s->labels);
     t->sorts = o->sorts;
     t->is_guessed = o->guess;
     t->expected = s->expected;
@@ -218,47 +216,25 @@ static enum error_code take_map(struct table_setup *s, size_t file, bool for_pre
     return rc == ERR_OK ? begin_table(s, t, err) : rc;
 }
 
-/* The cluster's values of an enum trait. */
-struct known {
-    struct oneid_result *result;
-    struct buf values; /* struct bytes, of the result */
-    size_t n;
-};
-
-/* False: there is no answer. Close it in any case. */
-static bool known_fetch(struct known *k, const struct table_setup *s, const char *trait)
+static bool fetch_values(const struct table_setup *s, const char *by, struct buf *out)
 {
-    k->result =
-        session_wait(oneid_breakdown(s->session->client, "true", trait, NULL, VALUES_DEADLINE_MS));
-    const struct oneid_groups *g =
-        oneid_result_code(k->result) == ONEID_OK ? oneid_result_groups(k->result) : NULL;
-    for (size_t i = 0; g && i < g->n_groups; i++) {
-        struct bytes value = bytes_of_str_of(g->groups[i]->value);
-        if (!g->groups[i]->none)
-            buf_put(&k->values, &value, sizeof value);
-    }
-    k->n = k->values.len / sizeof(struct bytes);
-    return g != NULL;
-}
-
-static void known_close(struct known *k)
-{
-    buf_free(&k->values);
-    oneid_result_free(k->result);
+    struct oneid_result *r =
+        session_wait(oneid_breakdown(s->session->client, "true", by, NULL, VALUES_DEADLINE_MS));
+    bool is_whole = reconcile_list_values(r, out);
+    oneid_result_free(r);
+    return is_whole;
 }
 
 /* Call it before a row is sent. Without an answer, no value is called new. */
 static void tell_known_values(const struct table_setup *s, struct table *t)
 {
     bool are_shown = s->options->json || s->has_first_pass;
-    for (size_t i = 0; are_shown && i < t->map.n_columns; i++) {
-        const struct column *c = &t->map.columns[i];
-        struct known k = {0};
-        if (c->role == COLUMN_TRAIT && c->trait->type == TRAIT_ENUM &&
-            known_fetch(&k, s, c->target))
-            reconcile_know(t->reconcile, c->target, (const void *)k.values.data, k.n);
-        known_close(&k);
+    struct buf values = {0};
+    for (const char *by; are_shown && (by = reconcile_wish(t->reconcile));) {
+        if (fetch_values(s, by, &values))
+            reconcile_know(t->reconcile, buf_bytes(&values));
     }
+    buf_free(&values);
 }
 
 static struct oneid_client *client_of(void *session, const struct spellings_question *q)
@@ -285,26 +261,9 @@ static enum error_code look_up_spellings(const struct table_setup *s, struct tab
                      oneid_code_text(lookup.failure));
 }
 
-/* As table.known takes them. */
-static void list_known_values(const struct table_setup *s, struct buf *out)
-{
-    const struct schema_trait *trait = csv_guess_trait(schema_version_schema(s->schema));
-    struct known k = {0};
-    if (trait)
-        (void)known_fetch(&k, s, trait->name);
-    const struct bytes *values = (const void *)k.values.data;
-    for (size_t i = 0; i < k.n; i++) {
-        buf_put(out, values[i].data, values[i].len);
-        buf_put_u8(out, 0);
-    }
-    known_close(&k);
-}
-
 /* Only an admin's key gets them. Without them, the first pass asks for the levels. */
 static void fetch_labels(const struct table_setup *s, struct buf *out)
 {
-    if (!csv_level_trait(schema_version_schema(s->schema)))
-        return;
     struct oneid_result *r =
         session_wait(oneid_directory_get(s->session->client, ONEID_ENTRY_LABELS, "labels", 0));
     const struct oneid_entries *found = oneid_result_entries(r);
@@ -378,17 +337,18 @@ static enum error_code guess(struct table_setup *s, size_t file, struct pass *p,
     const struct options *o = s->options;
     struct buf *text = &s->files[file].guess;
     char problem[CSV_PROBLEM_MAX] = "";
-    struct buf known = {0}, labels = {0};
-    fetch_labels(s, &labels);
-    p->table.labels = buf_bytes(&labels);
-    list_known_values(s, &known);
+    const struct schema_trait *trait = csv_guess_trait(schema_version_schema(s->schema));
+    struct buf known = {0};
+    if (trait)
+        (void)fetch_values(s, trait->name, &known);
     p->table.known = buf_bytes(&known);
     enum error_code rc = table_guess_whole(&p->table, text, NULL, problem, err);
     buf_free(&known);
-    buf_free(&labels);
     progress_clear(&p->progress);
     if (rc == ERR_OK && !o->json)
         (void)fwrite(text->data, 1, text->len, stdout);
+    if (rc == ERR_OK && o->out && access(o->out, F_OK) == 0)
+        return error_set(err, ERR_IO, "%s exists; use it with --map, or remove it", o->out);
     if (rc == ERR_OK && o->out)
         rc = save_map(o->out, buf_bytes(text), err);
     return rc == ERR_OK && problem[0] ? refuse_guess(problem, err) : rc;
@@ -431,6 +391,22 @@ static bool hold_back_totals(struct table_setup *s, const struct reconciliation 
     return s->totals != NULL;
 }
 
+/* Adds the codes of display names to the guess. False: there are none. */
+static bool add_codes(const struct options *o, const struct reconciliation *r, struct buf *text)
+{
+    size_t before = text->len;
+    for (size_t i = r->n_stops; i < r->n_stops + r->n_notes; i++) {
+        const struct reconciled_stop *note = &r->stops[i];
+        if (strcmp(note->kind, "display_names") != 0 || note->n_choices < 2)
+            continue;
+        buf_put(text, note->choices->yaml, strlen(note->choices->yaml));
+        buf_put_u8(text, '\n');
+        if (!o->json)
+            (void)printf("# display names become their codes:\n%s\n", note->choices->yaml);
+    }
+    return text->len > before;
+}
+
 static enum error_code check(struct table_setup *s, size_t file, struct pass *p, struct error *err)
 {
     const struct options *o = s->options;
@@ -457,6 +433,10 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     const struct reconciliation *r = keep_findings(s, file, t);
     if (!r)
         return error_set(err, ERR_NOMEM, "out of memory");
+    s->has_new_guess = o->guess && !o->envelope && !is_again && !s->has_new_guess &&
+                       add_codes(o, r, &s->files[file].guess);
+    if (s->has_new_guess)
+        return o->out ? save_map(o->out, buf_bytes(&s->files[file].guess), err) : ERR_OK;
     if (r->has_unchecked_formats)
         complain("warning: some formatted numbers could not be looked up; if the cluster has "
                  "the plain numbers, add to the mapping: formats: {COLUMN: plain}");
@@ -507,7 +487,9 @@ static enum error_code check_file(struct table_setup *s, size_t file, struct err
         rc = seal_open(&s->items_seal, o->items, err);
     if (rc == ERR_OK && o->guess)
         rc = run_pass(s, file, "guessing ", guess, err);
-    return rc == ERR_OK ? run_pass(s, file, "checking ", check, err) : rc;
+    if (rc == ERR_OK)
+        rc = run_pass(s, file, "checking ", check, err);
+    return rc == ERR_OK && s->has_new_guess ? run_pass(s, file, "checking ", check, err) : rc;
 }
 
 static void tell_next_step(const struct table_setup *s)
@@ -580,6 +562,8 @@ static int check_files(struct table_setup *s)
 {
     const struct options *o = s->options;
     struct error err;
+    if (o->guess || o->preview)
+        fetch_labels(s, &s->labels);
     for (size_t i = 0; i < o->n_args; i++) {
         enum error_code rc = check_file(s, i, &err);
         (void)fflush(stdout);
@@ -657,6 +641,7 @@ void table_setup_close(struct table_setup *s)
     seal_close(&s->items_seal);
     news_close(&s->news);
     buf_free(&s->map);
+    buf_free(&s->labels);
     envelope_close(s->envelope);
     free(s->changes);
     schema_version_drop(s->schema);

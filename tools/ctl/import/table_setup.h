@@ -24,8 +24,10 @@ struct table_setup {
     const struct options *options;
     struct session *session;
     struct schema_version *schema;
-    uint32_t rules; /* the active ones */
-    struct buf map; /* the text of --map */
+    uint32_t rules;     /* the active ones */
+    struct buf labels;  /* the directory's entry */
+    bool has_new_guess; /* the check has added to it, and must run again */
+    struct buf map;     /* the text of --map */
     bool has_first_pass;
     struct news news;
     size_t n_stops;           /* that are enforced, in all files */

@@ -3,6 +3,7 @@
 #include "csv_internal.h"
 
 #include <base/wide.h>
+#include <formats/csv_look.h>
 
 static decimal_t times(decimal_t a, decimal_t b)
 {
@@ -26,9 +27,16 @@ decimal_t csv_rate_of(const struct schema *s, struct bytes code)
     return 0;
 }
 
+struct bytes csv_currency_of(const struct csv_events *e, const struct csv_row *rows)
+{
+    struct bytes text = csv_role_value(e, rows, COLUMN_CURRENCY);
+    const char *code = text.len > CURRENCY_LEN ? csv_look_currency(text, true) : NULL;
+    return code && strcmp(code, "CNY") != 0 ? bytes_of_str(code) : text;
+}
+
 static decimal_t rate_of(const struct csv_events *e, const struct csv_row *rows)
 {
-    struct bytes code = csv_role_value(e, rows, COLUMN_CURRENCY);
+    struct bytes code = csv_currency_of(e, rows);
     return csv_rate_of(e->map->schema, code.len > 0 ? code : bytes_of_str(e->map->currency));
 }
 

@@ -2,7 +2,6 @@
  * gets the later time (docs/reference/csv-mapping.md#consent-and-opt-outs). */
 #include "csv_cell.h"
 #include "csv_internal.h"
-#include "csv_list.h"
 #include "csv_sheet.h"
 
 #include <base/coded.h>
@@ -152,7 +151,7 @@ static void read_identities(struct csv_events *e, const struct csv_row *rows)
             continue;
         if (!e->map->is_verbatim)
             text = csv_cell_digits(text, e->map->notation.decimal, &e->arena);
-        (void)csv_list_split(e->map, text, &e->arena, &v);
+        (void)csv_list_split(e->map, NULL, text, &e->arena, &v);
         for (size_t k = 0; k < v.n_list; k++)
             add_identity(e, (struct oneid_identity){e->places[i].column->ns->name, v.list[k]});
     }

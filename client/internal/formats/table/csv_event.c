@@ -66,10 +66,11 @@ static struct oneid_str str_of(struct bytes b)
     return (struct oneid_str){(const char *)b.data, b.len};
 }
 
-static const char *split(struct csv_events *e, struct bytes text, struct oneid_value *list)
+static const char *split(struct csv_events *e, const struct column *c, struct bytes text,
+                         struct oneid_value *list)
 {
     e->out.has_unsplit |= csv_list_has_other_separator(e->map, text);
-    return csv_list_split(e->map, text, &e->arena, list) ? NULL : NO_MEMORY;
+    return csv_list_split(e->map, c, text, &e->arena, list) ? NULL : NO_MEMORY;
 }
 
 static struct bytes plain_digits(struct csv_events *e, struct bytes text)
@@ -82,7 +83,7 @@ static const char *read_ids(struct csv_events *e, const struct column *c, struct
 {
     struct oneid_value v = {0};
     struct bytes unused;
-    const char *why = split(e, plain_digits(e, text), &v);
+    const char *why = split(e, c, plain_digits(e, text), &v);
     for (size_t i = 0; !why && i < v.n_list; i++) {
         struct bytes value = bytes_of(v.list[i].data, v.list[i].len);
         bool has_exponent =
@@ -230,7 +231,7 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
     if (type == TRAIT_DATE)
         why = read_date(e, row, c, text, &v.text);
     else if (type == TRAIT_SET)
-        why = split(e, text, &v);
+        why = split(e, c, text, &v);
     else if (type == TRAIT_NUMBER || type == TRAIT_COUNTER)
         why = read_number(e, text, type == TRAIT_COUNTER, &v);
     if (why || (type == TRAIT_SET && v.n_list == 0) || (type == TRAIT_DATE && is_no_day(v.text)))
@@ -270,7 +271,7 @@ const char *csv_read_field(const struct csv_events *e, const struct csv_row *row
         return NULL;
     }
     const char *currency = e->map->currency[0] ? e->map->currency : e->map->schema->currency;
-    struct bytes own = csv_role_value(e, row, COLUMN_CURRENCY);
+    struct bytes own = csv_currency_of(e, row);
     char code[CURRENCY_LEN + 1] = "";
     if (own.len == CURRENCY_LEN)
         memcpy(code, own.data, own.len);
@@ -372,7 +373,7 @@ static void put_unnamed_refund(struct csv_events *e, const struct csv_row *row)
 
 static void put_order_fields(struct csv_events *e, const struct csv_row *row)
 {
-    struct bytes refund = csv_refund_of(e, row), currency = csv_role_value(e, row, COLUMN_CURRENCY);
+    struct bytes refund = csv_refund_of(e, row), currency = csv_currency_of(e, row);
     if (currency.len > 0 || e->map->currency[0])
         put_text(e, "currency", currency.len ? str_of(currency) : oneid_str_of(e->map->currency));
     if (e->is_void)
@@ -397,10 +398,10 @@ static const char *read_tag(struct csv_events *e, const struct column *c, struct
     return NULL;
 }
 
-static const char *read_tags(struct csv_events *e, struct bytes text)
+static const char *read_tags(struct csv_events *e, const struct column *c, struct bytes text)
 {
     struct oneid_value v = {0};
-    const char *why = split(e, text, &v);
+    const char *why = split(e, c, text, &v);
     buf_put(&e->tags_add, v.list, v.n_list * sizeof *v.list);
     return why;
 }
@@ -433,7 +434,7 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
     case COLUMN_TAG:
         return read_tag(e, c, text);
     case COLUMN_TAGS:
-        return read_tags(e, text);
+        return read_tags(e, c, text);
     case COLUMN_FIELD:
         return gives_way(e, c) ? NULL : read_field(e, row, c, text);
     case COLUMN_REFUND_AMOUNT:

@@ -9,6 +9,7 @@
 
 #include <cluster/rules.h>
 #include <formats/csv_look.h>
+#include <formats/labels.h>
 
 #include <assert.h>
 #include <ctype.h>
@@ -235,6 +236,22 @@ static void name_column(struct guess *g, size_t i)
         guess_skip(p, CODED(column_in_cents, "in cents; map it, and give it 0.01 under scale"));
     else if (p->is_inner)
         guess_skip(p, CODED(within_json_column, "within a column of JSON"));
+}
+
+/* The console's export for Excel has display names as its heads. */
+static void name_by_label(void *guess, struct bytes key, struct bytes label, bool is_own)
+{
+    struct guess *g = guess;
+    struct column c = {.target = ""};
+    if (memchr(key.data, '.', key.len) || (is_own && schema_event_by_name(g->schema, key)))
+        return;
+    for (size_t i = 0; i < g->n_columns; i++) {
+        if (bytes_equal(g->head->cells[i], label) && !g->columns[i].note &&
+            !schema_trait_by_name(g->schema, label) &&
+            (find_in_schema(g->schema, key, &(struct csv_name){0}, &c) ||
+             g->columns[i].column.role == COLUMN_SOURCE))
+            g->columns[i].column = c;
+    }
 }
 
 /* --- the event --- */
@@ -494,10 +511,13 @@ static void check_column(struct guess *g, size_t i)
 
 static void propose(struct guess *g)
 {
-    g->is_export = bytes_equal(g->head->cells[0], bytes_of_str("one_id"));
+    g->is_export = bytes_equal(g->head->cells[0], bytes_of_str("one_id")) ||
+                   bytes_equal(g->head->cells[0], bytes_of_str("One-ID"));
     g->n_columns = g->head->n_cells;
     for (size_t i = 0; i < g->n_columns; i++)
         name_column(g, i);
+    if (g->is_export)
+        labels_each(g->labels, "", name_by_label, g);
     for (size_t i = 0; i < g->n_columns && !g->platform; i++)
         g->platform = csv_name_platform(&g->columns[i].name);
     if (!g->is_export)
@@ -672,6 +692,7 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     g->schema = schema;
     g->head = sample->head;
     g->known = known;
+    g->labels = sample->labels;
     g->has_programme = rules >= RULES_PROGRAMME;
     g->has_spends = rules >= RULES_SPENDS;
     g->is_restricted = sample->is_restricted;
@@ -680,7 +701,7 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     g->n_rows = sample->n_rows;
     propose(g);
     if (!g->has_events && !g->number && !g->is_export)
-        guess_levels(g, sample->labels);
+        guess_levels(g);
     guess_write(g, out);
     const char *found = find_problem(g);
     (void)snprintf(problem, CSV_PROBLEM_MAX, "%s", found ? found : "");

@@ -60,7 +60,8 @@ struct pair {
 struct guess {
     const struct schema *schema;
     const struct csv_row *head;
-    struct bytes known; /* see csv_guess */
+    struct bytes labels; /* as in the sample */
+    struct bytes known;  /* see csv_guess */
     struct arena scratch;
     struct bytes *const *rows; /* of the sample */
     size_t n_rows;
@@ -199,7 +200,7 @@ void guess_consents(struct guess *g);
 
 /* --- csv_guess_level.c --- */
 
-void guess_levels(struct guess *g, struct bytes labels_text);
+void guess_levels(struct guess *g);
 
 /* --- csv_guess_ledger.c --- */
 

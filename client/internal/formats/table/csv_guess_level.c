@@ -47,7 +47,7 @@ static const char *find_labelled(const struct schema *s, const json_t *labels, s
     return found;
 }
 
-void guess_levels(struct guess *g, struct bytes labels_text)
+void guess_levels(struct guess *g)
 {
     const struct schema_trait *given = csv_level_trait(g->schema);
     struct proposal *p = take(g, given, csv_level_is_head);
@@ -59,7 +59,7 @@ void guess_levels(struct guess *g, struct bytes labels_text)
         return;
     if (!take(g, g->schema->level_rules->given_until, is_until_head))
         p->note = CODED(levels_never_end, "without a column of last days, these levels never end");
-    json_t *labels = json_loadb((const char *)labels_text.data, labels_text.len, 0, NULL);
+    json_t *labels = json_loadb((const char *)g->labels.data, g->labels.len, 0, NULL);
     for (size_t i = 0, n = guess_words(g, p, words); i < n; i++) {
         const char *level = find_labelled(g->schema, labels, words[i]);
         if (level && levels_rank_of_name(g->schema, words[i]) == 0)

@@ -2,7 +2,6 @@
  * against its values and against the other columns. */
 #include "csv_cell.h"
 #include "csv_guess.h"
-#include "csv_list.h"
 
 #include <base/coded.h>
 #include <base/hash.h>
@@ -215,7 +214,8 @@ bool guess_is_list(struct guess *g, const struct schema_namespace *ns, struct by
     struct bytes unused;
     size_t valid = 0;
     arena_reset(&g->scratch);
-    if (!csv_list_split(&(struct column_map){.lists = separators}, cell, &g->scratch, &values))
+    if (!csv_list_split(&(struct column_map){.lists = separators}, NULL, cell, &g->scratch,
+                        &values))
         return false;
     for (size_t k = 0; values.n_list > 1 && k < values.n_list; k++)
         valid += schema_normalize(ns, bytes_of(values.list[k].data, values.list[k].len),
@@ -233,7 +233,7 @@ static bool has_usable_value(struct guess *g, size_t i)
         arena_reset(&g->scratch);
         if (cell.len == 0 ||
             !csv_list_split(&(struct column_map){.lists = guess_has_form(ns) ? ";,|/，、；" : ";"},
-                            csv_cell_digits(cell, 0, &g->scratch), &g->scratch, &values))
+                            NULL, csv_cell_digits(cell, 0, &g->scratch), &g->scratch, &values))
             continue;
         for (size_t k = 0; k < values.n_list; k++) {
             struct bytes value = bytes_of(values.list[k].data, values.list[k].len);

@@ -125,6 +125,8 @@ bool csv_check_statuses(struct csv_events *e, const struct csv_row *rows, struct
 
 /* --- csv_account.c --- */
 
+/* The cell, or the code of a name that the router does not know, such as 港币. May be empty. */
+struct bytes csv_currency_of(const struct csv_events *e, const struct csv_row *rows);
 /* Is the money of an order that stands below 0? */
 bool csv_is_negative(struct csv_events *e, const struct csv_row *rows);
 

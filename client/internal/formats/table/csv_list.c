@@ -2,18 +2,24 @@
 
 #include "csv_cell.h"
 
+#include <formats/csv_event.h>
+
 #include <jansson.h>
 
 struct list {
     uint8_t *start, *to; /* of the element that is being written */
     struct oneid_str *elements;
     size_t n;
+    const struct column *translated; /* may be NULL */
 };
 
 static void end_element(struct list *l, bool is_verbatim)
 {
     struct bytes element = bytes_of(l->start, (size_t)(l->to - l->start));
     element = is_verbatim ? element : csv_cell_trim(element);
+    const struct column_value *v =
+        l->translated && element.len ? column_value_find(l->translated, element) : NULL;
+    element = v && v->reading == READING_TEXT ? v->to : element;
     if (element.len > 0)
         l->elements[l->n++] = (struct oneid_str){(const char *)element.data, element.len};
     l->start = l->to;
@@ -128,14 +134,15 @@ bool csv_list_has_other_separator(const struct column_map *m, struct bytes text)
     return false;
 }
 
-bool csv_list_split(const struct column_map *m, struct bytes text, struct arena *arena,
-                    struct oneid_value *out)
+bool csv_list_split(const struct column_map *m, const struct column *c, struct bytes text,
+                    struct arena *arena, struct oneid_value *out)
 {
     struct list l = {.start = arena_alloc(arena, text.len + 1),
                      .elements = arena_alloc(arena, (text.len / 2 + 1) * sizeof *l.elements)};
     if (!l.start || !l.elements)
         return false;
     l.to = l.start;
+    l.translated = c && m->maps_elements && column_is_list(c) ? c : NULL;
     if (!m->is_verbatim && csv_list_is_quoted(text))
         split_quoted(text, &l);
     else

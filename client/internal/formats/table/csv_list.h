@@ -6,9 +6,6 @@
 
 /* Is it a list as programs write it: ["a","b"], ['a'], {a,b} or "a","b"? */
 bool csv_list_is_quoted(struct bytes text);
-/* Leaves out empty elements. The list lives in `arena`. False: out of memory. */
-bool csv_list_split(const struct column_map *m, struct bytes text, struct arena *arena,
-                    struct oneid_value *out);
 /* Does it have one of ;；，、 where the mapping does not split? */
 bool csv_list_has_other_separator(const struct column_map *m, struct bytes text);
 

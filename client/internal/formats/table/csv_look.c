@@ -437,17 +437,18 @@ bool csv_look_is_undisclosed(struct bytes text)
            csv_cell_is_among(text, "未知|保密|不详|未填|未填写|未设置|其他|unknown|other|");
 }
 
-const char *csv_look_currency(struct bytes text)
+const char *csv_look_currency(struct bytes text, bool is_whole_text)
 {
     static const char *const CURRENCIES[][2] = {
         {"USD", " usd |美元|美金|"}, {"HKD", " hkd |港币|港元|"}, {"EUR", " eur |欧元|"},
-        {"JPY", " jpy |日元|"},      {"GBP", " gbp |英镑|"},      {"TWD", " twd |台币|"},
+        {"JPY", " jpy |日元|"},      {"GBP", " gbp |英镑|"},      {"TWD", " twd |台币|新台币|"},
         {"MOP", "澳门元|澳门币|"},   {"SGD", " sgd |新加坡元|"},  {"AUD", " aud |澳元|"},
         {"CAD", " cad |加元|"},      {"KRW", " krw |韩元|"},      {"CNY", " cny | rmb |人民币|"}};
     char folded[2 * PHRASE_MAX + 3];
     fold(text, folded);
     for (size_t i = 0; i < COUNT(CURRENCIES); i++) {
-        if (csv_cell_mentions(folded, CURRENCIES[i][1]))
+        if (is_whole_text ? csv_cell_is_among(text, CURRENCIES[i][1])
+                          : csv_cell_mentions(folded, CURRENCIES[i][1]))
             return CURRENCIES[i][0];
     }
     return NULL;

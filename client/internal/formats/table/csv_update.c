@@ -1,7 +1,6 @@
 /* Compares a member's row with the one before its update: `updates: changed` and `current`. */
 #include "csv_cell.h"
 #include "csv_internal.h"
-#include "csv_list.h"
 
 #include <formats/value.h>
 #include <proto/doubt.h>
@@ -37,8 +36,8 @@ static bool is_same_person(struct csv_events *e, const struct csv_row *row)
 static bool has_lost_element(struct csv_events *e, struct bytes before, struct bytes now)
 {
     struct oneid_value had = {0}, has = {0};
-    if (!csv_list_split(e->map, before, &e->made, &had) ||
-        !csv_list_split(e->map, now, &e->made, &has))
+    if (!csv_list_split(e->map, NULL, before, &e->made, &had) ||
+        !csv_list_split(e->map, NULL, now, &e->made, &has))
         return false;
     for (size_t i = 0; i < had.n_list; i++) {
         size_t k = 0;

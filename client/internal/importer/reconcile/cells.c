@@ -130,6 +130,8 @@ static void add_cell(struct reconcile *r, struct evidence *c, const struct order
         return;
     }
     uint64_t line = c->is_of_items ? row->item_line : row->line;
+    if (c->n_names > 0 && o->e)
+        names_add(r, c, text, line);
     bool is_listing = !c->has_more || c->values_max > VALUES_USUAL;
     struct value *v = is_listing ? *slot_of(c, hash64(text)) : NULL;
     struct look look = v ? v->look : text.len ? look_at(r, c, text) : (struct look){0};
@@ -228,14 +230,19 @@ static int compare_values(const void *a, const void *b)
     return bytes_compare(x->text, y->text);
 }
 
-bool cells_is_fresh(const struct evidence *c, const struct value *v)
+bool cells_is_known(const struct evidence *c, struct bytes text)
 {
     const struct bytes *known = (const void *)c->known.data;
     for (size_t i = 0; i < c->known.len / sizeof *known; i++) {
-        if (bytes_equal(known[i], v->text))
-            return false;
+        if (bytes_equal(known[i], text))
+            return true;
     }
-    return c->was_told && c->is_enum && !c->has_answers;
+    return false;
+}
+
+bool cells_is_fresh(const struct evidence *c, const struct value *v)
+{
+    return c->was_told && c->is_enum && !c->has_answers && !cells_is_known(c, v->text);
 }
 
 static void describe_values(struct reconcile *r, struct evidence *c, struct reconciled_column *out)

@@ -242,7 +242,7 @@ static const struct value *find_foreign(const struct reconcile *r, const struct 
 {
     const struct value *found = NULL;
     for (size_t i = 0; i < c->n_values && !c->has_more; i++) {
-        const char *currency = csv_look_currency(c->values[i]->text);
+        const char *currency = csv_look_currency(c->values[i]->text, false);
         if (!currency)
             return NULL;
         found = !found && is_foreign(r, currency) ? c->values[i] : found;
@@ -261,7 +261,7 @@ static void judge_currency(struct reconcile *r)
     if (!own || !r->map->schema->currency || r->map->currency[0] ||
         column_map_find(r->map, COLUMN_CURRENCY))
         return;
-    const char *named = csv_look_currency(own->name);
+    const char *named = csv_look_currency(own->name, false);
     const struct evidence *c = named ? NULL : find_skipped(r, has_currencies);
     const struct value *v = c ? find_foreign(r, c) : NULL;
     if (!v && !is_foreign(r, named))

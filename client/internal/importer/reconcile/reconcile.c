@@ -3,6 +3,7 @@
 
 #include <base/hash.h>
 #include <formats/value.h>
+#include <oneid/segments.h>
 
 #include <assert.h>
 #include <stdarg.h>
@@ -160,6 +161,7 @@ void reconcile_close(struct reconcile *r)
         return;
     for (size_t i = 0; i < r->n_columns; i++) {
         buf_free(&r->columns[i].known);
+        buf_free(&r->columns[i].names);
         formatted_close(&r->columns[i]);
     }
     seen_close(&r->identities);
@@ -169,6 +171,7 @@ void reconcile_close(struct reconcile *r)
     buf_free(&r->choices);
     buf_free(&r->edits);
     arena_close(&r->scratch);
+    arena_close(&r->elements);
     arena_close(&r->arena);
     free(r);
 }
@@ -302,16 +305,39 @@ void reconcile_end(struct reconcile *r)
     r->events = NULL;
 }
 
-void reconcile_know(struct reconcile *r, const char *trait, const struct bytes *values, size_t n)
+const char *reconcile_wish(struct reconcile *r)
 {
-    struct evidence *c = find(r, COLUMN_TRAIT, trait);
-    if (!c)
-        return;
+    while (r->n_wished < r->n_columns) {
+        const struct evidence *c = &r->columns[r->n_wished++];
+        if (c->is_enum || c->has_names)
+            return c->is_enum ? c->column->target : c->by;
+    }
+    return NULL;
+}
+
+void reconcile_know(struct reconcile *r, struct bytes values)
+{
+    assert(r->n_wished > 0);
+    struct evidence *c = &r->columns[r->n_wished - 1];
+    const char *all = (const char *)reconcile_copy(r, values).data;
     c->was_told = true;
-    for (size_t i = 0; i < n; i++) {
-        struct bytes value = reconcile_copy(r, values[i]);
+    for (size_t at = 0; !r->has_failed && at < values.len; at += strlen(all + at) + 1) {
+        struct bytes value = bytes_of_str(all + at);
         buf_put(&c->known, &value, sizeof value);
     }
+}
+
+bool reconcile_list_values(const struct oneid_result *breakdown, struct buf *out)
+{
+    const struct oneid_groups *g = oneid_result_groups(breakdown);
+    buf_reset(out);
+    if (!g || oneid_result_code(breakdown) != ONEID_OK || oneid_result_is_partial(breakdown))
+        return false;
+    for (size_t i = 0; i < g->n_groups; i++) {
+        buf_put(out, g->groups[i]->value.data, g->groups[i]->value.len);
+        buf_put(out, "", !g->groups[i]->none);
+    }
+    return true;
 }
 
 /* --- the result --- */
@@ -348,6 +374,8 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     meanings_judge(r);
     orders_judge(r);
     people_judge(r, out);
+    for (const struct evidence *c = r->columns; c < r->end; c++)
+        names_judge(r, c);
     refusals_judge(r);
     items_judge(r, out);
     expected_judge(r, out);

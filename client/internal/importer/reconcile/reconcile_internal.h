@@ -177,6 +177,12 @@ struct evidence {
     bool is_per_piece;      /* times the quantity, a number is the amount */
     bool exceeds;           /* a number is greater than the order's amount */
 
+    /* names.c */
+    const char *by;   /* see reconcile_wish */
+    struct buf names; /* sorted */
+    size_t n_names;
+    bool has_names; /* in its cells */
+
     /* formatted.c */
     bool is_formatted;               /* a number format changes whom or what a cell names */
     struct formatted_sample *sample; /* may be NULL */
@@ -283,6 +289,7 @@ struct reconcile {
     bool has_failed, has_ended;
     struct evidence *columns, *end;
     size_t n_columns, n_cells; /* with the made ones; of the file */
+    size_t n_wished;           /* columns that reconcile_wish has passed */
     /* Each may be NULL. `amount`: the order's own, or else that of its lines. */
     struct evidence *amount, *price, *qty, *time, *key, *refunded, *balance, *adds, *name, *seq;
     struct evidence *line_amount, *discount;
@@ -337,6 +344,11 @@ struct reconcile {
     bool stops_at_layout; /* for a guess, or in place of another stop that the layout explains */
     size_t n_formers;
 
+    /* names.c */
+    struct evidence *naming; /* the column that is being opened */
+    struct arena elements;
+    bool is_restricted;
+
     /* refusals.c */
     struct cause causes[GROUPS_MAX];
 
@@ -378,6 +390,7 @@ uint64_t cells_filled(const struct evidence *c);
 /* Are most of its cells that are not empty of one of these two kinds? */
 bool cells_are(const struct evidence *c, enum csv_kind a, enum csv_kind b);
 bool cells_are_money(const struct evidence *c);
+bool cells_is_known(const struct evidence *c, struct bytes text);
 /* Is it a value of an enum that the cluster lacks? */
 bool cells_is_fresh(const struct evidence *c, const struct value *v);
 void cells_describe(struct reconcile *r, struct evidence *c, struct reconciled_column *out);
@@ -448,6 +461,12 @@ void people_judge(struct reconcile *r, struct reconciliation *out);
 void formatted_add(struct reconcile *r, const struct order *o);
 void formatted_judge(struct reconcile *r, struct reconciliation *out);
 void formatted_close(struct evidence *c);
+
+/* --- names.c --- */
+
+void names_open(struct reconcile *r, struct evidence *c, struct bytes labels);
+void names_add(struct reconcile *r, struct evidence *c, struct bytes cell, uint64_t line);
+void names_judge(struct reconcile *r, const struct evidence *c);
 
 /* --- refusals.c --- */
 

@@ -13,6 +13,8 @@ const fields = texts({
   gender: ['Gender', '性别'],
   birth: ['Birthday', '生日'],
   birth_year: ['Year of birth', '出生年份'],
+  joined: ['Member since', '入会日期'],
+  currency: ['Currency', '币种'],
   interests: ['Interests', '兴趣'],
   points: ['Points', '积分'],
   growth: ['Growth', '成长值'],

@@ -96,6 +96,11 @@ static inline bool column_is_made(const struct column *c)
     return c->n_parts > 0 || c->constant;
 }
 
+static inline bool column_is_list(const struct column *c)
+{
+    return c->role == COLUMN_TAGS || (c->role == COLUMN_TRAIT && c->trait->type == TRAIT_SET);
+}
+
 enum date_order { DATES_UNKNOWN, DATES_DMY, DATES_MDY };
 
 /* How the cells are written. Zero means unknown: ambiguous cells are then refused. */
@@ -134,6 +139,7 @@ struct column_map {
     const char *timezone;    /* its name */
     bool has_scales;         /* in any column */
     bool sets_only_changed;  /* `updates: changed` */
+    bool maps_elements;      /* `translate: elements` */
     bool is_verbatim;        /* text keeps its spaces, and NULL or N/A are texts */
     bool tags_again; /* a list gives a tag also to those who have lost it since an earlier list */
     bool revives_erased;      /* a row without a time may bring an erased person back */

@@ -91,6 +91,11 @@ const struct csv_place *csv_events_places(const struct csv_events *e, size_t *n)
 /* The text of place `i`, translated by `values`; empty if it is missing. */
 struct bytes csv_value(const struct csv_events *e, const struct csv_row *row, size_t i);
 
+/* Its elements that are not empty, in `arena`. `c` may translate them, or be NULL. False: out of
+ * memory. */
+bool csv_list_split(const struct column_map *m, const struct column *c, struct bytes text,
+                    struct arena *arena, struct oneid_value *out);
+
 enum csv_certainty {
     CSV_LISTED, /* the mapping names it */
     CSV_KNOWN,  /* all of it is made of known words */
@@ -178,7 +183,7 @@ struct csv_sample *csv_sample_open(const struct csv_row *head);
 void csv_sample_close(struct csv_sample *s);
 /* The rows are of a sender with restrictions, so the guess maps no `spend`. */
 void csv_sample_restrict(struct csv_sample *s);
-/* Keeps the directory's entry of labels, by which the guess translates levels. It may be empty. */
+/* Keeps the directory's entry of labels, for levels and for an export's heads. It may be empty. */
 void csv_sample_label(struct csv_sample *s, struct bytes labels);
 /* Reads the rows that `csv` holds. CSV_WAIT: feed it and call again. CSV_END: no more are of use,
  * or can be read. CSV_FAILED: out of memory. */

@@ -94,7 +94,7 @@ bool csv_look_is_earning(struct bytes text);
 /* 未知, 保密, Unknown, ... */
 bool csv_look_is_undisclosed(struct bytes text);
 /* The code of a common currency that the text names, as in "Total (USD)"; NULL: none. */
-const char *csv_look_currency(struct bytes text);
+const char *csv_look_currency(struct bytes text, bool is_whole_text);
 /* 合计, 一店 汇总, Subtotal, ... */
 bool csv_look_is_total(struct bytes text);
 /* A line under a table: 共2条记录, 制表人：小李. */

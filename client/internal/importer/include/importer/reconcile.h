@@ -42,9 +42,13 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
 void reconcile_reserve(struct reconcile *r, size_t rows);
 /* The file has no more rows. */
 void reconcile_end(struct reconcile *r);
-/* Tells the values that the cluster has of an enum trait; none is fine. Copies them. A trait that
- * was not told has no `fresh` values. Call it at any time before reconcile_result. */
-void reconcile_know(struct reconcile *r, const char *trait, const struct bytes *values, size_t n);
+/* The key of the next breakdown whose values would help, such as "city". NULL: there is none left.
+ */
+const char *reconcile_wish(struct reconcile *r);
+/* Answers the last wish, before reconcile_result. Without that, a column has no `fresh` values. */
+void reconcile_know(struct reconcile *r, struct bytes values);
+/* Writes such values, each with a NUL. False: the answer is not whole, so some would look new. */
+bool reconcile_list_values(const struct oneid_result *breakdown, struct buf *out);
 /* Takes some milliseconds. Later rows are ignored, and later calls give the same result, which
  * lives until reconcile_close. NULL: out of memory. */
 const struct reconciliation *reconcile_result(struct reconcile *r);

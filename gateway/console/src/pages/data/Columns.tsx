@@ -24,6 +24,7 @@ const t = texts({
   others: ['Others', '其他'],
   newField: ['A new field…', '新建字段…'],
   empty: ['No values in the first rows', '前几行没有值'],
+  part: [(role: string) => `Joined into: ${role}`, (role: string) => `合并为：${role}`],
   tagName: ['Name of the tag', '标签名称'],
   words: ['Own statuses that cancel, such as 4;5', '表示取消的自定义状态，如 4;5'],
 });
@@ -87,8 +88,9 @@ function ColumnRow({ mapping, column, groups, isWrong, onChange, onNew }: RowPro
     onChange({ ...mapping, columns: mapping.columns.map((one) => (one === column ? { ...column, target } : one)) });
   const isListedStatus = column.role === 'void' && !column.target && valuesOf(mapping, column.name).length > 0;
   const typed = column.role === 'tag' ? t.tagName : t.words;
+  const whole = Object.values(mapping.options.joined ?? {}).find(({ of }) => of.includes(column.name));
   return (
-    <li class={column.role === 'skip' ? 'skipped' : undefined}>
+    <li class={column.role === 'skip' && !whole ? 'skipped' : undefined}>
       <div class="data-column">
         <strong>{column.name}</strong>
         <div class="muted small">{column.values.join(' · ') || t.empty}</div>
@@ -100,7 +102,7 @@ function ColumnRow({ mapping, column, groups, isWrong, onChange, onNew }: RowPro
           value={value}
           onChange={(event) => choose(event.currentTarget.value)}
         >
-          {option('skip')}
+          {whole ? <option value="skip">{t.part(meaningName(whole.as))}</option> : option('skip')}
           {may('design') && <option value="new">{t.newField}</option>}
           {!isListed && option(value)}
           {groups

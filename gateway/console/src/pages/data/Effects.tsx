@@ -17,6 +17,10 @@ const t = texts({
   new: ['New', '新增'],
   changed: ['With another amount', '金额有变化'],
   cancelled: ['Cancelled or wholly refunded', '已取消或全额退款'],
+  rest: [
+    (n: string) => `The other ${n} imported changed no amount: such orders came cancelled, refunded or unchanged.`,
+    (n: string) => `其余已导入的 ${n} 笔没有带来金额变动，例如导入时已取消、已全额退款，或与原有订单金额相同。`,
+  ],
   merges: [
     (n: string) =>
       `Merges of two people into one: ${n}. ` +
@@ -186,10 +190,11 @@ export function Doubts({ summary: { doubts, opt_outs } }: { summary: Summary }):
   );
 }
 
-export function Effects({ effects }: { effects: Summary['effects'] }): JSX.Element {
+export function Effects({ summary: { effects, accepted } }: { summary: Summary }): JSX.Element {
   if (!effects) return <Notice tone="plain">{t.unknown}</Notice>;
   const { orders, overruled, untold } = effects;
   const kinds = (['new', 'changed', 'cancelled'] as const).filter((kind) => orders[kind].rows > 0);
+  const rest = kinds.reduce((n, kind) => n - orders[kind].rows, accepted - untold);
   return (
     <>
       <Warning of={orders.moved} say={t.moved} />
@@ -210,6 +215,7 @@ export function Effects({ effects }: { effects: Summary['effects'] }): JSX.Eleme
               { title: t.after, number: true, cell: (kind) => format.number(orders[kind].after) },
             ]}
           />
+          {rest > 0 && <p class="data-foot muted small">{t.rest(format.number(rest))}</p>}
         </Card>
       )}
     </>

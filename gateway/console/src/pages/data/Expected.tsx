@@ -35,8 +35,8 @@ const t = texts({
     (days: string, n: string, money: string) => `有 ${n} 笔订单早于 ${days} 天前，金额 ${money}。`,
   ],
   remedy: [
-    'Sales reports leave them out. To include them, raise keep_days and history_days in the schema before the import.',
-    '销售报表不包含这些订单。如需包含，请在导入前调高数据模型中的 keep_days 和 history_days。',
+    'Sales reports leave them out. To include them, have an admin keep orders for longer, before the import.',
+    '销售报表不包含这些订单。如需包含，请在导入前让管理员延长订单的保留天数。',
   ],
 });
 

@@ -36,8 +36,8 @@ const t = texts({
   ],
   none: ['No feed is set up', '尚未配置数据流'],
   how: [
-    'A feed brings changes from Kafka as they happen. The operator adds it under feeds in cluster.yml.',
-    '数据流从 Kafka 实时接入变更，由运维人员在 cluster.yml 的 feeds 中添加。',
+    'A feed brings changes from Kafka as they happen. The operator adds it.',
+    '数据流从 Kafka 实时接入变更，由运维人员添加。',
   ],
 });
 

@@ -37,6 +37,13 @@ const t = texts({
   ],
   sums: ['Columns of money', '金额列'],
   sumsHint: ['Compare them with the whole file’s amount.', '请与整个文件的金额对照。'],
+  gap: [
+    (name: string, n: string) =>
+      `“${name}” and the whole file differ by ${n}. A column adds its cells as they stand. The file’s amount ` +
+      'converts currencies (without a rate: 0), counts an order once, and subtracts discounts and returns.',
+    (name: string, n: string) =>
+      `“${name}”与整个文件相差 ${n}。列合计是单元格直接相加；整个文件的金额已换算外币（无汇率的按 0 计），每单只计一次，并减去优惠和退货。`,
+  ],
   column: ['Column', '列'],
   sum: ['Sum', '合计'],
   perOrder: ['Once an order', '每单计一次'],
@@ -224,6 +231,10 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
   const { totals, refusals } = found;
   const hasOrderSums = totals.columns.some(({ sum, sum_per_order }) => sum !== sum_per_order);
   const isOdd = hasOddCells(found) || found.columns.some(({ unreadable }) => unreadable);
+  const own = ['field amount', 'line amount'].flatMap((one) => totals.columns.filter(({ role }) => role === one))[0];
+  const whole = totals.file.money - 2 * returnsOf(found);
+  const gap = own ? Math.abs((own.role === 'line amount' ? own.sum : own.sum_per_order) - whole) : 0;
+  const why = own && gap >= 0.005 ? t.gap(own.column, format.number(gap)) : undefined;
   type Sums = (typeof totals.columns)[number];
   const perOrder: Column<Sums> = { title: t.perOrder, number: true, cell: (one) => format.number(one.sum_per_order) };
   return (
@@ -262,7 +273,8 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
         <List
           title={t.sums}
           hint={t.sumsHint}
-          rows={totals.columns.length > 1 || !totals.has_money || hasOrderSums ? totals.columns : []}
+          foot={why}
+          rows={why || totals.columns.length > 1 || !totals.has_money || hasOrderSums ? totals.columns : []}
           columns={[
             { title: t.column, cell: ({ column, role }) => <Named name={column} below={meaningName(role)} /> },
             { title: t.sum, number: true, cell: ({ sum }) => format.number(sum) },

@@ -11,6 +11,7 @@ import { Dialog, Field } from '../../ui/controls';
 import { Choice } from '../../ui/fields';
 import { Loaded, Notes, Notice, toast } from '../../ui/states';
 import { saveLabel, types } from '../settings/declared';
+import { JOINING } from './mapping';
 import { roles } from './meanings';
 import type { Column } from './routes';
 
@@ -62,10 +63,10 @@ interface Props {
 
 export function NewField({ column, event, onAdded, onClose }: Props): JSX.Element {
   const head = column.name.replace(/\s+/g, ' ').trim();
-  const proposal = head.toLowerCase().replaceAll(' ', '_');
+  const proposal = JOINING.test(head) ? 'joined' : head.toLowerCase().replaceAll(' ', '_');
   const kinds = kindsOf(event);
   const [typed, setTyped] = useState(NAME.test(proposal) ? proposal : '');
-  const [kind, setKind] = useState(kinds[0] ?? '');
+  const [kind, setKind] = useState(proposal === 'joined' ? 'trait date' : (kinds[0] ?? ''));
   const name = useSettled(typed, TYPING_MS);
   const { add, key, meaning } = declare(kind, name, event?.name);
   const ask = (signal: AbortSignal): Promise<SchemaPreview> => post('/v1/schema/preview', { add }, signal);

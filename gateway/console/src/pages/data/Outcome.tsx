@@ -49,6 +49,13 @@ const t = texts({
   once: ['Not counted again', '未重复计算'],
   rejected: ['Refused', '被拒绝'],
   orders: ['Orders, not rows', '按订单计，非行数'],
+  sum: [(n: string) => `The file’s ${n} rows = `, (n: string) => `文件共 ${n} 行 = `],
+  unsent: ['Unpaid or left out', '未付款或不导入'],
+  further: ['Further rows of these orders', '同一订单的其他明细行'],
+  unforeseen: [
+    'The cluster has refused rows that passed the check. The totals below are the check’s, and lack these refusals.',
+    '部分行通过了文件核对，但在写入时被拒绝。下方“合计”是导入前的核对结果，未扣除这些行。',
+  ],
   newPeople: ['New people', '新增客户'],
   time: ['Time', '用时'],
   refused: ['Refused rows', '被拒绝的行'],
@@ -102,6 +109,14 @@ function Running({ now: { stage, progress, begunAt }, size }: { now: Run; size: 
 const hasLongOrders = ({ events, counted, refused }: Findings['totals'], rejected: number): boolean =>
   events < counted.rows || rejected < refused.rows;
 
+function sumOf(summary: Summary, { file, left_out }: Findings['totals']): string {
+  const { accepted, duplicates, rejected, unpaid, refunds_not_made, erased = 0 } = summary;
+  const unsent = unpaid + refunds_not_made + erased + left_out.rows;
+  const further = file.rows - accepted - duplicates - rejected - unsent;
+  const parts = Object.entries({ accepted, duplicates, rejected, unsent, further }).filter(([, n]) => n !== 0);
+  return t.sum(format.number(file.rows)) + parts.map(([key, n]) => `${textOf(t, key)} ${format.number(n)}`).join(' + ');
+}
+
 function Counts({ summary }: { summary: Summary }): JSX.Element {
   const others = (Object.keys(notes) as (keyof typeof notes)[]).filter((name) => summary[name]);
   const totals = summary.reconciliation?.totals;
@@ -122,6 +137,10 @@ function Counts({ summary }: { summary: Summary }): JSX.Element {
         {newPeople > 0 && <Stat label={t.newPeople}>{format.number(newPeople)}</Stat>}
         <Stat label={t.time}>{format.duration(Math.max(1, summary.seconds) * 1000)}</Stat>
       </div>
+      {summary.complete && totals && totals.file.rows > summary.accepted && (
+        <p class="data-sum muted">{sumOf(summary, totals)}</p>
+      )}
+      {totals && summary.rejected > totals.refused.rows && <Notice tone="warn">{t.unforeseen}</Notice>}
       {others.length > 0 && (
         <Card>
           <dl class="data-counts">
@@ -235,7 +254,7 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
         </Notice>
       )}
       {summary && <Doubts summary={summary} />}
-      {summary?.effects !== undefined && summary.sent > 0 && <Effects effects={summary.effects} />}
+      {summary?.effects !== undefined && summary.sent > 0 && <Effects summary={summary} />}
       {refused.length > 0 && (
         <Refusals
           title={t.refused}

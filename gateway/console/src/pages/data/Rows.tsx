@@ -31,11 +31,19 @@ const t = texts({
   refund_not_made: ['The refund was not made.', '退款尚未完成。'],
 });
 
+const ofRecords = texts({
+  updated: ['updated', '更新时间'],
+  seq: ['seq', '版本序号'],
+  exchange: ['exchange', '换货单号'],
+  original: ['original', '不覆盖已有订单'],
+});
+
 function partsOf(row: Row): [name: string, value: string][] {
-  const listed = (values: Values = {}, sign = ''): [string, string][] =>
+  const listed = (values: Values = {}, sign = '', of = ''): [string, string][] =>
     Object.entries(values).map(([name, value]) => {
-      const text = [value].flat().map((one) => valueName(name, String(one ?? ''))).join(', ');
-      return [menuField(name), text.startsWith('-') ? text : sign + text];
+      const text = [value].flat().map((one) => valueName(of + name, String(one ?? ''))).join(', ');
+      const title = Object.hasOwn(ofRecords, name) ? textOf(ofRecords, name) : menuField(of + name);
+      return [title, text.startsWith('-') ? text : sign + text];
     });
   const others = { [roles.time]: row.time, [t.items]: row.lines, [roles.refunded]: row.refunded };
   return [
@@ -49,9 +57,9 @@ function partsOf(row: Row): [name: string, value: string][] {
       menuConsent(name),
       [given ? t.given : t.withdrawn, at].filter(Boolean).join(' · '),
     ]),
-    ...(row.tags_add ?? []).map((tag): [string, string] => [t.tag, `+${tag}`]),
-    ...(row.tags_remove ?? []).map((tag): [string, string] => [t.tag, `−${tag}`]),
-    ...listed(row.fields),
+    ...(row.tags_add ?? []).map((tag): [string, string] => [t.tag, `+${valueName('tag', tag)}`]),
+    ...(row.tags_remove ?? []).map((tag): [string, string] => [t.tag, `−${valueName('tag', tag)}`]),
+    ...listed(row.fields, '', `${row.event ?? ''}.`),
     ...Object.entries(others).flatMap(([name, value]) => (value === undefined ? [] : listed({ [name]: value }))),
   ];
 }

@@ -5,14 +5,13 @@ import { Field } from '../../ui/controls';
 import { Check, Choice } from '../../ui/fields';
 import { type Mapping, withOption } from './mapping';
 import type { Column, Options } from './routes';
+import { codes } from './stops';
 import { type Work, work } from './work';
 
 const t = texts({
   more: ['More settings', '更多设置'],
   unset: ['Not set', '未指定'],
   dates: ['Order of dates', '日期顺序'],
-  dmy: ['Day first: 31/01/2024', '日在前：31/01/2024'],
-  mdy: ['Month first: 01/31/2024', '月在前：01/31/2024'],
   decimal: ['Decimal mark', '小数点'],
   serial: ['Day numbers, such as 45293', '日期序号，如 45293'],
   excel: ['From 1900 (Excel, WPS)', '从 1900 年起（Excel、WPS）'],
@@ -58,8 +57,8 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
           value={options.dates ?? ''}
           choices={[
             ['', t.unset],
-            ['dmy', t.dmy],
-            ['mdy', t.mdy],
+            ['dmy', codes.dmy],
+            ['mdy', codes.mdy],
           ]}
           onChange={(value) => set({ dates: value || undefined })}
         />

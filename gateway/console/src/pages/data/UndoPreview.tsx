@@ -19,6 +19,10 @@ const t = texts({
     '因本次导入而被合并、将重新拆分出的客户（使用新的 One-ID）',
   ],
   people_changed: ['Stay, with other traits, tags or consent', '保留，但属性、标签或授权会改变的客户'],
+  net: [
+    'Only what changes is listed: not orders that came cancelled, nor people who keep their traits, tags and consent.',
+    '以上只列出会变化的部分：不含导入时已取消的订单，也不含属性、标签和授权不变的客户。',
+  ],
   goes: ['Taken away', '将撤回'],
   returns: ['Given back', '将恢复'],
   identities: ['Identities, such as phones and cards', '身份标识（手机号、会员卡号等）'],
@@ -122,6 +126,7 @@ export function UndoPreview({ preview, imports, stepEvent }: Props): JSX.Element
       <Figures title={t.peopleTitle} of={people} />
       <Figures title={t.goes} of={[...amounts, [t.identities, preview.identities], [t.links, preview.links]]} />
       <Figures title={t.returns} of={amounts.map(([name, amount]) => [name, -amount])} />
+      {!isSame && <p class="muted small">{t.net}</p>}
       {lost > 0 && <Notice tone="warn">{t.lost(format.number(lost))}</Notice>}
       {preview.copies > 0 && (
         <Notice tone="warn">

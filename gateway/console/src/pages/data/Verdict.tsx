@@ -1,6 +1,7 @@
 /** Whether a file may be imported like this, and a menu for each of its stops. */
 import { LoaderCircle, RefreshCw } from 'lucide-preact';
 import type { JSX } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
 import * as format from '../../core/format';
 import { texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
@@ -10,9 +11,9 @@ import { Failure, Notice, type Tone } from '../../ui/states';
 import type { Check } from './check';
 import { type Decision, idOf, isSettledIn } from './decisions';
 import { hasOddCells } from './Findings';
-import { type Mapping, placeOf } from './mapping';
+import { isSkippedJoining, type Mapping, placeOf } from './mapping';
 import type { Preview, Stop, StopChoice } from './routes';
-import { adviceOf, causeOf, choiceName, stopsAndNotes, stopsOf, subjectOf } from './stops';
+import { adviceOf, causeOf, choiceName, reasonOf, stopsAndNotes, stopsOf, subjectOf } from './stops';
 import { plain } from './wording';
 
 const t = texts({
@@ -48,13 +49,18 @@ const t = texts({
     'This mapping was saved without stops, so these do not hold the import back.',
     '此对应关系保存时未启用核对，以下各项不会阻止导入。',
   ],
+  joining: [
+    'It is skipped, so the day of joining is lost. To keep it, choose a trait or “A new field…” under “Columns”.',
+    '该列被跳过，会员的入会日期不会保留。如需保留，请在“字段对应”中为它选择属性或“新建字段…”。',
+  ],
   choose: ['Choose…', '请选择…'],
   open: ['Open', '待确认'],
   note: ['Please check', '请留意'],
   chosen: ['Chosen', '已选择'],
   settled: ['Settled', '已确认'],
   rows: [(n: string) => `Rows: ${n}`, (n: string) => `行数：${n}`],
-  money: [(n: string) => `Amount: ${n}`, (n: string) => `金额：${n}`],
+  money: [(n: string) => `Amount of these rows: ${n}`, (n: string) => `这些行的订单金额：${n}`],
+  sum: [(n: string) => `Sum of the column: ${n}`, (n: string) => `该列合计：${n}`],
   excess: [(n: string) => `Difference: ${n}`, (n: string) => `差额：${n}`],
   line: [(n: number) => `First in row ${n}`, (n: number) => `首次出现在第 ${n} 行`],
   settleFirst: ['Settle the open items above first.', '请先处理上方待确认的事项。'],
@@ -78,17 +84,17 @@ const hasRemarks = ({ notes, rows }: Preview): boolean =>
   notes.length > 0 || rows.some(({ left_out, ids }) => left_out?.length || ids?.some(({ problem }) => problem));
 
 /** Green only if none of the others applies. */
-function badgesOf(check: Check, { isSaved }: Mapping): [Tone, string][] {
+function badgesOf(check: Check, base: Mapping): [Tone, string][] {
   const { data } = check.whole;
   const found = data?.reconciliation;
   if (check.isStale) return [['warn', t.stale]];
   if (!isCurrent(check) || !data || !found) return [['bad', t.unchecked]];
   const { counted, cancelled, refunds, refused } = found.totals;
   const unreadable = found.columns.reduce((sum, column) => sum + (column.unreadable ?? 0), 0);
-  const stops = stopsOf(found, isSaved).length;
+  const stops = stopsOf(found, base.isSaved).length;
   const all: [applies: boolean, Tone, string][] = [
     [stops > 0, 'bad', t.stops(format.number(stops))],
-    [stopsAndNotes(found).length > stops, 'warn', t.note],
+    [stopsAndNotes(found).length > stops || base.columns.some((one) => isSkippedJoining(base, one)), 'warn', t.note],
     [refused.rows > 0, 'bad', t.refused(format.number(refused.rows))],
     [!found.whole || found.partial || Boolean(found.unchecked_formats), 'warn', t.partial],
     [counted.rows + cancelled.rows + refunds.rows === 0, 'warn', t.nothing],
@@ -108,7 +114,7 @@ interface Deciding {
   onDecide: (stop: Stop, choice?: StopChoice) => void;
 }
 
-/** A stop keeps its place once it is settled, so that its menu keeps the focus. */
+/** A settled stop stays in the list, so that its choice can be changed. */
 function listOf({ check, base, decisions }: Deciding): (Decision & { isFound: boolean })[] {
   const found = stopsAndNotes(check.whole.data?.reconciliation);
   const ids = new Set(found.map(idOf));
@@ -127,28 +133,40 @@ function listOf({ check, base, decisions }: Deciding): (Decision & { isFound: bo
 function Stops(props: Deciding): JSX.Element | null {
   const isNow = isCurrent(props.check) && !props.check.whole.data?.problem;
   const list = listOf(props);
+  // Each keeps its first place, because a menu that moves loses the focus.
+  const places = useRef(new Set<string>()).current;
+  for (const { stop } of list) places.add(idOf(stop));
+  const named = list.find(({ stop }) => stop.kind === 'display_names' && !props.decisions.some((d) => d.stop === stop));
+  useEffect(() => {
+    const choice = named?.stop.choices.find(({ code }) => code === 'translate');
+    if (named && choice && !props.base.isSaved) props.onDecide(named.stop, choice);
+  }, [named?.stop]);
   if (!list.length) return null;
   const found = props.check.whole.data?.reconciliation;
   const holding = new Set(found && stopsOf(found, props.base.isSaved).map(idOf));
   return (
     <ul class="data-stops">
-      {list.map(({ stop, choice, isFound }) => {
+      {[...places].map((id) => {
+        const { stop, choice, isFound } = list.find((one) => idOf(one.stop) === id) ?? {};
+        if (!stop) return null;
+        const sum = found?.totals.columns.find(({ column }) => column === stop.column)?.sum;
         const open: [Tone, string] = isFound && !holding.has(idOf(stop)) ? ['warn', t.note] : ['bad', t.open];
         const [tone, state]: [Tone, string] =
           !choice || (isNow && isFound) ? open : isNow ? ['good', t.settled] : ['plain', t.chosen];
         const figures = [
           stop.rows > 0 && t.rows(format.number(stop.rows)),
           stop.money !== 0 && t[stop.kind === 'unexpected_total' ? 'excess' : 'money'](format.number(stop.money)),
+          sum !== undefined && t.sum(format.number(sum)),
           stop.line > 0 && t.line(stop.line),
         ];
         return (
-          <li key={idOf(stop)}>
+          <li key={id}>
             <div>
               <Badge tone={tone}>{state}</Badge> <strong>{subjectOf(stop)}</strong>
               {stop.column && ' · '}
               {causeOf(stop)}
               <div class="muted small">{figures.filter(Boolean).join(' · ')}</div>
-              {adviceOf(stop) && <div class="small">{adviceOf(stop)}</div>}
+              <div class="small">{reasonOf(stop) || adviceOf(stop)}</div>
             </div>
             <select
               aria-label={`${subjectOf(stop)} ${causeOf(stop)}`.trim()}
@@ -176,6 +194,7 @@ export function Verdict(props: Deciding): JSX.Element {
   const now = isCurrent(check) ? data : undefined;
   const found = now?.reconciliation;
   const checked = found?.whole ? t.all(format.number(found.totals.file.rows)) : '';
+  const joining = base.columns.find((one) => isSkippedJoining(base, one));
   const badges = (
     <span class="row" role="status">
       {isLoading && !check.isStale ? (
@@ -209,6 +228,7 @@ export function Verdict(props: Deciding): JSX.Element {
         {!base.options.reconcile && Boolean(found?.stops.length) && found?.expected?.matches !== false && (
           <Notice tone="warn">{t.lenient}</Notice>
         )}
+        {joining && <Notice tone="warn">{`${joining.name} · ${t.joining}`}</Notice>}
         <Stops {...props} />
         {check.isLarge && (
           <div class="row">

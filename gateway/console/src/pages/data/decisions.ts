@@ -8,7 +8,9 @@ export interface Decision {
   choice?: StopChoice;
 }
 
-export const idOf = ({ kind, column, value }: Stop): string => JSON.stringify([kind, column, value]);
+/** One column may refuse rows for several reasons. */
+export const idOf = ({ kind, column, value, text_parts }: Stop): string =>
+  JSON.stringify([kind, column, value, text_parts?.flatMap(({ code }) => code ?? [])]);
 
 /** A choice may also say how the column's other values are read. That must not undo the choice for one of those. */
 const isAside = ({ path }: Edit, { value }: Stop): boolean => path[0] === 'values' && path[2] !== value;

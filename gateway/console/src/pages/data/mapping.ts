@@ -17,6 +17,10 @@ export const mappingOf = ({ columns, column_notes_parts, options = {} }: Preview
 /** Such as "id phone". */
 export const meaningOf = ({ role, target }: Column): string => (target ? `${role} ${target}` : role);
 
+export const JOINING = /^((入会|注册|开卡|办卡|加入|成为会员)(日期|时间)|joined|join.?date|member.?since)$/i;
+export const isSkippedJoining = ({ options, isSaved }: Mapping, { name, role }: Column): boolean =>
+  !options.event && !isSaved && role === 'skip' && JOINING.test(name);
+
 const isTree = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 

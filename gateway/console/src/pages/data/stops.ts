@@ -1,8 +1,10 @@
-/** The words for stops and their choices (docs/reference/reconciliation.md). Later kinds keep the gateway's. */
+/** The words for stops and their choices (docs/reference/reconciliation.md). */
+import * as format from '../../core/format';
 import { textOf, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { meaningName, readings } from './meanings';
 import type { Findings, Stop, StopChoice } from './routes';
+import { plain } from './wording';
 
 const kinds = texts({
   unknown_status: ['A status that is not understood', '无法识别的状态'],
@@ -14,6 +16,8 @@ const kinds = texts({
   skipped_refund: ['A skipped column has money that was paid back', '被跳过的列中含有退款金额'],
   unknown_word: ['A word that is not understood', '无法识别的取值'],
   unknown_level: ['A level that is not understood', '无法识别的会员等级'],
+  display_names: ['It has display names of existing values', '填写的是已有取值的显示名称'],
+  unclear_name: ['This display name may stand for several values', '该显示名称可能对应多个取值'],
   skipped_level: [
     'These members do not get their levels. First allow given levels in the programme',
     '这些会员的等级不会导入。请先在“会员体系”中允许导入原有等级',
@@ -117,7 +121,7 @@ const advice = texts({
   refused_rows: ['See the reason of the refused rows, and correct the file.', '请查看这些行被拒绝的原因，并更正文件。'],
 });
 
-const codes = texts({
+export const codes = texts({
   no_value: ['Treat the value as empty', '将该值视为空'],
   first_row: ['The first row is the order, and no item', '第一行是整单合计，不作为商品明细'],
   scale: ['It is in cents', '单位是分'],
@@ -125,8 +129,24 @@ const codes = texts({
   currency: ['The currency of all rows is', '所有行的币种为'],
   plain: ['They are the same: use the plain numbers', '是已有的记录：使用不带格式的原始数字'],
   shown: ['They are new: add them as the sheet shows them', '是新的记录：按表格中显示的编号新增'],
+  dmy: ['Day first: 31/01/2024', '日在前：31/01/2024'],
+  mdy: ['Month first: 01/31/2024', '月在前：01/31/2024'],
+  '.': ['Numbers are written as 1,234.5', '数字写作 1,234.5'],
+  ',': ['Numbers are written as 1.234,5', '数字写作 1.234,5'],
   accept: ['It is right as it is', '确认无误，照此导入'],
   ignore: ['Ignore this column, also in later files', '忽略此列，今后的文件也不再检查'],
+});
+
+/** By kind: what `accept` does, where that loses something. */
+const losses: Record<string, (rows: string) => string> = texts({
+  refused_rows: [(n: string) => `Give up these ${n} rows`, (n: string) => `放弃这 ${n} 行，只导入其余的行`],
+  unknown_word: [(n: string) => `Leave it unread: ${n} rows may be refused`, (n: string) => `不作处理：${n} 行可能被拒绝`],
+  skipped_opt_out: [(n: string) => `Record no opt-out for these ${n} rows`, (n: string) => `不记录这 ${n} 行的退订`],
+  skipped_level: [(n: string) => `Give up the levels of ${n} rows`, (n: string) => `放弃这 ${n} 行的会员等级`],
+  skipped_refund: [() => 'Do not subtract these refunds', () => '不扣除这些退款'],
+  shared_identity: [() => 'Make them one person', () => '合并为同一位客户'],
+  display_names: [() => 'Add the names as new values', () => '不转换，作为新的取值导入'],
+  unclear_name: [() => 'Add all such names as new values', () => '此类名称均作为新的取值导入'],
 });
 
 export const formatNames = texts({
@@ -157,6 +177,12 @@ export const kindName = (kind: string): string => textOf(kinds, kind);
 
 export const causeOf = ({ kind, text }: Stop): string => (Object.hasOwn(kinds, kind) ? kindName(kind) : text);
 
+/** Why its rows would be refused, without the English sentence around that. */
+export function reasonOf({ kind, text_parts = [] }: Stop): string {
+  const parts = kind === 'refused_rows' ? text_parts.filter(({ code }) => code) : [];
+  return plain(parts.map(({ text }) => text).join(''), parts);
+}
+
 /** Empty if the menu can settle the stop, or if its cause is the gateway's text. */
 export const adviceOf = ({ kind, choices }: Stop): string =>
   choices.every(({ code }) => code === 'accept') && Object.hasOwn(advice, kind) ? textOf(advice, kind) : '';
@@ -167,17 +193,22 @@ export const subjectOf = ({ column, value }: Stop): string => [column, value].fi
 export const stopText = (stop: Stop): string => [subjectOf(stop), causeOf(stop)].filter(Boolean).join(' · ');
 
 /** A choice that gives a column a role is named by that, such as "日期 + 时间 → Time". */
-export function choiceName({ code, column, yaml, edits }: StopChoice, { kind }: Stop): string {
+export function choiceName({ code, column, edits }: StopChoice, { kind, rows }: Stop): string {
   const last = edits.filter(({ path }) => path[0] === 'columns' || path[0] === 'joined').at(-1);
   if (column && last) {
     const parts = edits.find(({ path }) => path[0] === 'joined' && path[2] === 'of')?.value ?? column;
     return `${[parts].flat().join(' + ')} → ${meaningName(String(last.value))}`;
   }
   if (code === 'accept' && kind === 'skipped_status') return codes.ignore;
-  if (code === 'translate' && kind === 'unknown_word') return `→ ${textOf(words, String(edits[0]?.value))}`;
-  if (kind === 'unknown_level') return `→ ${valueName('level', String(edits[0]?.value))}`;
-  if (code === 'translate') return `→ ${String(edits[0]?.value)}`;
-  if (code === 'currency') return `${codes.currency} ${String(edits[0]?.value)}`;
-  const table = [readings, codes].find((one) => Object.hasOwn(one, code));
-  return table ? textOf(table, code) : yaml;
+  if (code === 'accept') return losses[kind]?.(format.number(rows)) ?? codes.accept;
+  const to = String(edits.at(-1)?.value);
+  if (kind === 'display_names') {
+    const pairs = edits.flatMap(({ path: [, , name], value }) => (name ? [`${name} → ${String(value)}`] : []));
+    return pairs.slice(0, 2).join(', ') + (pairs.length > 2 ? ', …' : '');
+  }
+  if (code === 'translate' && kind === 'unknown_word') return `→ ${textOf(words, to)}`;
+  if (kind === 'unknown_level') return `→ ${valueName('level', to)}`;
+  if (code === 'translate') return `→ ${kind === 'new_value' ? valueName('gender', to) : to}`;
+  if (code === 'currency') return `${codes.currency} ${to}`;
+  return textOf({ ...readings, ...codes }, code === 'notation' ? to : code);
 }

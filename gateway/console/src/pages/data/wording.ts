@@ -37,7 +37,7 @@ export const WORDING: Record<string, string> = {
   trait_cell_unreadable: 'A cell of “$1” cannot be read.',
   row_time_missing: 'The time is missing.',
   id_columns_empty: 'Nothing in the row identifies a person.',
-  leave_out_such_rows: ' To leave such rows out, read “$2” in “$1” as leave_out.',
+  leave_out_such_rows: ' Rows with “$2” in “$1” need no correction if they are no members’.',
   walk_in_customer: 'A walk-in customer, or a masked or invalid value.',
   walk_in_or_masked: 'A walk-in customer, or a masked or invalid value.',
   totals_row: 'This is a row of totals.',
@@ -148,6 +148,7 @@ export const WORDING: Record<string, string> = {
   workbook_damaged: 'The workbook is damaged.',
   workbook_too_large: 'The workbook is too large. Save it as CSV.',
   encoding_unclear_yet: 'Choose the file’s encoding.',
+  row_currency_lacks_rate: 'Its currency has no rate. Convert the amount, or have an admin add the rate.',
   row_time_too_early: 'The time is too long ago.',
   row_time_in_future: 'The time is in the future.',
   order_in_earlier_rows: 'This order is further up too. Sort by order number.',
@@ -155,7 +156,7 @@ export const WORDING: Record<string, string> = {
   as_of_out_of_range: 'The time of the export is in the future, or too long ago.',
   correct_excludes_as_of: 'To correct an import, clear the time of the export.',
   as_of_needs_key: 'The time of the export is only for numbered orders.',
-  items_file_missing: 'This mapping needs a second file with the items. Import both with oneidctl import --items.',
+  items_file_missing: 'This mapping needs a second file with the items. Ask your operator to import both.',
   correct_excludes_updated: 'To correct an import, skip the time of change.',
   column_not_writable: 'Your account may not write “$1”.',
   spend_column_restricted: 'An account with restrictions cannot import spent points. Skip the column “$1”.',
@@ -199,8 +200,8 @@ export const WORDING: Record<string, string> = {
 
 const t = texts({
   upgrade: [
-    'History and added balances work when an administrator has finished the upgrade, with oneidctl upgrade.',
-    '管理员执行 oneidctl upgrade 完成升级后，才能导入历史数据或累加余额。',
+    'History and added balances work when an administrator has finished the upgrade.',
+    '运维人员完成升级后，才能导入历史数据或累加余额。',
   ],
 });
 

@@ -1,0 +1,140 @@
+/* Finds display names where the cluster has codes, such as 王芳 for the guide g001. These findings
+ * are notes, so a saved mapping keeps its result. */
+#include "reconcile_internal.h"
+
+#include <formats/csv_level.h>
+#include <formats/labels.h>
+#include <formats/value.h>
+
+#include <stdlib.h>
+
+struct name {
+    struct bytes text, code; /* each ends with a zero byte */
+    bool is_own;
+    struct share all; /* of several with one text, only one counts the rows */
+};
+
+static int compare_names(const void *a, const void *b)
+{
+    return bytes_compare(((const struct name *)a)->text, ((const struct name *)b)->text);
+}
+
+static void keep_name(void *reconcile, struct bytes code, struct bytes text, bool is_own)
+{
+    struct reconcile *r = reconcile;
+    struct name n = {reconcile_copy(r, text), reconcile_copy(r, code), is_own, {0}};
+    if (code.len <= COLUMN_NAME_MAX)
+        buf_put(&r->naming->names, &n, sizeof n);
+}
+
+/* The keys of labels are those of valueName in the console. */
+void names_open(struct reconcile *r, struct evidence *c, struct bytes labels)
+{
+    const struct schema_event *e = r->map->event;
+    enum column_role role = role_of(c);
+    if (!c->column || c->column->constant || c->has_answers || !r->map->reconciles)
+        return;
+    const char *field = role == COLUMN_TAGS ? "tag" : c->column->target;
+    if (e && role == COLUMN_LINE)
+        e = schema_event_by_id(r->map->schema, e->lines);
+    const struct schema_field *f = e ? schema_field_by_name(e, bytes_of_str(field)) : NULL;
+    r->naming = c;
+    if (c->is_enum || column_is_list(c->column)) {
+        c->by = role == COLUMN_TAGS ? "tags" : field;
+    } else if ((role == COLUMN_FIELD || role == COLUMN_LINE) && f && f->type == FIELD_ENUM) {
+        c->by = reconcile_print(r, "%s.%s(%ud)", e->name, field, (unsigned)e->keep_days);
+        labels_each(labels, reconcile_print(r, "%s.%s.", e->name, field), keep_name, r);
+    } else {
+        return;
+    }
+    bool is_level = c->is_enum && c->column->trait == csv_level_trait(r->map->schema);
+    labels_each(labels, reconcile_print(r, "%s.", is_level ? "level" : field), keep_name, r);
+    c->n_names = c->names.len / sizeof(struct name);
+    if (c->n_names > 0)
+        qsort(c->names.data, c->n_names, sizeof(struct name), compare_names);
+}
+
+void names_add(struct reconcile *r, struct evidence *c, struct bytes cell, uint64_t line)
+{
+    struct oneid_value v = {.list = &(struct oneid_str){(const char *)cell.data, cell.len},
+                            .n_list = 1};
+    arena_reset(&r->elements);
+    if (column_is_list(c->column))
+        r->has_failed |= !csv_list_split(r->map, c->column, cell, &r->elements, &v);
+    for (size_t i = 0; i < v.n_list; i++) {
+        struct name key = {.text = bytes_of_str_of(v.list[i])};
+        struct name *n = bsearch(&key, c->names.data, c->n_names, sizeof key, compare_names);
+        if (n)
+            share_add(&n->all, 1, 0, line);
+        c->has_names |= n != NULL;
+    }
+}
+
+/* A code wins over a name. A usual name stands only for a code that is in use. */
+static size_t find_codes(const struct evidence *c, const struct name *of,
+                         const char *codes[FEW_VALUES])
+{
+    const struct name *all = (const void *)c->names.data;
+    size_t n = 0;
+    if (of->all.rows == 0 || cells_is_known(c, of->text) || column_value_find(c->column, of->text))
+        return 0;
+    for (const struct name *x = all; x < all + c->n_names; x++) {
+        if (x->is_own && bytes_equal(x->code, of->text))
+            return 0;
+        bool is_new = bytes_equal(x->text, of->text) && (x->is_own || cells_is_known(c, x->code));
+        for (size_t i = 0; is_new && i < n; i++)
+            is_new = !bytes_equal(x->code, bytes_of_str(codes[i]));
+        if (is_new && n < FEW_VALUES)
+            codes[n++] = (const char *)x->code.data;
+    }
+    return n;
+}
+
+static void choose(struct reconcile *r, const struct evidence *c)
+{
+    stop_choose(r, "translate", NULL);
+    if (column_is_list(c->column))
+        stop_edit_key(r, "translate", "elements");
+}
+
+/* Without the cluster's values, any name may be a code. A restricted sender then learns nothing,
+ * because the field may be hidden from it. */
+void names_judge(struct reconcile *r, const struct evidence *c)
+{
+    const struct name *all = (const void *)c->names.data;
+    const char *codes[FEW_VALUES];
+    struct share clear = {0};
+    if (!c->has_names || (r->is_restricted && !c->was_told))
+        return;
+    size_t room = COLUMN_VALUES_MAX - c->column->n_values;
+    for (size_t i = 0, asked = 0; i < c->n_names; i++) {
+        size_t n = find_codes(c, &all[i], codes);
+        if (n == 1 && c->was_told) {
+            share_add(&clear, all[i].all.rows, 0, all[i].all.line);
+            clear.line = all[i].all.line < clear.line ? all[i].all.line : clear.line;
+        } else if (n > 0 && asked++ < FEW_VALUES) {
+            stop_begin(r, "unclear_name", c, all[i].text, &all[i].all,
+                       "has a display name that may stand for several values; say which it is");
+            stop_mark_note(r);
+            for (size_t k = 0; room > 0 && k < n; k++) {
+                choose(r, c);
+                stop_edit_value(r, c, all[i].text, codes[k]);
+            }
+            stop_end(r, true);
+        }
+    }
+    if (clear.rows == 0)
+        return;
+    stop_begin(r, "display_names", c, (struct bytes){0}, &clear,
+               "has display names, which would become new values; translate them to their codes");
+    stop_mark_note(r);
+    if (room > 0)
+        choose(r, c);
+    for (size_t i = 0; room > 0 && i < c->n_names; i++) {
+        if (find_codes(c, &all[i], codes) == 1) {
+            stop_edit_value(r, c, all[i].text, codes[0]);
+            room--;
+        }
+    }
+    stop_end(r, true);
+}
