@@ -131,8 +131,8 @@ void column_options_read(struct config_node root, struct column_map *m)
     for (size_t i = 0; i < n; i++)
         read_current(config_item(current, i), m);
     read_updates(config_get(root, "updates"), m);
-    m->maps_elements =
-        config_choice(config_get(root, "translate"), (const char *[]){"elements"}, 1, -1) == 0;
+    static const char *const PARTS[] = {"cells", "elements"};
+    m->maps_elements = config_choice(config_get(root, "translate"), PARTS, 2, 0) == 1;
 }
 
 uint64_t column_options_hash(const struct column_map *m)

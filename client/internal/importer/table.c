@@ -416,9 +416,7 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
     }
     struct csv_sample *sample = csv_sample_open(&t->head);
     if (sample)
-        csv_sample_label(sample, t->labels);
-    if (sample && t->is_restricted)
-        csv_sample_restrict(sample);
+        csv_sample_tell(sample, t->labels, t->is_restricted);
     enum error_code rc =
         sample ? draw_sample(t, is_whole, sample, err) : error_set(err, ERR_NOMEM, "out of memory");
     if (rc == ERR_OK && !csv_guess(sample, schema, t->rules, t->known, text, notes, problem))

@@ -68,6 +68,12 @@ static inline bool csv_cell_take_last(struct bytes *text, const char *word)
     return true;
 }
 
+/* In any case of ASCII letters. */
+static inline bool csv_cell_is(struct bytes text, const char *word)
+{
+    return csv_cell_take(&text, word) && text.len == 0;
+}
+
 /* The parsers return NULL, or the reason and the remedy. With these reasons, the cell can be read
  * once the mapping names its notation. */
 extern const char CSV_UNCLEAR_MARK[], CSV_UNCLEAR_ORDER[], CSV_UNCLEAR_SERIAL[];

@@ -391,7 +391,7 @@ static bool is_yes_or_no(struct bytes cell)
     return csv_cell_is_among(cell, CSV_YES CSV_NO CSV_SUBSCRIBED CSV_UNSUBSCRIBED);
 }
 
-static bool is_subscription(struct bytes cell)
+bool guess_is_subscription(struct bytes cell)
 {
     return csv_cell_is_among(cell, CSV_SUBSCRIBED CSV_UNSUBSCRIBED);
 }
@@ -538,7 +538,7 @@ static void propose(struct guess *g)
     if (!g->has_events && !g->number) {
         guess_consents(g);
         take_consent(g, "email consent", is_yes_or_no, "newsletter");
-        take_consent(g, "status", is_subscription, "newsletter");
+        take_consent(g, "status", guess_is_subscription, "newsletter");
         take_consent(g, "sms consent", is_yes_or_no, "sms");
     }
     if (g->is_export)

@@ -24,8 +24,8 @@ struct csv_sample {
     size_t n_rows;
     bool has_first;        /* the first rows are complete */
     bool has_changes;      /* the rows are from messages: those with one key are versions */
-    bool is_restricted;    /* see csv_sample_restrict */
-    struct bytes labels;   /* see csv_sample_label */
+    bool is_restricted;    /* see csv_sample_tell */
+    struct bytes labels;   /* see csv_sample_tell */
     struct sights *sights; /* of each column */
 };
 
@@ -133,6 +133,7 @@ bool guess_head_mentions(struct bytes head, const char *words);
 typedef bool (*guess_cell_cb)(struct bytes cell);
 bool guess_is_number(struct bytes cell);
 bool guess_is_negative(struct bytes cell);
+bool guess_is_subscription(struct bytes cell);
 bool guess_is_time(struct bytes cell);
 /* `is` also gets the empty cells. */
 bool guess_any(const struct guess *g, const struct proposal *p, guess_cell_cb is);

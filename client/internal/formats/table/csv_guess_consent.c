@@ -93,11 +93,6 @@ static bool implies_email(const struct guess *g, const struct proposal *p)
                               "status|acceptsmarketing|optintime|unsubtime|cleantime|"));
 }
 
-static bool is_subscription(struct bytes cell)
-{
-    return csv_cell_is_among(cell, CSV_SUBSCRIBED CSV_UNSUBSCRIBED);
-}
-
 static struct reading read_name(const struct guess *g, const struct proposal *p)
 {
     struct reading r = {ideas_of(p->name.text), NO_CHANNEL};
@@ -116,7 +111,7 @@ static struct reading read_name(const struct guess *g, const struct proposal *p)
     else if (n_channels == 0 && strstr(p->name.text, "推送"))
         r.channel = PUSH;
     r.ideas |= r.ideas && r.channel != NO_CHANNEL ? CHANNEL : 0;
-    if ((r.ideas & STATUS) && guess_any(g, p, is_subscription))
+    if ((r.ideas & STATUS) && guess_any(g, p, guess_is_subscription))
         r.ideas |= MARKETING;
     if (r.channel == NO_CHANNEL && implies_email(g, p))
         r.channel = EMAIL;

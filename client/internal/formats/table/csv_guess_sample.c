@@ -38,14 +38,10 @@ struct csv_sample *csv_sample_open(const struct csv_row *head)
     return NULL;
 }
 
-void csv_sample_label(struct csv_sample *s, struct bytes labels)
+void csv_sample_tell(struct csv_sample *s, struct bytes labels, bool is_restricted)
 {
     s->labels = labels;
-}
-
-void csv_sample_restrict(struct csv_sample *s)
-{
-    s->is_restricted = true;
+    s->is_restricted = is_restricted;
 }
 
 void csv_sample_close(struct csv_sample *s)
@@ -57,16 +53,11 @@ void csv_sample_close(struct csv_sample *s)
     free(s);
 }
 
-static bool is_digit(uint8_t c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* A status, a type or a code. */
 static bool is_word(struct bytes cell)
 {
     for (size_t i = 0; cell.len > 2 && i < cell.len; i++) {
-        if (is_digit(cell.data[i]))
+        if (isdigit(cell.data[i]))
             return false;
     }
     return cell.len <= WORD_MAX;
@@ -82,7 +73,7 @@ static uint64_t shape_of(struct bytes cell)
     for (size_t i = 0, end; i < cell.len && i < WORD_MAX; i = end) {
         const uint8_t *at = cell.data + i;
         uint64_t part = *at >= 0x80 || isalpha(*at) ? 'a' : *at;
-        for (end = i; end < cell.len && is_digit(cell.data[end]); end++)
+        for (end = i; end < cell.len && isdigit(cell.data[end]); end++)
             is_zero &= cell.data[end] == '0';
         if (end > i) {
             bool is_day = ++numbers <= 2 && end - i == 2 && memcmp(at, "12", 2) > 0;

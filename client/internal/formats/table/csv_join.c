@@ -53,18 +53,13 @@ struct csv_join {
 
 /* --- the head --- */
 
-static bool is_named(struct bytes name, const char *wanted)
-{
-    return csv_cell_take(&name, wanted) && name.len == 0;
-}
-
 bool csv_join_is_mapped(const void *map, struct bytes name)
 {
     const struct column_map *m = map;
     char whole[COLUMN_NAME_MAX + 2];
     (void)snprintf(whole, sizeof whole, COLUMN_ITEMS "%.*s", (int)name.len,
                    (const char *)name.data);
-    return is_named(name, m->items.item_column) || csv_is_mapped(map, bytes_of_str(whole));
+    return csv_cell_is(name, m->items.item_column) || csv_is_mapped(map, bytes_of_str(whole));
 }
 
 static enum error_code find_column(const struct csv_row *head, const char *table, const char *name,
@@ -74,7 +69,7 @@ static enum error_code find_column(const struct csv_row *head, const char *table
     for (int is_exact = 1; is_exact >= 0 && n == 0; is_exact--) {
         for (size_t i = 0; i < head->n_cells; i++) {
             if (is_exact ? bytes_equal(head->cells[i], bytes_of_str(name))
-                         : is_named(head->cells[i], name)) {
+                         : csv_cell_is(head->cells[i], name)) {
                 *out = i;
                 n++;
             }

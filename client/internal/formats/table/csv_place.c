@@ -10,17 +10,11 @@
 
 /* --- the head --- */
 
-/* Exports differ in the case of their names. */
-static bool is_named(struct bytes name, const char *wanted)
-{
-    return csv_cell_take(&name, wanted) && name.len == 0;
-}
-
 const struct column *csv_column_of(const struct column_map *map, struct bytes name)
 {
     const struct column *found = NULL;
     for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
-        if (!column_is_made(c) && is_named(name, c->name) &&
+        if (!column_is_made(c) && csv_cell_is(name, c->name) &&
             (!found || bytes_equal(name, bytes_of_str(c->name))))
             found = c;
     }
@@ -32,7 +26,7 @@ bool csv_is_mapped(const void *map, struct bytes name)
     const struct column_map *m = map;
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
         for (size_t i = 0; i < c->n_parts; i++) {
-            if (is_named(name, c->parts[i]))
+            if (csv_cell_is(name, c->parts[i]))
                 return true;
         }
     }
@@ -42,7 +36,7 @@ bool csv_is_mapped(const void *map, struct bytes name)
 /* A file of refused rows has their reasons in this column. They keep their message ids. */
 static bool tells_rows_apart(struct bytes name)
 {
-    return !is_named(name, "oneid_refused");
+    return !csv_cell_is(name, "oneid_refused");
 }
 
 static struct csv_place *find_place(struct csv_events *e, const char *name, struct error *err)
@@ -51,7 +45,7 @@ static struct csv_place *find_place(struct csv_events *e, const char *name, stru
     size_t n = 0;
     for (int is_exact = 1; is_exact >= 0 && n == 0; is_exact--) {
         for (struct csv_place *p = e->places; p < e->places + e->n_cells; p++) {
-            if (is_exact ? bytes_equal(p->name, bytes_of_str(name)) : is_named(p->name, name)) {
+            if (is_exact ? bytes_equal(p->name, bytes_of_str(name)) : csv_cell_is(p->name, name)) {
                 found = p;
                 n++;
             }

@@ -181,10 +181,9 @@ struct csv_sample;
 /* Keeps `head`. NULL: out of memory. */
 struct csv_sample *csv_sample_open(const struct csv_row *head);
 void csv_sample_close(struct csv_sample *s);
-/* The rows are of a sender with restrictions, so the guess maps no `spend`. */
-void csv_sample_restrict(struct csv_sample *s);
-/* Keeps the directory's entry of labels, for levels and for an export's heads. It may be empty. */
-void csv_sample_label(struct csv_sample *s, struct bytes labels);
+/* Keeps the directory's entry of labels, which may be empty. For a sender with restrictions, the
+ * guess maps no `spend`. */
+void csv_sample_tell(struct csv_sample *s, struct bytes labels, bool is_restricted);
 /* Reads the rows that `csv` holds. CSV_WAIT: feed it and call again. CSV_END: no more are of use,
  * or can be read. CSV_FAILED: out of memory. */
 enum csv_status csv_sample_take(struct csv_sample *s, struct csv *csv);

@@ -53,9 +53,9 @@ struct table {
     bool is_guessed; /* the caller sets it if the mapping was just guessed, and is no saved one */
     struct schema_version *schema; /* of the running cluster */
     struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
-    struct bytes labels;           /* likewise, and to a first pass; see csv_sample_label */
+    struct bytes labels;           /* likewise, and to a first pass; see csv_sample_tell */
     uint32_t rules;     /* the cluster's active ones; the caller sets them. 0: the oldest */
-    bool is_restricted; /* the caller may set it; see csv_sample_restrict */
+    bool is_restricted; /* the caller may set it; see csv_sample_tell */
     const char *as_of;  /* the caller may lend it: the `updated` of records that have none */
     /* If the lines are messages, the caller lends both before table_open. */
     struct envelope *envelope;

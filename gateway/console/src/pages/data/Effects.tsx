@@ -3,9 +3,8 @@ import type { JSX } from 'preact';
 import * as format from '../../core/format';
 import { texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
-import { Table } from '../../ui/data';
-import { Card } from '../../ui/layout';
 import { Notice } from '../../ui/states';
+import { List } from './Findings';
 import type { Summary } from './routes';
 
 const t = texts({
@@ -203,21 +202,17 @@ export function Effects({ summary: { effects, accepted } }: { summary: Summary }
         <Warning key={trait} of={tally} say={(n) => t.overruled(n, fieldName(trait))} />
       ))}
       {untold > 0 && <Notice tone="plain">{t.untold(format.number(untold))}</Notice>}
-      {kinds.length > 0 && (
-        <Card flush title={t.title}>
-          <Table
-            label={t.title}
-            rows={kinds}
-            columns={[
-              { title: t.orders, cell: (kind) => t[kind] },
-              { title: t.rows, number: true, cell: (kind) => format.number(orders[kind].rows) },
-              { title: t.before, number: true, cell: (kind) => format.number(orders[kind].before) },
-              { title: t.after, number: true, cell: (kind) => format.number(orders[kind].after) },
-            ]}
-          />
-          {rest > 0 && <p class="data-foot muted small">{t.rest(format.number(rest))}</p>}
-        </Card>
-      )}
+      <List
+        title={t.title}
+        foot={rest > 0 ? t.rest(format.number(rest)) : undefined}
+        rows={kinds}
+        columns={[
+          { title: t.orders, cell: (kind) => t[kind] },
+          { title: t.rows, number: true, cell: (kind) => format.number(orders[kind].rows) },
+          { title: t.before, number: true, cell: (kind) => format.number(orders[kind].before) },
+          { title: t.after, number: true, cell: (kind) => format.number(orders[kind].after) },
+        ]}
+      />
     </>
   );
 }

@@ -25,7 +25,7 @@ const t = texts({
   stopped: ['Stopped', '已中止'],
   unattended: ['Not running', '未运行'],
   oldest: [(time: string) => `up to ${time}`, (time: string) => `最久 ${time}`],
-  last: [(time: string) => `last ${time} ago`, (time: string) => `最近一次在 ${time}前`],
+  last: [(time: string) => `last ${time}`, (time: string) => `最近一次：${time}`],
   rejects: [
     (topic: string) => `Refused rows are in the topic ${topic}, with their reasons.`,
     (topic: string) => `被拒绝的行及其原因已写入主题 ${topic}。`,
@@ -57,7 +57,7 @@ const withHint = (text: string, hint: string): JSX.Element => (
 const lagOf = ({ lag, behind_ms: ms }: Feed): JSX.Element =>
   withHint(lag === undefined ? '–' : format.number(lag), ms ? t.oldest(format.duration(ms)) : '');
 const refusedOf = ({ refused, refused_age_ms: ms }: Feed): JSX.Element =>
-  withHint(format.number(refused), ms === undefined ? '' : t.last(format.duration(ms)));
+  withHint(format.number(refused), ms === undefined ? '' : t.last(format.ago(Date.now() - ms)));
 
 function Notices(feed: Feed): JSX.Element {
   const { name, reason, reason_parts, rewind, rejects, warnings, refused_age_ms: age = DAY_MS } = feed;

@@ -108,6 +108,11 @@ function figuresOf<R extends { rows: number; money: number }>({ totals }: Findin
   return totals.has_money ? [rows, money] : [rows];
 }
 
+export const reasonColumns = (): Column<Findings['refusals'][number]>[] => [
+  { title: t.line, cell: ({ line }) => line },
+  { title: t.reason, cell: ({ reason, reason_parts }) => plain(reason, reason_parts) },
+];
+
 interface ListProps<R> {
   title: string;
   hint?: string;
@@ -116,7 +121,7 @@ interface ListProps<R> {
   columns: Column<R>[];
 }
 
-function List<R>({ title, hint, foot, rows, columns }: ListProps<R>): JSX.Element | null {
+export function List<R>({ title, hint, foot, rows, columns }: ListProps<R>): JSX.Element | null {
   if (!rows.length) return null;
   return (
     <Card flush title={title} hint={hint}>
@@ -265,10 +270,7 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
           title={t.refusals}
           foot={totals.refused.rows > refusals.length ? t.firstOf(format.number(totals.refused.rows)) : undefined}
           rows={onTranslate ? refusals : []}
-          columns={[
-            { title: t.line, cell: ({ line }) => line },
-            { title: t.reason, cell: ({ reason, reason_parts }) => plain(reason, reason_parts) },
-          ]}
+          columns={reasonColumns()}
         />
         <List
           title={t.sums}

@@ -11,7 +11,7 @@ import { Card, Stat } from '../../ui/layout';
 import { Failure, Notice } from '../../ui/states';
 import { Balances } from './Balances';
 import { Doubts, Effects, Merges } from './Effects';
-import { Details } from './Findings';
+import { Details, reasonColumns } from './Findings';
 import { automationsText } from './Questions';
 import { refusedFile } from './refusedFile';
 import type { Findings, Refusal, Summary } from './routes';
@@ -63,8 +63,6 @@ const t = texts({
   download: ['Download the refused rows', '下载被拒绝的行'],
   cells: ['Cells that were left out', '未导入的单元格'],
   cellsHint: ['Their rows came in without them.', '所在行的其他内容已导入。'],
-  line: ['Row', '行号'],
-  reason: ['Reason', '原因'],
   more: [(n: string) => `and ${n} more`, (n: string) => `另有 ${n} 条`],
   noted: ['These have not held the import back. Check them:', '以下各项未阻止导入，请核对：'],
   unsettled: [
@@ -166,17 +164,11 @@ interface RefusalsProps {
 }
 
 function Refusals({ list, all, ...frame }: RefusalsProps): JSX.Element {
+  const first = list.slice(0, SHOWN).sort((a, b) => a.line - b.line);
   return (
     <Card flush {...frame}>
       <div class="data-reasons">
-        <Table
-          label={frame.title}
-          rows={list.slice(0, SHOWN).sort((a, b) => a.line - b.line)}
-          columns={[
-            { title: t.line, cell: ({ line }) => line },
-            { title: t.reason, cell: ({ reason, reason_parts }) => plain(reason, reason_parts) },
-          ]}
-        />
+        <Table label={frame.title} rows={first} columns={reasonColumns()} />
       </div>
       {all > SHOWN && <p class="data-foot muted small">{t.more(format.number(all - SHOWN))}</p>}
     </Card>

@@ -48,40 +48,24 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
       />
     </Field>
   );
+  const choice = (name: 'dates' | 'serial_dates' | 'decimal', label: string, all: object): JSX.Element => (
+    <Choice
+      label={label}
+      value={String(options[name] ?? '')}
+      choices={[['', t.unset], ...Object.entries(all)]}
+      onChange={(value) => set({ [name]: Number(value) || value || undefined })}
+    />
+  );
+  const check = (name: keyof Options, label: string, value: string | true): JSX.Element => (
+    <Check label={label} checked={options[name] === value} onChange={(on) => set({ [name]: on ? value : undefined })} />
+  );
   return (
     <details class="data-settings">
       <summary>{t.more}</summary>
       <div>
-        <Choice
-          label={t.dates}
-          value={options.dates ?? ''}
-          choices={[
-            ['', t.unset],
-            ['dmy', codes.dmy],
-            ['mdy', codes.mdy],
-          ]}
-          onChange={(value) => set({ dates: value || undefined })}
-        />
-        <Choice
-          label={t.serial}
-          value={String(options.serial_dates ?? '')}
-          choices={[
-            ['', t.unset],
-            ['1900', t.excel],
-            ['1904', t.mac],
-          ]}
-          onChange={(value) => set({ serial_dates: Number(value) || undefined })}
-        />
-        <Choice
-          label={t.decimal}
-          value={options.decimal ?? ''}
-          choices={[
-            ['', t.unset],
-            ['.', '1,234.5'],
-            [',', '1.234,5'],
-          ]}
-          onChange={(value) => set({ decimal: value || undefined })}
-        />
+        {choice('dates', t.dates, { dmy: codes.dmy, mdy: codes.mdy })}
+        {choice('serial_dates', t.serial, { 1900: t.excel, 1904: t.mac })}
+        {choice('decimal', t.decimal, { '.': '1,234.5', ',': '1.234,5' })}
         {text('lists', ';')}
         {text('currency', '')}
         {text('timezone', '')}
@@ -92,11 +76,7 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
             onInput={(event) => work.set({ ...at, asOf: event.currentTarget.value })}
           />
         </Field>
-        <Check
-          label={t.revive}
-          checked={options.revive_erased ?? false}
-          onChange={(on) => set({ revive_erased: on })}
-        />
+        {check('revive_erased', t.revive, true)}
         {(['lines', 'spend'] as const).map((part) => (
           <Check
             key={part}
@@ -113,17 +93,9 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
             onChange={(on) => onChange(withOption(mapping, ['scale', name], on ? '0.01' : undefined))}
           />
         ))}
-        <Check label={t.again} checked={options.tags_again ?? false} onChange={(on) => set({ tags_again: on })} />
-        <Check
-          label={t.negative}
-          checked={options.negative === 'leave_out'}
-          onChange={(on) => set({ negative: on ? 'leave_out' : undefined })}
-        />
-        <Check
-          label={t.firstRow}
-          checked={options.first_row === 'order'}
-          onChange={(on) => set({ first_row: on ? 'order' : undefined })}
-        />
+        {check('tags_again', t.again, true)}
+        {check('negative', t.negative, 'leave_out')}
+        {check('first_row', t.firstRow, 'order')}
         <Check label={t.correct} checked={at.corrects} onChange={(corrects) => work.set({ ...at, corrects })} />
       </div>
     </details>

@@ -109,17 +109,8 @@ function MappingFile({ at, mapping }: { at: Work; mapping: Mapping }): JSX.Eleme
 }
 
 /** `mapping` is `base` with the decisions. */
-function Editor({
-  at,
-  base,
-  mapping,
-  check,
-}: {
-  at: Work;
-  base: Mapping;
-  mapping: Mapping;
-  check: Check;
-}): JSX.Element {
+function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check }): JSX.Element {
+  const { at, base, mapping, check } = props;
   const schema = useSchema();
   const { rows } = check;
   const problem = rows.data?.problem ? placeOf(rows.data.problem, rows.data.problem_parts, mapping) : undefined;

@@ -74,6 +74,11 @@ const kinds = texts({
   refused_rows: ['A large part of the file would be refused for one reason', '文件中有大量行将因同一原因被拒绝'],
 });
 
+const RETURNS = [
+  'Remove the returns from the file, or add a column that tells them from sales.',
+  '请从文件中删除退货行，或增加一列区分销售和退货。',
+] as const;
+
 /** What helps if a stop is no false alarm, and its menu has no way to settle it. */
 const advice = texts({
   skipped_status: [
@@ -99,19 +104,13 @@ const advice = texts({
   empty_key: ['Fill in the order numbers in the file.', '请在文件中补全订单号。'],
   reused_key: ['Give each order a number of its own in the file.', '请在文件中为不同的订单使用不同的订单号。'],
   empty_amount: ['Fill in the amounts in the file.', '请在文件中补全金额。'],
-  negative_amount: [
-    'Remove the returns from the file, or add a column that tells them from sales.',
-    '请从文件中删除退货行，或增加一列区分销售和退货。',
-  ],
+  negative_amount: RETURNS,
   repeated_amount: [
     'Under “Columns”, choose the order’s number, or the amount of each row.',
     '请在“字段对应”中指定订单号列，或每行各自的金额列。',
   ],
   other_amount: ['Under “Columns”, choose the amount that was paid.', '请在“字段对应”中指定实付金额列。'],
-  return_key: [
-    'Remove the returns from the file, or add a column that tells them from sales.',
-    '请从文件中删除退货行，或增加一列区分销售和退货。',
-  ],
+  return_key: RETURNS,
   unexpected_total: ['Correct the columns, the file or the expected total.', '请更正字段对应、文件或预期总金额。'],
   other_currency: ['Name the currency under “More settings”.', '请在“更多设置”中填写币种。'],
   total_row: ['Remove the row from the file.', '请从文件中删除该行。'],
