@@ -2,13 +2,12 @@
 
 #include <jansson.h>
 
-/* As in the console's words.ts, without the heads that a guess knows anyway. */
+/* As in the console's words.ts, without the heads and levels that a guess knows anyway. */
 static const char USUAL[] =
     "user=登录账号|wecom=企微客户 ID|tmall=天猫账号|douyin=抖音账号|jd=京东账号|anon=匿名访客|"
     "device=设备|mix_mobile=加密手机号|channels=渠道|year_spend=年消费额|given_level=指定等级|"
     "given_until=指定等级有效期|gender.female=女|gender.male=男|gender.f=女|gender.m=男|"
-    "gender.other=其他|gender.unknown=未知|level.none=无等级|level.bronze=铜卡|level.silver=银卡|"
-    "level.gold=金卡|level.platinum=白金卡|level.diamond=钻石卡|level.black=黑卡|"
+    "gender.other=其他|gender.unknown=未知|"
     "channel.pos=门店收银|channel.store=门店|channel.crm=会员系统|channel.wechat=微信|"
     "channel.wecom=企业微信|channel.miniprogram=小程序|channel.tmall=天猫|channel.taobao=淘宝|"
     "channel.jd=京东|channel.douyin=抖音|channel.xiaohongshu=小红书|channel.youzan=有赞|"

@@ -511,12 +511,12 @@ static void check_column(struct guess *g, size_t i)
 
 static void propose(struct guess *g)
 {
-    g->is_export = bytes_equal(g->head->cells[0], bytes_of_str("one_id")) ||
-                   bytes_equal(g->head->cells[0], bytes_of_str("One-ID"));
+    g->is_for_excel = bytes_equal(g->head->cells[0], bytes_of_str("One-ID"));
+    g->is_export = g->is_for_excel || bytes_equal(g->head->cells[0], bytes_of_str("one_id"));
     g->n_columns = g->head->n_cells;
     for (size_t i = 0; i < g->n_columns; i++)
         name_column(g, i);
-    if (g->is_export)
+    if (g->is_for_excel)
         labels_each(g->labels, "", name_by_label, g);
     for (size_t i = 0; i < g->n_columns && !g->platform; i++)
         g->platform = csv_name_platform(&g->columns[i].name);
@@ -700,7 +700,7 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;
     propose(g);
-    if (!g->has_events && !g->number && !g->is_export)
+    if (!g->has_events && !g->number)
         guess_levels(g);
     guess_write(g, out);
     const char *found = find_problem(g);

@@ -86,6 +86,7 @@ struct guess {
     const char *lunar_trait; /* its column's name says that all dates are lunar; may be NULL */
     bool has_changes;        /* as in the sample */
     bool has_time, has_events, has_person, is_export;
+    bool is_for_excel; /* an export of the console */
 };
 
 /* No role is proposed for the column yet. */

@@ -50,6 +50,10 @@ static const char *find_labelled(const struct schema *s, const json_t *labels, s
 void guess_levels(struct guess *g)
 {
     const struct schema_trait *given = csv_level_trait(g->schema);
+    /* An export's earned levels must not become given ones. */
+    if (g->is_export &&
+        !(g->is_for_excel && given && guess_with_role(g, COLUMN_TRAIT, given->name)))
+        return;
     struct proposal *p = take(g, given, csv_level_is_head);
     struct bytes words[WORDS_MAX];
     if (p && !given)

@@ -286,7 +286,8 @@ void guess_write(struct guess *g, struct buf *out)
         !guess_find_role(g, COLUMN_LINE, NULL))
         put(out, "keeps: [lines]", "  # the file has no lines, so stored ones stay", "\n");
     if (g->is_export)
-        put(out, "decimal: \".\"\n", "verbatim: true", "  # an export of oneid\n");
+        put(out, "decimal: \".\"\n",
+            g->is_for_excel ? "" : "verbatim: true  # an export of oneid\n", "");
     else
         put_notation(g, out);
 }

@@ -2,7 +2,6 @@
  * are notes, so a saved mapping keeps its result. */
 #include "reconcile_internal.h"
 
-#include <formats/csv_level.h>
 #include <formats/labels.h>
 #include <formats/value.h>
 
@@ -32,7 +31,8 @@ void names_open(struct reconcile *r, struct evidence *c, struct bytes labels)
 {
     const struct schema_event *e = r->map->event;
     enum column_role role = role_of(c);
-    if (!c->column || c->column->constant || c->has_answers || !r->map->reconciles)
+    if (!c->column || c->column->constant || c->has_answers || !r->map->reconciles ||
+        r->map->is_verbatim)
         return;
     const char *field = role == COLUMN_TAGS ? "tag" : c->column->target;
     if (e && role == COLUMN_LINE)
@@ -47,8 +47,7 @@ void names_open(struct reconcile *r, struct evidence *c, struct bytes labels)
     } else {
         return;
     }
-    bool is_level = c->is_enum && c->column->trait == csv_level_trait(r->map->schema);
-    labels_each(labels, reconcile_print(r, "%s.", is_level ? "level" : field), keep_name, r);
+    labels_each(labels, reconcile_print(r, "%s.", field), keep_name, r);
     c->n_names = c->names.len / sizeof(struct name);
     if (c->n_names > 0)
         qsort(c->names.data, c->n_names, sizeof(struct name), compare_names);
