@@ -21,7 +21,7 @@ events:
           lines: {sku: enum, qty: number}, metrics: [count, sum(amount)], keep_days: 400}
 currency: CNY
 rates: {HKD: 0.5}
-consents: [marketing]
+consents: {marketing: [sms]}
 """
 LABELS = {"guide.g1": "王芳", "guide.g2": "李娜", "guide.g3": "李娜", "guide.g4": "g1", "guide.g5": "小周",
           "skin": "肤质", "skin.dry": "干性", "skin.oily": "油性", "tag.kol": "达人", "order.line.sku.s1": "绿茶"}
@@ -110,7 +110,7 @@ class ImportTest(data.FileTest):
         browser.open("data")
         for seed in range(3):
             rng = random.Random(seed)
-            text = "订单号,会员号,下单时间,实付金额,币种,订单状态,商品编码,数量,拒收\n"
+            text = "订单号,会员号,下单时间,订单金额,币种,订单状态,商品编码,数量,拒收\n"
             fates = {fate: [] for fate in ("Counted", "Cancelled", "Not paid yet", "Refused")}
             cells = noes = 0
             for i in range(120):

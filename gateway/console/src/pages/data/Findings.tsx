@@ -51,6 +51,7 @@ const t = texts({
   value: ['Value', '取值'],
   reading: ['Read as', '识别为'],
   more: ['There are more values.', '还有更多取值。'],
+  allRows: ['These include rows that are refused, repeated or left out.', '此表包含被拒绝、重复或不导入的行。'],
   many: ['Various values', '多种取值'],
   unusual: ['Unusual cells', '有格式异常的单元格'],
   blank: ['(empty)', '（空）'],
@@ -235,6 +236,7 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
   const { found, isOld, onTranslate } = props;
   const { totals, refusals } = found;
   const hasOrderSums = totals.columns.some(({ sum, sum_per_order }) => sum !== sum_per_order);
+  const hasUncounted = totals.refused.rows + totals.duplicate.rows + totals.left_out.rows > (totals.footers ?? 0);
   const isOdd = hasOddCells(found) || found.columns.some(({ unreadable }) => unreadable);
   const own = ['field amount', 'line amount'].flatMap((one) => totals.columns.filter(({ role }) => role === one))[0];
   const whole = totals.file.money - 2 * returnsOf(found);
@@ -254,7 +256,7 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
             key={column}
             title={t.statuses(column)}
             hint={returnsOf(found) ? t.unsigned : undefined}
-            foot={more_values ? t.more : undefined}
+            foot={[more_values && t.more, hasUncounted && t.allRows].filter(Boolean).join(' ')}
             rows={values}
             columns={[
               { title: t.value, cell: ({ value }) => value || t.blank },

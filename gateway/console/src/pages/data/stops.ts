@@ -48,8 +48,8 @@ const kinds = texts({
   empty_amount: ['Some amounts are empty, and a skipped column has them', '部分金额为空，而被跳过的列中有金额'],
   negative_amount: ['Negative amounts or quantities would count as purchases', '金额或数量为负的行将被计为购买'],
   repeated_amount: [
-    'All items of an order repeat one amount, which would be added up',
-    '同一订单的各商品金额相同，将被重复累加',
+    'The rows of an order repeat one amount. Is it the order’s, or each item’s?',
+    '同一订单各行的金额相同，请确认它是整单金额还是单品金额',
   ],
   other_amount: ['A skipped column suggests another amount', '被跳过的列给出了不同的金额'],
   return_key: [
