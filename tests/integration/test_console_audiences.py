@@ -2,6 +2,8 @@
 import csv
 import datetime
 import io
+import operator
+import random
 
 import browser
 from harness import SCHEMA
@@ -26,10 +28,7 @@ def member(i):
             *[{**person, "event": {"name": "order", "amount": 100 + i, "category": "奶粉"}}] * 2 * (i % 5 == 0)]
 
 
-class AudiencesTest(browser.ConsoleTest):
-    options = {"timezone": ZONE_NAME,
-               "schema": SCHEMA.replace("traits:\n", "traits:\n  - {name: name, type: string}\n")}
-
+class BuilderCase(browser.ConsoleTest):
     def editor(self):
         return self.b.find("textarea", "Condition")
 
@@ -42,6 +41,84 @@ class AudiencesTest(browser.ConsoleTest):
         return self.b.script("""return [...document.querySelectorAll('.audiences-row')].map((row) =>
             [...row.querySelectorAll('select, input')].map((e) => e.selectedOptions?.[0].text ?? e.value))""")
 
+
+class SequenceTest(BuilderCase):
+    options = {"timezone": ZONE_NAME, "schema": SCHEMA.replace("  order: {fields: {", """\
+  view: {fields: {category: enum}, metrics: [count], keep_days: 90}
+  note: {key: note_id, history_days: 90, fields: {note_id: text}, metrics: [count], keep_days: 90}
+  order: {key: order_no, history_days: 400, fields: {order_no: text, """)}
+
+    def send_lives(self):
+        """Each person acts under two identities, which merge at the end. Returns the events that still count."""
+        dice, now = random.Random(5), datetime.datetime.now(ZONE)
+        lives, events, voids, links = [], [], [], []
+        for i in range(200):
+            ids = {"member": f"m{i}", "email": f"p{i}@example.com"}
+            lives.append([])
+            links.append({"ids": ids})
+            for n in range(dice.randrange(9)):
+                day = -dice.choice([0, 1, 2, 29, 30])
+                event = {"name": dice.choice(["view", "order"]), "category": dice.choice(["奶粉", "尿裤"])}
+                if event["name"] == "order":
+                    event |= {"order_no": f"o{i}-{n}", "amount": dice.choice([50, 200])}
+                at = now.replace(hour=dice.randrange(10)) + datetime.timedelta(day)
+                own = dict([dice.choice(list(ids.items()))])
+                events.append({"ids": own, "ts": at.isoformat(timespec="seconds"), "event": event})
+                if "order_no" in event and dice.random() < 0.3:
+                    voids.append({"ids": own, "event": {"name": "order", "order_no": event["order_no"], "void": True}})
+                else:
+                    lives[-1].append({**event, "day": day})
+        for batch in (events, voids[::2], links, voids[1::2]):
+            self.cluster.events(batch)
+        self.cluster.wait(lambda: self.cluster.count("true") == len(lives), "all have merged")
+        return lives
+
+    def check_choices(self, lives, is_a, is_b):
+        days = [[[e["day"] for e in life if e["day"] > -30 and fits(e)] for fits in (is_a, is_b)] for life in lives]
+        for words, follows, is_wanted in (("and on a later day", operator.gt, True),
+                                          ("and on or after its last day, no", operator.ge, False),
+                                          ("and after its last day, no", operator.gt, False),
+                                          ("and on the same or a later day", operator.ge, True)):
+            chosen = [f"m{i}" for i, (a_days, b_days) in enumerate(days)
+                      if any(any(follows(b, a) for b in b_days) == is_wanted for a in a_days)]
+            self.assertTrue(chosen)
+            self.b.choose("Sequence", words)
+            text = self.editor().get_property("value")
+            self.counts(text, len(chosen))
+            exported = self.cluster.ctl("export", text, "--ids", "member", "--format", "csv").stdout
+            self.assertCountEqual([row["member"] for row in csv.DictReader(io.StringIO(exported))], chosen, text)
+
+    def test_sequences_select_whom_their_words_say(self):
+        lives = self.send_lives()
+        b = self.b = self.browser("analyst")
+        b.open("audiences", "new")
+        self.assertNotIn("note.", b.find("select", "Add a rule").text)
+        b.fill("Search fields", "then\n")
+        self.check_choices(lives, lambda e: e["name"] == "view", lambda e: e["name"] == "order")
+
+        b.click("Add a filter")
+        b.choose("Field", "amount")
+        b.fill("Value", "100")
+        first = b.find(".audiences-filter:has([aria-label='Event A'])")
+        b.click("Add a filter", first)
+        b.fill("Value", "奶粉\n", first)
+        b.see("has View (Category is “奶粉”) in the last 30 days and Order (Amount is at least 100) on the same or")
+        self.check_choices(lives, lambda e: (e["name"], e["category"]) == ("view", "奶粉"),
+                           lambda e: e.get("amount", 0) >= 100)
+        b.check_access()
+
+        b.click("Remove the rule")
+        b.choose("Add a rule", "Age")
+        self.counts("age(birth) between 25 and 34", 0)
+        b.fill("Search fields", "categ")
+        b.click("view.category · Behaviour")
+        self.assertEqual(self.rows()[1][-3:], ["category", "is", ""])
+
+
+class AudiencesTest(BuilderCase):
+    options = {"timezone": ZONE_NAME,
+               "schema": SCHEMA.replace("traits:\n", "traits:\n  - {name: name, type: string}\n")}
+
     @promise("console")
     def test_an_analyst_builds_saves_exports_and_tags_an_audience(self):
         self.cluster.events([event for i in range(PEOPLE) for event in member(i)])
@@ -49,7 +126,8 @@ class AudiencesTest(browser.ConsoleTest):
         self.chosen = [i for i in range(PEOPLE) if i % 20 < 7 and i % 3 == 0]
         self.b = self.browser("analyst")
         self.b.click("Audiences")
-        self.b.see("沪上", "33.3%", "Needs an event “view”")
+        self.b.see("沪上", "City is “上海”", "33.3%", "Needs an event “view”")
+        self.b.check_access()
         self.b.click("New audience")
         self.build_by_clicking()
         self.edit_the_text()
@@ -64,7 +142,10 @@ class AudiencesTest(browser.ConsoleTest):
         b.choose("Add a rule", "Birthday")
         self.counts("anniversary(birth) < 7", 21)
         b.choose("Add a rule", "Level")
-        b.see("Fill in each place")
+        b.see("Fill in each place", "Birthday is in the 7 days starting today")
+        self.counts("anniversary(birth) < 7", 21)
+        self.assertIsNone(b.peek("[role=alert]"))
+        b.check_access()
         self.assertIsNone(b.peek("button", "Export"))
         b.choose("Value", "gold")
         self.counts(GOLD_BIRTHDAYS, len(self.chosen))
@@ -135,7 +216,7 @@ class AudiencesTest(browser.ConsoleTest):
         self.counts(GOLD_BIRTHDAYS, len(self.chosen))
         b.click("Save")
         b.fill("Name", "沪上\n")
-        b.see("An audience of this name exists", "city = 上海")
+        b.see("An audience of this name exists", "City is “上海”")
         b.fill("Name", "生日/gold\n")
         b.see("The trend begins tomorrow")
         self.assertEqual({s["name"]: s["expr"] for s in self.cluster.json("segment", "list")["segments"]},

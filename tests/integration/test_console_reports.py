@@ -79,11 +79,14 @@ class ReportsTest(ConsoleTest):
     def define_traits(self):
         b = self.b
         b.click("Computed traits")
+        b.find("button", "Lifecycle stage")
+        b.check_access()
         b.click("Lifecycle stage")
         b.see("prospect", "40 · 33.3%")
         self.assertEqual(self.traits(), {})
         b.click("Save")
         b.find("button", "Edit stage")
+        b.see("if the first Order was in the last 30 days: “new”")
 
         b.click("New trait")
         b.fill("Name", "年消费")
@@ -190,7 +193,7 @@ class ReportsTest(ConsoleTest):
         b.click("Flows")
         b.set_date("From", datetime.datetime.now(zoneinfo.ZoneInfo(ZONE)).date() - datetime.timedelta(59))
         moves = {(was, now): n for was, now, n in self.report("true", "stage at 60d ago, stage")}
-        stages = ["new", "active", "asleep", "lost", "prospect"]
+        stages = ["new", "active", "asleep", "prospect"]
         matrix = [[was, *(moves.get((was, now), 0) for now in stages)] for was in stages]
         self.see_rows([[*row, sum(row[1:])] for row in matrix if sum(row[1:])])
         self.check_members("td")

@@ -3,10 +3,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './load.mjs';
 
-const MODULES = ['editor/tokens', 'editor/suggest', 'pages/reports/syntax',
+const BROWSER = {
+  document: { documentElement: { dataset: {} } },
+  navigator: { language: 'en' },
+  location: new URL('http://localhost/console/'),
+  matchMedia: () => ({}),
+};
+for (const [name, value] of Object.entries(BROWSER)) Object.defineProperty(globalThis, name, { value });
+
+const MODULES = ['editor/tokens', 'editor/suggest', 'pages/reports/syntax', 'editor/sentence', 'core/settings',
+  'core/labels', 'core/rfm', 'core/rfmNames', 'pages/reports/starters', 'pages/automations/templates',
   ...['tree', 'form', 'reading', 'templates'].map((name) => `pages/audiences/${name}`)];
 const { conditionOf, FAMILIES, formOf, isCondition, OPERATORS, placeOf, quoted, suggest, textOfForm, treeOf,
-  written } = await load(MODULES);
+  written, finished, ORDERS, sentenceOf, CODE, language, labels, startersOf, startOf, TEMPLATES, rfmMeasure, rfmNames,
+  rfmOf, rfmTerms } = await load(MODULES);
 
 const FIELDS = [{ name: 'amount', type: 'number', summed: true }, { name: 'shop', type: 'enum', summed: false }];
 const TRAITS = { city: 'enum', 爱好: 'set', count: 'number', points: 'counter', birth: 'date' };
@@ -112,6 +122,9 @@ function randomForm() {
   return any([
     { kind: any(['tag', 'segment', 'has']), name: any([...AWKWARD, '']) },
     { kind: 'channel', name: any(AWKWARD), window: any(['', '7d']) },
+    { kind: 'age', name: 'birth', ...randomComparison('number') },
+    { kind: 'sequence', name: 'view', filters, order: any(ORDERS), window: any(['30d', 'last_month']),
+      next: { name: 'order.line', filters: filters.slice(1) } },
     { kind: 'level', name: '', ...randomComparison('level') },
     { kind: 'trait', name, ...randomComparison(type) },
     { kind: 'trait', name: 'loyal', op: any(['holds', 'exists']), values: [] },
@@ -127,6 +140,7 @@ test('a form survives its text, as one term', () => {
     const text = textOfForm(form, names);
     assert.deepEqual(formOf(text, names), form, text);
     assert.deepEqual(treeOf(text).items, [{ not: false, text }]);
+    assert.ok(!sentenceOf(finished(text), names).includes(CODE), text);
   }
 });
 
@@ -134,7 +148,9 @@ test('a term that means more than a form stays a text', () => {
   for (const text of ['city = (tier)', 'points > count', 'points > 5 - 1', 'citty = a', 'city = ""',
     'city < a', 'tag(a) = true', 'count(order, 3h) > 0', 'count(order, 9d..3d) > 0', 'count(order) at 3d ago > 0',
     'last(order) > 3h ago', '"tag"(a)', 'last(view) > last(order)', 'anniversary(birth) > 7',
-    'anniversary(birth) = 0.5', 'month(birth) = 3', 'tag(last)']) {
+    'anniversary(birth) = 0.5', 'month(birth) = 3', 'tag(last)', 'first(view) < last(order)',
+    'first(view, 7d) < last(order, 8d)', 'last(view, 7d) > last(order, 7d)', 'first(view, 7d) < last(order, 7d) - 1d',
+    'last(view, 7d) > coalesce(last(order, 7d), 2030-01-01)']) {
     assert.equal(formOf(text, names), undefined, text);
   }
   assert.equal(textOfForm(formOf('ANNIVERSARY(birth)<=6', names), names), 'anniversary(birth) < 7');
@@ -182,4 +198,74 @@ test('templates follow the schema, or name what it lacks', () => {
 test('a report takes no case for a condition', () => {
   const keys = ['tag(a)', 'points > 1', '2 * case points > 1: 5, else 0', '(case a: 1, else 2) = 1'];
   assert.deepEqual(keys.map(isCondition), [true, true, false, true]);
+});
+
+test('unfinished rules are left out, with the groups that they empty', () => {
+  assert.deepEqual(['city = ?', 'tag("?") and not (city = ? or tag(?))', 'not (loyal or ?)'].map(finished),
+    ['', 'tag("?")', 'not (loyal)']);
+});
+
+test('a sentence has the logic of its condition, and never mixes "and" with "or"', () => {
+  for (let i = 0; i < 200; i++) {
+    const meant = randomGroup(2);
+    const text = TERMS.reduceRight((all, term, n) => all.replaceAll(term, `tag(t${n})`), typed(meant));
+    const sentence = sentenceOf(text, names);
+    for (const truths of some(16, 16, () => below(2 ** TERMS.length))) {
+      let rest = `(${sentence})`.replace(/(has|lacks) the tag “t(\d)”/g,
+        (_, verb, n) => String(((truths >> n) % 2) ^ Number(verb === 'lacks')));
+      while (rest.length > 1) {
+        const [group = '', not, inner = ''] = /(not )?\((\d(?:(?:, and \d)*|(?:, or \d)*))\)/.exec(rest) ?? [];
+        assert.ok(group, sentence);
+        const isTrue = inner.includes('or') ? inner.includes('1') : !inner.includes('0');
+        rest = rest.replace(group, isTrue === !not ? '1' : '0');
+      }
+      assert.equal(rest === '1', holds(meant, truths), sentence);
+    }
+  }
+});
+
+test('sentences use display names, and are exact about days and missing values', (context) => {
+  context.after(() => language.set('en'));
+  language.set('zh');
+  labels.set({ 'guide.g8': { zh: '王芳' }, 'segment.loyal': { zh: '忠诚客户' } });
+  const expected = {
+    'guide = g8 and not segment(loyal)': '导购为“王芳”，且不属于人群“忠诚客户”',
+    'level >= gold': '等级不低于“金卡”',
+    '爱好 != 跑步': '爱好不包含“跑步”',
+    'not city = 上海': '不满足（城市为“上海”）',
+    'city = points': '城市为“points”',
+    '(points + 1) * 2 = points': '（积分 + 1） × 2 为积分',
+    'last(order) <= 90d ago': '最近一次订单距今至少 90 天',
+    'last(order) < 90d ago': '最近一次订单距今至少 91 天',
+    'not last(order) >= 7d ago': '近 8 天没有订单',
+    'last(order, last_month) > 7d ago': '上月最近一次订单的日期在近 7 天内',
+    'count(order) = 0': '保留期内没有订单',
+    'count(order, 9d..3d) > 0': '8 天前至 3 天前期间有过订单',
+    'not count(order, birth..today) = 0': '不满足（生日至今天期间订单次数为 0）',
+    'anniversary(birth) <= 3': '生日在今天起 4 天内',
+    'first(view, 7d) < last(order, 7d)': '近 7 天有过浏览，且该期间内其次日或以后有订单',
+    'last(view, 7d) > last(order, 7d)': '近 7 天最近一次浏览的日期晚于近 7 天最近一次订单的日期',
+    'has(phone) or count(order) at 3d ago > 0': `有手机号，或${CODE}count(order) at 3d ago > 0${CODE}`,
+  };
+  assert.deepEqual(Object.keys(expected).map((text) => sentenceOf(text, names)), Object.values(expected));
+});
+
+test('every template has words, and no half of one breaks the page', () => {
+  const automations = [...TEMPLATES].map((template) => startOf(template, schema, []));
+  const texts = [
+    ...Object.values(FAMILIES).flat().map((template) => conditionOf(template, schema)),
+    ...[...startersOf({ schema, traits: [] })].map(({ measure }) => measure),
+    ...automations.flatMap(({ when, exit, steps }) => [when, exit, ...[...steps].map((step) => step.if)]),
+    rfmMeasure(rfmOf(rfmTerms(schema.events[0])), rfmNames),
+  ];
+  for (const text of texts.filter(Boolean)) {
+    assert.ok(!sentenceOf(text, names).includes(CODE), text);
+    for (let n = 0; n < Math.min(text.length, 200); n++) assert.ok(sentenceOf(text.slice(0, n), names));
+  }
+});
+
+test('asleep has no end, and points expire by the month', () => {
+  assert.equal(conditionOf('asleep', schema), 'last(order) <= 90d ago');
+  assert.match(startersOf({ schema, traits: [] })[0].measure, /90d ago: "active", count\(order, ever\) >= 1: "asleep"/);
+  assert.equal(conditionOf('expiring', schema), 'expiring(points, this_month) > 0');
 });

@@ -9,8 +9,8 @@ export const rfmNames = texts({
   cooling: ['Cooling', '一般保持客户'],
   risky: ['At risk', '一般挽留客户'],
   trying: ['Trying us', '一般发展客户'],
-  drifting: ['Drifting', '浅睡客户'],
-  dormant: ['Dormant', '休眠客户'],
+  drifting: ['Drifting', '低价值保持客户'],
+  dormant: ['Drifted away', '低价值挽留客户'],
   earlier: ['Not in this period', '期内未购买'],
   never: ['Never bought', '从未购买'],
 });

@@ -1,4 +1,5 @@
 /** All that an expression may name, and the type of each name. */
+import { isBirthday } from '../core/guesses';
 import type { EventField, Schema } from '../core/schema';
 import { quoted } from './tokens';
 
@@ -55,6 +56,10 @@ export const traitOf = (names: Names, name: string): Subject | undefined =>
 export const levelsOf = ({ schema }: Names): string[] =>
   schema.levels.length > 0 ? ['none', ...schema.levels.map((level) => level.name)] : [];
 
+/** The member's own, as there may be a child's too. */
+export const birthdayIn = ({ schema: { traits } }: Names): string | undefined =>
+  (traits.find(({ name, type }) => type === 'date' && isBirthday({ name })) ?? traits.find((t) => t.birthday))?.name;
+
 /** The counters whose points wait. */
 export const pendingOf = ({ schema }: Names): string[] =>
   schema.traits.filter((trait) => trait.pending_days).map(({ name }) => name);
@@ -87,10 +92,12 @@ export const behavioursOf = ({ schema }: Names): Behaviour[] =>
       ...carried.filter(({ name }) => !event.lines.some((own) => own.name === name)),
     ];
     const entry: EventField[] = [...amount, { name: 'kind', type: 'enum', summed: false }, ...carried];
+    const isCancellable = event.key && ![schema.step_event, 'note', 'task'].includes(event.name);
+    const undoings = amount.length > 0 || event.lines.length > 0 ? ['refund', 'void'] : ['void'];
     return [
       of(path, event.fields),
       ...(event.lines.length > 0 ? [of(`${path}.line`, lines)] : []),
-      ...(event.key ? ['refund', 'void'] : []).map((kind) => of(`${path}.${kind}`, [...amount, ...carried])),
+      ...(isCancellable ? undoings : []).map((kind) => of(`${path}.${kind}`, [...amount, ...carried])),
       ...(event.entries ? [of(`${path}.entry`, entry)] : []),
     ];
   });

@@ -3,7 +3,7 @@ import { isBirthday } from '../core/guesses';
 import { textOf } from '../core/texts';
 import { consentName, fieldName, namespaceName, valueName } from '../core/words';
 import { cut, hasCase, isEnclosed, NEVER, outermost, sourceOf } from './joins';
-import { behavioursOf, fieldOf, type Names, traitOf, type ValueType } from './names';
+import { behavioursOf, birthdayIn, fieldOf, type Names, traitOf, type ValueType } from './names';
 import { fill, operatorName, periods, phrases as t } from './phrases';
 import { is, isName, quotedPath, type Token, tokensOf } from './tokens';
 
@@ -180,7 +180,7 @@ class Speaker {
     }
     const { text, path } = this.value(first);
     const isBorn = this.names.schema.traits.some((trait) => trait.name === path && isBirthday(trait));
-    const isAge = name === 'age' && isBirthday({ name: path ?? '' });
+    const isAge = name === 'age' && isBorn && path === birthdayIn(this.names);
     const of = first.length > 1 ? fill(t.brackets, text) : text;
     const call = isBorn ? { name, of, window } : undefined;
     return { text: isAge ? t.age : fill(phrase, of, window), type: 'number', call };
@@ -206,7 +206,8 @@ class Speaker {
     const isDay = name === 'first' || name === 'last';
     const window = period || (isDay && !where ? '' : t.kept);
     const call = { name, of, window: window === periods.ever ? '' : window };
-    return { text: fill(need(phraseOf(`${name}()`)), of, window), type: isDay ? 'date' : 'number', call };
+    const text = fill(need(phraseOf(`${name}()`)), of, window);
+    return { text: isDay && call.window ? fill(t.dayOf, text) : text, type: isDay ? 'date' : 'number', call };
   }
 }
 

@@ -10,8 +10,8 @@ import { type Form, textOfForm } from './form';
 import { FormInputs } from './FormInputs';
 import { Select } from './inputs';
 import { formOf } from './reading';
-import { keyOf, SubjectMenu, subjects } from './subjects';
-import { type Group, hasBlank, isGroup, type Term, termsIn, treeOf, written } from './tree';
+import { keyOf, SubjectMenu, subjects, SubjectSearch } from './subjects';
+import { finished, type Group, hasBlank, isGroup, type Term, termsIn, treeOf, written } from './tree';
 
 const t = texts({
   rule: ['Rule', '规则'],
@@ -57,7 +57,7 @@ const rowOf = (form: Form | undefined, names: Names, text = ''): Row => ({
 
 function RowInputs({ node, names, onChange, onRemove }: Props<Row>): JSX.Element {
   const { form } = node.edited ?? { form: formOf(node.text, names) };
-  const set = (next?: Form, text = node.text): void => onChange({ ...rowOf(next, names, text), not: node.not });
+  const set = (next?: Form, text = finished(node.text)): void => onChange({ ...rowOf(next, names, text), not: node.not });
   const isUnfinished = !node.text || hasBlank(node.text);
   return (
     <div class={`audiences-row ${isUnfinished ? 'unfinished' : ''}`} role="group" aria-label={t.rule}>
@@ -126,6 +126,7 @@ function GroupInputs({ node, names, onChange, onRemove, empty }: Props<Group<Row
       ))}
       <div ref={foot} class="row">
         <SubjectMenu label={t.add} names={names} onChange={(form) => add(rowOf(form, names))} />
+        <SubjectSearch label={subjects.search} names={names} onChange={(form) => add(rowOf(form, names))} />
         <Button kind="quiet" icon={Plus} onClick={addGroup}>
           {t.addGroup}
         </Button>

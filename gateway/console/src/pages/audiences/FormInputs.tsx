@@ -2,14 +2,15 @@
 import { ListFilter, X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { texts } from '../../core/texts';
-import { consentName, menuField, menuNamespace } from '../../core/words';
+import { consentName, menuField, menuName, menuNamespace } from '../../core/words';
 import { type Behaviour, behavioursOf, fieldOf, levelsOf, type Names, traitOf } from '../../editor/names';
 import { pathOfKey } from '../../editor/tokens';
 import { Button } from '../../ui/controls';
-import { type EventForm, type Filter, type Fold, type Form, OPERATORS, typeOfFold } from './form';
+import type { EventForm, Events, Filter, Fold, Form, SequenceForm } from './form';
+import { OPERATORS, ORDERS, typeOfFold } from './form';
 import { ComparisonInput, NumberInput, Select, WindowInput } from './inputs';
 import { Picker } from './Picker';
-import { firstComparison } from './subjects';
+import { filterable, firstComparison, firstFilter } from './subjects';
 
 const t = texts({
   value: ['Value', '值'],
@@ -35,6 +36,13 @@ const t = texts({
   addFilter: ['Add a filter', '添加筛选'],
   removeFilter: ['Remove the filter', '移除筛选'],
   field: ['Field', '字段'],
+  event: ['Event A', '行为 A'],
+  next: ['Event B', '行为 B'],
+  order: ['Sequence', '先后关系'],
+  'first <=': ['and on the same or a later day', '当天（不分先后）或以后有'],
+  'first <': ['and on a later day', '次日或以后有'],
+  'last >': ['and on or after its last day, no', '最后一次的当天及以后没有'],
+  'last >=': ['and after its last day, no', '最后一次的次日起没有'],
   where: ['where', '其中'],
   and: ['and', '并且'],
 });
@@ -42,21 +50,12 @@ const t = texts({
 interface Props<F> {
   form: F;
   names: Names;
-  onChange: (form: Form) => void;
+  onChange: (form: F) => void;
 }
-
-/** A condition on a number needs the single events. */
-const filterable = ({ fields, hasHistory }: Behaviour): string[] =>
-  fields.filter(({ type }) => type === 'enum' || hasHistory).map(({ name }) => name);
 
 const nameOf = ({ path }: Behaviour, field: string): string => menuField(`${pathOfKey(path)}.${field}`);
 
-const firstFilter = (behaviour: Behaviour, field: string): Filter => ({
-  field,
-  ...firstComparison(fieldOf(behaviour, field)?.type ?? 'text'),
-});
-
-function Filters({ form, behaviour, onChange }: Props<EventForm> & { behaviour: Behaviour }): JSX.Element {
+function Filters<F extends Events>({ form, behaviour, onChange }: Props<F> & { behaviour: Behaviour }): JSX.Element {
   const replace = (i: number, ...by: Filter[]): void =>
     onChange({ ...form, filters: form.filters.flatMap((filter, n) => (n === i ? by : [filter])) });
   const rows = form.filters.map((filter, i) => {
@@ -81,7 +80,44 @@ function Filters({ form, behaviour, onChange }: Props<EventForm> & { behaviour: 
       </div>
     );
   });
-  return <>{rows}</>;
+  const field = behaviour.fields.find((other) => other.type === 'enum')?.name ?? filterable(behaviour)[0];
+  const addFilter = (name: string): void =>
+    onChange({ ...form, filters: [...form.filters, firstFilter(behaviour, name)] });
+  return (
+    <>
+      {rows}
+      {field && (
+        <Button kind="quiet" little icon={ListFilter} onClick={() => addFilter(field)}>
+          {t.addFilter}
+        </Button>
+      )}
+    </>
+  );
+}
+
+function SequenceInputs({ form, names, onChange }: Props<SequenceForm>): JSX.Element {
+  const all = behavioursOf(names);
+  const options = all.map(({ path }): [string, string] => [path, menuName(path)]);
+  const [a, b] = [form, form.next].map(({ name }) => all.find(({ path }) => path === name));
+  const keepDays = Math.min(a?.keepDays ?? 0, b?.keepDays ?? 0);
+  const orders = ORDERS.map((one): [typeof one, string] => [one, t[one]]);
+  const set = (part: Partial<SequenceForm>): void => onChange({ ...form, ...part });
+  const step = (label: string, own: Events, setOwn: (own: Events) => void, behaviour?: Behaviour): JSX.Element => (
+    <>
+      <Select label={label} value={own.name} options={options} onChange={(name) => setOwn({ name, filters: [] })} />
+      {behaviour && <Filters form={own} names={names} behaviour={behaviour} onChange={setOwn} />}
+    </>
+  );
+  return (
+    <>
+      <WindowInput keepDays={keepDays} value={form.window} onChange={(window) => set({ window })} />
+      <div class="audiences-filter">{step(t.event, form, set, a)}</div>
+      <div class="audiences-filter">
+        <Select label={t.order} value={form.order} options={orders} onChange={(order) => set({ order })} />
+        {step(t.next, form.next, (next) => set({ next }), b)}
+      </div>
+    </>
+  );
 }
 
 function EventInputs(props: Props<EventForm> & { behaviour: Behaviour }): JSX.Element {
@@ -102,16 +138,13 @@ function EventInputs(props: Props<EventForm> & { behaviour: Behaviour }): JSX.El
     const reset = typeOfFold(fold) === type ? {} : { window: '', ...firstComparison(typeOfFold(fold)) };
     onChange({ ...form, fold, field, ...reset });
   };
-  const field = behaviour.fields.find((other) => other.type === 'enum')?.name ?? filterable(behaviour)[0];
-  const addFilter = (name: string): void =>
-    onChange({ ...form, filters: [...form.filters, firstFilter(behaviour, name)] });
   return (
     <>
       <Select label={t.figure} value={`${form.fold}.${form.field}`} options={figures} onChange={setFigure} />
       {(type === 'number' || form.window) && (
         <WindowInput
           keepDays={behaviour.keepDays}
-          isEndless={false}
+          open={['ever', 'kept']}
           value={form.window}
           onChange={(window) => onChange({ ...form, window })}
         />
@@ -123,11 +156,6 @@ function EventInputs(props: Props<EventForm> & { behaviour: Behaviour }): JSX.El
         onChange={(comparison) => onChange({ ...form, ...comparison })}
       />
       <Filters {...props} />
-      {field && (
-        <Button kind="quiet" little icon={ListFilter} onClick={() => addFilter(field)}>
-          {t.addFilter}
-        </Button>
-      )}
     </>
   );
 }
@@ -153,7 +181,7 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
     case 'tag':
       return <Picker {...name} choices={{ by: 'tags' }} onInput={rename} />;
     case 'segment':
-      return <Picker {...name} choices={names.segments} onInput={rename} />;
+      return <Picker {...name} choices={{ by: 'segment', values: names.segments }} onInput={rename} />;
     case 'has':
       return (
         <Select
@@ -166,6 +194,9 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
       return (
         <Select {...name} options={(names.schema.consents ?? []).map((c) => [c, consentName(c)])} onChange={rename} />
       );
+    case 'sequence':
+      return <SequenceInputs form={form} names={names} onChange={onChange} />;
+    case 'age':
     case 'pending':
     case 'expiring':
       return (
@@ -185,7 +216,7 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
       return (
         <>
           <Picker {...name} choices={{ by: 'channels' }} onInput={rename} />
-          <WindowInput isEndless value={form.window} onChange={(window) => onChange({ ...form, window })} />
+          <WindowInput open={['any']} value={form.window} onChange={(window) => onChange({ ...form, window })} />
         </>
       );
     case 'birthday':

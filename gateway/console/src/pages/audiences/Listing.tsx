@@ -10,9 +10,11 @@ import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
 import { useSchema } from '../../core/schema';
 import { common, texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Badge, type Column, Progress, Table } from '../../ui/data';
 import { Card, Page } from '../../ui/layout';
+import { useSentence } from '../../ui/Sentence';
 import { Empty, Loaded } from '../../ui/states';
 import type { Saved } from './saving';
 import { TemplateCards } from './TemplateCards';
@@ -34,7 +36,9 @@ const t = texts({
 
 const PAGE = 20;
 
-function SavedTable({ rows, counts }: { rows: Saved[]; counts?: Counts }): JSX.Element {
+type Row = Saved & { words: string };
+
+function SavedTable({ rows, counts }: { rows: Row[]; counts?: Counts }): JSX.Element {
   const sizes = new Map(counts?.segments.map(({ name, count }) => [name, count]));
   const population = counts?.population ?? 0;
   const sizeOf = ({ name, usable }: Saved): JSX.Element | string => {
@@ -49,16 +53,16 @@ function SavedTable({ rows, counts }: { rows: Saved[]; counts?: Counts }): JSX.E
         {format.percent(size, population)}
       </div>
     );
-  const columns: Column<Saved>[] = [
+  const columns: Column<Row>[] = [
     {
       title: common.name,
       cell: ({ name }) => (
         <a class="audiences-name" href={href('audiences', 'saved', name)}>
-          {name}
+          {valueName('segment', name)}
         </a>
       ),
     },
-    { title: t.condition, wideOnly: true, cell: ({ expr }) => <code class="audiences-expr muted">{expr}</code> },
+    { title: t.condition, wideOnly: true, cell: ({ words }) => <span class="audiences-expr muted">{words}</span> },
     { title: t.size, number: true, cell: sizeOf },
     { title: t.share, number: true, wideOnly: true, cell: ({ name }) => shareOf(sizes.get(name)) },
   ];
@@ -70,8 +74,11 @@ function SavedCard(): JSX.Element {
   const [most, setMost] = useState(PAGE);
   const saved = useLoad((signal) => get<SegmentDefinitions>('/v1/segments', signal), []);
   const counts = useLoad((signal) => get<Counts>('/v1/segments?counts=true', signal), []);
-  const all = saved.data?.segments ?? [];
-  const rows = all.filter(({ name, expr }) => `${name}\n${expr}`.toLowerCase().includes(filter.trim().toLowerCase()));
+  const say = useSentence();
+  const all = saved.data?.segments.map((one) => ({ ...one, words: say(one.expr) })) ?? [];
+  const rows = all.filter(({ name, expr, words }) =>
+    [name, valueName('segment', name), expr, words].join('\n').toLowerCase().includes(filter.trim().toLowerCase()),
+  );
   const search = all.length > 0 && (
     <input
       type="search"

@@ -7,6 +7,7 @@ import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
 import { texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import type { Names } from '../../editor/names';
 import { type Column, Progress, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
@@ -37,7 +38,7 @@ function OverlapTable({ name, overlap }: { name: string; overlap: Overlap }): JS
       .reduce((sum, region) => sum + region.exactly, 0);
   const only = overlap.regions.find((region) => region.in.length === 1 && region.in[0] === name)?.exactly ?? 0;
   const columns: Column<string>[] = [
-    { title: t.audience, cell: (other) => <a href={href('audiences', 'saved', other)}>{other}</a> },
+    { title: t.audience, cell: (one) => <a href={href('audiences', 'saved', one)}>{valueName('segment', one)}</a> },
     { title: t.size, number: true, wideOnly: true, cell: (other) => format.number(within(other)) },
     { title: t.both, number: true, cell: (other) => format.number(within(name, other)) },
     {
@@ -63,17 +64,17 @@ function OverlapTable({ name, overlap }: { name: string; overlap: Overlap }): JS
 
 export function Overlaps({ name, expr, names }: { name: string; expr: string; names: Names }): JSX.Element {
   const [others, setOthers] = useState<string[]>([]);
-  const choices = names.segments.filter((other) => other !== name);
+  const choices = { by: 'segment', values: names.segments.filter((other) => other !== name) };
   const segments = [name, ...others];
   const load = useLoad(
     others.length > 0 ? (signal) => post<Overlap>('/v1/segments/overlap', { segments }, signal) : null,
     [name, expr, others],
   );
-  const choose = (all: string[]): void => setOthers(all.filter((other) => choices.includes(other)));
+  const choose = (all: string[]): void => setOthers(all.filter((other) => choices.values.includes(other)));
   return (
     <Card title={t.title} hint={t.hint}>
       <div class="stack tight">
-        {choices.length === 0 ? (
+        {choices.values.length === 0 ? (
           <p class="muted">{t.alone}</p>
         ) : (
           <div class="row">

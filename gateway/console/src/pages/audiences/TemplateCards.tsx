@@ -31,10 +31,10 @@ const names = texts({
   week: ['Birthday this week', '本周生日'],
   month: ['Birthday this month', '本月生日'],
   best: ['High levels, this week', '本周生日的高等级会员'],
-  lapsed: ['Lapsed regulars', '流失的老客'],
+  lapsed: ['Lapsed regulars', '久未复购的老客'],
   once: ['No second order', '首购后未复购'],
   browsing: ['Looked, did not buy', '浏览未购买'],
-  expiring: ['Points about to expire', '积分即将过期'],
+  expiring: ['Points that expire this month', '本月有积分到期'],
 });
 
 export const templateName = (template: Template): string => ({ ...rfmNames, ...names })[template];

@@ -7,6 +7,7 @@ import { useSettled } from '../../core/load';
 import { go, href } from '../../core/route';
 import { may } from '../../core/session';
 import { common, texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import { Editor } from '../../editor/Editor';
 import type { Names } from '../../editor/names';
 import { forgetValues } from '../../editor/vocabulary';
@@ -14,6 +15,7 @@ import { Button } from '../../ui/controls';
 import { Badge } from '../../ui/data';
 import { useKeptHeight } from '../../ui/height';
 import { Card, Page } from '../../ui/layout';
+import { Sentence } from '../../ui/Sentence';
 import { Builder } from './Builder';
 import { exprOf, isRefusal, useCount } from './count';
 import { useDraft } from './draft';
@@ -26,7 +28,7 @@ import { Overlaps } from './Overlaps';
 import { Reach } from './Reach';
 import { DeleteDialog, SaveDialog } from './saving';
 import { TagDialog } from './TagDialog';
-import { hasBlank } from './tree';
+import { finished } from './tree';
 import { Trend } from './Trend';
 
 const t = texts({
@@ -37,10 +39,10 @@ const t = texts({
   handOver: ['Hand over', '客户交接'],
   campaign: ['Start a campaign', '发起活动'],
   rules: ['Rules', '圈选规则'],
-  rulesHint: ['Click or type: the rows and the text follow each other.', '点选或输入均可，规则与文本实时同步。'],
+  code: ['The same as text, if you prefer to type', '表达式（高级，与上方规则同步）'],
   condition: ['Condition', '圈选条件'],
   example: ['tag(vip) and count(order, 30d) >= 2', 'tag(vip) and count(order, 30d) >= 2'],
-  blank: ['Fill in each place that has a question mark.', '请补全带问号的位置。'],
+  blank: ['Fill in each place in the dashed rules. They do not count yet.', '虚线框内的规则尚未填完，暂不计入人数。'],
 });
 
 const PAUSE_MS = 350;
@@ -60,14 +62,19 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
   const [dialog, setDialog] = useState<'save' | 'delete' | 'export' | 'tag' | 'handover'>();
   const [round, setRound] = useState(0);
   const bench = useKeptHeight();
-  const count = useCount(text);
+  const [typed, setTyped] = useState<string>();
+  const counted = text === typed ? text : finished(text);
+  const count = useCount(counted);
   const isSettled = useSettled(text, PAUSE_MS) === text;
   const answer = count.answer?.text === text && !count.error ? count.answer : undefined;
   const shown = useRef(answer);
   if (answer && isSettled) shown.current = answer;
 
   const expr = exprOf(text);
-  const isUnfinished = hasBlank(text);
+  const type = (next: string): void => {
+    setTyped(next);
+    setText(next);
+  };
   const close = (): void => setDialog(undefined);
   const afterSave = (saved: string): void => {
     close();
@@ -138,24 +145,25 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
   );
   const target = { expr, members: count.answer?.count ?? 0, isPartial: count.answer?.partial ?? false };
   return (
-    <Page title={name ?? proposal ?? t.new} hint={back} actions={actions}>
+    <Page title={name ? valueName('segment', name) : (proposal ?? t.new)} hint={back} actions={actions}>
       <div ref={bench} class="audiences-bench">
-        <CountCard text={text} count={count} />
+        <CountCard text={counted} count={count} />
         <div class="audiences-main stack">
-          <Card title={t.rules} hint={t.rulesHint}>
+          <Card title={t.rules}>
+            <Builder text={text} names={names} onChange={setText} />
             <div class="audiences-editor stack tight">
-              <span class="field-label">{t.condition}</span>
+              <Sentence text={counted} />
+              {counted !== text && <span class="muted small">{t.blank}</span>}
+              <span class="muted small">{t.code}</span>
               <Editor
                 label={t.condition}
                 kind="condition"
-                value={text}
-                onChange={setText}
-                error={isSettled && !isUnfinished && isRefusal(count.error) ? count.error : undefined}
+                value={counted}
+                onChange={type}
+                error={isSettled && isRefusal(count.error) ? count.error : undefined}
                 placeholder={t.example}
               />
-              {isUnfinished && <span class="muted small">{t.blank}</span>}
             </div>
-            <Builder text={text} names={names} onChange={setText} />
           </Card>
           <Members {...insight} />
           {name !== undefined && <Trend name={name} expr={start} />}

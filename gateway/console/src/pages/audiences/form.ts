@@ -1,4 +1,5 @@
 /** The terms that the builder has a form for, and their texts. Values are kept as they were typed. */
+import { NEVER } from '../../editor/joins';
 import { behavioursOf, fieldOf, type Names, traitOf, type ValueType } from '../../editor/names';
 import { quoted, quotedPath } from '../../editor/tokens';
 import { BLANK } from './tree';
@@ -19,14 +20,27 @@ export interface Filter extends Comparison {
 
 export type Fold = 'count' | 'sum' | 'avg' | 'first' | 'last';
 
-export interface EventForm extends Comparison {
-  kind: 'event';
+export interface Events {
   /** The path of a behaviour. */
   name: string;
+  filters: Filter[];
+}
+
+/** How the first or last day of one event compares with the last day of the next. */
+export const ORDERS = ['first <=', 'first <', 'last >', 'last >='] as const;
+
+export interface SequenceForm extends Events {
+  kind: 'sequence';
+  order: (typeof ORDERS)[number];
+  next: Events;
+  window: string;
+}
+
+export interface EventForm extends Events, Comparison {
+  kind: 'event';
   fold: Fold;
   /** Of `sum` and `avg`. */
   field: string;
-  filters: Filter[];
   /** As it is written; empty: all that is kept. */
   window: string;
 }
@@ -34,9 +48,10 @@ export interface EventForm extends Comparison {
 export type Form =
   | { kind: 'tag' | 'segment' | 'has' | 'consent'; name: string }
   | { kind: 'channel'; name: string; window: string }
-  | ({ kind: 'trait' | 'level' | 'pending'; name: string } & Comparison)
+  | ({ kind: 'trait' | 'level' | 'pending' | 'age'; name: string } & Comparison)
   | ({ kind: 'expiring'; name: string; window: string } & Comparison)
   | { kind: 'birthday'; name: string; when: 'today' | 'week' | 'month' | 'days' | 'past'; days: string }
+  | SequenceForm
   | EventForm;
 
 const TEXT_OPERATORS: Operator[] = ['=', '!=', 'in', 'not in'];
@@ -73,14 +88,14 @@ function comparisonText(left: string, type: ValueType | undefined, { op, values 
   return `${left} ${op} ${text(values[0])}${isRange(op) ? ` and ${text(values[1])}` : ''}`;
 }
 
-function eventText(form: EventForm, names: Names): string {
+function foldText(form: Events & { fold: string; field?: string; window: string }, names: Names): string {
   const behaviour = behavioursOf(names).find(({ path }) => path === form.name);
   const filters = form.filters.map((filter) =>
     comparisonText(quoted(filter.field), behaviour && fieldOf(behaviour, filter.field)?.type, filter),
   );
   const path = form.field ? `${form.name}.${quoted(form.field)}` : form.name;
   const where = filters.length > 0 ? ` where ${filters.join(' and ')}` : '';
-  return comparisonText(`${form.fold}(${path}${where}${windowText(form.window)})`, typeOfFold(form.fold), form);
+  return `${form.fold}(${path}${where}${windowText(form.window)})`;
 }
 
 export function textOfForm(form: Form, names: Names): string {
@@ -90,7 +105,8 @@ export function textOfForm(form: Form, names: Names): string {
     case 'consent':
       return `consent(${form.name ? quotedPath(form.name) : BLANK})`;
     case 'pending':
-      return comparisonText(`pending(${quoted(form.name)})`, 'number', form);
+    case 'age':
+      return comparisonText(`${form.kind}(${quoted(form.name)})`, 'number', form);
     case 'expiring':
       return comparisonText(`expiring(${quoted(form.name)}, ${checked(form.window, AHEAD)})`, 'number', form);
     case 'level':
@@ -104,7 +120,12 @@ export function textOfForm(form: Form, names: Names): string {
       return `anniversary(${quoted(form.name)}) ${ends[form.when]}`;
     }
     case 'event':
-      return eventText(form, names);
+      return comparisonText(foldText(form, names), typeOfFold(form.fold), form);
+    case 'sequence': {
+      const [fold = '', op] = form.order.split(' ');
+      const next = foldText({ ...form, ...form.next, fold: 'last' }, names);
+      return `${foldText({ ...form, fold }, names)} ${op} ${fold === 'last' ? `coalesce(${next}, ${NEVER})` : next}`;
+    }
     default:
       return `${form.kind}(${nameText(form.name)})`;
   }

@@ -129,27 +129,23 @@ export function ComparisonInput({ type, operators, choices, value, onChange }: C
 interface WindowProps {
   /** Of an event. Without it, the window can only be days. */
   keepDays?: number;
-  /** No window means all time. */
-  isEndless: boolean;
+  /** The choices without bounds. `kept` and `any` are written as no window. */
+  open?: ('ever' | 'kept' | 'any')[];
   value: string;
   onChange: (value: string) => void;
 }
 
-export function WindowInput({ keepDays = 0, isEndless, value, onChange }: WindowProps): JSX.Element {
+export function WindowInput({ keepDays = 0, open = [], value, onChange }: WindowProps): JSX.Element {
   const kind = value.includes('..') ? 'dates' : value.endsWith('d') ? 'recent' : value;
   const [from = '', to = ''] = value.split('..');
   const calendar = Object.entries(CALENDAR).flatMap(([word, days]) => (days <= keepDays ? [word] : []));
-  const kinds = ['recent', ...calendar, ...(keepDays ? ['dates'] : []), ...(isEndless ? [] : ['ever'])];
-  const options = kinds.map((other): [string, string] => [other, textOf({ ...t, ...periods }, other)]);
+  const kinds = ['recent', ...calendar, ...(keepDays ? ['dates'] : []), ...open];
+  const words = { ...t, ...periods, kept: t.kept(keepDays) };
+  const options = kinds.map((one): [string, string] => [/^(kept|any)$/.test(one) ? '' : one, textOf(words, one)]);
   const starts: Record<string, string> = { recent: `${Math.min(30, keepDays || 30)}d`, dates: '..' };
   return (
     <>
-      <Select
-        label={t.window}
-        value={kind}
-        options={[...options, ['', isEndless ? t.any : t.kept(keepDays)]]}
-        onChange={(other) => onChange(starts[other] ?? other)}
-      />
+      <Select label={t.window} value={kind} options={options} onChange={(other) => onChange(starts[other] ?? other)} />
       {kind === 'recent' && (
         <>
           <NumberInput short label={t.days} value={value.slice(0, -1)} onChange={(n) => onChange(`${n}d`)} />

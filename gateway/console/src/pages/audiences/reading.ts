@@ -1,7 +1,9 @@
 /** Finds the form of a term. It takes only what `textOfForm` writes with the same meaning. */
+import { NEVER } from '../../editor/joins';
 import {
   type Behaviour,
   behavioursOf,
+  birthdayIn,
   fieldOf,
   type Names,
   pendingOf,
@@ -12,12 +14,14 @@ import { is, isName, quoted, type Token, tokensOf } from '../../editor/tokens';
 import {
   AHEAD,
   type Comparison,
+  type Events,
   type Filter,
   type Fold,
   type Form,
   isList,
   isRange,
   OPERATORS,
+  ORDERS,
   typeOfFold,
   WINDOW,
 } from './form';
@@ -107,14 +111,24 @@ function filtersOf(r: Reader, behaviour: Behaviour): Filter[] {
   return filters;
 }
 
-function eventOf(r: Reader, fold: Fold, names: Names): Form {
+function foldOf(r: Reader, fold: Fold, names: Names): [Events, window: string, field: string] {
   const parts = r.path();
   const field = fold === 'sum' || fold === 'avg' ? need(parts.pop()) : '';
   const name = parts.map(quoted).join('.');
   const behaviour = need(behavioursOf(names).find(({ path }) => path === name));
   need(!field || fieldOf(behaviour, field)?.type === 'number');
-  const [filters, window] = [filtersOf(r, behaviour), r.window()];
-  return { kind: 'event', name, fold, field, filters, window, ...comparisonOf(r, typeOfFold(fold)) };
+  return [{ name, filters: filtersOf(r, behaviour) }, r.window(), field];
+}
+
+function eventOf(r: Reader, fold: Fold, names: Names): Form {
+  const [events, window, field] = foldOf(r, fold, names);
+  const order = is(r.peek(2), '(') && ORDERS.find((one) => one.startsWith(fold) && r.takes(one.slice(fold.length + 1)));
+  if (!order) return { kind: 'event', ...events, fold, field, window, ...comparisonOf(r, typeOfFold(fold)) };
+  need((fold === 'first' || r.takes('coalesce', '(')) && r.takes('last', '('));
+  const [next, nextWindow] = foldOf(r, 'last', names);
+  // Without a window, the two may compare by the second.
+  need(window === nextWindow && !['', 'ever'].includes(window) && (fold === 'first' || r.takes(',', NEVER, ')')));
+  return { kind: 'sequence', ...events, order, next, window };
 }
 
 function birthdayOf(r: Reader, call: string, names: Names): Form {
@@ -145,9 +159,10 @@ function callOf(r: Reader, call: string, names: Names): Form {
       const name = r.path().join('.');
       return need(Boolean(names.schema.consents?.length) && r.takes(')') && { kind: call, name });
     }
+    case 'age':
     case 'pending': {
       const name = r.name();
-      need(pendingOf(names).includes(name) && r.takes(')'));
+      need((call === 'age' ? name === birthdayIn(names) : pendingOf(names).includes(name)) && r.takes(')'));
       return { kind: call, name, ...comparisonOf(r, 'number') };
     }
     case 'expiring': {

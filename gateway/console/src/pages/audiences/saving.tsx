@@ -7,6 +7,7 @@ import { useAction } from '../../core/load';
 import { go } from '../../core/route';
 import { common, texts } from '../../core/texts';
 import { Dialog, Field } from '../../ui/controls';
+import { Sentence } from '../../ui/Sentence';
 import { Notice, toast } from '../../ui/states';
 import { useEdit } from '../automations/Entrants';
 
@@ -83,7 +84,7 @@ export function SaveDialog({ expr, proposal = '', onSaved, onClose }: SaveProps)
       {old && (
         <Notice tone="warn">
           <p>{t.exists}</p>
-          <code>{old.expr}</code>
+          <Sentence text={old.expr} />
         </Notice>
       )}
       {edit.notice}

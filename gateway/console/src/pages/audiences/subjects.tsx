@@ -1,10 +1,14 @@
 /** The menu of all that a row can be about, and the form that each entry begins with. */
 import type { JSX, TargetedKeyboardEvent } from 'preact';
-import { isBirthday } from '../../core/guesses';
+import { useState } from 'preact/hooks';
+import { orderAmong } from '../../core/guesses';
 import { texts } from '../../core/texts';
 import { menuName } from '../../core/words';
 import {
+  type Behaviour,
   behavioursOf,
+  birthdayIn,
+  fieldOf,
   levelsOf,
   type Names,
   pendingOf,
@@ -12,7 +16,9 @@ import {
   traitsOf,
   type ValueType,
 } from '../../editor/names';
-import { type Comparison, type Form, OPERATORS } from './form';
+import { matching } from '../../editor/vocabulary';
+import { type Comparison, type Filter, type Form, OPERATORS } from './form';
+import { Picker } from './Picker';
 
 export const subjects = texts({
   member: ['Member', '会员'],
@@ -26,6 +32,10 @@ export const subjects = texts({
   segment: ['In an audience', '属于人群'],
   birthday: ['Birthday', '过生日'],
   anniversary: [(name: string) => `Anniversary of ${name}`, (name: string) => `${name} 的周年日`],
+  age: ['Age', '年龄'],
+  followed: ['Did A, then B', '先做 A，再做 B'],
+  unfollowed: ['Did A, and no B since', '做过 A，此后未做 B'],
+  search: ['Search fields', '搜索字段'],
   behaviour: ['Behaviour', '行为'],
   traits: ['Traits', '属性'],
   computed: ['Computed traits', '计算标签'],
@@ -38,15 +48,52 @@ export const firstComparison = (type: ValueType): Comparison => ({
   values: type === 'date' ? ['30d ago'] : [],
 });
 
+/** A condition on a number needs the single events. */
+export const filterable = ({ fields, hasHistory }: Behaviour): string[] =>
+  fields.filter(({ type }) => type === 'enum' || hasHistory).map(({ name }) => name);
+
+export const firstFilter = (behaviour: Behaviour, field: string): Filter => ({
+  field,
+  ...firstComparison(fieldOf(behaviour, field)?.type ?? 'text'),
+});
+
 /** Without a form, the row is a text. */
 type Entry = [text: string, form?: Form];
+
+const windowOf = (...all: Behaviour[]): string => `${Math.min(30, ...all.map(({ keepDays }) => keepDays))}d`;
+
+const ofEvent = (behaviour: Behaviour, field?: string): Entry => [
+  menuName(field ? `${behaviour.path}.${field}` : behaviour.path),
+  {
+    kind: 'event',
+    name: behaviour.path,
+    fold: 'count',
+    field: '',
+    filters: field ? [firstFilter(behaviour, field)] : [],
+    window: windowOf(behaviour),
+    op: '>=',
+    values: ['1'],
+  },
+];
+
+function sequencesOf(all: Behaviour[]): Entry[] {
+  const b = all.find(({ path }) => orderAmong([path])) ?? all[0];
+  const a = all.find(({ path }) => /view|cart/.test(path)) ?? b;
+  if (!a || !b) return [];
+  const form = { name: a.path, filters: [], next: { name: b.path, filters: [] }, window: windowOf(a, b) };
+  return [
+    [subjects.followed, { kind: 'sequence', ...form, order: a === b ? 'first <' : 'first <=' }],
+    [subjects.unfollowed, { kind: 'sequence', ...form, order: 'last >' }],
+  ];
+}
 
 function menuOf(names: Names): [title: string, entries: Entry[]][] {
   const t = subjects;
   const traits = traitsOf(names);
-  const dates = traits.filter(({ type }) => type === 'date').map(({ name }) => name);
-  const birthday =
-    dates.find((name) => isBirthday({ name })) ?? names.schema.traits.find((one) => one.birthday)?.name;
+  const ends = ['level_until', names.schema.level_rules?.given_until];
+  const dates = traits.filter(({ name, type }) => type === 'date' && !ends.includes(name)).map(({ name }) => name);
+  const birthday = birthdayIn(names);
+  const age: Entry[] = birthday ? [[t.age, { kind: 'age', name: birthday, op: 'between', values: ['25', '34'] }]] : [];
   const ofTrait = ({ name, type }: Subject): Entry => [
     menuName(name),
     { kind: 'trait', name, ...firstComparison(type) },
@@ -54,19 +101,6 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
   const ofDate = (name: string): Entry => [
     name === birthday ? t.birthday : t.anniversary(menuName(name)),
     { kind: 'birthday', name, when: 'week', days: '14' },
-  ];
-  const ofEvent = (name: string, keepDays: number): Entry => [
-    menuName(name),
-    {
-      kind: 'event',
-      name,
-      fold: 'count',
-      field: '',
-      filters: [],
-      window: `${Math.min(30, keepDays)}d`,
-      op: '>=',
-      values: ['1'],
-    },
   ];
   const level: Entry = [t.level, { kind: 'level', name: '', ...firstComparison('level') }];
   const consent: Entry = [t.consent, { kind: 'consent', name: '' }];
@@ -82,6 +116,7 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
     [t.tag, { kind: 'tag', name: '' }],
     ...(levelsOf(names).length > 0 ? [level] : []),
     ...(names.schema.consents?.length ? [consent] : []),
+    ...age,
     ...dates.map(ofDate),
     ...pendingOf(names).map(ofPending),
     ...names.schema.traits.filter(({ ledger }) => ledger).map(ofLedger),
@@ -91,17 +126,18 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
   ];
   return [
     [t.member, member],
-    [t.behaviour, behavioursOf(names).map(({ path, keepDays }) => ofEvent(path, keepDays))],
+    [t.behaviour, [...behavioursOf(names).map((one) => ofEvent(one)), ...sequencesOf(behavioursOf(names))]],
     [t.traits, traits.filter((trait) => !trait.isComputed).map(ofTrait)],
     [t.computed, traits.filter((trait) => trait.isComputed).map(ofTrait)],
     [t.other, [[t.text]]],
   ];
 }
 
-export const keyOf = (form?: Form): string =>
-  form && ['trait', 'birthday', 'event', 'pending', 'expiring'].includes(form.kind)
-    ? `${form.kind}:${form.name}`
-    : (form?.kind ?? 'text');
+export function keyOf(form?: Form): string {
+  if (form?.kind === 'sequence') return form.order.replace(/ .*/, '');
+  const isNamed = form && ['trait', 'birthday', 'event', 'pending', 'expiring'].includes(form.kind);
+  return isNamed ? `${form.kind}:${form.name}` : (form?.kind ?? 'text');
+}
 
 interface MenuProps {
   label: string;
@@ -109,6 +145,22 @@ interface MenuProps {
   /** The key of a form. Without it, the menu shows its label and works as a button. */
   value?: string;
   onChange: (form?: Form) => void;
+}
+
+/** It finds the menu's entries, and the fields of events too. */
+export function SubjectSearch({ label, names, onChange }: MenuProps): JSX.Element {
+  const [typed, setTyped] = useState('');
+  const fields = behavioursOf(names).flatMap((one) => filterable(one).map((field) => ofEvent(one, field)));
+  const menu = [...menuOf(names), [subjects.behaviour, fields] as const];
+  const forms = new Map(menu.flatMap(([title, all]) => all.map(([text, form]) => [`${text} · ${title}`, form])));
+  const choices = [...forms.keys()];
+  const pick = (text: string): void => {
+    const [only, second] = forms.has(text) ? [text] : matching(choices, text, String);
+    if (!only || second) return;
+    setTyped('');
+    onChange(forms.get(only));
+  };
+  return <Picker label={label} placeholder={label} choices={choices} value={typed} onInput={setTyped} onPick={pick} />;
 }
 
 export function SubjectMenu({ label, names, value = '', onChange }: MenuProps): JSX.Element {

@@ -6,9 +6,9 @@ import { quoted } from '../../editor/tokens';
 
 export const FAMILIES = {
   rfm: ['champions', 'promising', 'slipping', 'leaving'],
-  lifecycle: ['prospects', 'newcomers', 'active', 'asleep', 'lost'],
+  lifecycle: ['prospects', 'newcomers', 'active', 'asleep'],
   birthday: ['today', 'week', 'month', 'best'],
-  winBack: ['lapsed', 'once', 'browsing', 'expiring'],
+  winBack: ['lost', 'lapsed', 'once', 'browsing', 'expiring'],
 } as const;
 
 export type Template = (typeof FAMILIES)[keyof typeof FAMILIES][number];
@@ -42,7 +42,7 @@ export function conditionOf(template: Template, schema: Schema, quintiles?: unkn
     prospects: ordering(`count(${o}, ever) = 0`),
     newcomers: ordering(`first(${o}) > 30d ago`),
     active: ordering(`last(${o}) > 90d ago and first(${o}) <= 30d ago`),
-    asleep: ordering(`last(${o}) <= 90d ago and last(${o}) > 180d ago`),
+    asleep: ordering(`last(${o}) <= 90d ago`),
     lost: ordering(`last(${o}) <= 180d ago`),
     today: born(`anniversary(${b}) = 0`),
     week: born(`anniversary(${b}) < 7`),
@@ -53,6 +53,6 @@ export function conditionOf(template: Template, schema: Schema, quintiles?: unkn
     browsing: view
       ? ordering(`last(${quoted(view.name)}) > 7d ago and not last(${o}) > 7d ago`)
       : { lacks: 'view' as const },
-    expiring: ledger ? `expiring(${quoted(ledger.name)}, 30d) > 0` : { lacks: 'ledger' as const },
+    expiring: ledger ? `expiring(${quoted(ledger.name)}, this_month) > 0` : { lacks: 'ledger' as const },
   }[template];
 }

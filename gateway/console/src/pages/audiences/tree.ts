@@ -62,3 +62,11 @@ export const termsIn = (node: Term | Group): number =>
   isGroup(node) ? node.items.reduce((sum, item) => sum + termsIn(item), 0) : 1;
 
 export const hasBlank = (text: string): boolean => tokensOf(text).some((token) => is(token, BLANK));
+
+function pruned(group: Group): Group {
+  const items = group.items.map((item) => (isGroup(item) ? pruned(item) : item));
+  return { ...group, items: items.filter((item) => (isGroup(item) ? item.items.length > 0 : !hasBlank(item.text))) };
+}
+
+/** Without the rules that are still to be filled in. */
+export const finished = (text: string): string => (hasBlank(text) ? written(pruned(treeOf(text))) : text);

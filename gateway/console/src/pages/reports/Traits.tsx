@@ -7,10 +7,12 @@ import type { Catalogue, ComputedTrait } from '../../core/catalogue';
 import { useAction } from '../../core/load';
 import { may } from '../../core/session';
 import { common, textOf, texts } from '../../core/texts';
+import { menuName } from '../../core/words';
 import { forgetValues } from '../../editor/vocabulary';
 import { Button, Dialog } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
+import { useSentence } from '../../ui/Sentence';
 import { Empty, toast } from '../../ui/states';
 import { keyOf } from './choices';
 import { type Starter, startersOf } from './starters';
@@ -75,10 +77,12 @@ function Starters({ starters, onChoose }: { starters: Starter[]; onChoose: (s: S
     <Card title={t.starters} hint={t.startersHint}>
       <div class="reports-starters">
         {starters.map((starter) => (
-          <button key={starter.name} type="button" aria-label={starter.title} onClick={() => onChoose(starter)}>
-            <strong>{starter.title}</strong>
+          <div key={starter.name}>
+            <button type="button" onClick={() => onChoose(starter)}>
+              {starter.title}
+            </button>
             <span class="muted small">{starter.hint}</span>
-          </button>
+          </div>
         ))}
       </div>
     </Card>
@@ -97,7 +101,10 @@ export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Elem
   const [search, setSearch] = useState('');
   const starters = may('define') ? startersOf(catalogue) : [];
   const wanted = search.trim().toLowerCase();
-  const found = catalogue.traits.filter(({ name, measure }) => `${name} ${measure}`.toLowerCase().includes(wanted));
+  const say = useSentence();
+  const found = catalogue.traits.filter(({ name, measure }) =>
+    [name, menuName(name), measure, say(measure, name)].join('\n').toLowerCase().includes(wanted),
+  );
   const close = (): void => {
     setDraft(undefined);
     setDoomed(undefined);
@@ -120,12 +127,12 @@ export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Elem
     );
   };
   const columns: Column<ComputedTrait>[] = [
-    { title: common.name, cell: ({ name }) => <strong>{name}</strong> },
+    { title: common.name, cell: ({ name }) => <strong>{menuName(name)}</strong> },
     {
       title: t.type,
       cell: ({ type }) => (type ? <Badge>{textOf(types, type)}</Badge> : <Badge tone="warn">{t.unusable}</Badge>),
     },
-    { title: t.definition, wideOnly: true, cell: ({ measure }) => <code class="reports-code">{measure}</code> },
+    { title: t.definition, wideOnly: true, cell: (one) => <p class="reports-code">{say(one.measure, one.name)}</p> },
     { title: t.actions, number: true, cell: actionsOf },
   ];
   const actions = (

@@ -8,8 +8,8 @@ import { quoted } from '../../editor/tokens';
 const t = texts({
   stage: ['Lifecycle stage', '生命周期'],
   stageHint: [
-    'New for 30 days after the first purchase, asleep after 90 days without one, lost after 180.',
-    '首购 30 天内为新客，90 天未购为沉睡，180 天未购为流失。',
+    'New for 30 days after the first purchase, asleep after 90 days without one.',
+    '首购 30 天内为新客，买过但近 90 天未购买为沉睡。',
   ],
   net: ['Net spend', '净消费额'],
   netHint: [
@@ -17,15 +17,14 @@ const t = texts({
     (days: number) => `近 ${days} 天扣除退款后的消费金额。`,
   ],
   tier: ['Tier by spend', '消费层级'],
-  tierHint: ['Gold from a net spend of 5,000, silver from 1,000.', '净消费满 5,000 为金卡，满 1,000 为银卡。'],
+  tierHint: ['High from a net spend of 5,000, medium from 1,000.', '净消费满 5,000 为高消费，满 1,000 为中消费。'],
   new: ['new', '新客'],
   active: ['active', '活跃'],
   asleep: ['asleep', '沉睡'],
-  lost: ['lost', '流失'],
   prospect: ['prospect', '潜客'],
-  gold: ['gold', '金卡'],
-  silver: ['silver', '银卡'],
-  regular: ['regular', '普通'],
+  high: ['high', '高消费'],
+  medium: ['medium', '中消费'],
+  low: ['low', '低消费'],
 });
 
 export interface Starter {
@@ -43,8 +42,7 @@ function stageOf(event: string): Starter {
   const arms: [string, string][] = [
     [`first(${event}) > 30d ago`, t.new],
     [`last(${event}) > 90d ago`, t.active],
-    [`last(${event}) > 180d ago`, t.asleep],
-    [`count(${event}, ever) >= 1`, t.lost],
+    [`count(${event}, ever) >= 1`, t.asleep],
   ];
   return { name: 'stage', title: t.stage, hint: t.stageHint, measure: caseOf(arms, t.prospect) };
 }
@@ -61,12 +59,12 @@ export function startersOf({ schema, traits }: Catalogue): Starter[] {
   const net = refund ? `${sumOf(purchase)} - ${sumOf(refund)}` : sumOf(purchase);
   const spend = traits.some(({ name, type }) => name === 'net' && type === 'number') ? 'net' : net;
   const tiers: [string, string][] = [
-    [`${spend} >= 5000`, t.gold],
-    [`${spend} >= 1000`, t.silver],
+    [`${spend} >= 5000`, t.high],
+    [`${spend} >= 1000`, t.medium],
   ];
   return [
     stageOf(event),
     { name: 'net', title: t.net, hint: t.netHint(days), measure: net },
-    { name: 'tier', title: t.tier, hint: t.tierHint, measure: caseOf(tiers, t.regular) },
+    { name: 'tier', title: t.tier, hint: t.tierHint, measure: caseOf(tiers, t.low) },
   ];
 }
