@@ -53,7 +53,7 @@ class SequenceTest(BuilderCase):
         dice, now = random.Random(5), datetime.datetime.now(ZONE)
         lives, events, voids, links = [], [], [], []
         for i in range(200):
-            ids = {"member": f"m{i}", "email": f"p{i}@example.com"}
+            ids = {"member": f"m{i}", "unionid": f"u{i}"}
             lives.append([])
             links.append({"ids": ids})
             for n in range(dice.randrange(9)):
@@ -169,6 +169,10 @@ class AudiencesTest(BuilderCase):
                                        ["As text", "growth / 2 > 9999"]])
         b.fill("Days", "7")
         self.counts(text.replace("30d", "7d"), 12)
+        b.fill("Condition", "growth / 2 > 9999")
+        b.fill("As text", "level = 金卡")
+        b.click("Use its code")
+        self.counts("level = gold", 20)
         b.fill("Condition", "city = 上海 and citi = 1")
         b.see("At character 15", "did you mean 'city'?")
         self.assertEqual(b.find(".mistake").text, "citi")

@@ -2,8 +2,10 @@
 import { Plus, X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
+import { useLoad, useSettled } from '../../core/load';
 import { texts } from '../../core/texts';
 import type { Names } from '../../editor/names';
+import { withCodes } from '../../editor/values';
 import { Button } from '../../ui/controls';
 import { Notice } from '../../ui/states';
 import { type Form, textOfForm } from './form';
@@ -32,10 +34,13 @@ const t = texts({
   remove: ['Remove the rule', '删除规则'],
   removeGroup: ['Remove the group', '删除规则组'],
   everybody: ['Without a rule, the audience has all members.', '未添加规则时，人群包含全部会员。'],
+  named: ['A value is a display name, which no member has.', '条件中有值填的是显示名称，匹配不到会员。'],
+  useCodes: ['Use its code', '换成对应的编码'],
   long: ['This condition is too long for rows. Edit it as text.', '条件过长，无法逐行显示，请直接编辑文本。'],
 });
 
 const ROWS_MAX = 60;
+const PAUSE_MS = 600;
 
 /** An edited row remembers its inputs, which the text cannot: half a number, or that the row is a text. */
 interface Row extends Term {
@@ -151,6 +156,16 @@ export function Builder({ text, names, empty = t.everybody, onChange }: BuilderP
     setDraft({ text: written(next), tree: next });
     onChange(written(next));
   };
+  const coded = useLoad(useSettled(text, PAUSE_MS) === text ? () => withCodes(text, names) : null, [text]).data ?? text;
   if (termsIn(tree) > ROWS_MAX) return <Notice tone="plain">{t.long}</Notice>;
-  return <GroupInputs node={tree} names={names} empty={empty} onChange={change} />;
+  return (
+    <div class="stack tight">
+      <GroupInputs node={tree} names={names} empty={empty} onChange={change} />
+      {coded !== text && (
+        <Notice tone="warn">
+          {t.named} <Button onClick={() => onChange(coded)}>{t.useCodes}</Button>
+        </Notice>
+      )}
+    </div>
+  );
 }
