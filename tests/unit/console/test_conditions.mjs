@@ -243,7 +243,7 @@ test('sentences use display names, and are exact about days and missing values',
     'count(order, 9d..3d) > 0': '8 天前至 3 天前期间有过订单',
     'not count(order, birth..today) = 0': '不满足（生日至今天期间订单次数为 0）',
     'anniversary(birth) <= 3': '生日在今天起 4 天内',
-    'first(view, 7d) < last(order, 7d)': '近 7 天有过浏览，且该期间内其次日或以后有订单',
+    'first(view, 7d) < last(order, 7d)': '近 7 天：有过浏览，次日或以后又有订单',
     'last(view, 7d) > last(order, 7d)': '近 7 天最近一次浏览的日期晚于近 7 天最近一次订单的日期',
     'has(phone) or count(order) at 3d ago > 0': `有手机号，或${CODE}count(order) at 3d ago > 0${CODE}`,
   };

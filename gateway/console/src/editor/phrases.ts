@@ -116,11 +116,11 @@ export const phrases = texts({
   was: ['$1 was in the last $2', '$1在近$2内'],
   wasBefore: ['$1 was at least $2 ago', '$1距今至少$2'],
   falls: ['$1 is $2', '$1在$2'],
-  sequence: ['has $1 $2 $3 within that period', '$2有过$1，且该期间内$3'],
-  'first <': ['and $1 on a later day', '其次日或以后有$1'],
-  'first <=': ['and $1 on the same or a later day', '其当天（不分先后）或以后有$1'],
-  'last >': ['and no $1 on or after the day of the last one', '最后一次的当天及以后没有$1'],
-  'last >=': ['and no $1 after the day of the last one', '最后一次的次日起没有$1'],
+  sequence: ['has $1 $2 $3 within that period', '$2：有过$1，$3'],
+  'first <': ['and $1 on a later day', '次日或以后又有$1'],
+  'first <=': ['and $1 on the same or a later day', '当天（不分先后）或以后还有$1'],
+  'last >': ['and no $1 on or after the day of the last one', '但最后一次的当天及以后没有$1'],
+  'last >=': ['and no $1 after the day of the last one', '但最后一次的次日起没有$1'],
 });
 
 /** Chinese has a space beside a number or a Latin word. */

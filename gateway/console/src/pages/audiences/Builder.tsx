@@ -27,6 +27,7 @@ const t = texts({
   andWord: ['and', '且'],
   orWord: ['or', '或'],
   not: ['not', '非'],
+  toggle: ['invert', '取反'],
   invert: ['Invert the rule', '规则取反'],
   subject: ['Subject', '规则类型'],
   add: ['Add a rule', '添加规则'],
@@ -62,19 +63,19 @@ const rowOf = (form: Form | undefined, names: Names, text = ''): Row => ({
 
 function RowInputs({ node, names, onChange, onRemove }: Props<Row>): JSX.Element {
   const { form } = node.edited ?? { form: formOf(node.text, names) };
-  const set = (next?: Form, text = finished(node.text)): void => onChange({ ...rowOf(next, names, text), not: node.not });
+  const set = (next?: Form, own = finished(node.text)): void => onChange({ ...rowOf(next, names, own), not: node.not });
   const isUnfinished = !node.text || hasBlank(node.text);
   return (
     <div class={`audiences-row ${isUnfinished ? 'unfinished' : ''}`} role="group" aria-label={t.rule}>
       <button
         type="button"
         class="audiences-not"
-        aria-label={t.invert}
+        aria-label={node.not ? t.not : t.invert}
         aria-pressed={node.not}
         title={t.invert}
         onClick={() => onChange({ ...node, not: !node.not })}
       >
-        {t.not}
+        {node.not ? t.not : t.toggle}
       </button>
       <div class="audiences-inputs">
         <SubjectMenu label={t.subject} names={names} value={keyOf(form)} onChange={set} />

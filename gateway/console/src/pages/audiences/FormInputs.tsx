@@ -36,6 +36,8 @@ const t = texts({
   addFilter: ['Add a filter', '添加筛选'],
   removeFilter: ['Remove the filter', '移除筛选'],
   field: ['Field', '字段'],
+  both: ['(for both A and B)', '（A、B 都只看这段时间）'],
+  did: ['has', '有过'],
   event: ['Event A', '行为 A'],
   next: ['Event B', '行为 B'],
   order: ['Sequence', '先后关系'],
@@ -111,7 +113,8 @@ function SequenceInputs({ form, names, onChange }: Props<SequenceForm>): JSX.Ele
   return (
     <>
       <WindowInput keepDays={keepDays} value={form.window} onChange={(window) => set({ window })} />
-      <div class="audiences-filter">{step(t.event, form, set, a)}</div>
+      <span class="muted">{t.both}</span>
+      <div class="audiences-filter">{t.did} {step(t.event, form, set, a)}</div>
       <div class="audiences-filter">
         <Select label={t.order} value={form.order} options={orders} onChange={(order) => set({ order })} />
         {step(t.next, form.next, (next) => set({ next }), b)}

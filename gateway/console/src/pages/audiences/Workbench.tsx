@@ -66,7 +66,7 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
   const counted = text === typed ? text : finished(text);
   const count = useCount(counted);
   const isSettled = useSettled(text, PAUSE_MS) === text;
-  const answer = count.answer?.text === text && !count.error ? count.answer : undefined;
+  const answer = count.answer?.text === counted && !count.error ? count.answer : undefined;
   const shown = useRef(answer);
   if (answer && isSettled) shown.current = answer;
 
@@ -91,13 +91,13 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
   const insight = {
     expr: shown.current && exprOf(shown.current.text),
     members: shown.current?.count ?? 0,
-    isOld: shown.current?.text !== text,
+    isOld: shown.current?.text !== counted,
     round,
     names,
   };
   // The count may be hours old, and a dialog says how many members it acts on.
   const button = (kind: 'save' | 'export' | 'tag' | 'handover') => ({
-    disabled: !answer,
+    disabled: !answer || counted !== text,
     onClick: () => {
       count.reload();
       setDialog(kind);
