@@ -4,12 +4,14 @@
 #include "notes.h"
 
 #include <automation/automation.h>
+#include <base/iso_time.h>
 #include <cluster/generation.h>
 #include <oneid/v1/automations.pb-c.h>
 #include <proto/generated.h>
 #include <segment/expand.h>
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* An empty copy would turn a definition into a drop. */
@@ -113,7 +115,37 @@ static enum error_code check(struct gather *g, const struct catalogue *c,
         if (check_segments(g, c, "if", a->steps[i].condition) != ERR_OK)
             return error_wrap(&g->err, CODED(in_step, "step '%s'"), a->steps[i].name);
     }
-    return check_params(g, c, a, &g->err);
+    struct error why;
+    if (check_params(g, c, a, &why) == ERR_OK)
+        return ERR_OK;
+    return error_set(
+        &g->err, why.code, "%s; %s", why.msg,
+        CODED(param_fixed_text, "a fixed text needs double quotes of its own, as in '\"text\"'"));
+}
+
+/* At the limit of automations, adds those to the refusal that nobody can enter any more. */
+static void name_closed(struct gather *g, const struct catalogue *c)
+{
+    const struct error why = g->err;
+    char names[sizeof why.msg / 2] = "";
+    size_t n = 0, len = 0;
+    for (size_t i = 0; i < c->n_traits; i++) {
+        const Oneid__V1__Automation *stored = unpack(g, segment_automation(c->traits[i].segment));
+        struct automation a;
+        if (!stored || !stored->created || parse(g, stored, &a) != ERR_OK)
+            continue;
+        n++;
+        if (a.ends && strcmp(a.ends, iso_time_date(clock_day_of_ms(g->time_ms)).text) < 0 &&
+            len + strlen(a.name) + sizeof ", " <= sizeof names)
+            len +=
+                (size_t)snprintf(names + len, sizeof names - len, "%s%s", len ? ", " : "", a.name);
+    }
+    g->err = why;
+    if (n >= CATALOGUE_AUTOMATIONS_MAX && len > 0) {
+        (void)error_set(&g->err, why.code,
+                        CODED(campaigns_closed, "some are past their last day (%s)"), names);
+        (void)error_wrap(&g->err, "%s", why.msg);
+    }
 }
 
 /* Would shard 0 store it, and could it be watched? The paused form is the larger one. */
@@ -124,6 +156,8 @@ static enum error_code try_out(struct gather *g, struct catalogue *c,
     struct catalogue *next = NULL;
     enum error_code rc = catalogue_set_automation(c, field, paused(g, measure),
                                                   pack(g, &stored->base), &next, &g->err);
+    if (rc == ERR_TOO_LARGE && catalogue_automation(c, field).len == 0)
+        name_closed(g, c);
     if (rc == ERR_OK)
         rc = catalogue_expand_measure(next, field, NULL, &g->arena, &expanded, &g->err);
     catalogue_drop(next);

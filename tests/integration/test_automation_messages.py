@@ -300,6 +300,10 @@ class MessageTest(unittest.TestCase):
                              {"when": "tag(weekly)", "from": "start", "steps": [step]}).body
         self.assertEqual(same["begin"], 0)
         self.assertIn("another name", str(same["notes"]))
+        text = json.dumps({"when": "tag(weekly)", "from": "start", "steps": [step]})
+        start, edit = (c.automation("define", "weekly", "-", data=text) for _ in range(2))
+        self.assertIn("another name", str(start))
+        self.assertNotIn("another name", str(edit))
 
     def test_mistakes_are_named_and_a_used_field_stays(self):
         c = self.cluster
@@ -307,6 +311,7 @@ class MessageTest(unittest.TestCase):
                                  (GIFT | {"template": "1"}, {}, "need a 'post'"),
                                  (SEND | {"params": {"a": "pionts"}}, {}, "step 'send': params: a: column 1"),
                                  (SEND | {"params": {"a": "1), (2"}}, {}, "params: a"),
+                                 (SEND | {"params": {"a": "示例店"}}, {}, "a fixed text needs double quotes"),
                                  (SEND | {"params": {"a b": "1"}}, {}, "a parameter's name"),
                                  (SEND | {"params": {f"p{i}": "1" for i in range(17)}}, {}, "16"),
                                  (SEND, {"ends": "2027-02-30"}, "a day of entries"),

@@ -77,6 +77,7 @@ webhooks:
     def fits(self, b, page):
         b.settle()
         self.assertTrue(b.script("const e = document.documentElement; return e.scrollWidth <= e.clientWidth"), page)
+        b.check_access()
 
     def test_automations_by_menus(self):
         self.cluster.events([
@@ -205,7 +206,7 @@ webhooks:
               f"{revenue['low']:+.2f} to {revenue['high']:+.2f}")
         self.fits(b, "effect")
         b.click("14 days")
-        b.see("Too few to tell")
+        b.see("the days of all 80 are not over")
         self.assertNotIn("95%", b.text())
 
     def use_templates(self, b):
@@ -221,8 +222,12 @@ webhooks:
             b.click("启动")
             b.see("各步骤人数")
             self.assertEqual(self.saved()[name]["definition"]["steps"][-1]["consent"], "marketing.sms")
+        self.cluster.wait(lambda: self.saved()["新客欢迎"]["state"] == "running", "the welcome has begun")
+        self.cluster.events([{"message_id": "till", "ids": {"phone": "13900010009"},
+                              "event": {"name": "order", "order_no": "T1", "amount": 99}}])
+        self.reach('count(order, 2d) = 1 and count(step where step = "送积分" and outcome != skipped, 2d) = 1', 1)
         b.open("automations", "new", "welcome")
-        b.see("当前符合条件：2 人")
+        b.see("当前符合条件：3 人")
         self.fits(b, "template")
         b.click("试运行…")
         b.see("该名称已被使用")
@@ -244,6 +249,7 @@ webhooks:
         self.fits(b, "budget")
         b.open("automations")
         b.see("从模板开始", "已暂停")
+        b.wait(lambda: not b.script("return document.querySelector('main code')"), "each condition is a sentence")
         self.fits(b, "list")
 
     def only_read(self, b):

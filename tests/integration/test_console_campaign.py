@@ -162,6 +162,9 @@ class CampaignTest(ConsoleTest):
         self.assertEqual(cost, {"进入人数": 40, "未授权或已退订": -4, "没有手机号或 OpenID": -2, "模板变量没有值": -3,
                                 "对照组": sent - 31, "预计发送条数": sent})
         b.see("4\n未授权或已退订", "2\n没有手机号或 OpenID", "3\n模板变量没有值")
+        b.see("共 31 人，观察期均未满，2027-03-09 起可查看首批结果")
+        self.assertNotRegex(b.text(), "样本太少|segment")
+        b.check_access()
         self.mock.reset()
 
     def edit(self, b):
@@ -214,7 +217,16 @@ class CampaignTest(ConsoleTest):
         self.begin("老客")
         b.see("自动化最多 32 个")
         b.click("试运行…")
-        b.see("已有 32 个自动化")
+        b.see("已有 32 个自动化", "全部_20270301, 老客_20270301 已截止")
+        b.click("取消")
+        self.fits("full")
+        b.check_access()
+        b.click("删除 老客_20270301")
+        b.click("删除")
+        b.wait(lambda: "最多 32 个" not in b.text(), "there is room")
+        b.fill("名称", "老客_20270301")
+        b.click("试运行…")
+        b.see("已参加过同名的自动化", "SMS_1")
 
 
 if __name__ == "__main__":

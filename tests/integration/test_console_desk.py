@@ -199,6 +199,7 @@ class CounterTest(ConsoleTest):
         self.cluster.events(list(events()))
         b = self.browser("li", language="zh")
         self.check_search(b)
+        self.check_first_screen(b)
         self.check_points(b)
         self.check_corrections(b)
         with open(os.path.join(self.cluster.folder, "data", "router-1.audit.jsonl"), encoding="utf-8") as f:
@@ -237,6 +238,18 @@ class CounterTest(ConsoleTest):
             b.fill("查找客户", text + "\n")
             b.find("h1", name)
 
+    def check_first_screen(self, b):
+        for size in (NARROW, (1440, 800)):
+            b.resize(size)
+            self.shows(b, "最近活跃")
+            for name in ("调整积分", "修改资料", "写备注", "编辑标签", "登记退订"):
+                self.assertLess(b.find("button", name).rect["y"], size[1] - 100, name)
+            self.assertNotRegex(b.text(), "暂无|所在人群")
+            b.check_access()
+        self.assertIsNone(b.peek("a", "拨打"))
+        b.click("查看完整的手机号 +86139****0001")
+        self.assertEqual(b.find("a", "拨打").get_attribute("href"), "tel:+8613900180001")
+
     def check_points(self, b):
         b.click("调整积分")
         b.fill("数量", "300")
@@ -244,6 +257,7 @@ class CounterTest(ConsoleTest):
         self.shows(b, "积分 500 / 500", "100 → 400")
         self.assertIsNone(b.peek("[type=submit]"))
         b.choose("原因", "客户关怀")
+        b.check_access()
         b.script(LOSE_ANSWER)
         b.click("增加 300 积分")
         b.see("操作可能已经生效")
@@ -277,8 +291,19 @@ class CounterTest(ConsoleTest):
         b.click("登记退订")
         b.click("营销 · 短信")
         self.shows(b, "须由客户本人重新授权")
-        self.confirm(b, "确认退订", "客户本人要求")
+        b.choose("原因", "客户本人要求")
+        for phone in ("13900180001", "8613900180001", "139-0018-0001", "T13900180001", "02162345678", "4155550123"):
+            b.fill("工单号（选填）", phone)
+            b.see("电话号码不能记入审计日志")
+            self.assertIsNone(b.peek("[type=submit]"))
+        for typed, kept in (("202701020007", "T-2701020007"), ("20417", "T-20417")):
+            b.fill("工单号（选填）", typed)
+            b.see(f"将记录为 {kept}")
+        self.confirm(b, "确认退订")
         self.shows(b, "1990-05-01", "已撤回", "上海")
+        b.click("授权记录")
+        b.see("操作人 li · 工单 T-20417")
+        self.assertNotRegex(b.text(), "未注明时间|account:")
 
 
 if __name__ == "__main__":

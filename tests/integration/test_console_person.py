@@ -112,6 +112,7 @@ class PersonTest(ConsoleTest):
 
         b.find("[role=button]", f"Order no. {ORDERS} of them")
         boxes = b.script(BOXES)
+        b.check_access()
         self.assertEqual(len(boxes), 5)
         for i, p in enumerate(boxes):
             for q in boxes[:i]:
@@ -154,6 +155,7 @@ class PersonTest(ConsoleTest):
         self.assertIsNone(b.peek("button", "Unlink"), "a reason is required")
         b.choose("Reason", "Two people were merged by mistake")
         b.fill("Ticket (optional)", "CS-17")
+        b.check_access()
 
         self.cluster.events([{"ids": {"tmall": "ben", "order": "B3"}}])
         b.click("Unlink")
@@ -185,6 +187,7 @@ class PersonTest(ConsoleTest):
         b.fill("Find the other profile", "tmall:M1\n")
         self.assertIn("Cara", b.find("section", "The other profile").text)
         b.choose("Reason", "They are the same person")
+        b.check_access()
         b.click("Link")
         b.see("The two profiles are one person", "Linked by hand by agent")
         survivor = self.person("tmall:M1")["one_id"]
@@ -222,6 +225,7 @@ class PersonTest(ConsoleTest):
         b.click("I understand that this cannot be undone")
         b.click("Erase")
         b.see("This person was erased", "Node 1")
+        b.check_access()
         self.assertNotIn("Anna", b.text())
         self.assertNotEqual(self.cluster.ctl("get", "member:M1", check=False).returncode, 0)
         self.assertEqual(self.cluster.json("erased", self.anna)["operator"], "account:admin")

@@ -222,6 +222,10 @@ class MeTest(unittest.TestCase):
         self.assertEqual({note["field"] for note in me.pop("failed_fields")},
                          {"size + 1", "size", "remar", "order", "order.shoe", "metrics", "history(gone)"})
         self.assertEqual(me, {"one_id": me["one_id"], "counters": {"points": 695}})
+        notes = c.ctl("check", "--quick", *PATIENT).stderr
+        self.assertEqual(re.findall(r"source (\w+): show: members do not get '(.*?)'", notes), [
+            ("stale", name) for name in ("size + 1", "size", "remar", "order.shoe", "history(gone)")], notes)
+        self.assertIn("did you mean 'remark'", notes)
         self.me("nobody-yet", key="stale", status=404)
         c.wait(lambda: "show: 'size + 1' is left out" in c.ctl("ignored", *PATIENT).stdout, "the field is listed")
         self.assertNotIn("no member has", c.ctl("ignored", *PATIENT).stdout)

@@ -16,7 +16,7 @@ add_library(oneid_ctl STATIC
     admin/schema_history.c admin/upgrade.c
     audit/job_end.c audit/kept_jobs.c audit/verbs.c
     directory/access.c directory/intake.c directory/roster.c directory/verbs.c
-    health/data_check.c health/patience.c health/ticker.c
+    health/data_check.c health/offers.c health/patience.c health/ticker.c
     health/check.c health/fix.c health/mends.c health/ping.c health/probe.c health/stats.c health/status.c
     import/command.c import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c
     import/show_effects.c import/undo.c import/undo_hint.c import/undo_show.c

@@ -1,4 +1,4 @@
-/* The stages of `automation define --dry-run`. */
+/* The stages of `automation define`, and of its dry run. */
 #include "stage.h"
 
 #include <base/coded.h>
@@ -70,17 +70,28 @@ static void weigh_points(struct review *r, uint64_t given)
                            left));
 }
 
+enum { MATCHING, BEGIN, UNDER_WAY, GIVEN };
+
+static bool may_reuse_name(const struct review *r)
+{
+    return r->has_records && !r->replaces && r->definition.once != AUTOMATION_ORDER;
+}
+
+static void note_used_name(struct review *r, const struct oneid_value *counts)
+{
+    if (may_reuse_name(r) && review_count(&counts[BEGIN]) < review_count(&counts[MATCHING]))
+        review_note(r, CODED(name_was_used, "those who were in a dropped automation of this name "
+                                            "do not enter again; choose another name for them"));
+}
+
 static void take_counts(struct review *r, const struct oneid_result *result)
 {
-    enum { MATCHING, BEGIN, UNDER_WAY, GIVEN };
     const struct oneid_value *v = oneid_result_table(result)->rows[0]->values;
     uint64_t ready = review_count(&v[r->has_records ? BEGIN : MATCHING]);
     r->matching = review_count(&v[MATCHING]);
     r->under_way = r->has_records ? review_count(&v[UNDER_WAY]) : 0;
     r->begin = r->has_begun ? ready : 0;
-    if (!r->replaces && ready < r->matching && r->definition.once != AUTOMATION_ORDER)
-        review_note(r, CODED(name_was_used, "those who were in a dropped automation of this name "
-                                            "do not enter again; choose another name for them"));
+    note_used_name(r, v);
     if (r->begin < ready)
         review_note(
             r, CODED(present_matches_left_out,
@@ -214,4 +225,30 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
                                                : NULL);
     risks_keep_webhooks(r, config);
     risks_prepare(r);
+}
+
+static void take_used_name(struct review *r, const struct oneid_result *result)
+{
+    note_used_name(r, oneid_result_table(result)->rows[0]->values);
+    review_end(r);
+}
+
+void review_start_define(struct review *r, struct arena *arena, const struct automation *a,
+                         const struct cluster_config *config)
+{
+    static const struct review_stage STAGES[] = {
+        {.ask = ask_stored, .take = take_stored, .excuse = review_excuse_refusal},
+        {risks_ask_schema, risks_take_schema, review_excuse_refusal, risks_needs_schema},
+        {ask_counts, take_used_name, review_excuse_refusal, may_reuse_name},
+        {.ask = NULL},
+    };
+    *r = (struct review){
+        .definition = *a,
+        .arena = arena,
+        .stage = STAGES,
+        .change = {.kind = REVIEW_AUTOMATION, .name = a->name, .text = (const char *)a->text.data}};
+    r->definition.starts = NULL; /* as in the dry run */
+    risks_keep_webhooks(r, config);
+    risks_prepare(r);
+    risks_note(r);
 }

@@ -126,22 +126,3 @@ void risks_note(struct review *r)
                      "anybody who may set its tag can give points, outside any allowance; add a "
                      "'budget' or a 'brake'"));
 }
-
-void review_start_define(struct review *r, struct arena *arena, const struct automation *a,
-                         const struct cluster_config *config)
-{
-    static const struct review_stage STAGES[] = {
-        {.ask = risks_ask_schema, .take = risks_take_schema, .excuse = review_excuse_refusal},
-        {.ask = NULL},
-    };
-    *r = (struct review){
-        .definition = *a,
-        .arena = arena,
-        .stage = STAGES,
-        .change = {.kind = REVIEW_AUTOMATION, .name = a->name, .text = (const char *)a->text.data}};
-    risks_keep_webhooks(r, config);
-    risks_prepare(r);
-    risks_note(r);
-    if (!risks_needs_schema(r))
-        review_end(r);
-}

@@ -3,6 +3,7 @@
 
 #include "commands.h"
 #include "data_check.h"
+#include "offers.h"
 #include "probe.h"
 #include "session.h"
 #include "show.h"
@@ -128,6 +129,8 @@ static void look_at_lists(const struct options *o, const struct time_budget *b, 
         r = oneid_wait(ignored);
         warnings_note_ignored(oneid_result_ignored(r), clock_wall_ms(), f);
         oneid_result_free(r);
+        if (f->n == 0 && !b->has_end)
+            offers_check(&s);
     }
     session_close(&s);
 }

@@ -58,7 +58,9 @@ export function duration(ms: number): string {
     .replace('秒钟', '秒');
 }
 
+/** From 24 hours on, it counts the calendar's days, as `1d ago` does in a condition. */
 export function ago(ms: number): string {
   const [unit, size] = unitOf(Date.now() - ms);
-  return new Intl.RelativeTimeFormat(locale()).format(Math.trunc((ms - Date.now()) / size), unit);
+  const span = unit === 'day' ? Date.parse(day(ms)) - Date.parse(today()) : ms - Date.now();
+  return new Intl.RelativeTimeFormat(locale()).format(Math.trunc(span / size) || -0, unit);
 }

@@ -10,6 +10,7 @@ import { readNames } from '../../editor/vocabulary';
 import { Empty, Loaded } from '../../ui/states';
 import { readAutomations } from './answers';
 import './automations.css';
+import { Full } from './Delete';
 import { draftOf } from './draft';
 import { Form } from './Form';
 import { Listing } from './Listing';
@@ -22,7 +23,8 @@ const t = texts({ missing: ['There is no automation of this name.', '没有这�
 function One({ view, name = '' }: { view: string; name?: string }): JSX.Element {
   const load = useLoad((signal) => Promise.all([readNames(signal), readAutomations(signal)]), []);
   const page = ([names, { automations, webhooks }]: NonNullable<typeof load.data>): JSX.Element => {
-    const unsaved = { names, webhooks, isSaved: false, takenNames: automations.map((other) => other.name) };
+    const children = <Full automations={automations} onDeleted={load.reload} />;
+    const unsaved = { names, webhooks, children, isSaved: false, takenNames: automations.map((other) => other.name) };
     if (view === 'campaign') return <Form {...unsaved} start={draftOf(...campaignOf(name, names.schema, webhooks))} />;
     if (view === 'new') {
       const template = TEMPLATES.find((other) => other === name);

@@ -12,7 +12,7 @@ import { Stat } from '../../ui/layout';
 import { Loaded, Notice, toast } from '../../ui/states';
 import { type Definition, type DryRun, pathOf } from './answers';
 import { Cost } from './Cost';
-import { stepText } from './parts';
+import { titleOf, useStepFacts } from './parts';
 import { Remarks } from './Remarks';
 
 const t = texts({
@@ -74,12 +74,12 @@ export function DryRunDialog(props: Props): JSX.Element {
   const run = useLoad((signal) => call<DryRun>('PUT', `${pathOf(name)}?dry_run=true`, definition, signal), []);
   const save = useAction(async () => {
     await call('PUT', pathOf(name), definition);
-    toast(t.saved(name));
+    toast(t.saved(titleOf(name)));
     go('automations', 'saved', name);
   });
   const confirm = { ...save, text: run.data?.replaces ? t.replace : t.start, disabled: !run.data };
   return (
-    <Dialog title={t.title(name)} onClose={onClose} confirm={confirm}>
+    <Dialog title={t.title(titleOf(name))} onClose={onClose} confirm={confirm}>
       {argsOf(partsOfError(run.error), 'needs_rules')?.[1] === '20' && (
         <Notice tone="accent">
           <p>{t.upgrade}</p>
@@ -87,7 +87,7 @@ export function DryRunDialog(props: Props): JSX.Element {
         </Notice>
       )}
       <Loaded load={run}>{(data) => <Outcome {...props} run={data} />}</Loaded>
-      <Facts facts={definition.steps.map((step, i) => [`${i + 1}. ${step.name}`, stepText(step)])} />
+      <Facts facts={useStepFacts(definition.steps)} />
     </Dialog>
   );
 }

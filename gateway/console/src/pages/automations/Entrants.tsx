@@ -6,6 +6,8 @@ import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
+import { valueName } from '../../core/words';
+import { Check } from '../../ui/fields';
 import { Notice } from '../../ui/states';
 
 const t = texts({
@@ -30,16 +32,9 @@ interface Props {
 export const EntrantsNotice = ({ entrants, leavesOut, onChange }: Props): JSX.Element => (
   <Notice tone="warn">
     {entrants.map(({ name, people }) => (
-      <p key={name}>{t.enter(name, format.number(people))}</p>
+      <p key={name}>{t.enter(valueName('automation', name), format.number(people))}</p>
     ))}
-    {may('automate') ? (
-      <label class="row">
-        <input type="checkbox" checked={leavesOut} onChange={() => onChange(!leavesOut)} />
-        {t.leaveOut}
-      </label>
-    ) : (
-      <p>{t.forced}</p>
-    )}
+    {may('automate') ? <Check label={t.leaveOut} checked={leavesOut} onChange={onChange} /> : <p>{t.forced}</p>}
     {(leavesOut || !may('automate')) && <p>{t.final}</p>}
   </Notice>
 );

@@ -1,6 +1,6 @@
 /** The editor of a new or a saved automation. Only the dialog of its dry run can save it. */
 import { FlaskConical } from 'lucide-preact';
-import type { JSX } from 'preact';
+import type { JSX, RenderableProps } from 'preact';
 import { useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { session } from '../../core/session';
@@ -17,14 +17,13 @@ import type { Webhook } from './answers';
 import { Condition } from './Condition';
 import { budgetedCounter, budgetedCoupon, definitionOf, type Draft, faultsOf } from './draft';
 import { DryRunDialog } from './DryRun';
-import { Back, froms, onces, words } from './parts';
+import { Back, froms, onces, titleOf, words } from './parts';
 import { Quantity, Steps } from './Steps';
 
 const t = texts({
   check: ['Dry run…', '试运行…'],
   checkHint: ['You see how many members it reaches before anything is saved.', '保存前，先查看会影响多少会员。'],
   campaign: ['New campaign', '新建活动'],
-  full: ['32 automations are the limit. First delete one, such as a past campaign.', '自动化最多 32 个。请先删除一个，例如已截止的活动。'],
   dates: ['When', '活动时间'],
   begins: ['It begins', '开始方式'],
   now: ['Now', '立即开始'],
@@ -157,7 +156,7 @@ function Dates({ draft, set }: Pick<SettingsProps, 'draft' | 'set'>): JSX.Elemen
   );
 }
 
-export function Form({ start, isSaved, takenNames, names, webhooks }: Props): JSX.Element {
+export function Form({ start, isSaved, takenNames, names, webhooks, children }: RenderableProps<Props>): JSX.Element {
   const [text, setText] = useDraft(JSON.stringify(start));
   const [isChecking, setChecking] = useState(false);
   const draft = JSON.parse(text) as Draft;
@@ -179,10 +178,10 @@ export function Form({ start, isSaved, takenNames, names, webhooks }: Props): JS
     </Card>
   );
   return (
-    <Page title={isSaved ? start.name : start.ends ? t.campaign : words.new} hint={<Back />}>
+    <Page title={isSaved ? titleOf(start.name) : start.ends ? t.campaign : words.new} hint={<Back />}>
       <div class="automations-form">
         <div class="stack">
-          {!isSaved && takenNames.length >= 32 && <Notice tone="warn">{t.full}</Notice>}
+          {children}
           {condition('when')}
           {(start.starts ?? start.ends) && <Dates draft={draft} set={set} />}
           <Card title={words.steps} hint={isSaved ? `${t.stepsHint} ${t.fixed}` : t.stepsHint}>

@@ -10,10 +10,12 @@ import { common, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
 import { Card, Page } from '../../ui/layout';
+import { Sentence } from '../../ui/Sentence';
 import { Empty, Loaded } from '../../ui/states';
 import { lacks } from '../audiences/TemplateCards';
 import { readAutomations, type Saved } from './answers';
-import { onces, State, words } from './parts';
+import { Full } from './Delete';
+import { onces, State, stepName, titleOf, words } from './parts';
 import { startOf, type Template, TEMPLATES } from './templates';
 
 const t = texts({
@@ -41,15 +43,14 @@ const ICONS = { welcome: Sprout, birthday: Cake, win_back: Undo2, expiring: Hour
 function TemplateCard({ template, schema }: { template: Template; schema: Schema }): JSX.Element {
   const start = startOf(template, schema, []);
   const Icon = ICONS[template];
-  const link = 'lacks' in start ? {} : { href: href('automations', 'new', template), 'aria-label': t[template] };
   return (
-    <a class="card automations-template" {...link}>
+    <div class={`card automations-template ${'lacks' in start ? '' : 'usable'}`}>
       <Icon size={34} />
       <div>
-        <strong>{t[template]}</strong>
+        <h3>{'lacks' in start ? t[template] : <a href={href('automations', 'new', template)}>{t[template]}</a>}</h3>
         <p class="muted small">{'lacks' in start ? lacks[start.lacks] : t[`${template}Hint`]}</p>
       </div>
-    </a>
+    </div>
   );
 }
 
@@ -78,13 +79,13 @@ export function Listing(): JSX.Element {
       cell: ({ name, definition }) => (
         <>
           <a class="audiences-name" href={href('automations', 'saved', name)}>
-            {name}
+            {titleOf(name)}
           </a>
-          <span class="muted small">{definition.steps.map((step) => step.name).join(' → ')}</span>
+          <span class="muted small">{definition.steps.map((step) => stepName(step.name)).join(' → ')}</span>
         </>
       ),
     },
-    { title: words.when, wideOnly: true, cell: (row) => <code class="audiences-expr">{row.definition.when}</code> },
+    { title: words.when, wideOnly: true, cell: (row) => <Sentence text={row.definition.when} /> },
     { title: words.once, wideOnly: true, cell: ({ definition }) => onces[definition.once ?? 'ever'] },
     { title: t.state, number: true, cell: (row) => <State {...row} /> },
   ];
@@ -98,6 +99,7 @@ export function Listing(): JSX.Element {
       <Loaded load={list}>
         {({ automations }) => (
           <>
+            {may('automate') && <Full automations={automations} onDeleted={list.reload} />}
             <Card flush>
               {automations.length > 0 && <Table label={titles.automations} columns={columns} rows={automations} />}
               {automations.length === 0 && <Empty icon={Workflow} title={t.none} />}

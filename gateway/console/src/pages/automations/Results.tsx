@@ -1,5 +1,5 @@
 /** A saved automation: its state, its members by step, and its effect. */
-import { Pause, Pencil, Play, RefreshCw, Trash2 } from 'lucide-preact';
+import { Pause, Pencil, Play, RefreshCw } from 'lucide-preact';
 import type { ChangeDryRun } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -13,15 +13,17 @@ import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { common, texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
-import { Button, Dialog, Tabs } from '../../ui/controls';
+import { Button, Tabs } from '../../ui/controls';
 import { type Column, Facts, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
 import { Card, Page, Stat } from '../../ui/layout';
-import { Failure, Loaded, Notice, toast } from '../../ui/states';
-import { type Definition, pathOf, type Report, type Saved } from './answers';
+import { Sentence } from '../../ui/Sentence';
+import { Failure, Loaded, Notice } from '../../ui/states';
+import { type Definition, pathOf, type Report, type Saved, waitingIn } from './answers';
+import { Delete } from './Delete';
 import { budgetedCoupon, draftOf } from './draft';
 import { Effect } from './Effect';
-import { Back, froms, onces, quantityText, State, stepText, words } from './parts';
+import { Back, froms, isClosed, onces, quantityText, State, stepName, titleOf, useStepFacts, words } from './parts';
 import { outcomes, reasonName } from './reasons';
 import { Remarks } from './Remarks';
 import { ResumeDialog } from './Resume';
@@ -47,18 +49,16 @@ const t = texts({
     '结果未知：未收到服务商的明确答复。消息可能已送达，因此不会重发。',
   ],
   reasons: [(step: string) => `Why “${step}” was skipped`, (step: string) => `“${step}”的跳过原因`],
-  delete: [(name: string) => `Delete “${name}”?`, (name: string) => `删除“${name}”？`],
-  lost: [
-    'Members under way get no further step. Gifts and frequency caps stay. A new one of this name goes on from here.',
-    '进行中的会员不再执行后续步骤。已发放的积分、标签和发送频次记录会保留；再建同名自动化会接着现有记录继续。',
-  ],
-  deleted: [(name: string) => `Deleted “${name}”`, (name: string) => `已删除“${name}”`],
   entered: ['Entered', '已进入'],
   exited: ['Exited', '已退出'],
   points: ['Points given', '已发放积分'],
   coupons: ['Coupons given', '已发放优惠券'],
   budget: [(n: string) => `of a budget of ${n}`, (n: string) => `预算 ${n}`],
   people: ['Members by step', '各步骤人数'],
+  peopleHint: [
+    'A row lacks those who left earlier or wait at an earlier step. Who enters again may be in several columns.',
+    '每行不含此前已退出或仍在前面步骤等待的会员；多次进入的会员可能计入多列。',
+  ],
   waiting: ['Waiting', '等待中'],
   due: [(n: string) => `${n} due`, (n: string) => `${n} 待执行`],
   control: ['Control', '对照组'],
@@ -87,7 +87,7 @@ function People({ report, schema }: { report: Report; schema: Schema }): JSX.Ele
   const coupon = budgetedCoupon(draftOf(report.name, report.definition), schema);
   const [budget] = Object.values(report.definition.budget ?? {});
   const columns: Column<Report['steps'][number]>[] = [
-    { title: words.step, cell: ({ name }) => name },
+    { title: words.step, cell: ({ name }) => stepName(name) },
     {
       title: t.waiting,
       number: true,
@@ -109,7 +109,7 @@ function People({ report, schema }: { report: Report; schema: Schema }): JSX.Ele
       number: true,
       cell: ({ name, [outcome]: count = 0 }) => (
         <Drill
-          names={[report.name, name, title]}
+          names={[titleOf(report.name), stepName(name), title]}
           expr={event && `count(${event.name} where ${where} and step = ${quoted(name)}, ${event.keep_days}d) >= 1`}
         >
           {format.number(count)}
@@ -121,19 +121,19 @@ function People({ report, schema }: { report: Report; schema: Schema }): JSX.Ele
     <>
       <div class="stats">
         <Stat label={t.entered}>{format.number(report.entered)}</Stat>
-        <Stat label={t.waiting}>{format.number(report.steps.reduce((sum, step) => sum + step.waiting, 0))}</Stat>
+        <Stat label={t.waiting}>{format.number(waitingIn(report))}</Stat>
         <Stat label={t.exited}>{format.number(report.exited)}</Stat>
         <Stat label={coupon ? t.coupons : t.points} hint={budget !== undefined && t.budget(format.number(budget))}>
           {format.number(report.points)}
         </Stat>
       </div>
-      <Card title={t.people} hint={hasUnknown ? t.unknown : undefined} flush>
+      <Card title={t.people} hint={`${t.peopleHint} ${hasUnknown ? t.unknown : ''}`} flush>
         <Table label={t.people} columns={columns} rows={report.steps} />
       </Card>
       {report.steps.map(({ name, reasons = {} }) => {
         const facts = Object.entries(reasons).map(([why, n]): [string, string] => [format.number(n), reasonName(why)]);
         return facts.length > 0 && (
-          <Card key={name} title={t.reasons(name)}>
+          <Card key={name} title={t.reasons(stepName(name))}>
             <Facts facts={facts} />
           </Card>
         );
@@ -156,31 +156,18 @@ function Rules(definition: Definition): JSX.Element {
     <Card title={t.rules}>
       <Facts
         facts={[
-          [words.when, <code>{when}</code>],
+          [words.when, <Sentence text={when} />],
           ...dates.map((key): [string, string | undefined] => [words[key], definition[key]]),
           [words.once, onces[once]],
           [words.rest, rest ? quantityText(rest) : common.none],
           [words.brake, brake ? format.number(parseInt(brake, 10)) : common.none],
           [words.from, froms[from]],
-          ...steps.map((step, i): [string, string] => [`${i + 1}. ${step.name}`, stepText(step)]),
-          [words.exit, exit ? <code>{exit}</code> : common.none],
+          ...useStepFacts(steps),
+          [words.exit, exit ? <Sentence text={exit} /> : common.none],
           [words.control, control ? format.percent(control, 100) : common.none],
         ]}
       />
     </Card>
-  );
-}
-
-function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
-  const drop = useAction(async () => {
-    await call('DELETE', pathOf(name));
-    toast(t.deleted(name));
-    go('automations');
-  });
-  return (
-    <Dialog title={t.delete(name)} onClose={onClose} confirm={{ ...drop, text: common.delete, danger: true }}>
-      <p>{t.lost}</p>
-    </Dialog>
   );
 }
 
@@ -189,7 +176,6 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
   const { saved, schema, onChange } = props;
   const { name, state, reason } = saved;
   const [days, setDays] = useState(7);
-  const [isDeleting, setDeleting] = useState(false);
   const report = useLoad((signal) => readReport(name, days, schema, signal), [saved, days], { keep: true });
   const turn = state === 'paused' ? 'resume' : 'pause';
   const [resuming, setResuming] = useState<ChangeDryRun>();
@@ -205,7 +191,7 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
       <Button kind="quiet" icon={RefreshCw} label={t.refresh} busy={report.isLoading} onClick={onChange} />
       {may('automate') && (
         <>
-          <Button kind="quiet" icon={Trash2} label={common.delete} onClick={() => setDeleting(true)} />
+          <Delete name={name} onDeleted={() => go('automations')} />
           <Button icon={turn === 'pause' ? Pause : Play} busy={toggle.isBusy} onClick={toggle.run}>
             {t[turn]}
           </Button>
@@ -218,13 +204,13 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
   );
   const tabs = <Tabs label={t.window} tabs={DAYS.map((n) => [n, t.days(n)])} value={days} onChange={setDays} />;
   return (
-    <Page title={name} hint={<Back />} actions={actions}>
+    <Page title={titleOf(name)} hint={<Back />} actions={actions}>
       {toggle.error && <Failure error={toggle.error} />}
       {state === 'paused' && (
         <Notice tone="warn">
           <p>{t.paused}</p>
           <p>{reasonText(reason, saved.reason_parts)}</p>
-          {saved.definition.ends && saved.definition.ends < format.today() && <p>{t.closed}</p>}
+          {isClosed(saved) && <p>{t.closed}</p>}
         </Notice>
       )}
       <Loaded load={report}>
@@ -233,7 +219,7 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
             <Remarks notes={data.notes} parts={data.notes_parts} />
             <People report={data} schema={schema} />
             <Card title={t.effect} hint={t.effectHint(data.days)} actions={tabs}>
-              <Effect steps={data.steps} />
+              <Effect report={data} event={schema.step_event} />
             </Card>
           </>
         )}
@@ -242,7 +228,6 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
       {resuming && (
         <ResumeDialog name={name} run={resuming} onResumed={onChange} onClose={() => setResuming(undefined)} />
       )}
-      {isDeleting && <DeleteDialog name={name} onClose={() => setDeleting(false)} />}
     </Page>
   );
 }

@@ -9,6 +9,7 @@ import { texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
 import { pathOf } from './answers';
 import { EntrantsNotice } from './Entrants';
+import { stepName, titleOf } from './parts';
 
 const t = texts({
   title: [(name: string) => `Resume “${name}”?`, (name: string) => `恢复“${name}”？`],
@@ -35,11 +36,11 @@ export function ResumeDialog({ name, run, onResumed, onClose }: Props): JSX.Elem
     onResumed();
   });
   return (
-    <Dialog title={t.title(name)} onClose={onClose} confirm={{ ...resume, text: t.resume }}>
+    <Dialog title={t.title(titleOf(name))} onClose={onClose} confirm={{ ...resume, text: t.resume }}>
       {run.automations && <EntrantsNotice entrants={run.automations} leavesOut={leavesOut} onChange={setLeavesOut} />}
       {run.overdue?.map(({ step, people, too_late }) => (
         <p key={step}>
-          {t.overdue(step, format.number(people))}
+          {t.overdue(stepName(step), format.number(people))}
           {too_late > 0 && t.late(format.number(too_late))}
         </p>
       ))}

@@ -4,6 +4,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { session } from '../../core/session';
 import { textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
+import { Check } from '../../ui/fields';
 import { NumberInput, optionsOf, Select } from '../audiences/inputs';
 import { Changes, Message, newChange, type StepProps } from './Actions';
 import { Condition } from './Condition';
@@ -87,15 +88,10 @@ function Weekdays({ step: { days }, onChange }: StepProps): JSX.Element {
     onChange({ days: WEEKDAYS.filter((other) => days?.includes(other) !== (other === day)) });
   return (
     <div class="row">
-      <label class="automations-option">
-        <input type="checkbox" checked={days !== undefined} onChange={toggle} />
-        {t.days}
-      </label>
+      <Check label={t.days} checked={days !== undefined} onChange={toggle} />
       {days &&
         WEEKDAYS.map((day) => (
-          <label key={day}>
-            <input type="checkbox" checked={days.includes(day)} onChange={() => flip(day)} /> {weekdays[day]}
-          </label>
+          <Check key={day} label={weekdays[day]} checked={days.includes(day)} onChange={() => flip(day)} />
         ))}
     </div>
   );
@@ -111,10 +107,7 @@ function StepInputs(props: StepProps): JSX.Element {
     const isOn = value !== undefined;
     return (
       <div class="row">
-        <label class="automations-option">
-          <input type="checkbox" checked={isOn} onChange={() => set(isOn ? undefined : STARTS[key])} />
-          {t[key]}
-        </label>
+        <Check label={t[key]} checked={isOn} onChange={() => set(isOn ? undefined : STARTS[key])} />
         {isOn && <div class="row">{inputs({ value, onChange: set })}</div>}
       </div>
     );

@@ -11,3 +11,4 @@ export type Webhook = Automations['webhooks'][number];
 
 export const pathOf = (name: string): string => `/v1/automations/${encodeURIComponent(name)}`;
 export const readAutomations = (signal: AbortSignal): Promise<Automations> => get('/v1/automations', signal);
+export const waitingIn = ({ steps }: Report): number => steps.reduce((sum, step) => sum + step.waiting, 0);

@@ -7,6 +7,7 @@ import { href } from '../../core/route';
 import { textOf, texts } from '../../core/texts';
 import { consentName, menuName, valueName } from '../../core/words';
 import { Badge } from '../../ui/data';
+import { useSentence } from '../../ui/Sentence';
 import type { Saved, Step } from './answers';
 import { partsOf, stepDraftOf } from './draft';
 
@@ -80,7 +81,7 @@ export function quantityText(quantity: string): string {
   return `${amount} ${textOf(units, unit)}`.replace(/^(1 \w+)s$/, '$1');
 }
 
-export function stepText(step: Step): string {
+function stepText(step: Step, say: (expr: string) => string): string {
   const changes = stepDraftOf(step, 0).changes.map(({ kind, name, value }) => {
     if (kind === 'add') return `${menuName(name)} +${value}`;
     if (kind === 'set') return `${menuName(name)} = ${valueName(name, value)}`;
@@ -88,7 +89,7 @@ export function stepText(step: Step): string {
   });
   const parts = [
     step.wait && t.wait(quantityText(step.wait)),
-    step.if && t.if(step.if),
+    step.if && t.if(say(step.if)),
     step.hours?.replace('..', '–'),
     step.days?.map((day) => weekdays[day]).join(' '),
     step.skip_after && t.skip(quantityText(step.skip_after)),
@@ -102,9 +103,19 @@ export function stepText(step: Step): string {
   return parts.filter(Boolean).join(t.comma);
 }
 
-export function State({ state, definition: { starts, ends } }: Saved): JSX.Element {
+export const titleOf = (automation: string): string => valueName('automation', automation);
+export const stepName = (step: string): string => valueName('step', step);
+export const isClosed = ({ definition: { ends } }: Saved): boolean => ends !== undefined && ends < today();
+
+export function useStepFacts(steps: Step[]): [string, string][] {
+  const say = useSentence();
+  return steps.map((step, i) => [`${i + 1}. ${stepName(step.name)}`, stepText(step, say)]);
+}
+
+export function State(saved: Saved): JSX.Element {
+  const { state, definition: { starts } } = saved;
   if (state === 'running' && starts && today() < starts) return <Badge tone="accent">{t.planned}</Badge>;
-  if (state === 'running' && ends && today() > ends) return <Badge>{t.over}</Badge>;
+  if (state === 'running' && isClosed(saved)) return <Badge>{t.over}</Badge>;
   return <Badge tone={state === 'running' ? 'good' : state === 'paused' ? 'warn' : 'plain'}>{textOf(t, state)}</Badge>;
 }
 

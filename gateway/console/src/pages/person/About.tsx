@@ -1,38 +1,27 @@
 /** Traits, computed traits, tags, segments, behaviour and channels. */
-import { Pencil, Tag } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { readTraits } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
-import { hidesFields } from '../../core/session';
 import { texts } from '../../core/texts';
-import { fieldName, menuField, valueName } from '../../core/words';
+import { fieldName, menuField } from '../../core/words';
 import { Badge, Facts, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Loaded, Notice } from '../../ui/states';
-import { type CardProps, Opener } from './adjust/AdjustDialog';
-import { mayAdjust, settableTraits } from './adjust/rights';
-import { TagsDialog } from './adjust/TagsDialog';
-import { TraitDialog } from './adjust/TraitDialog';
+import type { CardProps } from './adjust/AdjustDialog';
 import type { Profile, Value } from './answers';
 import { Badges, Some } from './parts';
 import { readProfile } from './reads';
-import { listed, money, valueText } from './words';
+import { listed, money, TASK, valueText } from './words';
 
 const FIELDS_PER_READ = 64;
 
 const t = texts({
   traits: ['Traits', '属性'],
-  correct: ['Correct', '修改资料'],
-  noTraits: ['No traits.', '暂无属性。'],
   computed: ['Computed traits', '计算标签'],
   failed: ['Cannot be computed', '无法计算'],
   tags: ['Tags', '标签'],
-  editTags: ['Edit tags', '编辑标签'],
-  noTags: ['No tags.', '暂无标签。'],
-  noneVisible: ['None that your account may see.', '没有您的账号可查看的内容。'],
   segments: ['Audiences', '所在人群'],
-  noSegments: ['In no saved audience.', '不在任何已保存的人群中。'],
   unsure: [(names: string) => `Could not be checked: ${names}`, (names: string) => `以下人群无法判断：${names}`],
   unread: ['The audiences could not be read.', '无法读取所在人群。'],
   behaviour: ['Behaviour', '行为'],
@@ -74,7 +63,7 @@ function ComputedTraits({ person }: { person: Profile }): JSX.Element | null {
     ) : (
       valueText(value, name)
     );
-  if (computed.data?.length === 0) return null;
+  if (computed.data?.every(({ value, failure }) => (value ?? failure) === undefined)) return null;
   return (
     <Card title={t.computed}>
       <Loaded load={computed}>
@@ -88,12 +77,12 @@ function ComputedTraits({ person }: { person: Profile }): JSX.Element | null {
   );
 }
 
-function Segments({ person: { segments, failed_segments, failed_fields } }: { person: Profile }): JSX.Element {
+function Segments({ person: { segments, failed_segments, failed_fields } }: { person: Profile }): JSX.Element | null {
+  if (segments?.length === 0 && !failed_segments) return null;
   return (
     <Card title={t.segments}>
       <div class="stack tight">
-        {segments && segments.length > 0 && <Badges names={segments} tone="accent" />}
-        {segments?.length === 0 && <p class="muted">{hidesFields() ? t.noneVisible : t.noSegments}</p>}
+        {segments && <Badges of="segment" names={segments} tone="accent" />}
         {failed_segments && <Notice tone="warn">{t.unsure(listed(failed_segments.map((s) => s.segment)))}</Notice>}
         {!segments && (
           <Notice tone="warn">
@@ -106,19 +95,11 @@ function Segments({ person: { segments, failed_segments, failed_fields } }: { pe
   );
 }
 
-export function Traits({ person, schema, ...props }: CardProps): JSX.Element {
+export function Traits({ person }: CardProps): JSX.Element | null {
   const traits = Object.entries({ ...person.traits, ...person.counters });
-  const settable = settableTraits(schema).filter(({ name }) => mayAdjust('trait', name));
-  const edit = settable.length > 0 && (
-    <Opener text={t.correct} icon={Pencil}>
-      {(onClose) => (
-        <TraitDialog {...props} schema={schema} traits={settable} values={person.traits} onClose={onClose} />
-      )}
-    </Opener>
-  );
+  if (traits.length === 0) return null;
   return (
-    <Card title={t.traits} actions={edit}>
-      {traits.length === 0 && <p class="muted">{hidesFields() ? t.noneVisible : t.noTraits}</p>}
+    <Card title={t.traits}>
       <Some items={traits} first={16}>
         {(some) => <Facts facts={some.map(([name, value]) => [fieldName(name), valueText(value, name)])} />}
       </Some>
@@ -126,19 +107,12 @@ export function Traits({ person, schema, ...props }: CardProps): JSX.Element {
   );
 }
 
-export function Tags({ person, ...props }: CardProps): JSX.Element {
-  const edit = mayAdjust('tag') && (
-    <Opener text={t.editTags} icon={Tag}>
-      {(onClose) => <TagsDialog {...props} tags={person.tags ?? []} onClose={onClose} />}
-    </Opener>
-  );
+export function Tags({ person }: CardProps): JSX.Element | null {
+  const tags = person.tags?.filter((tag) => !tag.startsWith(TASK)) ?? [];
+  if (tags.length === 0) return null;
   return (
-    <Card title={t.tags} actions={edit}>
-      {person.tags?.length ? (
-        <Badges names={person.tags.map((tag) => valueName('tag', tag))} />
-      ) : (
-        <p class="muted">{hidesFields() ? t.noneVisible : t.noTags}</p>
-      )}
+    <Card title={t.tags}>
+      <Badges of="tag" names={tags} />
     </Card>
   );
 }

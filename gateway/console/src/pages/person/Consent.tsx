@@ -1,5 +1,4 @@
 /** What a person has agreed to, by purpose and channel, and the statements that say so. */
-import { BellOff } from 'lucide-preact';
 import type { Consents } from 'openapi';
 import type { JSX } from 'preact';
 import { get } from '../../core/api';
@@ -11,15 +10,15 @@ import { consentName, valueName } from '../../core/words';
 import { Badge } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Loaded } from '../../ui/states';
-import { type CardProps, Opener } from './adjust/AdjustDialog';
-import { OptOutDialog } from './adjust/OptOutDialog';
-import { mayAdjust } from './adjust/rights';
+import type { CardProps } from './adjust/AdjustDialog';
 import { IdentityName } from './identity';
 import { Some } from './parts';
+import { byText } from './words';
+
+const STAFF_PROOF = /^(\S+)(?: ([A-Za-z][\w-]*))?$/;
 
 const t = texts({
   title: ['Consent', '授权同意'],
-  optOut: ['Record an opt-out', '登记退订'],
   given: ['Given', '已同意'],
   withdrawn: ['Withdrawn', '已撤回'],
   silent: ['Not stated', '未表态'],
@@ -40,6 +39,9 @@ function State({ holds }: { holds?: boolean | null }): JSX.Element {
 
 function Statement({ statement }: { statement: Consents['statements'][number] }): JSX.Element {
   const { name, given, at, received, last_received: last, source, identity, proof } = statement;
+  // Staff record a statement as it is made, and its proof is their name and the ticket.
+  const [, operator, ticket] = (['desk', 'enrol'].includes(source ?? '') && STAFF_PROOF.exec(proof ?? '')) || [];
+  const time = at ?? (operator && !given ? last : null);
   const channel = source && valueName('channel', source);
   const receipt = [channel, t.received(format.time(received)), last > received && t.again(format.time(last))];
   return (
@@ -47,10 +49,10 @@ function Statement({ statement }: { statement: Consents['statements'][number] })
       <div class="row">
         <Badge tone={given ? 'good' : 'bad'}>{given ? t.yes : t.no}</Badge>
         <span class="grow">{consentName(name)}</span>
-        <span class="person-day">{at === null ? t.undated : format.time(at)}</span>
+        <span class="person-day">{time === null ? t.undated : format.time(time)}</span>
       </div>
       {identity && <IdentityName identity={{ id: identity }} />}
-      {proof && <div>{t.proof(proof)}</div>}
+      {proof && <div>{operator ? byText(operator, ticket) : t.proof(proof)}</div>}
       <div class="muted small">{receipt.filter(Boolean).join(' · ')}</div>
     </li>
   );
@@ -74,16 +76,10 @@ function History({ statements }: Pick<Consents, 'statements'>): JSX.Element {
   );
 }
 
-export function Consent({ oneId, person, schema, onAdjusted }: CardProps): JSX.Element {
+export function Consent({ oneId, person }: CardProps): JSX.Element {
   const load = useLoad((signal) => get<Consents>(`/v1/profiles/${oneId}/consent`, signal), [person], { keep: true });
-  const consents = schema?.consents?.filter((name) => mayAdjust('consent', name)) ?? [];
-  const optOut = consents.length > 0 && (
-    <Opener text={t.optOut} icon={BellOff}>
-      {(onClose) => <OptOutDialog oneId={oneId} consents={consents} onAdjusted={onAdjusted} onClose={onClose} />}
-    </Opener>
-  );
   return (
-    <Card title={t.title} actions={optOut}>
+    <Card title={t.title}>
       <Loaded load={load}>
         {(answer) => (
           <div class="stack tight">

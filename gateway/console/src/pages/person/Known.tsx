@@ -1,5 +1,5 @@
 /** A person's cards. At a phone's width, tabs show one part at a time. */
-import { Link2, Split, Trash2 } from 'lucide-preact';
+import { Link2, type LucideIcon, Split, Trash2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useLoad } from '../../core/load';
@@ -10,7 +10,7 @@ import { Button, Tabs } from '../../ui/controls';
 import { Card } from '../../ui/layout';
 import { Loaded } from '../../ui/states';
 import { About, Tags, Traits } from './About';
-import { GiveCoupon } from './adjust/GiveCoupon';
+import { Actions } from './adjust/Actions';
 import type { Profile } from './answers';
 import type { Done } from './changes/ChangeDialog';
 import { EraseDialog } from './changes/EraseDialog';
@@ -64,38 +64,24 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
   const canUnlink = may('unlink') && (graph.data?.identities.filter(({ hidden }) => !hidden).length ?? 0) > 1;
   const dialog = { schema, onDone, onClose: () => setChange(undefined) };
   const card = { oneId, person, schema, onAdjusted };
+  const rare = (action: 'link' | 'unlink' | 'erase', icon: LucideIcon): JSX.Element => (
+    <Button kind={may('adjust') ? 'quiet' : undefined} icon={icon} onClick={() => setChange({ action })}>
+      {t[action]}
+    </Button>
+  );
   return (
     <Revealed.Provider value={{ ids, set: (ref, id) => setIds((old) => ({ ...old, [ref]: id })) }}>
       <Head person={person} graph={graph.data} schema={schema}>
-        <GiveCoupon {...card} />
-        {may('link') && (
-          <Button icon={Link2} onClick={() => setChange({ action: 'link' })}>
-            {t.link}
-          </Button>
-        )}
-        {canUnlink && (
-          <Button icon={Split} onClick={() => setChange({ action: 'unlink' })}>
-            {t.unlink}
-          </Button>
-        )}
-        {may('erase') && (
-          <Button icon={Trash2} onClick={() => setChange({ action: 'erase' })}>
-            {t.erase}
-          </Button>
-        )}
+        <Actions {...card} />
+        {may('link') && rare('link', Link2)}
+        {canUnlink && rare('unlink', Split)}
+        {may('erase') && rare('erase', Trash2)}
       </Head>
       <Tasks {...card} />
       <div class="person-tabs">
         <Tabs label={t.parts} tabs={parts.map((name) => [name, t[name]])} value={part} onChange={setPart} />
       </div>
       <div class="person-parts">
-        <div class={classOf('identities')}>
-          <Card title={t.identities} hint={may('why') && t.identitiesHint}>
-            <Loaded load={graph}>
-              {(data) => <Identities graph={data} current={person.current} schema={schema} onChange={setChange} />}
-            </Loaded>
-          </Card>
-        </div>
         <div class="person-main">
           <div class={classOf('orders')}>
             <Timeline oneId={oneId} schema={schema} />
@@ -109,9 +95,16 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
         <div class={classOf('about')}>
           <Traits {...card} />
           <Tags {...card} />
-          {schema?.events.some(isNote) && <Notes oneId={oneId} />}
+          {schema?.events.some(isNote) && <Notes {...card} />}
           {Boolean(schema?.consents?.length) && <Consent {...card} />}
           <About person={person} currency={schema?.currency} />
+        </div>
+        <div class={classOf('identities')}>
+          <Card title={t.identities} hint={may('why') && t.identitiesHint}>
+            <Loaded load={graph}>
+              {(data) => <Identities graph={data} current={person.current} schema={schema} onChange={setChange} />}
+            </Loaded>
+          </Card>
         </div>
       </div>
       {change?.action === 'link' && <LinkDialog {...dialog} oneId={oneId} />}

@@ -1,14 +1,11 @@
 /** The notes of guides and agents about a person, newest first. */
-import { PenLine } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { texts } from '../../core/texts';
 import { Field } from '../../ui/controls';
-import { Card } from '../../ui/layout';
 import { Notice } from '../../ui/states';
-import { AdjustDialog, type AdjustProps, Opener } from './adjust/AdjustDialog';
-import { mayAdjust } from './adjust/rights';
+import { AdjustDialog, type AdjustProps, type CardProps } from './adjust/AdjustDialog';
 import { type ItemProps, NOTE, Pages } from './Timeline';
 import { operatorName } from './words';
 
@@ -18,7 +15,6 @@ const t = texts({
   title: ['Notes', '备注'],
   write: ['Write a note', '写备注'],
   text: ['Note', '备注内容'],
-  none: ['No notes.', '暂无备注。'],
   shared: ['Colleagues can read it, and it cannot be edited.', '同事也能看到，保存后不能修改。'],
   long: [
     (n: number) => `Remove ${n} characters, or write two notes.`,
@@ -26,7 +22,7 @@ const t = texts({
   ],
 });
 
-function NoteDialog(props: AdjustProps): JSX.Element {
+export function NoteDialog(props: AdjustProps): JSX.Element {
   const [note, setNote] = useState('');
   const excess = note.length - new TextEncoder().encodeInto(note, new Uint8Array(NOTE_MAX_BYTES)).read;
   return (
@@ -49,16 +45,6 @@ function Note({ item: { fields, ts, state } }: ItemProps): JSX.Element {
   );
 }
 
-export function Notes({ oneId }: { oneId: string }): JSX.Element {
-  const [round, setRound] = useState(0);
-  const write = mayAdjust('event', NOTE) && (
-    <Opener text={t.write} icon={PenLine}>
-      {(onClose) => <NoteDialog oneId={oneId} onAdjusted={() => setRound((n) => n + 1)} onClose={onClose} />}
-    </Opener>
-  );
-  return (
-    <Card title={t.title} actions={write} flush>
-      <Pages key={round} oneId={oneId} event={NOTE} Row={Note} empty={<p class="muted person-step">{t.none}</p>} />
-    </Card>
-  );
-}
+export const Notes = ({ oneId, person }: CardProps): JSX.Element => (
+  <Pages oneId={oneId} event={NOTE} Row={Note} title={t.title} version={person} />
+);

@@ -1,5 +1,4 @@
 /** The balance of a counter, its lots by their last day, and its statement. */
-import { Coins, Diff } from 'lucide-preact';
 import type { Statement } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -12,23 +11,18 @@ import { fieldName, valueName } from '../../core/words';
 import { Tabs } from '../../ui/controls';
 import { Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
-import { Empty, Loaded } from '../../ui/states';
-import { type CardProps, Opener } from './adjust/AdjustDialog';
-import { PointsDialog } from './adjust/PointsDialog';
-import { mayAdjust } from './adjust/rights';
+import { Loaded } from '../../ui/states';
+import type { CardProps } from './adjust/AdjustDialog';
 import type { Account, Entry } from './answers';
 import { reasons } from './changes/reason';
 import { Some } from './parts';
-import { operatorName, signed } from './words';
+import { byText, signed } from './words';
 
-const SOON_MS = 31 * 86_400_000;
+const SOON_DAYS = 31;
 
 const t = texts({
   points: ['Points', '积分'],
   counters: ['Counters', '计数器'],
-  adjust: ['Adjust points', '调整积分'],
-  by: [(name: string) => `by ${name}`, (name: string) => `操作人 ${name}`],
-  ticket: [(ticket: string) => `ticket ${ticket}`, (ticket: string) => `工单 ${ticket}`],
   imported: ['Imported from a file', '文件导入'],
   redeemed: [(coupon: string) => `Redeemed: ${coupon}`, (coupon: string) => `兑换：${coupon}`],
   none: ['No points yet', '暂无积分'],
@@ -87,14 +81,12 @@ function causeOf({ entry }: Row): string {
   return [entry.amount > 0 ? t.earned : t.used, entry.message_id].filter(Boolean).join(' · ');
 }
 
-function originOf({ operator, ticket, source }: Entry): string {
-  const origin = operator ? t.by(operatorName(operator)) : valueName('channel', source ?? '');
-  return ticket ? `${origin} · ${t.ticket(ticket)}` : origin;
-}
+const originOf = ({ operator, ticket, source }: Entry): string =>
+  operator ? byText(operator, ticket) : valueName('channel', source ?? '');
 
 function Lots({ account: { balance, pending, lots } }: { account: Account }): JSX.Element {
   const lasting = lots.reduce((rest, lot) => rest - lot.amount, balance);
-  const soon = format.day(Date.now() + SOON_MS);
+  const soon = format.dateBefore(format.today(), -SOON_DAYS);
   const lot = (amount: number, text: string, tone: string): JSX.Element => (
     <div key={text} class={`person-lot ${tone}`}>
       <strong>{format.number(amount)}</strong>
@@ -158,30 +150,17 @@ export function Points({ person, ...props }: CardProps): JSX.Element {
   accounts.sort(([a], [b]) => Number(isCoupon(props.schema, a)) - Number(isCoupon(props.schema, b)));
   const [name, account] = accounts.find(([counter]) => counter === chosen) ?? accounts[0] ?? [];
   const tabs = accounts.map(([counter]): [string, string] => [counter, fieldName(counter)]);
-  const counters = (props.schema?.traits ?? []).flatMap((trait) =>
-    trait.type === 'counter' && mayAdjust('trait', trait.name) ? trait.name : [],
-  );
-  const actions = (
-    <>
-      {name && tabs.length > 1 && <Tabs label={t.counters} tabs={tabs} value={name} onChange={setChosen} />}
-      {counters.length > 0 && (
-        <Opener text={t.adjust} icon={Diff}>
-          {(onClose) => <PointsDialog {...props} counters={counters} balances={person.counters} onClose={onClose} />}
-        </Opener>
-      )}
-    </>
-  );
+  const actions = name && tabs.length > 1 && <Tabs label={t.counters} tabs={tabs} value={name} onChange={setChosen} />;
+  if (statement.data && !statement.error && !account) return <p class="muted person-step">{t.none}</p>;
   return (
     <Card flush title={name && tabs.length === 1 ? fieldName(name) : t.points} actions={actions}>
       <Loaded load={statement}>
         {() =>
-          account ? (
+          account && (
             <div key={name}>
               <Lots account={account} />
               {account.entries.length > 0 && <Statement account={account} />}
             </div>
-          ) : (
-            <Empty icon={Coins} title={t.none} />
           )
         }
       </Loaded>

@@ -1,22 +1,16 @@
 /** The steps of automations that a person has had, newest first. */
-import { Workflow } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { seesAutomations, titles } from '../../app/pages';
 import * as format from '../../core/format';
 import { href } from '../../core/route';
 import { textOf, texts } from '../../core/texts';
-import { fieldName } from '../../core/words';
+import { fieldName, valueName } from '../../core/words';
 import { Badge } from '../../ui/data';
-import { Card } from '../../ui/layout';
-import { Empty } from '../../ui/states';
 import { outcomes, reasonName } from '../automations/reasons';
 import { type ItemProps, Pages } from './Timeline';
 import { signed } from './words';
 
-const t = texts({
-  none: ['No steps yet', '暂无步骤记录'],
-  sent: [(name: string) => `sent by ${name}`, (name: string) => `已通过 ${name} 发送`],
-});
+const t = texts({ sent: [(name: string) => `sent by ${name}`, (name: string) => `已通过 ${name} 发送`] });
 
 /** Records with these reserved names are not steps of the definition. */
 const marks = texts({
@@ -28,18 +22,19 @@ const marks = texts({
 
 function Step({ item: { fields, counters, ts } }: ItemProps): JSX.Element {
   const [automation, step, outcome] = [String(fields.automation), String(fields.step), String(fields.outcome)];
+  const name = valueName('automation', automation);
   const isMark = Object.hasOwn(marks, step);
   const facts = [
     format.time(ts),
-    ...Object.entries(counters).map(([name, amount]) => `${fieldName(name)} ${signed(amount)}`),
+    ...Object.entries(counters).map(([counter, amount]) => `${fieldName(counter)} ${signed(amount)}`),
     outcome === 'done' && fields.post && t.sent(String(fields.post)),
     fields.reason && reasonName(String(fields.reason)),
   ];
   return (
     <div class="person-item person-step row">
       <div class="grow">
-        {seesAutomations() ? <a href={href('automations', 'saved', automation)}>{automation}</a> : automation}
-        {!isMark && ` · ${step}`}
+        {seesAutomations() ? <a href={href('automations', 'saved', automation)}>{name}</a> : name}
+        {!isMark && ` · ${valueName('step', step)}`}
         <div class="muted small">{facts.filter(Boolean).join(' · ')}</div>
       </div>
       <Badge tone={outcome === 'done' ? 'good' : outcome === 'unknown' ? 'warn' : 'plain'}>
@@ -50,7 +45,5 @@ function Step({ item: { fields, counters, ts } }: ItemProps): JSX.Element {
 }
 
 export const Steps = ({ oneId, event }: { oneId: string; event: string }): JSX.Element => (
-  <Card title={titles.automations} flush>
-    <Pages oneId={oneId} event={event} Row={Step} empty={<Empty icon={Workflow} title={t.none} />} />
-  </Card>
+  <Pages oneId={oneId} event={event} Row={Step} title={titles.automations} />
 );

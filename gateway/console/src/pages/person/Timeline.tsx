@@ -1,5 +1,5 @@
 /** The history of orders and other events, newest first, a page at a time. */
-import { ChevronRight, ShoppingBag } from 'lucide-preact';
+import { ChevronRight } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { get } from '../../core/api';
@@ -11,7 +11,7 @@ import { fieldName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Badge, Facts, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
-import { Empty, Loaded } from '../../ui/states';
+import { Loaded } from '../../ui/states';
 import type { History, HistoryItem, Value } from './answers';
 import { Some } from './parts';
 import { money, signed, valueText } from './words';
@@ -139,26 +139,30 @@ interface PagesProps {
   /** Names with commas between them; empty: all. */
   event: string;
   Row: typeof Item;
-  empty: JSX.Element;
+  /** Of a card around the pages, which is left out while they are empty. */
+  title?: string;
+  /** They are read again when it changes. */
+  version?: object;
   cursor?: string;
 }
 
 /** The page at `cursor`, followed by the later ones that were asked for. */
-export function Pages(props: PagesProps): JSX.Element {
-  const { oneId, event, Row, empty, cursor } = props;
+export function Pages(props: PagesProps): JSX.Element | null {
+  const { oneId, event, Row, title, version, cursor } = props;
   const query = new URLSearchParams({ limit: `${cursor ? LATER_PAGE : FIRST_PAGE}` });
   if (event) query.set('event', event);
   if (cursor) query.set('cursor', cursor);
-  const page = useLoad((signal) => get<History>(`/v1/profiles/${oneId}/history?${query}`, signal), []);
+  const path = `/v1/profiles/${oneId}/history?${query}`;
+  const page = useLoad((signal) => get<History>(path, signal), [path, version], { keep: true });
   const [goesOn, setGoesOn] = useState(false);
-  return (
+  const rows = (
     <Loaded load={page}>
       {({ items, currency, cursor: next }) => (
         <>
           {items.map((item, i) => (
             <Row key={i} item={item} currency={currency} isFirst={!cursor && i === 0} />
           ))}
-          {!cursor && !next && items.length === 0 && empty}
+          {!cursor && !next && items.length === 0 && <p class="muted person-step">{t.none}</p>}
           {next && goesOn && <Pages {...props} cursor={next} />}
           {next && !goesOn && (
             <div class="person-more">
@@ -171,6 +175,9 @@ export function Pages(props: PagesProps): JSX.Element {
       )}
     </Loaded>
   );
+  if (!title || cursor) return rows;
+  const isEmpty = !page.error && !page.data?.items.length && !page.data?.cursor;
+  return isEmpty ? null : <Card title={title} flush>{rows}</Card>;
 }
 
 export function Timeline({ oneId, schema }: { oneId: string; schema?: Schema }): JSX.Element | null {
@@ -193,7 +200,7 @@ export function Timeline({ oneId, schema }: { oneId: string; schema?: Schema }):
   );
   return (
     <Card title={t.title} actions={filter} flush>
-      <Pages key={shown} oneId={oneId} event={shown} Row={Item} empty={<Empty icon={ShoppingBag} title={t.none} />} />
+      <Pages key={shown} oneId={oneId} event={shown} Row={Item} />
     </Card>
   );
 }

@@ -31,6 +31,7 @@ import type { Identity } from './answers';
 
 const t = texts({
   reveal: [(id: string) => `Reveal ${id}`, (id: string) => `查看完整的${id}`],
+  call: ['Call', '拨打'],
   mask: ['Mask again', '重新隐藏'],
 });
 
@@ -102,7 +103,9 @@ export function Reveal({ identity }: { identity: Identity }): JSX.Element | null
   const toggle = useAction(async () =>
     set(ref, isShown ? undefined : (await post<RevealedId>('/v1/people/reveal', { ref })).id),
   );
-  if (!identity.masked || !may('reveal')) return null;
+  const [, phone] = /^phone:(\+?\d+)$/.exec(ids[ref] ?? identity.id) ?? [];
+  const call = phone && <a class="button little" href={`tel:${phone}`}>{t.call}</a>;
+  if (!identity.masked || !may('reveal')) return call || null;
   const label = isShown ? t.mask : t.reveal(labelOf(identity.id));
   return (
     <>
@@ -114,6 +117,7 @@ export function Reveal({ identity }: { identity: Identity }): JSX.Element | null
         busy={toggle.isBusy}
         onClick={toggle.run}
       />
+      {call}
       {toggle.error && <Failure error={toggle.error} />}
     </>
   );

@@ -40,14 +40,14 @@ export function Some<T>(props: {
   );
 }
 
-export function Badges({ names, tone }: { names: string[]; tone?: Tone }): JSX.Element {
+export function Badges({ of, names, tone }: { of: 'tag' | 'segment'; names: string[]; tone?: Tone }): JSX.Element {
   return (
     <div class="person-badges">
       <Some items={names} first={16}>
         {(shown) =>
           shown.map((name) => (
             <Badge key={name} tone={tone}>
-              {name}
+              {valueName(of, name)}
             </Badge>
           ))
         }
@@ -70,16 +70,3 @@ export const Level = ({ person }: { person: Parts }): JSX.Element | null =>
 
 export const Friend = ({ person }: { person: Parts }): JSX.Element | null =>
   person.tags?.includes('wecom_friend') ? <Badge tone="good">{t.friend}</Badge> : null;
-
-export function Check(props: { checked: boolean; onChange: (is: boolean) => void; children: string }): JSX.Element {
-  return (
-    <label class="person-check">
-      <input
-        type="checkbox"
-        checked={props.checked}
-        onChange={(event) => props.onChange(event.currentTarget.checked)}
-      />
-      {props.children}
-    </label>
-  );
-}

@@ -10,10 +10,14 @@ const t = texts({
   unnamed: ['Member without a name', '未留姓名的会员'],
   yes: ['Yes', '是'],
   no: ['No', '否'],
+  by: [(name: string) => `by ${name}`, (name: string) => `操作人 ${name}`],
+  ticket: [(ticket: string) => ` · ticket ${ticket}`, (ticket: string) => ` · 工单 ${ticket}`],
   comma: [', ', '、'],
 });
 
 export const operatorName = (operator: string): string => operator.replace(/^account:/, '');
+export const byText = (operator: string, ticket?: string): string =>
+  t.by(operatorName(operator)) + (ticket ? t.ticket(ticket) : '');
 export const listed = (items: string[]): string => items.join(t.comma);
 export const signed = (n: number): string => `${n > 0 ? '+' : ''}${format.number(n)}`;
 

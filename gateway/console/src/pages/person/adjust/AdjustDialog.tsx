@@ -22,7 +22,7 @@ interface Adjusting {
   onAdjusted: () => void;
 }
 
-/** Of a card that offers an adjustment. */
+/** Of a part of the person's page. */
 export interface CardProps extends Adjusting {
   person: Profile;
   schema?: Schema;
@@ -89,7 +89,7 @@ interface OpenerProps {
   children: (onClose: () => void) => JSX.Element;
 }
 
-/** A card's button, and its dialog. */
+/** A button, and its dialog. */
 export function Opener({ text, icon, children }: OpenerProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   return (

@@ -4,9 +4,8 @@ import { useState } from 'preact/hooks';
 import type { Schema } from '../../../core/schema';
 import { texts } from '../../../core/texts';
 import { fieldName, valueName } from '../../../core/words';
-import { Choice } from '../../../ui/fields';
+import { Check, Choice } from '../../../ui/fields';
 import type { Values } from '../answers';
-import { Check } from '../parts';
 import { valueText } from '../words';
 import { AdjustDialog, type AdjustProps } from './AdjustDialog';
 import type { Trait } from './rights';
@@ -36,6 +35,7 @@ export function TraitDialog(props: AdjustProps & { schema?: Schema; traits: Trai
   const levels = name === schema?.level_rules?.given ? schema.levels : undefined;
   const trait = traits.find((other) => other.name === name);
   const lastDay = end && until ? { [end.name]: until } : {};
+  const clear = (is: boolean): void => setDraft({ name, value: is ? null : undefined });
   return (
     <AdjustDialog
       {...props}
@@ -64,11 +64,7 @@ export function TraitDialog(props: AdjustProps & { schema?: Schema; traits: Trai
       {trait && !levels && value !== null && (
         <TraitInput key={name} label={t.value} trait={trait} onChange={(next) => setDraft({ name, value: next })} />
       )}
-      {values?.[name] !== undefined && (
-        <Check checked={value === null} onChange={(is) => setDraft({ name, value: is ? null : undefined })}>
-          {t.remove}
-        </Check>
-      )}
+      {values?.[name] !== undefined && <Check label={t.remove} checked={value === null} onChange={clear} />}
     </AdjustDialog>
   );
 }

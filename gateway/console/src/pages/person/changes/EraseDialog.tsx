@@ -2,8 +2,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { texts } from '../../../core/texts';
+import { Check } from '../../../ui/fields';
 import type { Preview } from '../answers';
-import { Check } from '../parts';
 import { ChangeDialog, type DialogProps, usePlan } from './ChangeDialog';
 import { SideCard } from './SideCard';
 
@@ -28,12 +28,8 @@ export function EraseDialog(props: DialogProps & { oneId: string }): JSX.Element
     <>
       {leaves && <SideCard title={t.erased} tone="bad" side={leaves} schema={props.schema} />}
       <div class="stack tight">
-        <Check checked={forever} onChange={setForever}>
-          {t.forever}
-        </Check>
-        <Check checked={isSure} onChange={setSure}>
-          {t.sure}
-        </Check>
+        <Check label={t.forever} checked={forever} onChange={setForever} />
+        <Check label={t.sure} checked={isSure} onChange={setSure} />
       </div>
     </>
   );

@@ -4,11 +4,11 @@ import { useState } from 'preact/hooks';
 import { useLoad } from '../../../core/load';
 import { may } from '../../../core/session';
 import { texts } from '../../../core/texts';
+import { Check } from '../../../ui/fields';
 import { Loaded, Notice } from '../../../ui/states';
 import type { Graph, Identity, Match, Preview } from '../answers';
 import { Links } from '../identities/Evidence';
 import { labelOf, namespaceOf, useShown } from '../identity';
-import { Check } from '../parts';
 import { readGraph } from '../reads';
 import { Search } from '../Search';
 import { ChangeDialog, type DialogProps, usePlan } from './ChangeDialog';
@@ -67,11 +67,7 @@ export function FreeDialog(props: DialogProps & { graph: Graph; identity: Identi
   return (
     <ChangeDialog {...props} plan={plan} title={t.title(labelOf(shown(identity)))} confirm={t.confirm} show={show}>
       <p class="muted">{t.hint}</p>
-      {may('link') && (
-        <Check checked={isGiven} onChange={setGiven}>
-          {t.give}
-        </Check>
-      )}
+      {may('link') && <Check label={t.give} checked={isGiven} onChange={setGiven} />}
       {isGiven && <Search label={t.find} takesFocus onPick={setOwner} />}
       {isSelf && <Notice tone="plain">{t.self}</Notice>}
       <Loaded load={to}>{(ref) => ref === null && <Notice tone="plain">{t.nameless}</Notice>}</Loaded>

@@ -3,10 +3,10 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { may } from '../../../core/session';
 import { texts } from '../../../core/texts';
+import { Check } from '../../../ui/fields';
 import { Notice } from '../../../ui/states';
 import type { Preview } from '../answers';
 import { Separations } from '../identities/Evidence';
-import { Check } from '../parts';
 import { Search } from '../Search';
 import { ChangeDialog, type DialogProps, usePlan } from './ChangeDialog';
 import { SideCard } from './SideCard';
@@ -37,11 +37,7 @@ export function LinkDialog(props: DialogProps & { oneId: string }): JSX.Element 
     if (same_person) return <Notice tone="plain">{t.same}</Notice>;
     return (
       <>
-        {isForceable && may('erase') && (
-          <Check checked={force} onChange={setForce}>
-            {t.force}
-          </Check>
-        )}
+        {isForceable && may('erase') && <Check label={t.force} checked={force} onChange={setForce} />}
         {isForceable && !may('erase') && <p class="muted">{t.adminMay}</p>}
         <div class="person-pair">
           {first && <SideCard title={t.first} tone="accent" side={first} schema={props.schema} />}

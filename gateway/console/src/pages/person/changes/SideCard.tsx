@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import * as format from '../../../core/format';
 import type { Schema } from '../../../core/schema';
 import { texts } from '../../../core/texts';
-import { fieldName, valueName } from '../../../core/words';
+import { fieldName } from '../../../core/words';
 import { Facts } from '../../../ui/data';
 import type { Tone } from '../../../ui/states';
 import type { Side } from '../answers';
@@ -37,9 +37,9 @@ function factsOf(side: Side, currency?: string): [string, ComponentChildren][] {
     facts.push([fieldName(name), format.number(balance)]);
   for (const [move, tone] of MOVES) {
     const names = Object.entries(side.segments ?? {}).flatMap(([name, its]) => (its === move ? [name] : []));
-    if (names.length > 0) facts.push([t[move], <Badges names={names} tone={tone} />]);
+    if (names.length > 0) facts.push([t[move], <Badges of="segment" names={names} tone={tone} />]);
   }
-  if (side.tags?.length) facts.push([t.tags, <Badges names={side.tags.map((tag) => valueName('tag', tag))} />]);
+  if (side.tags?.length) facts.push([t.tags, <Badges of="tag" names={side.tags} />]);
   for (const [name, value] of Object.entries(side.traits ?? {})) {
     if (value !== nameOf(side)) facts.push([fieldName(name), valueText(value, name)]);
   }

@@ -9,9 +9,11 @@ const t = texts({
   choose: ['Choose a reason', '请选择原因'],
   audited: ['The audit log keeps it, with your account.', '原因和您的账号将记入审计日志。'],
   ticket: ['Ticket (optional)', '工单号（选填）'],
-  ticketHint: [
-    'Such as CS-20417: a letter first, and at most 10 digits.',
-    '例如 CS-20417：以字母开头，数字不超过 10 位。',
+  ticketHint: ['Such as 20417 or CS-20417.', '例如 20417 或 CS-20417。'],
+  recorded: [(ticket: string) => `It is recorded as ${ticket}.`, (ticket: string) => `将记录为 ${ticket}。`],
+  badTicket: [
+    'A phone number must not enter the audit log. Type letters and digits, or only the last 6 digits of a long ticket.',
+    '电话号码不能记入审计日志。请只填字母和数字；工单号较长时，填后 6 位即可。',
   ],
 });
 
@@ -33,6 +35,9 @@ export type Reason = keyof typeof reasons;
 
 const isTicket = (text: string): boolean => /^[A-Za-z][\w-]{0,23}$/.test(text) && text.replace(/\D/g, '').length <= 10;
 
+/** The API refuses bare digits, which may be a phone. These are too few for a mobile, or begin with a date. */
+const PLAIN_NUMBER = /^(\d{1,9}|20[23]\d[01]\d[0-3]\d{1,9})$/;
+
 interface Asked {
   fields?: JSX.Element;
   values?: { reason: string; ticket?: string };
@@ -43,8 +48,10 @@ interface Asked {
 export function useReason(offered: Reason[]): Asked {
   const [reason, setReason] = useState('');
   const [typed, setTyped] = useState('');
-  const ticket = typed.trim() || undefined;
+  const text = typed.normalize('NFKC').trim().replace(/^#/, '');
+  const ticket = PLAIN_NUMBER.test(text) ? `T-${text.slice(-10)}` : text || undefined;
   const isBadTicket = ticket !== undefined && !isTicket(ticket);
+  const hint = ticket && ticket !== text ? t.recorded(ticket) : t.ticketHint;
   if (offered.length === 0) return { isReady: true };
   const fields = (
     <div class="person-pair">
@@ -60,7 +67,7 @@ export function useReason(offered: Reason[]): Asked {
           ))}
         </select>
       </Field>
-      <Field label={t.ticket} hint={t.ticketHint}>
+      <Field label={t.ticket} hint={isBadTicket ? t.badTicket : hint}>
         <input
           class="person-ticket"
           autocomplete="off"

@@ -54,6 +54,9 @@ function Node({ box: { namespace, members }, at, isChosen, isFaint, onChoose }: 
   const id = members.length === 1 && members[0] ? shown(members[0]) : undefined;
   const value = id === undefined ? t.several(format.number(members.length)) : valueOf(id);
   const label = id === undefined ? `${namespaceName(namespace)} ${value}` : labelOf(id);
+  const [kind, short] = [shortened(namespaceName(namespace), 19), shortened(value, 17)];
+  // Speech control finds a button by the words that it shows.
+  const seen = `${kind} ${short}`.trim();
   const { Icon, color } = lookOf(namespace);
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== 'Enter' && event.key !== ' ') return;
@@ -66,7 +69,7 @@ function Node({ box: { namespace, members }, at, isChosen, isFaint, onChoose }: 
       transform={`translate(${at.x - BOX.width / 2} ${at.y - BOX.height / 2})`}
       role="button"
       tabindex={0}
-      aria-label={label}
+      aria-label={seen === label ? label : `${seen} (${label})`}
       aria-pressed={isChosen}
       onClick={onChoose}
       onKeyDown={onKeyDown}
@@ -76,10 +79,10 @@ function Node({ box: { namespace, members }, at, isChosen, isFaint, onChoose }: 
       <rect {...BOX} rx={9} />
       <Icon x={10} y={14} size={16} style={{ color }} />
       <text x={34} y={18} class="kind">
-        {shortened(namespaceName(namespace), 19)}
+        {`${kind} `}
       </text>
       <text x={34} y={34}>
-        {shortened(value, 17) || '••••'}
+        {short || '••••'}
       </text>
     </g>
   );

@@ -1,0 +1,59 @@
+/** The buttons for a desk's and a guide's daily work. */
+import { BellOff, Diff, Gift, Pencil, PenLine, Tag } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { isCoupon } from '../../../core/schema';
+import { isGuide, session } from '../../../core/session';
+import { texts } from '../../../core/texts';
+import { Button } from '../../../ui/controls';
+import { NoteDialog } from '../Notes';
+import { isNote, NOTE } from '../Timeline';
+import type { CardProps } from './AdjustDialog';
+import { CouponDialog } from './CouponDialog';
+import { OptOutDialog } from './OptOutDialog';
+import { PointsDialog } from './PointsDialog';
+import { mayAdjust, settableTraits } from './rights';
+import { TagsDialog } from './TagsDialog';
+import { TraitDialog } from './TraitDialog';
+
+const t = texts({
+  points: ['Adjust points', '调整积分'],
+  coupon: ['Give a coupon', '送优惠券'],
+  trait: ['Correct', '修改资料'],
+  note: ['Write a note', '写备注'],
+  tags: ['Edit tags', '编辑标签'],
+  optOut: ['Record an opt-out', '登记退订'],
+});
+
+const ICONS = { points: Diff, coupon: Gift, trait: Pencil, note: PenLine, tags: Tag, optOut: BellOff };
+
+export function Actions({ person, schema, ...rest }: CardProps): JSX.Element {
+  const [open, setOpen] = useState<keyof typeof t>();
+  const props = { ...rest, schema, onClose: () => setOpen(undefined) };
+  const counters = (schema?.traits ?? []).flatMap(({ name, type }) =>
+    type === 'counter' && mayAdjust('trait', name) ? name : [],
+  );
+  const coupons = counters.filter((name) => isCoupon(schema, name) && session.value?.daily?.[name] !== undefined);
+  const traits = settableTraits(schema).filter(({ name }) => mayAdjust('trait', name));
+  const consents = schema?.consents?.filter((name) => mayAdjust('consent', name)) ?? [];
+  const hasPoints = counters.length > (isGuide() ? coupons.length : 0);
+  const dialogs = {
+    points: hasPoints && <PointsDialog {...props} counters={counters} balances={person.counters} />,
+    coupon: coupons.length > 0 && <CouponDialog {...props} names={coupons} />,
+    trait: traits.length > 0 && <TraitDialog {...props} traits={traits} values={person.traits} />,
+    note: schema?.events.some(isNote) && mayAdjust('event', NOTE) && <NoteDialog {...props} />,
+    tags: mayAdjust('tag') && <TagsDialog {...props} tags={person.tags ?? []} />,
+    optOut: consents.length > 0 && <OptOutDialog {...props} consents={consents} />,
+  };
+  const offered = (Object.keys(dialogs) as (keyof typeof t)[]).filter((name) => dialogs[name]);
+  return (
+    <>
+      {offered.map((name) => (
+        <Button key={name} icon={ICONS[name]} onClick={() => setOpen(name)}>
+          {t[name]}
+        </Button>
+      ))}
+      {open && dialogs[open]}
+    </>
+  );
+}

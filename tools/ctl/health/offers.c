@@ -1,0 +1,60 @@
+#include "offers.h"
+
+#include "admin/schema.h"
+
+#include <cluster/member.h>
+#include <formats/names.h>
+#include <oneid/report.h>
+
+static bool is_part(const struct schema *schema, const char *name)
+{
+    static const struct names PARTS = {.names = {"one_id", "identities", "current", "traits",
+                                                 "tags", "counters", "channels", "metrics", "level",
+                                                 "consents", "segments", "statement", "coupons"},
+                                       .n = 13};
+    const char *dot = strrchr(name, '.');
+    const struct schema_event *e =
+        dot ? schema_event_by_name(schema, bytes_of(name, (size_t)(dot - name))) : NULL;
+    return names_has(&PARTS, name) || strstr(name, "()") ||
+           schema_trait_by_name(schema, bytes_of_str(name)) ||
+           schema_namespace_by_name(schema, bytes_of_str(name)) ||
+           (e && schema_any_field_by_name(e, bytes_of_str(dot + 1)));
+}
+
+/* A report on nobody makes the router resolve the names. False: it did not answer. */
+static bool try_field(struct session *s, const char *source, const char *name)
+{
+    char measure[MEMBER_FIELD_MAX + sizeof "count((last()))"], event[MEMBER_FIELD_MAX + 1];
+    const bool is_history = sscanf(name, "history ( %1024[^,)]", event) == 1;
+    const bool is_of_event = is_history || (strchr(name, '.') && !strpbrk(name, "( "));
+    (void)snprintf(measure, sizeof measure, "count((%s(%s)))", is_of_event ? "last" : "",
+                   is_history ? event : name);
+    const struct oneid_report_query query = {.size = sizeof query, .measures = measure};
+    struct oneid_result *r = oneid_wait(oneid_report(s->client, "false", &query, 0));
+    const bool is_answered =
+        !oneid_is_retryable(oneid_result_code(r)) && !oneid_result_is_partial(r);
+    const char *why = strstr(oneid_result_text(r), "unknown ");
+    if (is_answered && why)
+        complain("note: source %s: show: members do not get '%s': %s", source, name, why);
+    oneid_result_free(r);
+    return is_answered;
+}
+
+void offers_check(struct session *s)
+{
+    struct cluster_config *c = s->config;
+    struct schema_version *v = NULL;
+    struct arena arena = {0};
+    struct error err;
+    bool goes_on = c && cluster_config_read_sources(c, &err) == ERR_OK;
+    for (size_t i = 0; goes_on && i < c->n_sources; i++) {
+        const char *list = c->sources[i].member ? c->sources[i].member->show : NULL, *name;
+        if (list && !v)
+            goes_on = session_may_read_all(s) && schema_fetch(s, &v) == EXIT_OK;
+        while (goes_on && list && (name = names_next(&list, &arena)))
+            goes_on =
+                is_part(schema_version_schema(v), name) || try_field(s, c->sources[i].name, name);
+    }
+    arena_close(&arena);
+    schema_version_drop(v);
+}
