@@ -30,6 +30,7 @@ class ClusterPageTest(browser.ConsoleTest):
         b.find("code", "oneidctl node remove 3")
         b.find("[role=img]", "Node 3: Away")
         self.assertNotIn("All is well", b.text())
+        b.check_access()
 
         c.start_node(3)
         b.see("All is well", "3 of 3 up")

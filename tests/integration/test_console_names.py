@@ -14,7 +14,7 @@ TRAITS = """traits:
   - {name: gender, type: enum, merge: latest}
 """
 LABELS = {"guide.g1": "王芳", "guide.g2": "李娜", "guide.g3": "李娜", "guide.g4": "新人", "store.s1": "徐汇店",
-          "store.s2": "万达店", "store.s3": "万达店"}
+          "store.s2": "万达店", "store.s3": "万达店", "store.s4": "老店"}
 
 
 class NamesTest(FileTest):
@@ -32,10 +32,22 @@ class NamesTest(FileTest):
         self.api("labels", {"labels": {key: {"zh": name} for key, name in LABELS.items()}})
         c.events([{"ids": {"phone": f"1390017000{i}"}, "traits": {"name": f"顾客{i}", "guide": guide, "gender": "female"},
                    "event": {"name": "order", "amount": 9.5}} for i, guide in enumerate(["g1", "g1", "g2"])])
+        self.staff()
         b = self.browser("admin", language="zh")
         self.scope(b)
         self.settings(b)
-        self.export(b)
+        self.condition(b)
+        self.import_again(b, self.export(b))
+
+    def staff(self):
+        self.cluster.events([{"ids": {"member": "m1"}, "traits": {"store": "老店"}}])
+        path = self.write("staff.csv", "工号,门店\na,徐汇店\nb,万达店\nc,s2\nd,老店\n".encode())
+        done = self.cluster.ctl("directory", "import", path, "--scope", "store in ({门店})", "--assign", "store={门店}")
+        self.assertIn('store = "万达店" may mean several values', done.stderr)
+        self.cluster.wait(lambda: self.api("accounts")["total"] == 5, "the gateway has the accounts")
+        for name, store in zip("abcd", ("s1", "万达店", "s2", "老店")):
+            stored = self.api(f"accounts/{name}")
+            self.assertEqual((stored["scope"], stored["assign"]), (f'store in ("{store}")', {"store": store}))
 
     def scope(self, b):
         b.open("settings")
@@ -62,6 +74,8 @@ class NamesTest(FileTest):
         b.click("关闭")
         stored = self.api("accounts/wang")
         self.assertEqual((stored["scope"], stored["assign"]), ("guide in (g1, g4)", {"guide": "g1", "store": "s1"}))
+        b.fill("搜索名称、角色或范围", "王芳")
+        b.see("共 1 个", "新人")
         b.check_access()
 
     def settings(self, b):
@@ -80,9 +94,10 @@ class NamesTest(FileTest):
         b.click("数据模型")
         b.click("编辑全文")
         b.find("textarea").send_keys("x: {a: [}")
-        b.see("请检查此处及之前的缩进")
+        b.see("行第 8 列", "请检查此处及之前的缩进")
         b.check_access()
         b.click("取消")
+        self.assertEqual(self.api("check")["cluster"], [])
 
     def export(self, b):
         self.cluster.ctl("segment", "define", "all", "gender = female")
@@ -100,7 +115,25 @@ class NamesTest(FileTest):
         b.click("包含查询记录")
         b.see("身份标识 手机号", "人数 3")
         b.check_access()
-        self.assertNotRegex(b.text(), r'[{\[]"')
+        self.assertNotRegex(b.text(), r'[{\[]"|female|ever')
+        return data
+
+    def import_again(self, b, data):
+        c = self.cluster
+        c.events([{"ids": {"phone": "13900170000"}, "traits": {"guide": "g3", "gender": "male"}}])
+        b.open("data")
+        self.give(b, "名单.csv", data)
+        b.click("开始导入")
+        c.wait(lambda: c.count("guide = g1 and gender = female") == 2, "the file's values are back")
+        self.assertEqual((c.count("true"), c.count("guide = g2"), c.count("count(order, ever) = 1")), (4, 1, 3))
+
+    def condition(self, b):
+        b.open("reports", "report")
+        b.choose("统计人群", "自定义条件…")
+        b.fill("条件", "guide = 李娜\t")
+        b.see("有重名")
+        editor = b.fill("条件", "guide = 王芳\t")
+        b.wait(lambda: editor.get_property("value") == "guide = g1", "the name becomes its code")
 
 
 if __name__ == "__main__":

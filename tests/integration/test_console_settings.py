@@ -70,7 +70,7 @@ class SettingsPagesTest(ConsoleTest):
         b.resize(PHONE)
         for tab in TABS:
             b.open("settings", tab)
-            b.settle()
+            b.check_access()
             self.assertLessEqual(b.script("return document.documentElement.scrollWidth"), PHONE[0], tab)
         b.resize(WIDE)
         self.own_password(b, password)
@@ -105,6 +105,7 @@ class SettingsPagesTest(ConsoleTest):
         b.fill("金额", "99.5")
         b.click("发送测试事件")
         b.see("事件已接收")
+        b.check_access()
         self.finish("关闭")
         self.assertNotIn(key, b.driver.page_source)
         sent = 'skin = dry and channel(till) and sum(order.amount where coupon = "新客券", 7d) = 99.5'
@@ -171,6 +172,7 @@ class SettingsPagesTest(ConsoleTest):
         b.choose("起点", "先推送现有全部会员")
         self.submit()
         b.see("不允许向该地址推送")
+        b.check_access()
         b.fill("推送地址", f"{self.host}/hooks/crm")
         self.submit()
         self.assertRegex(self.secret(), "^whsec_")

@@ -1,5 +1,6 @@
 """GET /v1/status and GET /v1/check, while the cluster is well and while parts of it are down."""
 import concurrent.futures
+import pathlib
 import re
 import select
 import signal
@@ -9,7 +10,7 @@ import unittest
 import urllib.request
 
 from described import Described
-from harness import Cluster
+from harness import Cluster, free_ports
 
 SOURCES = {"operator": ("key-of-the-operator", "status, read, write"), "reader": ("key-of-the-reader", "read"),
            "narrow": ("key-of-the-narrow", "status, read", None, "fields: [city]")}
@@ -43,6 +44,16 @@ class ClusterRoutesTest(unittest.TestCase):
     def looks(self):
         with urllib.request.urlopen(f"http://127.0.0.1:{self.cluster.metrics_ports['router-2']}/metrics") as page:
             return int(re.search(r'requests_total\{type="status",outcome="ok"\} (\d+)', page.read().decode())[1])
+
+    def test_a_node_is_shown_at_its_new_port(self):
+        c, port = self.cluster, free_ports(1)[0]
+        c.terminate(*c.processes)
+        file = pathlib.Path(c.file)
+        file.write_text(file.read_text("utf-8").replace(f':{c.node_ports[0]}"', f':{port}"'), "utf-8")
+        c.node_ports[0] = port
+        c.start()
+        status = self.until("/v1/status", lambda s: s["ok"], "the cluster serves")
+        self.assertEqual(status["nodes"][0]["endpoint"], f"tcp://127.0.0.1:{port}")
 
     def test_a_cluster_that_is_well(self):
         c, api = self.cluster, self.api

@@ -37,9 +37,13 @@ class PageTest(FolderTest):
         b.sign_in("admin")
         b.click("会员体系")
         self.set_up_points()
+        b.check_access()
         self.set_up_levels()
+        b.check_access()
         self.set_up_rules()
+        b.check_access()
         self.set_up_a_coupon()
+        b.check_access()
         b.click("预览变更…")
         b.see("已有的订单不会计入年消费额", "至尊卡 ≥ 10000")
         self.save()
@@ -51,6 +55,7 @@ class PageTest(FolderTest):
         self.assertEqual(b.faults(), [])
 
     def save(self):
+        self.b.check_access()
         self.b.click("保存")
         self.b.wait(lambda: not self.b.peek("h2", "变更预览"), "the programme is saved")
 

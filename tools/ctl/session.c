@@ -78,6 +78,15 @@ struct oneid_result *session_wait(struct oneid_call *call)
     return oneid_wait(interrupt_cover(call));
 }
 
+int64_t session_count(struct oneid_client *c, const char *expr)
+{
+    struct oneid_result *answer = session_wait(oneid_count(c, expr, 0));
+    const struct oneid_totals *totals = oneid_result_totals(answer);
+    int64_t n = totals && !oneid_result_is_partial(answer) ? (int64_t)totals->count : -1;
+    oneid_result_free(answer);
+    return n;
+}
+
 struct cluster_config *session_config(const struct options *o)
 {
     struct cluster_config *config = NULL;

@@ -31,6 +31,8 @@ bool session_may_be_admin(const struct session *s);
 bool session_may_read_all(const struct session *s);
 /* As oneid_wait, but a Ctrl-C that came before the call cancels it too. */
 struct oneid_result *session_wait(struct oneid_call *call);
+/* The members who match. -1: the cluster cannot tell. */
+int64_t session_count(struct oneid_client *c, const char *expr);
 
 /* Reads the cluster file. Reports the problem and returns NULL on failure. */
 struct cluster_config *session_config(const struct options *o);

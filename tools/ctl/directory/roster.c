@@ -7,6 +7,7 @@
 #include <cluster/terms.h>
 #include <formats/csv.h>
 #include <formats/csv_code.h>
+#include <formats/labels.h>
 #include <proto/directory.h>
 
 #include <strings.h>
@@ -18,6 +19,10 @@ static const char *const ACCOUNT_HEADS[] = {"name",     "account",  "guide",    
 static const char *const STORE_HEADS[] = {"store",    "门店",     "门店编号",
                                           "门店编码", "所属门店", NULL};
 
+struct label {
+    struct bytes key, name;
+};
+
 struct roster {
     struct directory_access *d;
     struct options o; /* its `scope` and `assign` are templates */
@@ -27,7 +32,8 @@ struct roster {
     struct csv *csv;
     struct csv_row head;
     size_t account_column;
-    bool *is_used; /* by column */
+    struct buf labels; /* of struct label */
+    bool *is_used;     /* by column */
     char usual_scope[TEMPLATE_SIZE], usual_assign[TEMPLATE_SIZE];
     struct buf scope, assign; /* of the current row */
     struct arena scratch;     /* likewise */
@@ -65,13 +71,51 @@ static size_t find_columns(struct roster *r, const char *const *heads, size_t *c
     return n;
 }
 
+/* A label_cb. */
+static void keep_label(void *ctx, struct bytes key, struct bytes name, bool is_own)
+{
+    struct roster *r = ctx;
+    struct label l = {arena_copy(&r->d->arena, key), arena_copy(&r->d->arena, name)};
+    if (is_own)
+        buf_put(&r->labels, &l, sizeof l);
+}
+
+/* A display name stands for its value, unless it is a value itself. */
+static struct bytes code_of(struct roster *r, const char *trait, struct bytes cell)
+{
+    const struct label *all = (const void *)r->labels.data;
+    struct bytes code = {0};
+    bool is_shared = false;
+    for (size_t i = 0, n = strlen(trait); i < r->labels.len / sizeof *all; i++) {
+        struct bytes key = all[i].key;
+        if (key.len <= n || key.data[n] != '.' || memcmp(key.data, trait, n) != 0)
+            continue;
+        struct bytes value = bytes_of(key.data + n + 1, key.len - n - 1);
+        if (bytes_equal(value, cell))
+            return cell;
+        if (bytes_equal(all[i].name, cell)) {
+            is_shared |= code.len > 0 && !bytes_equal(code, value);
+            code = value;
+        }
+    }
+    char term[TEMPLATE_SIZE];
+    (void)snprintf(term, sizeof term, "%s = \"%.*s\"", trait, (int)cell.len, cell.data);
+    int64_t holders = code.len > 0 ? session_count(r->d->session.client, term) : 1;
+    if (holders == 0 && !is_shared)
+        return code;
+    if (holders <= 0)
+        complain("note: %s may mean several values, so it stays as it is; write the code", term);
+    return cell;
+}
+
 /* A cell is one value. It can add neither a term to a scope nor a trait to `assign`. */
-static enum error_code put_cell(struct roster *r, struct bytes cell, bool quotes, struct buf *out,
-                                struct error *err)
+static enum error_code put_cell(struct roster *r, const char *trait, struct bytes cell, bool quotes,
+                                struct buf *out, struct error *err)
 {
     const char *mistake = csv_code_read(cell, &r->scratch, &cell);
     if (mistake)
         return error_set(err, ERR_INVALID, "%s", mistake);
+    cell = code_of(r, trait, cell);
     for (size_t i = 0; i < cell.len; i++) {
         if (cell.data[i] < ' ' || strchr(",\"\\", cell.data[i]))
             return error_set(err, ERR_INVALID,
@@ -88,11 +132,16 @@ static enum error_code expand(struct roster *r, const struct csv_row *row, const
                               struct buf *out, struct error *err)
 {
     bool is_quoted = false;
+    const char *trait = ""; /* the last that the text has named */
     buf_reset(out);
     for (const char *at = *text; at && *at; at++) {
         char head[128];
         size_t len = strcspn(at, "}"), column = 0;
         if (*at != '{') {
+            const struct schema_trait *named = schema_trait_by_name(
+                schema_version_schema(r->d->schema), bytes_of(at, strcspn(at, " =!")));
+            if (named && !is_quoted && (at == *text || strchr(" ,(", at[-1])))
+                trait = named->name;
             is_quoted ^= *at == '"';
             buf_put_u8(out, (uint8_t)*at);
             continue;
@@ -100,7 +149,7 @@ static enum error_code expand(struct roster *r, const struct csv_row *row, const
         (void)snprintf(head, sizeof head, "%.*s", (int)len - 1, at + 1);
         if (!at[len] || find_columns(r, (const char *[]){head, NULL}, &column) != 1)
             return error_set(err, ERR_USAGE, "{%s}: expected the head of exactly one column", head);
-        if (put_cell(r, row->cells[column], out == &r->scope && !is_quoted, out, err))
+        if (put_cell(r, trait, row->cells[column], out == &r->scope && !is_quoted, out, err))
             return error_wrap(err, "column %s", head);
         at += len;
     }
@@ -268,6 +317,9 @@ enum error_code roster_read(struct directory_access *d, const struct options *o,
     if (r.role == ACCOUNT_ROLES)
         return error_set(err, ERR_USAGE,
                          "--role: expected guide, agent, desk, analyst, marketer or admin");
+    const struct oneid_directory_entry *e = directory_access_find(d, ONEID_ENTRY_LABELS, "labels");
+    if (e)
+        labels_each(bytes_of(e->value.data, e->value.len), "", keep_label, &r);
     enum error_code rc = read_head(&r, err);
     if (rc == ERR_OK)
         rc = read_rows(&r, cb, ctx, err);
@@ -277,6 +329,7 @@ enum error_code roster_read(struct directory_access *d, const struct options *o,
         (void)error_wrap(err, "%s", o->args[1]);
     csv_close(r.csv);
     input_close(&r.input);
+    buf_free(&r.labels);
     buf_free(&r.scope);
     buf_free(&r.assign);
     arena_close(&r.scratch);

@@ -93,11 +93,7 @@ static int64_t count_due_of(struct oneid_client *c, const struct oneid_automatio
 {
     char expr[256];
     (void)snprintf(expr, sizeof expr, "%s >= 0", a->field);
-    struct oneid_result *answer = session_wait(oneid_count(c, expr, 0));
-    const struct oneid_totals *totals = oneid_result_totals(answer);
-    int64_t n = totals && !oneid_result_is_partial(answer) ? (int64_t)totals->count : -1;
-    oneid_result_free(answer);
-    return n;
+    return session_count(c, expr);
 }
 
 static int64_t count_due(struct oneid_client *c)

@@ -27,25 +27,17 @@ static void write_term(const struct spelling *s, enum letters letters, struct bu
     }
 }
 
-/* -1: not known. */
-static int64_t count(struct oneid_client *client, const struct buf *term)
-{
-    struct oneid_result *r = session_wait(oneid_count(client, (const char *)term->data, 0));
-    bool is_whole = oneid_result_code(r) == ONEID_OK && !oneid_result_is_partial(r);
-    int64_t n = is_whole ? (int64_t)result_totals(r).count : -1;
-    oneid_result_free(r);
-    return n;
-}
-
 static void tell(struct oneid_client *client, const struct spelling *s, struct buf *term)
 {
     static const char *const NAMES[] = {
         [LOWER] = "in lower case", [UPPER] = "in upper case", [CAPITAL] = "with a capital first"};
     for (enum letters letters = LOWER; letters < N_LETTERS; letters++) {
         write_term(s, letters, term);
-        int64_t n = memcmp(term->data, s->term.data, s->term.len) != 0 ? count(client, term) : 0;
+        int64_t n = memcmp(term->data, s->term.data, s->term.len) != 0
+                        ? session_count(client, (const char *)term->data)
+                        : 0;
         write_term(s, AS_WRITTEN, term);
-        if (n < 0 || (n > 0 && count(client, term) != 0))
+        if (n < 0 || (n > 0 && session_count(client, (const char *)term->data) != 0))
             return;
         if (n > 0)
             complain("note: column %u: nobody has this text, but %" PRId64 " have it %s", s->column,
@@ -75,7 +67,7 @@ static void tell_slip(struct oneid_client *client, const struct spelling *s, str
 {
     struct character_hint hint;
     write_term(s, AS_WRITTEN, term);
-    if (find_slip(s->value, &hint) && count(client, term) == 0)
+    if (find_slip(s->value, &hint) && session_count(client, (const char *)term->data) == 0)
         complain("note: column %u: nobody has this text: %s", s->column, hint.text);
 }
 
@@ -88,7 +80,7 @@ static bool is_trait(struct oneid_client *client, struct bytes left, struct byte
     buf_put(term, " = (", 4);
     buf_put(term, word.data, word.len);
     buf_put(term, ")", sizeof ")");
-    return count(client, term) >= 0;
+    return session_count(client, (const char *)term->data) >= 0;
 }
 
 /* A bare word after `=` is a text, also if it is null or the name of a trait. */
@@ -102,7 +94,7 @@ static void tell_word(struct oneid_client *client, const struct spelling *s, str
     if (!is_null && !is_trait(client, left, word, term))
         return;
     write_term(s, AS_WRITTEN, term);
-    if (count(client, term) != 0)
+    if (session_count(client, (const char *)term->data) != 0)
         return;
     if (is_null)
         complain("note: column %u: null is a text here; for no value, write not exists(%.*s)",

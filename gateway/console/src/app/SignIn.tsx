@@ -4,7 +4,8 @@ import { ApiError, post } from '../core/api';
 import { useAction, useLoad } from '../core/load';
 import { restart, type Session, session } from '../core/session';
 import { texts } from '../core/texts';
-import { Button, Field } from '../ui/controls';
+import { Button } from '../ui/controls';
+import { Entry } from '../ui/fields';
 import { Failure, Loading, Notice } from '../ui/states';
 import { Brand, Switches } from './parts';
 import { tellTabs } from './tabs';
@@ -58,25 +59,10 @@ export function SignIn({ previous }: { previous?: string }): JSX.Element {
         {wecomError && <Notice tone="bad">{wecomError === 'no_account' ? t.noAccount : t.wecomFailed}</Notice>}
         {wecom.error && <Failure error={wecom.error} onRetry={wecom.reload} />}
         {wecom.data === 'offered' && <Button onClick={signInByWecom}>{t.wecom}</Button>}
-        <Field label={t.account}>
-          <input
-            required
-            autofocus={!isInWecom}
-            autocomplete="username"
-            autocapitalize="none"
-            value={name}
-            onInput={(event) => setName(event.currentTarget.value)}
-          />
-        </Field>
-        <Field label={t.password}>
-          <input
-            required
-            type="password"
-            autocomplete="current-password"
-            value={password}
-            onInput={(event) => setPassword(event.currentTarget.value)}
-          />
-        </Field>
+        <Entry required autofocus={!isInWecom} autocomplete="username" label={t.account}
+          value={name} onChange={setName} />
+        <Entry required type="password" autocomplete="current-password" label={t.password}
+          value={password} onChange={setPassword} />
         {signIn.error && <SignInFailure error={signIn.error} />}
         <Button submits kind="primary" busy={signIn.isBusy}>
           {t.signIn}

@@ -5,9 +5,11 @@ import { type Parts, partsOf, reworded } from './parts';
 import { language } from './settings';
 import { texts } from './texts';
 
+const withPlace = (text: string): string => text.replace(/^schema:(\d+):(\d+)/, '第 $1 行第 $2 列');
+
 /** Of any sentence that a server has written. `parts` is the key beside it in the answer. */
 export const serverText = (text: string, parts: Parts | undefined): string =>
-  language.value === 'zh' ? reworded(partsOf(text, parts), chineseOf, true) : text;
+  language.value === 'zh' ? withPlace(reworded(partsOf(text, parts), chineseOf, true)) : text;
 
 /** Of the refusal of an expression: all that follows its position. */
 export const withoutColumn = (text: string, parts: Parts | undefined): string =>

@@ -31,11 +31,11 @@ export function Options({ id, label, options, active, isLoading, onPick }: Props
           id={`${id}-${i}`}
           role="option"
           aria-label={name}
+          aria-description={detail}
           aria-selected={i === active}
           onClick={() => onPick(value)}
         >
           <span class="cm-completionLabel">{name}</span>
-          {detail && <span class="muted small">{detail}</span>}
         </li>
       ))}
     </ul>

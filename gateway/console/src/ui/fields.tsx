@@ -14,7 +14,8 @@ interface Bound<T> {
 interface EntryProps extends Bound<string> {
   /** A number is whole, and not negative. */
   type?: 'number' | 'url' | 'password' | 'date';
-  autocomplete?: 'current-password' | 'new-password';
+  autocomplete?: 'username' | 'current-password' | 'new-password';
+  autofocus?: boolean;
   placeholder?: string;
   pattern?: string;
   required?: boolean;

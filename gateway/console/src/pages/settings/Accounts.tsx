@@ -3,10 +3,9 @@ import type { JSX } from 'preact';
 import { call } from '../../core/api';
 import { roleNames } from '../../core/roles';
 import { common, textOf, texts } from '../../core/texts';
-import { Dialog } from '../../ui/controls';
 import { Choice, Entry } from '../../ui/fields';
 import { type CallerProps, Callers } from './Callers';
-import { ChangeDialog, pathOf, Secret, useSecret } from './changes';
+import { ChangeDialog, pathOf, SecretDialog, useSecret } from './changes';
 import { useDraft } from './inputs';
 import { draftOf, TermsInputs, termsOf } from './Terms';
 import { words } from './words';
@@ -51,14 +50,7 @@ function Form({ entry, schema, onClose }: CallerProps<AccountEntry>): JSX.Elemen
     const body = { ...(await termsOf(terms, schema, draft.role)), version: entry?.version, role: draft.role, password };
     finish((await call<AccessChange>('PUT', pathOf('accounts', name), body)).password);
   };
-  if (secret) {
-    return (
-      <Dialog title={t.passwordOf(name)} onClose={onClose}>
-        <Secret text={secret} />
-        <p class="muted">{t.own}</p>
-      </Dialog>
-    );
-  }
+  if (secret) return <SecretDialog title={t.passwordOf(name)} text={secret} hint={t.own} onClose={onClose} />;
   const duty = textOf(duties, draft.role);
   return (
     <ChangeDialog title={entry ? words.edit(name) : t.add} change={change} onClose={onClose}>

@@ -12,9 +12,10 @@ import { Button } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Check } from '../../ui/fields';
 import { Card } from '../../ui/layout';
+import { useSentence } from '../../ui/Sentence';
 import { Empty, Loaded, Notice, type Tone } from '../../ui/states';
 import { type Jobs, noJobs, rowsOf, searchOf } from './auditJobs';
-import { actions, detailsOf, type Line, outcomes } from './auditWords';
+import { actions, detailsOf, type Line, outcomes, type Say } from './auditWords';
 import { Pager, Search, TYPING_MS, useTrail } from './inputs';
 import { actorOf, words } from './words';
 
@@ -44,19 +45,20 @@ const timeCell = ({ time }: Line): JSX.Element => (
   </>
 );
 
-const actionCell = (line: Line): JSX.Element => (
+const actionCell = (line: Line, say: Say): JSX.Element => (
   <div class="settings-text">
     {textOf(actions, line.action)} <Badge tone={TONES[line.outcome] ?? 'bad'}>{textOf(outcomes, line.outcome)}</Badge>
-    <div class="muted small">{detailsOf(line)}</div>
+    <div class="muted small">{detailsOf(line, say)}</div>
   </div>
 );
 
 function Lines({ lines, cursor, missing, damaged, jobs }: AuditPage & { jobs: Jobs }): JSX.Element {
+  const say = useSentence();
   const rows = rowsOf(lines.map(({ line, changes_parts }) => ({ ...line, changes_parts })), jobs);
   const columns: Column<Line>[] = [
     { title: words.time, cell: timeCell },
     { title: words.author, cell: ({ source, name }) => actorOf(source, name) },
-    { title: t.action, cell: actionCell },
+    { title: t.action, cell: (line) => actionCell(line, say) },
   ];
   return (
     <>

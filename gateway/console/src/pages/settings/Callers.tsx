@@ -9,6 +9,8 @@ import { useLoad, useSettled } from '../../core/load';
 import { roleNames } from '../../core/roles';
 import { type Schema, useSchema } from '../../core/schema';
 import { common, texts } from '../../core/texts';
+import { labelledValues } from '../../core/words';
+import { meaningOf } from '../../editor/values';
 import { Button } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
@@ -52,12 +54,14 @@ const nameCell = ({ name, usable }: AccountEntry | SourceEntry): JSX.Element => 
 export function Callers<E extends AccountEntry | SourceEntry>({ kind, wording, column, Form }: Props<E>): JSX.Element {
   const [typed, setTyped] = useState('');
   const text = useSettled(typed.trim(), TYPING_MS);
-  const q = Object.entries(roleNames).find(([, shown]) => shown === text)?.[0] ?? text;
+  const schema = useSchema();
+  const codes = schema.data?.traits.map(({ name }) => meaningOf(name, text, labelledValues(name)));
+  const meant = codes?.find(({ code, doubt }) => doubt ?? code !== text);
+  const q = Object.entries(roleNames).find(([, shown]) => shown === text)?.[0] ?? meant?.code ?? text;
   const trail = useTrail(q);
   const after = trail.cursors.at(-1);
   const path = `/v1/${kind}?${new URLSearchParams({ ...(q && { q }), ...(after && { after }) })}`;
   const list = useLoad((signal) => get<Listed<E>>(path, signal), [path]);
-  const schema = useSchema();
   const changes = useChanges<E>(kind, list.reload, (props) => (
     <Loaded load={schema}>{(data) => <Form {...props} schema={data} />}</Loaded>
   ));
@@ -79,7 +83,7 @@ export function Callers<E extends AccountEntry | SourceEntry>({ kind, wording, c
     <>
       {changes.dialog}
       {list.data?.paused && <Notice tone="warn">{t.paused}</Notice>}
-      <Card flush title={words[kind]} hint={wording.hint} actions={actions}>
+      <Card flush title={words[kind]} hint={meant?.doubt ?? wording.hint} actions={actions}>
         <Loaded load={list}>
           {({ [kind]: rows }) =>
             rows.length ? <Table label={words[kind]} columns={columns} rows={rows} /> : <Empty title={words.nothing} />

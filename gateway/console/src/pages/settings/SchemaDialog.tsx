@@ -28,7 +28,7 @@ const TEXT_MS = 1000;
 
 const differs = ({ changes, removed, added }: SchemaPreview): boolean => [...changes, ...removed, ...added].length > 0;
 
-function Effects(preview: SchemaPreview): JSX.Element {
+function Effects(preview: SchemaPreview & { showsText: boolean }): JSX.Element {
   const { refused, changes, notes, removed, added } = preview;
   const notices = (all: string[], parts: Parts[] | undefined, tone: Tone): JSX.Element[] =>
     all.map((text, i) => (
@@ -43,7 +43,7 @@ function Effects(preview: SchemaPreview): JSX.Element {
       {notices(refused, preview.refused_parts, 'bad')}
       {notices(changes, preview.changes_parts, 'accent')}
       {notices(notes, preview.notes_parts, 'warn')}
-      {removed.length + added.length > 0 && (
+      {preview.showsText && removed.length + added.length > 0 && (
         <div class="settings-code">
           <div class="bad">{removed.map((line) => `− ${line}\n`)}</div>
           <div class="good">{added.map((line) => `+ ${line}\n`)}</div>
@@ -88,7 +88,7 @@ export function SchemaDialog({ title, edit, onApplied, onClose, children }: Prop
       {children}
       {body && !isSettled && <Loading />}
       <Loaded load={preview}>
-        {(data) => (isStale ? <Notice tone="bad">{t.stale}</Notice> : <Effects {...data} />)}
+        {(data) => (isStale ? <Notice tone="bad">{t.stale}</Notice> : <Effects {...data} showsText={!edit?.add} />)}
       </Loaded>
       {(convert || shown?.needs_convert) && <Check label={t.convert} checked={convert} onChange={setConvert} />}
     </Dialog>

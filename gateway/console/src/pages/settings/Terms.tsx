@@ -7,6 +7,7 @@ import { textOf, texts } from '../../core/texts';
 import { consentName, menuName, menuNamespace } from '../../core/words';
 import { quoted } from '../../editor/tokens';
 import { Check, type Choices } from '../../ui/fields';
+import { Sentence } from '../../ui/Sentence';
 import { eventsOf } from './declared';
 import { Adder, type Bind, choicesOf, enumsAmong, namesOf, Pairs } from './inputs';
 import { Matches, Scope, scopeOf } from './Scope';
@@ -77,7 +78,7 @@ export function TermsSummary({ terms }: { terms: Terms }): JSX.Element {
   }
   return (
     <div class="settings-text">
-      {terms.scope && <code>{terms.scope}</code>}
+      {terms.scope && <Sentence text={terms.scope} />}
       <div class="muted small">{lists.join(' · ')}</div>
     </div>
   );
@@ -129,7 +130,8 @@ export function TermsInputs({ schema, bind, role }: Props & { role?: string }): 
   const traits = (...types: string[]): Choices => choicesOf(schema.traits.filter(({ type }) => types.includes(type)));
   const limited = [...traits('counter'), ...Object.entries(allowances)];
   const assign = { ...bind('assign'), choices: traits('enum', 'string'), listingOf: enumsAmong(schema.traits) };
-  const assigned = Object.entries(assign.value).filter(([, value]) => value);
+  const pairs = Object.entries(assign.value).filter(([, value]) => value);
+  const assigned = pairs.map((pair) => pair.map(quoted).join(' = ')).join(' and ');
   /** A guide's new customers must fall into the scope. */
   const follow = (trait: string, values: string[]): void => {
     if (role !== 'guide' || !schema.traits.some(({ name, latest }) => name === trait && latest)) return;
@@ -145,7 +147,7 @@ export function TermsInputs({ schema, bind, role }: Props & { role?: string }): 
       <div class="settings-grid">
         <div class="field">
           <Pairs label={t.assign} hint={t.assignHint} {...assign} />
-          <Matches text={assigned.map((pair) => pair.map(quoted).join(' = ')).join(' and ')} schema={schema} />
+          {assigned !== bind('scope').value && <Matches text={assigned} schema={schema} />}
         </div>
         <Pairs label={t.daily} hint={t.dailyHint} type="number" choices={limited} {...bind('daily')} />
       </div>

@@ -4,10 +4,9 @@ import { call } from '../../core/api';
 import type { Catalogue } from '../../core/catalogue';
 import { common, texts } from '../../core/texts';
 import { consentName, menuNamespace, valueName } from '../../core/words';
-import { Dialog } from '../../ui/controls';
 import { Check, Checks, Choice, type Choices, Entry } from '../../ui/fields';
 import { Notice } from '../../ui/states';
-import { ChangeDialog, type FormProps, pathOf, Secret, useSecret } from './changes';
+import { ChangeDialog, type FormProps, pathOf, SecretDialog, useSecret } from './changes';
 import { type Bind, choicesOf, including, numberOf, useDraft } from './inputs';
 import { words } from './words';
 
@@ -149,14 +148,7 @@ export function WebhookDialog({ entry, catalogue, targets, onClose }: Props): JS
     const body = { ...bodyOf(draft), version: entry?.version };
     finish((await call<WebhookChange>('PUT', pathOf('webhooks', draft.name), body)).secret);
   };
-  if (secret) {
-    return (
-      <Dialog title={t.secretOf(draft.name)} onClose={onClose}>
-        <Secret text={secret} />
-        <p class="muted">{t.signs}</p>
-      </Dialog>
-    );
-  }
+  if (secret) return <SecretDialog title={t.secretOf(draft.name)} text={secret} hint={t.signs} onClose={onClose} />;
   const hasPosition = entry && subjectOf(entry) !== 'steps';
   const restarts = draft.restart || JSON.stringify(watchedBy(draft)) !== JSON.stringify(watchedBy(draftOf(entry)));
   const disabled = draft.subject === 'segment' ? !draft.segment : draft.subject === 'fields' && !draft.fields.length;

@@ -9,6 +9,7 @@ import { reasons } from '../person/changes/reason';
 import { permissionName } from './words';
 
 export type Line = AuditPage['lines'][number]['line'] & { changes_parts?: Parts[] };
+export type Say = (expression: string) => string;
 
 export const actions = texts({
   directory_set: ['Change settings', '修改设置'],
@@ -121,19 +122,19 @@ function plainOf(key: string, value: unknown): string {
   return key === 'since' ? format.time(Date.parse(String(value))) : valueName(key, String(value));
 }
 
-function detailOf(line: Line, key: string): string {
+function detailOf(line: Line, key: string, say: Say): string {
   const value = line[key];
   if (key === 'is_new') return value ? parts.new_person : parts.known_person;
   if ('job' in line && Array.isArray(value)) {
     const items = value.map(String);
     if (key === 'changes') return items.map(updateOf).join(', ');
-    const names = items.map((name) => (key === 'ids' ? namespaceName(name) : fieldName(name)));
+    const names = items.map((name) => (key === 'ids' ? namespaceName : name.includes('(') ? say : fieldName)(name));
     return names.length ? `${textOf(parts, key)} ${names.join(', ')}` : '';
   }
   const wording = (text: string, i: number): string =>
     line.action === 'adjust' ? adjustmentOf(text) : serverText(text, line.changes_parts?.[i]);
   if (key === 'changes' && Array.isArray(value)) return value.map(String).map(wording).join(' ');
-  const text = plainOf(key, value);
+  const text = key === 'condition' ? say(String(value)) : plainOf(key, value);
   if (key === 'reason') return textOf({ ...parts, ...reasons }, text);
   if (key === 'namespace') return namespaceName(text);
   if (key !== 'entry') return text && `${textOf(parts, key)} ${text}`;
@@ -141,9 +142,9 @@ function detailOf(line: Line, key: string): string {
   return [textOf(parts, verb), textOf(parts, kind), ...(kind === 'labels' ? [] : name)].join(' ');
 }
 
-export const detailsOf = (line: Line): string =>
+export const detailsOf = (line: Line, say: Say): string =>
   Object.keys(line)
     .filter((key) => !IN_COLUMNS.includes(key) && key !== 'changes_parts')
-    .map((key) => detailOf(line, key))
+    .map((key) => detailOf(line, key, say))
     .filter(Boolean)
     .join(' · ');

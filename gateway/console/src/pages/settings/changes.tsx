@@ -103,6 +103,13 @@ export function Secret({ text }: { text: string }): JSX.Element {
   );
 }
 
+export const SecretDialog = (props: Record<'title' | 'text' | 'hint', string> & FormProps<never>): JSX.Element => (
+  <Dialog title={props.title} onClose={props.onClose}>
+    <Secret text={props.text} />
+    <p class="muted">{props.hint}</p>
+  </Dialog>
+);
+
 export interface FormProps<E> {
   /** Absent: a new one. */
   entry?: E;
