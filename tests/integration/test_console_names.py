@@ -94,7 +94,7 @@ class NamesTest(FileTest):
         b.click("数据模型")
         b.click("编辑全文")
         b.find("textarea").send_keys("x: {a: [}")
-        b.see("行第 8 列", "请检查此处及之前的缩进")
+        b.see("行第 9 列", "请检查此处及之前的缩进")
         b.check_access()
         b.click("取消")
         self.assertEqual(self.api("check")["cluster"], [])

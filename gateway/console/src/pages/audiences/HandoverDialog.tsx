@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { fieldName, valueName } from '../../core/words';
-import { Choice } from '../../ui/fields';
+import { Field } from '../../ui/controls';
 import type { Target } from './count';
 import { JobDialog } from './JobDialog';
 import { Picker } from './Picker';
@@ -43,7 +43,16 @@ export function HandoverDialog({ traits, ...props }: Target & { traits: string[]
       title={t.title}
       outcome={(n) => t.done(n, valueName(trait, to))}
     >
-      <Choice label={t.trait} value={trait} choices={traits.map((name) => [name, fieldName(name)])} onChange={choose} />
+      <Field label={t.trait}>
+        <select value={trait} onChange={(event) => choose(event.currentTarget.value)}>
+          {!trait && <option value="" />}
+          {traits.map((name) => (
+            <option key={name} value={name}>
+              {fieldName(name)}
+            </option>
+          ))}
+        </select>
+      </Field>
       <div class="field">
         <span class="field-label">{t.value}</span>
         <Picker label={t.value} choices={trait ? { by: trait } : undefined} value={value} onInput={setValue} />

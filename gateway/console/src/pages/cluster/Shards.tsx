@@ -118,7 +118,7 @@ function Line({ row, nodes, perSecond }: { row: Row; nodes: number[]; perSecond?
 function Matrix({ rows, status, rates }: { rows: Row[]; status: Status; rates?: Map<number, number> }): JSX.Element {
   const nodes = status.nodes.map((n) => n.node);
   return (
-    <div class="table-frame cluster-frame" role="group" aria-label={t.nodes} tabIndex={0}>
+    <div class="table-frame cluster-frame" role="region" aria-label={t.nodes} tabIndex={0}>
       <table class={`table cluster-matrix ${nodes.length > 8 ? 'dense' : ''}`} aria-label={t.shards}>
         <thead>
           <tr>
