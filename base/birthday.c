@@ -1,5 +1,6 @@
 #include <base/birthday.h>
 
+#include <base/text.h>
 #include <assert.h>
 #include <stdio.h>
 
@@ -92,15 +93,6 @@ bool birthday_split(int64_t value, struct birthday *parts)
 
 static const char LUNAR_PREFIX[] = "lunar:";
 
-static bool take_word(struct bytes *text, const char *word)
-{
-    size_t len = strlen(word);
-    if (text->len < len || memcmp(text->data, word, len) != 0)
-        return false;
-    *text = bytes_of(text->data + len, text->len - len);
-    return true;
-}
-
 static bool take_digits(struct bytes *text, size_t n, int *out)
 {
     *out = 0;
@@ -115,10 +107,10 @@ static bool take_digits(struct bytes *text, size_t n, int *out)
 
 bool birthday_parse(struct bytes text, int32_t *value)
 {
-    struct birthday b = {.is_lunar = take_word(&text, LUNAR_PREFIX)};
-    if (!take_word(&text, "-") && (!take_digits(&text, 4, &b.year) || b.year == 0))
+    struct birthday b = {.is_lunar = text_take(&text, LUNAR_PREFIX)};
+    if (!text_take(&text, "-") && (!take_digits(&text, 4, &b.year) || b.year == 0))
         return false;
-    return take_word(&text, "-") && take_digits(&text, 2, &b.month) && take_word(&text, "-") &&
+    return text_take(&text, "-") && take_digits(&text, 2, &b.month) && text_take(&text, "-") &&
            take_digits(&text, 2, &b.mday) && text.len == 0 && birthday_join(b, value);
 }
 

@@ -1,5 +1,6 @@
 #include <base/cgroup.h>
 
+#include <base/order.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -7,11 +8,6 @@
 #include <string.h>
 
 typedef uint64_t (*limit_cb)(const char *folder);
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* The file's number at `place`, from 0. UINT64_MAX: there is no such file, or it says max or -1. */
 static uint64_t read_number(const char *folder, const char *name, int place)
@@ -30,16 +26,17 @@ static uint64_t read_number(const char *folder, const char *name, int place)
 
 static uint64_t memory_of(const char *folder)
 {
-    return least(least(read_number(folder, "memory.max", 0), read_number(folder, "memory.high", 0)),
-                 read_number(folder, "memory.limit_in_bytes", 0));
+    return min_u64(
+        min_u64(read_number(folder, "memory.max", 0), read_number(folder, "memory.high", 0)),
+        read_number(folder, "memory.limit_in_bytes", 0));
 }
 
 static uint64_t cores_of(const char *folder)
 {
     uint64_t quota =
-        least(read_number(folder, "cpu.max", 0), read_number(folder, "cpu.cfs_quota_us", 0));
+        min_u64(read_number(folder, "cpu.max", 0), read_number(folder, "cpu.cfs_quota_us", 0));
     uint64_t period =
-        least(read_number(folder, "cpu.max", 1), read_number(folder, "cpu.cfs_period_us", 0));
+        min_u64(read_number(folder, "cpu.max", 1), read_number(folder, "cpu.cfs_period_us", 0));
     return quota == UINT64_MAX || period == UINT64_MAX ? UINT64_MAX : (quota - 1) / period + 1;
 }
 
@@ -53,7 +50,7 @@ static uint64_t limit_of_group(const char *root, const char *hierarchy, const ch
         bool is_folder = group[len] == '/' || group[len] == '\0';
         if (is_folder && snprintf(folder, sizeof folder, "%s/sys/fs/cgroup/%s%.*s", root, hierarchy,
                                   len, group) < (int)sizeof folder)
-            limit = least(limit, limit_of(folder));
+            limit = min_u64(limit, limit_of(folder));
     }
     return limit;
 }
@@ -87,7 +84,7 @@ static uint64_t lowest_limit(const char *root, const char *controller, limit_cb 
         bool is_v2 = second == colon + 1;
         if (is_v2 || is_listed(colon + 1, controller))
             limit =
-                least(limit, limit_of_group(root, is_v2 ? "" : controller, second + 1, limit_of));
+                min_u64(limit, limit_of_group(root, is_v2 ? "" : controller, second + 1, limit_of));
     }
     (void)fclose(in);
     return limit;

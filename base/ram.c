@@ -1,21 +1,17 @@
 #include <base/ram.h>
 
 #include <base/cgroup.h>
+#include <base/order.h>
 
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 uint64_t ram_usable_bytes(const char *root)
 {
     uint64_t bytes = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    return least(bytes, cgroup_memory_bytes(root));
+    return min_u64(bytes, cgroup_memory_bytes(root));
 }
 
 /* `statm` has pages: mapped, resident, and those of the resident ones that files hold. */
@@ -32,5 +28,5 @@ uint64_t ram_anonymous_bytes(const char *root)
             pages[i] = strtoull(at, &at, 10);
     }
     (void)fclose(in);
-    return (pages[1] - least(pages[1], pages[2])) * (uint64_t)sysconf(_SC_PAGESIZE);
+    return (pages[1] - min_u64(pages[1], pages[2])) * (uint64_t)sysconf(_SC_PAGESIZE);
 }

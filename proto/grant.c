@@ -1,6 +1,7 @@
 #include <proto/grant.h>
 
 #include <base/hash.h>
+#include <base/text.h>
 #include <cluster/hashed.h>
 #include <segment/within.h>
 
@@ -52,15 +53,6 @@ static struct bytes name_of(const struct rule *r)
 }
 
 /* --- parsing --- */
-
-static struct bytes trim(struct bytes b)
-{
-    while (b.len > 0 && (b.data[0] == ' ' || b.data[0] == '\t'))
-        b = bytes_of(b.data + 1, b.len - 1);
-    while (b.len > 0 && (b.data[b.len - 1] == ' ' || b.data[b.len - 1] == '\t'))
-        b.len--;
-    return b;
-}
 
 /* Refuses the signs that begin a list, so that a stray comma or bracket cannot swallow the next
  * one. Only a tag may have a ':'. */
@@ -131,7 +123,7 @@ static enum error_code add_list(struct grant *g, enum grant_list list, struct by
     for (size_t i = 0, begin = 0; names.len > 0 && i <= names.len && rc == ERR_OK; i++) {
         if (i < names.len && names.data[i] != ',')
             continue;
-        rc = add_rule(g, list, trim(bytes_of(names.data + begin, i - begin)), err);
+        rc = add_rule(g, list, text_trim(bytes_of(names.data + begin, i - begin)), err);
         begin = i + 1;
     }
     return rc;
@@ -142,7 +134,8 @@ enum error_code grant_add(struct grant **g, enum grant_list list, struct bytes n
 {
     if (!*g)
         *g = grant_keep(calloc(1, sizeof **g));
-    return *g ? add_list(*g, list, trim(names), err) : error_set(err, ERR_NOMEM, "permissions");
+    return *g ? add_list(*g, list, text_trim(names), err)
+              : error_set(err, ERR_NOMEM, "permissions");
 }
 
 static enum error_code add_scope(struct grant **g, struct bytes text, struct error *err)
@@ -162,7 +155,7 @@ static enum error_code add_line(struct grant **g, struct bytes line, struct erro
 {
     const struct bytes scope = bytes_of_str("scope=");
     if (line.len >= scope.len && memcmp(line.data, scope.data, scope.len) == 0)
-        return add_scope(g, trim(bytes_of(line.data + scope.len, line.len - scope.len)), err);
+        return add_scope(g, text_trim(bytes_of(line.data + scope.len, line.len - scope.len)), err);
     for (enum grant_list list = GRANT_FIELDS; list < GRANT_LISTS; list++) {
         size_t len = strlen(grant_list_name(list));
         if (line.len > len && line.data[len] == '=' &&

@@ -2,6 +2,7 @@
 
 #include "pb.h"
 
+#include <base/order.h>
 #include <proto/command.h>
 
 #include <assert.h>
@@ -117,16 +118,11 @@ const Oneid__V1__HeldRow *row_hold_start(const Oneid__V1__RowHold *h)
     return row && row->item.len == 1 && row->item.data[0] == 0 ? row : NULL;
 }
 
-static uint64_t greater(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 uint64_t row_hold_time_ms(const Oneid__V1__RowHold *h)
 {
     uint64_t ms = h->void_ms; /* it outlasts undone rows */
     for (size_t i = 0; i < h->n_rows; i++)
-        ms = greater(ms, h->rows[i]->time_ms);
+        ms = max_u64(ms, h->rows[i]->time_ms);
     return ms;
 }
 
@@ -256,7 +252,7 @@ Oneid__V1__RowHoldOutcome row_hold_merge(Oneid__V1__RowHold *h, const Oneid__V1_
         } else if (take_row(h, row, &changes_lines)) {
             *(row->item.len > 0 ? &has_new_item : &has_new_order) = true;
             if (row->seq < RANK_MAX) /* above the version that the row has made without a hold */
-                next = greater(next, row->seq / 2 + 1);
+                next = max_u64(next, row->seq / 2 + 1);
         }
     }
     if (!has_new_item && !has_new_order)
@@ -269,12 +265,12 @@ Oneid__V1__RowHoldOutcome row_hold_merge(Oneid__V1__RowHold *h, const Oneid__V1_
         h->void_revision = next;
     }
     assert(next > h->revision);
-    h->revision = greater(next, (uint64_t)now_ms * 1000);
+    h->revision = max_u64(next, (uint64_t)now_ms * 1000);
     h->knows_items |= put->knows_items;
     h->waits =
         order && order->state == HELD(EXPIRED) && (h->waits || changes_lines || order != was);
     if (has_new_order)
         h->cells_day = today + ROW_HOLD_CELLS_DAYS + 1;
-    h->end_day = today + (uint32_t)greater(put->keep_days, ROW_HOLD_CELLS_DAYS) + 1;
+    h->end_day = today + (uint32_t)max_u64(put->keep_days, ROW_HOLD_CELLS_DAYS) + 1;
     return outcome;
 }

@@ -1,9 +1,6 @@
 #include <proto/sidebar.h>
 
-static bool begins_with(struct bytes text, const char *word)
-{
-    return text.len >= strlen(word) && memcmp(text.data, word, strlen(word)) == 0;
-}
+#include <base/text.h>
 
 static struct bytes rest_of(struct bytes text, size_t from)
 {
@@ -36,12 +33,12 @@ struct sidebar_section sidebar_section_of(struct bytes field)
                                         [SIDEBAR_COUPONS] = "coupons"};
     for (enum sidebar_section_kind kind = SIDEBAR_SEGMENTS; kind <= SIDEBAR_COUPONS; kind++) {
         struct sidebar_section s = {.kind = kind};
-        if (!begins_with(field, WORDS[kind]))
+        if (!text_begins_with(field, WORDS[kind]))
             continue;
         struct bytes rest = rest_of(field, strlen(WORDS[kind]));
-        if (begins_with(rest, "("))
+        if (text_begins_with(rest, "("))
             take_parentheses(rest, &s);
-        if (rest.len == 0 || begins_with(rest, "("))
+        if (rest.len == 0 || text_begins_with(rest, "("))
             return s;
     }
     return (struct sidebar_section){0};
@@ -53,9 +50,9 @@ bool sidebar_is_measure(struct bytes field)
                                         " -", " *", " /", " at ", " between "};
     for (size_t at = 0; at < field.len; at++) {
         for (size_t i = 0; i < sizeof SIGNS / sizeof *SIGNS; i++) {
-            if (begins_with(bytes_of(field.data + at, field.len - at), SIGNS[i]))
+            if (text_begins_with(bytes_of(field.data + at, field.len - at), SIGNS[i]))
                 return true;
         }
     }
-    return begins_with(field, "case ");
+    return text_begins_with(field, "case ");
 }

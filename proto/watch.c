@@ -1,19 +1,15 @@
 #include <proto/watch.h>
 
 #include <base/hash.h>
+#include <base/order.h>
 
 #include <stdlib.h>
-
-static int by_bytes(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
 
 size_t watch_sort_fields(struct bytes *fields, size_t n)
 {
     size_t kept = 0;
     if (n > 1)
-        qsort(fields, n, sizeof *fields, by_bytes);
+        qsort(fields, n, sizeof *fields, order_bytes);
     for (size_t i = 0; i < n; i++)
         if (kept == 0 || !bytes_equal(fields[kept - 1], fields[i]))
             fields[kept++] = fields[i];

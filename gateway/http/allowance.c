@@ -1,5 +1,6 @@
 #include "shell.h"
 
+#include <base/order.h>
 #include <cluster/terms.h>
 #include <http/allowance.h>
 #include <oneid/report.h>
@@ -10,11 +11,6 @@
 #include <sodium.h>
 
 enum { SMALL_GROUPS_MAX = 20 }; /* in one answer to an account without `export` */
-
-static uint64_t left_of(uint64_t limit, uint64_t used)
-{
-    return limit > used ? limit - used : 0;
-}
 
 uint64_t allowance_used(const struct oneid_result *r, const char *name)
 {
@@ -75,7 +71,7 @@ static void on_reserved(void *ctx, const struct oneid_result *r)
         const struct oneid_allowance_charge *c = v->charges;
         while (c < v->charges + v->n - 1 && strcmp(c->name, day->exceeded) != 0)
             c++;
-        allowance_refuse(v->x, c, left_of(c->limit, allowance_used(r, c->name)));
+        allowance_refuse(v->x, c, excess_u64(c->limit, allowance_used(r, c->name)));
     }
 }
 
@@ -192,7 +188,7 @@ static void emit_allowance(struct emit *e, const char *name, uint64_t limit, uin
     emit_string(e, "name", name);
     emit_unsigned(e, "limit", limit);
     emit_unsigned(e, "used", used);
-    emit_unsigned(e, "left", left_of(limit, used));
+    emit_unsigned(e, "left", excess_u64(limit, used));
     emit_end(e);
 }
 

@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <base/hash.h>
+#include <base/order.h>
 #include <cluster/terms.h>
 
 #include <sodium.h>
@@ -120,11 +121,6 @@ static void send_paid(struct purse *p, struct exchange *x, uint64_t cost)
 
 /* --- blocks --- */
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static void fail_all(struct purse *p, enum oneid_code code, const char *text)
 {
     p->asked = 0;
@@ -141,7 +137,7 @@ static void ask_block(struct purse *p, uint64_t left)
 {
     uint8_t id[ONEID_RESERVATION_ID_SIZE];
     uint64_t missing = price(p, &p->waiting->bill) - p->credit;
-    uint64_t block = least(least(BLOCK, p->limit / BLOCKS_MIN), left);
+    uint64_t block = min_u64(min_u64(BLOCK, p->limit / BLOCKS_MIN), left);
     p->asked = missing > block ? missing : block;
     randombytes_buf(id, sizeof id);
     struct oneid_allowance_charge charge = {PURSE_ALLOWANCE, p->asked, p->limit};
@@ -191,13 +187,13 @@ static void on_block(void *ctx, const struct oneid_result *r)
         fail_all(p, oneid_result_code(r), oneid_result_text(r));
         return;
     }
-    uint64_t asked = p->asked, left = p->limit - least(reserved(p, r), p->limit);
+    uint64_t asked = p->asked, left = p->limit - min_u64(reserved(p, r), p->limit);
     p->asked = 0;
     if (day ? !day->exceeded : asked <= left) {
         p->credit += asked;
         settle(p, UINT64_MAX);
     } else {
-        settle(p, least(left, asked - 1)); /* even if the limit has changed meanwhile */
+        settle(p, min_u64(left, asked - 1)); /* even if the limit has changed meanwhile */
     }
 }
 
@@ -220,5 +216,5 @@ uint64_t purse_used(struct exchange *x, const struct oneid_result *r)
 {
     const struct purse *p = purse_of(x);
     uint64_t all = reserved(p, r);
-    return all - least(p->credit, all);
+    return all - min_u64(p->credit, all);
 }

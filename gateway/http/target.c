@@ -1,5 +1,6 @@
 #include "target.h"
 
+#include <base/text.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -16,13 +17,6 @@ char *target_copy(struct arena *a, const char *text, size_t len)
     return memcpy(target_alloc(a, len + 1), text, len);
 }
 
-static int hex_value(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    return (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10 : -1;
-}
-
 /* NULL: it has a NUL. */
 static const char *decode(struct arena *a, const char *text, size_t len, char plus)
 {
@@ -31,9 +25,9 @@ static const char *decode(struct arena *a, const char *text, size_t len, char pl
         out[n] = text[i];
         if (text[i] == '+') {
             out[n] = plus;
-        } else if (text[i] == '%' && len - i > 2 && hex_value(text[i + 1]) >= 0 &&
-                   hex_value(text[i + 2]) >= 0) {
-            out[n] = (char)(hex_value(text[i + 1]) * 16 + hex_value(text[i + 2]));
+        } else if (text[i] == '%' && len - i > 2 && ascii_hex_value(text[i + 1]) >= 0 &&
+                   ascii_hex_value(text[i + 2]) >= 0) {
+            out[n] = (char)(ascii_hex_value(text[i + 1]) * 16 + ascii_hex_value(text[i + 2]));
             i += 2;
         }
         if (out[n] == '\0')

@@ -1,6 +1,7 @@
 #include "intake.h"
 
 #include <base/emit.h>
+#include <base/text.h>
 #include <formats/event_line.h>
 #include <ingest/lines.h>
 #include <proto/doubt.h>
@@ -18,29 +19,19 @@ struct lines {
     void *ctx;
 };
 
-static bool is_space(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static struct bytes skip(struct bytes b, size_t n)
-{
-    return bytes_of(b.data + n, b.len - n);
-}
-
 static struct bytes skip_space(struct bytes b)
 {
     size_t n = 0;
-    while (n < b.len && is_space(b.data[n]))
+    while (n < b.len && ascii_is_space(b.data[n]))
         n++;
-    return skip(b, n);
+    return text_after(b, n);
 }
 
 static struct bytes take_line(struct lines *l)
 {
     const uint8_t *end = l->is_one ? NULL : memchr(l->rest.data, '\n', l->rest.len);
     struct bytes line = bytes_of(l->rest.data, end ? (size_t)(end - l->rest.data) : l->rest.len);
-    l->rest = skip(l->rest, line.len + (end != NULL));
+    l->rest = text_after(l->rest, line.len + (end != NULL));
     l->number++;
     return line;
 }
@@ -168,7 +159,7 @@ void lines_post(struct exchange *x, const char *fields, batch_done_cb answer, vo
 {
     struct bytes body = exchange_body(x);
     if (body.len >= 3 && memcmp(body.data, "\xEF\xBB\xBF", 3) == 0)
-        body = skip(body, 3);
+        body = text_after(body, 3);
     struct bytes text = skip_space(body);
     if (text.len == 0 || text.data[0] == '[') {
         exchange_fail(

@@ -2,6 +2,7 @@
 
 #include <base/iso_time.h>
 #include <cluster/hashed.h>
+#include <formats/value.h>
 #include <proto/grant.h>
 #include <base/coded.h>
 
@@ -29,16 +30,6 @@ static void *allocate(struct public_call *c, size_t n, size_t size)
     void *p = arena_alloc(&c->arena, (n ? n : 1) * size);
     c->is_out_of_memory |= !p;
     return p;
-}
-
-static struct bytes bytes_of_text(struct oneid_str s)
-{
-    return bytes_of(s.data, s.len);
-}
-
-static bool is_equal(struct oneid_str a, struct oneid_str b)
-{
-    return bytes_equal(bytes_of_text(a), bytes_of_text(b));
 }
 
 /* Lists a part as left out, once. The text must hold no value. */
@@ -90,7 +81,7 @@ static struct oneid_str normalize(struct public_call *c, const struct schema_nam
                                   struct oneid_str value)
 {
     struct bytes normal;
-    if (schema_normalize(ns, bytes_of_text(value), &c->arena, &normal) != IDENTITY_OK)
+    if (schema_normalize(ns, bytes_of_str_of(value), &c->arena, &normal) != IDENTITY_OK)
         return (struct oneid_str){0};
     return (struct oneid_str){(const char *)normal.data, normal.len};
 }
@@ -99,7 +90,7 @@ static bool has_id(const struct oneid_identity *ids, size_t n, const char *ns,
                    struct oneid_str value)
 {
     for (size_t i = 0; i < n; i++) {
-        if (value.len > 0 && strcmp(ids[i].ns, ns) == 0 && is_equal(ids[i].value, value))
+        if (value.len > 0 && strcmp(ids[i].ns, ns) == 0 && is_same_str(ids[i].value, value))
             return true;
     }
     return false;
@@ -110,7 +101,7 @@ static bool is_other_id(const struct oneid_identity *ids, size_t n, const char *
                         struct oneid_str value)
 {
     for (size_t i = 0; i < n; i++) {
-        if (strcmp(ids[i].ns, anonymous) != 0 && is_equal(ids[i].value, value))
+        if (strcmp(ids[i].ns, anonymous) != 0 && is_same_str(ids[i].value, value))
             return true;
     }
     return false;
@@ -141,7 +132,7 @@ static void take_anonymous(struct public_call *c, const struct schema_namespace 
 {
     if (!c->anonymous.ns)
         c->anonymous = (struct oneid_identity){ns->name, value};
-    else if (!is_equal(c->anonymous.value, value))
+    else if (!is_same_str(c->anonymous.value, value))
         note(c, CODED(public_one_value, "ids: a call of a public source has only one '%s'"),
              ns->name);
 }
@@ -251,7 +242,7 @@ static const struct oneid_str *admit_names(struct public_call *c, const struct p
 {
     struct oneid_str *kept = allocate(c, n, sizeof *kept);
     for (size_t i = 0; kept && i < n; i++) {
-        struct bytes name = bytes_of_text(all[i]);
+        struct bytes name = bytes_of_str_of(all[i]);
         if (kind == DATUM_TAG && !grant_may_write(rules->limits->grant, kind, name))
             note(c, CODED(public_tag_denied, "tags: 'tag:%s' is not in the source's write"),
                  show(name).text);
@@ -341,7 +332,7 @@ static bool read_time(struct oneid_str text, msec_t *out)
     for (*out = 0;
          n < text.len && text.data[n] >= '0' && text.data[n] <= '9' && *out < INT64_MAX / 16; n++)
         *out = *out * 10 + (text.data[n] - '0');
-    return n == text.len || iso_time_parse(bytes_of_text(text), out);
+    return n == text.len || iso_time_parse(bytes_of_str_of(text), out);
 }
 
 /* A time ahead would beat the later updates of other sources. False: it is unusable. */
@@ -412,7 +403,7 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
     if (e->one_id)
         return refuse(c, CODED(public_one_id, "one_id: a public source cannot write by One-ID"),
                       "");
-    if (e->message_id.len == 0 || schema_is_junk_message_id(bytes_of_text(e->message_id)))
+    if (e->message_id.len == 0 || schema_is_junk_message_id(bytes_of_str_of(e->message_id)))
         return refuse(
             c,
             CODED(public_message_id, "message_id: a public source needs one, and sends no records"),
@@ -426,7 +417,7 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
             c, CODED(public_needs_id, "ids: a public source needs an anonymous id, or a token: "),
             why);
     c->event.message_id = own_message_id(c, e->message_id);
-    if (e->source.len > 0 && !is_equal(e->source, c->event.source))
+    if (e->source.len > 0 && !is_same_str(e->source, c->event.source))
         note(c, CODED(public_source_name, "source: a public source has its own name"));
     admit_current(c, rules, e);
     admit_traits(c, rules, e);

@@ -2,6 +2,7 @@
  * Profile API. */
 #include "ask.h"
 
+#include <base/text.h>
 #include <formats/consents.h>
 #include <formats/history.h>
 #include <formats/profile_api.h>
@@ -174,31 +175,26 @@ struct resource {
     translate_cb to_schema; /* for `include` and `exclude`; NULL: the names are the same */
 };
 
-static void put(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 /* The next page names the person by One-ID, and keeps the other parameters. */
 static void put_next_url(struct buf *out, const struct exchange *x, one_id person, const char *next)
 {
     char text[17];
     const char *host = exchange_header(x, "Host");
     if (host) {
-        put(out, exchange_scheme(x));
-        put(out, "://");
-        put(out, host);
+        text_put(out, exchange_scheme(x));
+        text_put(out, "://");
+        text_put(out, host);
     }
-    put(out, "/v1/spaces/-/collections/users/profiles/one_id:");
+    text_put(out, "/v1/spaces/-/collections/users/profiles/one_id:");
     oneid_format(person, text);
-    put(out, text);
-    put(out, strrchr(exchange_route(x)->path, '/'));
-    put(out, "?next=");
-    put(out, next);
+    text_put(out, text);
+    text_put(out, strrchr(exchange_route(x)->path, '/'));
+    text_put(out, "?next=");
+    text_put(out, next);
     for (const char *rest = exchange_raw_query(x); *rest;) {
         size_t len = strcspn(rest, "&");
         if (strncmp(rest, "next=", 5) != 0) {
-            put(out, "&");
+            text_put(out, "&");
             buf_put(out, rest, len);
         }
         rest += len + (rest[len] == '&');

@@ -3,6 +3,7 @@
 #include "shard/scans.h"
 
 #include <base/alloc.h>
+#include <base/order.h>
 
 #include <stdlib.h>
 
@@ -106,11 +107,6 @@ static void beat(struct loop *l)
     }
 }
 
-static msec_t sooner(msec_t a, msec_t b)
-{
-    return a < b ? a : b;
-}
-
 static size_t behind(const struct loop *l, size_t i)
 {
     return i + 1 < l->n ? i + 1 : 0;
@@ -141,9 +137,9 @@ msec_t loop_step(struct loop *l)
     for (size_t left = l->n, i = l->first; left > 0; left--, i = behind(l, i)) {
         if (l->due[i] <= t->now && !t->out->fatal)
             step_shard(l, i);
-        next = sooner(next, l->due[i]);
+        next = min_i64(next, l->due[i]);
     }
-    return sooner(next, turn_end(t));
+    return min_i64(next, turn_end(t));
 }
 
 bool loop_is_drained(const struct loop *l)

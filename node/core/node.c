@@ -3,6 +3,7 @@
 #include "front.h"
 
 #include <base/alloc.h>
+#include <base/order.h>
 #include <core/membership/hello.h>
 
 #include <stdlib.h>
@@ -26,11 +27,6 @@ struct node {
     struct loop loops[];
 };
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint64_t bytes_or(uint32_t mb, uint64_t fallback_bytes)
 {
     return mb ? (uint64_t)mb << 20 : fallback_bytes;
@@ -46,7 +42,7 @@ struct node_limits node_limits_of(const struct cluster_config *c, uint64_t memor
         .log_join = (uint64_t)c->log_join_mb << 20,
         .queue = QUEUE_BYTES,
         .entry_cache = ENTRY_CACHE_BYTES,
-        .entry_caches = least(ENTRY_CACHES_BYTES, memory_bytes / ENTRY_CACHES_SHARE),
+        .entry_caches = min_u64(ENTRY_CACHES_BYTES, memory_bytes / ENTRY_CACHES_SHARE),
         .turn = TURN_BYTES};
 }
 

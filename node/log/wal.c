@@ -6,6 +6,7 @@
 
 #include <base/file.h>
 #include <base/hash.h>
+#include <base/order.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -36,11 +37,6 @@ struct wal {
     uint64_t scrub_upto;   /* the segments up to this one must go */
     uint64_t torn_bytes;
 };
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static uint64_t step_bytes(const struct wal *w)
 {
@@ -247,9 +243,9 @@ enum error_code wal_forget(struct wal *w, uint16_t shard, uint64_t max, bool *do
 {
     assert(max > 0);
     struct wal_shard s = contents_shard(&w->chain.contents, shard);
-    uint64_t from_end = least(s.last_index - s.snapshot.index, max);
+    uint64_t from_end = min_u64(s.last_index - s.snapshot.index, max);
     s.last_index -= from_end;
-    s.first_index += least(s.last_index + 1 - s.first_index, max - from_end);
+    s.first_index += min_u64(s.last_index + 1 - s.first_index, max - from_end);
     *done = s.first_index > s.last_index;
     if (*done)
         s = (struct wal_shard){.first_index = 1};
@@ -299,7 +295,7 @@ enum error_code wal_commit(struct wal *w, struct error *err)
     else if (w->frame.len > FRAME_HEADER)
         rc = write_transaction(w, err);
     if (rc == ERR_OK)
-        w->credit_bytes = least(w->credit_bytes, step_bytes(w)) + w->frame.len;
+        w->credit_bytes = min_u64(w->credit_bytes, step_bytes(w)) + w->frame.len;
     end_transaction(w);
     return rc;
 }

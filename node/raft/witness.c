@@ -4,17 +4,8 @@
 #include "guard.h"
 #include "progress.h"
 
+#include <base/order.h>
 #include <assert.h>
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static bool is_behind(uint64_t term, uint64_t index, uint64_t other_term, uint64_t other_index)
 {
@@ -108,13 +99,13 @@ void witness_hear_rejection(struct replica *r, uint64_t from)
 
 uint64_t witness_commit_to_tell(const struct replica *r, uint64_t commit)
 {
-    return guard_is_on(r, GUARD_WITNESS) ? smaller(commit, r->raft.last_stored) : commit;
+    return guard_is_on(r, GUARD_WITNESS) ? min_u64(commit, r->raft.last_stored) : commit;
 }
 
 static void note_commit(struct witness *w, uint64_t term, uint64_t index)
 {
-    w->least_term = larger(w->least_term, term);
-    w->least_index = larger(w->least_index, index);
+    w->least_term = max_u64(w->least_term, term);
+    w->least_index = max_u64(w->least_index, index);
 }
 
 /* False: the leader knows less than it has told. Either the message is late, or the leader's memory
@@ -123,7 +114,7 @@ static bool note_append(struct replica *r, struct witness_peer *p,
                         const struct raft_append_entries *a)
 {
     struct witness *w = &r->witness;
-    p->kept = larger(p->kept, a->leader_commit);
+    p->kept = max_u64(p->kept, a->leader_commit);
     note_commit(w, a->prev_log_index <= a->leader_commit ? a->prev_log_term : 0, a->leader_commit);
     if (a->term > w->told_in) {
         w->told_in = a->term;
@@ -131,8 +122,8 @@ static bool note_append(struct replica *r, struct witness_peer *p,
     }
     if (a->term < w->told_in || a->term < r->raft.current_term)
         return true;
-    w->told_commit = larger(w->told_commit, a->leader_commit);
-    return a->leader_commit >= smaller(w->told_commit, r->commit) ||
+    w->told_commit = max_u64(w->told_commit, a->leader_commit);
+    return a->leader_commit >= min_u64(w->told_commit, r->commit) ||
            !configuration_is_voter(&r->raft.configuration, r->options.id);
 }
 
@@ -147,7 +138,7 @@ static bool proves_term(const struct message *m)
 static void note_matches(struct replica *r)
 {
     for (struct witness_peer *p = r->witness.peers; p < r->witness.peers + r->witness.n; p++)
-        p->kept = larger(p->kept, smaller(match_of(r, p->id), r->commit));
+        p->kept = max_u64(p->kept, min_u64(match_of(r, p->id), r->commit));
 }
 
 /* --- as the one that asks --- */
@@ -213,8 +204,8 @@ static void note_loss(struct replica *r, uint64_t witness, const struct message_
         if (!w->is_silent)
             begin_question(r);
     }
-    w->loss.had_term = larger(w->loss.had_term, t->your_term);
-    w->loss.had_index = larger(w->loss.had_index, t->your_index);
+    w->loss.had_term = max_u64(w->loss.had_term, t->your_term);
+    w->loss.had_index = max_u64(w->loss.had_index, t->your_index);
 }
 
 void replica_assume_loss(struct replica *r)
@@ -235,7 +226,7 @@ static void hear_testimony(struct replica *r, struct witness_peer *p, const stru
     if (!w->is_asking || p->has_answered || m->probe_id != (uint64_t)w->began_ms + 1)
         return;
     p->has_answered = true;
-    w->spent_term = larger(w->spent_term, m->term);
+    w->spent_term = max_u64(w->spent_term, m->term);
     if (is_behind(w->best_term, w->best_index, t->last_term, t->last_index)) {
         w->best_term = t->last_term;
         w->best_index = t->last_index;
@@ -330,7 +321,7 @@ bool witness_receive(struct replica *r, uint64_t from, const struct message *m)
     if (r->persisted_vote == WITNESS_RETIRED)
         return true;
     if (proves_term(m))
-        p->term = larger(p->term, m->term);
+        p->term = max_u64(p->term, m->term);
     if (m->type == MESSAGE_QUESTION)
         hear_question(r, p, m);
     else if (m->type == MESSAGE_TESTIMONY && w->is_on)
@@ -368,7 +359,7 @@ static bool has_caught_up(const struct replica *r)
     const struct witness *w = &r->witness;
     uint64_t stored = r->raft.last_stored;
     return r->role.leader_id != 0 && stored >= w->loss.had_index &&
-           replica_term_at(r, smaller(r->commit, stored)) == r->raft.current_term &&
+           replica_term_at(r, min_u64(r->commit, stored)) == r->raft.current_term &&
            (!w->loss.is_open ||
             !is_behind(replica_term_at(r, stored), stored, w->best_term, w->best_index));
 }
@@ -395,7 +386,7 @@ void witness_advance(struct replica *r)
     struct witness *w = &r->witness;
     if (witness_is_retired(r) || !w->is_on)
         return;
-    note_commit(w, replica_term_at(r, r->commit), larger(r->commit, r->applied));
+    note_commit(w, replica_term_at(r, r->commit), max_u64(r->commit, r->applied));
     if (w->least_index > entries_last(&r->entries) && is_sole_voter(r)) {
         retire(r);
         return;

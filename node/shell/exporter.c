@@ -3,6 +3,7 @@
 #include "memory_parts.h"
 #include "node_status.h"
 
+#include <base/text.h>
 #include <cluster/generation.h>
 #include <cluster/rules.h>
 #include <net/security.h>
@@ -363,16 +364,11 @@ void exporter_show(void *process, struct buf *out)
     free(shots);
 }
 
-static void say(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 static void say_of_shard(struct buf *out, shard_id shard, const char *text)
 {
     char line[80];
     (void)snprintf(line, sizeof line, "shard %u %s", shard, text);
-    say(out, line);
+    text_put(out, line);
 }
 
 bool exporter_is_serving(void *process, struct buf *out)
@@ -381,15 +377,15 @@ bool exporter_is_serving(void *process, struct buf *out)
     msec_t now = clock_mono_ms();
     struct sample x;
     if (atomic_load(&p->is_stopping)) {
-        say(out, "shutting down");
+        text_put(out, "shutting down");
         return false;
     }
     if (atomic_load(&p->board->disk_full)) {
-        say(out, "the disk is full");
+        text_put(out, "the disk is full");
         return false;
     }
     if (atomic_load(&p->board->disk_hang_ms)) {
-        say(out, "the disk does not answer");
+        text_put(out, "the disk does not answer");
         return false;
     }
     for (size_t i = 0, n = count_shards(p); i < n; i++) {
@@ -405,7 +401,7 @@ bool exporter_is_serving(void *process, struct buf *out)
         }
     }
     if (board_lacks_room(p->board, now))
-        say(out, "warning: the disk is full; a checkpoint cannot be written\n");
+        text_put(out, "warning: the disk is full; a checkpoint cannot be written\n");
     return true;
 }
 
@@ -438,7 +434,7 @@ bool exporter_is_ready(void *process, struct buf *out)
         return false;
     const struct cluster_map *map = board_hold_map(p->board);
     if (!map) {
-        say(out, "it has no cluster map yet");
+        text_put(out, "it has no cluster map yet");
         return false;
     }
     const char *why = NULL;

@@ -1,6 +1,7 @@
 #include "memory_parts.h"
 
 #include <base/heap.h>
+#include <base/order.h>
 #include <base/ram.h>
 #include <metrics/metrics.h>
 
@@ -14,15 +15,10 @@ static uint64_t show_part(struct buf *out, const char *label, uint64_t bytes)
     return bytes;
 }
 
-static uint64_t excess(uint64_t a, uint64_t b)
-{
-    return a > b ? a - b : 0;
-}
-
 /* Memory that is allocated but untouched counts as used, and is not held. */
 void memory_parts_show(const struct memory_parts *parts, struct buf *out)
 {
-    uint64_t held = ram_anonymous_bytes(""), freed = excess(held, heap_used_bytes()), known = 0;
+    uint64_t held = ram_anonymous_bytes(""), freed = excess_u64(held, heap_used_bytes()), known = 0;
     metrics_family(out, NAME, METRIC_GAUGE, "Memory without mapped files, by what holds it");
     known += show_part(out, "part=\"memtables\"", parts->memtables);
     known += show_part(out, "part=\"index\"", parts->index);
@@ -30,6 +26,6 @@ void memory_parts_show(const struct memory_parts *parts, struct buf *out)
     known += show_part(out, "part=\"write_buffers\"", parts->write_buffers);
     known += show_part(out, "part=\"log_entries\"", parts->log_entries);
     known += show_part(out, "part=\"queues\"", parts->queues);
-    known += show_part(out, "part=\"other\"", excess(held - freed, known));
-    (void)show_part(out, "part=\"free\"", excess(held, known));
+    known += show_part(out, "part=\"other\"", excess_u64(held - freed, known));
+    (void)show_part(out, "part=\"free\"", excess_u64(held, known));
 }

@@ -5,6 +5,7 @@
 #include "run.h"
 
 #include <base/hash.h>
+#include <base/order.h>
 #include <base/restart.h>
 
 #include <assert.h>
@@ -365,17 +366,12 @@ struct paging {
     size_t n, limit;
 };
 
-static int by_key(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 static struct bytes *cut_page(struct paging *p)
 {
     struct bytes *keys = (void *)p->keys.data;
     assert(p->keys.len == p->n * sizeof *keys);
     if (p->n > 0)
-        qsort(keys, p->n, sizeof *keys, by_key);
+        qsort(keys, p->n, sizeof *keys, order_bytes);
     if (p->n >= p->limit) {
         p->n = p->limit;
         p->keys.len = p->n * sizeof *keys;

@@ -2,6 +2,7 @@
  * a fixed order. Parsing the output gives the same values. */
 #include "config_internal.h"
 
+#include <base/text.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -80,11 +81,6 @@ static void put_scalar(struct bytes text, bool is_plain, struct buf *out)
 
 /* --- nodes --- */
 
-static void put_text(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 struct pair {
     struct bytes key;
     struct config_node value;
@@ -116,7 +112,7 @@ static struct pair *sorted_pairs(struct config_node map)
 static void put_key(const struct pair *p, struct buf *out)
 {
     put_scalar(p->key, true, out);
-    put_text(out, ": ");
+    text_put(out, ": ");
 }
 
 /* On one line. */
@@ -132,7 +128,7 @@ static void put_flow(struct config_node n, int depth, struct buf *out)
     buf_put_u8(out, is_list ? '[' : '{');
     for (size_t i = 0; depth < DEPTH_MAX && i < config_count(n) && (is_list || pairs); i++) {
         if (i > 0)
-            put_text(out, ", ");
+            text_put(out, ", ");
         if (!is_list)
             put_key(&pairs[i], out);
         put_flow(is_list ? config_item(n, i) : pairs[i].value, depth + 1, out);
@@ -151,19 +147,19 @@ void config_put_section(const char *key, struct config_node n, struct buf *out)
     bool is_plain, is_list = config_is_list(n), is_scalar = config_scalar(n, &text, &is_plain);
     if (!config_exists(n))
         return;
-    put_text(out, key);
-    put_text(out, ":");
+    text_put(out, key);
+    text_put(out, ":");
     const struct pair *pairs = is_list || is_scalar ? NULL : sorted_pairs(n);
     if (is_scalar || config_count(n) == 0) {
-        put_text(out, " ");
+        text_put(out, " ");
         put_flow(n, 0, out);
     }
-    put_text(out, "\n");
+    text_put(out, "\n");
     for (size_t i = 0; !is_scalar && i < config_count(n) && (is_list || pairs); i++) {
-        put_text(out, is_list ? "  - " : "  ");
+        text_put(out, is_list ? "  - " : "  ");
         if (!is_list)
             put_key(&pairs[i], out);
         put_flow(is_list ? config_item(n, i) : pairs[i].value, 1, out);
-        put_text(out, "\n");
+        text_put(out, "\n");
     }
 }

@@ -8,14 +8,10 @@
 #include "config_internal.h"
 
 #include <base/clock.h>
+#include <base/order.h>
 
 #include <stdio.h>
 #include <stdlib.h>
-
-static int compare_texts(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
 
 bool earn_test_number(const struct earn_test *t, decimal_t number)
 {
@@ -28,7 +24,7 @@ bool earn_test_text(const struct earn_test *t, struct bytes text)
 {
     bool is_listed = t->n_texts == 1
                          ? bytes_equal(text, t->texts[0])
-                         : bsearch(&text, t->texts, t->n_texts, sizeof text, compare_texts) != NULL;
+                         : bsearch(&text, t->texts, t->n_texts, sizeof text, order_bytes) != NULL;
     return t->accepts & (is_listed ? EARN_SAME : EARN_OTHER);
 }
 
@@ -138,7 +134,7 @@ static bool read_list(struct where_reading *r, struct earn_test *t)
         if (!read_text(r, t))
             return false;
     } while (take_sign(r, ","));
-    qsort(r->texts, t->n_texts, sizeof *r->texts, compare_texts);
+    qsort(r->texts, t->n_texts, sizeof *r->texts, order_bytes);
     return take_sign(r, ")") || expected(r, CODED(word_comma_or_close, "',' or ')'"));
 }
 

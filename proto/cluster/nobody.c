@@ -2,6 +2,8 @@
 
 #include "plain.h"
 
+#include <base/text.h>
+
 enum { WORD_MAX = 64, SAME_MIN = 10, CROSSES_MIN = 4 };
 
 /* By length in bytes, in lower case, separated by spaces. From the lists of illegal ids of PostHog,
@@ -44,12 +46,6 @@ static bool is_word(struct bytes v)
     }
 }
 
-static bool begins_with(struct bytes v, const char *text)
-{
-    size_t len = strlen(text);
-    return v.len >= len && memcmp(v.data, text, len) == 0;
-}
-
 /* [object Object], [object Promise]; unexpanded templates: {{customer.id}}, ${id}, <%= id %>. */
 static bool is_code(struct bytes v)
 {
@@ -57,7 +53,7 @@ static bool is_code(struct bytes v)
     if (!memchr("[{$<", v.data[0], 4))
         return false;
     for (size_t i = 0; i < sizeof HEADS / sizeof *HEADS; i++) {
-        if (begins_with(v, HEADS[i]))
+        if (text_begins_with(v, HEADS[i]))
             return true;
     }
     return false;
@@ -71,7 +67,7 @@ static bool is_masked(struct bytes v)
         return true;
     for (size_t i = 0; i < v.len; i++) {
         for (size_t k = 0; v.data[i] >= 0xE2 && k < sizeof MARKS / sizeof *MARKS; k++) {
-            if (begins_with(bytes_of(v.data + i, v.len - i), MARKS[k]))
+            if (text_begins_with(bytes_of(v.data + i, v.len - i), MARKS[k]))
                 return true;
         }
     }

@@ -1,3 +1,4 @@
+#include <base/text.h>
 #include <cluster/hashed.h>
 #include <base/coded.h>
 #include <cluster/schema.h>
@@ -7,15 +8,10 @@
 #include "phone.h"
 #include "plain.h"
 
-static bool is_digit(uint8_t c)
-{
-    return c >= '0' && c <= '9';
-}
-
 static size_t digits_at(struct bytes v, size_t at)
 {
     size_t n = 0;
-    while (at + n < v.len && is_digit(v.data[at + n]))
+    while (at + n < v.len && ascii_is_digit(v.data[at + n]))
         n++;
     return n;
 }
@@ -171,9 +167,9 @@ static enum identity_verdict to_hash(const struct schema_hash *hash, struct byte
         return IDENTITY_BAD_FORM;
     for (size_t i = 0; i < v.len; i++) {
         uint8_t c = plain_lower(v.data[i]);
-        if (!is_digit(c) && (c < 'a' || c > 'f'))
+        if (!ascii_is_digit(c) && (c < 'a' || c > 'f'))
             return IDENTITY_BAD_FORM;
-        text[i] = hash->is_upper && !is_digit(c) ? (uint8_t)(c - 'a' + 'A') : c;
+        text[i] = hash->is_upper && !ascii_is_digit(c) ? (uint8_t)(c - 'a' + 'A') : c;
     }
     *out = v;
     if (bytes_equal(v, bytes_of(text, v.len)))

@@ -1,5 +1,6 @@
 #include <cluster/outline.h>
 
+#include <base/text.h>
 #include <cluster/config_node.h>
 
 #include <fnmatch.h>
@@ -86,22 +87,17 @@ static bool consists_of(struct bytes text, const char *characters)
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
 
-static void put(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 /* An address with a password or a query has other characters. */
 static void put_scalar(struct bytes text, bool is_plain, struct buf *out)
 {
     if (!consists_of(text, NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ-+./:[]()")) {
-        put(out, OUTLINE_LEFT_OUT);
+        text_put(out, OUTLINE_LEFT_OUT);
         return;
     }
     bool is_bare = is_plain && consists_of(text, NAME_CHARACTERS);
-    put(out, is_bare ? "" : "\"");
+    text_put(out, is_bare ? "" : "\"");
     buf_put(out, text.data, text.len);
-    put(out, is_bare ? "" : "\"");
+    text_put(out, is_bare ? "" : "\"");
 }
 
 /* False: the key is no name. */
@@ -123,13 +119,13 @@ static void put_value(struct config_node n, const struct place *p, struct buf *o
 static void put_pairs(struct config_node map, struct place *inner, struct buf *out)
 {
     for (size_t i = 0; i < config_count(map) && out->len < OUTLINE_MAX; i++) {
-        put(out, i == 0 ? "" : inner->depth ? ", " : "\n");
+        text_put(out, i == 0 ? "" : inner->depth ? ", " : "\n");
         if (!take_key(config_pair_key(map, i), inner)) {
-            put(out, OUTLINE_LEFT_OUT ": " OUTLINE_LEFT_OUT);
+            text_put(out, OUTLINE_LEFT_OUT ": " OUTLINE_LEFT_OUT);
             continue;
         }
-        put(out, inner->key);
-        put(out, ": ");
+        text_put(out, inner->key);
+        text_put(out, ": ");
         put_value(config_pair_value(map, i), inner, out);
     }
 }
@@ -140,12 +136,12 @@ static void put_items(struct config_node list, const struct place *p, struct buf
 {
     struct place item = *p;
     item.depth++;
-    put(out, p->depth ? "[" : "");
+    text_put(out, p->depth ? "[" : "");
     for (size_t i = 0; i < config_count(list) && out->len < OUTLINE_MAX; i++) {
-        put(out, !p->depth ? "\n  - " : i ? ", " : "");
+        text_put(out, !p->depth ? "\n  - " : i ? ", " : "");
         put_value(config_item(list, i), &item, out);
     }
-    put(out, p->depth ? "]" : "");
+    text_put(out, p->depth ? "]" : "");
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX bounds it */
@@ -162,11 +158,11 @@ static void put_value(struct config_node n, const struct place *p, struct buf *o
     } else if (config_is_list(n) && p->depth < DEPTH_MAX && (opens || is_shown(p))) {
         put_items(n, p, out);
     } else if (!is_scalar && opens) {
-        put(out, "{");
+        text_put(out, "{");
         put_pairs(n, &inner, out);
-        put(out, "}");
+        text_put(out, "}");
     } else {
-        put(out, OUTLINE_LEFT_OUT);
+        text_put(out, OUTLINE_LEFT_OUT);
     }
 }
 
@@ -179,7 +175,7 @@ bool cluster_outline(struct bytes text, struct buf *out)
     if (ok) {
         if (!config_is_list(config_doc_root(d)))
             put_pairs(config_doc_root(d), &(struct place){.depth = 0}, out);
-        put(out, "\n");
+        text_put(out, "\n");
         config_doc_close(d);
     }
     arena_close(&arena);

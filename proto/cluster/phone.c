@@ -2,6 +2,7 @@
 
 #include "plain.h"
 
+#include <base/text.h>
 #include <string.h>
 
 enum {
@@ -29,11 +30,6 @@ struct written {
     uint8_t digits[WRITTEN_MAX], extension[EXTENSION_MAX];
     size_t n, n_extension;
 };
-
-static bool is_digit(uint32_t c)
-{
-    return c >= '0' && c <= '9';
-}
 
 /* Skips `word` (lower case) if it comes next. */
 static bool take_word(const uint8_t **p, const uint8_t *end, const char *word)
@@ -63,7 +59,7 @@ static bool read_extension(const uint8_t *p, const uint8_t *end, struct written 
 {
     while (p < end) {
         uint32_t c = plain_next(&p, end);
-        if (is_digit(c) && w->n_extension < EXTENSION_MAX)
+        if (ascii_is_digit(c) && w->n_extension < EXTENSION_MAX)
             w->extension[w->n_extension++] = (uint8_t)c;
         else if (c != ' ' && c != 0)
             return false;
@@ -84,7 +80,7 @@ static bool read_number(struct bytes text, struct written *w)
     while (p < end) {
         const uint8_t *at = p;
         uint32_t c = plain_next(&p, end);
-        if (is_digit(c) && w->n < WRITTEN_MAX)
+        if (ascii_is_digit(c) && w->n < WRITTEN_MAX)
             w->digits[w->n++] = (uint8_t)c;
         else if (c == '+' && !w->plus && w->n == 0)
             w->plus = true;
@@ -106,11 +102,6 @@ struct number {
 static bool is_possible(uint16_t lengths, size_t n)
 {
     return n <= E164_MAX && lengths >> n & 1;
-}
-
-static struct bytes cut(struct bytes d, size_t n)
-{
-    return bytes_of(d.data + n, d.len - n);
 }
 
 /* The plan whose calling code begins the digits, and the code's length; NULL if there is none. No
@@ -142,7 +133,7 @@ static struct bytes without_trunk(const struct phone_plan *p, struct bytes d)
     bool is_zero = strcmp(p->trunk, "0") == 0;
     while (n > 0 && d.len > n && memcmp(d.data, p->trunk, n) == 0 &&
            (is_zero || is_possible(p->lengths, d.len - n)))
-        d = cut(d, n);
+        d = text_after(d, n);
     return d;
 }
 
@@ -153,7 +144,7 @@ static bool read_international(const struct phone_plan *home, struct bytes d, st
     out->plan = plan_of_digits(d, &code_len);
     if (!out->plan)
         return false;
-    out->digits = without_trunk(out->plan, cut(d, code_len));
+    out->digits = without_trunk(out->plan, text_after(d, code_len));
     if (out->plan == home)
         return is_possible(home->lengths, out->digits.len);
     return out->digits.len >= NATIONAL_MIN && code_len + out->digits.len <= E164_MAX;
@@ -166,7 +157,7 @@ static struct bytes without_code(const struct phone_plan *p, struct bytes d)
     for (size_t n = 0; n < d.len && code < p->code; n++) {
         code = code * 10 + (d.data[n] - '0');
         if (code == p->code)
-            return cut(d, n + 1);
+            return text_after(d, n + 1);
     }
     return d;
 }
@@ -232,7 +223,7 @@ enum identity_verdict phone_normalize(const struct phone_plan *home, struct byte
     if (is_made_up(d))
         return IDENTITY_BLOCKED;
     while (has_code && d.data[0] == '0')
-        d = cut(d, 1);
+        d = text_after(d, 1);
     if (!(has_code ? read_international(home, d, &n) : read_national(home, d, &n)))
         return IDENTITY_BAD_FORM;
     if (is_made_up(n.digits))

@@ -1,6 +1,7 @@
 #include <cluster/slot.h>
 
 #include <base/hash.h>
+#include <base/text.h>
 
 enum { ONE_ID_DIGITS = 16 };
 
@@ -24,24 +25,13 @@ void one_id_format(one_id p, char *out)
     out[ONE_ID_DIGITS] = '\0';
 }
 
-static int hex_digit(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
-
 bool one_id_parse(struct bytes text, one_id *out)
 {
     if (text.len != ONE_ID_DIGITS)
         return false;
     one_id p = 0;
     for (size_t i = 0; i < text.len; i++) {
-        int d = hex_digit(text.data[i]);
+        int d = ascii_hex_value(text.data[i]);
         if (d < 0)
             return false;
         p = p << 4 | (one_id)d;

@@ -1,5 +1,6 @@
 #include <cluster/terms.h>
 
+#include <base/text.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -59,44 +60,39 @@ static struct bytes take_name(struct bytes *names)
 
 /* --- YAML --- */
 
-static void put(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 /* In quotes, a text may hold any sign. */
 static void put_quoted(struct buf *out, struct bytes text)
 {
-    put(out, "'");
+    text_put(out, "'");
     for (size_t i = 0; i < text.len; i++) {
         buf_put_u8(out, text.data[i]);
         if (text.data[i] == '\'')
-            put(out, "'");
+            text_put(out, "'");
     }
-    put(out, "'");
+    text_put(out, "'");
 }
 
 static void put_names(struct buf *out, struct bytes names)
 {
-    put(out, "[");
+    text_put(out, "[");
     while (names.len > 0) {
         put_quoted(out, take_name(&names));
-        put(out, names.len > 0 ? ", " : "");
+        text_put(out, names.len > 0 ? ", " : "");
     }
-    put(out, "]");
+    text_put(out, "]");
 }
 
 static void put_pairs(struct buf *out, const char *before, const char *lines, bool has_numbers)
 {
     for (struct bytes key, value; terms_next(&lines, &key, &value); before = ", ") {
-        put(out, before);
+        text_put(out, before);
         put_quoted(out, key);
-        put(out, ": ");
+        text_put(out, ": ");
         if (has_numbers && strspn((const char *)value.data, "0123456789") == value.len)
             buf_put(out, value.data, value.len);
         else
             put_quoted(out, value);
-        put(out, *lines ? "" : "}");
+        text_put(out, *lines ? "" : "}");
     }
 }
 
@@ -104,9 +100,9 @@ void terms_write(const struct cluster_source *s, struct buf *out)
 {
     const char *lines = s->permissions;
     for (struct bytes key, value; terms_next(&lines, &key, &value);) {
-        put(out, ", ");
+        text_put(out, ", ");
         buf_put(out, key.data, key.len);
-        put(out, ": ");
+        text_put(out, ": ");
         if (bytes_equal(key, bytes_of_str("scope")))
             put_quoted(out, value);
         else
@@ -121,7 +117,7 @@ static void put_optional(struct buf *out, const char *before, const char *text)
 {
     if (!text)
         return;
-    put(out, before);
+    text_put(out, before);
     put_quoted(out, bytes_of_str(text));
 }
 
@@ -129,19 +125,19 @@ void source_write(const struct cluster_source *s, struct buf *out)
 {
     char text[SOURCE_HASH_TEXT_SIZE];
     put_optional(out, "{name: ", s->name);
-    put(out, ", key_sha256: \"");
-    put(out, sodium_bin2hex(text, sizeof text, s->hash, sizeof s->hash));
-    put(out, "\", may: [");
+    text_put(out, ", key_sha256: \"");
+    text_put(out, sodium_bin2hex(text, sizeof text, s->hash, sizeof s->hash));
+    text_put(out, "\", may: [");
     for (unsigned left = s->rights; left; left &= left - 1) {
-        put(out, left == s->rights ? "" : ", ");
-        put(out, SOURCE_RIGHT_NAMES[__builtin_ctz(left)]);
+        text_put(out, left == s->rights ? "" : ", ");
+        text_put(out, SOURCE_RIGHT_NAMES[__builtin_ctz(left)]);
     }
-    put(out, s->is_public ? "], public: true" : "]");
+    text_put(out, s->is_public ? "], public: true" : "]");
     put_optional(out, ", anonymous: ", s->anonymous);
     put_optional(out, ", token_secret_file: ", s->token_secret_file);
     terms_write(s, out);
     (void)snprintf(text, sizeof text, ", rate: %u}", s->rate);
-    put(out, s->rate ? text : "}");
+    text_put(out, s->rate ? text : "}");
 }
 
 /* --- JSON --- */

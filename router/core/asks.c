@@ -38,7 +38,7 @@ bool asks_take(struct asks *a, shard_id shard, uint32_t call, const struct reply
     struct ask *k = &a->all[shard];
     if (r->status == REPLY_WRONG_SHARD ||
         (r->status == REPLY_ERROR && error_is_retryable(r->error))) {
-        k->send_ms = timers_earlier(k->send_ms, a->turn->now + LATER_MS);
+        k->send_ms = min_i64(k->send_ms, a->turn->now + LATER_MS);
         k->doublings = 0;
         return false;
     }
@@ -60,7 +60,7 @@ msec_t asks_flush(struct asks *a)
             shards_send(a->shards, i, command_is_write(k->command.type) ? LANE_WRITE : LANE_READ,
                         &k->command, task_ref(a->task, k->call));
         }
-        wake_ms = timers_earlier(wake_ms, k->send_ms);
+        wake_ms = min_i64(wake_ms, k->send_ms);
     }
     return wake_ms;
 }

@@ -75,7 +75,7 @@ static void begin_round(struct asking *a, enum step step)
 {
     msec_t now = a->g->turn->now;
     a->step = step;
-    a->until_ms = timers_earlier(now + WORK_MS, now + (a->task->deadline_ms - now) / 2);
+    a->until_ms = min_i64(now + WORK_MS, now + (a->task->deadline_ms - now) / 2);
     asks_reset(&a->asks, a->g->map_cache->map.n_shards);
 }
 
@@ -101,7 +101,7 @@ static bool begin_pages(struct asking *a)
 {
     begin_round(a, STEP_PAGES);
     /* A request that has waited long may be a client's copy, whose answer nobody reads. */
-    a->until_ms = timers_earlier(a->until_ms, a->task->began_us / 1000 + WORK_MS);
+    a->until_ms = min_i64(a->until_ms, a->task->began_us / 1000 + WORK_MS);
     if (undo_preview_open(&a->preview, a->import, a->asks.n_shards, buf_bytes(&a->cursor),
                           &a->scratch, &a->err) != ERR_OK)
         return fail(a);
@@ -264,7 +264,7 @@ static msec_t end_ms(const struct asking *a)
 static void flush(struct asking *a)
 {
     arena_reset(&a->scratch);
-    tasks_wake_at(a->g->tasks, a->task, timers_earlier(asks_flush(&a->asks), end_ms(a)));
+    tasks_wake_at(a->g->tasks, a->task, min_i64(asks_flush(&a->asks), end_ms(a)));
 }
 
 /* The router names the sender; of the client's entry only its own parts count. */

@@ -454,8 +454,7 @@ static msec_t serve_flow(struct intake *in, struct flow *f)
         return t->now;
     if (!share_has_token(&f->share))
         return t->now + POLL_MS;
-    return timers_earlier(expiry_ms(in, TAILQ_FIRST(&f->aside)),
-                          expiry_ms(in, TAILQ_FIRST(&f->messages)));
+    return min_i64(expiry_ms(in, TAILQ_FIRST(&f->aside)), expiry_ms(in, TAILQ_FIRST(&f->messages)));
 }
 
 static void retire_if_idle(struct intake *in, struct flow *f)
@@ -475,7 +474,7 @@ void intake_serve(struct intake *in)
     in->wake_ms = TIMERS_NEVER;
     for (struct flow *f = TAILQ_FIRST(&in->active), *next; f; f = next) {
         next = TAILQ_NEXT(f, in_active);
-        in->wake_ms = timers_earlier(in->wake_ms, serve_flow(in, f));
+        in->wake_ms = min_i64(in->wake_ms, serve_flow(in, f));
         pause_if_due(in, f);
         retire_if_idle(in, f);
     }

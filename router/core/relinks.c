@@ -136,7 +136,7 @@ msec_t relinks_tick(struct relinks *r)
         if (l->state == RELINK_DUE && l->due_ms <= now)
             start(r->sagas, l);
         if (l->state == RELINK_DUE || l->state == RELINK_ENDED)
-            wake_ms = timers_earlier(wake_ms, l->state == RELINK_DUE ? l->due_ms : now);
+            wake_ms = min_i64(wake_ms, l->state == RELINK_DUE ? l->due_ms : now);
     }
     return wake_ms;
 }

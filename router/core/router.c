@@ -259,14 +259,13 @@ static void publish_figures(struct router *r)
 
 static msec_t wake_ms(const struct router *r)
 {
-    msec_t at = timers_earlier(tasks_wake_ms(&r->tasks), shards_wake_ms(r->shards));
-    at = timers_earlier(
-        at, timers_earlier(map_cache_wake_ms(&r->map_cache), sweeps_wake_ms(&r->sweeps)));
-    at = timers_earlier(at, callers_wake_ms(&r->gate.callers));
-    at = timers_earlier(at, listing_wake_ms(&r->listing));
+    msec_t at = min_i64(tasks_wake_ms(&r->tasks), shards_wake_ms(r->shards));
+    at = min_i64(at, min_i64(map_cache_wake_ms(&r->map_cache), sweeps_wake_ms(&r->sweeps)));
+    at = min_i64(at, callers_wake_ms(&r->gate.callers));
+    at = min_i64(at, listing_wake_ms(&r->listing));
     if (ready_ms(r) > r->turn.now)
-        at = timers_earlier(at, ready_ms(r));
-    return timers_earlier(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
+        at = min_i64(at, ready_ms(r));
+    return min_i64(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
 }
 
 msec_t router_end_turn(struct router *r)

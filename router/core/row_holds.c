@@ -38,7 +38,7 @@ static void go_on(struct putting *p)
 {
     struct buf rows = {0};
     if (p->asks.n_open > 0) {
-        tasks_wake_at(p->g->tasks, p->task, timers_earlier(asks_flush(&p->asks), end_ms(p)));
+        tasks_wake_at(p->g->tasks, p->task, min_i64(asks_flush(&p->asks), end_ms(p)));
         return;
     }
     for (size_t i = 0; i < p->in->n_puts; i++)

@@ -191,7 +191,7 @@ static void set_timer(struct shards *s, shard_id shard, enum lane lane)
 {
     const struct outgoing *o = &s->places[shard].lanes[lane];
     timers_set(&s->timers, (size_t)shard * LANES + lane,
-               timers_earlier(send_due_ms(s, o, lane), ping_due_ms(s, shard, lane)));
+               min_i64(send_due_ms(s, o, lane), ping_due_ms(s, shard, lane)));
 }
 
 msec_t shards_wake_ms(const struct shards *s)

@@ -22,7 +22,7 @@ void timers_set(struct timers *a, size_t number, msec_t due_ms)
 {
     for (size_t i = a->leaves + number; i > 0 && a->tree[i] != due_ms; i /= 2) {
         a->tree[i] = due_ms;
-        due_ms = timers_earlier(due_ms, a->tree[i ^ 1]);
+        due_ms = min_i64(due_ms, a->tree[i ^ 1]);
     }
 }
 

@@ -4,6 +4,7 @@
 #define ROUTE_TIMERS_H
 
 #include <base/clock.h>
+#include <base/order.h>
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -25,10 +26,5 @@ void timers_postpone(struct timers *a, size_t number, msec_t due_ms);
 msec_t timers_next_ms(const struct timers *a);
 /* Gives the lowest number that is due. Its timer stays: the caller sets it again. */
 bool timers_find_due(const struct timers *a, msec_t now, size_t *number);
-
-static inline msec_t timers_earlier(msec_t a, msec_t b)
-{
-    return a < b ? a : b;
-}
 
 #endif

@@ -192,8 +192,8 @@ void undo_job_tick(struct undo_job *j)
     msec_t wake_ms = relinks_tick(&j->relinks); /* makes room */
     if (j->step == UNDO_RELINKS)
         relink(j);
-    wake_ms = timers_earlier(wake_ms, relinks_tick(&j->relinks));
-    tasks_wake_at(sagas_of(j)->tasks, j->task, timers_earlier(wake_ms, asks_flush(&j->asks)));
+    wake_ms = min_i64(wake_ms, relinks_tick(&j->relinks));
+    tasks_wake_at(sagas_of(j)->tasks, j->task, min_i64(wake_ms, asks_flush(&j->asks)));
 }
 
 void undo_job_close(struct undo_job *j)

@@ -1,6 +1,7 @@
 #include "undo_preview.h"
 
 #include <base/decimal.h>
+#include <base/order.h>
 #include <proto/imports.h>
 
 #include <assert.h>
@@ -107,18 +108,12 @@ static void join_amounts(Oneid__V1__UndoFigures *f)
     f->n_amounts = n;
 }
 
-static int compare_imports(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
 static void join_imports(Oneid__V1__UndoFigures *f)
 {
     uint32_t *all = f->copying_imports;
     size_t n = 0;
     if (f->n_copying_imports > 0)
-        qsort(all, f->n_copying_imports, sizeof *all, compare_imports);
+        qsort(all, f->n_copying_imports, sizeof *all, order_u32);
     for (size_t i = 0; i < f->n_copying_imports; i++) {
         if (n == 0 || all[n - 1] != all[i])
             all[n++] = all[i];

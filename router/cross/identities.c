@@ -1,6 +1,7 @@
 /* Every identity has one effective holder, and its index entry leads there. */
 #include "cross_internal.h"
 
+#include <base/order.h>
 #include <stdlib.h>
 
 enum { MISPLACED_MAX = 1 << 21 };
@@ -8,11 +9,6 @@ enum { MISPLACED_MAX = 1 << 21 };
 enum { CLOCK_MARGIN_MS = 1000 };
 /* A displaced identity has at least this many holders until an older profile has it. */
 enum { DISPLACED_VERSIONS = 3 };
-
-static uint32_t higher(uint32_t a, uint32_t b)
-{
-    return a > b ? a : b;
-}
 
 static bool is_absorbed(struct inquiry *q, one_id profile, const Record *r)
 {
@@ -29,11 +25,11 @@ struct path_end identities_follow(struct inquiry *q, one_id from, uint64_t diges
         mark = (hops & (hops - 1)) == 0 ? from : mark;
         if (r->state == STATE(ABSENT))
             return end;
-        end = (struct path_end){END_NOWHERE, from, r, higher(end.version, r->version),
+        end = (struct path_end){END_NOWHERE, from, r, max_u32(end.version, r->version),
                                 end.is_unlisted || (!r->has_identity && !r->moved_to)};
         if (r->moved_to) {
             end.kind = r->is_freed ? END_FREED : END_NOWHERE;
-            end.version = higher(end.version, r->version + 1);
+            end.version = max_u32(end.version, r->version + 1);
             from = r->moved_to;
         } else if (r->state == STATE(REDIRECT) || (r->has_identity && is_absorbed(q, from, r))) {
             from = r->target;
@@ -99,7 +95,7 @@ static void point_at(struct inquiry *q, const struct indexed *i, struct holding 
 /* No version that a pointer or a barrier names is as high. */
 static uint32_t unused_version(const struct indexed *i)
 {
-    return higher(higher(i->index->version, i->end.version) + 1, i->barrier.next_version);
+    return max_u32(max_u32(i->index->version, i->end.version) + 1, i->barrier.next_version);
 }
 
 static void disown(struct inquiry *q, const struct indexed *i, struct holding h, bool with_hashes)
@@ -153,7 +149,7 @@ static void judge_rivals(struct inquiry *q, const struct indexed *i, struct hold
     if (inquiry_thaw(q, other.profile, other.record) ||
         inquiry_thaw(q, keeper.profile, keeper.record))
         return;
-    point_at(q, i, keeper, higher(unused_version(i), keeper.record->version) + 1);
+    point_at(q, i, keeper, max_u32(unused_version(i), keeper.record->version) + 1);
     disown(q, i, other, false);
 }
 
@@ -189,7 +185,7 @@ static void judge_unreached(struct inquiry *q, const struct indexed *i, struct h
         return;
     /* An open merge goes on with the version that it has. */
     if (i->index->profile ? h.record->state == STATE(LIVE) : is_barred)
-        version = higher(version, unused_version(i));
+        version = max_u32(version, unused_version(i));
     point_at(q, i, h, version);
 }
 
@@ -231,23 +227,17 @@ void judge_holder(struct inquiry *q)
 
 /* --- index entries --- */
 
-static int by_number(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return x < y ? -1 : x > y;
-}
-
 void identities_seal(struct cross *x)
 {
     if (x->misplaced.len > 0)
-        qsort(x->misplaced.data, LIST_LEN(x->misplaced, uint64_t), sizeof(uint64_t), by_number);
+        qsort(x->misplaced.data, LIST_LEN(x->misplaced, uint64_t), sizeof(uint64_t), order_u64);
 }
 
 static bool is_misplaced(const struct cross *x, uint64_t digest)
 {
     return x->misplaced.len > 0 &&
            bsearch(&digest, x->misplaced.data, LIST_LEN(x->misplaced, uint64_t), sizeof digest,
-                   by_number);
+                   order_u64);
 }
 
 static bool is_held(struct path_end end)

@@ -2,15 +2,11 @@
 #include "preparing.h"
 
 #include <base/hash.h>
+#include <base/text.h>
 #include <proto/earn_rules.h>
 
 enum { REPORTED_MAX = 16 };
 #define MONEY_MAX (INT64_C(9000000000000) * DECIMAL_ONE)
-
-static bool is_named(struct bytes name, const char *word)
-{
-    return bytes_equal(name, bytes_of_str(word));
-}
 
 static void *take(struct preparing *r, size_t n, size_t size)
 {
@@ -215,8 +211,8 @@ static decimal_t most_money(const struct event_values *v)
 /* False: it is no code of a currency. */
 static bool read_code(const struct named_value *v, char code[CURRENCY_LEN + 1])
 {
-    struct bytes text = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
-    if (is_named(text, "人民币"))
+    struct bytes text = v->type == VALUE_TEXT ? text_trim(v->text) : bytes_of(NULL, 0);
+    if (text_is(text, "人民币"))
         text = bytes_of_str("CNY");
     for (size_t i = 0; i < CURRENCY_LEN; i++) {
         uint8_t c = text.len == CURRENCY_LEN ? text.data[i] & (uint8_t)~0x20 : 0;
@@ -305,7 +301,7 @@ static enum error_code check_nothing_lost(struct preparing *r, const struct sche
 {
     decimal_t number;
     for (const struct named_value *v = sent; v < sent + n; v++) {
-        if (ev->lines && is_named(v->name, "lines") && !value_is_blank(v))
+        if (ev->lines && text_is(v->name, "lines") && !value_is_blank(v))
             return error_set(r->err, ERR_INVALID,
                              CODED(refund_bad_lines,
                                    "event: 'lines' expects a list of objects, and without "
@@ -414,7 +410,7 @@ static enum error_code read_values(struct preparing *r, struct event_values *out
     enum error_code rc = ERR_OK;
     for (size_t i = 0; i < e->n_fields && rc == ERR_OK; i++) {
         const struct named_value *v = &e->fields[i];
-        if (r->schema->currency && is_named(v->name, "currency")) {
+        if (r->schema->currency && text_is(v->name, "currency")) {
             currency = value_is_blank(v) ? currency : v;
             if (!schema_any_field_by_name(r->declared, v->name))
                 continue;

@@ -23,7 +23,7 @@ static msec_t time_of_no(struct bytes text, msec_t at)
 static enum error_code take_time(struct preparing *r, const struct consent_message *c,
                                  struct consent_statement *out)
 {
-    struct bytes text = value_trimmed(c->at);
+    struct bytes text = text_trim(c->at);
     msec_t at = 0;
     if (text.len == 0 || r->event->is_public)
         return ERR_OK;

@@ -18,7 +18,7 @@ static bool adds_expiring_points(const struct preparing *r)
 
 enum error_code points_read_last_day(struct preparing *r)
 {
-    struct bytes text = value_trimmed(r->event->last_day);
+    struct bytes text = text_trim(r->event->last_day);
     if (text.len == 0)
         return ERR_OK;
     if (!adds_expiring_points(r))

@@ -191,7 +191,7 @@ static bool day_of(const struct schema_trait *t, const struct named_value *v, in
     int32_t day;
     if (v->type != VALUE_TEXT)
         return false;
-    struct bytes text = value_trimmed(v->text);
+    struct bytes text = text_trim(v->text);
     if (!iso_time_parse_day(text, &day) && !(t->is_birthday && birthday_parse(text, &day)))
         return false;
     *out = day;
@@ -217,7 +217,7 @@ static bool is_impossible_day(struct bytes text)
 
 static const char *expected_day(const struct schema_trait *t, const struct named_value *v)
 {
-    if (v->type == VALUE_TEXT && is_impossible_day(value_trimmed(v->text)))
+    if (v->type == VALUE_TEXT && is_impossible_day(text_trim(v->text)))
         return !t->is_birthday
                    ? CODED(word_existing_date, "a date that exists; check its year, month and day")
                    : CODED(word_existing_birthday, "a date that exists; a birthday may also be "
@@ -404,7 +404,7 @@ static bool has_minus(const struct named_value *v)
 {
     if (v->type != VALUE_TEXT)
         return v->type == VALUE_REAL ? v->real < 0 : v->integer < 0;
-    struct bytes text = value_trimmed(v->text);
+    struct bytes text = text_trim(v->text);
     return text.len > 1 && text.data[0] == '-';
 }
 

@@ -2,6 +2,7 @@
 #ifndef PREPARE_PREPARING_H
 #define PREPARE_PREPARING_H
 
+#include <base/text.h>
 #include <prepare/prepare.h>
 #include <proto/records.h>
 
@@ -69,7 +70,6 @@ enum error_code prepare_no_number(struct preparing *r, const char *where, const 
                                   const struct named_value *v);
 
 bool value_is_text(struct bytes b, size_t max);
-struct bytes value_trimmed(struct bytes b);
 /* Null, or a text of spaces. */
 bool value_is_blank(const struct named_value *v);
 /* Unless the rules are strict, these accept a number written as text, and an integer as a text. */

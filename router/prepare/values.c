@@ -1,6 +1,7 @@
 /* Reads the values that applications send, and reports those that do not fit. */
 #include "preparing.h"
 
+#include <base/text.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -57,7 +58,7 @@ enum error_code prepare_wrong_type(struct preparing *r, const char *where, const
 enum error_code prepare_no_number(struct preparing *r, const char *where, const char *name,
                                   const struct named_value *v)
 {
-    struct bytes text = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+    struct bytes text = v->type == VALUE_TEXT ? text_trim(v->text) : bytes_of(NULL, 0);
     size_t n = text.len > 0 && text.data[0] == '-', digits = 0;
     for (; n < text.len && memchr("0123456789,.", text.data[n], 12); n++)
         digits += text.data[n] >= '0';
@@ -73,18 +74,9 @@ bool value_is_text(struct bytes b, size_t max)
     return b.len >= 1 && b.len <= max && bytes_is_utf8(b);
 }
 
-struct bytes value_trimmed(struct bytes b)
-{
-    while (b.len > 0 && (b.data[0] == ' ' || b.data[0] == '\t'))
-        b = bytes_of(b.data + 1, b.len - 1);
-    while (b.len > 0 && (b.data[b.len - 1] == ' ' || b.data[b.len - 1] == '\t'))
-        b.len--;
-    return b;
-}
-
 bool value_is_blank(const struct named_value *v)
 {
-    return v->type == VALUE_NULL || (v->type == VALUE_TEXT && value_trimmed(v->text).len == 0);
+    return v->type == VALUE_NULL || (v->type == VALUE_TEXT && text_trim(v->text).len == 0);
 }
 
 /* Clients write a `refund` of 1 as a text, to tell it from true. Without a key, it may be a number.
@@ -97,7 +89,7 @@ static bool may_be_text(const struct preparing *r, const struct named_value *v)
 bool value_number(const struct preparing *r, const struct named_value *v, decimal_t *out)
 {
     if (v->type == VALUE_TEXT)
-        return may_be_text(r, v) && decimal_parse_grouped(value_trimmed(v->text), out);
+        return may_be_text(r, v) && decimal_parse_grouped(text_trim(v->text), out);
     if (v->type == VALUE_REAL)
         return decimal_of_double(v->real, out);
     return v->type == VALUE_INTEGER &&

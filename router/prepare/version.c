@@ -67,7 +67,7 @@ static enum error_code read_id(struct preparing *r, enum mark mark, const struct
     if (v->type == VALUE_INTEGER || is_exact)
         *out = value_digits(r, is_exact ? (int64_t)v->real : v->integer);
     else
-        *out = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+        *out = v->type == VALUE_TEXT ? text_trim(v->text) : bytes_of(NULL, 0);
     if (!value_is_text(*out, RECORD_KEY_MAX))
         return prepare_wrong_type(
             r, "event", name_of_mark(r, mark),
@@ -84,7 +84,7 @@ static enum error_code read_id(struct preparing *r, enum mark mark, const struct
 
 static bool is_word(const struct named_value *v, const char *word)
 {
-    struct bytes text = value_trimmed(v->text);
+    struct bytes text = text_trim(v->text);
     size_t n = 0;
     while (n < text.len && word[n] && (text.data[n] | 0x20) == (uint8_t)word[n])
         n++;
@@ -177,7 +177,7 @@ static enum error_code read_exchange(struct preparing *r, const struct named_val
 /* Tables and JavaScript write a long number as text. */
 static bool read_whole(const struct preparing *r, const struct named_value *v, int64_t *out)
 {
-    struct bytes text = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+    struct bytes text = v->type == VALUE_TEXT ? text_trim(v->text) : bytes_of(NULL, 0);
     size_t n = 0;
     for (*out = 0; n < text.len && text.data[n] >= '0' && text.data[n] <= '9'; n++) {
         if (__builtin_mul_overflow(*out, 10, out) ||
@@ -203,7 +203,7 @@ static enum error_code read_seq(struct preparing *r, const struct named_value *v
 static enum error_code read_updated(struct preparing *r, const struct named_value *v)
 {
     struct version *out = &r->version->v;
-    struct bytes text = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+    struct bytes text = v->type == VALUE_TEXT ? text_trim(v->text) : bytes_of(NULL, 0);
     msec_t updated;
     if (v->type == VALUE_INTEGER || (v->type == VALUE_REAL && fabs(v->real) <= 9e15))
         text = value_digits(r, v->type == VALUE_REAL ? (int64_t)v->real : v->integer);

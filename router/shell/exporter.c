@@ -1,5 +1,6 @@
 #include "exporter.h"
 
+#include <base/text.h>
 #include <net/security.h>
 
 #include <stdio.h>
@@ -142,24 +143,19 @@ static void show_all(void *ctx, struct buf *out)
     show_latencies(f, out);
 }
 
-static void say(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 static bool is_serving(void *ctx, struct buf *out)
 {
     const struct router_figures *f = ((const struct exporter *)ctx)->figures;
     if (clock_mono_ms() - (msec_t)metric_read(&f->turned_ms) > STILL_MS) {
-        say(out, "its loop is stalled");
+        text_put(out, "its loop is stalled");
         return false;
     }
     if (!metric_read(&f->is_serving)) {
-        say(out, "no cluster map that its nodes agree on");
+        text_put(out, "no cluster map that its nodes agree on");
         return false;
     }
     if (clock_mono_ms() < (msec_t)metric_read(&f->full_until_ms))
-        say(out, "warning: the disk of a node is full; see oneidctl check\n");
+        text_put(out, "warning: the disk of a node is full; see oneidctl check\n");
     return true;
 }
 

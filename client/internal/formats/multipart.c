@@ -1,16 +1,12 @@
 #include <formats/multipart.h>
 
 #include <base/coded.h>
+#include <base/text.h>
 
 #include <stdio.h>
 #include <strings.h>
 
 enum { BOUNDARY_MAX = 70, PART_HEAD_MAX = 8192 };
-
-static struct bytes after(struct bytes text, size_t n)
-{
-    return bytes_of(text.data + n, text.len - n);
-}
 
 static bool begins(struct bytes text, const char *start)
 {
@@ -25,7 +21,7 @@ static bool take_until(struct bytes *rest, const char *mark, struct bytes *taken
     if (!at)
         return false;
     *taken = bytes_of(rest->data, (size_t)(at - rest->data));
-    *rest = after(*rest, taken->len + strlen(mark));
+    *rest = text_after(*rest, taken->len + strlen(mark));
     return true;
 }
 
@@ -36,12 +32,13 @@ static struct bytes parameter_of(struct bytes header, const char *name)
     bool is_quoted = false;
     for (size_t i = 1; i < header.len; i++) {
         is_quoted ^= header.data[i] == '"';
-        if (is_quoted || !strchr("; \t", header.data[i - 1]) || !begins(after(header, i), name))
+        if (is_quoted || !strchr("; \t", header.data[i - 1]) ||
+            !begins(text_after(header, i), name))
             continue;
-        struct bytes value = after(header, i + strlen(name));
+        struct bytes value = text_after(header, i + strlen(name));
         const char *ends = begins(value, "\"") ? "\"" : "; \t\r";
         size_t len = 0;
-        value = after(value, ends[0] == '"');
+        value = text_after(value, ends[0] == '"');
         while (len < value.len && !strchr(ends, value.data[len]))
             len++;
         return bytes_of(value.data, len);

@@ -1,5 +1,6 @@
 #include <formats/names.h>
 
+#include <base/text.h>
 #include <segment/measure.h>
 
 #include <string.h>
@@ -12,20 +13,6 @@ bool names_has(const struct names *list, const char *name)
             return true;
     }
     return false;
-}
-
-static bool is_blank(uint8_t c)
-{
-    return c == ' ' || c == '\t';
-}
-
-struct bytes names_trim(struct bytes text)
-{
-    while (text.len > 0 && is_blank(text.data[0]))
-        text = bytes_of(text.data + 1, text.len - 1);
-    while (text.len > 0 && is_blank(text.data[text.len - 1]))
-        text.len--;
-    return text;
 }
 
 static const char *end_of_name(const char *p)
@@ -60,7 +47,7 @@ static const char *end_of_measure(const char *p)
 const char *names_next(const char **list, struct arena *arena)
 {
     const char *end = end_of_measure(*list);
-    struct bytes name = names_trim(bytes_of(*list, (size_t)(end - *list)));
+    struct bytes name = text_trim(bytes_of(*list, (size_t)(end - *list)));
     char *copy = name.len ? arena_zalloc(arena, name.len + 1) : NULL;
     *list = *end ? end + 1 : NULL;
     return copy ? memcpy(copy, name.data, name.len) : NULL;

@@ -2,6 +2,7 @@
  * replay, and a copy that reads only other tables change nothing. */
 #include "feed_intake.h"
 
+#include <base/order.h>
 #include <proto/generated.h>
 
 #include <stdio.h>
@@ -14,16 +15,6 @@ enum {
     SILENCE_MIN_MS = HOUR_MS,
     SILENCE_MAX_MS = 3 * DAY_MS
 };
-
-static uint64_t greater(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-static uint64_t time_between(uint64_t from_ms, uint64_t to_ms)
-{
-    return to_ms > from_ms ? to_ms - from_ms : 0;
-}
 
 static void load(const Oneid__V1__FeedIntake *stored, struct feed_intake_message *out)
 {
@@ -43,13 +34,13 @@ static void load(const Oneid__V1__FeedIntake *stored, struct feed_intake_message
 
 static void merge_pauses(Oneid__V1__FeedIntake *s, uint64_t heard_ms)
 {
-    if (s->heard_ms > 0 && heard_ms / WEEK_MS > greater(s->heard_ms, s->begun_ms) / WEEK_MS) {
+    if (s->heard_ms > 0 && heard_ms / WEEK_MS > max_u64(s->heard_ms, s->begun_ms) / WEEK_MS) {
         s->former_pause_ms = s->pause_ms;
         s->pause_ms = 0;
     }
     if (s->heard_ms >= s->begun_ms) /* a first load passes days between two reports */
-        s->pause_ms = greater(s->pause_ms, time_between(s->heard_ms, heard_ms));
-    s->heard_ms = greater(s->heard_ms, heard_ms);
+        s->pause_ms = max_u64(s->pause_ms, excess_u64(s->heard_ms, heard_ms));
+    s->heard_ms = max_u64(s->heard_ms, heard_ms);
 }
 
 void feed_intake_merge(const Oneid__V1__FeedIntake *stored, const struct feed_report *r,
@@ -67,9 +58,9 @@ void feed_intake_merge(const Oneid__V1__FeedIntake *stored, const struct feed_re
         s->taken_ms = out->warnings[FEED_WARNING_SKIPS].seen_ms = 0;
     s->patterns = in->patterns;
     merge_pauses(s, (uint64_t)in->heard_ms);
-    s->taken_ms = greater(s->taken_ms, (uint64_t)in->taken_ms);
-    s->sent_ms = greater(s->sent_ms, (uint64_t)in->sent_ms);
-    s->changed_ms = greater(s->changed_ms, (uint64_t)in->changed_ms);
+    s->taken_ms = max_u64(s->taken_ms, (uint64_t)in->taken_ms);
+    s->sent_ms = max_u64(s->sent_ms, (uint64_t)in->sent_ms);
+    s->changed_ms = max_u64(s->changed_ms, (uint64_t)in->changed_ms);
     for (size_t i = 0; i < FEED_WARNINGS; i++) {
         if ((uint64_t)in->seen_ms[i] < out->warnings[i].seen_ms)
             continue;
@@ -87,8 +78,8 @@ static msec_t shown_time(uint64_t ms)
 static void judge_source(const Oneid__V1__FeedIntake *s, uint64_t now_ms, struct feed_summary *sum)
 {
     uint64_t heard_ms = s->heard_ms ? s->heard_ms : s->begun_ms;
-    uint64_t allowed_ms = greater(2 * greater(s->pause_ms, s->former_pause_ms), SILENCE_MIN_MS);
-    uint64_t silence_ms = time_between(heard_ms, now_ms);
+    uint64_t allowed_ms = max_u64(2 * max_u64(s->pause_ms, s->former_pause_ms), SILENCE_MIN_MS);
+    uint64_t silence_ms = excess_u64(heard_ms, now_ms);
     bool has_read_all =
         sum->condition == FEED_CONDITION_RUNS && sum->n_partitions > 0 && sum->lag == 0;
     sum->warns[FEED_WARNING_SOURCE_SILENT] =
@@ -97,8 +88,8 @@ static void judge_source(const Oneid__V1__FeedIntake *s, uint64_t now_ms, struct
                    iso_time_stamp(shown_time(heard_ms), ISO_SECONDS).text);
 
     /* A source that has caught up at night sends nothing that would show it. */
-    sum->warns[FEED_WARNING_SOURCE_LAGS] = time_between(s->changed_ms, s->sent_ms) > HOUR_MS &&
-                                           time_between(s->sent_ms, now_ms) < HOUR_MS;
+    sum->warns[FEED_WARNING_SOURCE_LAGS] =
+        excess_u64(s->changed_ms, s->sent_ms) > HOUR_MS && excess_u64(s->sent_ms, now_ms) < HOUR_MS;
     sum->changed_ms = shown_time(s->changed_ms);
     (void)snprintf(sum->details[FEED_WARNING_SOURCE_LAGS], FEED_WARNING_DETAIL_SIZE, "%s",
                    iso_time_stamp(sum->changed_ms, ISO_SECONDS).text);
@@ -112,8 +103,8 @@ void feed_intake_judge(const Oneid__V1__FeedIntake *stored, msec_t age_ms, struc
     for (size_t i = 0; i < FEED_WARNINGS; i++) {
         const Oneid__V1__FeedWarning *w = &m.warnings[i];
         sum->warns[i] = i == FEED_WARNING_SKIPS
-                            ? time_between(stored->taken_ms, w->seen_ms) > DAY_MS
-                            : w->seen_ms > 0 && time_between(w->seen_ms, now_ms) < DAY_MS;
+                            ? excess_u64(stored->taken_ms, w->seen_ms) > DAY_MS
+                            : w->seen_ms > 0 && excess_u64(w->seen_ms, now_ms) < DAY_MS;
         for (size_t k = 0; k < w->detail.len; k++) {
             uint8_t c = w->detail.data[k];
             sum->details[i][k] = (char)(c < ' ' || c == 0x7F || c == '"' ? '?' : c);

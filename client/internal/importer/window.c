@@ -1,6 +1,7 @@
 #include <importer/window.h>
 
 #include <base/hash.h>
+#include <base/order.h>
 
 #include <assert.h>
 #include <stdlib.h>
@@ -20,18 +21,13 @@ struct window_identity {
     uint16_t home;  /* modulo the number of routes, its route */
 };
 
-static size_t least_of(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 bool window_open(struct window *w, struct window_plan plan)
 {
     plan.n_routers += plan.n_routers == 0;
     *w = (struct window){
         .plan = plan,
-        .size = plan.fixed ? least_of(plan.fixed, WINDOW_A_ROUTER) : WINDOW_FIRST,
-        .most = plan.fixed ? plan.fixed : least_of(WINDOW_A_ROUTER * plan.n_routers, WINDOW_MOST),
+        .size = plan.fixed ? min_u64(plan.fixed, WINDOW_A_ROUTER) : WINDOW_FIRST,
+        .most = plan.fixed ? plan.fixed : min_u64(WINDOW_A_ROUTER * plan.n_routers, WINDOW_MOST),
         .n_routes = 1,
         .n_wide_routes = 1};
     TAILQ_INIT(&w->rows);
@@ -175,7 +171,7 @@ static bool is_narrow(const struct window *w)
 
 static size_t limit_of(const struct window *w, bool narrow)
 {
-    return narrow ? least_of(w->size, w->plan.fixed ? WINDOW_A_ROUTER : WINDOW_FIRST) : w->size;
+    return narrow ? min_u64(w->size, w->plan.fixed ? WINDOW_A_ROUTER : WINDOW_FIRST) : w->size;
 }
 
 /* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. So
@@ -201,7 +197,7 @@ bool window_admits(const struct window *w, const struct oneid_event *e)
 /* Routers are never given up for a smaller size: their caches know their people. */
 static void note_full(struct window *w)
 {
-    const size_t n_routes = least_of(1 + (w->size - 1) / WINDOW_A_ROUTE, w->plan.n_routers);
+    const size_t n_routes = min_u64(1 + (w->size - 1) / WINDOW_A_ROUTE, w->plan.n_routers);
     w->is_draining = true;
     w->round.was_full |= limit_of(w, is_narrow(w)) == w->size;
     if (n_routes > w->n_wide_routes)
@@ -244,11 +240,11 @@ static void grow(struct window *w, msec_t now)
 {
     const struct window_row *oldest = TAILQ_FIRST(&w->rows);
     const msec_t waited_ms = oldest ? now - oldest->sent_ms : 0;
-    const size_t calm_ms = least_of(w->plan.deadline_ms / 10, CALM_MS);
+    const size_t calm_ms = min_u64(w->plan.deadline_ms / 10, CALM_MS);
     const size_t took_ms =
         1 + (size_t)(waited_ms > w->round.slowest_ms ? waited_ms : w->round.slowest_ms);
     if (took_ms < calm_ms)
-        w->size = least_of(least_of(w->size * calm_ms / took_ms, 2 * w->size), w->most);
+        w->size = min_u64(min_u64(w->size * calm_ms / took_ms, 2 * w->size), w->most);
 }
 
 void window_hear(struct window *w, const struct window_row *row, bool was_resent, msec_t now)
@@ -260,7 +256,7 @@ void window_hear(struct window *w, const struct window_row *row, bool was_resent
         w->round.slowest_ms = took_ms;
     if (was_resent || took_ms > w->plan.deadline_ms / 4) {
         const size_t half = limit_of(w, is_narrow(w)) / 2;
-        const size_t least = least_of(w->plan.fixed ? WINDOW_A_ROUTER : WINDOW_LEAST, w->most);
+        const size_t least = min_u64(w->plan.fixed ? WINDOW_A_ROUTER : WINDOW_LEAST, w->most);
         w->size = half > least ? half : least;
         w->shrunk_at = w->last;
     } else if (++w->round.answers < w->size) {

@@ -3,6 +3,7 @@
 #include "erase.h"
 #include "records.h"
 
+#include <base/order.h>
 #include <stdlib.h>
 
 _Static_assert((int)LINEAGE_MESSAGE_SIZE == (int)MEMORY_ENTRY_SIZE, "the same entries");
@@ -21,18 +22,11 @@ static struct lineage_key key_of(struct identity id)
 
 /* --- records --- */
 
-/* Each of the sorted structs begins with its number. */
-static int by_number(const void *a, const void *b)
-{
-    const uint64_t *x = a, *y = b;
-    return *x < *y ? -1 : *x > *y;
-}
-
 /* The index of the first of the identity's moves; n_moved: it has none. */
 static size_t first_move(const struct lineage_record *r, uint64_t digest)
 {
     const struct lineage_move *any =
-        r->n_moved ? bsearch(&digest, r->moved, r->n_moved, sizeof *r->moved, by_number) : NULL;
+        r->n_moved ? bsearch(&digest, r->moved, r->n_moved, sizeof *r->moved, order_u64) : NULL;
     while (any && any > r->moved && any[-1].digest == digest)
         any--;
     return any ? (size_t)(any - r->moved) : r->n_moved;
@@ -52,12 +46,12 @@ const struct lineage_move *lineage_find_move(const struct lineage_record *r, uin
 
 const struct lineage_id *lineage_find_id(const struct lineage_record *r, uint64_t digest)
 {
-    return r->n_ids ? bsearch(&digest, r->ids, r->n_ids, sizeof *r->ids, by_number) : NULL;
+    return r->n_ids ? bsearch(&digest, r->ids, r->n_ids, sizeof *r->ids, order_u64) : NULL;
 }
 
 bool lineage_has_absorbed(const struct lineage_record *r, one_id loser)
 {
-    return r->n_absorbed && bsearch(&loser, r->absorbed, r->n_absorbed, sizeof loser, by_number);
+    return r->n_absorbed && bsearch(&loser, r->absorbed, r->n_absorbed, sizeof loser, order_u64);
 }
 
 static void copy_pointers(const struct record *r, struct arena *arena, struct lineage_record *out)
@@ -69,8 +63,8 @@ static void copy_pointers(const struct record *r, struct arena *arena, struct li
     out->absorbed = arena_must(arena, r->n_absorbed * sizeof *out->absorbed);
     for (; out->n_absorbed < r->n_absorbed; out->n_absorbed++)
         out->absorbed[out->n_absorbed] = r->absorbed[out->n_absorbed];
-    qsort(out->moved, out->n_moved, sizeof *out->moved, by_number);
-    qsort(out->absorbed, out->n_absorbed, sizeof *out->absorbed, by_number);
+    qsort(out->moved, out->n_moved, sizeof *out->moved, order_u64);
+    qsort(out->absorbed, out->n_absorbed, sizeof *out->absorbed, order_u64);
 }
 
 /* False: the record has no entry for that free. */
@@ -106,7 +100,7 @@ static void note_formers(const struct record *r, struct arena *arena, struct lin
     }
     for (size_t i = 0; i < out->n_moved; i++)
         all[n++] = out->moved[i];
-    qsort(all, n, sizeof *all, by_number);
+    qsort(all, n, sizeof *all, order_u64);
     out->moved = all;
     out->n_moved = n;
 }
@@ -121,7 +115,7 @@ static void copy_ids(const struct record *r, struct arena *arena, struct lineage
             has_key ? key_of(id) : (struct lineage_key){.digest = identity_digest(id)}, has_key,
             r->ids[i].version};
     }
-    qsort(out->ids, out->n_ids, sizeof *out->ids, by_number);
+    qsort(out->ids, out->n_ids, sizeof *out->ids, order_u64);
 }
 
 void lineage_load(struct machine *m, one_id id, struct arena *arena, struct lineage_record *out)

@@ -7,6 +7,7 @@
 #include "records.h"
 
 #include <base/hash.h>
+#include <base/order.h>
 
 #include <stdlib.h>
 
@@ -195,24 +196,19 @@ static void add_share(struct emission *x, uint64_t handle, struct behaviour_cell
     buf_put(&x->shares, &s, sizeof s);
 }
 
-static int by_cell(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 static void read_shares(struct emission *x)
 {
     x->has_shares = true;
     visit_cells(x, add_share);
     if (x->shares.len > 0)
-        qsort(x->shares.data, x->shares.len / sizeof(struct share), sizeof(struct share), by_cell);
+        qsort(x->shares.data, x->shares.len / sizeof(struct share), sizeof(struct share),
+              order_u64);
 }
 
 static struct share *find_share(const struct emission *x, uint64_t cell)
 {
     size_t n = x->shares.len / sizeof(struct share);
-    return n > 0 ? bsearch(&cell, x->shares.data, n, sizeof(struct share), by_cell) : NULL;
+    return n > 0 ? bsearch(&cell, x->shares.data, n, sizeof(struct share), order_u64) : NULL;
 }
 
 /* NULL: the cell has no such sum. */

@@ -11,6 +11,7 @@
 #include "machine_internal.h"
 
 #include <base/hash.h>
+#include <base/order.h>
 
 #include <stdlib.h>
 
@@ -190,11 +191,6 @@ static void fetch_all_edges(struct machine *m, struct record *r)
     }
 }
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 static void keep_edges_of_row(struct machine *m, struct record *r)
 {
     const struct record_edge *all = r->edges;
@@ -219,9 +215,9 @@ void overflow_fetch_ids(struct machine *m, struct record *r)
     if (r->more.n == 0)
         return;
     /* Entries fetched earlier are fetched again; copies of the record keep their arrays. */
-    r->n_ids = r->cap_ids = least(r->n_ids, RECORD_IDS);
-    r->n_absorbed = r->cap_absorbed = least(r->n_absorbed, RECORD_ABSORBED);
-    r->n_moved = r->cap_moved = least(r->n_moved, RECORD_MOVED);
+    r->n_ids = r->cap_ids = min_u64(r->n_ids, RECORD_IDS);
+    r->n_absorbed = r->cap_absorbed = min_u64(r->n_absorbed, RECORD_ABSORBED);
+    r->n_moved = r->cap_moved = min_u64(r->n_moved, RECORD_MOVED);
     keep_edges_of_row(m, r);
     for (uint32_t row = 0; row < r->more.rows; row++) {
         struct table_iter it = table_row(m, &r->more, row);

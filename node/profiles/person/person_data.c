@@ -1,6 +1,7 @@
 /* Collects what the index would get of a person, and remembers results. */
 #include "person_internal.h"
 
+#include <base/order.h>
 #include <stdlib.h>
 
 /* The look-up of a row counts as so many bytes. */
@@ -225,11 +226,6 @@ void person_remember(struct person *p, const struct person_key *key, struct meas
 
 /* --- labels --- */
 
-static int by_text(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 struct labels labels_of(struct person *p, const struct bytes *texts, size_t n)
 {
     struct bytes *all = NULL;
@@ -244,7 +240,7 @@ struct labels labels_of(struct person *p, const struct bytes *texts, size_t n)
         all[n_all++] = trimmed;
     }
     if (all)
-        qsort(all, n_all, sizeof *all, by_text);
+        qsort(all, n_all, sizeof *all, order_bytes);
     return (struct labels){all ? all : texts, n_all};
 }
 
@@ -252,5 +248,5 @@ bool labels_have(struct labels l, struct bytes text)
 {
     if (l.n == 1)
         return bytes_equal(l.texts[0], text);
-    return l.n > 0 && bsearch(&text, l.texts, l.n, sizeof text, by_text) != NULL;
+    return l.n > 0 && bsearch(&text, l.texts, l.n, sizeof text, order_bytes) != NULL;
 }

@@ -1,6 +1,7 @@
 #include "session.h"
 
 #include <base/hash.h>
+#include <base/order.h>
 #include <segment_index/channels.h>
 
 #include <stdlib.h>
@@ -32,12 +33,6 @@ static bool has_live_member(const struct core *c, const struct set *s)
     return false;
 }
 
-static int by_number(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
-
 enum error_code index_name_channels(struct index *ix, const struct index_query *q,
                                     const uint64_t *hashes, size_t n, struct arena *arena,
                                     struct bytes *names, struct error *err)
@@ -51,7 +46,7 @@ enum error_code index_name_channels(struct index *ix, const struct index_query *
         if (!d->values[id].text)
             continue;
         uint64_t hash = hash64(dict_text(d, id));
-        const uint64_t *wanted = bsearch(&hash, hashes, n, sizeof hash, by_number);
+        const uint64_t *wanted = bsearch(&hash, hashes, n, sizeof hash, order_u64);
         if (!wanted || !has_live_member(&ix->core, &d->values[id].set))
             continue;
         names[wanted - hashes] = arena_copy(arena, dict_text(d, id));

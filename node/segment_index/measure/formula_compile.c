@@ -1,6 +1,7 @@
 #include "compile_internal.h"
 #include "refill.h"
 
+#include <base/order.h>
 #include <string.h>
 
 /* Rows and steps times members, in one shard: a few seconds of one thread. */
@@ -16,11 +17,6 @@ struct known_step {
 };
 
 static const struct measure_value NO_VALUE;
-
-static uint32_t greater(uint32_t a, uint32_t b)
-{
-    return a > b ? a : b;
-}
 
 /* Makes room for one more element in an array whose size is a power of two. NULL: no memory. */
 static void *grown(struct compiler *k, void *items, size_t n, size_t size)
@@ -275,12 +271,12 @@ static void take_operands(struct compiler *k, struct step *s, uint32_t first, ui
         step_is_read(o);
         s->cost = o->cost > s->cost ? o->cost : s->cost;
         s->has_below |= o->has_below;
-        s->regs = greater(s->regs, o->regs + (s->kind == STEP_CASE ? 2 : 1));
+        s->regs = max_u32(s->regs, o->regs + (s->kind == STEP_CASE ? 2 : 1));
         s->vectors =
-            greater(s->vectors, o->vectors + (first + i < last ? first + (uint32_t)i : last));
+            max_u32(s->vectors, o->vectors + (first + i < last ? first + (uint32_t)i : last));
         s->size = s->size + o->size < STEP_SIZE_MAX ? s->size + o->size : STEP_SIZE_MAX;
     }
-    k->steps->vectors = greater(k->steps->vectors, s->vectors);
+    k->steps->vectors = max_u32(k->steps->vectors, s->vectors);
 }
 
 static struct calendar calendar_of(int32_t today)
@@ -387,7 +383,7 @@ static void plan_case(struct compiler *k, struct step *s)
     take_common_unit(s);
     for (size_t i = 0; i < s->n_operands; i++) {
         const struct node *n = s->conditions[i];
-        s->regs = greater(s->regs, 3 + (n ? n->regs : 0));
+        s->regs = max_u32(s->regs, 3 + (n ? n->regs : 0));
         s->cost = n && n->cost > s->cost ? n->cost : s->cost;
     }
 }

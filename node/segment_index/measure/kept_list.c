@@ -1,6 +1,7 @@
 #include "kept_list.h"
 
 #include <base/hash.h>
+#include <base/order.h>
 #include <segment_index/index.h>
 
 #include <stdlib.h>
@@ -175,11 +176,6 @@ void kept_list_add_measure(struct kept_list *l, const struct measure *m)
 
 /* --- conditions --- */
 
-static int by_text(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 /* The numbers of values come and go, so a row is tested by its texts. They are those that
  * dict_find_label looks for. */
 static bool bind_labels(struct arena *arena, const struct expr_where *w, uint8_t place,
@@ -195,7 +191,7 @@ static bool bind_labels(struct arena *arena, const struct expr_where *w, uint8_t
         if (trimmed.len > 0 && trimmed.len < w->values[i].len)
             out->texts[out->n++] = trimmed;
     }
-    qsort(out->texts, out->n, sizeof *out->texts, by_text);
+    qsort(out->texts, out->n, sizeof *out->texts, order_bytes);
     return true;
 }
 
@@ -234,7 +230,7 @@ bool kept_takes_combo(const struct kept *k, uint32_t combo)
         if (value == 0)
             return false;
         struct bytes text = dict_text(&x->values[c->place], value - 1);
-        if ((bsearch(&text, c->texts, c->n, sizeof text, by_text) != NULL) == c->negate)
+        if ((bsearch(&text, c->texts, c->n, sizeof text, order_bytes) != NULL) == c->negate)
             return false;
     }
     return true;

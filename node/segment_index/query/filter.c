@@ -1,17 +1,12 @@
 #include "filter.h"
 
+#include <base/order.h>
 #include <stdlib.h>
 
 enum {
     COMBOS_A_TEST = 32,          /* that a table takes in the time of one test (measured) */
     TABLES_BYTES_MAX = 32 << 20, /* half of a query's arena. Further filters get no table */
 };
-
-static int by_number(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
 
 static enum error_code resolve(const struct metric *x, const struct expr_where *w,
                                struct arena *arena, struct filter_condition *out)
@@ -28,7 +23,7 @@ static enum error_code resolve(const struct metric *x, const struct expr_where *
         for (size_t n = dict_find_label(&x->values[out->place], w->values[i], ids); n > 0; n--)
             out->values[out->n_values++] = ids[n - 1] + 1;
     }
-    qsort(out->values, out->n_values, sizeof *out->values, by_number);
+    qsort(out->values, out->n_values, sizeof *out->values, order_u32);
     return ERR_OK;
 }
 

@@ -4,6 +4,7 @@
 #include "page.h"
 #include "refill.h"
 
+#include <base/order.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -223,11 +224,6 @@ static int by_row_and_value(const void *a, const void *b)
     return x->value < y->value ? -1 : x->value > y->value;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 static enum error_code fill_lists(struct rows *r, size_t field, const struct dict *d)
 {
     enum error_code code = collect_hits(r, d);
@@ -245,7 +241,7 @@ static enum error_code fill_lists(struct rows *r, size_t field, const struct dic
             if (!put_text(r, d, r->hits[end].value, texts, &lists[end]))
                 return nomem(r);
         *cell = (struct index_cell){.present = true, .list = lists + i, .n_list = end - i};
-        qsort(cell->list, cell->n_list, sizeof *cell->list, by_text);
+        qsort(cell->list, cell->n_list, sizeof *cell->list, order_bytes);
     }
     return ERR_OK;
 }

@@ -3,6 +3,7 @@
 #include "watch_fields.h"
 
 #include <base/hash.h>
+#include <base/order.h>
 
 #include <stdlib.h>
 
@@ -123,12 +124,6 @@ static void offer_chunk(struct least *l, const uint64_t *words, const struct ids
         }
 }
 
-static int by_id(const void *a, const void *b)
-{
-    one_id x = *(const one_id *)a, y = *(const one_id *)b;
-    return x < y ? -1 : x > y;
-}
-
 static bool select_members(const struct reading *r, struct least *l)
 {
     const struct watch *w = r->watch;
@@ -140,7 +135,7 @@ static bool select_members(const struct reading *r, struct least *l)
         if (w->chunks[i])
             offer_chunk(l, w->chunks[i], &r->core->ids.chunks[i]);
     if (l->n > 1)
-        qsort(l->heap, l->n, sizeof *l->heap, by_id);
+        qsort(l->heap, l->n, sizeof *l->heap, order_u64);
     return true;
 }
 

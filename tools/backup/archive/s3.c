@@ -3,6 +3,7 @@
 #include "s3.h"
 
 #include <base/alloc.h>
+#include <base/text.h>
 
 #include <stdlib.h>
 
@@ -16,11 +17,6 @@ struct s3 {
     _Atomic enum s3_guard guard; /* the one that the store obeys; S3_GUARDS: not probed yet */
     atomic_bool lacks_batches;   /* learnt from the first refusal */
 };
-
-static void put_text(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
 
 /* For a call whose answer says nothing more than its result. */
 static enum error_code command(struct s3 *s, struct s3_call *call, struct error *err)
@@ -141,14 +137,14 @@ static void make_query(struct bytes prefix, const struct page *p, struct buf *qu
 {
     buf_reset(query);
     if (p->after.len && !p->is_marker) {
-        put_text(query, "continuation-token=");
+        text_put(query, "continuation-token=");
         s3_escape(query, buf_bytes(&p->after), false);
-        put_text(query, "&");
+        text_put(query, "&");
     }
-    put_text(query, p->is_marker ? "delimiter=%2F&marker=" : "delimiter=%2F&list-type=2");
+    text_put(query, p->is_marker ? "delimiter=%2F&marker=" : "delimiter=%2F&list-type=2");
     if (p->is_marker)
         s3_escape(query, buf_bytes(&p->after), false);
-    put_text(query, "&max-keys=1000&prefix=");
+    text_put(query, "&max-keys=1000&prefix=");
     s3_escape(query, prefix, false);
     buf_put_u8(query, 0);
 }
@@ -189,8 +185,8 @@ static enum error_code list(struct bucket *b, const char *folder, struct names *
     struct page page = {0};
     struct s3_call call = {
         .method = "GET", .name = folder, .expected = S3_LISTING, .answer = &answer};
-    put_text(&prefix, s->client.settings.prefix);
-    put_text(&prefix, folder);
+    text_put(&prefix, s->client.settings.prefix);
+    text_put(&prefix, folder);
     enum error_code rc = ERR_OK;
     for (size_t n = 0; !rc && (n == 0 || call.xml.is_truncated); n++) {
         if (n == PAGES_MAX || (n > 0 && !turn_page(&call.xml, &page))) {
@@ -224,7 +220,7 @@ static enum error_code remove_each(struct s3 *s, const char *folder, const struc
     enum error_code first = ERR_OK, rc = ERR_OK;
     for (size_t i = 0; may_delete_more(rc) && i < n; i++) {
         buf_reset(&name);
-        put_text(&name, folder);
+        text_put(&name, folder);
         buf_put(&name, names[i].text, strlen(names[i].text) + 1);
         struct s3_call call = {.method = "DELETE", .name = (const char *)name.data};
         rc = command(s, &call, first ? NULL : err);
@@ -242,16 +238,16 @@ static enum error_code remove_batch(struct s3 *s, const char *folder, const stru
     if (atomic_load(&s->lacks_batches))
         return remove_each(s, folder, names, n, err);
     struct buf body = {0};
-    put_text(&body,
+    text_put(&body,
              "<Delete xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"><Quiet>true</Quiet>");
     for (size_t i = 0; i < n; i++) {
-        put_text(&body, "<Object><Key>");
+        text_put(&body, "<Object><Key>");
         s3_xml_put(&body, s->client.settings.prefix);
         s3_xml_put(&body, folder);
         s3_xml_put(&body, names[i].text);
-        put_text(&body, "</Key></Object>");
+        text_put(&body, "</Key></Object>");
     }
-    put_text(&body, "</Delete>");
+    text_put(&body, "</Delete>");
     struct s3_call call = {.method = "POST",
                            .name = folder,
                            .query = "delete=",

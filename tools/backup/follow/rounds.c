@@ -2,6 +2,7 @@
  * meanwhile, so memory holds two rounds at most; the rest waits in the nodes' logs. */
 #include "follow_internal.h"
 
+#include <base/order.h>
 #include <assert.h>
 
 enum {
@@ -17,14 +18,9 @@ enum {
     FULL_BYTES = ARCHIVE_ROUND_BYTES / 2
 };
 
-static msec_t least(msec_t a, msec_t b)
-{
-    return a < b ? a : b;
-}
-
 msec_t follow_lease_ms(const struct follow *f)
 {
-    msec_t ms = LEASE_CYCLES * least(f->o.every_ms, CYCLE_MS);
+    msec_t ms = LEASE_CYCLES * min_i64(f->o.every_ms, CYCLE_MS);
     return ms > LEASE_LEAST_MS ? ms : LEASE_LEAST_MS;
 }
 
@@ -34,7 +30,7 @@ msec_t rounds_cut_ms(const struct follow *f)
     for (const struct tail *t = f->tails; t < f->tails + f->n_tails; t++) {
         const struct map_origin *origin = &f->map.shards[t->shard].origin;
         if (t->stored.index != 0 || f->tails[origin->parent].stored.index >= origin->index)
-            ms = least(ms, t->stored.clock_ms); /* else its parent's log still stands for it */
+            ms = min_i64(ms, t->stored.clock_ms); /* else its parent's log still stands for it */
     }
     return ms - 1;
 }
@@ -55,7 +51,7 @@ static struct survey survey(const struct follow *f)
         s.is_pulling |= t->wants_pull;
         s.is_proven &= t->is_proven;
         s.has_gap |= t->phase == TAIL_BEGINNING && t->entries.len > 0;
-        s.pulled_ms = least(s.pulled_ms, t->pulled.clock_ms);
+        s.pulled_ms = min_i64(s.pulled_ms, t->pulled.clock_ms);
     }
     return s;
 }
@@ -83,11 +79,11 @@ static bool is_awaited(const struct follow *f)
 
 static msec_t next_cycle_ms(const struct follow *f, const struct survey *s)
 {
-    msec_t pause = least(f->o.every_ms, f->cycle_bytes >= BUSY_BYTES ? BUSY_CYCLE_MS : CYCLE_MS);
+    msec_t pause = min_i64(f->o.every_ms, f->cycle_bytes >= BUSY_BYTES ? BUSY_CYCLE_MS : CYCLE_MS);
     if (is_awaited(f) && !s->is_pulling && s->pulled_ms <= f->bases.goal_ms)
-        pause = least(pause, f->bases.goal_ms - s->pulled_ms + HURRY_MS);
+        pause = min_i64(pause, f->bases.goal_ms - s->pulled_ms + HURRY_MS);
     msec_t at = f->cycle_ms + pause;
-    return f->round_ms > f->cycle_ms ? least(at, f->round_ms) : at;
+    return f->round_ms > f->cycle_ms ? min_i64(at, f->round_ms) : at;
 }
 
 /* --- rounds --- */

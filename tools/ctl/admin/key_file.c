@@ -2,6 +2,7 @@
 #include "key_file.h"
 
 #include <base/file.h>
+#include <base/text.h>
 #include <base/whole_file.h>
 
 #include <errno.h>
@@ -78,27 +79,13 @@ struct bytes key_text_body(struct bytes text)
     return has_bom ? bytes_of(text.data + sizeof BOM, text.len - sizeof BOM) : text;
 }
 
-static bool is_blank(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static struct bytes trimmed(struct bytes text)
-{
-    while (text.len > 0 && is_blank(text.data[0]))
-        text = bytes_of(text.data + 1, text.len - 1);
-    while (text.len > 0 && is_blank(text.data[text.len - 1]))
-        text.len--;
-    return text;
-}
-
 static struct bytes cut_word(struct bytes *rest)
 {
     size_t n = 0;
-    while (n < rest->len && !is_blank(rest->data[n]))
+    while (n < rest->len && !ascii_is_space(rest->data[n]))
         n++;
     struct bytes word = bytes_of(rest->data, n);
-    *rest = trimmed(bytes_of(rest->data + n, rest->len - n));
+    *rest = text_trim_space(bytes_of(rest->data + n, rest->len - n));
     return word;
 }
 
@@ -109,7 +96,7 @@ bool key_text_next(struct bytes *rest, struct key_words *out)
     const uint8_t *end = memchr(rest->data, '\n', rest->len);
     out->line = bytes_of(rest->data, end ? (size_t)(end - rest->data) + 1 : rest->len);
     *rest = bytes_of(rest->data + out->line.len, rest->len - out->line.len);
-    out->terms = trimmed(out->line);
+    out->terms = text_trim_space(out->line);
     out->key = cut_word(&out->terms);
     out->roles = cut_word(&out->terms);
     out->name = cut_word(&out->terms);

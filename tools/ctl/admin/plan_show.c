@@ -1,6 +1,7 @@
 /* Prints a plan: as text, or as JSON where `e` is not NULL. */
 #include "plan.h"
 
+#include <base/text.h>
 #include <health/amounts.h>
 
 #include <inttypes.h>
@@ -9,11 +10,6 @@
 static struct amount size_of(uint64_t bytes)
 {
     return bytes == PLANNER_UNKNOWN ? (struct amount){"unknown"} : amount_bytes(bytes);
-}
-
-static const char *plural(uint64_t n)
-{
-    return n == 1 ? "" : "s";
 }
 
 /* --- shards --- */
@@ -166,8 +162,9 @@ static void show_head(const struct task_plan *t)
     if (p->n_splits > 0)
         (void)printf("shards %u -> %u%s", c->n_shards, p->n_shards, p->n_changed ? "; " : "");
     if (p->n_changed > 0 || p->n_splits == 0)
-        (void)printf("%u of %u shard%s change%s%s", p->n_changed, c->n_shards, plural(c->n_shards),
-                     p->n_changed == 1 ? "s" : "", p->n_splits ? " first" : "");
+        (void)printf("%u of %u shard%s change%s%s", p->n_changed, c->n_shards,
+                     text_plural(c->n_shards), p->n_changed == 1 ? "s" : "",
+                     p->n_splits ? " first" : "");
     (void)printf(" (* marks the leader)\n");
 }
 
@@ -260,11 +257,11 @@ void plan_note_zones(const struct task_plan *t)
     else if (p->n_zones < p->n_replicas)
         complain("note: %u shard%s will have several replicas in one zone: %u replicas need as "
                  "many zones, and the nodes are in %u",
-                 p->n_crowded, plural(p->n_crowded), p->n_replicas, p->n_zones);
+                 p->n_crowded, text_plural(p->n_crowded), p->n_replicas, p->n_zones);
     else
         complain("note: %u shard%s will have several replicas in one zone: oneidctl rebalance "
                  "spreads them",
-                 p->n_crowded, plural(p->n_crowded));
+                 p->n_crowded, text_plural(p->n_crowded));
 }
 
 static void show_advice(const struct task_plan *t)
@@ -272,7 +269,7 @@ static void show_advice(const struct task_plan *t)
     struct planner_advice a = planner_advise(&t->survey.cluster, &t->aim);
     if (a.more_nodes)
         complain("it would fit with %u more node%s like node %u: oneidctl node add", a.more_nodes,
-                 plural(a.more_nodes), a.model);
+                 text_plural(a.more_nodes), a.model);
     if (a.n_shards)
         complain("it would fit with --shards %u", a.n_shards);
     if (a.n_replicas)

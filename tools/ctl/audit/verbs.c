@@ -10,6 +10,7 @@
 #include <base/clock.h>
 #include <base/hash.h>
 #include <base/iso_time.h>
+#include <base/order.h>
 #include <oneid/people.h>
 
 #include <stdlib.h>
@@ -66,12 +67,6 @@ static bool collect(void *set, json_t *job, const uint64_t *people, size_t n)
     return true;
 }
 
-static int by_number(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 /* Spoils the set. */
 static void print_job(const struct options *o, const json_t *job, struct id_set *people,
                       bool is_whole)
@@ -79,7 +74,7 @@ static void print_job(const struct options *o, const json_t *job, struct id_set 
     struct emit e;
     char id[17];
     if (people->size > 0)
-        qsort(people->slots, people->size, sizeof *people->slots, by_number);
+        qsort(people->slots, people->size, sizeof *people->slots, order_u64);
     if (!o->json) {
         kept_job_show(stderr, job);
         for (size_t i = people->size - people->n; i < people->size; i++) {

@@ -4,6 +4,7 @@
 
 #include <base/file.h>
 #include <cluster/config_node.h>
+#include <formats/value.h>
 #include <proto/directory.h>
 #include <proto/source_check.h>
 
@@ -33,11 +34,6 @@ struct intake {
 
 /* --- reading --- */
 
-static bool is_same(struct oneid_str a, struct oneid_str b)
-{
-    return bytes_equal(bytes_of(a.data, a.len), bytes_of(b.data, b.len));
-}
-
 /* A roster_cb. */
 static void add(void *ctx, struct oneid_entry_change change, uint64_t line)
 {
@@ -48,8 +44,8 @@ static void add(void *ctx, struct oneid_entry_change change, uint64_t line)
                         .line = line,
                         .outcome = old ? CHANGED : ADDED,
                         .gets_password = in->o->generate && change.secret.len == 0};
-    if (old && !item.gets_password && is_same(old->value, change.value) &&
-        is_same(old->secret, change.secret))
+    if (old && !item.gets_password && is_same_str(old->value, change.value) &&
+        is_same_str(old->secret, change.secret))
         item.outcome = UNCHANGED;
     buf_put(&in->memory, &item, sizeof item);
     in->items = (void *)in->memory.data;

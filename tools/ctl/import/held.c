@@ -2,6 +2,7 @@
 
 #include "session.h"
 
+#include <base/text.h>
 #include <client/row_holds.h>
 #include <importer/reconcile.h>
 
@@ -92,27 +93,22 @@ static struct csv_join_count count_orphans(const struct holding_orphans *all)
     return n;
 }
 
-static const char *plural(uint64_t n)
-{
-    return n == 1 ? "" : "s";
-}
-
 void held_summarize(const struct held_import *h, show_effects_line_cb show_place, const void *ctx)
 {
     struct csv_join_count orphans = count_orphans(&h->orphans);
     if (h->rows > 0)
         (void)printf("held: %" PRIu64
                      " row%s; an item counts once its order has come and is paid\n",
-                     h->rows, plural(h->rows));
+                     h->rows, text_plural(h->rows));
     if (h->waits > 0) {
-        (void)printf("waits: %" PRIu64 " time%s, last in ", h->waits, plural(h->waits));
+        (void)printf("waits: %" PRIu64 " time%s, last in ", h->waits, text_plural(h->waits));
         show_place(ctx, h->waiting_place);
         (void)puts(", an order's lines could not follow its items; send a snapshot or an export of "
                    "both tables (docs/reference/holds.md#items-that-wait)");
     }
     if (orphans.rows > 0) {
         (void)printf("no_order: items lack at least %" PRIu64 " order%s, first in ", orphans.rows,
-                     plural(orphans.rows));
+                     text_plural(orphans.rows));
         show_place(ctx, orphans.line);
         (void)puts("; import the orders too, or correct 'match' under 'items'");
     }
@@ -148,6 +144,6 @@ enum error_code held_check(struct table *t, bool is_preview, struct error *err)
     else if (rc == ERR_OK && is_preview && n.rows > 0)
         complain("note: items lack at least %" PRIu64
                  " order%s in this file, first in line %" PRIu64 "; check 'match' under 'items'",
-                 n.rows, plural(n.rows), n.line);
+                 n.rows, text_plural(n.rows), n.line);
     return rc;
 }

@@ -7,22 +7,18 @@
 #include <base/alloc.h>
 #include <cluster/rules.h>
 #include <formats/refused.h>
+#include <formats/value.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_same(struct oneid_str a, struct oneid_str b)
-{
-    return bytes_equal(bytes_of_str_of(a), bytes_of_str_of(b));
-}
-
 /* Each router has its own counts. */
 static void add(struct ignored_rows *l, const struct oneid_ignored *row)
 {
     size_t at = 0;
-    while (at < l->n &&
-           (!is_same(l->rows[at].what, row->what) || !is_same(l->rows[at].source, row->source)))
+    while (at < l->n && (!is_same_str(l->rows[at].what, row->what) ||
+                         !is_same_str(l->rows[at].source, row->source)))
         at++;
     if (at == l->n) {
         l->rows[l->n++] = *row;
@@ -56,7 +52,7 @@ static void add_routers(const struct cluster_status *v, const char *source, stru
     for (size_t i = 0; i < v->n_routers; i++) {
         const struct oneid_router *r = router_at(v, i);
         for (size_t k = 0; r && k < r->n_ignored; k++) {
-            if (!source || is_same(shown_source(r->ignored[k]), oneid_str_of(source)))
+            if (!source || is_same_str(shown_source(r->ignored[k]), oneid_str_of(source)))
                 add(l, r->ignored[k]);
         }
         l->others += r && !source ? r->ignored_others : 0;

@@ -16,6 +16,7 @@
 #include "undo.h"
 #include "withheld.h"
 
+#include <base/text.h>
 #include <cluster/rules.h>
 #include <cluster/schema.h>
 #include <formats/event_line.h>
@@ -347,11 +348,6 @@ static void read_table(struct import *m)
 
 /* --- the summary --- */
 
-static const char *plural(uint64_t n)
-{
-    return n == 1 ? "" : "s";
-}
-
 static bool are_effects_told(const struct feeder *f)
 {
     return f->effects.told > 0 && f->effects.untold == 0;
@@ -361,11 +357,11 @@ static void print_left_out(const struct feeder *f)
 {
     if (f->unpaid > 0)
         (void)printf("unpaid: %" PRIu64 " order%s left out until paid\n", f->unpaid,
-                     plural(f->unpaid));
+                     text_plural(f->unpaid));
     if (f->rows_left_out > 0)
         (void)printf("left out: %" PRIu64
                      " row%s, as the mapping says, as totals, or as returns that name no sale\n",
-                     f->rows_left_out, plural(f->rows_left_out));
+                     f->rows_left_out, text_plural(f->rows_left_out));
     if (f->refunds_not_made > 0)
         (void)printf("refunds: %" PRIu64 " left out, until their status says that they were made\n",
                      f->refunds_not_made);
@@ -432,7 +428,7 @@ static void print_notes(const struct import *m)
         (void)printf("cells: %" PRIu64 " left out, because they cannot be read\n",
                      m->rejects.left_out);
     if (s->added > 0)
-        (void)printf("counters: changed by %" PRIu64 " event%s\n", s->added, plural(s->added));
+        (void)printf("counters: changed by %" PRIu64 " event%s\n", s->added, text_plural(s->added));
     if (s->counted > 0 && !are_effects_told(&m->feeder))
         (void)printf("duplicates: %" PRIu64 " had counted before; amounts and counters change only "
                      "in orders that came with their key\n",
@@ -446,7 +442,7 @@ static void print_doubts(const struct import *m, FILE *out)
         if (t->rows == 0)
             continue;
         (void)fprintf(out, "%s: %" PRIu64 " time%s, %s", DOUBT_WORDS[d].name, t->rows,
-                      plural(t->rows), DOUBT_WORDS[d].text);
+                      text_plural(t->rows), DOUBT_WORDS[d].text);
         if (t->after)
             (void)fprintf(out, ", %" PRId64 " points in all", wide_bounded(t->after));
         for (size_t i = 0; i < t->n_first; i++) {

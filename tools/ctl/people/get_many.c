@@ -8,6 +8,7 @@
 #include "session.h"
 #include "sidebar.h"
 
+#include <base/text.h>
 #include <formats/names.h>
 
 #include <inttypes.h>
@@ -174,7 +175,7 @@ static void ask(struct lookup *l)
 
 static void take_line(struct getting *g, struct bytes text)
 {
-    struct bytes key = names_trim(lines_without_mark(text));
+    struct bytes key = text_trim(lines_without_mark(text));
     if (key.len > 0)
         ask(add_lookup(g, key));
 }

@@ -7,14 +7,10 @@
 #include "show.h"
 
 #include <base/alloc.h>
+#include <formats/value.h>
 #include <oneid/automations.h>
 
 #include <stdlib.h>
-
-static struct bytes bytes_of_text(struct oneid_str s)
-{
-    return bytes_of(s.data, s.len);
-}
 
 /* The note's texts end with a NUL. */
 static const char *string_of(struct bytes text)
@@ -32,12 +28,12 @@ static void find_changes(struct resuming *r, const struct oneid_catalogue *segme
         .list = zalloc_or_abort((segments->n_segments + n_traits + 1) * sizeof *running.list)};
     for (size_t i = 0; i < segments->n_segments; i++)
         running.list[running.n++] =
-            (struct resume_definition){false, bytes_of_text(segments->segments[i]->name),
-                                       bytes_of_text(segments->segments[i]->expr)};
+            (struct resume_definition){false, bytes_of_str_of(segments->segments[i]->name),
+                                       bytes_of_str_of(segments->segments[i]->expr)};
     for (size_t i = 0; i < n_traits; i++)
         running.list[running.n++] =
-            (struct resume_definition){true, bytes_of_text(traits->traits[i]->name),
-                                       bytes_of_text(traits->traits[i]->measure)};
+            (struct resume_definition){true, bytes_of_str_of(traits->traits[i]->name),
+                                       bytes_of_str_of(traits->traits[i]->measure)};
     r->n_changes = resume_changes(&r->note, &running, &r->changes);
     free(running.list);
 }

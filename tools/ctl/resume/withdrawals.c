@@ -6,6 +6,7 @@
 
 #include <base/hash.h>
 #include <base/iso_time.h>
+#include <formats/value.h>
 #include <oneid/consent.h>
 
 #include <jansson.h>
@@ -116,11 +117,6 @@ static void take_result(struct repeating *p, const struct withdrawal *w,
         p->has_failed = result_check(result) != EXIT_OK;
 }
 
-static bool is_same(struct oneid_str a, struct oneid_str b)
-{
-    return bytes_equal(bytes_of(a.data, a.len), bytes_of(b.data, b.len));
-}
-
 /* An earlier run has sent it, or its own event has come again. */
 static bool is_back(const struct withdrawal *w, const struct oneid_consents *c)
 {
@@ -128,9 +124,9 @@ static bool is_back(const struct withdrawal *w, const struct oneid_consents *c)
         const struct oneid_consent_statement *s = c->statements[i];
         if (!s->is_given && strcmp(s->name, w->consent) == 0 &&
             (s->at_ms ? s->at_ms : s->last_received_ms) >= w->at_ms &&
-            is_same(s->source, oneid_str_of(w->source)) &&
-            is_same(s->proof, oneid_str_of(w->proof)) &&
-            (!w->id.ns || is_same(s->id.value, w->id.value)))
+            is_same_str(s->source, oneid_str_of(w->source)) &&
+            is_same_str(s->proof, oneid_str_of(w->proof)) &&
+            (!w->id.ns || is_same_str(s->id.value, w->id.value)))
             return true;
     }
     return false;

@@ -1,6 +1,7 @@
 #include "other_case.h"
 
 #include <base/character.h>
+#include <base/text.h>
 #include <formats/names.h>
 #include <formats/segments.h>
 #include <segment/spelling.h>
@@ -87,7 +88,7 @@ static bool is_trait(struct oneid_client *client, struct bytes left, struct byte
 static void tell_word(struct oneid_client *client, const struct spelling *s, struct buf *term)
 {
     size_t sign = (size_t)(s->value.data - s->term.data) - 1;
-    struct bytes left = names_trim(bytes_of(s->term.data, sign)), word = names_trim(s->value);
+    struct bytes left = text_trim(bytes_of(s->term.data, sign)), word = text_trim(s->value);
     if (s->term.data[sign] != '=' || memchr(word.data, '"', word.len))
         return;
     bool is_null = word.len == 4 && strncasecmp((const char *)word.data, "null", 4) == 0;

@@ -1,5 +1,6 @@
 #include "allowed.h"
 
+#include <base/text.h>
 #include <cluster/outline.h>
 
 #include <jansson.h>
@@ -68,11 +69,6 @@ static bool is_listed(const char *list, const char *word, size_t len)
     return len <= WORD_MAX && !memchr(word, ' ', len) && strstr(list, spaced);
 }
 
-static void put(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 /* A line that is too long or has a NUL comes out empty. False: the text has ended. */
 static bool take_line(struct bytes *text, char line[LINE_SIZE])
 {
@@ -98,12 +94,12 @@ static void put_fields(const char *at, struct buf *out)
         const char *field = at + 1;
         size_t key = strspn(field, NAME_CHARACTERS), len = strcspn(field, " ");
         if (field[key] != '=' || memchr(field, '"', len)) {
-            put(out, " " OUTLINE_LEFT_OUT);
+            text_put(out, " " OUTLINE_LEFT_OUT);
             return;
         }
         bool is_allowed = is_listed(FIELDS, field, key);
         buf_put(out, at, 1 + (is_allowed ? len : key + 1));
-        put(out, is_allowed ? "" : OUTLINE_LEFT_OUT);
+        text_put(out, is_allowed ? "" : OUTLINE_LEFT_OUT);
         at = field + len;
     }
 }
@@ -127,7 +123,7 @@ static bool put_log_line(const char *line, struct buf *out)
     const char *event = event_of(line);
     size_t len = event ? strspn(event, NAME_CHARACTERS) : 0;
     if (!event && fnmatch("oneid-*: *.c:*: Assertion `*' failed.", line, 0) == 0) {
-        put(out, line); /* it quotes only source code */
+        text_put(out, line); /* it quotes only source code */
         return true;
     }
     if (len == 0 || (event[len] && event[len] != ' '))
@@ -138,7 +134,7 @@ static bool put_log_line(const char *line, struct buf *out)
     if (is_listed(WHOLE_EVENTS, event, len) ||
         (is_listed(" start_failed ", event, len) && *fields &&
          is_listed(START_CODES, fields + 1, strcspn(fields + 1, " ")))) {
-        put(out, line);
+        text_put(out, line);
         return true;
     }
     buf_put(out, line, (size_t)(fields - line));
@@ -156,7 +152,7 @@ static bool put_journal_line(const char *line, struct buf *out)
         fnmatch("]: oneid-*.service: Main process exited, *", message, 0) != 0 &&
         fnmatch("]: oneid-*.service: Failed with result *", message, 0) != 0)
         return false;
-    put(out, line);
+    text_put(out, line);
     return true;
 }
 
@@ -167,7 +163,7 @@ static size_t put_lines(struct bytes text, bool (*put_line)(const char *, struct
     size_t n_left_out = 0;
     while (take_line(&text, line)) {
         if (put_line(line, out))
-            put(out, "\n");
+            text_put(out, "\n");
         else
             n_left_out++;
     }
@@ -195,7 +191,7 @@ static void put_number_for(json_t *seen, const char *value, size_t len, struct b
                                            json_integer((json_int_t)json_object_size(seen) + 1));
     (void)snprintf(text, sizeof text, "#%lld",
                    (long long)json_integer_value(json_object_getn(seen, value, len)));
-    put(out, text);
+    text_put(out, text);
 }
 
 /* `at` is at the brace. Returns the text after the labels; NULL: they are malformed. */
@@ -215,7 +211,7 @@ static const char *put_labels(const char *at, json_t *seen, struct buf *out)
             buf_put(out, value, len);
         else
             put_number_for(seen, value, len, out);
-        put(out, "\"");
+        text_put(out, "\"");
         at = value + len + 1;
     }
     return at;
@@ -233,8 +229,8 @@ void allowed_of_metrics(struct bytes text, struct buf *out)
             out->len = start;
             continue;
         }
-        put(out, rest);
-        put(out, "\n");
+        text_put(out, rest);
+        text_put(out, "\n");
     }
     json_decref(seen);
 }
@@ -279,8 +275,8 @@ bool allowed_of_json(struct bytes text, struct buf *out)
     char *dumped = json_dumps(all, JSON_INDENT(1));
     bool ok = dumped != NULL;
     if (ok) {
-        put(out, dumped);
-        put(out, "\n");
+        text_put(out, dumped);
+        text_put(out, "\n");
     }
     free(dumped);
     json_decref(all);

@@ -2,6 +2,7 @@
 #include "frame.h"
 
 #include <base/iso_time.h>
+#include <base/order.h>
 #include <health/amounts.h>
 #include <health/tasks.h>
 
@@ -60,11 +61,6 @@ static struct amount millis(double ms)
     return a;
 }
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 /* --- text --- */
 
 static void show_head(struct page *p, const struct top_frame *f)
@@ -99,7 +95,7 @@ static void show_task(struct page *p, const struct top_task *t)
 /* Of `n` rows, those that fit into `lines` beside a line that counts the rest. */
 static size_t rows_in(size_t n, size_t rows, size_t lines)
 {
-    size_t most = rows ? least(n, rows) : n;
+    size_t most = rows ? min_u64(n, rows) : n;
     return most + (most < n) <= lines ? most : lines - (lines > 0);
 }
 
@@ -164,10 +160,10 @@ void top_frame_show(const struct top_frame *f, struct top_size size, struct buf 
         show_task(&p, &f->tasks[i]);
     if (f->n_nodes == 0)
         return;
-    size_t lines = p.lines_left - least(p.lines_left, 2 * (size_t)TABLE_HEAD_LINES);
-    size_t n = rows_in(f->n_nodes, size.rows, lines - least(lines / 2, f->n_shards));
+    size_t lines = p.lines_left - min_u64(p.lines_left, 2 * (size_t)TABLE_HEAD_LINES);
+    size_t n = rows_in(f->n_nodes, size.rows, lines - min_u64(lines / 2, f->n_shards));
     show_nodes(&p, f, n);
-    lines -= least(lines, n + (n < f->n_nodes));
+    lines -= min_u64(lines, n + (n < f->n_nodes));
     show_shards(&p, f, rows_in(f->n_shards, size.rows, lines));
 }
 

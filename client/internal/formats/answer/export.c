@@ -2,6 +2,7 @@
 
 #include "charset.h"
 
+#include <base/text.h>
 #include <formats/profile.h>
 
 #include <ctype.h>
@@ -120,11 +121,6 @@ bool export_take_ids(struct export_id_list *lists, const struct export_plan *pla
 
 /* --- CSV --- */
 
-static void put(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 /* Spreadsheets may trim spaces, and East Asian ones take the full-width signs. Text that begins
  * with an apostrophe gets another, so that a reader can always remove the first. */
 static bool needs_apostrophe(struct oneid_str s)
@@ -172,9 +168,9 @@ static bool needs_formula(struct oneid_str s)
 static void put_cell(struct buf *out, const struct export_plan *plan, struct oneid_str s)
 {
     if (plan->for_excel && needs_formula(s)) {
-        put(out, "\"=\"\"");
+        text_put(out, "\"=\"\"");
         buf_put(out, s.data, s.len);
-        put(out, "\"\"\"");
+        text_put(out, "\"\"\"");
         return;
     }
     bool is_quoted = needs_quotes(s);
@@ -219,7 +215,7 @@ static void put_number(struct buf *out, const struct oneid_value *v)
         (void)snprintf(text, sizeof text, "%" PRId64, v->integer);
     else
         (void)snprintf(text, sizeof text, "%.15g", v->real);
-    put(out, text);
+    text_put(out, text);
 }
 
 void export_put_value(struct buf *out, const struct export_plan *plan, const struct oneid_value *v)
@@ -246,7 +242,7 @@ static void write_csv_row(struct buf *out, const struct export_plan *plan,
         buf_put_u8(out, ',');
         put_list(out, plan, lists[i].values, lists[i].n);
     }
-    put(out, "\r\n");
+    text_put(out, "\r\n");
 }
 
 void export_write_head(struct buf *out, const struct export_plan *plan)
@@ -254,7 +250,7 @@ void export_write_head(struct buf *out, const struct export_plan *plan)
     size_t start = out->len;
     if (!plan->csv)
         return;
-    put(out, plan->has_mark ? "\xEF\xBB\xBFone_id" : "one_id");
+    text_put(out, plan->has_mark ? "\xEF\xBB\xBFone_id" : "one_id");
     for (size_t i = 0; i < plan->fields.n; i++) {
         buf_put_u8(out, ',');
         put_cell(out, plan, oneid_str_of(plan->fields.names[i]));
@@ -263,7 +259,7 @@ void export_write_head(struct buf *out, const struct export_plan *plan)
         buf_put_u8(out, ',');
         put_cell(out, plan, oneid_str_of(plan->ids.names[i]));
     }
-    put(out, "\r\n");
+    text_put(out, "\r\n");
     if (plan->is_gbk)
         (void)charset_to_gb18030(out, start);
 }

@@ -1,20 +1,7 @@
 #include "sdk_internal.h"
 
+#include <base/text.h>
 #include <stdio.h>
-
-static bool is_space(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static struct bytes trim(struct bytes b)
-{
-    while (b.len > 0 && is_space(b.data[0]))
-        b = bytes_of(b.data + 1, b.len - 1);
-    while (b.len > 0 && is_space(b.data[b.len - 1]))
-        b.len--;
-    return b;
-}
 
 enum { BLOCK = 16 };
 
@@ -78,7 +65,7 @@ static bool take_until(struct bytes *rest, uint8_t stop, struct bytes *out)
     }
     if (i > rest->len)
         return false;
-    *out = trim(bytes_of(rest->data, i));
+    *out = text_trim_space(bytes_of(rest->data, i));
     if (out->len == 0)
         return false;
     i += i < rest->len;
@@ -88,10 +75,10 @@ static bool take_until(struct bytes *rest, uint8_t stop, struct bytes *out)
 
 bool sdk_unwrap(struct bytes text, uint8_t open, struct bytes *inside)
 {
-    text = trim(text);
+    text = text_trim_space(text);
     if (text.len < 2 || text.data[0] != open || text.data[text.len - 1] != open + 2) /* } or ] */
         return false;
-    *inside = trim(bytes_of(text.data + 1, text.len - 2));
+    *inside = text_trim_space(bytes_of(text.data + 1, text.len - 2));
     return true;
 }
 

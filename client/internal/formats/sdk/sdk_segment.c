@@ -2,13 +2,9 @@
 
 #include <base/coded.h>
 #include <base/iso_time.h>
+#include <base/text.h>
 
 #include <stdio.h>
-
-static bool is(struct bytes text, const char *word)
-{
-    return bytes_equal(text, bytes_of_str(word));
-}
 
 /* False also for a time without a zone: only the cluster knows its default. */
 static bool parse_time(struct bytes text, msec_t *out)
@@ -35,13 +31,13 @@ bool segment_open(struct bytes body, const char *type, struct sdk_batch *out,
     if (!sdk_unwrap(body, '{', &rest))
         return sdk_complain(complaint, CODED(body_not_object, "the body is not a JSON object"));
     while (sdk_next_member(&rest, &key, &value)) {
-        if (is(key, "batch"))
+        if (text_is(key, "batch"))
             list = value;
-        else if (is(key, "context") && !type)
+        else if (text_is(key, "context") && !type)
             out->context = value;
-        else if (is(key, "writeKey"))
+        else if (text_is(key, "writeKey"))
             out->key = unquote(value);
-        else if (is(key, "sentAt") && !parse_time(unquote(value), &out->sent_ms))
+        else if (text_is(key, "sentAt") && !parse_time(unquote(value), &out->sent_ms))
             out->sent_ms = 0;
     }
     if (rest.len > 0)
@@ -57,9 +53,9 @@ bool segment_is_call(struct bytes line)
     if (!sdk_unwrap(line, '{', &rest))
         return false;
     while (sdk_next_member(&rest, &key, &value)) {
-        if (is(key, "ids") || is(key, "message_id"))
+        if (text_is(key, "ids") || text_is(key, "message_id"))
             return false;
-        has_type |= is(key, "type");
+        has_type |= text_is(key, "type");
     }
     return has_type;
 }

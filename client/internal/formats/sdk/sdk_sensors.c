@@ -2,6 +2,7 @@
 
 #include <base/coded.h>
 #include <base/hash.h>
+#include <base/text.h>
 #include <formats/gzip.h>
 
 #include <math.h>
@@ -25,14 +26,6 @@ static bool find_parameter(struct bytes form, const char *start, struct bytes *v
     return false;
 }
 
-static int hex_digit(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* Of both alphabets. A space was a "+" that a proxy has decoded. */
 static int base64_digit(int c)
 {
@@ -54,7 +47,7 @@ static bool decode(struct bytes text, struct buf *out)
     for (size_t i = 0; i < text.len; i++) {
         int c = text.data[i];
         if (c == '%' && i + 2 < text.len) {
-            int high = hex_digit(text.data[i + 1]), low = hex_digit(text.data[i + 2]);
+            int high = ascii_hex_value(text.data[i + 1]), low = ascii_hex_value(text.data[i + 2]);
             c = high < 0 || low < 0 ? 0 : high * 16 + low;
             i += 2;
         }

@@ -2,6 +2,7 @@
  * for any window. */
 #include "reconcile_internal.h"
 
+#include <base/text.h>
 #include <cluster/walk_in.h>
 #include <base/coded.h>
 
@@ -11,15 +12,6 @@
 enum { CENT = DECIMAL_ONE / 100, SECONDS_A_DAY = 86400 };
 
 /* --- the user's figures --- */
-
-static bool take(struct bytes *text, const char *word)
-{
-    size_t len = strlen(word);
-    if (text->len < len || memcmp(text->data, word, len) != 0)
-        return false;
-    *text = bytes_of(text->data + len, text->len - len);
-    return true;
-}
 
 /* A comma before a digit groups thousands. */
 static bool take_number(struct bytes *text, decimal_t *out)
@@ -39,13 +31,13 @@ enum error_code expected_parse(struct bytes text, struct expected *out, struct e
     decimal_t orders = 0;
     bool is_sound;
     do {
-        if (!e.has_amount && take(&text, "amount="))
+        if (!e.has_amount && text_take(&text, "amount="))
             is_sound = e.has_amount = take_number(&text, &e.amount);
-        else if (!e.has_orders && take(&text, "orders="))
+        else if (!e.has_orders && text_take(&text, "orders="))
             is_sound = e.has_orders = take_number(&text, &orders);
         else
             is_sound = false;
-    } while (is_sound && (take(&text, ", ") || take(&text, ",")));
+    } while (is_sound && (text_take(&text, ", ") || text_take(&text, ",")));
     if (!is_sound || !e.has_amount || orders < 0 || orders % DECIMAL_ONE != 0)
         return error_set(
             err, ERR_USAGE,

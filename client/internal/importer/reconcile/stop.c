@@ -2,16 +2,12 @@
 #include "reconcile_internal.h"
 
 #include <base/character.h>
+#include <base/text.h>
 
 #include <inttypes.h>
 #include <strings.h>
 
 /* --- YAML --- */
-
-static void put_string(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
 
 /* YAML forbids raw control characters, and takes U+2028 and U+2029 for line breaks. */
 static void put_quoted(struct buf *out, struct bytes text)
@@ -24,7 +20,7 @@ static void put_quoted(struct buf *out, struct bytes text)
         buf_put(out, "\\", c.code == '"' || c.code == '\\');
         if (character_is_control(c.code) || c.code == 0x2028 || c.code == 0x2029 ||
             c.code == 0xFEFF || (c.code >= 0xFFFD && c.code <= 0xFFFF))
-            put_string(out, escape);
+            text_put(out, escape);
         else
             buf_put(out, text.data + at, c.len);
         at += c.len;
@@ -45,19 +41,19 @@ static void put_yaml(struct buf *out, const struct reconciled_edit *edits, size_
 {
     for (const struct reconciled_edit *e = edits; e < edits + n; e++) {
         size_t from = e > edits ? shared_path(e - 1, e) : 0;
-        put_string(out, e == edits ? "" : from ? ", " : "\n");
+        text_put(out, e == edits ? "" : from ? ", " : "\n");
         for (size_t i = from; i < e->n_path; i++) {
             if (i == 0)
                 buf_put(out, e->path[0].data, e->path[0].len);
             else
                 put_quoted(out, e->path[i]);
-            put_string(out, i + 1 < e->n_path ? ": {" : e->n_values > 1 ? ": [" : ": ");
+            text_put(out, i + 1 < e->n_path ? ": {" : e->n_values > 1 ? ": [" : ": ");
         }
         for (size_t i = 0; i < e->n_values; i++) {
-            put_string(out, i ? ", " : "");
+            text_put(out, i ? ", " : "");
             put_quoted(out, e->values[i]);
         }
-        put_string(out, e->n_values > 1 ? "]" : "");
+        text_put(out, e->n_values > 1 ? "]" : "");
         for (size_t i = e + 1 < edits + n ? shared_path(e, e + 1) : 0; i + 1 < e->n_path; i++)
             buf_put_u8(out, '}');
     }

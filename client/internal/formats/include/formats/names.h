@@ -13,9 +13,6 @@ struct names {
 };
 
 bool names_has(const struct names *list, const char *name);
-
-/* The text without spaces and tabs at its ends. */
-struct bytes names_trim(struct bytes text);
 /* Removes the next name from `*list`, which becomes NULL after the last one. A comma inside
  * parentheses, quotes or a `case` belongs to the name. The name lives in `arena`; NULL: empty, or
  * out of memory. */
