@@ -1,5 +1,6 @@
 #include <proto/ignored.h>
 
+#include <base/arena_must.h>
 #include <base/hash.h>
 #include <cluster/schema.h>
 
@@ -209,18 +210,10 @@ void ignored_merge(struct ignored *g, const struct ignored *from)
 
 /* --- messages --- */
 
-static void *take(struct arena *arena, size_t size)
-{
-    void *memory = arena_alloc(arena, size);
-    if (!memory)
-        abort();
-    return memory;
-}
-
 static Oneid__V1__StatusIgnored *message_of(const struct source *s, struct bytes what,
                                             struct tally t, struct arena *arena)
 {
-    Oneid__V1__StatusIgnored *row = take(arena, sizeof *row);
+    Oneid__V1__StatusIgnored *row = arena_must(arena, sizeof *row);
     *row = (Oneid__V1__StatusIgnored){
         GENERATED(status_ignored),     .source = binary_of_bytes(bytes_of(s->name, s->len)),
         .what = binary_of_bytes(what), .count = t.count,
@@ -231,8 +224,8 @@ static Oneid__V1__StatusIgnored *message_of(const struct source *s, struct bytes
 Oneid__V1__IgnoredList ignored_rows(const struct ignored *g, struct arena *arena)
 {
     Oneid__V1__IgnoredList list = {
-        GENERATED(ignored_list),
-        .rows = take(arena, (g->n_rows + n_sources(g) + 1) * sizeof(Oneid__V1__StatusIgnored *))};
+        GENERATED(ignored_list), .rows = arena_must(arena, (g->n_rows + n_sources(g) + 1) *
+                                                               sizeof(Oneid__V1__StatusIgnored *))};
     for (size_t i = 0; i < n_sources(g); i++) {
         const struct source *s = source_at(g, i);
         for (size_t k = 0; k < n_rows(s); k++) {

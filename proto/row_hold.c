@@ -2,6 +2,7 @@
 
 #include "pb.h"
 
+#include <base/arena_must.h>
 #include <base/order.h>
 #include <proto/command.h>
 
@@ -213,9 +214,7 @@ static bool take_row(Oneid__V1__RowHold *h, Oneid__V1__HeldRow *row, bool *chang
 
 static void make_room(Oneid__V1__RowHold *h, size_t more, struct arena *arena)
 {
-    Oneid__V1__HeldRow **rows = arena_alloc(arena, (h->n_rows + more + 1) * sizeof(void *));
-    if (!rows)
-        abort();
+    Oneid__V1__HeldRow **rows = arena_must(arena, (h->n_rows + more + 1) * sizeof(void *));
     for (size_t i = 0; i < h->n_rows; i++)
         rows[i] = h->rows[i];
     h->rows = rows;

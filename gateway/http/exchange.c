@@ -1,6 +1,7 @@
 /* The parts of a request, for handlers. */
 #include "shell.h"
 
+#include <base/arena_must.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -35,7 +36,7 @@ struct arena *exchange_arena(struct exchange *x)
 
 void *exchange_alloc(struct exchange *x, size_t size)
 {
-    return target_alloc(&x->arena, size);
+    return arena_must_zero(&x->arena, size);
 }
 
 const char *exchange_keep(struct exchange *x, struct bytes text)

@@ -1,26 +1,19 @@
 #include "target.h"
 
+#include <base/arena_must.h>
 #include <base/text.h>
 #include <stdlib.h>
 #include <strings.h>
 
-void *target_alloc(struct arena *a, size_t size)
-{
-    void *p = arena_zalloc(a, size ? size : 1);
-    if (!p)
-        abort();
-    return p;
-}
-
 char *target_copy(struct arena *a, const char *text, size_t len)
 {
-    return memcpy(target_alloc(a, len + 1), text, len);
+    return memcpy(arena_must_zero(a, len + 1), text, len);
 }
 
 /* NULL: it has a NUL. */
 static const char *decode(struct arena *a, const char *text, size_t len, char plus)
 {
-    char *out = target_alloc(a, len + 1);
+    char *out = arena_must_zero(a, len + 1);
     for (size_t i = 0, n = 0; i < len; i++, n++) {
         out[n] = text[i];
         if (text[i] == '+') {
@@ -76,7 +69,7 @@ bool target_matches(const char *pattern, const char *path)
 
 bool target_params(struct arena *a, const char *pattern, const char *path, struct pairs *out)
 {
-    *out = (struct pairs){target_alloc(a, count_of(pattern, '{') * sizeof(struct pair)), 0};
+    *out = (struct pairs){arena_must_zero(a, count_of(pattern, '{') * sizeof(struct pair)), 0};
     while (*pattern) {
         if (*pattern != '{') {
             pattern++;
@@ -97,7 +90,7 @@ bool target_params(struct arena *a, const char *pattern, const char *path, struc
 
 bool target_query(struct arena *a, const char *query, struct pairs *out)
 {
-    *out = (struct pairs){target_alloc(a, (count_of(query, '&') + 1) * sizeof(struct pair)), 0};
+    *out = (struct pairs){arena_must_zero(a, (count_of(query, '&') + 1) * sizeof(struct pair)), 0};
     while (*(query += strspn(query, "&"))) {
         size_t len = strcspn(query, "&"), name = strcspn(query, "&=");
         struct pair p = {decode(a, query, name, ' '),
@@ -114,7 +107,7 @@ bool target_query(struct arena *a, const char *query, struct pairs *out)
 static struct bytes from_base64(struct arena *a, const char *text)
 {
     static const char DIGITS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    uint8_t *out = target_alloc(a, strlen(text));
+    uint8_t *out = arena_must_zero(a, strlen(text));
     size_t n = 0;
     unsigned bits = 0, n_bits = 0;
     for (const char *digit; *text && (digit = strchr(DIGITS, *text)); text++) {

@@ -13,8 +13,6 @@ struct pairs {
     size_t n;
 };
 
-/* Zeroed; aborts without memory. */
-void *target_alloc(struct arena *a, size_t size);
 char *target_copy(struct arena *a, const char *text, size_t len);
 
 /* Turns "http://host/path" into "/path" in place, and returns the host. NULL: another form. */

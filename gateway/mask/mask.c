@@ -1,5 +1,6 @@
 #include <mask/mask.h>
 
+#include <base/arena_must.h>
 #include <base/character.h>
 #include <cluster/hashed.h>
 #include <cluster/adjustment.h>
@@ -48,10 +49,7 @@ struct mask mask_of(struct exchange *x)
 /* Aborts when out of memory, as exchange_alloc does. */
 static void *room(struct mask m, size_t n, size_t size)
 {
-    void *p = arena_alloc(m.arena, n * size + 1);
-    if (!p)
-        abort();
-    return p;
+    return arena_must(m.arena, n * size + 1);
 }
 
 /* Puts the stars between the first `head` bytes and the last `tail`. */

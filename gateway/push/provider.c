@@ -1,5 +1,6 @@
 #include "provider.h"
 
+#include <base/arena_must.h>
 #include <fnmatch.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -8,10 +9,7 @@ enum { HASH_BYTES = 32, HEX_SIZE = 2 * HASH_BYTES + 1 };
 
 static char *allocate(struct provider_request *r, size_t size)
 {
-    char *text = arena_alloc(&r->arena, size);
-    if (!text)
-        abort();
-    return text;
+    return arena_must(&r->arena, size);
 }
 
 const char *provider_format(struct provider_request *r, const char *format, ...)

@@ -1,5 +1,6 @@
 #include "relinks.h"
 
+#include <base/arena_must.h>
 #include <prepare/people.h>
 
 #include <stdlib.h>
@@ -12,22 +13,14 @@ static bool are_related(const struct refused_row *a, const struct refused_row *b
            identity_equal(a->with, b->with);
 }
 
-static struct bytes copy(struct arena *memory, struct bytes from)
-{
-    struct bytes to = arena_copy(memory, from);
-    if (to.len != from.len)
-        abort(); /* as sagas do: a router keeps nothing that could be lost */
-    return to;
-}
-
 /* Takes the memory of earlier attempts back. */
 static void keep_row(struct relink *l, struct refused_row row)
 {
     struct arena memory = {0};
-    row.id.value = copy(&memory, row.id.value);
-    row.with.value = copy(&memory, row.with.value);
-    row.message_id = copy(&memory, row.message_id);
-    row.source = copy(&memory, row.source);
+    row.id.value = arena_must_copy(&memory, row.id.value);
+    row.with.value = arena_must_copy(&memory, row.with.value);
+    row.message_id = arena_must_copy(&memory, row.message_id);
+    row.source = arena_must_copy(&memory, row.source);
     arena_close(&l->memory);
     l->memory = memory;
     l->row = row;

@@ -1,5 +1,6 @@
 #include "sagas.h"
 
+#include <base/arena_must.h>
 #include <proto/lost_copy.h>
 #include <oneid/v1/client.pb-c.h>
 #include <proto/generated.h>
@@ -366,9 +367,7 @@ static void start_oldest(struct sagas *s)
         start_now(s, w);
         return;
     }
-    w->place->waiting = arena_alloc(saga_arena(w->place->saga), sizeof *w);
-    if (!w->place->waiting)
-        abort(); /* as sagas do: a router keeps nothing that could be lost */
+    w->place->waiting = arena_must(saga_arena(w->place->saga), sizeof *w);
     *w->place->waiting = *w;
     tasks_wake_at(s->tasks, t, t->deadline_ms);
 }

@@ -1,20 +1,9 @@
 /* Combines the shards' replies into one answer. */
 #include "tables.h"
 
+#include <base/alloc.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-/* Makes room for one more item in an array of `n`. Aborts when memory runs out. */
-static void *grow(void *items, size_t n, size_t *cap, size_t size)
-{
-    if (n < *cap)
-        return items;
-    *cap = *cap ? *cap * 2 : 16;
-    void *p = realloc(items, *cap * size);
-    if (!p)
-        abort();
-    return p;
-}
 
 static bool is_status(const struct gather *g)
 {
@@ -102,7 +91,7 @@ static enum error_code add_groups(struct gather *g, const struct reply *r)
     struct response *a = &g->answer;
     for (size_t i = 0; i < r->n_counts; i++) {
         const struct count_row *row = &r->counts[i];
-        a->groups = grow(a->groups, a->n_groups, &g->groups_cap, sizeof *a->groups);
+        a->groups = grow_or_abort(a->groups, a->n_groups, &g->groups_cap, sizeof *a->groups);
         a->groups[a->n_groups++] = (struct count_row){.value = arena_copy(&g->arena, row->value),
                                                       .none = row->none,
                                                       .members = row->members,
@@ -125,7 +114,7 @@ static enum error_code add_refreshed(struct gather *g, const struct reply *r)
     if (r->n_counts != g->catalogue->n)
         return error_set(&g->err, ERR_INTERNAL, "a shard counted other segments");
     while (a->n_groups < r->n_counts) {
-        a->groups = grow(a->groups, a->n_groups, &g->groups_cap, sizeof *a->groups);
+        a->groups = grow_or_abort(a->groups, a->n_groups, &g->groups_cap, sizeof *a->groups);
         a->groups[a->n_groups] =
             (struct count_row){.value = segment_name(g->catalogue->entries[a->n_groups].segment)};
         a->n_groups++;
@@ -188,7 +177,8 @@ static void add_findings(struct gather *g, shard_id shard, const struct reply *r
     if (r->status == REPLY_BUSY)
         a->pending[a->n_pending++] = shard;
     for (size_t i = 0; i < r->n_counts; i++) {
-        a->findings = grow(a->findings, a->n_findings, &g->findings_cap, sizeof *a->findings);
+        a->findings =
+            grow_or_abort(a->findings, a->n_findings, &g->findings_cap, sizeof *a->findings);
         char line[512];
         int n = snprintf(line, sizeof line, "shard %u: %.*s", shard, (int)r->counts[i].value.len,
                          (const char *)r->counts[i].value.data);

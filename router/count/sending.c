@@ -1,5 +1,6 @@
 #include "sending.h"
 
+#include <base/alloc.h>
 #include <assert.h>
 #include <stdlib.h>
 
@@ -14,12 +15,7 @@ void gather_effects_free(struct gather_effects *fx)
 
 struct gather_effect *sending_add_effect(struct gather_effects *fx)
 {
-    if (fx->n == fx->cap) {
-        fx->cap = fx->cap ? fx->cap * 2 : 16;
-        fx->items = realloc(fx->items, fx->cap * sizeof *fx->items);
-        if (!fx->items)
-            abort(); /* out of memory */
-    }
+    fx->items = grow_or_abort(fx->items, fx->n, &fx->cap, sizeof *fx->items);
     struct gather_effect *e = &fx->items[fx->n++];
     *e = (struct gather_effect){0};
     return e;

@@ -2,6 +2,7 @@
  * gives the same answers: states and versions only move forward, so these held at one moment. */
 #include "cross_internal.h"
 
+#include <base/arena_must.h>
 #include <base/hash.h>
 
 #include <assert.h>
@@ -11,18 +12,13 @@ enum { READINGS_MAX = 12, ARENA_KEPT = 16 << 10 };
 
 static struct bytes keep(struct inquiry *q, struct bytes b)
 {
-    struct bytes copy = arena_copy(&q->arena, b);
-    if (copy.len != b.len)
-        abort();
-    return copy;
+    return arena_must_copy(&q->arena, b);
 }
 
 static struct bytes pack(struct inquiry *q, const ProtobufCMessage *m)
 {
     size_t len = protobuf_c_message_get_packed_size(m);
-    uint8_t *room = arena_alloc(&q->arena, len + 1);
-    if (!room)
-        abort();
+    uint8_t *room = arena_must(&q->arena, len + 1);
     return bytes_of(room, protobuf_c_message_pack(m, room));
 }
 

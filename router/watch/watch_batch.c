@@ -2,6 +2,7 @@
 
 #include "watch_splits.h"
 
+#include <base/alloc.h>
 #include <base/hash.h>
 #include <cluster/generation.h>
 
@@ -77,12 +78,7 @@ void watch_batch_effects_free(struct watch_batch_effects *fx)
 
 static struct watch_batch_effect *add_effect(struct watch_batch_effects *fx)
 {
-    if (fx->n == fx->cap) {
-        fx->cap = fx->cap ? fx->cap * 2 : 16;
-        fx->items = realloc(fx->items, fx->cap * sizeof *fx->items);
-        if (!fx->items)
-            abort(); /* out of memory */
-    }
+    fx->items = grow_or_abort(fx->items, fx->n, &fx->cap, sizeof *fx->items);
     struct watch_batch_effect *e = &fx->items[fx->n++];
     *e = (struct watch_batch_effect){0};
     return e;

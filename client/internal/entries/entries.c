@@ -1,6 +1,7 @@
 /* A sealed secret is a random nonce, and then the output of XChaCha20-Poly1305. */
 #include <entries/entries.h>
 
+#include <base/arena_must.h>
 #include <base/coded.h>
 #include <cluster/password.h>
 #include <proto/directory.h>
@@ -30,10 +31,7 @@ static struct entry_title title_of(enum oneid_entry_kind kind, const char *name)
 /* Zeroed, and with room for a NUL. */
 static uint8_t *room_for(struct arena *arena, size_t len)
 {
-    uint8_t *room = arena_zalloc(arena, len + 1);
-    if (!room)
-        abort(); /* out of memory */
-    return room;
+    return arena_must_zero(arena, len + 1);
 }
 
 struct oneid_str entry_seal(const struct gateways_secret *s, enum oneid_entry_kind kind,

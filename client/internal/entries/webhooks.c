@@ -1,21 +1,14 @@
 #include <entries/webhooks.h>
 
+#include <base/arena_must.h>
 #include <base/coded.h>
 
 #include <assert.h>
 #include <stdlib.h>
 
-static void *zeroed(struct arena *arena, size_t size)
-{
-    void *p = arena_zalloc(arena, size);
-    if (!p)
-        abort();
-    return p;
-}
-
 static const char *copy_text(struct arena *arena, struct bytes text)
 {
-    return memcpy(zeroed(arena, text.len + 1), text.data, text.len);
+    return memcpy(arena_must_zero(arena, text.len + 1), text.data, text.len);
 }
 
 struct oneid_entry_change entry_of_webhook(const struct gateways_secret *s,
@@ -88,9 +81,10 @@ const struct cluster_config *webhooks_join_file(const struct cluster_config *fil
     assert(n <= CLUSTER_WEBHOOKS_MAX);
     if (n == 0)
         return file;
-    struct cluster_config *c = zeroed(arena, sizeof *c);
+    struct cluster_config *c = arena_must_zero(arena, sizeof *c);
     *c = *file;
-    c->webhooks = zeroed(arena, (file->n_webhooks + file->n_step_webhooks + n) * sizeof *more);
+    c->webhooks =
+        arena_must_zero(arena, (file->n_webhooks + file->n_step_webhooks + n) * sizeof *more);
     c->n_webhooks = join_kind(file, more, n, false, c->webhooks);
     c->step_webhooks = c->webhooks + c->n_webhooks;
     c->n_step_webhooks = join_kind(file, more, n, true, c->step_webhooks);

@@ -1,6 +1,7 @@
 /* Lists of findings: building, comparing and writing them. */
 #include "health_internal.h"
 
+#include <base/alloc.h>
 #include <formats/codes.h>
 
 #include <stdarg.h>
@@ -25,12 +26,7 @@ void findings_close(struct findings *f)
 
 static struct finding *add(struct findings *f)
 {
-    if (f->n == f->cap) {
-        f->cap = f->cap ? 2 * f->cap : 16;
-        f->list = realloc(f->list, f->cap * sizeof *f->list);
-        if (!f->list)
-            abort(); /* out of memory */
-    }
+    f->list = grow_or_abort(f->list, f->n, &f->cap, sizeof *f->list);
     return &f->list[f->n++];
 }
 

@@ -11,6 +11,7 @@
 #include "table.h"
 
 #include <base/arena.h>
+#include <base/arena_must.h>
 #include <base/clock.h>
 #include <cluster/slot.h>
 
@@ -157,9 +158,5 @@ bool moved_take(struct reader *r, struct record_moved *out);
 void edge_put(struct buf *out, const struct record_edge *e);
 /* False when the edge is not between two of `n_ids` identities. */
 bool edge_take(struct reader *r, size_t n_ids, struct record_edge *out);
-
-/* Allocations for the state machine. Like buf, they abort when memory runs out. */
-void *arena_must(struct arena *a, size_t size);
-struct bytes arena_must_copy(struct arena *a, struct bytes b);
 
 #endif

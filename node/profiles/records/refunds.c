@@ -3,6 +3,7 @@
 #include "refunds.h"
 #include "record.h"
 
+#include <base/arena_must.h>
 #include <proto/shares.h>
 
 #include <assert.h>
@@ -455,11 +456,6 @@ static void deal_taken(struct standing *s, wide_t lost, struct arena *arena)
     assert(lost >= 0);
 }
 
-static void *zeroes(struct arena *arena, size_t size)
-{
-    return memset(arena_must(arena, size), 0, size);
-}
-
 /* Makes room for that many more lines. */
 static struct refunding begin(struct standing *s, size_t more, struct arena *arena)
 {
@@ -471,10 +467,10 @@ static struct refunding begin(struct standing *s, size_t more, struct arena *are
                           .sku = name_id_of(NAME_FIELD, bytes_of_str("sku")),
                           .charges = s->best ? s->best->v.charges : 0,
                           .is_by_price = s->best && s->best->v.is_extended,
-                          .is_gone = zeroes(arena, n * sizeof *r.is_gone),
+                          .is_gone = arena_must_zero(arena, n * sizeof *r.is_gone),
                           .found = arena_must(arena, 2 * n * sizeof *r.found),
                           .named = arena_must(arena, s->n_counters * sizeof *r.named),
-                          .unnamed = zeroes(arena, s->n_counters * sizeof *r.unnamed)};
+                          .unnamed = arena_must_zero(arena, s->n_counters * sizeof *r.unnamed)};
     for (size_t i = 0; i < s->n_lines; i++)
         lines[i] = s->lines[i];
     s->lines = lines;
@@ -499,7 +495,7 @@ struct refunds_result refunds_apply(struct standing *s, struct arena *arena)
     wide_t repaid = exchange_all(&r, backs);
     take_stock(&r);
     if (s->best && r.goods > 0 && r.goods < r.listed && r.listed <= INT64_MAX)
-        r.repaid = zeroes(arena, s->n_lines * sizeof *r.repaid);
+        r.repaid = arena_must_zero(arena, s->n_lines * sizeof *r.repaid);
     out.is_whole = repaid > 0 && r.gross <= 0;
     for (size_t i = 0; i < s->n_refunds; i++) {
         if (!s->refunds[i].version->is_exchange && refund_one(&r, &s->refunds[i], &backs[i]))

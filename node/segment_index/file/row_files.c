@@ -67,9 +67,7 @@ static void insert(struct row_files *f, const char *index_path, const struct row
     (void)pthread_mutex_lock(&f->lock);
     (void)snprintf(f->index_path, sizeof f->index_path, "%s", index_path);
     size_t at = count_below(f, slot->number);
-    f->slots = realloc(f->slots, (f->n + 1) * sizeof *slot);
-    if (!f->slots)
-        abort();
+    f->slots = realloc_or_abort(f->slots, (f->n + 1) * sizeof *slot);
     memmove(f->slots + at + 1, f->slots + at, (f->n++ - at) * sizeof *slot);
     f->slots[at] = *slot;
     (void)pthread_mutex_unlock(&f->lock);

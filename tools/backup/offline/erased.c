@@ -1,6 +1,7 @@
 #include "erased_internal.h"
 
 #include <base/alloc.h>
+#include <base/arena_must.h>
 #include <base/hash.h>
 
 #include <stdio.h>
@@ -10,12 +11,7 @@
 
 void *erased_alloc(struct arena *arena, size_t size)
 {
-    void *p = arena_zalloc(arena, size ? size : 1);
-    if (!p) {
-        (void)fputs("oneid: out of memory\n", stderr);
-        abort();
-    }
-    return p;
+    return arena_must_zero(arena, size);
 }
 
 static uint32_t *slot_of(const struct lookup *c, uint64_t number)

@@ -1,5 +1,6 @@
 #include <offline/settle.h>
 
+#include <base/arena_must.h>
 #include <merge/saga.h>
 #include <segment/catalogue.h>
 
@@ -67,9 +68,7 @@ static void spread_catalogue(struct offline *o)
 /* The sweep learns only of `row`, so that a merge which fails holds up no other. */
 static void deliver(struct settling *s, const struct saga_effect *e, struct sweep_row *row)
 {
-    struct letter *l = arena_zalloc(&s->arena, sizeof *l);
-    if (!l)
-        abort();
+    struct letter *l = arena_must_zero(&s->arena, sizeof *l);
     l->call = e->call;
     if (e->command->type == COMMAND_SWEEP)
         l->reply = (struct reply){.status = REPLY_OK, .sweeps = row, .n_sweeps = 1};

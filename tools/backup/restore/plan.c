@@ -1,6 +1,7 @@
 #include <restore/plan.h>
 
 #include <base/alloc.h>
+#include <base/arena_must.h>
 #include <base/hash.h>
 #include <cluster/generation.h>
 #include <proto/generated.h>
@@ -22,10 +23,7 @@ void plan_close(struct plan *p)
 /* Aborts like a buf when memory is out. */
 static void *take(struct plan *p, size_t size)
 {
-    void *memory = arena_alloc(&p->arena, size);
-    if (!memory)
-        abort();
-    return memory;
+    return arena_must(&p->arena, size);
 }
 
 /* --- which entries --- */

@@ -3,6 +3,7 @@
 
 #include "session.h"
 
+#include <base/alloc.h>
 #include <base/file.h>
 #include <base/clock.h>
 #include <base/whole_file.h>
@@ -33,9 +34,7 @@ static const char *const KINDS[] = {[PROCESS_NODE] = "node",
 static void add(struct processes *all, const struct cluster_config *c, enum process_kind kind,
                 uint16_t id, const char *listen, const char *bind)
 {
-    all->list = realloc(all->list, (all->n + 1) * sizeof *all->list);
-    if (!all->list)
-        abort(); /* out of memory */
+    all->list = realloc_or_abort(all->list, (all->n + 1) * sizeof *all->list);
     struct process *p = &all->list[all->n++];
     *p = (struct process){.kind = kind, .id = id, .listen = listen, .bind = bind, .data = c->data};
     (void)snprintf(p->name, sizeof p->name, "%s-%u", KINDS[kind], id);

@@ -7,6 +7,7 @@
 #include "local/processes.h"
 #include "session.h"
 
+#include <base/alloc.h>
 #include <base/emit.h>
 #include <base/file.h>
 #include <base/iso_time.h>
@@ -48,9 +49,7 @@ void bundle_print(struct buf *to, const char *fmt, ...)
 
 static void append(struct bundle *b, const char *name, struct buf *content)
 {
-    b->parts = realloc(b->parts, (b->n_parts + 1) * sizeof *b->parts);
-    if (!b->parts)
-        abort(); /* out of memory */
+    b->parts = realloc_or_abort(b->parts, (b->n_parts + 1) * sizeof *b->parts);
     struct bundle_part *p = &b->parts[b->n_parts++];
     (void)snprintf(p->name, sizeof p->name, "%s", name);
     p->content = *content;
