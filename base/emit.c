@@ -152,6 +152,20 @@ void emit_init_buf(struct emit *e, struct buf *buf)
     *e = (struct emit){.buf = buf};
 }
 
+struct emit emit_begin(FILE *out)
+{
+    struct emit e = {.out = out};
+    emit_object(&e, NULL);
+    return e;
+}
+
+struct emit emit_begin_buf(struct buf *buf)
+{
+    struct emit e = {.buf = buf};
+    emit_object(&e, NULL);
+    return e;
+}
+
 void emit_object(struct emit *e, const char *key)
 {
     open_level(e, key, false);
@@ -179,6 +193,14 @@ void emit_text(struct emit *e, const char *key, struct bytes text)
 void emit_string(struct emit *e, const char *key, const char *text)
 {
     emit_text(e, key, bytes_of_str(text));
+}
+
+void emit_strings(struct emit *e, const char *key, const char *const *texts, size_t n)
+{
+    emit_array(e, key);
+    for (size_t i = 0; i < n; i++)
+        emit_string(e, NULL, texts[i]);
+    emit_end(e);
 }
 
 void emit_integer(struct emit *e, const char *key, int64_t v)

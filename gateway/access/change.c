@@ -60,9 +60,7 @@ static bool may_change(const struct access_change *c, const struct roll_row *old
 static void on_written(void *ctx, uint64_t version)
 {
     const struct access_change *c = ctx;
-    struct emit e;
-    emit_init(&e, exchange_out(c->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(c->x));
     emit_string(&e, "name", c->name);
     emit_unsigned(&e, "version", version);
     if (c->made[0])

@@ -181,9 +181,7 @@ static void write_page(struct exchange *x, const struct roll_row *rows, size_t n
     const char *sought = exchange_query(x, "q"), *after = exchange_query(x, "after"), *last = "";
     uint64_t total = 0, following = 0;
     bool is_paused = false;
-    struct emit e;
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_array(&e, is_of_accounts(x) ? "accounts" : "sources");
     for (size_t i = 0; i < n; i++) {
         is_paused |= rows[i].entry && rows[i].entry->suspended;

@@ -24,10 +24,8 @@ static void emit_id_value(struct emit *e, const char *key, const struct oneid_id
 void message_write_event(FILE *out, const struct oneid_transition *t, const char *const *namespaces,
                          size_t n_namespaces)
 {
-    struct emit e;
     (void)fputs("data: ", out);
-    emit_init(&e, out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(out);
     emit_string(&e, "event", segments_transition_name(t));
     emit_one_id(&e, "one_id", t->one_id);
     if (t->at_ms)
@@ -134,9 +132,7 @@ static void emit_context(struct emit *e, const char *segment, const struct oneid
 void message_write_track(struct buf *out, const char *id, const char *segment,
                          const struct oneid_transition *t, msec_t listed_ms)
 {
-    struct emit e;
-    emit_init_buf(&e, out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(out);
     emit_string(&e, "type", "track");
     emit_string(&e, "event", t->enter ? "Audience Entered" : "Audience Exited");
     emit_string(&e, "messageId", id);
@@ -153,9 +149,7 @@ void message_write_track(struct buf *out, const char *id, const char *segment,
 void message_write_change(struct buf *out, const char *id, const struct oneid_transition *t,
                           msec_t listed_ms)
 {
-    struct emit e;
-    emit_init_buf(&e, out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(out);
     emit_string(&e, "type", t->is_gone ? "track" : "identify");
     if (t->is_gone)
         emit_string(&e, "event", "Profile Removed");
@@ -169,9 +163,7 @@ void message_write_change(struct buf *out, const char *id, const struct oneid_tr
 
 void message_write_step(struct buf *out, const char *id, const struct message_step *s, msec_t at_ms)
 {
-    struct emit e;
-    emit_init_buf(&e, out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(out);
     emit_string(&e, "type", "track");
     emit_string(&e, "event", "Automation Step");
     emit_string(&e, "messageId", id);

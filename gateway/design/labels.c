@@ -50,7 +50,6 @@ static bool is_shown(void *x, const char *key)
 static void answer(void *ctx, struct exchange *x)
 {
     struct labels labels = labels_of(x);
-    struct emit e;
     struct error err;
     (void)ctx;
     if (grant_check(exchange_limits(x)->grant, intake_rules(x).schema, &err) != ERR_OK) {
@@ -58,8 +57,7 @@ static void answer(void *ctx, struct exchange *x)
                       err.msg);
         return;
     }
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_unsigned(&e, "version", labels.version);
     emit_object(&e, "labels");
     design_emit_labels(&e, labels.json, is_shown, x);

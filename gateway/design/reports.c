@@ -64,9 +64,7 @@ static void check_audience(struct saved *s, void (*checked)(struct saved *s))
 static void list(void *x)
 {
     const struct mirror *m = exchange_gateway(x)->mirror;
-    struct emit e;
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_array(&e, "reports");
     for (size_t i = 0; i < mirror_count(m, ONEID_ENTRY_REPORT); i++) {
         emit_object(&e, NULL);

@@ -78,9 +78,7 @@ static bool ask(struct edit *d, struct oneid_call *call, step_cb next)
 static bool answer(struct edit *d, uint32_t in_force)
 {
     struct error err;
-    struct emit e;
-    emit_init(&e, exchange_out(d->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(d->x));
     schema_preview_emit(&d->preview, &e);
     emit_bool(&e, "needs_convert", d->preview.needs_convert);
     if (in_force)
@@ -225,11 +223,9 @@ static bool on_schema(struct edit *d, const struct oneid_result *r)
 static bool on_version(struct edit *d, const struct oneid_result *r)
 {
     const char *text = text_of(r, d->wanted.version);
-    struct emit e;
     if (!text)
         return fail(d, ONEID_ERR_NOT_FOUND, NO_VERSION);
-    emit_init(&e, exchange_out(d->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(d->x));
     emit_unsigned(&e, "version", d->wanted.version);
     emit_string(&e, "text", text);
     emit_end(&e);
@@ -240,11 +236,9 @@ static bool on_version(struct edit *d, const struct oneid_result *r)
 static bool on_programme(struct edit *d, const struct oneid_result *r)
 {
     struct error err;
-    struct emit e;
     if (!open_live(d, oneid_result_schema(r)))
         return false;
-    emit_init(&e, exchange_out(d->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(d->x));
     emit_unsigned(&e, "version", d->preview.from->number);
     emit_object(&e, "programme");
     if (schema_addition_emit(d->preview.from, &e, &err) != ERR_OK)

@@ -197,14 +197,12 @@ static void on_uses(void *ctx, const struct oneid_result *r)
     struct exchange *x = ctx;
     const struct cluster_source *s = exchange_source(x);
     struct bytes key, value;
-    struct emit e;
     uint64_t people;
     if (oneid_result_code(r) != ONEID_OK && !purse_is_alone(r)) {
         exchange_fail_call(x, oneid_result_code(r), oneid_result_text(r));
         return;
     }
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_array(&e, "allowances");
     for (const char *lines = s->daily; terms_next(&lines, &key, &value);) {
         const char *name = exchange_keep(x, key);

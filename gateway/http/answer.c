@@ -100,9 +100,7 @@ void exchange_abort(struct exchange *x)
 
 void exchange_write_error(struct exchange *x, const char *code, const char *text)
 {
-    struct emit e;
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_object(&e, "error");
     emit_string(&e, "code", code);
     codes_emit_string(&e, "message", text);

@@ -123,9 +123,7 @@ static void done(void *ctx, struct exchange *x, const struct batch_outcome *o)
     } else if (l->answer) {
         l->answer(l->ctx, x, o);
     } else {
-        struct emit e;
-        emit_init(&e, exchange_out(x));
-        emit_object(&e, NULL);
+        struct emit e = emit_begin(exchange_out(x));
         lines_emit_outcome(&e, o);
         emit_end(&e);
         exchange_send(x, 200, EXCHANGE_JSON);

@@ -9,8 +9,7 @@ enum { RETRY_AFTER_MS = 1000 };
 
 static void begin_failure(struct emit *e, struct exchange *x, const char *code, const char *text)
 {
-    emit_init(e, exchange_out(x));
-    emit_object(e, NULL);
+    *e = emit_begin(exchange_out(x));
     emit_bool(e, "success", false);
     emit_string(e, "code", code);
     emit_string(e, "message", text);
@@ -108,12 +107,10 @@ void sdk_segment_settings(struct exchange *x)
     const char *key = exchange_param(x, "key");
     const char *host = forwarded(x, "X-Forwarded-Host", exchange_header(x, "Host"));
     char api_host[300];
-    struct emit e;
     if (!exchange_authorize(x, bytes_of_str(key)))
         return;
     (void)snprintf(api_host, sizeof api_host, "%.280s/v1", host ? host : "");
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_object(&e, "integrations");
     emit_object(&e, "Segment.io");
     emit_string(&e, "apiKey", key);
@@ -138,11 +135,9 @@ static void emit_disabled(struct emit *e, const char *key)
 
 void sdk_rudder_config(struct exchange *x)
 {
-    struct emit e;
     if (!exchange_authorize(x, bytes_of_str(exchange_query(x, "writeKey"))))
         return;
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_object(&e, "source");
     emit_string(&e, "id", exchange_source(x)->name);
     emit_string(&e, "name", exchange_source(x)->name);

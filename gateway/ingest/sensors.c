@@ -47,14 +47,12 @@ void sdk_sensors_refuse(struct exchange *x, unsigned status, const char *code, c
 static void answer(struct intake *in, const struct batch_outcome *outcome)
 {
     struct exchange *x = in->exchange;
-    struct emit e;
     if (strstr(exchange_route(x)->path, ".gif")) {
         exchange_write(x, bytes_of(PIXEL, sizeof PIXEL));
         exchange_send(x, 200, "image/gif");
         return;
     }
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_unsigned(&e, "accepted", outcome->accepted);
     emit_unsigned(&e, "duplicates", outcome->duplicates);
     emit_unsigned(&e, "refused", outcome->refused);
@@ -124,14 +122,12 @@ static const struct oneid_event *read_for_debug(struct intake *in, struct bytes 
 static void answer_debug(struct intake *in, const struct batch_outcome *outcome)
 {
     const struct debug *d = (struct debug *)in;
-    struct emit e;
     if (outcome->n_refusals > 0 || d->complaint.reason[0]) {
         exchange_fail(in->exchange, 400, "invalid", "%s",
                       outcome->n_refusals ? outcome->refusals[0].reason : d->complaint.reason);
         return;
     }
-    emit_init(&e, exchange_out(in->exchange));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(in->exchange));
     if (d->n_notes > 0) {
         emit_array(&e, "ignored");
         for (size_t i = 0; i < d->n_notes; i++)

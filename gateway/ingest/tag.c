@@ -74,9 +74,7 @@ static void stop(struct tagging *t, enum oneid_code code, const char *text)
 
 static void write_summary(const struct tagging *t)
 {
-    struct emit e;
-    emit_init(&e, exchange_out(t->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(t->x));
     job_emit_summary(&e, &t->job, &t->tally, false, t->code == ONEID_OK);
     emit_array(&e, "failures");
     for (size_t i = 0; i < t->n_failures; i++) {
@@ -200,9 +198,7 @@ static void await_page(void *ctx)
 
 static void tell_progress(struct tagging *t)
 {
-    struct emit e;
-    emit_init(&e, exchange_out(t->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(t->x));
     job_emit_progress(&e, &t->tally);
     emit_end(&e);
     exchange_flush(t->x, await_page, t);

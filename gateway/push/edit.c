@@ -48,9 +48,7 @@ static void refuse_version(struct exchange *x)
 static void answer(void *ctx)
 {
     const struct editor *d = ctx;
-    struct emit e;
-    emit_init(&e, exchange_out(d->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(d->x));
     emit_string(&e, "name", d->edit.webhook.name);
     emit_unsigned(&e, "version", d->edit.webhook.version);
     if (*d->secret)

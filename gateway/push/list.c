@@ -48,9 +48,7 @@ static void on_bookmarks(void *x, const struct oneid_result *r)
 {
     const struct gateway *g = exchange_gateway(x);
     const struct cluster_config *c = g->config;
-    struct emit e;
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_array(&e, "targets");
     for (size_t i = 0; i < c->n_webhook_targets; i++)
         emit_string(&e, NULL, c->webhook_targets[i].url);

@@ -27,8 +27,7 @@ const char *provider_format(struct provider_request *r, const char *format, ...)
 
 struct emit *provider_begin_json(struct provider_request *r)
 {
-    emit_init_buf(&r->emit, &r->json);
-    emit_object(&r->emit, NULL);
+    r->emit = emit_begin_buf(&r->json);
     return &r->emit;
 }
 

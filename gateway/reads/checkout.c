@@ -42,9 +42,7 @@ static void emit_failure(struct emit *e, const struct names *fields, const char 
 /* `a->ctx` is the batch's outcome. `why` explains a `read` that is NULL. */
 static void answer(const struct ask *a, const struct oneid_sidebar *read, const char *why)
 {
-    struct emit e;
-    emit_init(&e, exchange_out(a->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(a->x));
     lines_emit_outcome(&e, a->ctx);
     if (read)
         emit_read(&e, a, read);

@@ -98,9 +98,7 @@ static bool end_with_error(struct ask *a, enum oneid_code code)
 
 static void write_line(struct exchange *x, const struct oneid_undo_preview *p, bool is_last)
 {
-    struct emit e;
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     if (is_last) {
         imports_emit_preview(&e, "preview", p);
     } else {

@@ -48,9 +48,7 @@ static void send_session(struct exchange *x, const struct account *a, bool is_by
 {
     const struct cluster_config *config = exchange_gateway(x)->config;
     const struct cluster_source terms = account_terms(a);
-    struct emit e;
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(x));
     emit_string(&e, "name", a->name);
     emit_string(&e, "role", ACCOUNT_ROLE_NAMES[a->role]);
     emit_array(&e, "rights");

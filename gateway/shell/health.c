@@ -81,14 +81,12 @@ void health_get(struct exchange *x)
 {
     const struct health *h = exchange_module(x, &HEALTH_MODULE);
     struct buf json = {0};
-    struct emit e;
     if (!health_is_good(h)) {
         exchange_fail(x, 503, "unavailable",
                       CODED(gateway_without_router, "no router answers; see the gateway's log"));
         return;
     }
-    emit_init_buf(&e, &json);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(&json);
     emit_string(&e, "status", "ok");
     if (h->warning[0])
         emit_string(&e, "warning", h->warning);

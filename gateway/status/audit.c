@@ -34,10 +34,8 @@ static void close_routers(struct audit_request *a)
 static void write_page(const struct audit_request *a)
 {
     struct audit_part parts[CLUSTER_ROUTERS_MAX];
-    struct emit e;
     size_t n = 0;
-    emit_init(&e, exchange_out(a->x));
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(exchange_out(a->x));
     emit_array(&e, "missing");
     for (const struct asked_router *r = a->routers; r < a->routers + a->n; r++) {
         const struct oneid_audit_lines *l = oneid_result_audit_lines(r->result);

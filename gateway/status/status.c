@@ -67,9 +67,7 @@ static void release(struct answer *a, const char *failure)
 
 static void write_check(const struct findings *f, struct buf *out)
 {
-    struct emit e;
-    emit_init_buf(&e, out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(out);
     emit_bool(&e, "ok", f->n == 0);
     findings_emit(&e, f);
     emit_end(&e);

@@ -75,8 +75,7 @@ void wecom_signature(struct exchange *x)
     }
     struct signing *s = exchange_alloc(x, sizeof *s);
     *s = (struct signing){.x = x, .corp = c, .url = url};
-    emit_init(&s->answer, exchange_out(x));
-    emit_object(&s->answer, NULL);
+    s->answer = emit_begin(exchange_out(x));
     emit_string(&s->answer, "corp_id", c->config->corp_id);
     emit_unsigned(&s->answer, "agent_id", c->config->agent_id);
     corp_call(x, c->tickets[0], NULL, on_ticket, s);

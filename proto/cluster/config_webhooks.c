@@ -420,14 +420,6 @@ enum error_code webhook_parse(const char *name, struct bytes text, struct arena 
     return rc;
 }
 
-static void emit_names(struct emit *e, const char *key, const char *const *names, size_t n)
-{
-    emit_array(e, key);
-    for (size_t i = 0; i < n; i++)
-        emit_string(e, NULL, names[i]);
-    emit_end(e);
-}
-
 static void emit_if_set(struct emit *e, const char *key, const char *text)
 {
     if (text)
@@ -445,10 +437,10 @@ void webhook_emit(struct emit *e, const struct cluster_webhook *w)
     }
     emit_if_set(e, "segment", w->segment);
     if (w->n_fields > 0) /* without the field that watch_consent has added */
-        emit_names(e, "fields", w->fields,
-                   w->n_fields - (w->fields[w->n_fields - 1] == w->consent_field));
+        emit_strings(e, "fields", w->fields,
+                     w->n_fields - (w->fields[w->n_fields - 1] == w->consent_field));
     emit_if_set(e, "consent", w->consent);
-    emit_names(e, "ids", w->ids, w->n_ids);
+    emit_strings(e, "ids", w->ids, w->n_ids);
     if (!webhook_is_for_steps(w)) {
         emit_string(e, "from", w->from_start ? "start" : "now");
         emit_unsigned(e, "set_aside", w->set_aside);

@@ -146,9 +146,7 @@ static void emit_one_id(struct emit *e, const char *key, one_id id)
 
 static struct emit begin_line(struct conversion *c, const char *finding, one_id id)
 {
-    struct emit e;
-    emit_init(&e, c->report);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(c->report);
     emit_string(&e, "finding", finding);
     emit_one_id(&e, "one_id", id);
     return e;

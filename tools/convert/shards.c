@@ -86,11 +86,9 @@ static struct shard_stats take_counters(struct machine *m, struct bytes row)
 static void report_segments(struct conversion *c, const struct catalogue *catalogue)
 {
     for (size_t i = 0; i < catalogue->n; i++) {
-        struct emit e;
         if (catalogue->entries[i].code == ERR_OK)
             continue;
-        emit_init(&e, c->report);
-        emit_object(&e, NULL);
+        struct emit e = emit_begin(c->report);
         emit_string(&e, "finding", "segment_unusable");
         emit_text(&e, "name", segment_name(catalogue->entries[i].segment));
         emit_end(&e);

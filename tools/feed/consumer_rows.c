@@ -39,11 +39,9 @@ static void emit_message(struct emit *e, struct bytes whole, size_t max)
 static void write_reject(struct consumer *c, const rd_kafka_message_t *m, uint64_t line,
                          const char *reason)
 {
-    struct emit e;
     bool *has_reject = &c->has_reject[line % OFFSETS_WINDOW];
     buf_reset(&c->reject);
-    emit_init_buf(&e, &c->reject);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(&c->reject);
     emit_string(&e, "feed", c->process->name);
     emit_string(&e, "topic", c->topic.name);
     emit_integer(&e, "partition", m->partition);

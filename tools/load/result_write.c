@@ -177,15 +177,13 @@ static void put_rest(struct emit *e, const struct result *r)
 
 enum error_code result_write(const struct result *r, FILE *out, bool whole, struct error *err)
 {
-    struct emit e;
     struct tally total;
     char warnings[RESULT_WARNINGS_MAX][RESULT_WARNING_SIZE];
     char notes[RESULT_WARNINGS_MAX][RESULT_WARNING_SIZE];
     if (!measure_total(&r->measure, &total))
         return error_set(err, ERR_NOMEM, "the result");
     memcpy(notes, r->notes, sizeof notes);
-    emit_init(&e, out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(out);
     put_head(&e, r);
     put_tally(&e, r, &total);
     put_run(&e, r);

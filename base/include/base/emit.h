@@ -22,6 +22,9 @@ struct emit {
 void emit_init(struct emit *e, FILE *out);
 /* Appends to `buf`. */
 void emit_init_buf(struct emit *e, struct buf *buf);
+/* The same two, with the outermost object already open. */
+struct emit emit_begin(FILE *out);
+struct emit emit_begin_buf(struct buf *buf);
 /* `key` is NULL at the top and in an array. */
 void emit_object(struct emit *e, const char *key);
 void emit_array(struct emit *e, const char *key);
@@ -30,6 +33,8 @@ void emit_end(struct emit *e);
 /* Bytes that are not UTF-8 come out as U+FFFD. */
 void emit_text(struct emit *e, const char *key, struct bytes text);
 void emit_string(struct emit *e, const char *key, const char *text);
+/* A whole array. */
+void emit_strings(struct emit *e, const char *key, const char *const *texts, size_t n);
 void emit_integer(struct emit *e, const char *key, int64_t v);
 void emit_unsigned(struct emit *e, const char *key, uint64_t v);
 /* A number that the caller has written, such as "-12.5". */

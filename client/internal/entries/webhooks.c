@@ -17,9 +17,7 @@ struct oneid_entry_change entry_of_webhook(const struct gateways_secret *s,
     struct oneid_entry_change c = {
         .size = sizeof c, .kind = ONEID_ENTRY_WEBHOOK, .name = w->name, .replaces = w->version};
     struct buf text = {0};
-    struct emit e;
-    emit_init_buf(&e, &text);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(&text);
     webhook_emit(&e, w);
     emit_unsigned(&e, "origin", w->origin);
     emit_end(&e);

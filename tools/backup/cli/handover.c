@@ -229,12 +229,10 @@ static enum error_code write_lists(struct emit *note, const struct options *o, c
 enum error_code handover_write(const struct options *o, struct work *w, const struct plan *p,
                                const struct outcome *outcome, struct handover *h, struct error *err)
 {
-    struct emit e;
     enum error_code rc = open_file(o, p, "resume.json", &h->note, err);
     if (rc != ERR_OK)
         return rc;
-    emit_init(&e, h->note.out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(h->note.out);
     emit_restore(&e, o, p, outcome);
     rc = emit_catalogues(&e, w, p, err);
     if (rc == ERR_OK && p->message->withdrawals)

@@ -153,9 +153,7 @@ static void emit_lines(struct emit *e, struct lines l)
 
 static void print_json(const struct archive *a, const struct listing *l)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_string(&e, "cluster", archive_cluster(a));
     emit_bool(&e, "encrypted", archive_is_encrypted(a));
     emit_array(&e, "ranges");

@@ -38,11 +38,9 @@ static void emit_identities(struct emit *e, const struct cross_report *r)
 void outcome_note_finding(void *outcome, const struct cross_report *r)
 {
     struct outcome *out = outcome;
-    struct emit e;
     out->n_mended += r->is_mended;
     out->n_lost += r->is_lost;
-    emit_init_buf(&e, &out->affected);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(&out->affected);
     emit_string(&e, "kind", r->kind);
     emit_one_id(&e, "one_id", r->profile);
     emit_one_id(&e, "other", r->other);
@@ -76,11 +74,9 @@ void outcome_note_erased(void *outcome, const struct erased_report *r)
                            "it was unlinked; erase it if it is the same person",
                            true}};
     struct outcome *out = outcome;
-    struct emit e;
     out->n_to_judge += ROWS[r->outcome].is_to_judge;
     out->n_erased += r->outcome == ERASED_WHOLE || r->outcome == ERASED_PART;
-    emit_init_buf(&e, &out->affected);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(&out->affected);
     emit_string(&e, "kind", ROWS[r->outcome].kind);
     emit_one_id(&e, "one_id", r->profile);
     emit_one_id(&e, "other", r->rest);
@@ -93,12 +89,10 @@ void outcome_note_erased(void *outcome, const struct erased_report *r)
 void outcome_note_elsewhere(struct outcome *out, const struct plan *p, const struct erased *e)
 {
     for (size_t i = 0; i < erased_count(e); i++) {
-        struct emit line;
         if (plan_has_erase(p, erased_person(e, i)))
             continue;
         out->n_elsewhere++;
-        emit_init_buf(&line, &out->affected);
-        emit_object(&line, NULL);
+        struct emit line = emit_begin_buf(&out->affected);
         emit_string(&line, "kind", "erased_elsewhere");
         emit_one_id(&line, "one_id", erased_person(e, i));
         emit_string(&line, "text",
@@ -333,9 +327,7 @@ static void emit_made_plan(struct emit *e, const struct outcome *out, const stru
 
 static void show_json(const struct outcome *out, const struct plan *p, const struct folders *f)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_time(&e, "at", p->message->at);
     emit_bool(&e, "salvage", p->message->at == 0);
     emit_unsigned(&e, "generation", generation_of_epoch(p->map.epoch));

@@ -138,7 +138,6 @@ static enum error_code await_both(struct run *r, struct error *err)
 static void print_result(const struct options *o, msec_t restorable_ms)
 {
     struct iso_text time = iso_time_stamp(restorable_ms, ISO_MILLISECONDS);
-    struct emit e;
     progress_show(NULL, 0, 0);
     if (!o->is_json) {
         if (restorable_ms)
@@ -147,8 +146,7 @@ static void print_result(const struct options *o, msec_t restorable_ms)
             (void)printf("stopped before the first copies were stored\n");
         return;
     }
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     if (restorable_ms)
         emit_string(&e, "restorable", time.text);
     else

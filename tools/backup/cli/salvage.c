@@ -38,9 +38,7 @@ static void print_shard(const struct survivors *s, shard_id shard)
 
 static void print_json(const struct survivors *s)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_array(&e, "shards");
     for (shard_id i = 0; i < cluster_map_groups(&s->map); i++) {
         const struct survivor *best = &s->shards[i];

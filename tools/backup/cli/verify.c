@@ -128,8 +128,7 @@ enum error_code verify_command(const struct options *o, struct error *err)
     if (rc != ERR_OK)
         return rc;
     if (o->is_json) {
-        emit_init(&v.json, stdout);
-        emit_object(&v.json, NULL);
+        v.json = emit_begin(stdout);
         emit_array(&v.json, "findings");
     }
     rc = verify(&v, a, err);

@@ -164,8 +164,7 @@ static void begin_line(struct emit *e, const struct withdrawn *no, bool is_by_on
 {
     char person[17];
     one_id_format(no->person, person);
-    emit_init_buf(e, out);
-    emit_object(e, NULL);
+    *e = emit_begin_buf(out);
     if (is_by_one_id) {
         emit_string(e, "one_id", person);
     } else {

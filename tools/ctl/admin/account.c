@@ -48,7 +48,6 @@ static void print_account(const struct account *a)
 
 static void show_all(const struct options *o, const char *path, const struct accounts *list)
 {
-    struct emit e;
     if (!o->json) {
         for (size_t i = 0; i < list->n; i++)
             print_account(&list->all[i]);
@@ -57,8 +56,7 @@ static void show_all(const struct options *o, const char *path, const struct acc
                      o->in_cluster ? "" : "add --in-cluster for those of the cluster, or ");
         return;
     }
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     if (!o->in_cluster)
         emit_string(&e, "path", path);
     emit_array(&e, "accounts");
@@ -73,7 +71,6 @@ static void show_all(const struct options *o, const char *path, const struct acc
 
 static void show_change(const struct change *c, const char *done)
 {
-    struct emit e;
     if (!c->o->in_cluster && c->config->n_gateways > 1)
         complain("note: copy %s to the other machines that have a console for its accounts",
                  c->config->accounts_file);
@@ -84,8 +81,7 @@ static void show_change(const struct change *c, const char *done)
             (void)printf("password  %s\n", c->password.made);
         return;
     }
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_string(&e, "outcome", done);
     account_emit(&c->result, &e);
     if (c->password.made[0])

@@ -26,9 +26,7 @@ static void emit_process(struct emit *e, unsigned id, const char *listen)
 
 static void print_json(const struct cluster_config *c)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_string(&e, "cluster", c->name);
     emit_string(&e, "data", c->data);
     emit_unsigned(&e, "shards", c->n_shards);

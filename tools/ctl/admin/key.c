@@ -78,8 +78,7 @@ static int key_list(const struct options *o, const struct cluster_config *c)
     if (!ok) {
         complain("%s", err.msg);
     } else if (o->json) {
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        e = emit_begin(stdout);
         emit_string(&e, "path", f.path);
         emit_array(&e, "keys");
         print_keys(&e, &f);
@@ -216,8 +215,7 @@ static int key_check(const struct options *o, const struct cluster_config *c)
     struct verdict v = {.e = o->json ? &e : NULL};
     const char *path = o->n_args > 1 ? o->args[1] : c->security.allowed;
     if (o->json) {
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        e = emit_begin(stdout);
         emit_string(&e, "path", path);
         emit_array(&e, "mistakes");
     }

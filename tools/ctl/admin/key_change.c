@@ -65,8 +65,7 @@ static void tell(const struct options *o, const struct change *ch, bool has_chan
 {
     struct emit json, *e = o->json ? &json : NULL;
     if (e) {
-        emit_init(e, stdout);
-        emit_object(e, NULL);
+        *e = emit_begin(stdout);
         emit_string(e, "path", ch->file.path);
         emit_bool(e, "changed", has_changed);
     }

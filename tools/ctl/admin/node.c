@@ -293,9 +293,7 @@ static int run_nodes(struct session *s, const struct options *o)
     const struct oneid_map *m = oneid_result_map(r);
     int rc = result_check(r);
     if (m && o->json) {
-        struct emit e;
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        struct emit e = emit_begin(stdout);
         emit_unsigned(&e, "map_epoch", m->epoch);
         emit_unsigned(&e, "replicas", m->n_replicas);
         node_emit_nodes(&e, m, oneid_result_reports(status));
@@ -340,8 +338,7 @@ static void print_tasks(struct session *s, const struct options *o, const struct
     for (size_t i = 0; i < m->n_tasks && !o->json; i++)
         print_progress(NULL, m, m->tasks[i], status);
     if (o->json) {
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        e = emit_begin(stdout);
         emit_array(&e, "tasks");
         for (size_t i = 0; i < m->n_tasks; i++) {
             emit_object(&e, NULL);
@@ -372,8 +369,7 @@ static void print_moves(struct session *s, const struct options *o, const struct
     struct oneid_result *status = ask_progress(s, m);
     struct emit e;
     if (o->json) {
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        e = emit_begin(stdout);
         node_emit_moves(&e, m, t);
         print_progress(&e, m, t, status);
         emit_end(&e);

@@ -76,10 +76,8 @@ int node_simulate(struct task_plan *t, struct session *s, const struct options *
     struct emit json, *e = o->json ? &json : NULL;
     if (read_map(t, s) != EXIT_OK || must_wait(t) || !is_possible(t) || plan_make(t, s) != EXIT_OK)
         return EXIT_PROBLEM;
-    if (e) {
-        emit_init(e, stdout);
-        emit_object(e, NULL);
-    }
+    if (e)
+        *e = emit_begin(stdout);
     plan_show(t, e);
     if (e)
         emit_end(e);

@@ -69,10 +69,8 @@ static int plan_and_begin(struct session *s, const struct options *o, struct tas
         !is_idle(t->survey.map, strcmp(o->command->name, "shard") == 0 ? "split" : "rebalance") ||
         plan_make(t, s) != EXIT_OK)
         return EXIT_PROBLEM;
-    if (e) {
-        emit_init(e, stdout);
-        emit_object(e, NULL);
-    }
+    if (e)
+        *e = emit_begin(stdout);
     plan_show(t, e);
     plan_note_zones(t);
     note_file(t, s);

@@ -55,9 +55,7 @@ static int open_file(const struct cluster_config *file, struct schema_version **
 static void print_schema(const struct options *o, uint32_t number, struct bytes text)
 {
     if (o->json) {
-        struct emit e;
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        struct emit e = emit_begin(stdout);
         emit_unsigned(&e, "version", number);
         emit_text(&e, "schema", text);
         emit_end(&e);
@@ -170,9 +168,7 @@ static void print_preview(const struct session *s, const struct schema_preview *
 /* `in_force` 0: it is left out. */
 static void emit_preview(const struct schema_preview *p, uint32_t in_force)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     schema_preview_emit(p, &e);
     if (in_force)
         emit_unsigned(&e, "version", in_force);

@@ -94,9 +94,7 @@ static void show_shards(const struct survey *v)
 
 static void emit_shards(const struct survey *v)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_unsigned(&e, "map_epoch", v->map->epoch);
     emit_unsigned(&e, "replicas", v->map->n_replicas);
     emit_array(&e, "shards");

@@ -38,9 +38,7 @@ static int refuse(const struct cluster_status *v, const struct releases *all)
 /* `done` is NULL if there was nothing to do. */
 static void emit_outcome(uint32_t was, uint32_t rules, const struct oneid_catalogue *done)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_bool(&e, "switched", done != NULL);
     emit_unsigned(&e, "from", was);
     emit_unsigned(&e, "rules", rules);

@@ -71,7 +71,6 @@ static bool collect(void *set, json_t *job, const uint64_t *people, size_t n)
 static void print_job(const struct options *o, const json_t *job, struct id_set *people,
                       bool is_whole)
 {
-    struct emit e;
     char id[17];
     if (people->size > 0)
         qsort(people->slots, people->size, sizeof *people->slots, order_u64);
@@ -83,8 +82,7 @@ static void print_job(const struct options *o, const json_t *job, struct id_set 
         }
         return;
     }
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     kept_job_emit(&e, "job", job);
     emit_array(&e, "members");
     for (size_t i = people->size - people->n; i < people->size; i++)
@@ -190,9 +188,7 @@ static int by_time(const void *a, const void *b)
 
 static void emit_jobs(uint64_t person, json_t *const *jobs, size_t n, bool is_whole)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_one_id(&e, "one_id", person);
     emit_array(&e, "jobs");
     for (size_t i = 0; i < n; i++)

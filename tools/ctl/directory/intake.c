@@ -234,8 +234,7 @@ static int write_items(struct intake *in)
 static int write_and_tell(struct intake *in)
 {
     if (in->o->json) {
-        emit_init(&in->json, stdout);
-        emit_object(&in->json, NULL);
+        in->json = emit_begin(stdout);
         emit_array(&in->json, "entries");
     }
     int rc = write_items(in);

@@ -17,9 +17,7 @@ static const char *kind_of(const struct oneid_directory_entry *e)
 
 static void emit_entries(const struct directory_access *d)
 {
-    struct emit json;
-    emit_init(&json, stdout);
-    emit_object(&json, NULL);
+    struct emit json = emit_begin(stdout);
     emit_array(&json, "entries");
     for (size_t i = 0; i < d->n; i++) {
         const struct oneid_directory_entry *e = d->entries[i];
@@ -64,8 +62,7 @@ static int tell(const struct options *o, const char *key, const char *value)
         (void)printf("%s\n", value);
         return EXIT_OK;
     }
-    emit_init(&json, stdout);
-    emit_object(&json, NULL);
+    json = emit_begin(stdout);
     emit_string(&json, key, value);
     emit_end(&json);
     return EXIT_OK;

@@ -77,9 +77,7 @@ static bool is_well(const struct options *o, const struct findings *f, const str
 
 static void emit_all(const struct options *o, const struct findings *f, const struct data_check *d)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_bool(&e, "ok", is_well(o, f, d));
     findings_emit(&e, f);
     data_check_emit(&e, d);

@@ -60,9 +60,7 @@ static void emit_counts(struct emit *e, const struct oneid_shard *s)
 static void emit_stats(const struct oneid_figures *f, bool partial)
 {
     struct oneid_shard sum = sum_of(f);
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_counts(&e, &sum);
     emit_unsigned(&e, "in_flight_merges", f->in_flight_merges);
     emit_unsigned(&e, "map_epoch", f->map_epoch);

@@ -459,8 +459,7 @@ static void print_summary(const struct import *m, bool is_complete)
     const struct feeder *s = &m->feeder;
     struct emit e;
     if (m->options->json) {
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        e = emit_begin(stdout);
         feeder_emit_counts(
             &e, s, (struct feeder_summary){m->lines_before, m->busy_ms, m->is_table, is_complete});
         table_setup_emit(&m->setup, &e);

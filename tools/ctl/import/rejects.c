@@ -43,9 +43,7 @@ void rejects_add(struct rejects *r, uint64_t line, const struct complaint *c, st
             tell(r, line, c, "");
         return;
     }
-    struct emit e;
-    emit_init(&e, r->file.out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(r->file.out);
     if (r->input)
         emit_string(&e, "file", r->input);
     feeder_emit_refusal(&e, line, c, text);

@@ -141,14 +141,12 @@ static int wait_for_end(struct undo *u)
 static void tell_outcome(const struct undo *u)
 {
     const struct oneid_import *import = oneid_result_import(u->state);
-    struct emit e;
     if (!u->options->json) {
         if (import->state == ONEID_IMPORT_UNDONE)
             (void)printf("Import %" PRIu32 " is undone.\n", u->id);
         return;
     }
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_bool(&e, "done", import->state == ONEID_IMPORT_UNDONE);
     imports_emit_one(&e, "import", import);
     if (u->preview)

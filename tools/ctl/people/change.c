@@ -15,9 +15,7 @@ static FILE *stream_for_people(const struct options *o)
 static void emit_outcome(const struct oneid_preview *p, const struct oneid_graph *g,
                          const struct oneid_result *done)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_bool(&e, "done", done != NULL);
     if (done)
         emit_one_id(&e, "one_id", oneid_result_one_id(done));

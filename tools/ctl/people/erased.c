@@ -7,9 +7,7 @@
 
 static void receipt_emit(uint64_t person, const struct oneid_receipt *r)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     people_emit_receipt(&e, person, r);
     emit_end(&e);
 }

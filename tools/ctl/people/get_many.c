@@ -45,9 +45,7 @@ struct getting {
 
 static void emit_answer(FILE *out, const struct lookup *l, const struct oneid_result *r)
 {
-    struct emit e;
-    emit_init(&e, out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(out);
     emit_unsigned(&e, "line", l->line);
     emit_text(&e, "key", l->key);
     if (r)

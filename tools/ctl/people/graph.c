@@ -66,9 +66,7 @@ static void why_show(uint64_t person, const struct oneid_graph *g, const struct 
 
 static void why_emit(uint64_t person, const struct oneid_graph *g, const struct oneid_why *why)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     people_emit_why(&e, person, &(struct graph_view){.graph = g}, why);
     emit_end(&e);
 }
@@ -113,9 +111,7 @@ static void graph_show(uint64_t person, const struct oneid_graph *g)
 
 static void graph_emit(uint64_t person, const struct oneid_graph *g)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     people_emit_graph(&e, person, &(struct graph_view){.graph = g});
     emit_end(&e);
 }

@@ -214,9 +214,7 @@ static bool routers_have_keys(const struct linking *l, const struct cluster_conf
 static void tell_outcome(const struct linking *l, const struct options *o)
 {
     if (o->json) {
-        struct emit e;
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        struct emit e = emit_begin(stdout);
         emit_unsigned(&e, "people", l->people);
         emit_unsigned(&e, "values", l->linked);
         emit_unsigned(&e, "refused", l->refused);

@@ -94,9 +94,7 @@ static void print_answer(const struct options *o, const struct oneid_result *r,
         sidebar_print(stdout, r, fields);
         return;
     }
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     sidebar_print_json(&e, r, fields);
     emit_end(&e);
 }

@@ -15,9 +15,7 @@
 
 static void emit_statement(uint64_t person, const struct oneid_statement *s)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_one_id(&e, "one_id", person);
     statement_emit(&e, "counters", s, NULL);
     emit_end(&e);

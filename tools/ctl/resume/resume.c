@@ -388,9 +388,7 @@ static void emit_left(void *e, const char *kind, const char *text)
 static void emit_result(const struct resuming *r)
 {
     const char *folders = (const char *)r->old_folders.data;
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_bool(&e, "ok", resume_is_well_before(RESUME_STEPS, r->facts.states));
     emit_unsigned(&e, "generation", r->generation);
     emit_bool(&e, "rehearsal", r->note.is_rehearsal);

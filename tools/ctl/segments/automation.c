@@ -198,8 +198,7 @@ static int test(struct session *s, const struct options *o)
         return EXIT_PROBLEM;
     }
     if (o->json) {
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
+        e = emit_begin(stdout);
         emit_string(&e, "outcome", outcome);
         emit_string(&e, "reason", reason);
         emit_end(&e);

@@ -50,9 +50,7 @@ static void emit_terms(struct emit *e, const struct oneid_shard_plan *s)
 
 static void emit_explain(const struct oneid_result *r, const struct oneid_plan *plan)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_unsigned(&e, "count", result_totals(r).count);
     emit_unsigned(&e, "population", result_totals(r).population);
     emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);

@@ -38,9 +38,7 @@ static void print_count(const struct options *o, const struct oneid_result *r)
         (void)printf("\n");
         return;
     }
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     segments_emit_count(&e, r);
     if (o->stale)
         emit_unsigned(&e, "age_ms", oneid_result_age_ms(r));

@@ -182,9 +182,7 @@ static void count_members(struct update *u)
 
 static void emit_summary(const struct update *u)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     job_emit_summary(&e, &u->job, &u->tally, u->o->dry_run, u->code == ONEID_OK);
     emit_end(&e);
 }

@@ -166,9 +166,7 @@ static void print_transition(const struct watch *w, const struct oneid_transitio
         (void)printf("\n");
         return;
     }
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_string(&e, "event", segments_transition_name(v));
     emit_string(&e, "one_id", id);
     if (v->at_ms == 0)
@@ -186,9 +184,7 @@ static void print_transition(const struct watch *w, const struct oneid_transitio
 
 static void print_cursor(const char *cursor)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_string(&e, "cursor", cursor);
     emit_string(&e, "token", cursor); /* release 0.1's key */
     emit_end(&e);

@@ -91,8 +91,7 @@ static int list(const struct options *o, const struct session *s)
     const struct oneid_bookmarks *all = oneid_result_bookmarks(r);
     struct emit json, *e = o->json && all ? &json : NULL;
     if (e) {
-        emit_init(e, stdout);
-        emit_object(e, NULL);
+        *e = emit_begin(stdout);
         emit_array(e, "webhooks");
     }
     if (all)

@@ -44,9 +44,7 @@ static void emit_aside(struct emit *e, const struct webhook_aside *a)
 
 static void emit_all(const struct webhook_state *s)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_array(&e, "set_aside");
     for (size_t i = 0; i < s->n_aside; i++)
         emit_aside(&e, &s->aside[i]);

@@ -262,9 +262,7 @@ static void emit_lines(struct emit *e, const char *key, struct bytes lines)
 
 static void emit_result(const struct bundle *b, const char *path)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin(stdout);
     emit_string(&e, "file", path);
     emit_array(&e, "collected");
     for (size_t i = 0; i < b->n_parts; i++)
@@ -272,10 +270,7 @@ static void emit_result(const struct bundle *b, const char *path)
     emit_end(&e);
     emit_lines(&e, "missing", buf_bytes(&b->missing));
     emit_lines(&e, "shortened", buf_bytes(&b->shortened));
-    emit_array(&e, "left_out");
-    for (size_t i = 0; i < sizeof LEFT_OUT / sizeof *LEFT_OUT; i++)
-        emit_string(&e, NULL, LEFT_OUT[i]);
-    emit_end(&e);
+    emit_strings(&e, "left_out", LEFT_OUT, sizeof LEFT_OUT / sizeof *LEFT_OUT);
     emit_end(&e);
 }
 

@@ -284,9 +284,7 @@ static void emit_current(struct emit *e, const struct export_plan *plan,
 static void write_json_row(struct buf *out, const struct export_plan *plan,
                            const struct oneid_row *row, const struct export_id_list *lists)
 {
-    struct emit e;
-    emit_init_buf(&e, out);
-    emit_object(&e, NULL);
+    struct emit e = emit_begin_buf(out);
     emit_one_id(&e, "one_id", row->one_id);
     for (size_t i = 0; i < plan->fields.n; i++)
         emit_value(&e, plan->fields.names[i], &row->values[i]);

@@ -53,10 +53,7 @@ void overlap_emit(struct emit *e, const char *const *given, size_t n, const stru
 {
     const struct oneid_combos *c = oneid_result_combos(r);
     emit_object(e, NULL);
-    emit_array(e, "segments");
-    for (size_t i = 0; i < n; i++)
-        emit_string(e, NULL, given[i]);
-    emit_end(e);
+    emit_strings(e, "segments", given, n);
     emit_array(e, "regions");
     for (size_t mask = 1; mask < c->n_combos; mask++) {
         emit_object(e, NULL);

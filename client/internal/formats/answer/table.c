@@ -69,10 +69,7 @@ void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_
     table_emit_rows(e, t);
     const char *const *heads = oneid_result_heads(r);
     if (heads) {
-        emit_array(e, "heads");
-        for (size_t k = 0; k < t->n_columns; k++)
-            emit_string(e, NULL, heads[k]);
-        emit_end(e);
+        emit_strings(e, "heads", heads, t->n_columns);
     }
     if (!t->has_one_ids)
         emit_unsigned(e, "groups", t->n_all);
