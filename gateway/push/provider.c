@@ -7,18 +7,13 @@
 
 enum { HASH_BYTES = 32, HEX_SIZE = 2 * HASH_BYTES + 1 };
 
-static char *allocate(struct provider_request *r, size_t size)
-{
-    return arena_must(&r->arena, size);
-}
-
 const char *provider_format(struct provider_request *r, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
     size_t size = (size_t)vsnprintf(NULL, 0, format, arguments) + 1;
     va_end(arguments);
-    char *text = allocate(r, size);
+    char *text = arena_must(&r->arena, size);
     va_start(arguments, format);
     (void)vsnprintf(text, size, format, arguments);
     va_end(arguments);
@@ -43,7 +38,7 @@ const char *provider_hash(struct provider_request *r, const char *text)
 {
     uint8_t hash[HASH_BYTES];
     (void)crypto_hash_sha256(hash, (const uint8_t *)text, strlen(text));
-    return sodium_bin2hex(allocate(r, HEX_SIZE), HEX_SIZE, hash, sizeof hash);
+    return sodium_bin2hex(arena_must(&r->arena, HEX_SIZE), HEX_SIZE, hash, sizeof hash);
 }
 
 const char *provider_sign(struct provider_request *r, const char *key, const char *const *texts)
@@ -55,7 +50,7 @@ const char *provider_sign(struct provider_request *r, const char *key, const cha
         (void)crypto_auth_hmacsha256_update(&state, (const uint8_t *)*texts, strlen(*texts));
         (void)crypto_auth_hmacsha256_final(&state, mac);
     }
-    return sodium_bin2hex(allocate(r, HEX_SIZE), HEX_SIZE, mac, sizeof mac);
+    return sodium_bin2hex(arena_must(&r->arena, HEX_SIZE), HEX_SIZE, mac, sizeof mac);
 }
 
 static enum verdict_kind kind_of(const struct provider *p, const char *code)

@@ -254,6 +254,14 @@ void reply_fail(struct reply *out, enum error_code code, const char *text)
     *out = (struct reply){.status = REPLY_ERROR, .error = code, .text = bytes_of_str(text)};
 }
 
+void reply_copy(struct reply *out, struct bytes *field, const struct buf *from, struct arena *arena)
+{
+    *out = (struct reply){.status = REPLY_OK};
+    *field = arena_copy(arena, buf_bytes(from));
+    if (field->len != from->len)
+        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+}
+
 void reply_fail_copy(struct reply *out, enum error_code code, const char *text, struct arena *arena)
 {
     *out = (struct reply){

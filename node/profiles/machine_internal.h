@@ -92,6 +92,9 @@ void reply_fail(struct reply *out, enum error_code code, const char *text);
 /* Like reply_fail, but copies the text into `arena`. */
 void reply_fail_copy(struct reply *out, enum error_code code, const char *text,
                      struct arena *arena);
+/* Answers with a copy of `from` in `field`, which is a member of `out`. */
+void reply_copy(struct reply *out, struct bytes *field, const struct buf *from,
+                struct arena *arena);
 
 /* The shard that numbers the schema and the saved segments. */
 enum { SEGMENTS_AUTHORITY = 0 };
@@ -113,6 +116,13 @@ static inline char row_kind(struct bytes key)
 {
     bool has_parts = key.data[0] == 'P' || key.data[0] == 'F';
     return (char)key.data[has_parts && key.len > 9 ? 9 : 0];
+}
+/* The number after the first byte of a key, such as a One-ID. */
+static inline uint64_t row_key_number(struct bytes key)
+{
+    struct reader r = reader_of(key);
+    (void)reader_u8(&r);
+    return reader_be64(&r);
 }
 
 struct entry {

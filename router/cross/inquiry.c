@@ -10,11 +10,6 @@
 
 enum { READINGS_MAX = 12, ARENA_KEPT = 16 << 10 };
 
-static struct bytes keep(struct inquiry *q, struct bytes b)
-{
-    return arena_must_copy(&q->arena, b);
-}
-
 static struct bytes pack(struct inquiry *q, const ProtobufCMessage *m)
 {
     size_t len = protobuf_c_message_get_packed_size(m);
@@ -198,7 +193,7 @@ void inquiry_open(struct cross *x, void (*judge)(struct inquiry *q), shard_id sh
     q->judge = judge;
     q->shard = shard;
     q->item = *item;
-    q->item.value = binary_of_bytes(keep(q, bytes_of_binary(item->value)));
+    q->item.value = binary_of_bytes(arena_must_copy(&q->arena, bytes_of_binary(item->value)));
     q->is_mending = false;
     q->readings = 0;
     (void)read_again(q, 0);

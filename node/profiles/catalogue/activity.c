@@ -108,8 +108,6 @@ void activity_rows_read(struct machine *m, msec_t now_ms, const struct command *
         struct bytes day = get_packed(m, key_of(m, (int32_t)((uint32_t)c->today - ago)));
         buf_put(&packed, day.data, day.len);
     }
-    *out = (struct reply){.status = REPLY_OK, .content = arena_copy(arena, buf_bytes(&packed))};
-    if (out->content.len != packed.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_copy(out, &out->content, &packed, arena);
     buf_free(&packed);
 }

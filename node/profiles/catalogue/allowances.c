@@ -72,9 +72,7 @@ static void reply_with(struct machine *m, Oneid__V1__AllowanceDay day, struct ar
 {
     buf_reset(&m->row);
     generated_pack(&day.base, &m->row);
-    *out = (struct reply){.status = REPLY_OK, .rows = arena_copy(arena, buf_bytes(&m->row))};
-    if (out->rows.len != m->row.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_copy(out, &out->rows, &m->row, arena);
 }
 
 static void answer(struct machine *m, struct bytes holder, struct bytes exceeded,

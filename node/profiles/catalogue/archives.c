@@ -195,9 +195,7 @@ static void answer(struct machine *m, const struct machine_archive *a, struct ar
     }
     buf_reset(&m->row);
     generated_pack(&marked.base, &m->row);
-    *out = (struct reply){.status = REPLY_OK, .content = arena_copy(arena, buf_bytes(&m->row))};
-    if (out->content.len != m->row.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_copy(out, &out->content, &m->row, arena);
 }
 
 void archives_mark(struct machine *m, const struct command *c, struct arena *arena,

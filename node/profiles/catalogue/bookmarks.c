@@ -67,9 +67,7 @@ void bookmarks_read(struct machine *m, msec_t now_ms, const struct command *c, s
             bookmark_row_put(
                 &rows, &(struct bookmark_row){names[i], s.value, s.version, now - s.written_ms});
     }
-    *out = (struct reply){.status = REPLY_OK, .rows = arena_copy(arena, buf_bytes(&rows))};
-    if (out->rows.len != rows.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_copy(out, &out->rows, &rows, arena);
     buf_free(&rows);
 }
 

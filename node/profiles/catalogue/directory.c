@@ -153,9 +153,7 @@ static void reply_page(struct machine *m, Oneid__V1__DirectoryPage *page, struct
     for (size_t i = 0; i < page->n_entries; i++)
         page->entries[i]->suspended = is_suspended(m, &h, page->entries[i]);
     generated_pack(&page->base, &rows);
-    *out = (struct reply){.status = REPLY_OK, .rows = arena_copy(arena, buf_bytes(&rows))};
-    if (out->rows.len != rows.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_copy(out, &out->rows, &rows, arena);
     buf_free(&rows);
 }
 

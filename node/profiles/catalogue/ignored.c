@@ -137,8 +137,6 @@ void ignored_row_read(struct machine *m, msec_t now_ms, const struct command *c,
     filter(&list, c->name, true, now_ms > m->clock ? now_ms : m->clock);
     list.n_senders = 0;
     generated_pack(&list.base, &packed);
-    *out = (struct reply){.status = REPLY_OK, .rows = arena_copy(arena, buf_bytes(&packed))};
-    if (out->rows.len != packed.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_copy(out, &out->rows, &packed, arena);
     buf_free(&packed);
 }

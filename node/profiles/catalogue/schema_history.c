@@ -106,8 +106,6 @@ void schema_history_read(struct machine *m, msec_t now_ms, const struct command 
             versions[history.n_versions++] = v;
     }
     generated_pack(&history.base, &packed);
-    *out = (struct reply){.status = REPLY_OK, .rows = arena_copy(arena, buf_bytes(&packed))};
-    if (out->rows.len != packed.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_copy(out, &out->rows, &packed, arena);
     buf_free(&packed);
 }

@@ -123,9 +123,7 @@ void sizes_read(struct machine *m, msec_t now_ms, const struct command *c, struc
     }
     buf_reset(&m->row);
     generated_pack(&list.base, &m->row);
-    *out = (struct reply){.status = REPLY_OK, .content = arena_copy(arena, buf_bytes(&m->row))};
-    if (out->content.len != m->row.len)
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+    reply_copy(out, &out->content, &m->row, arena);
 }
 
 void sizes_adopt(struct machine *m, const struct catalogue *next)

@@ -83,11 +83,9 @@ static void emit_stored(struct machine *m, one_id member, bool may_have_lost)
 
 static bool emit_row(void *machine, struct bytes key, struct bytes value)
 {
-    struct reader k = reader_of(key);
     (void)value;
-    (void)reader_u8(&k);
     if (row_kind(key) == 'P')
-        emit_stored(machine, reader_be64(&k), false);
+        emit_stored(machine, row_key_number(key), false);
     return true;
 }
 

@@ -63,6 +63,7 @@ static void copy_pointers(const struct record *r, struct arena *arena, struct li
     out->absorbed = arena_must(arena, r->n_absorbed * sizeof *out->absorbed);
     for (; out->n_absorbed < r->n_absorbed; out->n_absorbed++)
         out->absorbed[out->n_absorbed] = r->absorbed[out->n_absorbed];
+    /* Each of the sorted structs begins with its number. */
     qsort(out->moved, out->n_moved, sizeof *out->moved, order_u64);
     qsort(out->absorbed, out->n_absorbed, sizeof *out->absorbed, order_u64);
 }

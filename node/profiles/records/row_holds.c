@@ -289,9 +289,7 @@ static size_t visit(struct machine *m, struct hold_name name, uint32_t day,
 
 static uint32_t day_in(struct bytes key)
 {
-    struct reader r = reader_of(key);
-    (void)reader_u8(&r);
-    return (uint32_t)reader_be64(&r);
+    return (uint32_t)row_key_number(key);
 }
 
 struct expiry_step {

@@ -191,10 +191,8 @@ static void list_erased(struct inspecting *s, const struct profile *p)
 static void list_record(struct inspecting *s, struct bytes key)
 {
     Oneid__V1__CrossSubject subject = s->q->subject;
-    struct reader k = reader_of(key);
     struct profile p;
-    reader_u8(&k);
-    if (row_kind(key) != 'P' || !profile_load(s->m, reader_be64(&k), &p))
+    if (row_kind(key) != 'P' || !profile_load(s->m, row_key_number(key), &p))
         return;
     const struct record *r = &p.rec;
     overflow_fetch_ids(s->m, &p.rec);
@@ -302,9 +300,7 @@ void inspect_read(struct machine *m, msec_t now_ms, const struct command *c, str
     if (s.q && s.q->value.len <= IDENTITY_VALUE_MAX && s.q->after.len <= STORE_KEY_MAX &&
         inspect(&s, now_ms)) {
         generated_pack(&s.answer.base, &packed);
-        *out = (struct reply){.status = REPLY_OK, .content = arena_copy(arena, buf_bytes(&packed))};
-        if (out->content.len != packed.len)
-            reply_fail(out, ERR_NOMEM, "no memory for the reply");
+        reply_copy(out, &out->content, &packed, arena);
     } else {
         reply_fail(out, ERR_MALFORMED, "the question of the cross-check is malformed");
     }

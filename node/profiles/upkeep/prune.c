@@ -14,13 +14,6 @@ enum { PRUNE_ROWS = 512, ROWS_A_PROFILE = 4, PAGE_KEYS = 1024 };
 /* The first bytes of keys that may be foreign, in their order. */
 static const char KINDS[] = "BIJKPWXabilnqvxy";
 
-static uint64_t number_of(struct bytes key)
-{
-    struct reader r = reader_of(key);
-    (void)reader_u8(&r);
-    return reader_be64(&r);
-}
-
 static bool is_foreign(struct machine *m, struct bytes key)
 {
     struct bytes value;
@@ -28,13 +21,13 @@ static bool is_foreign(struct machine *m, struct bytes key)
         return false;
     switch (key.data[0]) {
     case 'P':
-        return key.len >= 9 && row_kind(key) != 'V' && profile_is_foreign(m, number_of(key));
+        return key.len >= 9 && row_kind(key) != 'V' && profile_is_foreign(m, row_key_number(key));
     case 'I':
         return key.len > 5 && entry_is_foreign(m, inspect_identity_of(key));
     case 'W':
         return !machine_owns(m, row_holds_slot_of(key));
     case 'X':
-        return number_of(key) < m->refused_from;
+        return row_key_number(key) < m->refused_from;
     case 'x':
     case 'y':
         return m->refused_from > 0 && store_get(m->o.store, key, &value) && value.len == 8 &&
@@ -131,7 +124,7 @@ static void prune_rows(struct machine *m, struct bytes keys)
         if (!is_foreign(m, key))
             continue;
         if (is_record(key))
-            prune_profile(m, number_of(key));
+            prune_profile(m, row_key_number(key));
         else if (key.len > 0 && key.data[0] == 'W')
             row_holds_delete(m, key);
         else

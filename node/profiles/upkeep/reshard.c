@@ -45,13 +45,6 @@ static void scan(struct resharding *g, char kind, store_scan_cb cb)
         store_scan(g->from->o.store, bytes_of(&kind, 1), cb, g);
 }
 
-static uint64_t number_of(struct bytes key)
-{
-    struct reader r = reader_of(key);
-    (void)reader_u8(&r);
-    return reader_be64(&r);
-}
-
 static bool takes(const struct resharding *g, slot_id slot)
 {
     return machine_owns(g->to, slot) && machine_owns(g->from, slot);
@@ -104,7 +97,7 @@ static struct bytes moved_fragment(struct resharding *g, struct bytes value, boo
 
 static void put_shifted(struct resharding *g, struct bytes key, struct bytes value)
 {
-    (void)key_of_number(g->to, (char)key.data[0], shifted(g, number_of(key)));
+    (void)key_of_number(g->to, (char)key.data[0], shifted(g, row_key_number(key)));
     buf_put(&g->to->key, key.data + 9, key.len - 9);
     store_put(g->to->o.store, buf_bytes(&g->to->key), value);
 }
@@ -154,10 +147,10 @@ static struct bytes moved_receipt(struct resharding *g, struct bytes value)
 static bool on_profile(void *ctx, struct bytes key, struct bytes value)
 {
     struct resharding *g = ctx;
-    if (!takes(g, slot_of_one_id(number_of(key))))
+    if (!takes(g, slot_of_one_id(row_key_number(key))))
         return go_on(g);
     if (row_kind(key) == 'P')
-        value = moved_record(g, number_of(key));
+        value = moved_record(g, row_key_number(key));
     else if (row_kind(key) == 'V')
         value = moved_view(g, value);
     else if (row_kind(key) == 'E')
@@ -185,7 +178,7 @@ static bool on_row_hold(void *ctx, struct bytes key, struct bytes value)
 static bool on_erase_time(void *ctx, struct bytes key, struct bytes value)
 {
     struct resharding *g = ctx;
-    row_holds_adopt_erase(g->to, number_of(key), value);
+    row_holds_adopt_erase(g->to, row_key_number(key), value);
     return go_on(g);
 }
 
@@ -194,7 +187,7 @@ static bool on_tombstone(void *ctx, struct bytes key, struct bytes value)
 {
     struct resharding *g = ctx;
     struct reader r = reader_of(value);
-    if (takes(g, slot_of_one_id(number_of(key)))) {
+    if (takes(g, slot_of_one_id(row_key_number(key)))) {
         buf_put_zigzag(&g->row, reader_zigzag(&r));
         buf_put_u8(&g->row, reader_u8(&r));
         store_put(g->to->o.store, key, buf_bytes(&g->row));
@@ -251,7 +244,7 @@ static void move_root(struct resharding *g, uint64_t number)
 static bool on_fragment(void *ctx, struct bytes key, struct bytes value)
 {
     struct resharding *g = ctx;
-    enum use use = use_of(g, number_of(key));
+    enum use use = use_of(g, row_key_number(key));
     if (use == UNUSED)
         return go_on(g);
     if (row_kind(key) == 'F')
@@ -259,7 +252,7 @@ static bool on_fragment(void *ctx, struct bytes key, struct bytes value)
     else if (row_kind(key) == 'h')
         value = moved_sheets(g, value);
     if (row_kind(key) == 'H')
-        move_root(g, number_of(key));
+        move_root(g, row_key_number(key));
     else
         put_shifted(g, key, value);
     return go_on(g);
@@ -280,7 +273,7 @@ static struct bytes moved_overflow(struct resharding *g, struct bytes value)
 static bool on_table(void *ctx, struct bytes key, struct bytes value)
 {
     struct resharding *g = ctx;
-    enum use use = use_of(g, number_of(key));
+    enum use use = use_of(g, row_key_number(key));
     if (use != UNUSED)
         put_shifted(g, key, use == TAKEN_AS_OVERFLOW ? moved_overflow(g, value) : value);
     return go_on(g);
@@ -327,7 +320,7 @@ static void take_barred_messages(struct resharding *g)
         page =
             store_keys(g->from->o.store, bytes_of_str("z"), buf_bytes(&g->key), PAGE_KEYS, &arena);
         for (size_t i = 0; i < page.n && go_on(g); i++) {
-            join_barred_messages(g, number_of(page.keys[i]));
+            join_barred_messages(g, row_key_number(page.keys[i]));
             store_return_values(g->from->o.store);
             buf_reset(&g->key);
             buf_put(&g->key, page.keys[i].data, page.keys[i].len);

@@ -25,11 +25,9 @@ void machine_emit_member(struct machine *m, one_id member)
 
 static bool rebuild_one(void *ctx, struct bytes key, struct bytes value)
 {
-    struct reader k = reader_of(key);
     (void)value;
-    reader_u8(&k);
     if (row_kind(key) == 'P')
-        machine_emit_member(ctx, reader_be64(&k));
+        machine_emit_member(ctx, row_key_number(key));
     return true;
 }
 

@@ -114,11 +114,9 @@ static void visit_person(const struct scan *s, one_id id)
 
 static bool on_row(void *people, struct bytes key, struct bytes value)
 {
-    struct reader k = reader_of(key);
     (void)value;
-    (void)reader_u8(&k);
     if (row_kind(key) == 'P')
-        buf_put_u64(people, reader_be64(&k));
+        buf_put_u64(people, row_key_number(key));
     return true;
 }
 

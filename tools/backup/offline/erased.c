@@ -9,11 +9,6 @@
 
 /* --- memory --- */
 
-void *erased_alloc(struct arena *arena, size_t size)
-{
-    return arena_must_zero(arena, size);
-}
-
 static uint32_t *slot_of(const struct lookup *c, uint64_t number)
 {
     size_t mask = 2 * c->cap - 1, i = (size_t)hash_u64(number) & mask;
@@ -43,12 +38,12 @@ void *lookup_take(struct lookup *c, struct arena *arena, uint64_t number, size_t
     if (c->n == c->cap) {
         struct lookup old = *c;
         *c = (struct lookup){.cap = old.cap ? 2 * old.cap : 4};
-        c->items = erased_alloc(arena, c->cap * sizeof *c->items);
-        c->slots = erased_alloc(arena, 2 * c->cap * sizeof *c->slots);
+        c->items = arena_must_zero(arena, c->cap * sizeof *c->items);
+        c->slots = arena_must_zero(arena, 2 * c->cap * sizeof *c->slots);
         for (size_t i = 0; i < old.n; i++)
             append(c, old.items[i]);
     }
-    value = erased_alloc(arena, size);
+    value = arena_must_zero(arena, size);
     append(c, (struct lookup_item){number, value});
     return value;
 }

@@ -302,7 +302,7 @@ static enum error_code erase_victim(struct applying *a, const struct victim *v)
     const struct lineage_record *r = &v->record;
     const struct duty *own = lookup_find(&a->duties, r->id);
     Oneid__V1__Reerasure in = {GENERATED(reerasure), .spares_one_id = !own,
-                               .spared = erased_alloc(&a->arena, r->n_ids * sizeof(uint64_t))};
+                               .spared = arena_must_zero(&a->arena, r->n_ids * sizeof(uint64_t))};
     one_id rest;
     for (size_t i = 0; i < r->n_ids; i++) {
         if (!lookup_find(&v->doomed, r->ids[i].key.digest))
@@ -365,7 +365,7 @@ static bool may_be_at(const struct applying *a, shard_id shard, struct lineage_k
 static void find_holders(struct applying *a, struct bar *const *bars, size_t n)
 {
     struct lookup released = {0};
-    bool *is_due = erased_alloc(&a->arena, a->cut->n_shards * sizeof *is_due);
+    bool *is_due = arena_must_zero(&a->arena, a->cut->n_shards * sizeof *is_due);
     for (size_t i = 0; i < a->victims.n; i++) {
         const struct victim *v = a->victims.items[i].value;
         for (size_t k = 0; k < v->doomed.n; k++)
@@ -422,14 +422,14 @@ static enum error_code send_messages(struct applying *a, shard_id shard, const s
 /* The bars differ only in their keys. Any shard may have refused rows that name them. */
 static enum error_code bar_alike(struct applying *a, struct bar *const *bars, size_t n)
 {
-    Oneid__V1__BarredIdentity *ids = erased_alloc(&a->arena, n * sizeof *ids);
-    Oneid__V1__Barring in = {GENERATED(barring),
-                             .person = bars[0]->person->id,
-                             .until = bars[0]->until,
-                             .identities =
-                                 erased_alloc(&a->arena, n * sizeof(Oneid__V1__BarredIdentity *)),
-                             .forgotten = erased_alloc(&a->arena, n * sizeof(uint64_t)),
-                             .n_forgotten = n};
+    Oneid__V1__BarredIdentity *ids = arena_must_zero(&a->arena, n * sizeof *ids);
+    Oneid__V1__Barring in = {
+        GENERATED(barring),
+        .person = bars[0]->person->id,
+        .until = bars[0]->until,
+        .identities = arena_must_zero(&a->arena, n * sizeof(Oneid__V1__BarredIdentity *)),
+        .forgotten = arena_must_zero(&a->arena, n * sizeof(uint64_t)),
+        .n_forgotten = n};
     enum error_code rc = ERR_OK;
     for (size_t i = 0; i < n; i++) {
         ids[i] = (Oneid__V1__BarredIdentity){
@@ -490,7 +490,7 @@ static enum error_code bar_all(struct applying *a)
     size_t n = 0;
     for (size_t i = 0; i < a->duties.n; i++)
         n += ((const struct duty *)a->duties.items[i].value)->bars.n;
-    struct bar **bars = erased_alloc(&a->arena, n * sizeof(struct bar *));
+    struct bar **bars = arena_must_zero(&a->arena, n * sizeof(struct bar *));
     n = 0;
     for (size_t i = 0; i < a->duties.n; i++) {
         const struct duty *d = a->duties.items[i].value;

@@ -290,7 +290,7 @@ static void keep_messages(struct collecting *c, one_id number)
             arena_rewind(&e->arena, mark);
             continue;
         }
-        struct messages *more = erased_alloc(&e->arena, sizeof *more);
+        struct messages *more = arena_must_zero(&e->arena, sizeof *more);
         *more = (struct messages){entries, head->next};
         head->next = more;
     }
@@ -372,7 +372,7 @@ enum error_code erased_collect(struct erased *e, struct offline *later, msec_t a
                                struct error *err)
 {
     struct collecting c = {.e = e, .later = later, .after_ms = after_ms};
-    c.g = erased_alloc(&e->arena, sizeof *c.g);
+    c.g = arena_must_zero(&e->arena, sizeof *c.g);
     *(e->first ? &e->last->next : &e->first) = c.g;
     e->last = c.g;
     find_people(&c);

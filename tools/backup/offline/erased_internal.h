@@ -6,6 +6,7 @@
 #ifndef OFFLINE_ERASED_INTERNAL_H
 #define OFFLINE_ERASED_INTERNAL_H
 
+#include <base/arena_must.h>
 #include <offline/erased.h>
 #include <profiles/lineage.h>
 
@@ -22,8 +23,6 @@ struct lookup {
 void *lookup_find(const struct lookup *c, uint64_t number);
 /* Adds a zeroed value of `size` bytes if there is none. */
 void *lookup_take(struct lookup *c, struct arena *arena, uint64_t number, size_t size);
-/* Zeroed; aborts when memory is out. */
-void *erased_alloc(struct arena *arena, size_t size);
 
 /* How an erase is known; later ones are better. */
 enum witness { WITNESS_NONE, WITNESS_AUDIT, WITNESS_BARRIER, WITNESS_RECEIPT };

@@ -42,7 +42,7 @@ void withdrawals_free(struct withdrawals *w)
 /* The copy has a NUL behind it. */
 static struct bytes keep(struct withdrawals *w, struct bytes text)
 {
-    uint8_t *copy = erased_alloc(&w->arena, text.len + 1);
+    uint8_t *copy = arena_must_zero(&w->arena, text.len + 1);
     if (text.len > 0)
         memcpy(copy, text.data, text.len);
     return bytes_of(copy, text.len);

@@ -20,17 +20,11 @@ void plan_close(struct plan *p)
     line_close(&p->line);
 }
 
-/* Aborts like a buf when memory is out. */
-static void *take(struct plan *p, size_t size)
-{
-    return arena_must(&p->arena, size);
-}
-
 /* --- which entries --- */
 
 static void begin_message(struct plan *p, const struct work *w, const struct replay_order *order)
 {
-    Oneid__Restore__Plan *m = p->message = take(p, sizeof *m);
+    Oneid__Restore__Plan *m = p->message = arena_must(&p->arena, sizeof *m);
     oneid__restore__plan__init(m);
     m->archive = archive_id(w->archive);
     m->generation = order->generation;
@@ -38,9 +32,9 @@ static void begin_message(struct plan *p, const struct work *w, const struct rep
     m->at = order->at_ms;
     m->whole_until = m->at ? m->at : INT64_MAX;
     m->n_shards = p->replay->slots.n_shards;
-    m->shards = take(p, m->n_shards * sizeof(Oneid__Restore__Shard *));
+    m->shards = arena_must(&p->arena, m->n_shards * sizeof(Oneid__Restore__Shard *));
     for (size_t i = 0; i < m->n_shards; i++) {
-        m->shards[i] = take(p, sizeof *m->shards[i]);
+        m->shards[i] = arena_must(&p->arena, sizeof *m->shards[i]);
         oneid__restore__shard__init(m->shards[i]);
         m->shards[i]->base_id = order->sources[i].base;
         m->shards[i]->index = p->replay->index[i];
@@ -118,7 +112,7 @@ enum error_code plan_cut(struct plan *p, struct work *w, const struct plan_order
 static one_id *keep_people(struct plan *p, const struct erased *erased, size_t *n)
 {
     *n = erased_count(erased);
-    one_id *people = take(p, (*n + 1) * sizeof *people);
+    one_id *people = arena_must(&p->arena, (*n + 1) * sizeof *people);
     for (size_t i = 0; i < *n; i++)
         people[i] = erased_person(erased, i);
     return people;
@@ -297,7 +291,7 @@ bool plan_owns_erase(const struct plan *p, one_id person, uint32_t generation, m
 
 static ProtobufCBinaryData keep(struct plan *p, const struct buf *b)
 {
-    ProtobufCBinaryData copy = {.len = b->len, .data = take(p, b->len + 1)};
+    ProtobufCBinaryData copy = {.len = b->len, .data = arena_must(&p->arena, b->len + 1)};
     if (b->len > 0)
         memcpy(copy.data, b->data, b->len);
     return copy;
@@ -338,7 +332,7 @@ static void note_withdrawals(struct plan *p)
 static enum error_code refound(struct plan *p, struct work *w, struct refounding *r,
                                struct error *err)
 {
-    p->message->withdrawals = take(p, sizeof *p->message->withdrawals);
+    p->message->withdrawals = arena_must(&p->arena, sizeof *p->message->withdrawals);
     oneid__restore__withdrawals__init(p->message->withdrawals);
     p->withdrawals = withdrawals_new(p->replay->offline, p->message->whole_until);
     enum error_code rc = collect_later(p, w, r->erased, err);
@@ -378,7 +372,7 @@ static enum error_code reshard(struct plan *p, struct work *w, const bool *is_wa
 static enum error_code plan_resharding(struct plan *p, struct work *w,
                                        const struct cluster_config *planned, struct error *err)
 {
-    Oneid__Restore__Resharding *m = p->message->resharding = take(p, sizeof *m);
+    Oneid__Restore__Resharding *m = p->message->resharding = arena_must(&p->arena, sizeof *m);
     bool all[CLUSTER_SHARDS_MAX];
     memset(all, true, sizeof all);
     oneid__restore__resharding__init(m);
@@ -387,7 +381,7 @@ static enum error_code plan_resharding(struct plan *p, struct work *w,
     cluster_map_restored(&p->map, planned, generation_of_epoch(p->map.epoch));
     enum error_code rc = reshard(p, w, all, err);
     m->n_digests = p->map.n_shards;
-    m->digests = take(p, m->n_digests * sizeof *m->digests);
+    m->digests = arena_must(&p->arena, m->n_digests * sizeof *m->digests);
     for (size_t i = 0; i < m->n_digests && rc == ERR_OK; i++)
         m->digests[i] = machine_digest(p->replay->offline->shards[i].machine);
     return rc;
@@ -422,7 +416,7 @@ enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r
     r->map = &p->map;
     r->is_salvage = p->salvage != 0;
     p->replay->offline->now_ms = latest_log_time_ms(p);
-    p->message->edge = take(p, sizeof *p->message->edge);
+    p->message->edge = arena_must(&p->arena, sizeof *p->message->edge);
     enum error_code rc = find_edge(w, p->line.spans, p->message->edge, err);
     if (rc == ERR_OK)
         rc = refound(p, w, r, err);
