@@ -43,7 +43,7 @@ const struct argument_row *argument_find(const struct argument_table *table, con
     return NULL;
 }
 
-bool argument_is_taken(const struct argument_row *row, uint64_t takes)
+static bool argument_is_taken(const struct argument_row *row, uint64_t takes)
 {
     return row->takes == 0 || (row->takes & takes) != 0;
 }

@@ -223,7 +223,8 @@ bool facts_next(struct facts_iter *it, struct fact *out)
     return r->ok;
 }
 
-int fact_key_compare(const struct fact *a, const struct fact *b)
+/* By key: kind, name, sub. */
+static int fact_key_compare(const struct fact *a, const struct fact *b)
 {
     if (a->kind != b->kind)
         return a->kind < b->kind ? -1 : 1;

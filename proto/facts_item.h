@@ -280,8 +280,6 @@ ITEM_INLINE struct fact item_decode(const struct item *i, const uint8_t *end)
     return f;
 }
 
-/* By key: kind, name, sub. */
-int fact_key_compare(const struct fact *a, const struct fact *b);
 /* Joins `b` into `a`, which has the same key. */
 void fact_join(struct fact *a, const struct fact *b);
 /* Appends one item. */

@@ -16,9 +16,6 @@ enum {
     CONFIG_SOURCES_MAX = 64,
 };
 
-/* A list of distinct sources; `*out` lives in the document. */
-void config_read_sources(struct config_node n, struct bytes **out, size_t *n_out);
-
 void config_read_name(struct config_node n, struct cluster_config *c);
 void config_read_data(struct config_node n, struct cluster_config *c);
 void config_read_shards(struct config_node n, struct cluster_config *c);

@@ -84,7 +84,8 @@ static bool is_segment_word(const char *name)
     return false;
 }
 
-void config_read_sources(struct config_node n, struct bytes **out, size_t *n_out)
+/* A list of distinct sources; `*out` lives in the document. */
+static void config_read_sources(struct config_node n, struct bytes **out, size_t *n_out)
 {
     if (!config_list(n, "source", 1, CONFIG_SOURCES_MAX) ||
         !(*out = config_doc_alloc(n.doc, config_count(n), sizeof **out)))

@@ -16,7 +16,9 @@ msec_t population_day_start(int32_t day)
     return lo;
 }
 
-enum error_code population_today(const struct load_options *o, int32_t *today, struct error *err)
+/* --today, or the current day. ERR_USAGE: it is not a date. */
+static enum error_code population_today(const struct load_options *o, int32_t *today,
+                                        struct error *err)
 {
     *today = clock_day_of_ms(clock_wall_ms());
     if (!o->today)

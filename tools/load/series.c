@@ -38,7 +38,8 @@ struct series_point *series_push(struct series *s)
     return p;
 }
 
-bool series_cell_take(struct series_cell *cell, const struct histogram *h, uint64_t errors)
+/* Replaces the cell's latencies with those of `h`. False: no memory. */
+static bool series_cell_take(struct series_cell *cell, const struct histogram *h, uint64_t errors)
 {
     size_t n = 0, all = histogram_buckets(h);
     series_cell_close(cell);

@@ -84,7 +84,6 @@ const struct argument_row *arguments_find_untaken(const struct arguments *a, uin
 /* The row of "-c" or of a whole "--name", or NULL. Sets `value` to the text after '=', or NULL. */
 const struct argument_row *argument_find(const struct argument_table *table, const char *typed,
                                          const char **value);
-bool argument_is_taken(const struct argument_row *row, uint64_t takes);
 /* Decimal digits only. Leaves `out` alone on failure. */
 bool argument_parse_number(const char *text, uint64_t max, uint64_t *out);
 

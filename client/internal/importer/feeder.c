@@ -603,14 +603,6 @@ void feeder_emit_counts(struct emit *e, const struct feeder *f, struct feeder_su
     emit_bool(e, "complete", summary.is_complete);
 }
 
-void feeder_emit_summary(struct emit *e, const char *key, const struct feeder *f,
-                         struct feeder_summary summary)
-{
-    emit_object(e, key);
-    feeder_emit_counts(e, f, summary);
-    emit_end(e);
-}
-
 void feeder_emit_refusal(struct emit *e, uint64_t line, const struct complaint *c,
                          struct bytes text)
 {

@@ -123,7 +123,8 @@ void review_end(struct review *r)
         r->stage++;
 }
 
-bool review_needs_figures(const struct review *r)
+/* Does a missing figure stop it? Otherwise the change goes on with a note. */
+static bool review_needs_figures(const struct review *r)
 {
     return r->change.kind == REVIEW_NO_CHANGE || r->change.is_dry_run || r->change.leaves_out;
 }

@@ -16,8 +16,6 @@ struct review_stage {
 
 /* Leaves out the remaining stages. */
 void review_end(struct review *r);
-/* Does a missing figure stop it? Otherwise the change goes on with a note. */
-bool review_needs_figures(const struct review *r);
 /* For the first call of a change's review. The change itself explains a refusal better. */
 bool review_excuse_refusal(struct review *r, const struct oneid_result *result);
 

@@ -224,7 +224,8 @@ void applier_publish(struct applier *a)
     a->reads_minute = index_watches_read_minute(a->state->index);
 }
 
-struct mail *applier_lend(struct applier *a, enum mail_kind kind)
+/* Starts a job that has the state to itself, until the caller clears `is_lent`. */
+static struct mail *applier_lend(struct applier *a, enum mail_kind kind)
 {
     struct mail *m = turn_job(a->group->turn, kind, a->group->shard);
     m->state = a->state;

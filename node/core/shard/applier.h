@@ -57,8 +57,6 @@ void applier_publish(struct applier *a);
 /* At the end of a step: lends the state if the loop must not apply or publish itself. */
 void applier_plan(struct applier *a);
 void applier_applied(struct applier *a, struct mail *apply);
-/* Starts a job that has the state to itself, until the caller clears `is_lent`. */
-struct mail *applier_lend(struct applier *a, enum mail_kind kind);
 /* True: a follower takes no more messages until its backlog or its memtable has shrunk. */
 bool applier_is_behind(const struct applier *a);
 static inline enum memory_pressure applier_pressure(const struct applier *a)

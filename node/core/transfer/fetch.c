@@ -63,7 +63,7 @@ static const bool MOVES[4][4] = {
         {[FETCH_STATE_OPENING] = true, [FETCH_STATE_DONE] = true, [FETCH_STATE_FAILED] = true},
 };
 
-const char *fetch_state_name(enum fetch_state s)
+static const char *fetch_state_name(enum fetch_state s)
 {
     return STATE_NAMES[s];
 }

@@ -14,7 +14,7 @@ static void must(int rc)
 
 /* --- one listing --- */
 
-struct hold *hold_new(uint64_t listing, uint32_t n_chunks)
+static struct hold *hold_new(uint64_t listing, uint32_t n_chunks)
 {
     struct hold *hold = calloc(1, sizeof *hold);
     if (!hold)
@@ -27,7 +27,7 @@ struct hold *hold_new(uint64_t listing, uint32_t n_chunks)
     return NULL;
 }
 
-void hold_free(struct hold *hold)
+static void hold_free(struct hold *hold)
 {
     if (!hold)
         return;
@@ -37,7 +37,8 @@ void hold_free(struct hold *hold)
     free(hold);
 }
 
-bool hold_set_chunk(struct hold *hold, uint32_t chunk, const uint64_t *members)
+/* False: out of memory. */
+static bool hold_set_chunk(struct hold *hold, uint32_t chunk, const uint64_t *members)
 {
     uint64_t *words = hold->chunks[chunk] = malloc(CHUNK_BYTES);
     if (!words)
@@ -129,7 +130,9 @@ void holds_close(struct holds *h)
     must(pthread_mutex_destroy(&h->lock));
 }
 
-bool holds_put(struct holds *h, struct hold *hold)
+/* Takes `hold`, a new listing. If full, evicts a listing of the owner with the most. False: all
+ * listings are being read. */
+static bool holds_put(struct holds *h, struct hold *hold)
 {
     msec_t now = hold->used_ms = clock_mono_ms();
     must(pthread_mutex_lock(&h->lock));

@@ -71,8 +71,7 @@ size_t security_server_keys(struct security *s, const char *endpoint, char (*out
                             size_t max);
 /* Keeps a link's trouble for the status, and logs a new one. */
 void security_note_link(struct security *s, const char *endpoint, enum link_trouble trouble);
-/* Reads the allowed-keys file; the first time, or when it has changed. */
-enum error_code security_load(struct security *s, struct error *err);
+/* Reads the allowed-keys file again, if it has changed. */
 void security_reload(struct security *s);
 
 #endif

@@ -463,7 +463,8 @@ static void note_bad_lines(struct security *s, const struct trust_list *list)
                   "action=\"the line is left out\" text=\"%s\"", list->mistakes[i].msg);
 }
 
-enum error_code security_load(struct security *s, struct error *err)
+/* Reads the allowed-keys file; the first time, or when it has changed. */
+static enum error_code security_load(struct security *s, struct error *err)
 {
     struct trust_list *list = NULL;
     (void)sign(s->allowed, s->signature); /* before it is read: a change meanwhile shows later */

@@ -15,8 +15,6 @@ void key_advise_revoking(const struct cluster_config *c, uint16_t node, bool has
 void key_revoke_lost(const struct cluster_config *c, uint16_t node);
 
 /* --- key_guard.c: pure functions --- */
-/* True: an unrestricted admin that is no gateway. */
-bool key_is_operator(const struct trusted *t);
 bool key_list_has_operator(const struct trust_list *t);
 bool key_list_has_name(const struct trust_list *t, const char *name);
 /* ERR_CONFLICT: the new list would lock out the last admin, or a process that is in use. The map of

@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-bool key_is_operator(const struct trusted *t)
+/* True: an unrestricted admin that is no gateway. */
+static bool key_is_operator(const struct trusted *t)
 {
     return (t->roles & ROLE_ADMIN) && !t->grant &&
            strncmp(t->name, "gateway-", strlen("gateway-")) != 0;

@@ -121,7 +121,8 @@ static size_t write_rows(FILE *out, const struct oneid_table *t, size_t bars, do
     return grid_end(&g);
 }
 
-void table_write_text(FILE *out, const struct oneid_table *t, size_t bars, size_t width)
+/* The aligned text alone. Bars fill the lines up to `width` columns; 0: there are none. */
+static void table_write_text(FILE *out, const struct oneid_table *t, size_t bars, size_t width)
 {
     size_t used = width ? write_rows(NULL, t, bars, 0) : 0;
     (void)write_rows(out, t, bars, scale_of(t, bars, width > used ? width - used : 0));

@@ -18,9 +18,6 @@ int table_choose_form(const struct options *o, struct table_form *out);
 void table_print(const struct table_form *form, const struct oneid_table *t, size_t bars,
                  const struct oneid_result *r);
 
-/* The aligned text alone. Bars fill the lines up to `width` columns; 0: there are none. */
-void table_write_text(FILE *out, const struct oneid_table *t, size_t bars, size_t width);
-
 extern const struct command_option TABLE_OPTIONS[];
 
 #endif

@@ -11,8 +11,6 @@ enum { POPULATION_DAYS = 120 }; /* days that the events span, today included */
 
 /* The first instant of a day in the zone set by clock_set_timezone. */
 msec_t population_day_start(int32_t day);
-/* --today, or the current day. ERR_USAGE: it is not a date. */
-enum error_code population_today(const struct load_options *o, int32_t *today, struct error *err);
 /* ERR_INVALID, ERR_USAGE. The zone must have been set. */
 enum error_code population_init(const struct load_options *o, struct gen *g, int32_t *today,
                                 struct error *err);

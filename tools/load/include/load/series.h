@@ -35,8 +35,6 @@ struct series {
 void series_close(struct series *s);
 /* A new last point, zeroed; NULL: no memory. */
 struct series_point *series_push(struct series *s);
-/* Replaces the cell's latencies with those of `h`. False: no memory. */
-bool series_cell_take(struct series_cell *cell, const struct histogram *h, uint64_t errors);
 /* Adds `from`, whose first point is the `shift`-th of `to`. Both have the same interval. False: no
  * memory. */
 bool series_add(struct series *to, const struct series *from, size_t shift);

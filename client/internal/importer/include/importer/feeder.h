@@ -125,8 +125,6 @@ struct feeder_summary {
 };
 /* Events a second; a whole number. */
 double feeder_rate(const struct feeder *f, msec_t busy_ms);
-void feeder_emit_summary(struct emit *e, const char *key, const struct feeder *f,
-                         struct feeder_summary summary);
 /* These three write into an object that is open. */
 void feeder_emit_import(struct emit *e, const struct feeder *f);
 void feeder_emit_counts(struct emit *e, const struct feeder *f, struct feeder_summary summary);

@@ -92,6 +92,5 @@ void fetch_written(struct fetch *f, msec_t now, uint64_t offset, bool ok,
 void fetch_tick(struct fetch *f, msec_t now, struct fetch_effects *out);
 msec_t fetch_next_timeout(const struct fetch *f);
 void fetch_get_status(const struct fetch *f, struct fetch_status *out);
-const char *fetch_state_name(enum fetch_state s);
 
 #endif
