@@ -3,7 +3,6 @@
 #include "client.h"
 
 #include <cluster/rules.h>
-#include <proto/status.h>
 
 _Static_assert((int)ONEID_STANDBY == ONEID__V1__STATUS_ROLE__STATUS_STANDBY &&
                    (int)ONEID_VOTER == ONEID__V1__STATUS_ROLE__STATUS_VOTER &&

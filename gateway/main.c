@@ -8,7 +8,6 @@
 #include <base/server_options.h>
 #include <shell/run.h>
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -18,7 +18,6 @@
 #include "facts_item.h"
 
 #include <assert.h>
-#include <limits.h>
 #include <stdlib.h>
 
 /* --- reading --- */

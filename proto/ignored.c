@@ -5,7 +5,6 @@
 #include <cluster/schema.h>
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct tally {

@@ -7,7 +7,6 @@
 #include <proto/command.h>
 
 #include <assert.h>
-#include <stdlib.h>
 
 /* Twice a revision must fit a version's `seq`. */
 #define RANK_MAX (UINT64_C(1) << 61)

@@ -2,7 +2,6 @@
 
 #include <base/arena_must.h>
 #include <base/text.h>
-#include <stdlib.h>
 #include <strings.h>
 
 char *target_copy(struct arena *a, const char *text, size_t len)

@@ -1,6 +1,5 @@
 #include "intake.h"
 
-#include <base/emit.h>
 #include <base/text.h>
 #include <formats/event_line.h>
 #include <ingest/lines.h>

@@ -7,7 +7,6 @@
 #include <ingest/schema.h>
 
 #include <ctype.h>
-#include <stdlib.h>
 
 #define STARS "****"
 enum { N_STARS = sizeof STARS - 1, MOBILE_DIGITS = 11, LONG_PHONE = 12, PHONE_MAX = 16 };

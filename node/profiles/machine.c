@@ -7,7 +7,6 @@
 #include "undo.h"
 #include "searched.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 enum { STATE_VERSION = 6, STATE_VERSION_FENCED = 7, LAMPORT_BITS = 40, SEQUENCE_MAX = 1023 };

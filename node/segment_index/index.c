@@ -7,7 +7,6 @@
 #include <cluster/rules.h>
 
 #include <stdlib.h>
-#include <string.h>
 
 struct index *index_new(const struct schema *schema)
 {

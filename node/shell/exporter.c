@@ -10,7 +10,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck */
 

@@ -2,7 +2,6 @@
 #include "config_search.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN + 8 };

@@ -2,8 +2,6 @@
 
 #include <cluster/listen.h>
 
-#include <stdio.h>
-
 /* One more epoch would belong to the next generation. */
 static bool is_last_epoch(const struct cluster_map *m)
 {

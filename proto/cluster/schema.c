@@ -1,7 +1,5 @@
 #include <cluster/schema.h>
 
-#include "phone.h"
-
 #include <base/hash.h>
 
 #include <stdlib.h>

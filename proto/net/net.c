@@ -1,6 +1,5 @@
 #include "net.h"
 
-#include "carrier.h"
 #include "keys/keyring.h"
 
 #include <assert.h>

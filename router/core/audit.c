@@ -1,6 +1,5 @@
 #include "audit.h"
 
-#include <base/emit.h>
 #include <base/iso_time.h>
 #include <cluster/schema_change.h>
 #include <cluster/schema_version.h>

@@ -1,4 +1,3 @@
-#include "notes.h"
 #include "search.h"
 #include "sending.h"
 #include "tables.h"

@@ -6,7 +6,6 @@
 #include <base/hash.h>
 
 #include <assert.h>
-#include <stdlib.h>
 
 enum { READINGS_MAX = 12, ARENA_KEPT = 16 << 10 };
 

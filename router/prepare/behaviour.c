@@ -2,7 +2,6 @@
 #include "preparing.h"
 
 #include <base/hash.h>
-#include <base/text.h>
 #include <proto/earn_rules.h>
 
 enum { REPORTED_MAX = 16 };

@@ -2,8 +2,6 @@
 
 #include <base/coded.h>
 
-#include <string.h>
-
 /* A value, then its hashes. */
 struct family {
     struct identity ids[1 + HASHED_MAX];

@@ -1,7 +1,6 @@
 /* Reads the values that applications send, and reports those that do not fit. */
 #include "preparing.h"
 
-#include <base/text.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>

@@ -4,7 +4,6 @@
 #include <net/security.h>
 
 #include <stdio.h>
-#include <string.h>
 
 enum { STILL_MS = 5000 }; /* its loop turns at least once a second */
 

@@ -6,7 +6,6 @@
 #include <base/hash.h>
 #include <cluster/generation.h>
 
-#include <stdio.h>
 #include <stdlib.h>
 
 enum { RESEND_DOUBLINGS = 4, UNWATCHED_MAX = 12, NEVER_SAYS_MS = 500, LATE_MS = 250 };

@@ -2,8 +2,6 @@
 #include "cluster_file.h"
 #include "conversion.h"
 
-#include "lmdb/disk_internal.h"
-
 #include <base/alloc.h>
 #include <base/arguments.h>
 #include <base/core_dump.h>

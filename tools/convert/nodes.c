@@ -3,8 +3,6 @@
  * and replicas their ids. */
 #include "conversion.h"
 
-#include "lmdb/disk_internal.h"
-
 #include <core/membership/members.h>
 #include <core/membership/meta.h>
 #include <raft/replica.h>

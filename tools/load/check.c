@@ -1,7 +1,6 @@
 /* check: compares a cluster's answers with the expected ones. */
 #include <base/iso_time.h>
 #include <load/commands.h>
-#include <load/event.h>
 #include <load/expected.h>
 #include <load/view.h>
 #include <oneid/admin.h>

@@ -1,7 +1,6 @@
 #include <load/mix.h>
 
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { WEIGHT_MAX = 1000000 };

@@ -1,6 +1,5 @@
 #include <load/result_json.h>
 
-#include <errno.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>

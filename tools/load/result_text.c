@@ -2,7 +2,6 @@
 
 #include <base/grid.h>
 
-#include <stdlib.h>
 #include <string.h>
 
 static double ms(uint64_t us)

@@ -4,7 +4,6 @@
 #include <base/coded.h>
 
 #include <assert.h>
-#include <stdlib.h>
 
 static const char *copy_text(struct arena *arena, struct bytes text)
 {

@@ -5,7 +5,6 @@
 
 #include <base/coded.h>
 #include <base/hash.h>
-#include <base/iso_time.h>
 #include <cluster/slot.h>
 #include <formats/value.h>
 #include <importer/scratch.h>

@@ -5,8 +5,6 @@
 #include <cluster/generation.h>
 #include <health/tasks.h>
 
-#include <stdio.h>
-
 /* --- tasks --- */
 
 static bool is_running(const struct oneid_task *t)

@@ -1,7 +1,6 @@
 #include "change.h"
 
 #include <base/hash.h>
-#include <formats/value.h>
 #include <proto/facts.h>
 
 #include <assert.h>

@@ -5,7 +5,6 @@
 #include <base/iso_time.h>
 #include <base/wide.h>
 #include <formats/value.h>
-#include <proto/earn_rules.h>
 
 #include <stdlib.h>
 

@@ -1,7 +1,6 @@
 #include <importer/sequel.h>
 
 #include <base/hash.h>
-#include <cluster/schema.h>
 #include <formats/csv_event.h>
 #include <formats/value.h>
 #include <proto/facts.h>

@@ -7,8 +7,6 @@
 #include "records.h"
 #include "row_holds.h"
 
-#include <proto/graph.h>
-
 enum cause { CAUSE_FREED = 1, CAUSE_DISCARDED, CAUSE_ERASED, CAUSE_UNDONE };
 enum { NAMES_SCHEMA = 0x80 };
 

@@ -5,8 +5,6 @@
 #include "person.h"
 #include "records.h"
 
-#include <proto/graph.h>
-
 static void *keep(struct machine *m, const void *part, size_t size)
 {
     return memcpy(arena_must(&m->scratch, size), part, size);

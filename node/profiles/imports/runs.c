@@ -2,7 +2,6 @@
 #include "filing.h"
 #include "marks.h"
 #include "person.h"
-#include "standing.h"
 
 #include <automation/automation.h>
 #include <base/hash.h>

@@ -6,7 +6,6 @@
 
 #include <cluster/rules.h>
 #include <proto/consent.h>
-#include <proto/imports.h>
 
 /* A page ends after the person with whom it has copied PAGE_BYTES. */
 enum { PAGE_BYTES = 256 << 10, BYTE_NANOS = 160 };

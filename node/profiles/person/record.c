@@ -3,8 +3,6 @@
 #include <profiles/machine.h>
 
 #include <assert.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 enum { FLAG_BORN_MERGING = 1, FLAG_TOO_LARGE = 2, FLAG_UNDONE = 4 };
 enum { EVIDENCE_HAS_IMPORT = 0x80, EVIDENCE_IS_BACKFILL = 0x40 }; /* beside the mandate */

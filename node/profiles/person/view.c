@@ -8,8 +8,6 @@
 #include <cluster/hashed.h>
 #include <proto/request.h>
 
-#include <stdio.h>
-
 struct shaping {
     struct machine *m;
     struct arena *arena;

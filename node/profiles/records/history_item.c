@@ -1,6 +1,5 @@
 #include "history_item.h"
 #include "derived.h"
-#include "record.h"
 #include "standing.h"
 
 #include <stdlib.h>

@@ -5,7 +5,6 @@
 
 #include <base/birthday.h>
 #include <cluster/rules.h>
-#include <proto/earning.h>
 
 enum { LATER_RECORDS_MAX = 64 }; /* that a spare is compared with */
 

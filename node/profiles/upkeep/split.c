@@ -8,7 +8,6 @@
 #include <proto/generated.h>
 
 #include <assert.h>
-#include <stdlib.h>
 
 enum { ROW_VERSION = 1 };
 

@@ -1,7 +1,5 @@
 #include "column.h"
 
-#include <string.h>
-
 enum { COLUMN_CAP_STEP = 512 };
 
 static uint64_t width_max(uint8_t width)

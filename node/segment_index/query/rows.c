@@ -6,7 +6,6 @@
 
 #include <base/order.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* One more value of a row's list. */
 struct hit {

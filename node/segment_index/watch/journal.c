@@ -1,7 +1,5 @@
 #include "journal.h"
 
-#include <string.h>
-
 enum { JOURNAL_CAP_MIN = 64 };
 
 static void resize(struct mem *m, struct journal *j, uint32_t cap)

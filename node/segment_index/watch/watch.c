@@ -2,10 +2,6 @@
 #include "kernels.h"
 #include "watch_program.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 enum { SCRATCH_KEEP_BYTES = 64 << 20 };
 
 void watches_init(struct watches *w)

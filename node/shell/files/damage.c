@@ -4,7 +4,6 @@
 #include <base/restart.h>
 
 #include <fcntl.h>
-#include <string.h>
 #include <unistd.h>
 
 static const char NOTE[] = "damaged";

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 
 static const char MEMBERS_NAME[] = "members", RULES_NAME[] = "rules";
 static const msec_t EPOCH_MS = INT64_C(1577836800000); /* 2020-01-01 */

@@ -9,8 +9,6 @@
 #include <proto/rows.h>
 #include <segment_index/channels.h>
 
-#include <stdio.h>
-
 enum { LIST_MAX = 100000, ROWS_BYTES_MAX = 8 << 20 };
 
 static enum error_code nomem(struct query_run *r)

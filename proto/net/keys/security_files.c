@@ -2,7 +2,6 @@
 #include "keyring.h"
 #include "net.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #include "archive_internal.h"
 
 #include <archive/lines.h>
-#include <base/alloc.h>
 
 #include <stdlib.h>
 

@@ -5,7 +5,6 @@
 #include <curl/curl.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     FIRST_PAUSE_MS = 200,

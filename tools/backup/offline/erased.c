@@ -1,10 +1,8 @@
 #include "erased_internal.h"
 
 #include <base/alloc.h>
-#include <base/arena_must.h>
 #include <base/hash.h>
 
-#include <stdio.h>
 #include <stdlib.h>
 
 /* --- memory --- */

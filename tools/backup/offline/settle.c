@@ -5,7 +5,6 @@
 #include <segment/catalogue.h>
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 /* Far more than the longest chain of merges needs. Only a damaged state gets there. */
 enum { SAGA_REPLIES_MAX = 1 << 20 };

@@ -1,6 +1,5 @@
 #include <restore/rehearsal.h>
 
-#include <cluster/gateways.h>
 #include <cluster/generation.h>
 
 #include <netdb.h>

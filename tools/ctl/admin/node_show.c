@@ -4,7 +4,6 @@
 
 #include <health/reporters.h>
 
-#include <inttypes.h>
 #include <stdio.h>
 
 const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id)

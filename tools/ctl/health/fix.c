@@ -4,7 +4,6 @@
 #include "data_check.h"
 #include "mends.h"
 #include "session.h"
-#include "show.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 /* stats: counts and sizes of the cluster and its shards. */
 #include "commands.h"
 #include "session.h"
-#include "show.h"
 
 #include <base/grid.h>
 

@@ -5,7 +5,6 @@
 #include "session.h"
 
 #include <formats/imports.h>
-#include <formats/statement.h>
 
 #include <inttypes.h>
 #include <poll.h>

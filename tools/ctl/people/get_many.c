@@ -9,7 +9,6 @@
 #include "sidebar.h"
 
 #include <base/text.h>
-#include <formats/names.h>
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 #include "commands.h"
 #include "get_many.h"
 #include "session.h"
-#include "show.h"
 #include "sidebar.h"
 
 #include <inttypes.h>

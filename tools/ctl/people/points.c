@@ -2,14 +2,12 @@
 #include "commands.h"
 #include "person.h"
 #include "session.h"
-#include "show.h"
 
 #include <base/grid.h>
 #include <base/wide.h>
 #include <formats/statement.h>
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 /* --- JSON --- */
 

@@ -2,7 +2,6 @@
 
 #include <base/character.h>
 #include <base/text.h>
-#include <formats/names.h>
 #include <formats/segments.h>
 #include <segment/spelling.h>
 

@@ -5,7 +5,6 @@
 #include "table.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 /* An empty expression is refused locally. */
 static int open_for(struct session *s, const struct options *o)

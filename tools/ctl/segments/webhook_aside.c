@@ -1,5 +1,4 @@
 /* webhook aside, resend, discard: the transitions that a webhook has set aside. */
-#include "commands.h"
 #include "webhook.h"
 
 #include <base/iso_time.h>

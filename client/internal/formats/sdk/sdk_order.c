@@ -6,8 +6,6 @@
 #include <base/hash.h>
 #include <cluster/rules.h>
 
-#include <stdio.h>
-
 const struct schema_field SDK_LINES = {.name = "lines"}, SDK_CURRENCY = {.name = "currency"},
                           SDK_REFUND = {.name = "refund", .type = FIELD_TEXT};
 static const char SEQ_NAME[] = "seq"; /* its address tells it from a declared field */
