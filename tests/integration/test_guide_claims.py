@@ -161,14 +161,16 @@ class GuidesDayTest(ConsoleTest):
         b.wait(lambda: b.script("return scrollY") == 900, "the list is where it was")
 
     def check_filters(self, b):
-        b.click("标记已联系")
+        b.click("标记已联系", b.script("return document.querySelector('.guide-customer')"))
         b.see(f"已联系 {NOW.date()}")
-        for menu, choice, name in ("等级", "金卡", "李娜"), ("标签", "社群", "张伟"), ("近 7 天", "已联系", "张伟"):
+        for menu, choice, name in ("等级", "金卡", "李娜"), ("标签", "社群", "张伟"), ("近 7 天联系", "已联系", "张伟"):
             b.choose(menu, choice)
             b.wait(lambda name=name: b.script(NAMES) == [name], f"the list has only {name}")
             b.choose(menu, "不限")
-        b.choose("近 7 天", "未联系")
+        b.choose("近 7 天联系", "未联系")
         b.see("全部 22", "近期生日 0")
+        b.click("标记已联系")
+        b.see("全部 21")
 
     def check_claiming(self, b):
         b.click("录入会员")
@@ -203,7 +205,7 @@ class GuidesDayTest(ConsoleTest):
         b.see("录入会员 0 人")
         b.click("今天")
         b.see("录入会员 1 人", "3 笔")
-        b.find(".guide-day summary").click()
+        b.act(".guide-day summary", None, None, lambda day: day.click())
         self.shows(b, "其他订单 · 1 笔", "T1", "225.00")
         amounts = b.script("return [...document.querySelectorAll('.guide-order > span')].map((e) => e.innerText)")
         self.assertCountEqual(amounts, ["100.00", "70.00", "55.00"])

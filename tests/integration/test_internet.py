@@ -17,7 +17,8 @@ GUIDES = {"GET /console", "GET /console/{file}", "POST /v1/session", "DELETE /v1
           "POST /v1/profiles", "GET /v1/profiles/{key}/history", "GET /v1/profiles/{key}/consent",
           *(f"GET /v1/{name}" for name in ("session", "schema", "labels", "traits", "allowances", "tasks", "my/sales")),
           *(f"POST /v1/segments/{name}" for name in ("count", "top", "report", "breakdown")),
-          *(f"POST /v1/people/{name}" for name in ("search", "enrol", "claim", "graph", "statement", "reveal", "adjust"))}
+          *(f"POST /v1/people/{name}"
+            for name in ("search", "enrol", "claim", "graph", "statement", "reveal", "adjust"))}
 WECOM = {"GET /v1/session/wecom", "GET /v1/wecom", "POST /v1/wecom/signature", "POST /v1/wecom/contact",
          "GET /v1/wecom/events", "POST /v1/wecom/events"}
 OPEN = MEMBERS | GUIDES | WECOM

@@ -1,5 +1,5 @@
 /** A guide's customers, birthdays, sleepers and tasks. Top lists hold no listing, which all accounts would share. */
-import { Check, ChevronLeft, ChevronRight, UserPlus, Users } from 'lucide-preact';
+import { ChevronLeft, ChevronRight, UserPlus, Users } from 'lucide-preact';
 import type { Count, Tasks } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -37,7 +37,6 @@ const t = texts({
   birthdays: ['Birthdays', '近期生日'],
   sleepers: ['Sleepers', '沉睡客户'],
   task: [(name: string) => `Task: ${name}`, (name: string) => `待办：${name}`],
-  marks: [' The tick marks a customer as contacted.', '点 ✓ 可标记已联系。'],
   nobody: ['No customers here', '暂无客户'],
   never: ['No order yet', '尚未购买'],
   last: [(day: string) => `Last order ${day}`, (day: string) => `最近购买 ${day}`],
@@ -108,31 +107,38 @@ function contactOf({ metrics }: Parts): string[] {
   return last ? [t.contacted(format.day(last))] : [];
 }
 
-const mayMark = (schema: Schema): boolean => schema.events.some(isNote) && mayAdjust('event', NOTE);
+type Marking = { schema: Schema; onMarked: () => void };
 
 /** The mark is a note. Its id is the day, so a second tap writes none. */
-function Customer({ oneId, schema, due }: { oneId: string; schema: Schema; due: string | false }): JSX.Element {
+function Customer({ oneId, schema, due, onMarked }: Marking & { oneId: string; due: string | false }): JSX.Element {
   const [isMarked, setMarked] = useState(false);
   const mark = useAction(async () => {
     await post('/v1/people/adjust', { key: oneId, request_id: `contact-${format.today()}`, note: t.note });
     setMarked(true);
+    onMarked();
   });
   return (
     <div class="guide-customer">
       <Brief key={isMarked} oneId={oneId} facts={(person) => [...purchasesOf(person, schema), ...contactOf(person)]}>
         {due && <span class="guide-due small">{due}</span>}
       </Brief>
-      {mayMark(schema) && (
-        <Button icon={Check} label={t.mark} busy={mark.isBusy} disabled={isMarked} onClick={mark.run} />
+      {schema.events.some(isNote) && mayAdjust('event', NOTE) && (
+        <Button disabled={isMarked || mark.isBusy} onClick={mark.run}>
+          {t.mark}
+        </Button>
       )}
       {mark.error && <Failure error={mark.error} />}
     </div>
   );
 }
 
-function List({ view, expr, schema }: { view: View; expr: string; schema: Schema }): JSX.Element {
+function List({ view, expr, schema, onMarked }: Marking & { view: View; expr: string }): JSX.Element {
   const [wanted, setWanted] = useKept(`customers.${expr}`, 1);
   const top = useLoad((signal) => readTop({ ...view.top, expr, limit: wanted * PAGE }, signal), [wanted]);
+  const reload = (): void => {
+    top.reload();
+    onMarked();
+  };
   const pages = Math.ceil(Math.min(top.data?.count ?? 0, TOP_MAX) / PAGE);
   const page = Math.min(wanted, pages);
   const from = (page - 1) * PAGE;
@@ -144,7 +150,7 @@ function List({ view, expr, schema }: { view: View; expr: string; schema: Schema
           <div class="person-briefs">
             {oneIds.slice(from).map((oneId, i) => {
               const due = view.name === 'birthdays' && t.birthday(Number(values[from + i]));
-              return <Customer key={oneId} oneId={oneId} schema={schema} due={due} />;
+              return <Customer key={oneId} oneId={oneId} schema={schema} due={due} onMarked={reload} />;
             })}
           </div>
           {pages > 1 && (
@@ -181,8 +187,8 @@ function Views({ schema }: { schema: Schema }): JSX.Element {
       {tasks.error && <Failure error={tasks.error} onRetry={tasks.reload} />}
       <Tabs label={t.title} tabs={tabs} value={view.name} onChange={setChosen} />
       <Filters schema={schema} filter={filter} onChange={setFilter} />
-      <p class="muted small">{[view.hint, mayMark(schema) && t.marks]}</p>
-      <List key={exprOf(view)} view={view} expr={exprOf(view)} schema={schema} />
+      {view.hint && <p class="muted small">{view.hint}</p>}
+      <List key={exprOf(view)} view={view} expr={exprOf(view)} schema={schema} onMarked={counts.reload} />
     </div>
   );
 }

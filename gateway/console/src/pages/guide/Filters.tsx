@@ -14,7 +14,7 @@ const t = texts({
   any: ['Any', '不限'],
   level: ['Level', '等级'],
   tag: ['Tag', '标签'],
-  contact: ['Last 7 days', '近 7 天'],
+  contact: ['Contact in 7 days', '近 7 天联系'],
   contacted: ['Contacted', '已联系'],
   waiting: ['Not contacted', '未联系'],
 });

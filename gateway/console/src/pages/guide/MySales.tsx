@@ -19,7 +19,9 @@ import { Tabs } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
 import { Card, Page, Stat } from '../../ui/layout';
 import { Empty, Loaded, Notice } from '../../ui/states';
-import { dateAfter, type Days, daysName, daysOf, lengthOf, stepKey, stepsOf, type Unit, windowOf } from '../reports/dates';
+import {
+  dateAfter, type Days, daysName, daysOf, lengthOf, stepKey, stepsOf, type Unit, windowOf,
+} from '../reports/dates';
 import './guide.css';
 import { MyOrders } from './MyOrders';
 
@@ -105,7 +107,9 @@ function Enrolments({ from, to }: Days): JSX.Element {
   const expr = to < format.today() ? `${since(from)} and not ${since(dateAfter(to, 1))}` : since(from);
   const load = useLoad((signal) => post<Count>('/v1/segments/count', { expr }, signal), [expr]);
   return (
-    <Loaded load={load}>{({ count }) => <Card title={t.enrolled(format.number(count))} hint={t.enrolledHint} />}</Loaded>
+    <Loaded load={load}>
+      {({ count }) => <Card title={t.enrolled(format.number(count))} hint={t.enrolledHint} />}
+    </Loaded>
   );
 }
 
