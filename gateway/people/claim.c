@@ -8,6 +8,7 @@
 #include <base/coded.h>
 #include <cluster/terms.h>
 #include <people/people.h>
+#include <proto/grant.h>
 #include <proto/reason.h>
 #include <segment/within.h>
 
@@ -104,8 +105,7 @@ static void send_claim(struct job *j, const struct claim *c)
 static void on_found(struct job *j, const struct oneid_result *r)
 {
     struct claim *c = j->ctx;
-    struct bytes scope = {0};
-    (void)terms_find(exchange_source(j->x)->permissions, "scope", &scope);
+    struct bytes scope = grant_within(exchange_limits(j->x)->grant);
     c->person = oneid_result_profile(r);
     if (c->person && trait_of(c->person, GUIDE).len == 0 &&
         within_accepts(scope, job_schema(j), trait_after, c))
@@ -121,23 +121,16 @@ static void find_person(struct job *j)
 }
 
 /* The allowance of a counter that is named `claim` grants nothing here. */
-static bool is_granted(const struct job *j, const struct claim *c)
-{
-    int64_t limit;
-    const struct schema_trait *t = schema_trait_by_name(job_schema(j), bytes_of_str(CHARGE.name));
-    return terms_daily(exchange_source(j->x)->daily, CHARGE.name, &limit) &&
-           !(t && t->type == TRAIT_COUNTER) && oneid_find_value(c->traits, c->n_traits, GUIDE);
-}
-
 static void start(struct job *j)
 {
     struct claim *c = j->ctx = exchange_alloc(j->x, sizeof *c);
     const struct allowance_request request = {&CHARGE, 1, CHARGE.name, bytes_of_str(j->query.key)};
     c->n_traits = job_assigned(j, c->traits);
-    if (!is_granted(j, c))
+    const struct schema_trait *t = schema_trait_by_name(job_schema(j), bytes_of_str(CHARGE.name));
+    if ((t && t->type == TRAIT_COUNTER) || !oneid_find_value(c->traits, c->n_traits, GUIDE))
         job_fail(j, 403, "forbidden",
-                 CODED(claim_not_granted, "claiming needs the daily allowance 'claim', and 'guide' "
-                                          "in 'assign'; ask an admin to add them"));
+                 CODED(claim_not_granted, "claiming needs 'guide' in your 'assign', and no counter "
+                                          "named 'claim'; ask an admin"));
     else if (job_writable_key(j, &c->key))
         job_reserve(j, &request, find_person);
 }

@@ -3,6 +3,7 @@
 #include "job.h"
 
 #include <audit/calls.h>
+#include <base/clock.h>
 #include <cluster/terms.h>
 #include <oneid/people.h>
 #include <people/people.h>
@@ -18,6 +19,7 @@ struct enrolment {
     struct oneid_value traits[QUERY_VALUES_MAX + TERMS_PAIRS_MAX];
     size_t n_traits;
     struct oneid_consent *consents;
+    char now_ms[24];
     char message_id[sizeof "enrol-" + (size_t)2 * ID_BYTES];
     struct oneid_event event;
 };
@@ -110,11 +112,11 @@ static bool take_traits(struct job *j, struct enrolment *e)
     return true;
 }
 
-/* The proof is the caller, and the router gives the time. */
 static bool take_consents(struct job *j, struct enrolment *e)
 {
     const struct names *given = &j->query.opt_in;
     const char *proof = exchange_keep(j->x, bytes_of_str(exchange_source(j->x)->name));
+    (void)snprintf(e->now_ms, sizeof e->now_ms, "%lld", (long long)clock_wall_ms());
     e->consents = exchange_alloc(j->x, (given->n + 1) * sizeof *e->consents);
     for (size_t i = 0; i < given->n; i++) {
         struct bytes name = bytes_of_str(given->names[i]);
@@ -123,8 +125,8 @@ static bool take_consents(struct job *j, struct enrolment *e)
         if (!grant_may_write(exchange_limits(j->x)->grant, DATUM_CONSENT, name))
             return job_fail(j, 403, "forbidden",
                             "opt_in: your permissions do not let you write '%s'", given->names[i]);
-        e->consents[i] =
-            (struct oneid_consent){given->names[i], true, .proof = oneid_str_of(proof)};
+        e->consents[i] = (struct oneid_consent){given->names[i], true, oneid_str_of(e->now_ms),
+                                                oneid_str_of(proof)};
     }
     return true;
 }

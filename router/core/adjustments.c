@@ -39,11 +39,6 @@ bool adjustments_is_redemption(const struct request *q)
     return bytes_equal(q->reason, bytes_of_str(REASON_REDEEM));
 }
 
-bool adjustments_is_claim(const struct request *q)
-{
-    return bytes_equal(q->reason, bytes_of_str(REASON_CLAIM));
-}
-
 bool adjustments_is_task(const struct event_message *e)
 {
     return bytes_equal(e->event, bytes_of_str(ADJUSTMENT_TASK)) && e->n_tags_remove == 1 &&
@@ -80,8 +75,6 @@ struct event_message adjustments_event(const struct request *q, const char *by, 
     struct event_message e = *q->event;
     if (adjustments_is_redemption(q))
         return e;
-    if (adjustments_is_claim(q))
-        by = REASON_CLAIM;
     adjustment_put_id(id, e.message_id,
                       &(struct adjustment){q->reason, q->ticket, bytes_of_str(by)});
     e.message_id = buf_bytes(id);

@@ -15,8 +15,6 @@ struct event_message adjustments_event(const struct request *q, const char *by, 
 char *adjustments_subject(const struct request *q, const struct schema *schema);
 /* A redemption has the trial and the audit of an adjustment, but is applied as a plain spend. */
 bool adjustments_is_redemption(const struct request *q);
-/* Its traits lose to all others, and its message id names no operator. */
-bool adjustments_is_claim(const struct request *q);
 /* It finishes a task: it has that event, and removes one tag. */
 bool adjustments_is_task(const struct event_message *e);
 

@@ -7,6 +7,7 @@
 #include <cluster/adjustment.h>
 #include <permit/permit.h>
 #include <prepare/enrolment.h>
+#include <proto/reason.h>
 #include <prepare/hashes.h>
 #include <prepare/history.h>
 #include <prepare/people.h>
@@ -46,9 +47,9 @@ static enum error_code prepare(struct starts *s, struct starting *w, const struc
     if (request_is(q->type, REQUEST_IS_ENROLMENT))
         return prepare_enrolment(q->event, rules, grant_within(w->task->caller->terms.grant),
                                  &s->scratch, in, err);
-    if (w->place->is_claim)
-        return prepare_claim(q->event, rules, &s->scratch, in, err);
     enum error_code rc = prepare_event(q->event, rules, &s->scratch, in, &w->place->n_ignored, err);
+    if (rc == ERR_OK && w->place->is_claim && !prepare_negate_times(&in->facts, &s->scratch))
+        return error_set(err, ERR_NOMEM, "event");
     if (rc == ERR_OK || request_is(q->type, REQUEST_IS_ADJUSTMENT))
         return rc;
     return start_withdrawal(s, w, q->event, rules, err) ? ERR_OK : rc;
@@ -178,9 +179,11 @@ static enum error_code start_adjustment(struct starts *s, struct starting *w,
         adjustments_check(q, schemas_current(s->schemas), gate_grant(s->gate, caller), err) !=
             ERR_OK)
         return err->code;
-    w->place->is_claim = adjustments_is_claim(q);
+    w->place->is_claim = bytes_equal(q->reason, bytes_of_str(REASON_CLAIM));
+    const char *by =
+        w->place->is_claim ? REASON_CLAIM : caller->who.source; /* rivals share an id */
     struct buf id = {0};
-    struct event_message event = adjustments_event(q, caller->who.source, &id);
+    struct event_message event = adjustments_event(q, by, &id);
     struct request named = *q;
     named.event = &event;
     enum error_code rc = (redeems ? start_ingest : start_event)(s, w, &named, err);

@@ -4,8 +4,6 @@
 #include <proto/facts.h>
 #include <segment/within.h>
 
-#include <stdio.h>
-
 /* True if the time alone decides against other writes. Sources that are not listed rank last. */
 static bool yields(const struct schema_trait *t, struct bytes source)
 {
@@ -22,7 +20,7 @@ static enum error_code check_parts(const struct event_message *e, const struct s
                     e->n_traits_remove + e->n_traits_replace + e->n_current + e->n_ignored +
                     e->import;
     for (size_t i = 0; i < e->n_consents; i++) /* a known person's no would be lost */
-        others += !e->consents[i].is_given || e->consents[i].at.len > 0;
+        others += !e->consents[i].is_given;
     if (e->n_ids != 1 || others > 0)
         return error_set(err, ERR_INVALID,
                          "an enrolment takes one identity and traits; send the rest as an event");
@@ -44,8 +42,7 @@ static void on_ignored(void *ctx, struct bytes source, const char *what)
     (void)error_set(ctx, ERR_INVALID, "%s", what);
 }
 
-/* The greatest time wins: so any ordinary write, and then the earliest enrolment. */
-static bool negate_times(struct bytes *facts, struct arena *arena)
+bool prepare_negate_times(struct bytes *facts, struct arena *arena)
 {
     struct facts_builder builder;
     struct buf out = {0};
@@ -63,21 +60,6 @@ static bool negate_times(struct bytes *facts, struct arena *arena)
     return ok;
 }
 
-/* NULL: no memory. */
-static struct consent_message *dated_consents(const struct event_message *e, msec_t now_ms,
-                                              struct arena *arena)
-{
-    char digits[24];
-    (void)snprintf(digits, sizeof digits, "%lld", (long long)now_ms);
-    struct bytes at = arena_copy(arena, bytes_of_str(digits));
-    struct consent_message *all = arena_alloc(arena, (e->n_consents + 1) * sizeof *all);
-    for (size_t i = 0; all && i < e->n_consents; i++) {
-        all[i] = e->consents[i];
-        all[i].at = at;
-    }
-    return at.data ? all : NULL;
-}
-
 static struct bytes text_of(const void *facts, const struct schema_trait *trait)
 {
     return facts_trait(*(const struct bytes *)facts, trait).text;
@@ -93,10 +75,8 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
                                            .n_ids = e->n_ids,
                                            .traits = e->traits,
                                            .n_traits = e->n_traits,
-                                           .consents = dated_consents(e, rules->now_ms, arena),
+                                           .consents = e->consents,
                                            .n_consents = e->n_consents};
-    if (!timeless.consents)
-        return error_set(err, ERR_NOMEM, "event");
     struct error left_out = {0};
     struct prepare_rules noting = *rules;
     uint32_t n_ignored;
@@ -117,15 +97,5 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
             CODED(enrolled_outside_scope,
                   "the new person would be outside the scope; ask an admin to set assign"));
     out->is_enrolment = true;
-    return negate_times(&out->facts, arena) ? ERR_OK : error_set(err, ERR_NOMEM, "event");
-}
-
-enum error_code prepare_claim(const struct event_message *e, const struct prepare_rules *rules,
-                              struct arena *arena, struct saga_ingest *out, struct error *err)
-{
-    uint32_t n_ignored;
-    enum error_code rc = prepare_event(e, rules, arena, out, &n_ignored, err);
-    if (rc == ERR_OK && !negate_times(&out->facts, arena))
-        return error_set(err, ERR_NOMEM, "event");
-    return rc;
+    return prepare_negate_times(&out->facts, arena) ? ERR_OK : error_set(err, ERR_NOMEM, "event");
 }

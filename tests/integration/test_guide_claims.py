@@ -1,6 +1,7 @@
 """A guide claims members, records consent when enrolling, and works through her lists."""
 import json
 import pathlib
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -88,8 +89,8 @@ class ClaimsTest(unittest.TestCase):
 
     def test_an_admin_grants_it_and_each_guess_costs_once(self):
         self.add(c1={})
-        for source in "plain", KEY, "few":
-            self.assertEqual(self.claim(source, "member:c1", 403)["error"]["code"], "forbidden")
+        for source, code in ("plain", "over_allowance"), (KEY, "forbidden"), ("few", "forbidden"):
+            self.assertEqual(self.claim(source, "member:c1", 403)["error"]["code"], code)
         adjustment = {"key": "member:c1", "request_id": "1", "reason": "claim", "traits": {"guide": "plain"}}
         self.api.post("/v1/people/adjust", adjustment, key="plain", status=400)
         for slip in "phone:139", self.person("member:c1")["one_id"]:
@@ -104,13 +105,15 @@ class ClaimsTest(unittest.TestCase):
 
         self.cluster.events([{"ids": {"member": "no"}, "traits": {"guide": "g1"}, "consent": {"marketing": False}},
                              {"ids": {"member": "outsider"}}])
+        before = int(time.time() * 1000)
         for name in "no", "outsider", "new", "new":
             enrol(f"member:{name}")
         enrol("phone:13900030000", "few", 403)
         enrol("phone:13900030000", status=400, name="marketing.fax")
         self.assertEqual([self.cluster.count(f"consent(marketing.{way})") for way in ("sms", "email")], [1, 0])
         yes, = self.api.get("/v1/profiles/member:new/consent")["statements"]
-        self.assertEqual((yes["given"], yes["source"], yes["proof"], yes["at"]), (True, "enrol", "g1", yes["received"]))
+        self.assertEqual((yes["given"], yes["source"], yes["proof"]), (True, "enrol", "g1"))
+        self.assertTrue(before <= yes["at"] <= time.time() * 1000, yes)
         self.cluster.events([{"ids": {"member": "new"}, "consent": {"marketing": False}}])
         self.assertEqual(self.cluster.count("consent(marketing.sms)"), 0)
 
@@ -161,7 +164,12 @@ class GuidesDayTest(ConsoleTest):
         b.wait(lambda: b.script("return scrollY") == 900, "the list is where it was")
 
     def check_filters(self, b):
-        b.click("标记已联系", b.script("return document.querySelector('.guide-customer')"))
+        b.script("document.querySelector('.person-brief').click()")
+        b.click("写备注")
+        b.fill("备注内容", "已电话回访")
+        b.click("保存")
+        b.wait(lambda: not b.peek("footer"), "the dialog closes")
+        b.click("客户")
         b.see(f"已联系 {NOW.date()}")
         for menu, choice, name in ("等级", "金卡", "李娜"), ("标签", "社群", "张伟"), ("近 7 天联系", "已联系", "张伟"):
             b.choose(menu, choice)
@@ -169,18 +177,16 @@ class GuidesDayTest(ConsoleTest):
             b.choose(menu, "不限")
         b.choose("近 7 天联系", "未联系")
         b.see("全部 22", "近期生日 0")
-        b.click("标记已联系")
-        b.see("全部 21")
 
     def check_claiming(self, b):
         b.click("录入会员")
         b.click("营销 · 短信")
         b.fill("手机号", "13900180009\n")
         self.shows(b, "未能加入您的客户", "授权未登记")
-        b.click("认领会员")
-        b.click("确认认领")
+        b.click("已是会员但没有导购？认领")
         self.shows(b, "无法认领", "认领会员 4 / 5")
-        b.fill("手机号", "13900187000\n")
+        b.fill("手机号", "13900187000")
+        b.click("已是会员但没有导购？认领")
         b.find("h1", "周敏")
         b.click("修改资料")
         b.choose("修改项目", "生日")

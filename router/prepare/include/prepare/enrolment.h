@@ -1,4 +1,4 @@
-/* The event of an ENROL or a claim (docs/internals/scopes.md). Pure, like prepare.h. */
+/* The event of an ENROL (docs/internals/scopes.md). Pure, like prepare.h. */
 #ifndef PREPARE_ENROLMENT_H
 #define PREPARE_ENROLMENT_H
 
@@ -9,8 +9,7 @@
 enum error_code prepare_enrolment(const struct event_message *e, const struct prepare_rules *rules,
                                   struct bytes within, struct arena *arena, struct saga_ingest *out,
                                   struct error *err);
-/* For an event by One-ID. Its traits get the same times as those of an enrolment. */
-enum error_code prepare_claim(const struct event_message *e, const struct prepare_rules *rules,
-                              struct arena *arena, struct saga_ingest *out, struct error *err);
+/* Then any ordinary write wins, and else the earliest enrolment or claim. False: no memory. */
+bool prepare_negate_times(struct bytes *facts, struct arena *arena);
 
 #endif

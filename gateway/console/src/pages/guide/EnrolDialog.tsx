@@ -1,4 +1,4 @@
-/** Enrols a customer. The answer does not say whether the key was known, so a read before and after tells. */
+/** Enrols or claims a customer. An enrolment does not say whether the key was known, so two reads tell. */
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { post } from '../../core/api';
@@ -7,9 +7,9 @@ import { useAction } from '../../core/load';
 import { narrowest, type Schema } from '../../core/schema';
 import { session } from '../../core/session';
 import { texts } from '../../core/texts';
-import { consentName, fieldName } from '../../core/words';
-import { Button, Dialog } from '../../ui/controls';
-import { Checks } from '../../ui/fields';
+import { consentName, fieldName, namespaceName } from '../../core/words';
+import { Button, Dialog, Field } from '../../ui/controls';
+import { Checks, type Choices } from '../../ui/fields';
 import { Notice, toast } from '../../ui/states';
 import { mayWrite, settableTraits, type Trait } from '../person/adjust/rights';
 import { TraitInput } from '../person/adjust/TraitInput';
@@ -17,8 +17,6 @@ import { Allowances } from '../person/Allowances';
 import { Brief } from '../person/Brief';
 import { isUnsure, Unsure, useRequestId } from '../person/changes/repeats';
 import { readProfile } from '../person/reads';
-import { ClaimDialog, claimWords, mayClaim } from './ClaimDialog';
-import { type KeyDialogProps, useKey } from './key';
 
 const t = texts({
   title: ['Enrol a customer', '录入会员'],
@@ -27,18 +25,34 @@ const t = texts({
   done: ['Enrolled as your customer.', '已录入，现在是您的客户。'],
   yours: ['This is your customer already. Nothing was changed.', '这位会员已经是您的客户，资料未作改动。'],
   unread: ['The enrolment was sent, but its result cannot be read.', '录入已提交，但暂时无法查看结果。'],
-  consent: ['The customer agrees to', '客户授权'],
-  ask: [
-    'Tick only what the customer has agreed to. The time and your account are kept as proof.',
-    '请征得客户本人同意后再勾选，系统会记录授权时间和您的账号。',
-  ],
+  consent: ['Consents (tick only what the customer agrees to)', '客户授权（征得本人同意后勾选）'],
   noConsent: ['No consent was recorded. A member gives it personally.', '本次勾选的授权未登记，已有会员须由本人授权。'],
-  handover: ['Ask an admin for a handover.', '如需转到您名下，请联系管理员。'],
+  claim: ['A member without a guide? Claim', '已是会员但没有导购？认领'],
+  claimed: ['Claimed. The member’s details and consents are unchanged.', '认领成功，会员的资料和授权保持不变。'],
+  tryClaim: ['This is probably a member already. Try to claim them.', '未能加入您的客户，对方可能已经是会员，可尝试认领。'],
+  costs: ['A failed attempt counts too.', '录入或认领未成功，同样占用额度。'],
+  mistyped: [
+    'A mainland mobile has 11 digits. Check the number, or begin a foreign one with + and its country code.',
+    '中国大陆手机号应为 11 位，请核对。其他国家或地区的号码请以“+”和区号开头。',
+  ],
   taken: [
-    'This customer was not added to yours, and is probably a member already. The attempt counts as an enrolment.',
-    '未能加入您的客户，对方可能已经是会员。本次仍占用 1 次录入额度。',
+    'This customer was not added to yours, and is probably a member already. Ask an admin for a handover.',
+    '未能加入您的客户，对方可能已经是会员。如需转到您名下，请联系管理员。',
   ],
 });
+
+/** The phone, or else the strongest identity. */
+function namespaceOf({ identities }: Schema): Schema['identities'][number] | undefined {
+  const writable = identities.filter(({ name }) => mayWrite('id', name));
+  return writable.find(({ normalize }) => normalize === 'phone') ?? writable[0];
+}
+
+/** The cluster takes any ten digits, because landlines have ten. No area code begins with 13 to 19. */
+function isMistypedMobile(phone: string): boolean {
+  const plain = phone.normalize('NFKC').replace(/[\s\p{Cf}().-]/gu, '');
+  const mobile = /^(?:\+?86|0086)?(1[3-9]\d*)$/.exec(plain)?.[1];
+  return mobile !== undefined && mobile.length !== 11;
+}
 
 /** The usual questions at a counter, and the other traits. */
 function traitsOf(schema: Schema): [usual: Trait[], others: Trait[]] {
@@ -50,20 +64,33 @@ function traitsOf(schema: Schema): [usual: Trait[], others: Trait[]] {
   return [usual, all.filter((trait) => !usual.includes(trait))];
 }
 
-export function EnrolDialog(props: KeyDialogProps): JSX.Element {
-  const { schema, onOpen, onClose } = props;
+interface EnrolProps {
+  schema: Schema;
+  onOpen: (oneId: string) => void;
+  onClose: () => void;
+}
+
+export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Element {
+  const { name: namespace = '', normalize } = namespaceOf(schema) ?? {};
   const [usual, others] = traitsOf(schema);
-  const { id, key, input, check } = useKey(schema);
-  const consents = narrowest(schema.consents ?? []).filter((name) => mayWrite('consent', name));
-  const [agreed, setAgreed] = useState<string[]>([]);
+  const [id, setId] = useState('');
   const [traits, setTraits] = useState<Record<string, string | number | undefined>>({});
+  const consents = narrowest(schema.consents ?? []).filter((name) => mayWrite('consent', name));
+  const options: Choices = consents.map((name) => [name, consentName(name)]);
+  const [agreed, setAgreed] = useState<string[]>([]);
   const [known, setKnown] = useState<{ key: string; oneId?: string }>();
+  const key = `${namespace}:${id}`;
   const request_id = useRequestId([key, traits, agreed]);
   const [accepted, setAccepted] = useState('');
-  const [isClaiming, setClaiming] = useState(false);
+  const [mistyped, setMistyped] = useState<string>();
   const sent = useRef('');
-  const enrol = useAction(async () => {
-    if (!check()) return undefined;
+  const enrol = useAction(async (claims?: boolean) => {
+    if (normalize === 'phone' && isMistypedMobile(id)) return setMistyped(id);
+    if (claims) {
+      const { one_id } = await post<{ one_id: string }>('/v1/people/claim', { key });
+      toast(t.claimed);
+      return onOpen(one_id);
+    }
     const find = async (): Promise<string | undefined> => (await readProfile(key, ['tags']))?.one_id;
     const before = sent.current === request_id ? undefined : await find();
     if (before) return setKnown({ key, oneId: before });
@@ -85,24 +112,25 @@ export function EnrolDialog(props: KeyDialogProps): JSX.Element {
   );
   const isKnown = known?.key === key;
   const yours = isKnown && known.oneId;
-  if (isClaiming) return <ClaimDialog {...props} typed={id} />;
-  const next = mayClaim() ? <Button onClick={() => setClaiming(true)}>{claimWords.title}</Button> : <p>{t.handover}</p>;
+  const mayClaim = Boolean(session.value?.daily?.claim);
   return (
     <Dialog title={t.title} confirm={{ ...enrol, text: t.confirm, disabled: !id || isKnown }} onClose={onClose}>
       <div class="stack person-form">
-        {input}
-        {usual.map(inputOf)}
-        {consents.length > 0 && (
-          <div class="stack tight">
-            <Checks
-              title={t.consent}
-              options={consents.map((name) => [name, consentName(name)])}
-              values={agreed}
-              onChange={setAgreed}
-            />
-            <p class="muted small">{t.ask}</p>
-          </div>
+        <Field label={namespaceName(namespace)}>
+          <input
+            inputMode={normalize === 'phone' ? 'tel' : 'text'}
+            autocomplete="off"
+            onInput={(event) => setId(event.currentTarget.value.trim())}
+          />
+        </Field>
+        {mistyped === id && <Notice tone="warn">{t.mistyped}</Notice>}
+        {mayClaim && (
+          <Button disabled={!id} onClick={() => enrol.run(true)}>
+            {t.claim}
+          </Button>
         )}
+        {usual.map(inputOf)}
+        {options.length > 0 && <Checks title={t.consent} options={options} values={agreed} onChange={setAgreed} />}
         {others.length > 0 && (
           <details class="guide-more">
             <summary>{t.more}</summary>
@@ -110,10 +138,11 @@ export function EnrolDialog(props: KeyDialogProps): JSX.Element {
           </details>
         )}
       </div>
-      <Allowances key={known} only="enrol" />
-      {isKnown && <Notice tone="warn">{yours ? t.yours : t.taken}</Notice>}
+      <Allowances key={enrol.error ?? known} only={mayClaim ? undefined : 'enrol'} />
+      {mayClaim && <p class="muted small">{t.costs}</p>}
+      {isKnown && <Notice tone="warn">{yours ? t.yours : mayClaim ? t.tryClaim : t.taken}</Notice>}
       {isKnown && agreed.length > 0 && <p class="muted small">{t.noConsent}</p>}
-      {yours ? <Brief oneId={yours} onPick={() => onOpen(yours)} /> : isKnown && next}
+      {yours && <Brief oneId={yours} onPick={() => onOpen(yours)} />}
       {enrol.error && accepted === request_id && <Notice tone="plain">{t.unread}</Notice>}
       {isUnsure(enrol.error) && <Unsure />}
     </Dialog>
