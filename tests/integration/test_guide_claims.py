@@ -185,6 +185,7 @@ class GuidesDayTest(ConsoleTest):
         self.shows(b, "未能加入您的客户", "授权未登记")
         b.click("已是会员但没有导购？认领")
         self.shows(b, "无法认领", "认领会员 4 / 5")
+        self.assertNotRegex(b.text(), "录入已提交|可尝试认领")
         b.fill("手机号", "13900187000")
         b.click("已是会员但没有导购？认领")
         b.find("h1", "周敏")

@@ -124,11 +124,6 @@ export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Elemen
           />
         </Field>
         {mistyped === id && <Notice tone="warn">{t.mistyped}</Notice>}
-        {mayClaim && (
-          <Button disabled={!id} onClick={() => enrol.run(true)}>
-            {t.claim}
-          </Button>
-        )}
         {usual.map(inputOf)}
         {options.length > 0 && <Checks title={t.consent} options={options} values={agreed} onChange={setAgreed} />}
         {others.length > 0 && (
@@ -140,10 +135,15 @@ export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Elemen
       </div>
       <Allowances key={enrol.error ?? known} only={mayClaim ? undefined : 'enrol'} />
       {mayClaim && <p class="muted small">{t.costs}</p>}
-      {isKnown && <Notice tone="warn">{yours ? t.yours : mayClaim ? t.tryClaim : t.taken}</Notice>}
+      {isKnown && !enrol.error && <Notice tone="warn">{yours ? t.yours : mayClaim ? t.tryClaim : t.taken}</Notice>}
       {isKnown && agreed.length > 0 && <p class="muted small">{t.noConsent}</p>}
       {yours && <Brief oneId={yours} onPick={() => onOpen(yours)} />}
-      {enrol.error && accepted === request_id && <Notice tone="plain">{t.unread}</Notice>}
+      {mayClaim && (
+        <Button disabled={!id} onClick={() => enrol.run(true)}>
+          {t.claim}
+        </Button>
+      )}
+      {enrol.error && !isKnown && accepted === request_id && <Notice tone="plain">{t.unread}</Notice>}
       {isUnsure(enrol.error) && <Unsure />}
     </Dialog>
   );
