@@ -251,7 +251,7 @@ class RowTest(ConsoleTest):
         c.ctl("update", "true", "--set", "guide=g022", "--job", "j", *PATIENT)
         b = self.browser("admin", language="zh")
         b.open("settings", "audit")
-        b.see("未结束", "条件 guide = g021", "= g022")
+        b.see("未结束", "条件 导购为“g021”", "= g022")
         self.assertEqual([b.text().count(text) for text in ("任务编号", "人数 943", "未结束")], [3, 2, 1])
         b.fill("搜索账号、操作或 One-ID", "g021")  # the job's last line lacks this text
         b.wait(lambda: b.text().count("任务编号") == 1, "one row is left")

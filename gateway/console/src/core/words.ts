@@ -161,7 +161,7 @@ function prefixesOf(path: string): [own: string, ofOrder: string, last: string] 
 export function valueName(path: string, value: string, tongue = language.value): string {
   const prefixes = prefixesOf(path);
   const own = prefixes.map((of) => labels.value[`${of}.${value}`]?.[tongue]).find(Boolean);
-  return own ?? (tongue === 'zh' ? textOf(VALUES[prefixes[2]] ?? {}, value) : value);
+  return own ?? (tongue === 'zh' ? textOf({ ...VALUES[prefixes[2]] }, value) : value);
 }
 
 /** In both languages, without the value itself. */

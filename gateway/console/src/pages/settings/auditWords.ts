@@ -119,7 +119,8 @@ function updateOf(text: string): string {
 function plainOf(key: string, value: unknown): string {
   if (Array.isArray(value)) return value.map(String).map(permissionName).join(', ');
   if (typeof value === 'object') return String(Object.values<number>({ ...value }).reduce((all, n) => all + n, 0));
-  return key === 'since' ? format.time(Date.parse(String(value))) : valueName(key, String(value));
+  const text = typeof value === 'string' ? value : JSON.stringify(value);
+  return key === 'since' ? format.time(Date.parse(text)) : valueName(key, text);
 }
 
 function detailOf(line: Line, key: string, say: Say): string {
