@@ -7,6 +7,7 @@ set_target_properties(codes_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BI
 if(ONEID_NODE AND EXISTS ${PROJECT_SOURCE_DIR}/gateway/console/node_modules/esbuild)
     add_test(NAME test_console_conditions COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_conditions.mjs)
     add_test(NAME test_console_drafts COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_drafts.mjs)
+    add_test(NAME test_console_dates COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_dates.mjs)
     add_test(NAME test_console_campaigns COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_campaigns.mjs)
     add_test(NAME test_console_values COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_values.mjs)
     add_test(NAME test_console_ago COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_ago.mjs)

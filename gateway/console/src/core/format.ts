@@ -12,6 +12,9 @@ export const number = (n: number, decimals = 2): string =>
 export const money = (n: number): string =>
   n.toLocaleString(locale(), { minimumFractionDigits: 2, maximumFractionDigits: 2 });
 
+export const currencySign = (currency: string): string =>
+  (0).toLocaleString(locale(), { style: 'currency', currency, currencyDisplay: 'narrowSymbol' }).replace(/[\d.]/g, '');
+
 /** 1.2M, or 120万. */
 export const compact = (n: number, decimals = 1): string =>
   n.toLocaleString(language.value === 'zh' ? 'zh-CN' : 'en', { notation: 'compact', maximumFractionDigits: decimals });

@@ -15,9 +15,10 @@ export const salesWords = texts({
   new: ['New buyers', '新客'],
   returning: ['Returning buyers', '老客'],
   newness: ['New and returning buyers', '新老客'],
+  currency: [(name: string) => `Amounts are in ${name}.`, (name: string) => `金额单位：${name.replace('CNY', '元')}。`],
   needsUpgrade: [
-    'Sales, cohorts and funnels begin when an administrator has finished the upgrade, with oneidctl upgrade.',
-    '管理员执行 oneidctl upgrade 完成升级后，即可查看销售、同期群和漏斗。',
+    'Sales, cohorts and funnels begin when an administrator has finished the upgrade.',
+    '管理员完成升级后，即可查看销售、同期群和漏斗。',
   ],
 });
 
@@ -69,13 +70,16 @@ export const valuesOf = (figures: SalesFigure[], row?: unknown[]): (number | nul
     return typeof value === 'number' ? value : name === 'average' ? null : 0;
   });
 
-export function written({ name }: SalesFigure, value?: number | null): string {
+const isMoney = ({ name }: SalesFigure): boolean => name === 'revenue' || name === 'average';
+
+export function written(figure: SalesFigure, value?: number | null): string {
   if (typeof value !== 'number') return '–';
-  return name === 'revenue' || name === 'average' ? format.money(value) : format.number(value);
+  return isMoney(figure) ? format.money(value) : format.number(value);
 }
 
 /** For a headline, which has room for about ten digits. */
-export function headlineOf(figure: SalesFigure, value?: number | null): string {
-  if (!value || value < 1e6) return written(figure, value);
-  return value < 1e9 ? format.number(value, 0) : format.compact(value, 3);
+export function headlineOf(figure: SalesFigure, value?: number | null, currency?: string): string {
+  const sign = currency && isMoney(figure) && typeof value === 'number' ? format.currencySign(currency) : '';
+  if (!value || value < 1e6) return sign + written(figure, value);
+  return sign + (value < 1e9 ? format.number(value, 0) : format.compact(value, 3));
 }

@@ -24,7 +24,7 @@ interface ChartProps {
   height?: number;
 }
 
-const COLOURS = 8;
+const COLOURS = 12;
 export const colourOf = (i: number): string => `var(--chart-${i % COLOURS})`;
 const variable = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 

@@ -19,7 +19,7 @@ const t = texts({
   levelsHint: ['All members, at present', '当前全部会员的等级分布'],
   noLevel: ['No level yet', '暂无等级'],
   segments: ['Largest audiences', '人数最多的人群'],
-  segmentsHint: ['Saved, and counted live', '已保存的人群，实时计算'],
+  segmentsHint: ['Saved, and counted live. They may overlap', '已保存的人群，实时计算，成员可能重叠'],
   noSegments: ['No saved audience yet', '还没有已保存的人群'],
   build: ['Build one', '去圈选人群'],
   all: ['Show all', '查看全部'],

@@ -1,63 +1,34 @@
 /** The members, and the period's sums against those of the period before. */
-import { ArrowDownRight, ArrowUpRight } from 'lucide-preact';
-import type { ComponentChildren, JSX } from 'preact';
+import type { JSX } from 'preact';
 import * as format from '../../core/format';
 import { isScoped } from '../../core/session';
 import { common, texts } from '../../core/texts';
-import { Badge } from '../../ui/data';
 import { Stat } from '../../ui/layout';
+import { beforeText, Change } from '../reports/Compared';
 import { type Figure, FIGURES, type Period } from './activity';
 import { words } from './words';
 
-const t = texts({
-  once: ['Each person counts once', '跨渠道去重后的人数'],
-  up: ['up', '上升'],
-  down: ['down', '下降'],
-});
+const t = texts({ once: ['Each person counts once', '跨渠道去重后的人数'] });
 
-interface ChangeProps {
-  now?: number | null;
-  before?: number | null;
-  /** More of it is neither good nor bad. */
-  isNeutral?: boolean;
-}
-
-export function Change({ now, before, isNeutral }: ChangeProps): JSX.Element | null {
-  if (typeof now !== 'number' || !before || before < 0 || now === before) return null;
-  const rises = now > before;
-  const change = (100 * Math.abs(now - before)) / before;
-  const Icon = rises ? ArrowUpRight : ArrowDownRight;
-  return (
-    <Badge tone={isNeutral ? 'plain' : rises ? 'good' : 'warn'}>
-      <Icon size={13} />
-      <span class="unseen">{rises ? t.up : t.down}</span>
-      {now >= 10 * before ? `${format.number(now / before, 0)}×` : `${format.number(change, change < 10 ? 1 : 0)}%`}
-    </Badge>
-  );
-}
-
-function hintOf(figure: Figure, { sums, before, days }: Period): string {
+function hintOf(figure: Figure, { sums, before, range }: Period): string {
   if (sums[figure] === null) return sums.newMembers === null ? words.unknown : words.hidden;
-  return before ? words.before(format.number(before[figure] ?? 0), days.length) : words.noComparison;
+  return before ? beforeText(format.number(before[figure] ?? 0), range) : words.noComparison;
 }
 
 interface HeadlineProps {
   label: string;
   hint?: string;
   value?: number | null;
-  /** The value as it is shown, if not as a plain number. */
-  text?: string;
-  children?: ComponentChildren;
+  before?: number | null;
+  isNeutral?: boolean;
 }
 
-export function Headline(props: HeadlineProps): JSX.Element {
+function Headline({ label, hint = '\u00a0', value, before, isNeutral }: HeadlineProps): JSX.Element {
   return (
-    <Stat label={props.label} hint={props.hint ?? '\u00a0'}>
+    <Stat label={label} hint={hint}>
       <div class="overview-figure">
-        <span data-value={props.value}>
-          {typeof props.value === 'number' ? (props.text ?? format.number(props.value)) : '–'}
-        </span>
-        {props.children}
+        <span data-value={value}>{typeof value === 'number' ? format.number(value) : '–'}</span>
+        {!!before && <Change now={value} before={before} isNeutral={isNeutral} />}
       </div>
     </Stat>
   );
@@ -67,15 +38,16 @@ export function Headlines({ members, period }: { members?: number; period?: Peri
   return (
     <div class="stats">
       <Headline label={common.members} hint={t.once} value={members} />
-      {(isScoped() ? [] : FIGURES).map((figure) => {
-        const now = period?.sums[figure];
-        const before = period?.before?.[figure];
-        return (
-          <Headline key={figure} label={words[figure]} hint={period && hintOf(figure, period)} value={now}>
-            <Change now={now} before={before} isNeutral={figure === 'merges'} />
-          </Headline>
-        );
-      })}
+      {(isScoped() ? [] : FIGURES).map((figure) => (
+        <Headline
+          key={figure}
+          label={words[figure]}
+          hint={period && hintOf(figure, period)}
+          value={period?.sums[figure]}
+          before={period?.before?.[figure]}
+          isNeutral={figure === 'merges'}
+        />
+      ))}
     </div>
   );
 }

@@ -2,17 +2,22 @@
 import type { Count } from 'openapi';
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
-import { needsUpgrade, post } from '../../core/api';
+import { get, needsUpgrade, post } from '../../core/api';
+import * as format from '../../core/format';
 import { useKept } from '../../core/kept';
 import { type Load, useLoad } from '../../core/load';
 import { countedOrderOf } from '../../core/guesses';
-import { type Schema, useSchema } from '../../core/schema';
+import { go, type PageProps } from '../../core/route';
+import { salesWords } from '../../core/sales';
+import type { Schema } from '../../core/schema';
 import { isScoped, may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Failure, Loading, Notice, PartialNotice } from '../../ui/states';
-import { type Period, readPeriod } from './activity';
+import { RangeInput } from '../reports/RangeInput';
+import { ShopInput } from '../reports/ShopInput';
+import { KEPT_DAYS, type Period, readPeriod } from './activity';
 import { Levels, Segments } from './Groups';
 import { Headlines } from './Headlines';
 import { Health } from './Health';
@@ -20,17 +25,17 @@ import { Sales } from './Sales';
 import { Channels, Trend } from './Trends';
 import { Welcome } from './Welcome';
 import { words } from './words';
+import '../reports/reports.css';
 import './overview.css';
 
 const t = texts({
   period: ['Period', '时段'],
-  since: [
-    (day: string) => `From ${day} until now. Today is not over, while the period before has whole days.`,
-    (day: string) => `${day} 至今。今天尚未结束，对比时段为完整天数。`,
-  ],
+  other: ['Other', '其他时段'],
+  allShops: ['The figures below are of all shops.', '以下数据不受店铺筛选影响。'],
+  cut: [`The figures below reach back only ${KEPT_DAYS} days.`, `以下每日统计只保留最近 ${KEPT_DAYS} 天。`],
   needsUpgrade: [
-    'Daily figures begin when an administrator has finished the upgrade, with oneidctl upgrade.',
-    '管理员执行 oneidctl upgrade 完成升级后，才会开始每日统计。',
+    'Daily figures begin when an administrator has finished the upgrade.',
+    '管理员完成升级后，才会开始每日统计。',
   ],
   incomplete: [
     (day: string) => `Counting began on ${day}, with an upgrade. Figures up to that day are unknown or incomplete.`,
@@ -38,16 +43,17 @@ const t = texts({
   ],
 });
 
-const PERIODS = [7, 30, 90];
+const PERIODS = ['7d', '30d', '90d'];
 
 interface FiguresProps {
-  days: number;
+  range: string;
+  shops: string[];
   schema: Load<Schema>;
   members: Load<Count>;
   activity: Load<Period>;
 }
 
-function Figures({ days, schema, members, activity }: FiguresProps): JSX.Element {
+function Figures({ range, shops, schema, members, activity }: FiguresProps): JSX.Element {
   const order = schema.data && countedOrderOf(schema.data);
   const period = activity.data;
   const hasTrends = !isScoped() && (period !== undefined || !activity.error);
@@ -57,7 +63,11 @@ function Figures({ days, schema, members, activity }: FiguresProps): JSX.Element
     <>
       {failed[0]?.error && <Failure error={failed[0].error} onRetry={() => failed.forEach((load) => load.reload())} />}
       {members.data?.partial && <PartialNotice />}
-      {order && <Sales order={order} days={days} isWarned={members.data?.partial ?? false} />}
+      {schema.data && order && (
+        <Sales schema={schema.data} {...{ order, range, shops }} isWarned={members.data?.partial ?? false} />
+      )}
+      {shops.length > 0 && <Notice tone="plain">{t.allShops}</Notice>}
+      {period?.isCut && <Notice tone="plain">{t.cut}</Notice>}
       {needsUpgrade(activity.error) && <Notice tone="accent">{t.needsUpgrade}</Notice>}
       {period?.incompleteUntil && <Notice tone="accent">{t.incomplete(period.incompleteUntil)}</Notice>}
       <Headlines members={members.data?.count} period={period} />
@@ -79,29 +89,40 @@ function Figures({ days, schema, members, activity }: FiguresProps): JSX.Element
   );
 }
 
-export default function Overview(): JSX.Element {
-  const [days, setDays] = useKept('overview', 30);
-  const schema = useSchema();
+export default function Overview({ parts: shops }: PageProps): JSX.Element {
+  const [range, setRange] = useKept('overview.range', '30d');
+  const schema = useLoad((signal) => get<Schema>('/v1/schema', signal), [], { every: 60_000 });
+  const { today = format.today(), currency } = schema.data ?? {};
+  const order = schema.data && countedOrderOf(schema.data);
   const members = useLoad((signal) => post<Count>('/v1/segments/count', { expr: 'true' }, signal), [], {
     every: 10_000,
   });
   const isEmpty = !isScoped() && members.data?.count === 0 && !members.data.partial;
   const isUndecided = [members, schema].some(({ isLoading, data }) => isLoading && !data);
-  const read = isScoped() ? null : (signal: AbortSignal) => readPeriod(days, signal);
-  const activity = useLoad(read, [days, isEmpty], { every: 60_000, keep: true });
-  const first = activity.data?.days[0];
-  const hint = first ? t.since(first) : '\u00a0';
+  const read = isScoped() ? null : (signal: AbortSignal) => readPeriod(range, today, signal);
+  const activity = useLoad(read, [range, today, isEmpty], { every: 60_000, keep: true });
+  const tabs = PERIODS.map((days): [string, string] => [days, words.days(parseInt(days))]);
+  if (!PERIODS.includes(range)) tabs.push([range, t.other]);
   const actions = (
     <>
       {may('status') && <Health />}
-      {!isEmpty && (
-        <Tabs label={t.period} tabs={PERIODS.map((n) => [n, words.days(n)])} value={days} onChange={setDays} />
-      )}
+      {!isEmpty && <Tabs label={t.period} tabs={tabs} value={range} onChange={setRange} />}
+    </>
+  );
+  const figures = (
+    <>
+      <div class="reports-question wide">
+        <div class="stack reports-inputs">
+          <RangeInput today={today} value={range} onChange={setRange} />
+          {order && <ShopInput order={order} shops={shops} onShops={(chosen) => go('overview', ...chosen)} />}
+        </div>
+      </div>
+      <Figures {...{ range, shops, schema, members, activity }} />
     </>
   );
   return (
-    <Page title={titles.overview} hint={!isEmpty && hint} actions={actions}>
-      {isEmpty ? <Welcome /> : isUndecided ? <Loading /> : <Figures {...{ days, schema, members, activity }} />}
+    <Page title={titles.overview} hint={!isEmpty && currency && salesWords.currency(currency)} actions={actions}>
+      {isEmpty ? <Welcome /> : isUndecided ? <Loading /> : figures}
     </Page>
   );
 }

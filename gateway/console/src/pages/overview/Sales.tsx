@@ -1,132 +1,136 @@
-/** The period's sales against those of the period before, and new against returning buyers. It takes two reports. */
+/** The period's sales: their changes, their chart, and new against returning buyers. */
 import type { JSX } from 'preact';
-import { needsUpgrade, post } from '../../core/api';
+import { needsUpgrade } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
-import { columnsOf, headlineOf, orderFigures, salesWords, valuesOf, written } from '../../core/sales';
-import type { SchemaEvent } from '../../core/schema';
+import { salesWords, valuesOf, written } from '../../core/sales';
+import type { Schema, SchemaEvent } from '../../core/schema';
+import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
-import { colourOf, Swatch } from '../../ui/chart';
+import { Chart, colourOf, Swatch } from '../../ui/chart';
 import { type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
 import { Card } from '../../ui/layout';
 import { Failure, Loading, Notice, PartialNotice } from '../../ui/states';
-import { Change, Headline } from './Headlines';
+import { Totals } from '../reports/Compared';
+import { daysName, lengthOf, movingWindowOf } from '../reports/dates';
+import { NoPast, Reader } from '../reports/query';
+import { buyersOf, countOf, figuresOf, inShops, queryOf, readSold, type Sold, type Values } from '../reports/sold';
+import { words as reportWords } from '../reports/words';
 import { words } from './words';
 
 const t = texts({
-  hint: ['A new buyer’s first order lies in this period', '首单发生在本时段内的为新客'],
+  hint: [
+    'A new buyer’s first order, in any shop, lies in this period. The bar shows the shares of buyers.',
+    '首单（不限店铺）发生在本时段内的为新客。色条为购买人数的占比。',
+  ],
   kind: ['Kind of buyer', '客户类型'],
   more: ['Sales report', '销售报表'],
-  short: [
-    (days: number) => `Orders are kept for ${days} days, so the sales cover only these.`,
-    (days: number) => `订单只保留 ${days} 天，销售数据仅统计这些天。`,
-  ],
 });
 
 const KINDS = ['new', 'returning'] as const;
 type Kind = (typeof KINDS)[number];
-type Values = (number | null)[];
+type Answer = Sold & Record<Kind, Values> & { partial: boolean; cutAt?: string };
 
-interface Sold extends Record<Kind | 'now', Values> {
-  days: number;
-  /** Absent if its orders are not kept. */
-  before?: Values;
-  partial: boolean;
+const BARS_MAX = 92;
+/** An account without the right to export gets only so many rows of few people. */
+const SMALL_ROWS = 20;
+
+interface Props {
+  schema: Schema;
+  order: SchemaEvent;
+  range: string;
+  shops: string[];
+  /** The page says already that a shard is away. */
+  isWarned: boolean;
 }
 
-async function readSold(order: SchemaEvent, days: number, signal: AbortSignal): Promise<Sold> {
-  const [of, figures] = [quoted(order.name), orderFigures(order)];
-  const isComparable = 2 * days <= order.keep_days;
-  const split = async (day: string, length: number) => {
-    const body = { expr: 'true', of, during: `${length}d`, by: `${day} > ${days}d ago`, measure: columnsOf(figures) };
-    const { rows, partial } = await post<{ rows: Values[]; partial: boolean }>('/v1/segments/report', body, signal);
-    const [within, earlier] = [1, 0].map((key) => rows.find((row) => row[0] === key));
-    return { within: valuesOf(figures, within), earlier: valuesOf(figures, earlier), partial };
-  };
-  const [orders, buyers] = await Promise.all([
-    split(`${of}.day`, isComparable ? 2 * days : days),
-    split(`first(${of})`, days),
+async function readAnswer({ schema: { today }, order, range, shops }: Props, reader: Reader): Promise<Answer> {
+  const days = reader.keptDays(range, today, order.keep_days);
+  const unit = reader.unitFor(days, 'day', may('export') ? BARS_MAX : SMALL_ROWS);
+  const q = { expr: 'true', order, rows: 'order', where: inShops(order, shops), range, days, unit, figure: 0 } as const;
+  const [sold, kinds] = await Promise.all([
+    readSold(q, today, reader),
+    reader.rows(queryOf(q, `first(${quoted(order.name)}) >= ${days.from}`)),
   ]);
-  return {
-    days,
-    now: orders.within,
-    before: isComparable ? orders.earlier : undefined,
-    new: buyers.within,
-    returning: buyers.earlier,
-    partial: orders.partial || buyers.partial,
-  };
+  const of = (isNew: number): Values => valuesOf(figuresOf(q), kinds.find(([key]) => key === isNew));
+  return { ...sold, new: of(1), returning: of(0), partial: reader.partial, cutAt: reader.cutAt };
 }
 
-function Buyers({ order, sold }: { order: SchemaEvent; sold: Sold }): JSX.Element {
-  const [event, figures] = [quoted(order.name), orderFigures(order)];
-  const buyers = figures.findIndex(({ name }) => name === 'buyers');
+function Revenue({ sold, shops }: { sold: Sold; shops: string[] }): JSX.Element {
+  const name = salesWords[figuresOf(sold)[0]?.name ?? 'orders'];
+  const title = reportWords.title(name, reportWords[sold.unit ?? 'day']);
+  const series = [{ name, values: sold.total.parts.map(([value = null]) => value) }];
+  return (
+    <Card title={title} hint={reportWords.net} actions={<a href={href('reports', 'sales', ...shops)}>{t.more}</a>}>
+      <Chart label={title} kind="bars" steps={sold.steps.map((step) => step.name)} series={series} />
+    </Card>
+  );
+}
+
+function Buyers({ sold }: { sold: Answer }): JSX.Element {
+  const { range, days } = sold;
+  const [period, start] = range.endsWith('d')
+    ? [words.days(lengthOf(days)), `${lengthOf(days)}d ago`]
+    : [daysName(days), format.dateBefore(days.from, 1)];
+  const bought = `${countOf(sold, movingWindowOf(range, days))} >= 1`;
   const membersOf = (kind: Kind): string =>
-    `count(${event}, ${sold.days}d) >= 1 and first(${event}) ${kind === 'new' ? '>' : '<='} ${sold.days}d ago`;
+    `${bought} and first(${quoted(sold.order.name)}) ${kind === 'new' ? '>' : '<='} ${start}`;
   const nameOf = (kind: Kind, i: number): JSX.Element => (
     <>
       <Swatch index={i} />
       {salesWords[kind]}
     </>
   );
-  const columns = figures.map((figure, i): Column<Kind> => ({
+  const columns = figuresOf(sold).map((figure, i): Column<Kind> => ({
     title: salesWords[figure.name],
     number: true,
     wideOnly: figure.name === 'orders' || figure.name === 'average',
     cell: (kind) => (
       <>
-        <Drill names={[words.days(sold.days), salesWords[kind]]} expr={membersOf(kind)}>
+        <Drill names={[period, salesWords[kind]]} expr={membersOf(kind)}>
           {written(figure, sold[kind][i])}
         </Drill>
         {figure.name !== 'average' && (
           <span class="overview-share muted small wide-only">
-            {format.percent(sold[kind][i] ?? 0, sold.now[i] ?? 0)}
+            {format.percent(sold[kind][i] ?? 0, sold.total.values[i] ?? 0)}
           </span>
         )}
       </>
     ),
   }));
   return (
-    <>
+    <Card flush title={salesWords.newness} hint={t.hint}>
       <div class="overview-parts" title={salesWords.buyers}>
         {KINDS.map((kind, i) => (
-          <div key={kind} style={{ flexGrow: String(sold[kind][buyers]), background: colourOf(i) }} />
+          <div key={kind} style={{ flexGrow: String(buyersOf(sold, sold[kind])), background: colourOf(i) }} />
         ))}
       </div>
       <Table label={salesWords.newness} columns={[{ title: t.kind, cell: nameOf }, ...columns]} rows={[...KINDS]} />
-    </>
+    </Card>
   );
 }
 
-/** `isWarned`: the page says already that a shard is away. */
-export function Sales({ order, ...props }: { order: SchemaEvent; days: number; isWarned: boolean }): JSX.Element {
-  const days = Math.min(props.days, order.keep_days);
-  const load = useLoad((signal) => readSold(order, days, signal), [days], { every: 60_000, keep: true });
+export function Sales(props: Props): JSX.Element {
+  const { schema, order, range, shops } = props;
+  // Each reading of a small row is charged to the account's allowance.
+  const options = { every: may('export') ? 60_000 : undefined, keep: true };
+  const inputs = [range, JSON.stringify(shops), schema.today];
+  const load = useLoad((signal) => readAnswer(props, new Reader(signal)), inputs, options);
   const sold = load.data;
+  const cut = <Notice tone="plain">{reportWords.cut(format.dateBefore(schema.today, order.keep_days - 1))}</Notice>;
   if (needsUpgrade(load.error)) return <Notice tone="accent">{salesWords.needsUpgrade}</Notice>;
-  const headlines = orderFigures(order).map((figure, i) => {
-    const [now, before] = [sold?.now[i], sold?.before?.[i]];
-    const hint = sold && (sold.before ? words.before(headlineOf(figure, before), sold.days) : words.noComparison);
-    const text = headlineOf(figure, now);
-    return (
-      <Headline key={figure.name} label={salesWords[figure.name]} hint={hint} value={now} text={text}>
-        <Change now={now} before={before} />
-      </Headline>
-    );
-  });
+  if (load.error instanceof NoPast) return cut;
   return (
     <div class="stack overview-sales" aria-busy={load.isLoading}>
-      {load.error && <Failure error={load.error} onRetry={load.reload} />}
+      {load.error ? <Failure error={load.error} onRetry={load.reload} /> : !sold && <Loading />}
       {sold?.partial && !props.isWarned && <PartialNotice />}
-      {days < props.days && <Notice tone="plain">{t.short(days)}</Notice>}
-      <div class="stats">{headlines}</div>
-      {(sold || !load.error) && (
-        <Card flush title={salesWords.newness} hint={t.hint} actions={<a href={href('reports', 'sales')}>{t.more}</a>}>
-          {sold ? <Buyers order={order} sold={sold} /> : <Loading />}
-        </Card>
-      )}
+      {sold?.cutAt && cut}
+      {sold && <Totals schema={schema} sold={sold} />}
+      {sold && <Revenue sold={sold} shops={shops} />}
+      {sold && <Buyers sold={sold} />}
     </div>
   );
 }

@@ -1,5 +1,8 @@
 /** The answer of GET /v1/activity, as the sums of a period and of the one before it. */
 import { get } from '../../core/api';
+import { comparedDays, type Days, daysOf, lengthOf } from '../reports/dates';
+
+export const KEPT_DAYS = 400;
 
 export const FIGURES = ['newMembers', 'events', 'merges'] as const;
 export type Figure = (typeof FIGURES)[number];
@@ -19,7 +22,10 @@ export interface Channel {
 }
 
 export interface Period {
+  range: string;
   days: string[];
+  /** Some of its days are no longer kept. */
+  isCut: boolean;
   sums: Sums;
   /** Missing unless both periods were counted whole. */
   before?: Sums;
@@ -56,26 +62,29 @@ function channelsOf(rows: Row[], days: string[]): Channel[] {
     .filter(({ sums }) => FIGURES.some((f) => sums[f]));
 }
 
-function periodOf(rows: Row[], length: number): Period {
-  const days = [...new Set(rows.map(([day]) => day))].slice(-length);
-  const [first = ''] = days;
-  const inside = rows.filter(([day]) => day >= first);
+export async function readPeriod(range: string, today: string, signal: AbortSignal): Promise<Period> {
+  const wanted = daysOf(range, today);
+  const base = comparedDays(wanted, range, 'previous') ?? wanted;
+  // One more, because the cluster's day may have ended.
+  const length = Math.min(KEPT_DAYS, lengthOf({ from: base.from, to: today }) + 1);
+  const { rows } = await get<{ rows: Row[] }>(`/v1/activity?days=${length}`, signal);
+  const within = ({ from, to }: Days): Row[] => rows.filter(([day]) => from <= day && day <= to);
+  const [inside, earlier] = [within(wanted), within(base)];
+  const days = [...new Set(inside.map(([day]) => day))];
+  const isComparable = earlier[0]?.[0] === base.from && ![...earlier, ...inside].some((row) => row[5]);
   const sums = sumOf(inside.map(sumsOf));
   // By shares, so that a channel that brings the new members is shown although it has few events.
   const weightOf = (c: Channel): number =>
     c.name === null ? -1 : FIGURES.reduce((weight, f) => weight + (c.sums[f] ?? 0) / (sums[f] || 1), 0);
   return {
+    range,
     days,
+    isCut: days[0] !== wanted.from,
     sums,
-    before: rows.some((row) => row[5]) ? undefined : sumOf(rows.filter(([day]) => day < first).map(sumsOf)),
+    before: isComparable ? sumOf(earlier.map(sumsOf)) : undefined,
     incompleteUntil: inside.filter((row) => row[5]).at(-1)?.[0],
     channels: channelsOf(inside, days).sort((a, b) => weightOf(b) - weightOf(a)),
   };
-}
-
-export async function readPeriod(length: number, signal: AbortSignal): Promise<Period> {
-  const { rows } = await get<{ rows: Row[] }>(`/v1/activity?days=${2 * length}`, signal);
-  return periodOf(rows, length);
 }
 
 const COLOURED = 6;

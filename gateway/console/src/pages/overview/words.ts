@@ -6,10 +6,6 @@ export const words = texts({
   events: ['Events', '事件'],
   merges: ['Merges', '档案合并'],
   days: [(n: number) => `${n} days`, (n: number) => `近 ${n} 天`],
-  before: [
-    (n: string, days: number) => `${n} in the ${days} days before`,
-    (n: string, days: number) => `此前 ${days} 天：${n}`,
-  ],
   noComparison: ['No whole period to compare', '暂无可对比的完整周期'],
   others: ['Others', '其他'],
   all: ['All channels', '全部渠道'],

@@ -18,8 +18,9 @@ import { words } from './words';
 const t = texts({
   title: ['Repurchase by cohort', '同期群复购'],
   hint: [
-    'Days count from each buyer’s own first order. A * marks days that are not over for all.',
-    '天数从每位会员自己的首购日算起。带 * 的周期尚未结束，数字还会增长。',
+    'Days count from each buyer’s own first order. A * marks days that are not over for all. ' +
+      'A buyer may be in several columns, and counts once in “Bought again”. Amounts are rounded.',
+    '天数从每位会员自己的首购日算起。带 * 的周期尚未结束，数字还会增长。同一会员可在多个周期复购，累计复购已去重；金额已取整。',
   ],
   first: ['First order', '首购时间'],
   again: ['Bought again', '累计复购'],

@@ -22,9 +22,10 @@ const t = texts({
   run: ['Add up', '开始统计'],
   lacks: ['This needs a counter with a ledger, and the right to export.', '需要记录明细的积分，以及导出权限。'],
   hint: [
-    'Owed is the total at the month’s end, with pending points. Carried has opening balances and older entries. ' +
+    'Owed is the total at the month’s end, with pending points, so its months do not add up. ' +
+      'Carried has opening balances and older entries. ' +
       'A later refund, undo or erase changes earlier months, so keep each month’s file.',
-    '结余为月末累计，含待生效部分。结转包括期初余额和较早的记录。之后的退款、撤销导入或删除会员会改变以往月份，请按月保存文件。',
+    '结余为月末累计，含待生效部分，各月不能相加。结转包括期初余额和较早的记录。之后的退款、撤销导入或删除会员会改变以往月份，请按月保存文件。',
   ],
   merging: [
     (n: number) => `People were merging, so up to ${n} may be missing or included twice. Add up again.`,

@@ -11,6 +11,7 @@ import { common, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Card } from '../../ui/layout';
 import { Empty, Failure, Loading, Notes, Notice, PartialNotice } from '../../ui/states';
+import { rounded } from './cells';
 import { type Audience, AudienceInput } from './inputs';
 import { type Caveats, type Cell, downloadCsv, errorIn, NoPast, partOf, type Query, Reader } from './query';
 import { words } from './words';
@@ -19,14 +20,7 @@ const t = texts({
   csv: ['Download CSV', '下载 CSV'],
   rest: ['The CSV file has all rows.', '完整数据请下载 CSV。'],
   lacking: ['The file would lack the members of a shard.', '有分片未响应，文件会缺少该分片的会员。'],
-  cut: [
-    (day: string) => `The days before ${day} are left out, because their events are not kept.`,
-    (day: string) => `${day} 之前的事件已超出保留期，因此未统计。`,
-  ],
-  upgrade: [
-    'This report works when an administrator has finished the upgrade, with oneidctl upgrade.',
-    '管理员执行 oneidctl upgrade 完成升级后，即可使用该报表。',
-  ],
+  upgrade: ['This report works when an administrator has finished the upgrade.', '管理员完成升级后，即可使用该报表。'],
   mend: ['Correct the marked input to see the result.', '请先修改标出的内容。'],
   choose: ['Choose or type one measure.', '请选择或输入一个指标。'],
   nobody: ['No member is in this audience.', '该人群中暂无会员。'],
@@ -99,7 +93,7 @@ export function Question<T extends Caveats & { count: number }>(props: FrameProp
       </Card>
       <div class={`stack reports-answer ${data && load.error ? 'stale' : ''}`} aria-busy={load.isLoading}>
         {data?.partial && <PartialNotice />}
-        {data?.cutAt && <Notice tone="plain">{t.cut(data.cutAt)}</Notice>}
+        {data?.cutAt && <Notice tone="plain">{words.cut(data.cutAt)}</Notice>}
         {data?.isCoarser && <Notice tone="plain">{words.coarser}</Notice>}
         <Notes notes={data?.notes} parts={data?.notes_parts} />
         {data && data.count > 0 ? (
@@ -130,13 +124,15 @@ async function saveCsv(source: Source, file: string): Promise<void> {
   const reader = new Reader();
   const sheet = typeof source === 'function' ? await source(reader) : source;
   if (!sheet || reader.partial) throw new ApiError(503, 'partial', t.lacking);
-  return download(csvFile(sheet), file);
+  return download(csvFile(rounded(sheet)), file);
 }
 
 /** The card of an answer's table, which can be downloaded. */
 export function TableCard(props: {
   title?: string;
   hint?: string;
+  /** The last column stays in view. */
+  endsWithTotal?: boolean;
   source: Source;
   file: string;
   children: ComponentChildren;
@@ -150,7 +146,7 @@ export function TableCard(props: {
   return (
     <Card flush title={props.title ?? words.table} hint={`${props.hint ?? ''} ${words.click}`} actions={button}>
       {save.error && <Failure error={save.error} />}
-      {props.children}
+      <div class={props.endsWithTotal ? 'reports-totalled' : ''}>{props.children}</div>
     </Card>
   );
 }

@@ -2,8 +2,8 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { texts } from '../../core/texts';
+import { Choice } from '../../ui/fields';
 import { daysOf, windowOf } from './dates';
-import { MenuInput } from './inputs';
 
 const t = texts({
   dates: ['Dates', '日期范围'],
@@ -66,12 +66,7 @@ export function RangeInput({ label = t.dates, today, value, onChange }: Props): 
   const [from = today, to = today] = dates.split('..');
   return (
     <div class="reports-input">
-      <MenuInput
-        label={label}
-        options={[...Object.entries(ranges), [dates, t.own]]}
-        value={value}
-        onChange={onChange}
-      />
+      <Choice label={label} choices={[...Object.entries(ranges), [dates, t.own]]} value={value} onChange={onChange} />
       <div class="reports-dates">
         <DateInput label={t.from} today={today} value={from} onChange={(date) => onChange(`${date}..${to}`)} />
         <DateInput label={t.to} today={today} value={to} onChange={(date) => onChange(`${from}..${date}`)} />

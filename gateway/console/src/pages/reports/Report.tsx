@@ -26,7 +26,6 @@ const t = texts({
     (members: string, groups: string) => `Members: ${members} · Groups: ${groups}.`,
     (members: string, groups: string) => `${members} 位会员，${groups} 个分组。`,
   ],
-  first: [(n: number) => `The first ${n} rows of the table.`, (n: number) => `仅显示明细中的前 ${n} 行。`],
 });
 
 const KEYS_MAX = 4;
@@ -116,7 +115,7 @@ function Drawing({ figures, titles, namesOf, onChange }: AnswerProps): JSX.Eleme
   return (
     <Card
       title={words.title(titles[drawn] ?? '', titles.slice(0, keys).join(' · '))}
-      hint={lines.length > BARS && t.first(BARS)}
+      hint={lines.length > BARS && words.first(BARS)}
       actions={choice}
     >
       <Bars rows={bars} whole={columns[drawn] === 'count' ? figures.count : undefined} />
@@ -160,7 +159,7 @@ function Rows({ catalogue, figures, titles, namesOf, onChange }: AnswerProps): J
   const most = Math.min(rows.length + ROWS_MORE, ROWS_MAX);
   return (
     <TableCard
-      hint={t.size(format.number(figures.count), format.number(figures.groups))}
+      hint={`${t.size(format.number(figures.count), format.number(figures.groups))} ${total ? words.once : ''}`}
       source={sourceOf(query, titles, (cells) => namesOf({ cells }).slice(0, keys))}
       file={`report-${catalogue.schema.today}.csv`}
     >

@@ -8,6 +8,7 @@ import { useKept } from '../../core/kept';
 import { useLoad } from '../../core/load';
 import { RFM_DAYS } from '../../core/rfm';
 import { go, type PageProps } from '../../core/route';
+import { salesWords } from '../../core/sales';
 import { texts } from '../../core/texts';
 import { Tabs } from '../../ui/controls';
 import { Card, Page } from '../../ui/layout';
@@ -36,7 +37,7 @@ const t = texts({
   flows: ['Flows', '阶段流转'],
   points: ['Points', '积分'],
   traits: ['Computed traits', '标签工厂'],
-  needsOrders: ['This needs an event “order” that is counted.', '需要带计数指标的“order”事件。'],
+  needsOrders: ['This needs an event “order” that is counted.', '需要带计数指标的订单事件。'],
   needsMoney: ['This needs the orders’ summed amount.', '需要订单金额的合计指标。'],
   needsEvents: ['This needs an event that is counted.', '需要带计数指标的事件。'],
   lacks: ['The schema lacks it, or it is hidden from your account.', '数据模型中没有该项，或您的账号无权查看。'],
@@ -89,13 +90,19 @@ export default function Reports({ parts }: PageProps): JSX.Element {
     draft: drafts[kind],
     onDraft: (draft) => setDrafts({ ...drafts, [kind]: draft }),
   });
-  const question = isKind(tab) ? { kind: tab, expr: exprOf(audience), options: { ...drafts[tab] } } : undefined;
+  const shops = parts.slice(1);
+  const onShops = (chosen: string[]): void => go('reports', 'sales', ...chosen);
+  const question = isKind(tab)
+    ? { kind: tab, expr: exprOf(audience), options: { ...drafts[tab], shops: shops.length > 0 ? shops : undefined } }
+    : undefined;
+  const currency = load.data?.schema.currency;
+  const hint = `${t.hint} ${currency ? salesWords.currency(currency) : ''}`;
 
   const open = ({ kind, expr, options }: SavedReport): boolean => {
     if (!isKind(kind)) return false;
     setAudience(audienceOf(expr, load.data?.segments));
     setDrafts({ ...drafts, [kind]: { ...USUAL[kind], ...options } });
-    go('reports', kind);
+    go('reports', kind, ...(Array.isArray(options?.shops) ? options.shops.map(String) : []));
     return true;
   };
   const showReport = (by: string): void => {
@@ -114,13 +121,13 @@ export default function Reports({ parts }: PageProps): JSX.Element {
       return hasEvents ? <Funnel {...shared} {...draftOf('funnel')} /> : lacking(t.needsEvents);
     }
     if (!order) return lacking(t.needsOrders);
-    if (tab === 'sales') return <Sales {...shared} order={order} {...draftOf('sales')} />;
+    if (tab === 'sales') return <Sales {...shared} {...{ order, shops, onShops }} {...draftOf('sales')} />;
     if (tab === 'cohorts') return <Cohorts {...shared} order={order} {...draftOf('cohorts')} />;
     if (!moneyOf(order)) return lacking(t.needsMoney);
     return <RfmGrid {...shared} order={order} {...draftOf('rfm')} onDefined={load.reload} />;
   };
   return (
-    <Page title={titles.reports} hint={t.hint} actions={<Saved report={question} onOpen={open} />}>
+    <Page title={titles.reports} hint={hint} actions={<Saved report={question} onOpen={open} />}>
       <Tabs
         label={titles.reports}
         tabs={TABS.map((name) => [name, t[name]])}

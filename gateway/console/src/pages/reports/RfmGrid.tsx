@@ -26,7 +26,7 @@ import { words } from './words';
 
 const t = texts({
   title: ['RFM grid', 'RFM 矩阵'],
-  hint: ['Click a cell to see its members.', '点击格子可查看对应的会员。'],
+  hint: ['Only the period’s buyers. Click a cell to see its members.', '仅含期内购买的会员。点击格子可查看对应的会员。'],
   recency: ['R: days since the last order', 'R：距最近一次购买的天数'],
   value: ['FM: orders and spend', 'FM：购买频次与金额'],
   groups: ['Groups', '客户分组'],

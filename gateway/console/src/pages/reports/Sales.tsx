@@ -1,26 +1,36 @@
 /** Revenue, orders and buyers by shop, product or kind of buyer, and over time. */
 import type { JSX } from 'preact';
 import type { Catalogue } from '../../core/catalogue';
-import { headlineOf, type SalesFigure, salesWords, written } from '../../core/sales';
+import { type SalesFigure, salesWords, written } from '../../core/sales';
 import { texts } from '../../core/texts';
+import { quoted } from '../../editor/tokens';
 import { Chart } from '../../ui/chart';
 import { Field } from '../../ui/controls';
 import { Bars, type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
-import { Card, Stat } from '../../ui/layout';
-import { daysName, type Unit, UNITS } from './dates';
+import { Check } from '../../ui/fields';
+import { Card } from '../../ui/layout';
+import { Change, Totals } from './Compared';
+import { COMPARISONS, daysName, type Unit, UNITS } from './dates';
 import { exprOf, MenuInput, Options } from './inputs';
 import { useComposed } from './query';
 import { More, type OrderProps, Question, TableCard } from './Question';
 import { RangeInput } from './RangeInput';
-import { buyersOf, dimensionsOf, figuresOf, membersOf, nameOf, readSheet, readSold } from './sold';
-import type { SalesGroup, Sold } from './sold';
+import { ShopInput, type Shops } from './ShopInput';
+import { buyersOf, dimensionsOf, figuresOf, inShops, membersOf, nameOf, narrowed, readSheet, readSold } from './sold';
+import { type Bases, type Dimension, rowsOf, type SalesGroup, shopOf, type Sold, type Values } from './sold';
 import { words } from './words';
 
 const t = texts({
   range: ['None', '整个时段'],
-  net: ['Net of refunds and cancellations', '已扣除退款和取消的订单'],
-  order: ['A buyer may be in several groups, and counts once in a total.', '同一会员可能出现在多个分组，合计已去重。'],
+  second: ['Then by', '第二维度'],
+  compare: ['Compare each row', '明细显示同比、环比'],
+  stepwise: ['Each row is compared with its own earlier interval.', '每行与各自的上一期和去年同期对比。'],
+  uncarried: [
+    'Products cannot be filtered by shop until an administrator lets the order’s lines carry it.',
+    '商品明细未记录店铺，筛选店铺时无法按商品分组。可请管理员在数据模型中开启。',
+  ],
+  order: ['Orders without a value are under “(none)”.', '未填写该项的订单计入“（无）”。'],
   line: [
     'These are the amounts of the lines, which may differ from those of the orders.',
     '按订单明细统计，合计可能与订单金额不同。',
@@ -41,17 +51,20 @@ const t = texts({
 });
 
 const GROUPS_FIRST = 10;
+const BARS = GROUPS_FIRST + 1;
 const GROUPS_MORE = 50;
 const GROUPS_MAX = 200;
-/** With the others, as many as the charts have colours. */
-const SERIES = 7;
 const STEPS_MAX = 400;
+/** `ranges` takes 100 bounds. */
+const COMPARED_MAX = 92;
 
 export interface SalesDraft {
   range: string;
   /** Absent: the shop, or else the first choice. */
   by?: string;
+  second?: string;
   unit?: Unit;
+  compare?: boolean;
   figure?: SalesFigure['name'];
   most?: number;
 }
@@ -62,50 +75,59 @@ interface AnswerProps {
   onChange: (change: Partial<SalesDraft>) => void;
 }
 
-/** Without `step`, of the whole range. */
-function cellOf(
-  { catalogue, sold }: AnswerProps,
-  group: SalesGroup,
-  place: number,
-  step = -1,
-  write = written,
-): JSX.Element {
-  const [days, values] = [sold.steps[step] ?? sold.days, group.steps[step] ?? group.values];
-  const figure = figuresOf(sold.order, sold.by)[place];
-  const name = group.key === 'total' ? '' : nameOf(catalogue, sold, group.key);
-  const expr = buyersOf(sold, values) > 0 ? membersOf(sold, group.key, days) : undefined;
+/** Without `part`, of the whole group. */
+function cellOf({ catalogue, sold }: AnswerProps, group: SalesGroup, place: number, part = -1, text = ''): JSX.Element {
+  const [own, values] = [narrowed(sold, part), group.parts[part] ?? group.values];
+  const figure = figuresOf(sold)[place];
+  const names = [group.key, sold.across?.groups[part]?.key ?? 'total'].map((key, i) =>
+    key === 'total' ? '' : nameOf(catalogue, i ? sold.second : sold.by, key),
+  );
+  const expr = own && buyersOf(sold, values) > 0 ? membersOf(own, group.key) : undefined;
   return (
-    <Drill names={[name, daysName(days)]} expr={expr}>
-      {figure && write(figure, values[place])}
+    <Drill names={[...names, daysName((own ?? sold).days)]} expr={expr}>
+      {text || (figure && written(figure, values[place]))}
     </Drill>
   );
 }
 
+function changesOf<R>(sold: Sold, of: (row: R) => { values: Values; bases: Bases }): Column<R>[] {
+  const figure = figuresOf(sold)[sold.figure];
+  if (!sold.compare || !figure) return [];
+  return COMPARISONS.flatMap((kind, k): Column<R>[] => {
+    const before = (row: R): number | null | undefined => of(row).bases[k]?.[sold.figure];
+    const change = (row: R): JSX.Element => <Change now={of(row).values[sold.figure]} before={before(row)} />;
+    const title = `${words[`${kind}Base`]} ${salesWords[figure.name]}`;
+    return [
+      { title, number: true, cell: (row) => written(figure, before(row)) },
+      { title: words[kind], number: true, cell: change },
+    ];
+  });
+}
+
 function Drawing({ catalogue, sold }: AnswerProps): JSX.Element | null {
-  const { by, unit, figure, groups } = sold;
-  const shown = figuresOf(sold.order, by)[figure];
+  const { by, unit, figure, total } = sold;
+  const shown = figuresOf(sold)[figure];
   if (!shown || (!by && !unit)) return null;
   const title = by ? words.title(salesWords[shown.name], by.label) : salesWords[shown.name];
-  const parts = (by ? groups.slice(0, -1) : groups).map((one) => ({ ...one, name: nameOf(catalogue, sold, one.key) }));
+  const groups = (by ? sold.groups : [total]).map((one) => ({ ...one, name: nameOf(catalogue, by, one.key) }));
+  const some = !unit && groups.length > BARS ? [words.first(BARS)] : [];
   // Entries may be negative, so they are no parts of a whole.
   const hasParts = shown.name !== 'average' && by?.kind !== 'entry';
   const addsUp = hasParts && (shown.name !== 'buyers' || !by?.field);
   return (
-    <Card title={title} hint={`${daysName(sold.days)} · ${t.net}`}>
+    <Card title={title} hint={[daysName(sold.days), words.net, ...some].join(' · ')}>
       {unit ? (
         <Chart
           label={title}
           kind={addsUp ? 'bars' : 'lines'}
           steps={sold.steps.map(({ name }) => name)}
-          series={parts.map(({ name, steps }) => ({ name, values: steps.map((values) => values[figure] ?? null) }))}
+          series={groups.map(({ name, parts }) => ({ name, values: parts.map((values) => values[figure] ?? null) }))}
           height={260}
         />
       ) : (
         <Bars
-          rows={parts
-            .slice(0, GROUPS_FIRST + 1)
-            .map(({ name, values }) => ({ label: name, value: values[figure] ?? 0 }))}
-          whole={hasParts ? (groups.at(-1)?.values[figure] ?? 0) : undefined}
+          rows={groups.slice(0, BARS).map(({ name, values }) => ({ label: name, value: values[figure] ?? 0 }))}
+          whole={hasParts ? (total.values[figure] ?? 0) : undefined}
           write={(value) => written(shown, value)}
         />
       )}
@@ -113,24 +135,32 @@ function Drawing({ catalogue, sold }: AnswerProps): JSX.Element | null {
   );
 }
 
+/** All figures, or one for each group of the second key. */
 function ByGroup(props: AnswerProps): JSX.Element {
   const { catalogue, sold, onChange } = props;
+  const { across, most = GROUPS_FIRST } = sold;
+  const figures = across
+    ? [...across.groups, across.total].map(({ key }, part): Column<SalesGroup> => ({
+        title: nameOf(catalogue, sold.second, key),
+        number: true,
+        cell: (group) => cellOf(props, group, sold.figure, part),
+      }))
+    : figuresOf(sold).map(({ name }, i): Column<SalesGroup> => ({
+        title: salesWords[name],
+        number: true,
+        cell: (group) => cellOf(props, group, i),
+        sort: { order: i === sold.figure ? 'descending' : undefined, run: () => onChange({ figure: name }) },
+      }));
   const columns: Column<SalesGroup>[] = [
-    { title: sold.by?.label ?? '', cell: ({ key }) => nameOf(catalogue, sold, key) },
-    ...figuresOf(sold.order, sold.by).map(({ name }, i): Column<SalesGroup> => ({
-      title: salesWords[name],
-      number: true,
-      cell: (group) => cellOf(props, group, i),
-      sort: { order: i === sold.figure ? 'descending' : undefined, run: () => onChange({ figure: name }) },
-    })),
+    { title: sold.by?.label ?? words.whole, cell: ({ key }) => nameOf(catalogue, sold.by, key) },
+    ...figures,
+    ...changesOf(sold, (group: SalesGroup) => group),
   ];
-  const most = Math.min(sold.most + GROUPS_MORE, GROUPS_MAX);
+  const more = (): void => onChange({ most: Math.min(most + GROUPS_MORE, GROUPS_MAX) });
   return (
     <>
-      <Table label={words.table} columns={columns} rows={sold.groups.slice(0, -1)} total={sold.groups.at(-1)} />
-      {sold.groups.some(({ key }) => key === 'others') && (
-        <More onMore={most > sold.most ? () => onChange({ most }) : undefined} />
-      )}
+      <Table label={words.table} columns={columns} rows={sold.groups} total={sold.total} />
+      {sold.groups.some(({ key }) => key === 'others') && <More onMore={most < GROUPS_MAX ? more : undefined} />}
     </>
   );
 }
@@ -138,33 +168,35 @@ function ByGroup(props: AnswerProps): JSX.Element {
 /** One figure of each group, or without groups all figures. */
 function ByStep(props: AnswerProps & { unit: Unit }): JSX.Element {
   const { catalogue, sold } = props;
-  const figures = sold.groups.flatMap((group) =>
-    figuresOf(sold.order, sold.by).flatMap(({ name }, i) => {
-      const title = sold.by ? nameOf(catalogue, sold, group.key) : salesWords[name];
+  const figures = [...sold.groups, sold.total].flatMap((group) =>
+    figuresOf(sold).flatMap(({ name }, i) => {
+      const title = sold.by ? nameOf(catalogue, sold.by, group.key) : salesWords[name];
       const cell = (step: number): JSX.Element => cellOf(props, group, i, step);
       return sold.by && i !== sold.figure ? [] : { title, number: true, cell };
     }),
   );
+  const { values, bases, parts } = sold.total;
+  const changes = changesOf(sold, (i: number) => ({ values: parts[i] ?? values, bases: sold.stepBases[i] ?? bases }));
   const time: Column<number> = { title: words[`${props.unit}Column`], cell: (i) => sold.steps[i]?.name ?? words.total };
   const rows = sold.steps.map((_, i) => i).reverse();
-  return <Table label={words.table} columns={[time, ...figures]} rows={rows} total={-1} />;
+  return (
+    <>
+      <Table label={words.table} columns={[time, ...figures, ...changes]} rows={rows} total={-1} />
+      {sold.groups.some(({ key }) => key === 'others') && <More />}
+    </>
+  );
 }
 
 function Answer(props: AnswerProps): JSX.Element {
   const { catalogue, sold } = props;
-  const total = sold.groups.at(-1);
+  const kinds = [sold.by, sold.second].map((by) => by && t[by.kind === 'line' && sold.order.spread ? 'paid' : by.kind]);
   return (
     <>
-      <div class="stats">
-        {figuresOf(sold.order, sold.by).map(({ name }, i) => (
-          <Stat key={name} label={salesWords[name]}>
-            {total && cellOf(props, total, i, -1, headlineOf)}
-          </Stat>
-        ))}
-      </div>
+      <Totals schema={catalogue.schema} sold={sold} wrap={(text) => cellOf(props, sold.total, 0, -1, text)} />
       <Drawing {...props} />
       <TableCard
-        hint={sold.by && t[sold.by.kind === 'line' && sold.order.spread ? 'paid' : sold.by.kind]}
+        hint={[...new Set(kinds), words.once, sold.compare && sold.unit && t.stepwise].filter(Boolean).join(' ')}
+        endsWithTotal={sold.by && !sold.compare && Boolean(sold.unit ?? sold.second)}
         file={`sales-${sold.days.from}-${sold.days.to}.csv`}
         source={(reader) => readSheet(catalogue, sold, reader)}
       >
@@ -174,33 +206,42 @@ function Answer(props: AnswerProps): JSX.Element {
   );
 }
 
-export function Sales({ draft, onDraft, order, ...shared }: OrderProps<SalesDraft>): JSX.Element {
-  const { catalogue } = shared;
+export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
+  const { catalogue, draft, order, shops } = props;
   const { today } = catalogue.schema;
-  const dimensions = dimensionsOf(catalogue, order);
-  const usual = dimensions.find(({ field }) => /^(shop|store|门店|店铺)$/.test(field ?? '')) ?? dimensions[0];
+  const { range, compare } = draft;
+  const all = dimensionsOf(catalogue, order);
+  const ofShop = all.filter(({ field }) => field === quoted(shopOf(order) ?? ''));
+  const dimensions = all.filter((one) => shops.length === 0 || ofShop.some(({ kind }) => kind === rowsOf(one)));
+  const usual = ofShop[0] ?? dimensions[0];
   const by = draft.by === '' ? undefined : (dimensions.find(({ text }) => text === draft.by) ?? usual);
-  const names = figuresOf(order, by).map(({ name }) => name);
+  const rows = rowsOf(by);
+  const seconds = dimensions.filter((one) => by && one !== by && (!one.field || one.kind === rows));
+  const second = seconds.find(({ text }) => !draft.unit && text === draft.second);
+  const names = figuresOf({ order, rows }).map(({ name }) => name);
   const figure = Math.max(0, names.indexOf(draft.figure ?? 'revenue'));
-  const expr = exprOf(shared.audience);
-  const load = useComposed(catalogue, expr, [draft, by], (reader) => {
-    const days = reader.keptDays(draft.range, today, order.keep_days);
-    const unit = draft.unit && reader.unitFor(days, draft.unit, STEPS_MAX);
-    return readSold(
-      { expr, order, days, by, unit, figure, most: unit ? SERIES : (draft.most ?? GROUPS_FIRST) },
-      reader,
-    );
+  const [expr, where] = [exprOf(props.audience), inShops(order, shops)];
+  const load = useComposed(catalogue, expr, [draft, by, where], (reader) => {
+    const days = reader.keptDays(range, today, order.keep_days);
+    const unit = draft.unit && reader.unitFor(days, draft.unit, compare ? COMPARED_MAX : STEPS_MAX);
+    const most = unit ? undefined : (draft.most ?? GROUPS_FIRST);
+    return readSold({ expr, order, rows, where, range, days, by, second, unit, compare, figure, most }, today, reader);
   });
-  const change = (part: Partial<SalesDraft>): void => onDraft({ ...draft, ...part });
+  const change = (part: Partial<SalesDraft>): void => props.onDraft({ ...draft, ...part });
+  const menuOf = (label: string, choices: Dimension[], choose: (text: string) => void, chosen?: Dimension) => (
+    <Field label={label}>
+      <select value={chosen?.text ?? ''} onChange={(event) => choose(event.currentTarget.value)}>
+        <option value="">{words.whole}</option>
+        <Options choices={choices} />
+      </select>
+    </Field>
+  );
   const inputs = (
     <>
-      <RangeInput today={today} value={draft.range} onChange={(range) => change({ range })} />
-      <Field label={words.by}>
-        <select value={by?.text ?? ''} onChange={(event) => change({ by: event.currentTarget.value, most: undefined })}>
-          <option value="">{words.whole}</option>
-          <Options choices={dimensions} />
-        </select>
-      </Field>
+      <RangeInput today={today} value={range} onChange={(other) => change({ range: other })} />
+      <ShopInput {...props} />
+      {menuOf(words.by, dimensions, (text) => change({ by: text, most: undefined }), by)}
+      {by && menuOf(t.second, seconds, (text) => change({ second: text, unit: undefined }), second)}
       <MenuInput<Unit | ''>
         label={words.unit}
         options={[['', t.range], ...UNITS.map((unit): [Unit, string] => [unit, words[unit]])]}
@@ -213,10 +254,12 @@ export function Sales({ draft, onDraft, order, ...shared }: OrderProps<SalesDraf
         value={names[figure] ?? 'buyers'}
         onChange={(name) => change({ figure: name })}
       />
+      <Check label={t.compare} checked={compare ?? false} onChange={(isOn) => change({ compare: isOn })} />
+      {dimensions.length < all.length && <p class="muted small reports-typed">{t.uncarried}</p>}
     </>
   );
   return (
-    <Question {...shared} wide load={load} inputs={inputs} empty={words.noOrder}>
+    <Question {...props} wide load={load} inputs={inputs} empty={words.noOrder}>
       {(sold) => <Answer catalogue={catalogue} sold={sold} onChange={change} />}
     </Question>
   );

@@ -81,7 +81,8 @@ function Answer({ catalogue, figures }: { catalogue: Catalogue; figures: TrendFi
         />
       </Card>
       <TableCard
-        hint={figures.isCut ? t.some : undefined}
+        hint={`${words.once} ${figures.isCut ? t.some : ''}`}
+        endsWithTotal={lines.length > 1}
         source={readSheet}
         file={`trend-${catalogue.schema.today}.csv`}
       >

@@ -1,5 +1,6 @@
 /** The values of a report, as people read them. */
 import type { Catalogue } from '../../core/catalogue';
+import type { Sheet } from '../../core/csv';
 import * as format from '../../core/format';
 import { common, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
@@ -44,6 +45,16 @@ export function groupNamer(catalogue: Catalogue, key: string): (value: Cell | un
 }
 
 export const numberOf = (value: Cell | undefined): number | null => (typeof value === 'number' ? value : null);
+
+const roundTo = (value: number, decimals: number): number => Math.round(value * 10 ** decimals) / 10 ** decimals;
+
+/** Only a column of quotients has more than four decimals. It keeps two, or four below 1. Sums stay exact. */
+export function rounded(sheet: Sheet): Sheet {
+  const isLong = sheet[0]?.map((_, i) => sheet.some(({ [i]: n }) => typeof n === 'number' && n !== roundTo(n, 4)));
+  return sheet.map((row) =>
+    row.map((n, i) => (typeof n === 'number' && isLong?.[i] ? roundTo(n, Math.abs(n) < 1 ? 4 : 2) : n)),
+  );
+}
 
 /** Returns the function that writes the figures of this column, all with the same decimals. */
 export function figureWriter(column: (Cell | undefined)[]): (value: Cell | undefined) => string {

@@ -1,5 +1,5 @@
 /** Ranges of dates, and their days, weeks and months. A date is a text such as 2026-11-11, so texts compare rightly. */
-import { dateBefore } from '../../core/format';
+import { dateBefore } from '../../core/days';
 
 /** Both ends belong to it. */
 export interface Days {
@@ -66,3 +66,31 @@ export const unitWithin = (days: Days, unit: Unit, most: number): Unit =>
 
 /** The measure that gives the `start` of a date's step. */
 export const stepKey = (date: string, unit: Unit): string => (unit === 'day' ? date : `${unit}_of(${date})`);
+
+export const COMPARISONS = ['year', 'previous'] as const;
+export type Comparison = (typeof COMPARISONS)[number];
+
+const isFirst = (date: string): boolean => date.endsWith('-01');
+const areMonths = ({ from, to }: Days): boolean => isFirst(from) && isFirst(dateAfter(to, 1));
+
+/** Whole months stay whole. Dates that the earlier month lacks are left out, so none may remain. */
+function monthsBefore(days: Days, months: number): Days | undefined {
+  const into = (date: string, passed: number): string => {
+    const [same, next] = [dateAfter(startOf(date, 'month', -months), passed), startOf(date, 'month', 1 - months)];
+    return same < next ? same : next;
+  };
+  const from = into(days.from, Number(days.from.slice(8)) - 1);
+  const to = dateBefore(into(days.to, areMonths(days) ? 31 : Number(days.to.slice(8))), 1);
+  return from <= to ? { from, to } : undefined;
+}
+
+/** The days to compare with. `range` tells what they are a part of: 1 to 5 January may be of a month or of a year. */
+export function comparedDays(days: Days, range: string, kind: Comparison): Days | undefined {
+  if (kind === 'year') return monthsBefore(days, 12);
+  if (range.includes('..') && areMonths(days)) return monthsBefore(days, stepsOf(days, 'month').length);
+  const [which, span = 'day'] = range.split('_') as [string, Span?];
+  const count = Number(which) || 1;
+  if (span !== 'day' && span !== 'week') return monthsBefore(days, count * MONTHS[span]);
+  const length = span === 'week' ? 7 * count : lengthOf(days);
+  return { from: dateBefore(days.from, length), to: dateBefore(days.to, length) };
+}

@@ -16,6 +16,7 @@ export interface Query {
   /** The event whose rows are grouped, and their window. */
   of?: string;
   during?: string;
+  where?: string;
   by?: string;
   measure?: string;
   /** The number of a column, from 1. */
@@ -56,6 +57,10 @@ export interface Caveats {
   isCoarser?: boolean;
 }
 
+/** A chart has so many colours. Of more groups, it shows the few greatest. */
+const SERIES_MAX = 12;
+const SERIES_FEW = 7;
+
 /** Reads the reports that make up one answer, and collects their caveats. */
 export class Reader {
   partial = false;
@@ -74,6 +79,11 @@ export class Reader {
 
   async rows(query: Query): Promise<Cell[][]> {
     return (await this.figures(query)).rows;
+  }
+
+  async series(query: Query): Promise<Figures> {
+    const figures = await this.figures(query, SERIES_MAX);
+    return figures.groups > SERIES_MAX ? { ...figures, rows: figures.rows.slice(0, SERIES_FEW) } : figures;
   }
 
   keptDays(range: string, today: string, keepDays: number): Days {

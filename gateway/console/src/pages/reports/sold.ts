@@ -1,6 +1,7 @@
 /** Sales by group and by step of time. The cluster computes "others" and each total, because buyers do not add up. */
 import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
+import { dateBefore } from '../../core/days';
 import { columnsOf, entryFigures, lineFigures, orderFigures, salesWords, valuesOf } from '../../core/sales';
 import type { SalesFigure } from '../../core/sales';
 import type { EventField, SchemaEvent } from '../../core/schema';
@@ -10,6 +11,7 @@ import { fieldName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
 import { groupNamer } from './cells';
 import type { Choice } from './choices';
+import { COMPARISONS, comparedDays, dateAfter, daysName } from './dates';
 import { type Days, type Step, stepKey, stepsOf, type Unit, windowOf } from './dates';
 import { hasValue, literalOf } from './members';
 import type { Cell, Query, Reader } from './query';
@@ -19,6 +21,7 @@ const t = texts({
   orders: ['Orders', '订单'],
   lines: ['Products', '商品'],
   buyers: ['Buyers', '会员'],
+  dates: [(base: string) => `${base}: dates`, (base: string) => `${base}日期`],
   level: ['Level', '会员等级'],
   entries: ['Refunds on their own days', '退款计在退款当天'],
   ofEntry: [(field: string) => `${field} of the entry`, (field: string) => `流水${field}`],
@@ -66,46 +69,78 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
   ];
 }
 
-export const figuresOf = (order: SchemaEvent, by?: Dimension): SalesFigure[] =>
-  by?.kind === 'line' ? lineFigures(order) : by?.kind === 'entry' ? entryFigures(order) : orderFigures(order);
+export const shopOf = ({ fields }: SchemaEvent): string | undefined =>
+  fields.find(({ name, type }) => type === 'enum' && /^((shop|store)(_(id|code|name))?|门店|店铺)$/.test(name))?.name;
+
+/** What a report by this key adds up. */
+export const rowsOf = (by?: Dimension): SalesQuestion['rows'] =>
+  by?.kind === 'line' || by?.kind === 'entry' ? by.kind : 'order';
+
+export const figuresOf = ({ order, rows }: Pick<SalesQuestion, 'order' | 'rows'>): SalesFigure[] =>
+  ({ order: orderFigures, line: lineFigures, entry: entryFigures })[rows](order);
 
 export interface SalesQuestion {
   expr: string;
   order: SchemaEvent;
+  rows: 'order' | 'line' | 'entry';
+  /** Conditions on their fields. */
+  where: string[];
+  range: string;
   days: Days;
   by?: Dimension;
+  /** It has a second key or a unit, not both. */
+  second?: Dimension;
   unit?: Unit;
-  /** The place of the figure that chooses the groups, and their number. */
+  /** The total is always compared. With this, each row of the table is too. */
+  compare?: boolean;
+  /** The place of the figure that chooses the groups, and their number; by default what a chart can show. */
   figure: number;
-  most: number;
+  most?: number;
 }
+
+/** One for each figure. */
+export type Values = (number | null)[];
+/** One for each comparison; undefined if its orders are not all known. */
+export type Bases = (Values | undefined)[];
 
 export interface SalesGroup {
   key: { value: Cell } | 'others' | 'total';
-  /** One for each figure. */
-  values: (number | null)[];
-  steps: (number | null)[][];
+  values: Values;
+  bases: Bases;
+  /** For each step, or each group of the second key. */
+  parts: Values[];
 }
 
-export interface Sold extends SalesQuestion {
-  count: number;
+export interface Grouped extends SalesQuestion {
   steps: Step[];
   /** The values of the groups that are not among the others. */
   named: Cell[];
-  /** The total is last. */
   groups: SalesGroup[];
+  total: SalesGroup;
+  /** By the second key alone. */
+  across?: Grouped;
 }
 
-const eventOf = ({ order, by }: SalesQuestion): string =>
-  quoted(order.name) + (by?.kind === 'line' || by?.kind === 'entry' ? `.${by.kind}` : '');
+export interface Sold extends Grouped {
+  count: number;
+  /** The first day whose orders are known. */
+  since: string;
+  stepBases: Bases[];
+}
+
+export const growthOf = (now?: number | null, before?: number | null): number | undefined =>
+  typeof now === 'number' && before && before > 0 ? (now - before) / before : undefined;
+
+const eventOf = ({ order, rows }: SalesQuestion): string => quoted(order.name) + (rows === 'order' ? '' : `.${rows}`);
 const timeOf = (q: SalesQuestion): string | undefined => q.unit && stepKey(`${eventOf(q)}.day`, q.unit);
 
-const queryOf = (q: SalesQuestion, ...keys: (string | undefined)[]): Query => ({
+export const queryOf = (q: SalesQuestion, ...keys: (string | undefined)[]): Query => ({
   expr: q.expr,
   of: eventOf(q),
   during: windowOf(q.days),
+  where: q.where.join(' and ') || undefined,
   by: keys.filter(Boolean).join(', '),
-  measure: columnsOf(figuresOf(q.order, q.by)),
+  measure: columnsOf(figuresOf(q)),
 });
 
 /** A buyer is new in the range, or in the step, of the first order. */
@@ -123,45 +158,114 @@ function among(key: string, values: Cell[]): string {
   return anyOf([...(list.length > 0 ? [`${key} ${testOf(list)}`] : []), ...lacking]);
 }
 
-export async function readSold(q: SalesQuestion, reader: Reader): Promise<Sold> {
-  const [figures, time, key] = [figuresOf(q.order, q.by), timeOf(q), keyOf(q)];
+/** Without the field, the cluster refuses it. So a shared link never shows all shops' sales as those of one. */
+export const inShops = (order: SchemaEvent, shops: string[]): string[] =>
+  shops.length > 0 ? [`${quoted(shopOf(order) ?? 'shop')} ${testOf(listOf(shops))}`] : [];
+
+const basesOf = (days: Days, range: string, since: string): (Days | undefined)[] =>
+  COMPARISONS.map((kind) => comparedDays(days, range, kind)).map((base) =>
+    base && base.from >= since ? base : undefined,
+  );
+
+/** Thousands of products times the steps would be too many groups, so the others become one in the cluster. */
+const placeOf = (key: string, named: Cell[]): string =>
+  `(case ${named.map((value, i) => `${among(key, [value])}: ${i}`).join(', ')}, else ${named.length})`;
+
+const startingWith = (rows: Cell[][], key: Cell): Cell[][] =>
+  rows.filter((row) => row[0] === key).map((row) => row.slice(1));
+
+async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[], reader: Reader): Promise<Grouped> {
+  const [figures, time, key] = [figuresOf(q), timeOf(q), keyOf(q)];
   const steps = q.unit ? stepsOf(q.days, q.unit) : [];
-  const [[total], totals, top] = await Promise.all([
-    reader.rows(queryOf(q)),
-    time ? reader.rows(queryOf(q, time)) : [],
-    key ? reader.figures({ ...queryOf(q, key), sort: String(q.figure + 2) }, q.most) : { rows: [], groups: 0 },
+  const readBases = (isWanted: unknown, by: (base: SalesQuestion) => string | undefined) =>
+    Promise.all(bases.map(async (days) => (days && isWanted ? read({ ...q, days }, by({ ...q, days })) : undefined)));
+  const read = (...query: Parameters<typeof queryOf>): Promise<Cell[][]> => reader.rows(queryOf(...query));
+  const sorted = { ...queryOf(q, key), sort: String(q.figure + 2) };
+  const isCompared = key && q.compare && !time;
+  const [total, totalBases, top, topBases, across] = await Promise.all([
+    read(q),
+    readBases(true, () => undefined),
+    !key ? { rows: [], groups: 0 } : q.most ? reader.figures(sorted, q.most) : reader.series(sorted),
+    readBases(isCompared, keyOf),
+    q.second && readGrouped({ ...q, by: q.second, second: undefined, most: undefined }, [], reader),
   ]);
-  const named = q.by?.kind === 'newness' ? [1, 0] : top.rows.map(([value = null]) => value);
-  const isCut = key !== undefined && top.groups > named.length;
-  // Thousands of products times the steps would be too many groups, so the others become one in the cluster.
-  const place = isCut && `(case ${named.map((value, i) => `${among(key, [value])}: ${i}`).join(', ')}, else -1)`;
-  const [rest, cells] = await Promise.all([
-    isCut ? reader.rows(queryOf(q, among(key, named))) : [],
-    key && time ? reader.rows(queryOf(q, time, place || keyOf(q, time))) : [],
+  // A shop that has closed is only in a base.
+  const all = new Set([top.rows, ...topBases].flatMap((rows = []) => rows.map(([value = null]) => value)));
+  const named = q.by?.kind === 'newness' ? [1, 0] : [...all].slice(0, q.most);
+  const isNamed = key && Math.max(top.groups, all.size) > named.length ? among(key, named) : undefined;
+  const isFolded = across?.groups.some((group) => group.key === 'others');
+  const part = across ? (isFolded ? placeOf(across.by?.text ?? '', across.named) : keyOf(across)) : time;
+  const parts = isFolded ? across?.groups.map((_, i) => i) : across?.named;
+  const place = key && isNamed && time && placeOf(key, named);
+  const [totalParts, topParts, rest, restBases, restParts] = await Promise.all([
+    part ? read(q, part) : [],
+    key && part ? read(q, place ?? keyOf(q, time), part) : [],
+    isNamed ? read(q, isNamed) : [],
+    readBases(isCompared && isNamed, () => isNamed),
+    isNamed && part ? read(q, isNamed, part) : [],
   ]);
-  const rowOf = (rows: Cell[][], value: Cell): Cell[] | undefined => rows.find((row) => row[0] === value);
-  const cellsOf = (value: Cell): Cell[][] => cells.filter((row) => row[1] === value);
-  const groupOf = (which: SalesGroup['key'], row: Cell[] | undefined, rows: Cell[][]): SalesGroup => ({
-    key: which,
-    values: valuesOf(figures, row),
-    steps: steps.map(({ start }) => valuesOf(figures, rowOf(rows, start))),
+  const at = (rows: Cell[][], value?: Cell): Values =>
+    valuesOf(figures, (value === undefined ? rows : startingWith(rows, value))[0]);
+  const groupOf = (rows: Cell[][], earlier: typeof topBases, split: Cell[][], value?: Cell) => ({
+    values: at(rows, value),
+    bases: earlier.map((base) => base && at(base, value)),
+    parts: (parts ?? steps.map(({ start }) => start)).map((one) => at(split, one)),
   });
-  const groups = [
-    ...named.map((value, i) => groupOf({ value }, rowOf(top.rows, value), cellsOf(isCut ? i : value))),
-    ...(isCut ? [groupOf('others', rowOf(rest, 0), cellsOf(-1))] : []),
-    groupOf('total', total, totals),
-  ];
-  return { ...q, steps, named, groups, count: buyersOf(q, valuesOf(figures, total)) };
+  const groups = named.map((value, i): SalesGroup => ({
+    key: { value },
+    ...groupOf(top.rows, topBases, startingWith(topParts, place ? i : value), value),
+  }));
+  if (isNamed) groups.push({ key: 'others', ...groupOf(rest, restBases, startingWith(restParts, 0), 0) });
+  return { ...q, steps, named, groups, across, total: { key: 'total', ...groupOf(total, totalBases, totalParts) } };
 }
 
-export const buyersOf = (q: SalesQuestion, values: (number | null)[]): number =>
-  values[figuresOf(q.order, q.by).findIndex(({ name }) => name === 'buyers')] ?? 0;
+/** The spans rise and do not overlap, so one report has them all. */
+async function readSpans(q: SalesQuestion, spans: (Days | undefined)[], reader: Reader): Promise<Bases> {
+  const bounds = [...new Set(spans.flatMap((span) => (span ? [span.from, dateAfter(span.to, 1)] : [])))];
+  const [from, end] = [bounds[0], bounds.at(-1)];
+  if (!from || !end) return [];
+  const days = { from, to: dateBefore(end, 1) };
+  const rows = await reader.rows(queryOf({ ...q, days }, `ranges(${eventOf(q)}.day, ${bounds.join(', ')})`));
+  const rowOf = (span: Days): Cell[] | undefined => rows.find(([range]) => String(range).startsWith(span.from));
+  return spans.map((span) => span && valuesOf(figuresOf(q), rowOf(span)));
+}
 
-/** The buyers of a group on these days. */
-export function membersOf(sold: Sold, key: SalesGroup['key'], days: Days): string {
-  const { expr, by, named } = sold;
-  const count = (test?: string): string =>
-    `count(${eventOf(sold)}${test ? ` where ${by?.field} ${test}` : ''}, ${windowOf(days)})`;
+export async function readSold(q: SalesQuestion, today: string, reader: Reader): Promise<Sold> {
+  const [[first] = []] = await reader.rows({ expr: 'true', measure: `first(${quoted(q.order.name)})` });
+  const oldest = dateBefore(today, q.order.keep_days - 1);
+  const since = typeof first === 'string' && first > oldest ? first : oldest;
+  const grouped = await readGrouped(q, basesOf(q.days, q.range, since), reader);
+  const spans = q.compare ? grouped.steps.map((step) => basesOf(step, `this_${q.unit}`, since)) : [];
+  const column = <T>(rows: T[][], i: number): (T | undefined)[] => rows.map((row) => row[i]);
+  const bases = await Promise.all(COMPARISONS.map((_, k) => readSpans(q, column(spans, k), reader)));
+  const count = Math.max(...[grouped.total.values, ...grouped.total.bases].map((values = []) => buyersOf(q, values)));
+  return { ...grouped, count, since, stepBases: spans.map((_, i) => column(bases, i)) };
+}
+
+export const buyersOf = (q: SalesQuestion, values: Values): number =>
+  values[figuresOf(q).findIndex(({ name }) => name === 'buyers')] ?? 0;
+
+/** The orders or lines of the question in this window. */
+export function countOf(q: SalesQuestion, window: string, ...tests: string[]): string {
+  const where = [...q.where, ...tests].join(' and ');
+  return `count(${eventOf(q)}${where && ` where ${where}`}, ${window})`;
+}
+
+/** The question for one step, or one group of the second key. Undefined if no `where` selects its orders. */
+export function narrowed(sold: Grouped, part: number): Grouped | undefined {
+  const { across } = sold;
+  const key = across?.groups[part]?.key;
+  if (!across || !key) return { ...sold, days: sold.steps[part] ?? sold.days };
+  if (!across.by?.field) return { ...sold, expr: membersOf(across, key) };
+  if (typeof key === 'string' || key.value === null) return undefined;
+  return { ...sold, where: [...sold.where, `${across.by.field} = ${literalOf(key.value)}`] };
+}
+
+/** The buyers of a group. */
+export function membersOf(sold: Grouped, key: SalesGroup['key']): string {
+  const { expr, by, named, days } = sold;
+  const count = (...tests: string[]): string =>
+    countOf(sold, windowOf(days), ...tests.map((test) => `${by?.field} ${test}`));
   if (!by || key === 'total') return allOf(expr, `${count()} >= 1`);
   if (by.kind === 'newness') {
     return allOf(expr, `${count()} >= 1`, `${by.text} ${key !== 'others' && key.value ? '>=' : '<'} ${days.from}`);
@@ -179,23 +283,56 @@ export function membersOf(sold: Sold, key: SalesGroup['key'], days: Days): strin
   return allOf(expr, named.includes(null) ? `${count(`not ${list}`)} >= 1` : `${count()} > ${count(list)}`);
 }
 
-export function nameOf(catalogue: Catalogue, { by }: SalesQuestion, key: SalesGroup['key']): string {
+export function nameOf(catalogue: Catalogue, by: Dimension | undefined, key: SalesGroup['key']): string {
   if (typeof key === 'string') return words[key];
   if (by?.kind === 'newness') return key.value ? salesWords.new : salesWords.returning;
   return groupNamer(catalogue, by?.text ?? '')(key.value);
 }
 
+function readAll(q: SalesQuestion, reader: Reader): Promise<Cell[][]> {
+  const keys = [timeOf(q), keyOf(q, timeOf(q)), keyOf({ ...q, by: q.second })].filter(Boolean);
+  return reader.rows({ ...queryOf(q, ...keys), sort: q.unit ? undefined : String(keys.length + q.figure + 1) });
+}
+
+/** After a row's figures, each comparison has its dates, the chosen figure, and the change in percent. */
+async function readCompared(q: Sold, reader: Reader): Promise<Cell[][]> {
+  const [figures, bases] = [figuresOf(q), basesOf(q.days, q.range, q.since)];
+  const read = async (days?: Days): Promise<Map<string, Cell[]>> => {
+    const rows = days ? await readAll({ ...q, days, unit: undefined }, reader) : [];
+    return new Map(rows.map((row) => [JSON.stringify(row.slice(0, -figures.length)), row]));
+  };
+  const periods = await Promise.all([q.days, ...bases].map(read));
+  return [...new Set(periods.flatMap((rows) => [...rows.keys()]))].map((keys) => {
+    const [now = [], ...earlier] = periods.map((rows) => valuesOf(figures, rows.get(keys)));
+    const changes = bases.flatMap((days, k) => {
+      const before = days && earlier[k]?.[q.figure];
+      const growth = growthOf(now[q.figure], before);
+      return [days && daysName(days), before, growth && Math.round(1000 * growth) / 10].map((cell) => cell ?? null);
+    });
+    return [...(JSON.parse(keys) as Cell[]), ...now, ...changes];
+  });
+}
+
 /** All groups and figures, with a row for each group and step. */
 export async function readSheet(catalogue: Catalogue, q: Sold, reader: Reader): Promise<Sheet> {
-  const time = timeOf(q);
-  const heads = [...(q.unit ? [words[`${q.unit}Column`]] : []), ...(q.by ? [q.by.label] : [])];
-  const sort = time ? undefined : String(heads.length + q.figure + 1);
-  const rows = await reader.rows({ ...queryOf(q, time, keyOf(q, time)), sort });
+  let rows = !q.compare ? await readAll(q, reader) : q.unit ? [] : await readCompared(q, reader);
+  for (const days of q.compare ? q.steps : []) {
+    const own = await readCompared({ ...q, days, range: `this_${q.unit}` }, reader);
+    rows = rows.concat(own.map((row) => [days.start, ...row]));
+  }
   const steps = new Map<Cell, string>(q.steps.map(({ start, name }) => [start, name]));
-  const cellOf = (value: Cell, i: number): Cell | undefined =>
-    i >= heads.length ? value : time && i === 0 ? steps.get(value) : nameOf(catalogue, q, { value });
+  const keys = [q.by, q.second].filter((by) => by !== undefined);
+  const namers = [
+    ...(q.unit ? [(start: Cell) => steps.get(start)] : []),
+    ...keys.map((by) => (value: Cell) => nameOf(catalogue, by, { value })),
+  ];
+  const figures = figuresOf(q).map(({ name }) => salesWords[name]);
+  const changes = (q.compare ? COMPARISONS : []).flatMap((kind) => {
+    const base = words[`${kind}Base`];
+    return [t.dates(base), `${base} ${figures[q.figure]}`, `${words[kind]} %`];
+  });
   return [
-    [...heads, ...figuresOf(q.order, q.by).map(({ name }) => salesWords[name])],
-    ...rows.map((row) => row.map(cellOf)),
+    [...(q.unit ? [words[`${q.unit}Column`]] : []), ...keys.map(({ label }) => label), ...figures, ...changes],
+    ...rows.map((row) => row.map((cell, i) => namers[i]?.(cell) ?? cell)),
   ];
 }

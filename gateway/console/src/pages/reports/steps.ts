@@ -9,8 +9,6 @@ import { earlier, hasPeriod, partsOf, withPeriod } from './syntax';
 /** A report has at most 16 columns and 31 totals, and an average takes two totals. */
 const COLUMNS = 14;
 export const STEPS_MAX = 100;
-/** With the others, as many as the charts have colours. */
-const GROUPS = 7;
 
 export interface TrendQuestion {
   expr: string;
@@ -87,7 +85,7 @@ export async function readTrend(catalogue: Catalogue, q: TrendQuestion, reader: 
   const days = { ...q.days, from: steps[0].from };
   if (days.from > q.days.from) reader.cutAt = days.from;
   const column = columnOf(measure, days);
-  const top = await reader.figures({ expr, by, measure: column, sort: String(partsOf(by).length + 1) }, GROUPS);
+  const top = await reader.series({ expr, by, measure: column, sort: String(partsOf(by).length + 1) });
   const named = by.trim() ? top.rows : [];
   const conditions = named.map((row) => inGroup(catalogue, top, row));
   const isCut = top.groups > top.rows.length;

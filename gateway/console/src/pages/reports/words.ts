@@ -17,7 +17,26 @@ export const words = texts({
   weekColumn: ['Week from', '周（起始日）'],
   monthColumn: ['Month', '月份'],
   title: [(what: string, by: string) => `${what} by ${by}`, (what: string, by: string) => `${what}（按${by}）`],
+  first: [(n: number) => `The first ${n} rows of the table.`, (n: number) => `仅显示明细中的前 ${n} 行。`],
   click: ['Click a figure to see its members.', '点击数字可查看对应的会员。'],
   coarser: ['The range is long, so it is shown in longer intervals.', '日期范围较长，已改用更粗的时间粒度。'],
+  year: ['Year on year', '同比'],
+  previous: ['Period on period', '环比'],
+  yearBase: ['A year before', '去年同期'],
+  previousBase: ['The period before', '上期'],
+  daysBefore: [
+    (n: string, days: number) => `${n} in the ${days} days before`,
+    (n: string, days: number) => `此前 ${days} 天：${n}`,
+  ],
+  periodBefore: [(n: string) => `${n} in the period before`, (n: string) => `上期：${n}`],
+  net: ['Net of refunds and cancellations', '已扣除退款和取消的订单'],
+  once: [
+    'A total counts each member once and computes its own averages, so it may not be the sum of its parts.',
+    '合计中的人数已去重，平均值按整体计算，因此不一定等于各项之和。',
+  ],
+  cut: [
+    (day: string) => `The days before ${day} are left out, because their events are not kept.`,
+    (day: string) => `${day} 之前的事件已超出保留期，因此未统计。`,
+  ],
   noOrder: ['There are no orders on these days.', '该时段内没有订单。'],
 });

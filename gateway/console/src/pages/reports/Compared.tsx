@@ -1,0 +1,93 @@
+/** Sales against those of a year ago, and of the period before. */
+import { ArrowDownRight, ArrowUpRight } from 'lucide-preact';
+import type { ComponentChildren, JSX } from 'preact';
+import * as format from '../../core/format';
+import { headlineOf, salesWords } from '../../core/sales';
+import type { Schema } from '../../core/schema';
+import { texts } from '../../core/texts';
+import { Badge } from '../../ui/data';
+import { Stat } from '../../ui/layout';
+import { COMPARISONS, comparedDays, type Days, daysName, lengthOf } from './dates';
+import { figuresOf, growthOf, type Sold } from './sold';
+import { words } from './words';
+
+const t = texts({
+  up: ['up', '上升'],
+  down: ['down', '下降'],
+  same: ['No change', '持平'],
+  noBase: ['No base', '无基数'],
+  year: [(n: string) => `${n} a year before`, (n: string) => `去年同期：${n}`],
+  unknown: ['Not comparable', '无法对比'],
+  now: ['This period', '本期'],
+  length: [(n: number) => ` (${n} ${n === 1 ? 'day' : 'days'})`, (n: number) => `（${n} 天）`],
+  noDay: ['has no such date', '没有对应的日期'],
+  since: [(day: string) => `, but the kept orders begin on ${day}`, (day: string) => `，但现存订单始于 ${day}`],
+  today: ['Today is not over, while the compared days are whole.', '今天尚未结束，对比时段为完整天数。'],
+});
+
+interface ChangeProps {
+  now?: number | null;
+  before?: number | null;
+  /** More of it is neither good nor bad. */
+  isNeutral?: boolean;
+}
+
+export function Change({ now, before, isNeutral }: ChangeProps): JSX.Element | null {
+  if (typeof now !== 'number' || before === undefined) return null;
+  const growth = growthOf(now, before);
+  if (!growth) return <Badge>{growth === 0 ? t.same : t.noBase}</Badge>;
+  const Icon = growth > 0 ? ArrowUpRight : ArrowDownRight;
+  return (
+    <Badge tone={isNeutral ? 'plain' : growth > 0 ? 'good' : 'warn'}>
+      <Icon size={13} />
+      <span class="unseen">{growth > 0 ? t.up : t.down}</span>
+      {format.percent(Math.abs(growth), 1)}
+    </Badge>
+  );
+}
+
+interface TotalsProps {
+  schema: Schema;
+  sold: Sold;
+  wrap?: (text: string) => ComponentChildren;
+}
+
+/** Each figure with its changes, and beneath them the compared dates. */
+export function Totals({ schema, sold, wrap = String }: TotalsProps): JSX.Element {
+  const { total, days, range, since } = sold;
+  const stats = figuresOf(sold).map((figure, i) => {
+    const write = (value?: number | null): string => headlineOf(figure, value, schema.currency);
+    const changes = COMPARISONS.map((kind, k) => {
+      const before = total.bases[k]?.[i];
+      const text = kind === 'year' ? t.year(write(before)) : beforeText(write(before), range);
+      return (
+        <div key={kind} class="reports-change">
+          <div>
+            {words[kind]} <Change now={total.values[i]} before={before} />
+          </div>
+          <div>{before === undefined ? t.unknown : text}</div>
+        </div>
+      );
+    });
+    return (
+      <Stat key={figure.name} label={salesWords[figure.name]} hint={changes}>
+        <span data-value={total.values[i]}>{wrap(write(total.values[i]))}</span>
+      </Stat>
+    );
+  });
+  const nameOf = (some?: Days): string => (some ? daysName(some) + t.length(lengthOf(some)) : t.noDay);
+  const bases = COMPARISONS.map((kind) => {
+    const base = comparedDays(days, range, kind);
+    return `${words[kind]} ${nameOf(base)}${base && base.from < since ? t.since(since) : ''}`;
+  });
+  const notes = [`${t.now} ${nameOf(days)}`, ...bases, ...(days.to === schema.today ? [t.today] : [])];
+  return (
+    <>
+      <div class="stats">{stats}</div>
+      <p class="muted small">{notes.join(' · ')}</p>
+    </>
+  );
+}
+
+export const beforeText = (figure: string, range: string): string =>
+  range.endsWith('d') ? words.daysBefore(figure, parseInt(range)) : words.periodBefore(figure);
