@@ -129,7 +129,6 @@ class ComparedTest(browser.ConsoleTest):
         b.driver.refresh()
         self.assertEqual(b.script("return location.hash"), "#/overview/s299/s1")
         self.see_revenue(periods, ["s299", "s1"])
-        b.check_access()
         self.fits_a_phone()
         earlier = buyers(o for o in ORDERS if o.day < periods[0][0])
         self.leads_to("老客", 3, buyers(sold(periods[0], ["s299", "s1"])) & earlier, "新老客")
@@ -138,6 +137,7 @@ class ComparedTest(browser.ConsoleTest):
         b.choose("日期范围", "上月")
         self.see_revenue(periods, ["s299", "s1"])
         b.click("保存报表")
+        b.check_access()
         b.fill("名称", "两家店\n")
         b.see("已保存“两家店”")
         b.click("移除 s1")
@@ -167,7 +167,6 @@ class ComparedTest(browser.ConsoleTest):
         shops = {OTHERS: {o.shop for o in ORDERS} - set(groups), TOTAL: None}
         self.see_table([[name.replace("s299", "西湖店"), *figures(own), *changes(periods, shops.get(name, [name]))]
                         for name, own in groups.items()])
-        b.check_access()
         self.fits_a_phone()
         head, *lines = self.downloaded()
         self.assertEqual(head, ["店铺", "销售额", "订单数", "购买人数", "客单价", "去年同期日期", "去年同期 销售额", "同比 %",

@@ -29,6 +29,7 @@ class OverviewTest(browser.ConsoleTest):
         browser.add_account(c, "shy", "agent", "--mask", "channels,event:order,level")
         b = self.browser("admin")
         b.see("Welcome to oneid", "1 warning")  # it has no backup
+        b.check_access()
         self.assertTrue(b.find("a", "Import a file").get_attribute("href").endswith("#/data/import"))
 
         c.events([event(10, "shop", {"member": f"old{i}"}) for i in range(4)] +
@@ -57,6 +58,7 @@ class OverviewTest(browser.ConsoleTest):
         self.expect(b, "section", "Largest audiences", "everybody 11100% 银卡以上 545.5%")
         self.assertTrue(b.find("a", "everybody").get_attribute("href").endswith("#/audiences/saved/everybody"))
         self.assertTrue(b.find("a", "1 warning").get_attribute("href").endswith("#/cluster"))
+        b.check_access()
         b.resize(browser.PHONE)
         b.wait(lambda: b.script("return document.documentElement.scrollWidth <= innerWidth"), "it fits a phone")
         b.resize(browser.WIDE)

@@ -74,6 +74,7 @@ class ReportsTest(ConsoleTest):
         self.assertIsNone(self.b.peek("main img"))
         self.b.click("Flows")
         self.b.see("Lifecycle stage", "have changed their stage")
+        self.b.check_access()
         self.b.find(".reports-sankey path")
 
     def define_traits(self):
@@ -132,6 +133,7 @@ class ReportsTest(ConsoleTest):
 
         b.choose("Audience", "A condition…")
         b.fill("Condition", "city = 上海 ")
+        b.check_access()
         b.click("Type: Measures")
         b.fill("Measures", "count, max(groth)")
         b.see("At character 12")

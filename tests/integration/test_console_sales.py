@@ -145,7 +145,7 @@ class SalesTest(browser.ConsoleTest):
         self.b.driver.back()
 
     def fits_a_phone(self):
-        self.b.settle()
+        self.b.check_access()
         self.b.resize(browser.PHONE)
         self.b.wait(lambda: self.b.script("return document.documentElement.scrollWidth <= innerWidth"), "it fits")
         self.b.resize(browser.WIDE)
@@ -227,6 +227,9 @@ class SalesTest(browser.ConsoleTest):
         skus = greatest(orders, "sku", 10)
         self.see_table([[sku, revenue(own), 2 * len(own), len(buyers(own)), len(own)] for sku, own in skus.items()])
         self.leads_to(OTHERS, 3, buyers(skus[OTHERS]))
+        b.fill("筛选店铺", "1号店\n")
+        b.see("筛选店铺时无法按商品分组")
+        b.click("移除 1号店")
         b.choose("分组维度", "城市")
         b.set_date("开始日期", ago(600))
         b.see(f"{ago(499)} 之前的事件已超出保留期")
@@ -348,6 +351,7 @@ class SalesTest(browser.ConsoleTest):
         self.see_table([[city, {OTHERS: 60, TOTAL: MEMBERS}.get(city, 12), len(buyers(own)), *figures(own)[::3]]
                         for city, own in cities.items()])
         self.leads_to(OTHERS, 3, buyers(cities[OTHERS]))
+        b.check_access()
         b.click("趋势")
         b.choose("日期范围", "近 30 天")
         b.choose("分组对比", "城市")
@@ -355,6 +359,7 @@ class SalesTest(browser.ConsoleTest):
         cities = greatest(during(ago(29)), "city", 7)
         self.see_table([*([str(day), *(revenue(during(day, day, own)) for own in cities.values())]
                           for day in map(ago, range(30))), [TOTAL, *map(revenue, cities.values())]])
+        b.check_access()
         day = cities[OTHERS][0].day
         self.leads_to(str(day), 8, buyers(during(day, day, cities[OTHERS])))
 

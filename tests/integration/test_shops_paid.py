@@ -221,6 +221,15 @@ class SalesPageTest(browser.ConsoleTest):
         b.see("退款和取消计在发生当天")
         b.see("-400")
 
+        self.cluster.events([order("m2", 70, {"tea": 70}, day, shop="south")])
+        b.open("reports", "sales", "south")
+        b.click("明细显示同比、环比")
+        for key, second, row in (("流水类型", "新老客", "销售\t70.00\t0.00\t70.00"), ("商品编码", "商品店铺", "tea\t70.00\t70.00")):
+            b.choose("分组维度", key)
+            b.choose("第二维度", second)
+            b.see(row)
+            self.assertEqual({self.cluster.count(expr) for _, expr in b.selections("tbody")}, {1})
+
 
 if __name__ == "__main__":
     unittest.main()

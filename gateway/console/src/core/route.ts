@@ -1,4 +1,4 @@
-/** The place within the console, such as #/person/15520fec20834c0b. It holds only One-IDs and names of definitions. */
+/** The place in the console, such as #/person/15520fec20834c0b. It holds only One-IDs, shops and definitions' names. */
 import { Store } from './store';
 
 function placeOf(hash: string): string[] {

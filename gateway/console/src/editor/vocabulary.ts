@@ -1,12 +1,13 @@
 /** Reads names and values from the cluster. */
 import type { Groups as Breakdown } from 'openapi';
 import { ApiError, post } from '../core/api';
-import { readCatalogue } from '../core/catalogue';
+import { type Catalogue, readCatalogue } from '../core/catalogue';
 import { session } from '../core/session';
 import type { Listing, Names } from './names';
 
-export async function readNames(signal?: AbortSignal): Promise<Names> {
-  const { schema, traits, segments } = await readCatalogue(signal);
+export const readNames = (signal?: AbortSignal): Promise<Names> => readCatalogue(signal).then(namesOf);
+
+export function namesOf({ schema, traits, segments }: Catalogue): Names {
   return { schema, segments, computed: traits.flatMap(({ name, type }) => (type ? [{ name, type }] : [])) };
 }
 

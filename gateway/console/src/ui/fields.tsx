@@ -38,10 +38,11 @@ export function Entry({ label, hint, type, onChange, ...rest }: EntryProps): JSX
   );
 }
 
-export function Choice({ label, hint, value, choices, onChange }: Bound<string> & { choices: Choices }): JSX.Element {
+export function Choice<T extends string>(props: Bound<T> & { choices: [T, string][] }): JSX.Element {
+  const { label, hint, value, choices, onChange } = props;
   return (
     <Field label={label} hint={hint}>
-      <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+      <select value={value} onChange={(event) => onChange(event.currentTarget.value as T)}>
         {choices.map(([choice, text]) => (
           <option key={choice} value={choice}>
             {text}

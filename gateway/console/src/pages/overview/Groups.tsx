@@ -75,11 +75,10 @@ export function Levels({ levels }: Pick<Schema, 'levels'>): JSX.Element {
 
 const LARGEST = 6;
 
+const linkTo = (name: string) => <a href={href('audiences', 'saved', name)}>{valueName('segment', name)}</a>;
 const largestOf = ({ segments }: SegmentCounts): Share[] =>
   segments
-    .flatMap(({ name, count }) =>
-      count === null ? [] : { count, label: <a href={href('audiences', 'saved', name)}>{name}</a> },
-    )
+    .flatMap(({ name, count }) => (count === null ? [] : { count, label: linkTo(name) }))
     .sort((a, b) => b.count - a.count)
     .slice(0, LARGEST);
 

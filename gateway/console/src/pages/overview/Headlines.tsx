@@ -15,38 +15,22 @@ function hintOf(figure: Figure, { sums, before, range }: Period): string {
   return before ? beforeText(format.number(before[figure] ?? 0), range) : words.noComparison;
 }
 
-interface HeadlineProps {
-  label: string;
-  hint?: string;
-  value?: number | null;
-  before?: number | null;
-  isNeutral?: boolean;
-}
-
-function Headline({ label, hint = '\u00a0', value, before, isNeutral }: HeadlineProps): JSX.Element {
-  return (
-    <Stat label={label} hint={hint}>
-      <div class="overview-figure">
-        <span data-value={value}>{typeof value === 'number' ? format.number(value) : '–'}</span>
-        {!!before && <Change now={value} before={before} isNeutral={isNeutral} />}
-      </div>
-    </Stat>
-  );
-}
+const written = (value?: number | null): string => (typeof value === 'number' ? format.number(value) : '–');
 
 export function Headlines({ members, period }: { members?: number; period?: Period }): JSX.Element {
+  const { sums, before } = period ?? {};
   return (
     <div class="stats">
-      <Headline label={common.members} hint={t.once} value={members} />
-      {(isScoped() ? [] : FIGURES).map((figure) => (
-        <Headline
-          key={figure}
-          label={words[figure]}
-          hint={period && hintOf(figure, period)}
-          value={period?.sums[figure]}
-          before={period?.before?.[figure]}
-          isNeutral={figure === 'merges'}
-        />
+      <Stat label={common.members} hint={t.once}>
+        {written(members)}
+      </Stat>
+      {(isScoped() ? [] : FIGURES).map((name) => (
+        <Stat key={name} label={words[name]} hint={period && hintOf(name, period)}>
+          <div class="overview-figure">
+            <span>{written(sums?.[name])}</span>
+            {!!before?.[name] && <Change now={sums?.[name]} before={before[name]} isNeutral={name === 'merges'} />}
+          </div>
+        </Stat>
       ))}
     </div>
   );

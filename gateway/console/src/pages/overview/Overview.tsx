@@ -17,7 +17,7 @@ import { Page } from '../../ui/layout';
 import { Failure, Loading, Notice, PartialNotice } from '../../ui/states';
 import { RangeInput } from '../reports/RangeInput';
 import { ShopInput } from '../reports/ShopInput';
-import { KEPT_DAYS, type Period, readPeriod } from './activity';
+import { KEPT_DAYS, readPeriod } from './activity';
 import { Levels, Segments } from './Groups';
 import { Headlines } from './Headlines';
 import { Health } from './Health';
@@ -47,13 +47,16 @@ const PERIODS = ['7d', '30d', '90d'];
 
 interface FiguresProps {
   range: string;
+  setRange: (range: string) => void;
   shops: string[];
   schema: Load<Schema>;
   members: Load<Count>;
-  activity: Load<Period>;
 }
 
-function Figures({ range, shops, schema, members, activity }: FiguresProps): JSX.Element {
+function Figures({ range, setRange, shops, schema, members }: FiguresProps): JSX.Element {
+  const today = schema.data?.today ?? format.today();
+  const read = isScoped() ? null : (signal: AbortSignal) => readPeriod(range, today, signal);
+  const activity = useLoad(read, [range, today], { every: 60_000, keep: true });
   const order = schema.data && countedOrderOf(schema.data);
   const period = activity.data;
   const hasTrends = !isScoped() && (period !== undefined || !activity.error);
@@ -61,6 +64,12 @@ function Figures({ range, shops, schema, members, activity }: FiguresProps): JSX
   const levels = schema.data?.levels ?? [];
   return (
     <>
+      <div class="reports-question wide">
+        <div class="stack reports-inputs">
+          <RangeInput today={today} value={range} onChange={setRange} />
+          {order && <ShopInput order={order} shops={shops} onShops={(chosen) => go('overview', ...chosen)} />}
+        </div>
+      </div>
       {failed[0]?.error && <Failure error={failed[0].error} onRetry={() => failed.forEach((load) => load.reload())} />}
       {members.data?.partial && <PartialNotice />}
       {schema.data && order && (
@@ -92,15 +101,12 @@ function Figures({ range, shops, schema, members, activity }: FiguresProps): JSX
 export default function Overview({ parts: shops }: PageProps): JSX.Element {
   const [range, setRange] = useKept('overview.range', '30d');
   const schema = useLoad((signal) => get<Schema>('/v1/schema', signal), [], { every: 60_000 });
-  const { today = format.today(), currency } = schema.data ?? {};
-  const order = schema.data && countedOrderOf(schema.data);
+  const currency = schema.data?.currency;
   const members = useLoad((signal) => post<Count>('/v1/segments/count', { expr: 'true' }, signal), [], {
     every: 10_000,
   });
   const isEmpty = !isScoped() && members.data?.count === 0 && !members.data.partial;
   const isUndecided = [members, schema].some(({ isLoading, data }) => isLoading && !data);
-  const read = isScoped() ? null : (signal: AbortSignal) => readPeriod(range, today, signal);
-  const activity = useLoad(read, [range, today, isEmpty], { every: 60_000, keep: true });
   const tabs = PERIODS.map((days): [string, string] => [days, words.days(parseInt(days))]);
   if (!PERIODS.includes(range)) tabs.push([range, t.other]);
   const actions = (
@@ -109,20 +115,9 @@ export default function Overview({ parts: shops }: PageProps): JSX.Element {
       {!isEmpty && <Tabs label={t.period} tabs={tabs} value={range} onChange={setRange} />}
     </>
   );
-  const figures = (
-    <>
-      <div class="reports-question wide">
-        <div class="stack reports-inputs">
-          <RangeInput today={today} value={range} onChange={setRange} />
-          {order && <ShopInput order={order} shops={shops} onShops={(chosen) => go('overview', ...chosen)} />}
-        </div>
-      </div>
-      <Figures {...{ range, shops, schema, members, activity }} />
-    </>
-  );
   return (
     <Page title={titles.overview} hint={!isEmpty && currency && salesWords.currency(currency)} actions={actions}>
-      {isEmpty ? <Welcome /> : isUndecided ? <Loading /> : figures}
+      {isEmpty ? <Welcome /> : isUndecided ? <Loading /> : <Figures {...{ range, setRange, shops, schema, members }} />}
     </Page>
   );
 }

@@ -8,11 +8,11 @@ import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
 import { type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
+import { Choice } from '../../ui/fields';
 import { dateAfter, type Days, daysName, lengthOf, stepKey, stepsOf, type Unit } from './dates';
-import { exprOf, MenuInput } from './inputs';
-import { type Cell, type Reader, useComposed } from './query';
+import { exprOf, worded } from './inputs';
+import { type Cell, type Reader, startingWith, useComposed } from './query';
 import { type OrderProps, Question, TableCard } from './Question';
-import { RangeInput } from './RangeInput';
 import { words } from './words';
 
 const t = texts({
@@ -98,10 +98,8 @@ async function readMatrix(q: CohortQuestion, reader: Reader): Promise<Matrix> {
     const bought = [at(byLater, 1), ...Array.from({ length }, (_, i) => at(byAge, i + 1))];
     return { ...days, size: at(byAge, 0).people, bought };
   };
-  const within = (rows: Cell[][], start: string): Cell[][] =>
-    rows.filter((row) => row[0] === start).map((row) => row.slice(1));
   const cohorts = stepsOf(q.days, q.unit)
-    .map((step) => cohortOf(step, within(ages, step.start), within(later, step.start)))
+    .map((step) => cohortOf(step, startingWith(ages, step.start), startingWith(later, step.start)))
     .filter(({ size }) => size > 0);
   const total = cohortOf({ from: (cohorts[0] ?? q.days).from, to: (cohorts.at(-1) ?? q.days).to }, allAges, allLater);
   return { ...q, cohorts, total, count: total.size };
@@ -169,41 +167,27 @@ function Answer({ matrix, figure }: { matrix: Matrix & { partial: boolean }; fig
   );
 }
 
-export function Cohorts({ draft, onDraft, order, ...shared }: OrderProps<CohortDraft>): JSX.Element {
-  const { today } = shared.catalogue.schema;
-  const expr = exprOf(shared.audience);
+export function Cohorts(props: OrderProps<CohortDraft>): JSX.Element {
+  const { catalogue, draft, onDraft, order } = props;
+  const { today } = catalogue.schema;
+  const expr = exprOf(props.audience);
   const revenue = orderFigures(order).find(({ name }) => name === 'revenue')?.column;
   const figures = (['share', 'people', 'revenue'] as const).filter((name) => revenue ?? name !== 'revenue');
   const figure = figures.includes(draft.figure) ? draft.figure : 'share';
-  const load = useComposed(shared.catalogue, expr, [draft.range, draft.unit], (reader) => {
+  const load = useComposed(catalogue, expr, [draft.range, draft.unit], (reader) => {
     const days = reader.keptDays(draft.range, today, order.keep_days);
     const unit = reader.unitFor(days, draft.unit, COHORTS_MAX);
     return readMatrix({ expr, event: quoted(order.name), revenue, days, today, unit }, reader);
   });
+  const [units, choices] = [worded(['week', 'month'], words), worded(figures, t)];
   const inputs = (
     <>
-      <RangeInput
-        label={t.first}
-        today={today}
-        value={draft.range}
-        onChange={(range) => onDraft({ ...draft, range })}
-      />
-      <MenuInput
-        label={words.unit}
-        options={(['week', 'month'] as const).map((unit) => [unit, words[unit]])}
-        value={draft.unit}
-        onChange={(unit) => onDraft({ ...draft, unit })}
-      />
-      <MenuInput
-        label={words.figure}
-        options={figures.map((name) => [name, t[name]])}
-        value={figure}
-        onChange={(name) => onDraft({ ...draft, figure: name })}
-      />
+      <Choice label={words.unit} choices={units} value={draft.unit} onChange={(unit) => onDraft({ unit })} />
+      <Choice label={words.figure} choices={choices} value={figure} onChange={(f) => onDraft({ figure: f })} />
     </>
   );
   return (
-    <Question {...shared} wide load={load} inputs={inputs} empty={t.nobody}>
+    <Question {...props} wide load={load} dates={t.first} inputs={inputs} empty={t.nobody}>
       {(matrix) => <Answer matrix={matrix} figure={figure} />}
     </Question>
   );

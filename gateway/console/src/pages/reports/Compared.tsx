@@ -32,8 +32,8 @@ interface ChangeProps {
   isNeutral?: boolean;
 }
 
-export function Change({ now, before, isNeutral }: ChangeProps): JSX.Element | null {
-  if (typeof now !== 'number' || before === undefined) return null;
+export function Change({ now, before, isNeutral }: ChangeProps): JSX.Element {
+  if (typeof now !== 'number' || before === undefined) return <Badge>{t.unknown}</Badge>;
   const growth = growthOf(now, before);
   if (!growth) return <Badge>{growth === 0 ? t.same : t.noBase}</Badge>;
   const Icon = growth > 0 ? ArrowUpRight : ArrowDownRight;
@@ -65,7 +65,7 @@ export function Totals({ schema, sold, wrap = String }: TotalsProps): JSX.Elemen
           <div>
             {words[kind]} <Change now={total.values[i]} before={before} />
           </div>
-          <div>{before === undefined ? t.unknown : text}</div>
+          {before !== undefined && <div>{text}</div>}
         </div>
       );
     });
@@ -84,7 +84,7 @@ export function Totals({ schema, sold, wrap = String }: TotalsProps): JSX.Elemen
   return (
     <>
       <div class="stats">{stats}</div>
-      <p class="muted small">{notes.join(' · ')}</p>
+      <p class="reports-periods muted small">{notes.map((note) => <span key={note}>{note}</span>)}</p>
     </>
   );
 }

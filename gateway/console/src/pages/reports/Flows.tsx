@@ -8,6 +8,7 @@ import { common, texts } from '../../core/texts';
 import { Swatch } from '../../ui/chart';
 import { type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
+import { Check } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Empty } from '../../ui/states';
 import { groupNamer } from './cells';
@@ -17,7 +18,6 @@ import { exprOf, OneInput } from './inputs';
 import { type Flow, type FlowFigures, flowOf, inStage, membersOf, readFlow } from './moves';
 import { errorIn, type Reader, useComposed } from './query';
 import { Question, type QuestionProps, sourceOf, TableCard } from './Question';
-import { RangeInput } from './RangeInput';
 import { Sankey } from './Sankey';
 import { partsOf } from './syntax';
 import { words } from './words';
@@ -36,7 +36,7 @@ const t = texts({
   onlyChanged: ['Only changes', '只看变化'],
   still: ['Nobody has changed their stage.', '没有会员的阶段发生变化。'],
   diagram: ['The flows between the stages. The table below has their figures.', '阶段流转图，具体数字见下方表格。'],
-  many: ['This has too many values for a diagram. Put them into ranges.', '取值过多，无法绘图。请先用 ranges 分段。'],
+  many: ['This has too many values for a diagram. Put them into ranges.', '取值过多，无法绘图。请改选分段的指标。'],
   tableHint: ['Each row is an earlier stage, and each column a later one.', '每行为之前的阶段，每列为之后的阶段。'],
 });
 
@@ -91,18 +91,12 @@ function Answer({ catalogue, figures }: { catalogue: Catalogue; figures: FlowFig
   const drawn = onlyChanged ? flowOf(catalogue, figures, true) : flow;
   const nameOf = groupNamer(catalogue, figures.measure.trim());
   const source = sourceOf(figures.query, [...dates, common.members], (cells) => cells.slice(0, 2).map(nameOf));
-  const toggle = (
-    <label class="row">
-      <input type="checkbox" checked={onlyChanged} onChange={() => setOnlyChanged(!onlyChanged)} />
-      {t.onlyChanged}
-    </label>
-  );
   return (
     <>
       <Card
         title={labelOf(stagesOf(catalogue), figures.measure)}
         hint={t.changed(format.number(flow.changed), format.number(count), format.percent(flow.changed, count))}
-        actions={toggle}
+        actions={<Check label={t.onlyChanged} checked={onlyChanged} onChange={setOnlyChanged} />}
       >
         <div class="reports-sides muted small">
           <span>{dates[0]}</span>
@@ -117,23 +111,22 @@ function Answer({ catalogue, figures }: { catalogue: Catalogue; figures: FlowFig
   );
 }
 
-export function Flows({ draft, onDraft, ...shared }: QuestionProps<FlowDraft>): JSX.Element {
-  const { catalogue } = shared;
+export function Flows(props: QuestionProps<FlowDraft>): JSX.Element {
+  const { catalogue, draft, onDraft } = props;
   const { measure = usualStage(catalogue), range } = draft;
   const { today } = catalogue.schema;
-  const expr = exprOf(shared.audience);
+  const expr = exprOf(props.audience);
   const { from, to } = daysOf(range, today);
   const read = (reader: Reader): Promise<FlowFigures> =>
     readFlow({ expr, measure, today }, [format.dateBefore(from, 1), to], reader);
   const load = useComposed(catalogue, { expr, by: measure }, [range], partsOf(measure).length === 1 ? read : null);
   const inputs = (
     <>
-      <RangeInput today={today} value={range} onChange={(other) => onDraft({ ...draft, range: other })} />
       <OneInput
         label={t.stage}
         choices={stagesOf(catalogue)}
         value={measure}
-        onChange={(text) => onDraft({ ...draft, measure: text })}
+        onChange={(text) => onDraft({ measure: text })}
         error={errorIn(load, 'by')}
         hint={t.typing}
       />
@@ -141,7 +134,7 @@ export function Flows({ draft, onDraft, ...shared }: QuestionProps<FlowDraft>): 
     </>
   );
   return (
-    <Question {...shared} load={load} inputs={inputs}>
+    <Question {...props} load={load} inputs={inputs}>
       {(figures) => <Answer catalogue={catalogue} figures={figures} />}
     </Question>
   );

@@ -4,18 +4,18 @@ import * as format from '../../core/format';
 import { countedOrderOf } from '../../core/guesses';
 import type { Schema } from '../../core/schema';
 import { allOf } from '../../editor/joins';
-import { texts } from '../../core/texts';
+import { common, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
 import { type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
+import { Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Notice } from '../../ui/states';
 import { dateAfter, type Days, daysName, movingWindowOf } from './dates';
-import { exprOf, MenuInput } from './inputs';
+import { exprOf } from './inputs';
 import { useComposed } from './query';
 import { Question, type QuestionProps, TableCard } from './Question';
-import { RangeInput } from './RangeInput';
 import { words } from './words';
 
 const t = texts({
@@ -28,7 +28,6 @@ const t = texts({
   began: ['Dates of the first step', '第 1 步的日期'],
   step: [(n: number) => `Step ${n}`, (n: number) => `第 ${n} 步`],
   steps: ['Step', '步骤'],
-  noStep: ['(none)', '（无）'],
   firstEver: [(event: string) => `${event}, the first ever`, (event: string) => `首次${event}`],
   limit: ['Time limit', '转化期限'],
   days: [(n: number) => (n ? `${n} days` : 'The same day'), (n: number) => (n ? `${n} 天` : '当天')],
@@ -170,13 +169,14 @@ function Answer({ conversion, today }: { conversion: Conversion; today: string }
 }
 
 /** The schema has a counted event. */
-export function Funnel({ draft, onDraft, ...shared }: QuestionProps<FunnelDraft>): JSX.Element {
-  const { schema } = shared.catalogue;
-  const [all, expr] = [stagesOf(schema), exprOf(shared.audience)];
+export function Funnel(props: QuestionProps<FunnelDraft>): JSX.Element {
+  const { catalogue, draft, onDraft } = props;
+  const { schema } = catalogue;
+  const [all, expr] = [stagesOf(schema), exprOf(props.audience)];
   const keys = draft.steps?.every((key) => all.some((stage) => stage.key === key)) ? draft.steps : usualSteps(schema);
   const stages = keys.flatMap((key) => all.filter((stage) => stage.key === key));
   const { range, limit } = draft;
-  const load = useComposed(shared.catalogue, expr, [range, limit, keys], async (reader) => {
+  const load = useComposed(catalogue, expr, [range, limit, keys], async (reader) => {
     const days = reader.keptDays(range, schema.today, Math.min(...stages.map(({ keepDays }) => keepDays)));
     const conditions = conditionsOf(stages, range, days, limit);
     const measure = conditions.map((condition) => `count(${condition})`).join(', ');
@@ -188,31 +188,25 @@ export function Funnel({ draft, onDraft, ...shared }: QuestionProps<FunnelDraft>
   const optionsOf = (i: number): [string, string][] => {
     const offered = all.filter(({ isFirstEver }) => i === 0 || !isFirstEver);
     const options = offered.map((stage): [string, string] => [stage.key, labelOf(stage)]);
-    return i < 2 ? options : [['', t.noStep], ...options];
+    return i < 2 ? options : [['', common.none], ...options];
   };
   const choose = (i: number, key: string): void =>
-    onDraft({ ...draft, steps: menus.map((old, other) => (other === i ? key : old)).filter(Boolean) });
+    onDraft({ steps: menus.map((old, other) => (other === i ? key : old)).filter(Boolean) });
   const inputs = (
     <>
-      <RangeInput
-        label={t.began}
-        today={schema.today}
-        value={range}
-        onChange={(r) => onDraft({ ...draft, range: r })}
-      />
       {menus.map((key, i) => (
-        <MenuInput key={i} label={t.step(i + 1)} options={optionsOf(i)} value={key} onChange={(k) => choose(i, k)} />
+        <Choice key={i} label={t.step(i + 1)} choices={optionsOf(i)} value={key} onChange={(k) => choose(i, k)} />
       ))}
-      <MenuInput
+      <Choice
         label={t.limit}
-        options={LIMITS.map((days) => [String(days), t.days(days)])}
+        choices={LIMITS.map((days) => [String(days), t.days(days)])}
         value={String(limit)}
-        onChange={(days) => onDraft({ ...draft, limit: Number(days) })}
+        onChange={(days) => onDraft({ limit: Number(days) })}
       />
     </>
   );
   return (
-    <Question {...shared} load={load} inputs={inputs} empty={t.nobody}>
+    <Question {...props} load={load} dates={t.began} inputs={inputs} empty={t.nobody}>
       {(conversion) => <Answer conversion={conversion} today={schema.today} />}
     </Question>
   );

@@ -11,9 +11,10 @@ import { texts } from '../../core/texts';
 import { menuName, valueName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Progress, Table } from '../../ui/data';
+import { Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Empty, Loaded, Notes, Notice } from '../../ui/states';
-import { AudienceInput, exprOf, MenuInput } from './inputs';
+import { AudienceInput, exprOf } from './inputs';
 import { More, type QuestionProps } from './Question';
 import { words } from './words';
 
@@ -99,9 +100,9 @@ export function Points(props: Omit<QuestionProps<never>, 'draft' | 'onDraft'>): 
     <div class="reports-question wide">
       <Card>
         <div class="stack reports-inputs">
-          <AudienceInput segments={props.catalogue.segments} value={props.audience} onChange={props.onAudience} />
-          <MenuInput label={t.counter} options={counters.map(optionOf)} value={counter} onChange={setCounter} />
-          <MenuInput label={words.by} options={['', ...keys].map(optionOf)} value={by} onChange={setBy} />
+          <AudienceInput catalogue={props.catalogue} value={props.audience} onChange={props.onAudience} />
+          <Choice label={t.counter} choices={counters.map(optionOf)} value={counter} onChange={setCounter} />
+          <Choice label={words.by} choices={['', ...keys].map(optionOf)} value={by} onChange={setBy} />
           <Button kind="primary" busy={load.isLoading} onClick={() => setAsked({ text })}>
             {t.run}
           </Button>

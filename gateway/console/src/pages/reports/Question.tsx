@@ -14,6 +14,7 @@ import { Empty, Failure, Loading, Notes, Notice, PartialNotice } from '../../ui/
 import { rounded } from './cells';
 import { type Audience, AudienceInput } from './inputs';
 import { type Caveats, type Cell, downloadCsv, errorIn, NoPast, partOf, type Query, Reader } from './query';
+import { RangeInput } from './RangeInput';
 import { words } from './words';
 
 const t = texts({
@@ -42,7 +43,7 @@ export interface QuestionProps<Draft> {
   audience: Audience;
   onAudience: (audience: Audience) => void;
   draft: Draft;
-  onDraft: (draft: Draft) => void;
+  onDraft: (change: Partial<Draft>) => void;
 }
 
 export type OrderProps<Draft> = QuestionProps<Draft> & { order: SchemaEvent };
@@ -61,9 +62,11 @@ function Obstacle({ load: { error, isLoading, reload }, isOwn }: { load: Load<un
   return <Empty icon={PencilLine} title={error ? t.mend : t.choose} />;
 }
 
-interface FrameProps<T> extends Omit<QuestionProps<never>, 'draft' | 'onDraft'> {
+interface FrameProps<T> extends QuestionProps<{ range: string }> {
   load: Load<T>;
-  inputs: ComponentChildren;
+  /** The label of the dates, if not the usual one. False: they play no part. */
+  dates?: string | false;
+  inputs?: ComponentChildren;
   /** Stands for an answer whose `count` is 0. */
   empty?: string;
   /** The inputs stand above the answer, which needs the whole width. */
@@ -72,22 +75,20 @@ interface FrameProps<T> extends Omit<QuestionProps<never>, 'draft' | 'onDraft'> 
 }
 
 export function Question<T extends Caveats & { count: number }>(props: FrameProps<T>): JSX.Element {
-  const { catalogue, audience, load } = props;
+  const { catalogue, audience, onAudience, draft, dates, load } = props;
+  const { today } = catalogue.schema;
+  const onRange = (range: string): void => props.onDraft({ range });
   const part = partOf(load.error);
   // A saved segment has no editor that could show its error.
   const isOwn = part !== undefined && (part !== 'expr' || audience.condition !== undefined);
   const data = load.error && !isOwn ? undefined : load.data;
   const empty = <Empty title={props.empty ?? t.nobody} />;
   return (
-    <div class={`reports-question ${props.wide ? 'wide' : ''}`}>
+    <div class={`reports-question ${props.wide || audience.condition !== undefined ? 'wide' : ''}`}>
       <Card>
         <div class="stack reports-inputs">
-          <AudienceInput
-            segments={catalogue.segments}
-            value={audience}
-            onChange={props.onAudience}
-            error={errorIn(load, 'expr')}
-          />
+          <AudienceInput catalogue={catalogue} value={audience} onChange={onAudience} error={errorIn(load, 'expr')} />
+          {dates !== false && <RangeInput label={dates} today={today} value={draft.range} onChange={onRange} />}
           {props.inputs}
         </div>
       </Card>
@@ -95,7 +96,7 @@ export function Question<T extends Caveats & { count: number }>(props: FrameProp
         {data?.partial && <PartialNotice />}
         {data?.cutAt && <Notice tone="plain">{words.cut(data.cutAt)}</Notice>}
         {data?.isCoarser && <Notice tone="plain">{words.coarser}</Notice>}
-        <Notes notes={data?.notes} parts={data?.notes_parts} />
+        {data && <Notes notes={[...data.noted.keys()]} parts={[...data.noted.values()]} />}
         {data && data.count > 0 ? (
           props.children(data)
         ) : (

@@ -10,11 +10,10 @@ import { Card, Stat } from '../../ui/layout';
 import { figureWriter, groupNamer, numberOf } from './cells';
 import { keepDaysOf, keysOf, labelOf, measuresOf, usualKey, usualMeasures } from './choices';
 import { movingWindowOf } from './dates';
-import { exprOf, ListInput } from './inputs';
+import { binder, exprOf, ListInput } from './inputs';
 import { behind, inGroup } from './members';
-import { type Cell, errorIn, type Figures, isRefusal, type Query, type Reader, useComposed } from './query';
+import { type Cell, type Figures, isRefusal, type Query, type Reader, useComposed } from './query';
 import { More, Question, type QuestionProps, sourceOf, TableCard } from './Question';
-import { RangeInput } from './RangeInput';
 import { hasPeriod, partsOf, withAnyPeriod, withPeriod } from './syntax';
 import { words } from './words';
 
@@ -33,6 +32,7 @@ const COLUMNS_MAX = 16;
 const ROWS_FIRST = 20;
 const ROWS_MORE = 100;
 const ROWS_MAX = 500;
+export const UNSORTED = { order: undefined, most: undefined };
 const BARS = ROWS_FIRST + 1;
 
 /** An absent text is the usual one for the schema. */
@@ -169,42 +169,24 @@ function Rows({ catalogue, figures, titles, namesOf, onChange }: AnswerProps): J
   );
 }
 
-export function Report({ draft, onDraft, ...shared }: QuestionProps<ReportDraft>): JSX.Element {
-  const { catalogue } = shared;
+export function Report(props: QuestionProps<ReportDraft>): JSX.Element {
+  const { catalogue, draft, onDraft } = props;
   const { today } = catalogue.schema;
   const { by = usualKey(catalogue), measure = usualMeasures(catalogue), range, most = ROWS_FIRST } = draft;
-  const expr = exprOf(shared.audience);
+  const expr = exprOf(props.audience);
   const load = useComposed(catalogue, { expr, by, measure: withAnyPeriod(measure) }, [draft], async (reader) => {
     const days = hasPeriod(measure) && reader.keptDays(range, today, keepDaysOf(catalogue, measure));
     const window = days ? movingWindowOf(range, days) : '';
     const query = { expr, by, measure: withPeriod(measure, window), ...draft.order };
     return { ...(await readGrouped(catalogue, query, most, reader)), window };
   });
-  const onChange = (change: Partial<ReportDraft>): void => onDraft({ ...draft, ...change });
+  const bind = binder(load, (change) => onDraft({ by, measure, ...UNSORTED, ...change }), t.typing);
   const keys = keysOf(catalogue);
   const measures = measuresOf(catalogue);
   const inputs = (
     <>
-      {hasPeriod(measure) && (
-        <RangeInput today={today} value={range} onChange={(other) => onChange({ range: other })} />
-      )}
-      <ListInput
-        label={words.by}
-        choices={keys}
-        most={KEYS_MAX}
-        value={by}
-        onChange={(text) => onDraft({ range, by: text, measure })}
-        error={errorIn(load, 'by')}
-      />
-      <ListInput
-        label={t.measures}
-        choices={measures}
-        most={COLUMNS_MAX}
-        value={measure}
-        onChange={(text) => onDraft({ range, by, measure: text })}
-        error={errorIn(load, 'measure')}
-        hint={t.typing}
-      />
+      <ListInput label={words.by} choices={keys} most={KEYS_MAX} value={by} {...bind('by')} />
+      <ListInput label={t.measures} choices={measures} most={COLUMNS_MAX} value={measure} {...bind('measure')} />
     </>
   );
   const show = (figures: Grouped & { window: string }): JSX.Element => {
@@ -214,7 +196,7 @@ export function Report({ draft, onDraft, ...shared }: QuestionProps<ReportDraft>
     const namers = figures.columns.slice(0, n).map((key) => groupNamer(catalogue, key));
     const namesOf = ({ name, cells }: Line): string[] =>
       name || n === 0 ? [words[name ?? 'total']] : namers.map((namer, i) => namer(cells[i]));
-    const answer = { catalogue, figures, titles, namesOf, onChange };
+    const answer = { catalogue, figures, titles, namesOf, onChange: onDraft };
     return (
       <>
         {n > 0 ? <Drawing {...answer} /> : <Totals {...answer} />}
@@ -223,7 +205,7 @@ export function Report({ draft, onDraft, ...shared }: QuestionProps<ReportDraft>
     );
   };
   return (
-    <Question {...shared} load={load} inputs={inputs}>
+    <Question {...props} load={load} dates={hasPeriod(measure) && undefined} inputs={inputs}>
       {show}
     </Question>
   );

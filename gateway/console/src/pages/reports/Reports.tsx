@@ -16,11 +16,11 @@ import { Empty, Loaded } from '../../ui/states';
 import { type CohortDraft, Cohorts } from './Cohorts';
 import { type FlowDraft, Flows } from './Flows';
 import { Funnel, type FunnelDraft } from './Funnel';
-import { type Audience, exprOf } from './inputs';
+import { type Audience, exprOf, worded } from './inputs';
 import { Points } from './Points';
-import { Report, type ReportDraft } from './Report';
+import { Report, type ReportDraft, UNSORTED } from './Report';
 import './reports.css';
-import { type RfmDraft, RfmGrid } from './RfmGrid';
+import { RfmGrid } from './RfmGrid';
 import { Sales, type SalesDraft } from './Sales';
 import { Saved } from './Saved';
 import { Traits } from './Traits';
@@ -58,25 +58,17 @@ function audienceOf(expr: string, segments: string[] = []): Audience {
   return choices.find((choice) => exprOf(choice) === expr) ?? { condition: expr };
 }
 
-interface Drafts {
-  sales: SalesDraft;
-  cohorts: CohortDraft;
-  funnel: FunnelDraft;
-  rfm: RfmDraft;
-  report: ReportDraft;
-  trend: TrendDraft;
-  flows: FlowDraft;
-}
-
-const USUAL: Drafts = {
-  sales: { range: '30d' },
-  cohorts: { range: '12_month', unit: 'month', figure: 'share' },
-  funnel: { range: '90d', limit: 30 },
+const usual = <Draft,>(draft: Draft): Draft => draft;
+const USUAL = {
+  sales: usual<SalesDraft>({ range: '30d' }),
+  cohorts: usual<CohortDraft>({ range: '12_month', unit: 'month', figure: 'share' }),
+  funnel: usual<FunnelDraft>({ range: '90d', limit: 30 }),
   rfm: { range: `${RFM_DAYS}d` },
-  report: { range: '90d' },
-  trend: { range: '12_week', by: '', unit: 'week' },
-  flows: { range: '30d' },
+  report: usual<ReportDraft>({ range: '90d' }),
+  trend: usual<TrendDraft>({ range: '12_week', by: '', unit: 'week' }),
+  flows: usual<FlowDraft>({ range: '30d' }),
 };
+type Drafts = typeof USUAL;
 
 const isKind = (name: string): name is keyof Drafts => Object.hasOwn(USUAL, name);
 
@@ -86,9 +78,9 @@ export default function Reports({ parts }: PageProps): JSX.Element {
   const tab = TABS.find((name) => name === parts[0]) ?? (load.data && !order ? 'report' : 'sales');
   const [audience, setAudience] = useKept<Audience>('audience', {});
   const [drafts, setDrafts] = useKept('drafts', USUAL);
-  const draftOf = <K extends keyof Drafts>(kind: K): { draft: Drafts[K]; onDraft: (draft: Drafts[K]) => void } => ({
+  const draftOf = <K extends keyof Drafts>(kind: K) => ({
     draft: drafts[kind],
-    onDraft: (draft) => setDrafts({ ...drafts, [kind]: draft }),
+    onDraft: (change: Partial<Drafts[K]>) => setDrafts({ ...drafts, [kind]: { ...drafts[kind], ...change } }),
   });
   const shops = parts.slice(1);
   const onShops = (chosen: string[]): void => go('reports', 'sales', ...chosen);
@@ -106,7 +98,7 @@ export default function Reports({ parts }: PageProps): JSX.Element {
     return true;
   };
   const showReport = (by: string): void => {
-    draftOf('report').onDraft({ range: drafts.report.range, measure: drafts.report.measure, by });
+    draftOf('report').onDraft({ ...UNSORTED, by });
     go('reports', 'report');
   };
   const show = (catalogue: Catalogue): JSX.Element => {
@@ -128,12 +120,7 @@ export default function Reports({ parts }: PageProps): JSX.Element {
   };
   return (
     <Page title={titles.reports} hint={hint} actions={<Saved report={question} onOpen={open} />}>
-      <Tabs
-        label={titles.reports}
-        tabs={TABS.map((name) => [name, t[name]])}
-        value={tab}
-        onChange={(name) => go('reports', name)}
-      />
+      <Tabs label={titles.reports} tabs={worded(TABS, t)} value={tab} onChange={(name) => go('reports', name)} />
       <Loaded load={load}>{show}</Loaded>
     </Page>
   );

@@ -20,7 +20,6 @@ import { movingWindowOf } from './dates';
 import { exprOf } from './inputs';
 import { type Cell, type Reader, useComposed } from './query';
 import { type OrderProps, Question, TableCard } from './Question';
-import { RangeInput } from './RangeInput';
 import { TraitDialog, type TraitDraft } from './TraitDialog';
 import { words } from './words';
 
@@ -49,10 +48,6 @@ const t = texts({
 /** Of the groups. The last two share grey. */
 const COLOURS = [1, 6, 3, 0, 4, 2, 5, 7, 7];
 
-export interface RfmDraft {
-  range: string;
-}
-
 interface Row {
   name: keyof typeof rfmNames | 'total';
   condition: string;
@@ -64,7 +59,7 @@ interface Grid {
   expr: string;
   rfm: Rfm;
   count: number;
-  /** Recency, value and members. */
+  /** Recency, value, and the values of a row. */
   cells: Cell[][];
   rows: Row[];
   total: Row;
@@ -79,20 +74,13 @@ async function readGrid(terms: RfmTerms, expr: string, reader: Reader): Promise<
     reader.rows({ expr, measure: `count(${terms.earlier}), count(${terms.never}), ${measure}` }),
   ]);
   const rfm = rfmOf(terms, quintiles);
-  const buyers = allOf(expr, rfm.bought);
-  const scores = { recency: recencyScore(rfm), value: valueScore(rfm) };
-  const bands = (['recency', 'value'] as const).map(
-    (axis) => `ranges(${scores[axis]}, ${SCORES.filter((n) => RFM_GROUPS.some((g) => g[axis][0] === n)).join(', ')})`,
-  );
-  const [cells, groups] = await Promise.all([
-    reader.figures({ expr: buyers, by: `${scores.recency}, ${scores.value}` }),
-    reader.rows({ expr: buyers, by: bands.join(', '), measure }),
-  ]);
-  const leastOf = (range?: Cell): number => parseInt(String(range).replace('>=', ''));
+  const by = `${recencyScore(rfm)}, ${valueScore(rfm)}`;
+  const cells = await reader.figures({ expr: allOf(expr, rfm.bought), by, measure });
   const [earlier = 0, never = 0, ...totals] = all.map(Number);
   const rows = RFM_GROUPS.map((group): Row => {
-    const row = groups.find(([r, v]) => leastOf(r) === group.recency[0] && leastOf(v) === group.value[0]);
-    return { name: group.name, condition: rfmCondition(rfm, group), values: row?.slice(2).map(Number) ?? [0, 0, 0] };
+    const own = cells.rows.filter(([r, v]) => holds(group.recency, Number(r)) && holds(group.value, Number(v)));
+    const values = totals.map((_, i) => own.reduce((sum, row) => sum + Number(row[i + 2]), 0));
+    return { name: group.name, condition: rfmCondition(rfm, group), values };
   });
   rows.push({ name: 'earlier', condition: rfm.earlier, values: [earlier, 0, 0] });
   rows.push({ name: 'never', condition: rfm.never, values: [never, 0, 0] });
@@ -205,12 +193,11 @@ function Bounds({ rfm }: { rfm: Rfm }): JSX.Element {
 }
 
 /** The orders have money. */
-export function RfmGrid(props: OrderProps<RfmDraft> & { onDefined: () => void }): JSX.Element {
-  const { draft, onDraft, order, onDefined, ...shared } = props;
-  const { catalogue } = shared;
+export function RfmGrid(props: OrderProps<{ range: string }> & { onDefined: () => void }): JSX.Element {
+  const { catalogue, draft, order, onDefined } = props;
   const { today } = catalogue.schema;
   const [trait, setTrait] = useState<TraitDraft>();
-  const expr = exprOf(shared.audience);
+  const expr = exprOf(props.audience);
   const load = useComposed(catalogue, expr, [draft], (reader) => {
     const days = reader.keptDays(draft.range, today, order.keep_days);
     const window = movingWindowOf(draft.range, days);
@@ -230,10 +217,9 @@ export function RfmGrid(props: OrderProps<RfmDraft> & { onDefined: () => void })
       {t.define}
     </Button>
   );
-  const inputs = <RangeInput today={today} value={draft.range} onChange={(range) => onDraft({ range })} />;
   return (
     <>
-      <Question {...shared} load={load} inputs={inputs} empty={words.noOrder}>
+      <Question {...props} load={load} empty={words.noOrder}>
         {(grid) => (
           <>
             <Card title={t.title} hint={t.hint} actions={may('define') && !grid.partial && defineOf(grid.rfm)}>

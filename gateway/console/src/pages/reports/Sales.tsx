@@ -8,14 +8,13 @@ import { Chart } from '../../ui/chart';
 import { Field } from '../../ui/controls';
 import { Bars, type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
-import { Check } from '../../ui/fields';
+import { Check, Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Change, Totals } from './Compared';
 import { COMPARISONS, daysName, type Unit, UNITS } from './dates';
-import { exprOf, MenuInput, Options } from './inputs';
+import { exprOf, Options, worded } from './inputs';
 import { useComposed } from './query';
 import { More, type OrderProps, Question, TableCard } from './Question';
-import { RangeInput } from './RangeInput';
 import { ShopInput, type Shops } from './ShopInput';
 import { buyersOf, dimensionsOf, figuresOf, inShops, membersOf, nameOf, narrowed, readSheet, readSold } from './sold';
 import { type Bases, type Dimension, rowsOf, type SalesGroup, shopOf, type Sold, type Values } from './sold';
@@ -207,7 +206,7 @@ function Answer(props: AnswerProps): JSX.Element {
 }
 
 export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
-  const { catalogue, draft, order, shops } = props;
+  const { catalogue, draft, order, shops, onDraft: change } = props;
   const { today } = catalogue.schema;
   const { range, compare } = draft;
   const all = dimensionsOf(catalogue, order);
@@ -227,7 +226,6 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
     const most = unit ? undefined : (draft.most ?? GROUPS_FIRST);
     return readSold({ expr, order, rows, where, range, days, by, second, unit, compare, figure, most }, today, reader);
   });
-  const change = (part: Partial<SalesDraft>): void => props.onDraft({ ...draft, ...part });
   const menuOf = (label: string, choices: Dimension[], choose: (text: string) => void, chosen?: Dimension) => (
     <Field label={label}>
       <select value={chosen?.text ?? ''} onChange={(event) => choose(event.currentTarget.value)}>
@@ -238,19 +236,18 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
   );
   const inputs = (
     <>
-      <RangeInput today={today} value={range} onChange={(other) => change({ range: other })} />
       <ShopInput {...props} />
       {menuOf(words.by, dimensions, (text) => change({ by: text, most: undefined }), by)}
       {by && menuOf(t.second, seconds, (text) => change({ second: text, unit: undefined }), second)}
-      <MenuInput<Unit | ''>
+      <Choice<Unit | ''>
         label={words.unit}
-        options={[['', t.range], ...UNITS.map((unit): [Unit, string] => [unit, words[unit]])]}
+        choices={[['', t.range], ...worded(UNITS, words)]}
         value={draft.unit ?? ''}
         onChange={(unit) => change({ unit: unit || undefined })}
       />
-      <MenuInput
+      <Choice
         label={words.figure}
-        options={names.map((name) => [name, salesWords[name]])}
+        choices={worded(names, salesWords)}
         value={names[figure] ?? 'buyers'}
         onChange={(name) => change({ figure: name })}
       />

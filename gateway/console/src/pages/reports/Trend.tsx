@@ -12,10 +12,9 @@ import { Card } from '../../ui/layout';
 import { figureWriter, groupNamer, numberOf } from './cells';
 import { keepDaysOf, keysOf, labelOf, trendsOf, usualTrend } from './choices';
 import { daysName, type Unit, UNITS } from './dates';
-import { exprOf, OneInput } from './inputs';
-import { errorIn, type Reader, useComposed } from './query';
+import { binder, exprOf, OneInput, worded } from './inputs';
+import { type Reader, useComposed } from './query';
 import { Question, type QuestionProps, TableCard } from './Question';
-import { RangeInput } from './RangeInput';
 import { behindStep, type Line, readLines, readTrend, STEPS_MAX, type TrendFigures } from './steps';
 import { hasPeriod, partsOf, withAnyPeriod } from './syntax';
 import { words } from './words';
@@ -97,49 +96,30 @@ function Answer({ catalogue, figures }: { catalogue: Catalogue; figures: TrendFi
   );
 }
 
-export function Trend({ draft, onDraft, ...shared }: QuestionProps<TrendDraft>): JSX.Element {
-  const { catalogue } = shared;
+export function Trend(props: QuestionProps<TrendDraft>): JSX.Element {
+  const { catalogue, draft, onDraft } = props;
   const { measure = usualTrend(catalogue), by, unit, range } = draft;
   const { today } = catalogue.schema;
-  const query = { expr: exprOf(shared.audience), by, measure };
+  const query = { expr: exprOf(props.audience), by, measure };
   const read = (reader: Reader): Promise<TrendFigures> => {
     const days = reader.keptDays(range, today, keepDaysOf(catalogue, measure));
     return readTrend(catalogue, { ...query, days, unit: reader.unitFor(days, unit, STEPS_MAX) }, reader);
   };
   const typed = { ...query, measure: withAnyPeriod(measure) };
   const load = useComposed(catalogue, typed, [draft], partsOf(measure).length === 1 ? read : null);
+  const bind = binder(load, onDraft, t.typing);
   const inputs = (
     <>
-      <RangeInput today={today} value={range} onChange={(other) => onDraft({ ...draft, range: other })} />
-      <OneInput
-        label={t.measure}
-        choices={trendsOf(catalogue)}
-        value={measure}
-        onChange={(text) => onDraft({ ...draft, measure: text })}
-        error={errorIn(load, 'measure')}
-        hint={t.typing}
-      />
-      <OneInput
-        label={t.by}
-        choices={keysOf(catalogue)}
-        none={words.whole}
-        value={by}
-        onChange={(text) => onDraft({ ...draft, by: text })}
-        error={errorIn(load, 'by')}
-      />
+      <OneInput label={t.measure} choices={trendsOf(catalogue)} value={measure} {...bind('measure')} />
+      <OneInput label={t.by} choices={keysOf(catalogue)} none={words.whole} value={by} {...bind('by')} />
       <div class="field">
         <span class="field-label">{words.unit}</span>
-        <Tabs
-          label={words.unit}
-          tabs={UNITS.map((name) => [name, words[name]])}
-          value={unit}
-          onChange={(name) => onDraft({ ...draft, unit: name })}
-        />
+        <Tabs label={words.unit} tabs={worded(UNITS, words)} value={unit} onChange={(u) => onDraft({ unit: u })} />
       </div>
     </>
   );
   return (
-    <Question {...shared} load={load} inputs={inputs}>
+    <Question {...props} load={load} inputs={inputs}>
       {(figures) => <Answer catalogue={catalogue} figures={figures} />}
     </Question>
   );

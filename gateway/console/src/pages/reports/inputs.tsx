@@ -2,11 +2,17 @@
 import { Keyboard, X } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Catalogue } from '../../core/catalogue';
+import type { Load } from '../../core/load';
 import { texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import { Editor } from '../../editor/Editor';
 import { quoted } from '../../editor/tokens';
+import { namesOf } from '../../editor/vocabulary';
 import { Button, Field } from '../../ui/controls';
+import { Builder } from '../audiences/Builder';
 import { type Choice, labelOf } from './choices';
+import { errorIn, type Query } from './query';
 import { partsOf } from './syntax';
 
 const t = texts({
@@ -35,67 +41,40 @@ export function exprOf({ segment, condition }: Audience): string {
 }
 
 interface AudienceProps {
-  segments: string[];
+  catalogue: Catalogue;
   value: Audience;
   onChange: (value: Audience) => void;
   error?: Error;
 }
 
-export function AudienceInput({ segments, value, onChange, error }: AudienceProps): JSX.Element {
+export function AudienceInput({ catalogue, value, onChange, error }: AudienceProps): JSX.Element {
   const choose = (option: string): void =>
     onChange(option === 'all' ? {} : option === 'custom' ? { condition: '' } : { segment: option.slice(1) });
   const chosen = value.segment !== undefined ? `=${value.segment}` : value.condition !== undefined ? 'custom' : 'all';
+  const saved = catalogue.segments.map((s) => ({ text: `=${s}`, label: valueName('segment', s), group: t.saved }));
+  const write = (condition: string): void => onChange({ condition });
   return (
     <div class={`stack tight ${chosen === 'custom' ? 'reports-typed' : ''}`}>
       <Field label={t.audience}>
         <select value={chosen} onChange={(event) => choose(event.currentTarget.value)}>
           <option value="all">{t.all}</option>
           <option value="custom">{t.custom}</option>
-          {segments.length > 0 && (
-            <optgroup label={t.saved}>
-              {segments.map((name) => (
-                <option key={name} value={`=${name}`}>
-                  {name}
-                </option>
-              ))}
-            </optgroup>
-          )}
+          <Options choices={saved} />
         </select>
       </Field>
       {value.condition !== undefined && (
-        <Editor
-          label={t.condition}
-          kind="condition"
-          value={value.condition}
-          onChange={(condition) => onChange({ condition })}
-          error={error}
-          placeholder="tag(vip)"
-        />
+        <>
+          <Builder text={value.condition} names={namesOf(catalogue)} empty={t.all} onChange={write} />
+          <Editor label={t.condition} kind="condition" value={value.condition} onChange={write} error={error} />
+        </>
       )}
     </div>
   );
 }
 
-interface MenuProps<T> {
-  label: string;
-  options: [value: T, text: string][];
-  value: T;
-  onChange: (value: T) => void;
-}
-
-export function MenuInput<T extends string>({ label, options, value, onChange }: MenuProps<T>): JSX.Element {
-  return (
-    <Field label={label}>
-      <select value={value} onChange={(event) => onChange(event.currentTarget.value as T)}>
-        {options.map(([option, text]) => (
-          <option key={option} value={option}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </Field>
-  );
-}
+/** The choices of a menu whose values are keys of these texts. */
+export const worded = <T extends string>(names: readonly T[], words: Record<NoInfer<T>, string>): [T, string][] =>
+  names.map((name) => [name, words[name]]);
 
 export function Options({ choices }: { choices: Choice[] }): JSX.Element {
   const groups = [...new Set(choices.map(({ group }) => group))];
@@ -124,6 +103,15 @@ interface InputProps {
   error?: Error;
   /** Stands beneath the editor. */
   hint?: string;
+}
+
+/** Binds inputs to the parts of a draft, and to the errors that name them. `hint` is for the measure. */
+export function binder(load: Load<unknown>, onDraft: (change: Partial<Query>) => void, hint: string) {
+  return (part: 'by' | 'measure') => ({
+    onChange: (text: string) => onDraft({ [part]: text }),
+    error: errorIn(load, part),
+    hint: part === 'measure' ? hint : undefined,
+  });
 }
 
 /** An error opens the editor, which then stays open while the user mends the text. */

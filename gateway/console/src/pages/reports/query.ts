@@ -11,6 +11,10 @@ import { type Days, daysOf, type Unit, unitWithin } from './dates';
 
 export type Cell = string | number | null;
 
+/** The rows whose first key has this value, without that key. */
+export const startingWith = (rows: Cell[][], key: Cell): Cell[][] =>
+  rows.filter((row) => row[0] === key).map((row) => row.slice(1));
+
 export interface Query {
   expr: string;
   /** The event whose rows are grouped, and their window. */
@@ -47,15 +51,7 @@ export async function downloadCsv(query: Query, name: string): Promise<void> {
 }
 
 /** What the reader of an answer must know besides its figures. */
-export interface Caveats {
-  partial: boolean;
-  notes: string[];
-  notes_parts: Parts[];
-  /** The days before this one were asked for, but are not kept. */
-  cutAt?: string;
-  /** The intervals are longer than those asked for. */
-  isCoarser?: boolean;
-}
+export type Caveats = Pick<Reader, 'partial' | 'noted' | 'cutAt' | 'isCoarser'>;
 
 /** A chart has so many colours. Of more groups, it shows the few greatest. */
 const SERIES_MAX = 12;
@@ -64,8 +60,10 @@ const SERIES_FEW = 7;
 /** Reads the reports that make up one answer, and collects their caveats. */
 export class Reader {
   partial = false;
-  notes = new Map<string, Parts>();
+  noted = new Map<string, Parts>();
+  /** The days before this one were asked for, but are not kept. */
   cutAt?: string;
+  /** The intervals are longer than those asked for. */
   isCoarser?: boolean;
 
   constructor(private readonly signal?: AbortSignal) {}
@@ -73,7 +71,7 @@ export class Reader {
   async figures(query: Query, limit?: number): Promise<Figures> {
     const figures = await readFigures(query, limit, this.signal);
     if (figures.partial) this.partial = true;
-    figures.notes?.forEach((note, i) => this.notes.set(note, figures.notes_parts?.[i] ?? []));
+    figures.notes?.forEach((note, i) => this.noted.set(note, figures.notes_parts?.[i] ?? []));
     return figures;
   }
 
@@ -169,8 +167,8 @@ export function useComposed<T>(
   const compose = async (run: NonNullable<typeof read>, signal: AbortSignal): Promise<T & Caveats> => {
     const reader = new Reader(signal);
     const answer = await run(reader).catch((error: unknown) => explain(error, own, signal));
-    const { partial, notes, cutAt, isCoarser } = reader;
-    return { ...answer, partial, notes: [...notes.keys()], notes_parts: [...notes.values()], cutAt, isCoarser };
+    const { partial, noted, cutAt, isCoarser } = reader;
+    return { ...answer, partial, noted, cutAt, isCoarser };
   };
   return useAnswer(read && ((signal) => compose(read, signal)), [own, inputs, version, schema.version, schema.today]);
 }

@@ -1,7 +1,6 @@
 /** Sales by group and by step of time. The cluster computes "others" and each total, because buyers do not add up. */
 import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
-import { dateBefore } from '../../core/days';
 import { columnsOf, entryFigures, lineFigures, orderFigures, salesWords, valuesOf } from '../../core/sales';
 import type { SalesFigure } from '../../core/sales';
 import type { EventField, SchemaEvent } from '../../core/schema';
@@ -14,16 +13,16 @@ import type { Choice } from './choices';
 import { COMPARISONS, comparedDays, dateAfter, daysName } from './dates';
 import { type Days, type Step, stepKey, stepsOf, type Unit, windowOf } from './dates';
 import { hasValue, literalOf } from './members';
-import type { Cell, Query, Reader } from './query';
+import { type Cell, type Query, type Reader, startingWith } from './query';
 import { words } from './words';
 
 const t = texts({
-  orders: ['Orders', '订单'],
-  lines: ['Products', '商品'],
+  order: ['Orders', '订单'],
+  line: ['Products', '商品'],
   buyers: ['Buyers', '会员'],
   dates: [(base: string) => `${base}: dates`, (base: string) => `${base}日期`],
   level: ['Level', '会员等级'],
-  entries: ['Refunds on their own days', '退款计在退款当天'],
+  entry: ['Refunds on their own days', '退款计在退款当天'],
   ofEntry: [(field: string) => `${field} of the entry`, (field: string) => `流水${field}`],
   ofLine: [(field: string) => `${field} of the product`, (field: string) => `商品${field}`],
 });
@@ -39,30 +38,18 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
   const event = quoted(order.name);
   const enums = (fields: Pick<EventField | Catalogue['schema']['traits'][number], 'name' | 'type'>[]): string[] =>
     fields.filter(({ type }) => type === 'enum').map(({ name }) => name);
-  const ofField = (kind: 'order' | 'line', name: string): Dimension => {
-    const line = kind === 'line' ? '.line' : '';
-    const label = fieldName(`${order.name}${line}.${name}`);
-    return {
-      kind,
-      field: quoted(name),
-      text: `${event}${line}.${quoted(name)}`,
-      label: line && enums(order.fields).includes(name) ? t.ofLine(label) : label,
-      group: t[`${kind}s`],
-    };
+  const ofField = (kind: SalesQuestion['rows'], name: string): Dimension => {
+    const part = kind === 'order' ? '' : `.${kind}`;
+    const own = fieldName(`${order.name}${part}.${name}`);
+    const label = kind === 'entry' ? t.ofEntry(own) : part && enums(order.fields).includes(name) ? t.ofLine(own) : own;
+    return { kind, field: quoted(name), text: `${event}${part}.${quoted(name)}`, label, group: t[kind] };
   };
-  const ofEntry = (name: string): Dimension => ({
-    kind: 'entry',
-    field: quoted(name),
-    text: `${event}.entry.${quoted(name)}`,
-    label: t.ofEntry(fieldName(`${order.name}.entry.${name}`)),
-    group: t.entries,
-  });
   const ofMember = (text: string, label: string): Dimension => ({ kind: 'member', text, label, group: t.buyers });
   const computed = traits.filter(({ type }) => type === 'text').map(({ name }) => name);
   return [
     ...enums(order.fields).map((name) => ofField('order', name)),
     ...enums(order.lines).map((name) => ofField('line', name)),
-    ...(order.entries ? [...(order.carry ?? []), 'kind'] : []).map(ofEntry),
+    ...(order.entries ? [...(order.carry ?? []), 'kind'] : []).map((name) => ofField('entry', name)),
     { ...ofMember(`first(${event})`, salesWords.newness), kind: 'newness' },
     ...(schema.levels.length > 0 ? [ofMember('level', t.level)] : []),
     ...[...enums(schema.traits), ...computed].map((name) => ofMember(quoted(name), fieldName(name))),
@@ -171,9 +158,6 @@ const basesOf = (days: Days, range: string, since: string): (Days | undefined)[]
 const placeOf = (key: string, named: Cell[]): string =>
   `(case ${named.map((value, i) => `${among(key, [value])}: ${i}`).join(', ')}, else ${named.length})`;
 
-const startingWith = (rows: Cell[][], key: Cell): Cell[][] =>
-  rows.filter((row) => row[0] === key).map((row) => row.slice(1));
-
 async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[], reader: Reader): Promise<Grouped> {
   const [figures, time, key] = [figuresOf(q), timeOf(q), keyOf(q)];
   const steps = q.unit ? stepsOf(q.days, q.unit) : [];
@@ -224,7 +208,7 @@ async function readSpans(q: SalesQuestion, spans: (Days | undefined)[], reader: 
   const bounds = [...new Set(spans.flatMap((span) => (span ? [span.from, dateAfter(span.to, 1)] : [])))];
   const [from, end] = [bounds[0], bounds.at(-1)];
   if (!from || !end) return [];
-  const days = { from, to: dateBefore(end, 1) };
+  const days = { from, to: dateAfter(end, -1) };
   const rows = await reader.rows(queryOf({ ...q, days }, `ranges(${eventOf(q)}.day, ${bounds.join(', ')})`));
   const rowOf = (span: Days): Cell[] | undefined => rows.find(([range]) => String(range).startsWith(span.from));
   return spans.map((span) => span && valuesOf(figuresOf(q), rowOf(span)));
@@ -232,7 +216,7 @@ async function readSpans(q: SalesQuestion, spans: (Days | undefined)[], reader: 
 
 export async function readSold(q: SalesQuestion, today: string, reader: Reader): Promise<Sold> {
   const [[first] = []] = await reader.rows({ expr: 'true', measure: `first(${quoted(q.order.name)})` });
-  const oldest = dateBefore(today, q.order.keep_days - 1);
+  const oldest = dateAfter(today, 1 - q.order.keep_days);
   const since = typeof first === 'string' && first > oldest ? first : oldest;
   const grouped = await readGrouped(q, basesOf(q.days, q.range, since), reader);
   const spans = q.compare ? grouped.steps.map((step) => basesOf(step, `this_${q.unit}`, since)) : [];
