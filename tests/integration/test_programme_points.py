@@ -310,5 +310,6 @@ class TabTest(ConsoleTest):
         b.choose("分组维度", "订单店铺")
         b.click("开始统计")
         b.see("发放", f"{YEAR}-03", "西湖店", "1,000", "695")
+        b.check_access()
         b.click("CSV")
         self.assertIn(f'"{YEAR}-03","西湖店",0,1000,0,0,0,0,1000', b.downloaded()[1].decode())

@@ -23,7 +23,7 @@ import { words } from './words';
 
 const t = texts({
   hint: [
-    'A new buyer’s first order, in any shop, lies in this period. The bar shows the shares of buyers.',
+    'A new buyer’s first order of all lies in this period. The bar shows the shares of buyers.',
     '首单（不限店铺）发生在本时段内的为新客。色条为购买人数的占比。',
   ],
   kind: ['Kind of buyer', '客户类型'],

@@ -45,10 +45,11 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
     return { kind, field: quoted(name), text: `${event}${part}.${quoted(name)}`, label, group: t[kind] };
   };
   const ofMember = (text: string, label: string): Dimension => ({ kind: 'member', text, label, group: t.buyers });
+  const carried = order.lines.length > 0 ? (order.carry ?? []) : [];
   const computed = traits.filter(({ type }) => type === 'text').map(({ name }) => name);
   return [
     ...enums(order.fields).map((name) => ofField('order', name)),
-    ...enums(order.lines).map((name) => ofField('line', name)),
+    ...[...new Set([...enums(order.lines), ...carried])].map((name) => ofField('line', name)),
     ...(order.entries ? [...(order.carry ?? []), 'kind'] : []).map((name) => ofField('entry', name)),
     { ...ofMember(`first(${event})`, salesWords.newness), kind: 'newness' },
     ...(schema.levels.length > 0 ? [ofMember('level', t.level)] : []),
