@@ -32,6 +32,8 @@ export interface Dimension extends Choice {
   kind: 'order' | 'line' | 'entry' | 'member' | 'newness';
   /** Of an order, a line or an entry. */
   field?: string;
+  /** The order's field that it copies, whose labels it has. */
+  source?: string;
 }
 
 export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent): Dimension[] {
@@ -42,7 +44,8 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
     const part = kind === 'order' ? '' : `.${kind}`;
     const own = fieldName(`${order.name}${part}.${name}`);
     const label = kind === 'entry' ? t.ofEntry(own) : part && enums(order.fields).includes(name) ? t.ofLine(own) : own;
-    return { kind, field: quoted(name), text: `${event}${part}.${quoted(name)}`, label, group: t[kind] };
+    const source = carried.includes(name) ? `${event}.${quoted(name)}` : undefined;
+    return { kind, source, field: quoted(name), text: `${event}${part}.${quoted(name)}`, label, group: t[kind] };
   };
   const ofMember = (text: string, label: string): Dimension => ({ kind: 'member', text, label, group: t.buyers });
   const carried = order.lines.length > 0 ? (order.carry ?? []) : [];
@@ -271,7 +274,7 @@ export function membersOf(sold: Grouped, key: SalesGroup['key']): string {
 export function nameOf(catalogue: Catalogue, by: Dimension | undefined, key: SalesGroup['key']): string {
   if (typeof key === 'string') return words[key];
   if (by?.kind === 'newness') return key.value ? salesWords.new : salesWords.returning;
-  return groupNamer(catalogue, by?.text ?? '')(key.value);
+  return groupNamer(catalogue, by?.source ?? by?.text ?? '')(key.value);
 }
 
 function readAll(q: SalesQuestion, reader: Reader): Promise<Cell[][]> {
