@@ -76,6 +76,7 @@ class DataTest(FileTest):
     def test_an_admin_imports_members_and_sees_what_was_refused(self):
         browser = self.browser("admin")
         browser.open("data")
+        browser.check_access()
         self.give(browser, "会员.csv", MEMBERS.encode("gbk"))
         browser.see("phone:+8613900170001", "1 would be refused", HOSTILE)
         browser.choose("积分", "Opening balance · growth")
@@ -117,8 +118,10 @@ class DataTest(FileTest):
         self.cluster.json("ignored")  # the router reports its counts
         browser.click("By source")
         browser.see("till", "The trait “shoe” is not defined.")
+        browser.check_access()
         browser.click("Refused links")
         browser.see("phone:+86139****0001", "came with member:m2", "and free it there")
+        browser.check_access()
         self.assertNotIn("13900170001", browser.text())
         one_id = self.cluster.json("get", "member:m2")["one_id"]
         self.assertTrue(browser.find("a", one_id).get_attribute("href").endswith(f"#/person/{one_id}"))
@@ -281,6 +284,7 @@ class UndoTest(FileTest):
         browser.wait(lambda: HOSTILE in browser.driver.switch_to.active_element.text, "the progress has the focus")
         browser.driver.refresh()
         browser.see("The import is undone", "Undone", "Account admin", f"{HOSTILE}.csv")
+        browser.check_access()
         self.assertEqual(everybody(), before)
 
         browser.set_look("zh", "light")

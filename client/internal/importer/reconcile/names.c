@@ -75,7 +75,7 @@ static size_t find_codes(const struct evidence *c, const struct name *of,
 {
     const struct name *all = (const void *)c->names.data;
     size_t n = 0;
-    if (of->all.rows == 0 || cells_is_known(c, of->text) || column_value_find(c->column, of->text))
+    if (of->all.rows == 0 || cells_is_known(c, of->text))
         return 0;
     for (const struct name *x = all; x < all + c->n_names; x++) {
         if (x->is_own && bytes_equal(x->code, of->text))
@@ -94,6 +94,18 @@ static void choose(struct reconcile *r, const struct evidence *c)
     stop_choose(r, "translate", NULL);
     if (column_is_list(c->column))
         stop_edit_key(r, "translate", "elements");
+}
+
+/* The name may itself be a translation that somebody has typed. */
+static void translate(struct reconcile *r, const struct evidence *c, struct bytes name,
+                      const char *code)
+{
+    stop_edit_value(r, c, name, code);
+    for (size_t i = 0; i < c->column->n_values; i++) {
+        const struct column_value *v = &c->column->values[i];
+        if (bytes_equal(v->to, name) && !bytes_equal(v->cell, name))
+            stop_edit_value(r, c, v->cell, code);
+    }
 }
 
 /* Without the cluster's values, any name may be a code. A restricted sender then learns nothing,
@@ -117,7 +129,7 @@ void names_judge(struct reconcile *r, const struct evidence *c)
             stop_mark_note(r);
             for (size_t k = 0; room > 0 && k < n; k++) {
                 choose(r, c);
-                stop_edit_value(r, c, all[i].text, codes[k]);
+                translate(r, c, all[i].text, codes[k]);
             }
             stop_end(r, true);
         }
@@ -131,7 +143,7 @@ void names_judge(struct reconcile *r, const struct evidence *c)
         choose(r, c);
     for (size_t i = 0; room > 0 && i < c->n_names; i++) {
         if (find_codes(c, &all[i], codes) == 1) {
-            stop_edit_value(r, c, all[i].text, codes[0]);
+            translate(r, c, all[i].text, codes[0]);
             room--;
         }
     }

@@ -172,7 +172,7 @@ export const IMPORTS = {
   status_unclear: '无法识别该状态。',
   formula_without_result: '公式没有计算结果，请用表格软件重新计算并保存。',
   cell_not_date: '不是有效的日期，例如 2024-01-31。',
-  date_order_unclear: '请在“更多设置”中确认日期顺序。',
+  date_order_unclear: '无法确定日和月哪个在前，请选择日期顺序。',
   maybe_serial_date: '请在“更多设置”中启用日期序号。',
   year_two_digits: '年份必须是四位数。',
   date_order_differs: '请在“更多设置”中确认日期顺序。',

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Load } from '../../core/load';
 import { textOf, texts } from '../../core/texts';
-import { menuConsent, menuField, menuName, valueName } from '../../core/words';
+import { menuConsent, menuField, menuName, menuNamespace, valueName } from '../../core/words';
 import { Badge } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Empty, Loaded, Notice } from '../../ui/states';
@@ -45,7 +45,7 @@ function partsOf(row: Row): [name: string, value: string][] {
       const title = Object.hasOwn(ofRecords, name) ? textOf(ofRecords, name) : menuField(of + name);
       return [title, text.startsWith('-') ? text : sign + text];
     });
-  const others = { [roles.time]: row.time, [t.items]: row.lines, [roles.refunded]: row.refunded };
+  const others = { [roles.time]: row.time?.replace('T', ' '), [t.items]: row.lines, [roles.refunded]: row.refunded };
   return [
     ...listed(row.traits),
     ...listed(row.balances),
@@ -79,7 +79,7 @@ function RowParts({ row }: { row: Row }): JSX.Element {
         ({ id, problem }, i) =>
           !problem && (
             <Badge key={i} tone="accent">
-              {id}
+              {id.replace(/^\w+/, menuNamespace)}
             </Badge>
           ),
       )}

@@ -11,6 +11,7 @@ import { Button, Field } from '../../ui/controls';
 import { Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Failure, Loaded, Loading, Notice, toast } from '../../ui/states';
+import { Picker } from '../audiences/Picker';
 import { type Check, judgedOf, useCheck } from './check';
 import { Columns } from './Columns';
 import { decide, withDecisions } from './decisions';
@@ -37,7 +38,7 @@ const t = texts({
   loaded: ['The mapping is loaded.', '已载入对应关系。'],
   unfit: ['That mapping does not fit this file.', '该对应关系不适用于此文件。'],
   source: ['Source', '来源'],
-  sourceHint: ['The channel of these rows, such as crm or tmall.', '这些数据所属的渠道，例如 crm 或 tmall。'],
+  sourceHint: ['The channel of these rows, such as crm or tmall.', '这些数据所属的渠道，例如会员系统或天猫。'],
   reading: ['Sending and checking the whole file…', '正在上传并检查整个文件…'],
   start: ['Start the import', '开始导入'],
 });
@@ -119,12 +120,9 @@ function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check
   const found = check.whole.data?.reconciliation;
   const decisions = at.decisions ?? [];
   const set = (changed: Mapping): void => work.set({ ...at, mapping: changed, decisions: [] });
-  const setSource = (source: string): void =>
-    work.set({ ...at, mapping: withOption(base, ['source'], source || undefined) });
-  const begin = (): void => {
-    const source = mapping.options.source?.trim() || undefined;
-    void start(at, { ...mapping, options: { ...mapping.options, source } });
-  };
+  const source = mapping.options.source ?? '';
+  const setSource = (to: string): void => work.set({ ...at, mapping: withOption(base, ['source'], to || undefined) });
+  const begin = (): void => void start(at, withOption(mapping, ['source'], source.trim() || undefined));
   return (
     <>
       <Verdict
@@ -165,12 +163,7 @@ function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check
           <Rows load={rows} problem={problem} />
           <div class="card data-start">
             <Field label={t.source} hint={t.sourceHint}>
-              <input
-                maxLength={64}
-                autocapitalize="none"
-                value={mapping.options.source ?? ''}
-                onInput={(event) => setSource(event.currentTarget.value)}
-              />
+              <Picker label={t.source} choices={{ by: 'channels' }} value={source} onInput={setSource} />
             </Field>
             <Button kind="primary" icon={Play} disabled={obstacle !== undefined} onClick={begin}>
               {t.start}

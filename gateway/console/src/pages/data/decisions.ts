@@ -1,6 +1,7 @@
 /** The choices in the menus of stops. They lie on top of the mapping, so that each can be changed or taken back. */
 import { type Mapping, valueAt, withEdit } from './mapping';
 import type { Edit, Stop, StopChoice } from './routes';
+import { reasonPartsOf } from './stops';
 
 export interface Decision {
   stop: Stop;
@@ -9,11 +10,11 @@ export interface Decision {
 }
 
 /** One column may refuse rows for several reasons. */
-export const idOf = ({ kind, column, value, text_parts }: Stop): string =>
-  JSON.stringify([kind, column, value, text_parts?.flatMap(({ code }) => code ?? [])]);
+export const idOf = (stop: Stop): string => JSON.stringify([stop.kind, stop.column, stop.value, reasonPartsOf(stop)]);
 
 /** A choice may also say how the column's other values are read. That must not undo the choice for one of those. */
-const isAside = ({ path }: Edit, { value }: Stop): boolean => path[0] === 'values' && path[2] !== value;
+const isAside = ({ path }: Edit, { kind, value }: Stop): boolean =>
+  path[0] === 'values' && path[2] !== value && !['display_names', 'unclear_name'].includes(kind);
 
 export function withDecisions(mapping: Mapping, decisions: Decision[]): Mapping {
   let changed = mapping;

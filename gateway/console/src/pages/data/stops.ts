@@ -1,5 +1,6 @@
 /** The words for stops and their choices (docs/reference/reconciliation.md). */
 import * as format from '../../core/format';
+import type { Parts } from '../../core/parts';
 import { textOf, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { meaningName, readings } from './meanings';
@@ -177,10 +178,13 @@ export const kindName = (kind: string): string => textOf(kinds, kind);
 export const causeOf = ({ kind, text }: Stop): string => (Object.hasOwn(kinds, kind) ? kindName(kind) : text);
 
 /** Why its rows would be refused, without the English sentence around that. */
-export function reasonOf({ kind, text_parts = [] }: Stop): string {
-  const parts = kind === 'refused_rows' ? text_parts.filter(({ code }) => code) : [];
-  return plain(parts.map(({ text }) => text).join(''), parts);
+export function reasonPartsOf({ kind, text_parts: parts = [] }: Stop): Parts {
+  const start = parts.findIndex(({ text }) => text.includes('a large part of the file'));
+  return kind === 'refused_rows' ? parts.slice(start + 1) : [];
 }
+
+export const reasonOf = (stop: Stop): string =>
+  plain(reasonPartsOf(stop).map(({ text }) => text).join(''), reasonPartsOf(stop));
 
 /** Empty if the menu can settle the stop, or if its cause is the gateway's text. */
 export const adviceOf = ({ kind, choices }: Stop): string =>

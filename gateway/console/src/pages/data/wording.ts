@@ -128,7 +128,7 @@ export const WORDING: Record<string, string> = {
   status_unclear: 'The status is not understood.',
   formula_without_result: 'A formula has no result. Recalculate the workbook, and save it.',
   cell_not_date: 'This is not a date such as 2024-01-31.',
-  date_order_unclear: 'Check the order of dates under “More settings”.',
+  date_order_unclear: 'Is the day or the month first? Choose the order of dates.',
   maybe_serial_date: 'Allow day numbers under “More settings”.',
   year_two_digits: 'The year needs four digits.',
   date_order_differs: 'Check the order of dates under “More settings”.',
@@ -208,6 +208,6 @@ const t = texts({
 /** Plain text stays as it is, such as the name of a column. */
 export function plain(text: string, parts: Parts | undefined): string {
   if (hasCode(parts, 'needs_rules') && hasCode(parts, 'word_backfill', 'word_added_balance')) return t.upgrade;
-  if (language.value === 'zh') return serverText(text, parts);
+  if (language.value === 'zh') return serverText(text, parts).replace(/^date and time/, '日期和时间');
   return reworded(partsOf(text, parts), (code) => WORDING[code], false);
 }
