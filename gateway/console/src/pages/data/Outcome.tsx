@@ -136,7 +136,7 @@ function Counts({ summary }: { summary: Summary }): JSX.Element {
         <Stat label={t.time}>{format.duration(Math.max(1, summary.seconds) * 1000)}</Stat>
       </div>
       {summary.complete && totals && totals.file.rows > summary.accepted && (
-        <p class="data-sum muted">{sumOf(summary, totals)}</p>
+        <p class="muted">{sumOf(summary, totals)}</p>
       )}
       {totals && summary.rejected > totals.refused.rows && <Notice tone="warn">{t.unforeseen}</Notice>}
       {others.length > 0 && (

@@ -59,7 +59,7 @@ const t = texts({
   chosen: ['Chosen', '已选择'],
   settled: ['Settled', '已确认'],
   rows: [(n: string) => `Rows: ${n}`, (n: string) => `行数：${n}`],
-  money: [(n: string) => `Amount of these rows: ${n}`, (n: string) => `这些行的订单金额：${n}`],
+  money: [(n: string) => `Amount: ${n} in these rows`, (n: string) => `这些行的订单金额：${n}`],
   sum: [(n: string) => `Sum of the column: ${n}`, (n: string) => `该列合计：${n}`],
   excess: [(n: string) => `Difference: ${n}`, (n: string) => `差额：${n}`],
   line: [(n: number) => `First in row ${n}`, (n: number) => `首次出现在第 ${n} 行`],
