@@ -57,7 +57,8 @@ class ImportTest(data.FileTest):
         saved = f"{c.folder}/saved.yml"
         export = ("One-ID,累计消费,累计订单,最近购买,导购,性别,肤质,标签,渠道,手机号\n"
                   f"1,30,1,{DAY},王芳,女,干性;油性,达人;爱用券;社群,天猫;微信,=\"13900170001\"\n" +
-                  "".join(f"{i},5,1,{DAY},{name},,,,,139 0017 000{i}\n" for i, name in enumerate(["g1", "小周", "李娜"], 2)))
+                  "".join(f"{i},5,1,{DAY},{name},,,,,139 0017 000{i}\n"
+                          for i, name in enumerate(["g1", "小周", "李娜"], 2)))
         note, = self.guess(export, "--out", saved)["reconciliation"]["notes"]
         self.assertEqual((note["kind"], note["value"], len(note["choices"])), ("unclear_name", "李娜", 3))
         person = c.json("get", "phone:13900170001")
