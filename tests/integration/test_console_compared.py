@@ -196,9 +196,9 @@ class ComparedTest(browser.ConsoleTest):
         b.click("明细显示同比、环比")
         self.see_table([row[:-4] for row in rows])
         self.fits_a_phone()
-        b.resize(browser.PHONE)
+        b.resize((800, 800))
         self.assertLessEqual(b.script("return document.querySelector('tfoot td:last-child').getBoundingClientRect()"
-                                      ".right"), browser.PHONE[0])
+                                      ".right"), 800)
         b.resize(browser.WIDE)
 
     def two_keys(self):

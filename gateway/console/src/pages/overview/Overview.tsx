@@ -25,7 +25,6 @@ import { Sales } from './Sales';
 import { Channels, Trend } from './Trends';
 import { Welcome } from './Welcome';
 import { words } from './words';
-import '../reports/reports.css';
 import './overview.css';
 
 const t = texts({
