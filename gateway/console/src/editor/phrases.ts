@@ -116,6 +116,7 @@ export const phrases = texts({
   was: ['$1 was in the last $2', '$1在近$2内'],
   wasBefore: ['$1 was at least $2 ago', '$1距今至少$2'],
   falls: ['$1 is $2', '$1在$2'],
+  solar: ['$1 is this month and not lunar', '$1在本月（不含农历）'],
   sequence: ['has $1 $2 $3 within that period', '$2：有过$1，$3'],
   'first <': ['and $1 on a later day', '次日或以后又有$1'],
   'first <=': ['and $1 on the same or a later day', '当天（不分先后）或以后还有$1'],

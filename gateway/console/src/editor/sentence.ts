@@ -52,7 +52,7 @@ function idiomOf({ text, call }: Phrase, op: string, right: string): Phrase | un
   if (/^count (>= 1|> 0|= 0)$/.test(shape)) return did(of, window, op !== '=');
   if (/^(first|last) <=? \d+d ago$/.test(shape)) return { text: fill(t.wasBefore, text, least) };
   if (/^anniversary (<?= 0|< 1)$/.test(shape)) return { text: fill(t.falls, of, periods.today) };
-  if (shape === 'month = month ( today )') return { text: fill(t.falls, of, periods.this_month) };
+  if (shape === 'month = month ( today )') return { text: fill(t.solar, of) };
   const days = spanOf(n + Number(op.endsWith('=')));
   if (/^last >=? \d+d ago$/.test(shape) && !window) return did(of, fill(t.recent, days));
   if (/^(first|last) >=? \d+d ago$/.test(shape)) return { text: fill(t.was, text, days) };

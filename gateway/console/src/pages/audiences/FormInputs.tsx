@@ -8,7 +8,7 @@ import { pathOfKey } from '../../editor/tokens';
 import { Button } from '../../ui/controls';
 import type { EventForm, Events, Filter, Fold, Form, SequenceForm } from './form';
 import { OPERATORS, ORDERS, typeOfFold } from './form';
-import { ComparisonInput, NumberInput, Select, WindowInput } from './inputs';
+import { ComparisonInput, DaysInput, Select, WindowInput } from './inputs';
 import { Picker } from './Picker';
 import { filterable, firstComparison, firstFilter } from './subjects';
 
@@ -22,7 +22,6 @@ const t = texts({
   past: ['was within', '在过去'],
   pastUnit: ['days up to today', '天内（含今天）'],
   solarOnly: ['without lunar birthdays', '不含农历生日'],
-  daysLabel: ['Days', '天数'],
   daysUnit: ['days from today', '天内（含今天）'],
   this_month: ['this month', '在本月'],
   next_month: ['next month', '在下月'],
@@ -71,13 +70,7 @@ function Filters<F extends Events>({ form, behaviour, onChange }: Props<F> & { b
           options={filterable(behaviour).map((name) => [name, nameOf(behaviour, name)])}
           onChange={(field) => replace(i, firstFilter(behaviour, field))}
         />
-        <ComparisonInput
-          type={type}
-          operators={OPERATORS[type]}
-          choices={listing}
-          value={filter}
-          onChange={(comparison) => replace(i, { ...filter, ...comparison })}
-        />
+        <ComparisonInput type={type} choices={listing} value={filter} onChange={(next) => replace(i, next)} />
         <Button kind="quiet" little icon={X} label={t.removeFilter} onClick={() => replace(i)} />
       </div>
     );
@@ -152,12 +145,7 @@ function EventInputs(props: Props<EventForm> & { behaviour: Behaviour }): JSX.El
           onChange={(window) => onChange({ ...form, window })}
         />
       )}
-      <ComparisonInput
-        type={type}
-        operators={OPERATORS[type]}
-        value={form}
-        onChange={(comparison) => onChange({ ...form, ...comparison })}
-      />
+      <ComparisonInput type={type} value={form} onChange={onChange} />
       <Filters {...props} />
     </>
   );
@@ -169,10 +157,7 @@ function AheadInput({ value, onChange }: { value: string; onChange: (value: stri
   return (
     <>
       <Select label={t.when} value={isDays ? '30d' : value} options={options} onChange={onChange} />
-      {isDays && (
-        <NumberInput short label={t.daysLabel} value={value.slice(0, -1)} onChange={(n) => onChange(`${n}d`)} />
-      )}
-      {isDays && <span class="muted">{t.daysUnit}</span>}
+      {isDays && <DaysInput unit={t.daysUnit} value={value.slice(0, -1)} onChange={(n) => onChange(`${n}d`)} />}
     </>
   );
 }
@@ -207,12 +192,7 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
           {form.kind === 'expiring' && (
             <AheadInput value={form.window} onChange={(window) => onChange({ ...form, window })} />
           )}
-          <ComparisonInput
-            type="number"
-            operators={OPERATORS.number}
-            value={form}
-            onChange={(comparison) => onChange({ ...form, ...comparison })}
-          />
+          <ComparisonInput type="number" value={form} onChange={onChange} />
         </>
       );
     case 'channel':
@@ -222,7 +202,8 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
           <WindowInput open={['any']} value={form.window} onChange={(window) => onChange({ ...form, window })} />
         </>
       );
-    case 'birthday':
+    case 'birthday': {
+      const setDays = (days: string): void => onChange({ ...form, days });
       return (
         <>
           <Select
@@ -235,18 +216,11 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
             <span class="muted">{t.solarOnly}</span>
           )}
           {(form.when === 'days' || form.when === 'past') && (
-            <>
-              <NumberInput
-                short
-                label={t.daysLabel}
-                value={form.days}
-                onChange={(days) => onChange({ ...form, days })}
-              />
-              <span class="muted">{form.when === 'past' ? t.pastUnit : t.daysUnit}</span>
-            </>
+            <DaysInput unit={t[`${form.when}Unit`]} value={form.days} onChange={setDays} />
           )}
         </>
       );
+    }
     case 'event': {
       const behaviour = behavioursOf(names).find(({ path }) => path === form.name);
       return behaviour ? <EventInputs form={form} names={names} behaviour={behaviour} onChange={onChange} /> : null;
@@ -259,7 +233,7 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
           operators={trait ? [...OPERATORS[trait.type], 'exists'] : OPERATORS.level}
           choices={trait ? trait.listing : { by: 'level', values: levelsOf(names) }}
           value={form}
-          onChange={(comparison) => onChange({ ...form, ...comparison })}
+          onChange={onChange}
         />
       );
     }

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { common, texts } from '../../core/texts';
-import { menuName, valueName } from '../../core/words';
+import { fieldName, menuName, valueName } from '../../core/words';
 import { behavioursOf, fieldOf, levelsOf, type Listing, type Names, traitsOf } from '../../editor/names';
 import { pathOfKey, quoted } from '../../editor/tokens';
 import { readGroups } from '../../editor/vocabulary';
@@ -25,9 +25,6 @@ const t = texts({
   old: ['The last complete condition gave this number.', '这是上一个完整条件的人数。'],
   breakdown: ['Breakdown', '人群分布'],
   by: ['Break down by', '分布维度'],
-  level: ['Level', '等级'],
-  tags: ['Tags', '标签'],
-  channels: ['Channels', '渠道'],
   rest: [(n: string) => `${n} more`, (n: string) => `另有 ${n} 项`],
   nobody: ['No member matches.', '没有符合条件的会员。'],
   waits: ['This follows once the condition is complete.', '条件完整后即可显示。'],
@@ -72,10 +69,10 @@ function dimensionsOf(names: Names): [text: string, listing: Listing][] {
     behaviour.fields.map(({ name }) => ({ ...fieldOf(behaviour, name), name: `${behaviour.path}.${name}` })),
   );
   const all = [
-    { name: t.level, listing: levelsOf(names).length > 0 ? { by: 'level' } : undefined },
+    { name: fieldName('level'), listing: levelsOf(names).length > 0 ? { by: 'level' } : undefined },
     ...traits,
-    { name: t.channels, listing: { by: 'channels' } },
-    { name: t.tags, listing: { by: 'tags' } },
+    { name: fieldName('channels'), listing: { by: 'channels' } },
+    { name: fieldName('tags'), listing: { by: 'tags' } },
     ...fields,
   ];
   return all.flatMap(({ name, listing }): [string, Listing][] => (listing ? [[name, listing]] : []));

@@ -41,7 +41,6 @@ const t = texts({
   rules: ['Rules', '圈选规则'],
   code: ['The same as text, if you prefer to type', '表达式（高级，与上方规则同步）'],
   condition: ['Condition', '圈选条件'],
-  example: ['tag(vip) and count(order, 30d) >= 2', 'tag(vip) and count(order, 30d) >= 2'],
   blank: ['Fill in each place in the dashed rules. They do not count yet.', '虚线框内的规则尚未填完，暂不计入人数。'],
 });
 
@@ -161,7 +160,7 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
                 value={counted}
                 onChange={type}
                 error={isSettled && isRefusal(count.error) ? count.error : undefined}
-                placeholder={t.example}
+                placeholder="tag(vip) and count(order, 30d) >= 2"
               />
             </div>
           </Card>

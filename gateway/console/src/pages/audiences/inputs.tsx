@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { textOf, texts } from '../../core/texts';
 import { CALENDAR, type ValueType } from '../../editor/names';
 import { operatorName, periods } from '../../editor/phrases';
-import { type Comparison, isList, isRange, type Operator } from './form';
+import { type Comparison, isList, isRange, type Operator, OPERATORS } from './form';
 import { choiceName, type Choices, fixedOf, ManyPicker, Picker } from './Picker';
 
 const t = texts({
@@ -61,6 +61,13 @@ export function NumberInput({ label, value, onChange, short }: Input<string> & {
   );
 }
 
+export const DaysInput = ({ unit = t.daysUnit, ...input }: Omit<Input<string>, 'label'> & { unit?: string }) => (
+  <>
+    <NumberInput short label={t.days} {...input} />
+    <span class="muted">{unit}</span>
+  </>
+);
+
 export const DateInput = ({ label, value, onChange }: Input<string>): JSX.Element => (
   <input type="date" aria-label={label} value={value} onInput={(event) => onChange(event.currentTarget.value)} />
 );
@@ -84,17 +91,18 @@ function DayInput({ label, value, onChange }: Input<string>): JSX.Element {
   );
 }
 
-interface ComparisonProps {
+interface ComparisonProps<T> {
   type: ValueType;
-  operators: Operator[];
+  operators?: Operator[];
   choices?: Choices;
-  value: Comparison;
-  onChange: (value: Comparison) => void;
+  value: T;
+  onChange: (value: T) => void;
 }
 
-export function ComparisonInput({ type, operators, choices, value, onChange }: ComparisonProps): JSX.Element {
+export function ComparisonInput<T extends Comparison>(props: ComparisonProps<T>): JSX.Element {
+  const { type, operators = OPERATORS[type], choices, value, onChange } = props;
   const { op, values } = value;
-  const setValues = (all: string[]): void => onChange({ op, values: all });
+  const setValues = (all: string[]): void => onChange({ ...value, values: all });
   const one = (i: number): JSX.Element => {
     const input: Input<string> = {
       label: i === 0 ? t.value : t.upper,
@@ -113,7 +121,7 @@ export function ComparisonInput({ type, operators, choices, value, onChange }: C
         label={t.comparison}
         value={op}
         options={operators.map((other) => [other, operatorName(other, type)])}
-        onChange={(other) => onChange({ op: other, values: values.filter(Boolean) })}
+        onChange={(other) => onChange({ ...value, op: other, values: values.filter(Boolean) })}
       />
       {isList(op) ? (
         <ManyPicker label={t.value} choices={choices} values={values} onChange={setValues} />
@@ -146,12 +154,7 @@ export function WindowInput({ keepDays = 0, open = [], value, onChange }: Window
   return (
     <>
       <Select label={t.window} value={kind} options={options} onChange={(other) => onChange(starts[other] ?? other)} />
-      {kind === 'recent' && (
-        <>
-          <NumberInput short label={t.days} value={value.slice(0, -1)} onChange={(n) => onChange(`${n}d`)} />
-          <span class="muted">{t.daysUnit}</span>
-        </>
-      )}
+      {kind === 'recent' && <DaysInput value={value.slice(0, -1)} onChange={(n) => onChange(`${n}d`)} />}
       {kind === 'dates' && (
         <>
           <DateInput label={t.from} value={from} onChange={(day) => onChange(`${day}..${to}`)} />

@@ -6,6 +6,7 @@ import type { SegmentDefinitions } from '../../core/catalogue';
 import { useAction } from '../../core/load';
 import { go } from '../../core/route';
 import { common, texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import { Dialog, Field } from '../../ui/controls';
 import { Sentence } from '../../ui/Sentence';
 import { Notice, toast } from '../../ui/states';
@@ -93,13 +94,14 @@ export function SaveDialog({ expr, proposal = '', onSaved, onClose }: SaveProps)
 }
 
 export function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
+  const shown = valueName('segment', name);
   const drop = useAction(async () => {
     await call('DELETE', pathOf(name));
-    toast(t.deleted(name));
+    toast(t.deleted(shown));
     go('audiences');
   });
   return (
-    <Dialog title={t.delete(name)} onClose={onClose} confirm={{ ...drop, text: common.delete, danger: true }}>
+    <Dialog title={t.delete(shown)} onClose={onClose} confirm={{ ...drop, text: common.delete, danger: true }}>
       <p>{t.lost}</p>
     </Dialog>
   );
