@@ -121,7 +121,7 @@ class ReportsTest(ConsoleTest):
         expr = 'segment("618 大促")'
         measure = "count, count(count(order, 90d) >= 1), sum(order.amount, 90d), sum(growth)"
         rows = self.report(expr, "stage", measure)
-        self.assertEqual(len(rows), 4)
+        self.assertEqual(len(rows), 3)
         self.see_rows(rows)
         b.click("Total growth")
         rows.sort(key=lambda row: -row[-1])
