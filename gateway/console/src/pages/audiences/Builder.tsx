@@ -121,6 +121,7 @@ function GroupInputs({ node, names, onChange, onRemove, empty }: Props<Group<Row
           options={(['and', 'or', 'not or', 'not and'] as const).map((match) => [match, t[match]])}
           onChange={setMatch}
         />
+        <SubjectSearch label={subjects.search} names={names} onChange={(form) => add(rowOf(form, names))} />
         <span class="grow" />
         {onRemove && <Button kind="quiet" little icon={X} label={t.removeGroup} onClick={onRemove} />}
       </div>
@@ -132,7 +133,6 @@ function GroupInputs({ node, names, onChange, onRemove, empty }: Props<Group<Row
       ))}
       <div ref={foot} class="row">
         <SubjectMenu label={t.add} names={names} onChange={(form) => add(rowOf(form, names))} />
-        <SubjectSearch label={subjects.search} names={names} onChange={(form) => add(rowOf(form, names))} />
         <Button kind="quiet" icon={Plus} onClick={addGroup}>
           {t.addGroup}
         </Button>

@@ -35,7 +35,7 @@ export const subjects = texts({
   age: ['Age', '年龄'],
   followed: ['Did A, then B', '先做 A，再做 B'],
   unfollowed: ['Did A, and no B since', '做过 A，此后未做 B'],
-  search: ['Search fields', '搜索字段'],
+  search: ['Search fields', '搜索字段，添加规则'],
   behaviour: ['Behaviour', '行为'],
   traits: ['Traits', '属性'],
   computed: ['Computed traits', '计算标签'],
