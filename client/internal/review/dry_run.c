@@ -22,12 +22,6 @@ static void take_check(struct review *r, const struct oneid_result *result)
             r, CODED(automation_stays_paused, "it is paused, and stays so until it is resumed"));
 }
 
-static struct oneid_call *ask_stored(struct review *r, struct oneid_client *client)
-{
-    (void)r;
-    return oneid_automations(client, NULL, 0);
-}
-
 /* The event of steps exists only once an automation has been defined. */
 static void take_stored(struct review *r, const struct oneid_result *result)
 {
@@ -210,7 +204,7 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
 {
     static const struct review_stage STAGES[] = {
         {.ask = ask_check, .take = take_check},
-        {.ask = ask_stored, .take = take_stored},
+        {.ask = steps_ask_all, .take = take_stored},
         {.ask = ask_counts, .take = take_counts, .excuse = explain_counts},
         {ask_message, take_message, explain_counts, has_more_messages},
         {.ask = risks_ask_schema, .take = risks_take_schema, .has_more = risks_needs_schema},
@@ -237,7 +231,7 @@ void review_start_define(struct review *r, struct arena *arena, const struct aut
                          const struct cluster_config *config)
 {
     static const struct review_stage STAGES[] = {
-        {.ask = ask_stored, .take = take_stored, .excuse = review_excuse_refusal},
+        {.ask = steps_ask_all, .take = take_stored, .excuse = review_excuse_refusal},
         {risks_ask_schema, risks_take_schema, review_excuse_refusal, risks_needs_schema},
         {ask_counts, take_used_name, review_excuse_refusal, may_reuse_name},
         {.ask = NULL},

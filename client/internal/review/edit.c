@@ -3,7 +3,6 @@
  * changes is written out in full, so the cluster can evaluate it before the edit. */
 #include "stage.h"
 
-#include <base/coded.h>
 #include <oneid/admin.h>
 #include <segment/expand.h>
 
@@ -30,17 +29,8 @@ static void add_row(struct review *r, struct catalogue_row row)
 static void add_automation(struct review *r, const struct oneid_automation *a, const char *event)
 {
     struct review_edit *edit = r->edit;
-    struct error err;
-    if (automation_parse(bytes_of_str(a->name), bytes_of_str(a->text), r->arena, &r->definition,
-                         &err) != ERR_OK) {
-        review_fail(r, ONEID_ERR_CONFLICT,
-                    review_text(r,
-                                CODED_AROUND(definition_unreadable, (1),
-                                             "this release cannot read the definition: %s"),
-                                err.msg));
+    if (!steps_parse(r, a, event))
         return;
-    }
-    r->definition.event = review_text(r, "%s", event);
     add_row(r, (struct catalogue_row){.name = bytes_of_str(review_text(r, "%s", a->field)),
                                       .text = bytes_of_str(review_expr(r, AUTOMATION_DUE)),
                                       .is_trait = true,
@@ -61,12 +51,6 @@ static void add_definition(struct review *r, bool is_trait, struct oneid_str nam
                                       .is_trait = is_trait});
     if (is_trait == (r->change.kind == REVIEW_TRAIT) && strcmp(own_name, r->change.name) == 0)
         r->edit->old_text = own_text;
-}
-
-static struct oneid_call *ask_automations(struct review *r, struct oneid_client *client)
-{
-    (void)r;
-    return oneid_automations(client, NULL, 0);
 }
 
 static void take_automations(struct review *r, const struct oneid_result *result)
@@ -198,7 +182,7 @@ static void take_permission(struct review *r, const struct oneid_result *result)
 void review_start_edit(struct review *r, struct arena *arena, const struct review_change *change)
 {
     static const struct review_stage STAGES[] = {
-        {.ask = ask_automations, .take = take_automations, .excuse = review_excuse_refusal},
+        {.ask = steps_ask_all, .take = take_automations, .excuse = review_excuse_refusal},
         {.ask = ask_segments, .take = take_segments},
         {.ask = ask_traits, .take = take_traits},
         {.ask = risks_ask_schema, .take = take_schema},

@@ -39,6 +39,9 @@ bool review_is(const struct oneid_value *v, const char *text);
 const struct oneid_automation *review_take_state(struct review *r,
                                                  const struct oneid_result *result);
 
+struct oneid_call *steps_ask_all(struct review *r, struct oneid_client *client);
+/* Fills `definition`. False: the review has failed. */
+bool steps_parse(struct review *r, const struct oneid_automation *a, const char *event);
 /* The first stage of `show` and `resume`. */
 struct oneid_call *steps_ask_definition(struct review *r, struct oneid_client *client);
 void steps_take_definition(struct review *r, const struct oneid_result *result);

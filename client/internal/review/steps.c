@@ -10,19 +10,30 @@ struct oneid_call *steps_ask_definition(struct review *r, struct oneid_client *c
     return oneid_automations(client, r->definition.name, 0);
 }
 
-void steps_take_definition(struct review *r, const struct oneid_result *result)
+struct oneid_call *steps_ask_all(struct review *r, struct oneid_client *client)
 {
-    const struct oneid_automation *a = review_take_state(r, result);
+    (void)r;
+    return oneid_automations(client, NULL, 0);
+}
+
+bool steps_parse(struct review *r, const struct oneid_automation *a, const char *event)
+{
     struct error err;
-    if (a && automation_parse(bytes_of_str(a->name), bytes_of_str(a->text), r->arena,
-                              &r->definition, &err) != ERR_OK)
+    if (automation_parse(bytes_of_str(a->name), bytes_of_str(a->text), r->arena, &r->definition,
+                         &err) != ERR_OK)
         review_fail(r, ONEID_ERR_CONFLICT,
                     review_text(r,
                                 CODED_AROUND(definition_unreadable, (1),
                                              "this release cannot read the definition: %s"),
                                 err.msg));
-    r->definition.event = review_text(r, "%s", oneid_result_automations(result)->step_event);
-    if (r->code == ONEID_OK)
+    r->definition.event = review_text(r, "%s", event);
+    return r->code == ONEID_OK;
+}
+
+void steps_take_definition(struct review *r, const struct oneid_result *result)
+{
+    const struct oneid_automation *a = review_take_state(r, result);
+    if (a && steps_parse(r, a, oneid_result_automations(result)->step_event))
         missed_prepare(r);
 }
 

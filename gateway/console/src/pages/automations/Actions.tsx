@@ -7,7 +7,7 @@ import { textOf, texts } from '../../core/texts';
 import { consentName, menuName } from '../../core/words';
 import { type Names, traitOf } from '../../editor/names';
 import { Button, Field } from '../../ui/controls';
-import { Entry } from '../../ui/fields';
+import { type Choices, Entry } from '../../ui/fields';
 import { DateInput, NumberInput, optionsOf, Select } from '../audiences/inputs';
 import { Picker } from '../audiences/Picker';
 import type { Webhook } from './answers';
@@ -108,6 +108,12 @@ export function Changes({ step: { changes }, names, onChange }: StepProps): JSX.
   );
 }
 
+const menu = (label: string, value: string | undefined, options: Choices, set: (to: string) => void): JSX.Element => (
+  <Field label={label}>
+    <Select label={label} value={value ?? ''} options={options} onChange={set} />
+  </Field>
+);
+
 export function Message(props: StepProps): JSX.Element {
   const { step, names: { schema }, webhooks, onChange } = props;
   const [isTesting, setTesting] = useState(false);
@@ -115,30 +121,15 @@ export function Message(props: StepProps): JSX.Element {
   const { consent, cap, provider } = webhookOf(step.post);
   const choose = (post: string): void =>
     onChange({ post, consent: postingOf(schema, { ...webhookOf(post), consent: undefined }).consent ?? step.consent });
+  const demand = (name: string): void => onChange({ consent: name || undefined });
   const consents = (schema.consents ?? []).map((name): [string, string] => [name, consentName(name)]);
   const text = provider ? textOf(t, provider) : t.outside;
   const hints = [text, consent && t.always(consentName(consent)), cap && t.cap(cap.posts, quantityText(cap.per))];
   return (
     <div class="stack tight">
       <div class="row">
-        <Field label={t.webhook}>
-          <Select
-            label={t.webhook}
-            value={step.post ?? ''}
-            options={optionsOf(webhooks.map(({ name }) => name))}
-            onChange={choose}
-          />
-        </Field>
-        {consents.length > 0 && (
-          <Field label={t.consent}>
-            <Select
-              label={t.consent}
-              value={step.consent ?? ''}
-              options={[['', t.noConsent], ...consents]}
-              onChange={(name) => onChange({ consent: name || undefined })}
-            />
-          </Field>
-        )}
+        {menu(t.webhook, step.post, optionsOf(webhooks.map(({ name }) => name)), choose)}
+        {consents.length > 0 && menu(t.consent, step.consent, [['', t.noConsent], ...consents], demand)}
         <Entry label={t.template} value={step.template ?? ''} onChange={(template) => onChange({ template })} />
       </div>
       <p class="muted small">{hints.filter(Boolean).join(' ')}</p>

@@ -93,13 +93,15 @@ interface SettingsProps {
 }
 
 function Settings({ draft, isSaved, coupon, set }: SettingsProps): JSX.Element {
-  const budgetLabel = coupon ? t.couponBudget(menuName(coupon)) : t.budget;
+  const number = (key: 'brake' | 'control' | 'budget', label: string, hint: string): JSX.Element => (
+    <Field label={label} hint={hint}>
+      <NumberInput label={label} value={draft[key] ?? ''} onChange={(value) => set({ [key]: value })} />
+    </Field>
+  );
   return (
     <div class="stack">
       <fieldset class="stack" disabled={isSaved}>
-        <Field label={common.name}>
-          <input value={draft.name} onInput={(event) => set({ name: event.currentTarget.value })} />
-        </Field>
+        <Entry label={common.name} value={draft.name} onChange={(name) => set({ name })} />
       </fieldset>
       <fieldset class="stack" disabled={isSaved || draft.ends !== undefined}>
         <Field label={words.once} hint={['ever', 'order'].includes(draft.once) ? undefined : t.again}>
@@ -121,15 +123,9 @@ function Settings({ draft, isSaved, coupon, set }: SettingsProps): JSX.Element {
           </div>
         </Field>
       )}
-      <Field label={words.brake} hint={t.brakeHint}>
-        <NumberInput label={words.brake} value={draft.brake ?? ''} onChange={(brake) => set({ brake })} />
-      </Field>
-      <Field label={t.control} hint={t.controlHint}>
-        <NumberInput label={t.control} value={draft.control} onChange={(control) => set({ control })} />
-      </Field>
-      <Field label={budgetLabel} hint={budgetHint(draft)}>
-        <NumberInput label={budgetLabel} value={draft.budget} onChange={(budget) => set({ budget })} />
-      </Field>
+      {number('brake', words.brake, t.brakeHint)}
+      {number('control', t.control, t.controlHint)}
+      {number('budget', coupon ? t.couponBudget(menuName(coupon)) : t.budget, budgetHint(draft))}
     </div>
   );
 }

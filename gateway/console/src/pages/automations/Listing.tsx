@@ -15,7 +15,7 @@ import { Empty, Loaded } from '../../ui/states';
 import { lacks } from '../audiences/TemplateCards';
 import { readAutomations, type Saved } from './answers';
 import { Full } from './Delete';
-import { onces, State, stepName, titleOf, words } from './parts';
+import { onces, quantityText, State, stepName, titleOf, words } from './parts';
 import { startOf, type Template, TEMPLATES } from './templates';
 
 const t = texts({
@@ -23,6 +23,7 @@ const t = texts({
   none: ['No automations yet', '还没有自动化'],
   readOnly: ['Your account can see automations, but not change them.', '您的账号可以查看自动化，但不能修改。'],
   state: ['State', '状态'],
+  rest: [(time: string) => `at least ${time} apart`, (time: string) => `至少间隔 ${time}`],
   templates: ['Start from a template', '从模板开始'],
   welcome: ['Welcome', '新客欢迎'],
   welcomeHint: ['A gift, a greeting, and a reminder after 7 days without an order', '入会送积分和祝福，7 天未下单再提醒'],
@@ -71,6 +72,9 @@ function Templates(): JSX.Element {
   );
 }
 
+const oftenText = ({ once = 'ever', rest }: Saved['definition']): string =>
+  once === 'day' && rest?.endsWith('d') ? t.rest(quantityText(rest)) : onces[once];
+
 export function Listing(): JSX.Element {
   const list = useLoad(readAutomations, []);
   const columns: Column<Saved>[] = [
@@ -86,7 +90,7 @@ export function Listing(): JSX.Element {
       ),
     },
     { title: words.when, wideOnly: true, cell: (row) => <Sentence text={row.definition.when} /> },
-    { title: words.once, wideOnly: true, cell: ({ definition }) => onces[definition.once ?? 'ever'] },
+    { title: words.once, wideOnly: true, cell: ({ definition }) => oftenText(definition) },
     { title: t.state, number: true, cell: (row) => <State {...row} /> },
   ];
   const add = may('automate') && (

@@ -3,6 +3,7 @@ import { ArrowUp, Plus, X } from 'lucide-preact';
 import type { JSX, RenderableProps } from 'preact';
 import { texts } from '../../core/texts';
 import { fieldName, valueName } from '../../core/words';
+import { Editor } from '../../editor/Editor';
 import { levelsOf, type Names, traitsOf } from '../../editor/names';
 import { inQuotes, quoted, tokensOf } from '../../editor/tokens';
 import { Button } from '../../ui/controls';
@@ -50,6 +51,7 @@ export function Params({ step: { params = [] }, names, onChange, children }: Ren
     const text = tokensOf(measure).at(-1)?.value ?? '';
     const usual = measure === inQuotes(text) ? FIXED : choices.find(([other]) => other === measure)?.[0];
     const kind = isTyped ? '' : (usual ?? '');
+    const type = (typed: string): void => put({ measure: typed, isTyped: true });
     const choose = (other: string): void => put({ measure: other, isTyped: false });
     return (
       <div key={i} class="audiences-row">
@@ -57,7 +59,7 @@ export function Params({ step: { params = [] }, names, onChange, children }: Ren
           <Entry label={t.name(i + 1)} placeholder={`p${i + 1}`} value={name} onChange={(to) => put({ name: to })} />
           <Choice label={t.value} choices={choices} value={kind} onChange={choose} />
           {kind === FIXED && <Entry label={t.fixed} value={text} onChange={(to) => choose(inQuotes(to))} />}
-          {!kind && <Entry label={t.formula} value={measure} onChange={(to) => put({ measure: to, isTyped: true })} />}
+          {!kind && <Editor label={t.formula} kind="measure" value={measure} onChange={type} />}
         </div>
         <Button kind="quiet" little icon={ArrowUp} label={t.up} disabled={i === 0} onClick={() => put({}, i - 1)} />
         <Button kind="quiet" little icon={X} label={t.remove} onClick={() => onChange({ params: others })} />

@@ -3,7 +3,6 @@ import { Link2, type LucideIcon, Split, Trash2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useLoad } from '../../core/load';
-import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Button, Tabs } from '../../ui/controls';
@@ -11,8 +10,8 @@ import { Card } from '../../ui/layout';
 import { Loaded } from '../../ui/states';
 import { About, Tags, Traits } from './About';
 import { Actions } from './adjust/Actions';
-import type { Profile } from './answers';
-import type { Done } from './changes/ChangeDialog';
+import type { CardProps } from './adjust/AdjustDialog';
+import type { DialogProps } from './changes/ChangeDialog';
 import { EraseDialog } from './changes/EraseDialog';
 import { FreeDialog } from './changes/FreeDialog';
 import { LinkDialog } from './changes/LinkDialog';
@@ -46,12 +45,7 @@ const t = texts({
 
 type Part = 'about' | 'orders' | 'points' | 'identities';
 
-interface KnownProps {
-  person: Profile;
-  schema?: Schema;
-  onDone: (done: Done) => void;
-  onAdjusted: () => void;
-}
+type KnownProps = Omit<CardProps & DialogProps, 'oneId' | 'onClose'>;
 
 export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.Element {
   const oneId = person.one_id;

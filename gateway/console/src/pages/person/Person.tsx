@@ -3,14 +3,14 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { useLoad } from '../../core/load';
 import { go, href, type PageProps } from '../../core/route';
-import { type Schema, useSchema } from '../../core/schema';
+import { useSchema } from '../../core/schema';
 import { isGuide } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Loaded, Loading, toast } from '../../ui/states';
 import { Customers } from '../guide/Customers';
 import { Found } from './adjust/found';
 import type { Match } from './answers';
-import type { Done } from './changes/ChangeDialog';
+import type { DialogProps, Done } from './changes/ChangeDialog';
 import { Result } from './changes/Result';
 import { Gone } from './Gone';
 import { Known } from './Known';
@@ -24,15 +24,7 @@ const t = texts({
   merged: ['That One-ID was merged into this person.', '该 One-ID 已合并到这位客户。'],
 });
 
-function Opened({
-  oneId,
-  schema,
-  onDone,
-}: {
-  oneId: string;
-  schema?: Schema;
-  onDone: (done: Done) => void;
-}): JSX.Element {
+function Opened({ oneId, schema, onDone }: Omit<DialogProps, 'onClose'> & { oneId: string }): JSX.Element {
   const profile = useLoad((signal) => readProfile(oneId, PAGE_FIELDS, signal), []);
   const survivor = profile.data && profile.data.one_id !== oneId ? profile.data.one_id : undefined;
   useEffect(() => {

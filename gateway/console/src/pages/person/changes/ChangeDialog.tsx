@@ -92,11 +92,10 @@ export function ChangeDialog({ plan: { action, body, preview }, ...props }: Chan
   const isShown = preview.data !== undefined && !preview.isLoading && !preview.error;
   const isReady = isShown && !preview.data?.obstacles.some(blocks) && !props.isHeld && reason.isReady;
   const confirm = {
+    ...change,
     text: props.confirm,
-    run: change.run,
     danger: action === 'erase',
     disabled: !isReady,
-    isBusy: change.isBusy,
     error: isChanged(change.error) ? undefined : change.error,
   };
   return (

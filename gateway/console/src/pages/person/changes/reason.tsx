@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { texts } from '../../../core/texts';
 import { Field } from '../../../ui/controls';
+import { Choice, type Choices } from '../../../ui/fields';
 
 const t = texts({
   reason: ['Reason', '原因'],
@@ -53,20 +54,10 @@ export function useReason(offered: Reason[]): Asked {
   const isBadTicket = ticket !== undefined && !isTicket(ticket);
   const hint = ticket && ticket !== text ? t.recorded(ticket) : t.ticketHint;
   if (offered.length === 0) return { isReady: true };
+  const choices: Choices = [['', t.choose], ...offered.map((word): Choices[number] => [word, reasons[word]])];
   const fields = (
     <div class="person-pair">
-      <Field label={t.reason} hint={t.audited}>
-        <select required value={reason} onChange={(event) => setReason(event.currentTarget.value)}>
-          <option value="" disabled>
-            {t.choose}
-          </option>
-          {offered.map((word) => (
-            <option key={word} value={word}>
-              {reasons[word]}
-            </option>
-          ))}
-        </select>
-      </Field>
+      <Choice label={t.reason} hint={t.audited} choices={choices} value={reason} onChange={setReason} />
       <Field label={t.ticket} hint={isBadTicket ? t.badTicket : hint}>
         <input
           class="person-ticket"
