@@ -39,7 +39,7 @@ static void merge_pauses(Oneid__V1__FeedIntake *s, uint64_t heard_ms)
         s->pause_ms = 0;
     }
     if (s->heard_ms >= s->begun_ms) /* a first load passes days between two reports */
-        s->pause_ms = max_u64(s->pause_ms, excess_u64(s->heard_ms, heard_ms));
+        s->pause_ms = max_u64(s->pause_ms, excess_u64(heard_ms, s->heard_ms));
     s->heard_ms = max_u64(s->heard_ms, heard_ms);
 }
 
@@ -79,7 +79,7 @@ static void judge_source(const Oneid__V1__FeedIntake *s, uint64_t now_ms, struct
 {
     uint64_t heard_ms = s->heard_ms ? s->heard_ms : s->begun_ms;
     uint64_t allowed_ms = max_u64(2 * max_u64(s->pause_ms, s->former_pause_ms), SILENCE_MIN_MS);
-    uint64_t silence_ms = excess_u64(heard_ms, now_ms);
+    uint64_t silence_ms = excess_u64(now_ms, heard_ms);
     bool has_read_all =
         sum->condition == FEED_CONDITION_RUNS && sum->n_partitions > 0 && sum->lag == 0;
     sum->warns[FEED_WARNING_SOURCE_SILENT] =
@@ -89,7 +89,7 @@ static void judge_source(const Oneid__V1__FeedIntake *s, uint64_t now_ms, struct
 
     /* A source that has caught up at night sends nothing that would show it. */
     sum->warns[FEED_WARNING_SOURCE_LAGS] =
-        excess_u64(s->changed_ms, s->sent_ms) > HOUR_MS && excess_u64(s->sent_ms, now_ms) < HOUR_MS;
+        excess_u64(s->sent_ms, s->changed_ms) > HOUR_MS && excess_u64(now_ms, s->sent_ms) < HOUR_MS;
     sum->changed_ms = shown_time(s->changed_ms);
     (void)snprintf(sum->details[FEED_WARNING_SOURCE_LAGS], FEED_WARNING_DETAIL_SIZE, "%s",
                    iso_time_stamp(sum->changed_ms, ISO_SECONDS).text);
@@ -103,8 +103,8 @@ void feed_intake_judge(const Oneid__V1__FeedIntake *stored, msec_t age_ms, struc
     for (size_t i = 0; i < FEED_WARNINGS; i++) {
         const Oneid__V1__FeedWarning *w = &m.warnings[i];
         sum->warns[i] = i == FEED_WARNING_SKIPS
-                            ? excess_u64(stored->taken_ms, w->seen_ms) > DAY_MS
-                            : w->seen_ms > 0 && excess_u64(w->seen_ms, now_ms) < DAY_MS;
+                            ? excess_u64(w->seen_ms, stored->taken_ms) > DAY_MS
+                            : w->seen_ms > 0 && excess_u64(now_ms, w->seen_ms) < DAY_MS;
         for (size_t k = 0; k < w->detail.len; k++) {
             uint8_t c = w->detail.data[k];
             sum->details[i][k] = (char)(c < ' ' || c == 0x7F || c == '"' ? '?' : c);
