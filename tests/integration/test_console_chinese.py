@@ -5,7 +5,7 @@ import re
 import unittest
 
 from browser import confirmed, session_headers
-from screenshots import ROOT, demo
+from tour import ROOT, demo
 from test_console_data import FileTest
 
 # All that a reader sees or hears, but for code. A row's button may name its code.

@@ -1,0 +1,69 @@
+"""The quickstart's demo on free ports, and the console's pages for each of its accounts."""
+import contextlib
+import json
+import os
+import subprocess
+import tempfile
+from pathlib import Path
+
+from browser import Browser
+from harness import BIN
+from pages import ROOT, read, with_free_ports
+
+MAIN = ("overview", "audiences", "automations", "programme", "data", "cluster")
+REPORTS = ("sales", "cohorts", "funnel", "rfm", "report", "trend", "flows", "points", "traits")
+SETTINGS = ("accounts", "sources", "webhooks", "fields", "schema", "labels", "audit")
+
+
+def demo(*args):
+    return subprocess.run([ROOT / "tools/demo", *args], capture_output=True, encoding="utf-8", check=True).stdout
+
+
+class Tour(contextlib.ExitStack):
+    def start(self, persons):
+        self.top, ports = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="oneid-it-"))), {}
+        (self.top / "cluster.yml").write_text(with_free_ports(read("../cluster.yml"), ports), encoding="utf-8")
+        self.url = f"http://127.0.0.1:{ports['7080']}"
+        (self.top / "tools").mkdir()
+        (self.top / "tools/demo").symlink_to(ROOT / "tools/demo")
+        script = self.top / "tools/quickstart"
+        script.write_text(read("../tools/quickstart").replace("7080", ports["7080"]), encoding="utf-8")
+        self.callback(self.ctl, "down")
+        subprocess.run(["bash", script], check=True, stdout=subprocess.DEVNULL,
+                       env={**os.environ, "ONEID_QUICKSTART_BIN": os.path.abspath(BIN),
+                            "ONEID_QUICKSTART_PERSONS": str(persons), "ONEID_QUICKSTART_EVENTS": str(5 * persons)})
+        person = "person/" + json.loads(self.ctl("get", "phone:13912340001", "--json"))["one_id"]
+        self.pages = {
+            "admin": {**{name: name for name in MAIN},
+                      "audience": "audiences/saved/loyal", "new-audience": "audiences/new",
+                      "automation": "automations/saved/newborn_gift", "new-automation": "automations/new/welcome",
+                      **{tab: f"reports/{tab}" for tab in REPORTS}, **{tab: f"settings/{tab}" for tab in SETTINGS},
+                      "search": "person", "person": person},
+            "desk": {"person": person},
+            "guide": {"customers": "person", "person": person, "sales": "sales"}}
+
+    def ctl(self, *args):
+        return subprocess.check_output([f"{BIN}/oneidctl", *args, "-c", self.top / "data/quickstart/cluster.yml"])
+
+    @contextlib.contextmanager
+    def browser(self, account):
+        """Signed in. A fault on any page fails."""
+        password = self.top / f"keys/console-{'admin' if account == 'admin' else 'staff'}.password"
+        with contextlib.closing(Browser(self.url)) as browser:
+            browser.sign_in(account, password.read_text().strip())
+            yield browser
+            faults = browser.faults()
+            assert not faults, faults
+
+    def visit(self, looks):
+        """Shows each page in each (language, theme, size). Yields the browser, a name and the size."""
+        for account, pages in self.pages.items():
+            with self.browser(account) as browser:
+                for language, theme, size in looks:
+                    browser.resize(size)
+                    browser.set_look(language, theme)
+                    for name, place in pages.items():
+                        browser.open(place)
+                        browser.driver.execute_async_script("requestAnimationFrame(() => setTimeout(arguments[0]))")
+                        browser.settle()
+                        yield browser, f"{account}-{name}-{language}-{size[0]}", size
