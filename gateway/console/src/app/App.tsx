@@ -40,7 +40,7 @@ function Scope({ text }: { text: string }): JSX.Element {
   const words = useLoad(() => import('../ui/Sentence'), []).data;
   return (
     <p class="restricted muted small">
-      <span>{[t.scoped, words && <words.Sentence text={text} />]}</span>
+      <span>{[t.scoped, session.value?.role === 'admin' ? text : words && <words.Sentence text={text} />]}</span>
     </p>
   );
 }
