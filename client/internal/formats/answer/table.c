@@ -68,9 +68,8 @@ void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_
     emit_object(e, NULL);
     table_emit_rows(e, t);
     const char *const *heads = oneid_result_heads(r);
-    if (heads) {
+    if (heads)
         emit_strings(e, "heads", heads, t->n_columns);
-    }
     if (!t->has_one_ids)
         emit_unsigned(e, "groups", t->n_all);
     segments_emit_count(e, r);
