@@ -91,7 +91,7 @@ class FirstImportTest(PageTest):
         self.assertGreater(self.ask("stats")["events"], 400)
         self.assertGreater(self.ask("count 'consent(marketing.sms)'")["count"], 0)
         self.assert_showcase()
-        for name in ("points", "opt-out"):
+        for name in ("points", "opt-out", "levels"):
             self.follow(read("recipes/README.md") + with_recent_dates(read(f"recipes/{name}.md"), 0), self.top)
         self.shell("oneidctl segment drop loyal\n")  # it loads again, but into a cluster that has people
         self.assertEqual(self.quickstart(STOP_AT="--persons").returncode, 130)
@@ -133,6 +133,10 @@ class FirstImportTest(PageTest):
         plain, named = self.shell("oneidctl check --json || true\n", "oneidctl check --json -c ./cluster.yml || true\n")
         self.assertNotIn("schema_differs", plain)
         self.assertIn("schema_differs", named)
+
+        shipped.write_text(self.file.replace("\n  by: growth\n", "\n  by: points\n"), encoding="utf-8")
+        self.assertIn("make the same changes there", self.quickstart().stderr)
+        self.assertIn("baby_coupon", copy.read_text(encoding="utf-8"))
 
         self.assertNotIn("make the same changes", run_with("log_level: info\n"))
         edited = copy.read_text(encoding="utf-8") + "transport: libzmq\n"
