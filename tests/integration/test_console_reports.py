@@ -121,7 +121,7 @@ class ReportsTest(ConsoleTest):
         expr = 'segment("618 大促")'
         measure = "count, count(count(order, 90d) >= 1), sum(order.amount, 90d), sum(growth)"
         rows = self.report(expr, "stage", measure)
-        self.assertEqual(len(rows), 3)
+        self.assertEqual(len(rows), 4)
         self.see_rows(rows)
         b.click("Total growth")
         rows.sort(key=lambda row: -row[-1])
@@ -195,7 +195,7 @@ class ReportsTest(ConsoleTest):
         b.click("Flows")
         b.set_date("From", datetime.datetime.now(zoneinfo.ZoneInfo(ZONE)).date() - datetime.timedelta(59))
         moves = {(was, now): n for was, now, n in self.report("true", "stage at 60d ago, stage")}
-        stages = ["new", "active", "asleep", "prospect"]
+        stages = ["new", "active", "asleep", "lost", "prospect"]
         matrix = [[was, *(moves.get((was, now), 0) for now in stages)] for was in stages]
         self.see_rows([[*row, sum(row[1:])] for row in matrix if sum(row[1:])])
         self.check_members("td")

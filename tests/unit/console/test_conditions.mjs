@@ -264,8 +264,10 @@ test('every template has words, and no half of one breaks the page', () => {
   }
 });
 
-test('asleep has no end, and points expire by the month', () => {
+test('沉睡 has no end, and points expire by the month', (context) => {
+  context.after(() => language.set('en'));
+  language.set('zh');
   assert.equal(conditionOf('asleep', schema), 'last(order) <= 90d ago');
-  assert.match(startersOf({ schema, traits: [] })[0].measure, /90d ago: "active", count\(order, ever\) >= 1: "asleep"/);
+  assert.match(startersOf({ schema, traits: [] })[0].measure, /180d ago: "预流失", count\(order, ever\) >= 1: "流失"/);
   assert.equal(conditionOf('expiring', schema), 'expiring(points, this_month) > 0');
 });

@@ -8,8 +8,8 @@ import { quoted } from '../../editor/tokens';
 const t = texts({
   stage: ['Lifecycle stage', '生命周期'],
   stageHint: [
-    'New for 30 days after the first purchase, asleep after 90 days without one.',
-    '首购 30 天内为新客，买过但近 90 天未购买为沉睡。',
+    'New for 30 days after the first purchase, asleep after 90 days without one, lost after 180.',
+    '首购 30 天内为新客，90 天未购为预流失，180 天未购为流失；后两者合称沉睡客户。',
   ],
   net: ['Net spend', '净消费额'],
   netHint: [
@@ -20,7 +20,8 @@ const t = texts({
   tierHint: ['High from a net spend of 5,000, medium from 1,000.', '净消费满 5,000 为高消费，满 1,000 为中消费。'],
   new: ['new', '新客'],
   active: ['active', '活跃'],
-  asleep: ['asleep', '沉睡'],
+  asleep: ['asleep', '预流失'],
+  lost: ['lost', '流失'],
   prospect: ['prospect', '潜客'],
   high: ['high', '高消费'],
   medium: ['medium', '中消费'],
@@ -42,7 +43,8 @@ function stageOf(event: string): Starter {
   const arms: [string, string][] = [
     [`first(${event}) > 30d ago`, t.new],
     [`last(${event}) > 90d ago`, t.active],
-    [`count(${event}, ever) >= 1`, t.asleep],
+    [`last(${event}) > 180d ago`, t.asleep],
+    [`count(${event}, ever) >= 1`, t.lost],
   ];
   return { name: 'stage', title: t.stage, hint: t.stageHint, measure: caseOf(arms, t.prospect) };
 }
