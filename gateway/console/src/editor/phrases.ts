@@ -64,6 +64,7 @@ export const phrases = texts({
   otherwise: ['otherwise $1', '否则$1'],
   else: ['otherwise $1', '其余为$1'],
   none: ['none', '无'],
+  filled: [' (and is not empty)', '（不含空值）'],
   '=': ['$1 is $2', '$1为$2'],
   in: ['$1 is one of $2', '$1为$2之一'],
   'not in': ['$1 is none of $2', '$1不在$2之中'],

@@ -109,7 +109,9 @@ class Speaker {
     need(values.length === (op.endsWith('between') ? 2 : 1));
     const usual = [operatorName(op, left.type ?? 'number'), ...values].reduce((a, b) => fill(t.pair, a, b), left.text);
     const own = left.type !== 'set' && phraseOf(op);
-    return { text: own ? fill(own, left.text, ...values) : usual };
+    const isNumberTrait = this.names.schema.traits.some(({ name, type }) => name === left.path && type === 'number');
+    const skipsEmpty = /!=|not/.test(op) && (isNumberTrait || /text|set|date/.test(left.type ?? ''));
+    return { text: (own ? fill(own, left.text, ...values) : usual) + (skipsEmpty ? t.filled : '') };
   }
 
   /** With a window, `first` and `last` compare by day. */

@@ -16,7 +16,7 @@ const t = texts({
   value: ['Value', '值'],
   when: ['When', '时间'],
   today: ['is today', '在今天'],
-  week: ['is this week (7 days from today)', '在本周（今天起 7 天）'],
+  week: ['is this week (7 days from today)', '在今天起 7 天内'],
   month: ['is this month', '在本月'],
   days: ['is within', '在未来'],
   past: ['was within', '在过去'],
@@ -165,23 +165,18 @@ function AheadInput({ value, onChange }: { value: string; onChange: (value: stri
 export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element | null {
   const name = { label: t.value, value: form.name };
   const rename = (value: string): void => onChange({ ...form, name: value });
+  const menu = (values: string[], say: (value: string) => string): JSX.Element => (
+    <Select {...name} options={values.map((value) => [value, say(value)])} onChange={rename} />
+  );
   switch (form.kind) {
     case 'tag':
       return <Picker {...name} choices={{ by: 'tags' }} onInput={rename} />;
     case 'segment':
       return <Picker {...name} choices={{ by: 'segment', values: names.segments }} onInput={rename} />;
     case 'has':
-      return (
-        <Select
-          {...name}
-          options={names.schema.identities.map((ns) => [ns.name, menuNamespace(ns.name)])}
-          onChange={rename}
-        />
-      );
+      return menu(names.schema.identities.map((ns) => ns.name), menuNamespace);
     case 'consent':
-      return (
-        <Select {...name} options={(names.schema.consents ?? []).map((c) => [c, consentName(c)])} onChange={rename} />
-      );
+      return menu(names.schema.consents ?? [], consentName);
     case 'sequence':
       return <SequenceInputs form={form} names={names} onChange={onChange} />;
     case 'age':

@@ -41,7 +41,7 @@ const t = texts({
   rules: ['Rules', '圈选规则'],
   code: ['The same as text, if you prefer to type', '表达式（高级，与上方规则同步）'],
   condition: ['Condition', '圈选条件'],
-  blank: ['Fill in each place in the dashed rules. They do not count yet.', '虚线框内的规则尚未填完，暂不计入人数。'],
+  blank: ['Fill in each place in the dashed rules. They do not count yet.', '虚线框内的规则暂不计入人数，填完才能保存或导出。'],
 });
 
 const PAUSE_MS = 350;

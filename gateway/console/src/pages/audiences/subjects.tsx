@@ -28,7 +28,7 @@ export const subjects = texts({
   has: ['Has an identity', '有身份标识'],
   consent: ['Has consented to', '已授权同意'],
   pending: [(name: string) => `Pending ${name}`, (name: string) => `待生效${name}`],
-  expiring: [(name: string) => `Expiring ${name}`, (name: string) => `即将到期${name}`],
+  expiring: [(name: string) => `Expiring ${name}`, (name: string) => `即将到期：${name}`],
   segment: ['In an audience', '属于人群'],
   birthday: ['Birthday', '过生日'],
   anniversary: [(name: string) => `Anniversary of ${name}`, (name: string) => `${name} 的周年日`],
