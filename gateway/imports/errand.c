@@ -141,7 +141,8 @@ enum error_code errand_reopen(struct errand *a)
     table_close(&a->table);
     a->table.tally.memory_max = TALLY_MAX;
     a->table.rules = a->rules;
-    a->table.labels = buf_bytes(&a->labels);
+    if (grant_may_see(a->grant, DATUM_LEVEL, bytes_of_str(""))) /* a guess tells of their labels */
+        a->table.labels = buf_bytes(&a->labels);
     a->table.expected = a->expected;
     a->table.is_restricted = a->grant != NULL;
     a->table.as_of = a->as_of[0] ? a->as_of : NULL;
@@ -218,6 +219,7 @@ enum error_code errand_take_map(struct errand *a, struct bytes text, bool for_pr
 
 enum error_code errand_pass(struct errand *a)
 {
+    a->table.labels = buf_bytes(&a->labels);
     a->text_max = ERRAND_TEXT_MAX;
     a->err.code = reconcile_pass(&a->table, &a->err);
     a->text_max = 0;
@@ -345,7 +347,7 @@ void errand_start(struct errand *a, struct exchange *x, const struct errand_kind
     a->type = exchange_header(x, "Content-Type");
     a->grant = grant_keep(exchange_limits(x)->grant);
     const struct oneid_directory_entry *e = mirror_find(g->mirror, ONEID_ENTRY_LABELS, "labels");
-    if (e && grant_may_see(a->grant, DATUM_LEVEL, bytes_of_str("")))
+    if (e)
         buf_put(&a->labels, e->value.data, e->value.len);
     a->done_fd = eventfd(0, EFD_CLOEXEC);
     if (exchange_query_name(x, 0))

@@ -1,6 +1,5 @@
 /* The values that the cluster has of enums and tags, and its spellings of formatted numbers. They
- * are read in the source's name, so that a file is no way to probe data that the source may not
- * see. */
+ * are read in the source's name, so that a file cannot probe data that is hidden from it. */
 #include "errand.h"
 
 #include <importer/reconcile.h>
@@ -20,6 +19,8 @@ static bool may_list(const struct errand *a, const char *by)
     struct bytes name = bytes_of(by, strcspn(by, "."));
     if (strcmp(by, "tags") == 0)
         return !grant_hides(a->grant);
+    if (strcmp(by, "channels") == 0)
+        return grant_may_see(a->grant, DATUM_CHANNELS, bytes_of_str(""));
     return grant_may_see(a->grant, by[name.len] ? DATUM_EVENT : DATUM_TRAIT, name);
 }
 

@@ -7,7 +7,9 @@ import unittest
 
 import test_console_data as data
 from browser import session_headers, webdriver
+from harness import ALL_RIGHTS, KEY
 from test_console_data import DAY
+from test_gateway_imports import TYPE, form
 
 ROOT = pathlib.Path(__file__).parents[2]
 SCHEMA = """identities: [{name: member, limit: 1}, {name: phone, limit: 3, normalize: phone, country: CN}]
@@ -34,11 +36,13 @@ class UsualNamesTest(unittest.TestCase):
         shown = {(field, code, name)
                  for field, body in re.findall(r"^  (gender|channel|tag): \{(.*?)\}", words, re.M | re.S)
                  for code, name in re.findall(r"([\w:]+)'?: '(.*?)'", body)}
+        shown.remove(("gender", "unknown", "未知"))  # such a cell is empty
         self.assertEqual(shown, set(re.findall(r"(\w+)\.([\w:]+)=(.*?)\|", usual)))
 
 
 class ImportTest(data.FileTest):
-    options = {"schema": SCHEMA}
+    options = {"schema": SCHEMA, "secure": True,
+               "sources": {"test": (KEY, ALL_RIGHTS), "till": ("till", ALL_RIGHTS, None, "fields: [member, guide]")}}
     accounts = [("admin", "admin")]
 
     def label(self):
@@ -71,6 +75,31 @@ class ImportTest(data.FileTest):
         c.json("import", self.write("old.csv", "m,g,t\nkept,王芳,达人;a\n".encode()),
                "--map", self.write("old.yml", old.encode()))
         self.assertEqual(c.count('guide = "王芳" and tag("达人")'), 1)
+
+    def test_the_source_and_the_channel_of_an_order_each_keep_their_spelling(self):
+        c, head = self.cluster, "订单号,会员号,下单时间,实付金额,渠道"
+        stored = [("tmall", "天猫"), ("douyin", "抖音"), ("jd", "jd"), ("有赞", "youzan")]
+        old = "event: order\ncolumns: {n: field order_no, m: id member, a: field amount, s: source, c: field channel}"
+        rows = "".join(f"B10000{i},o{i},5,{source},{channel}\n" for i, (source, channel) in enumerate(stored))
+        c.json("import", self.write("o.csv", f"n,m,a,s,c\n{rows}".encode()), "--map", self.write("o.yml", old.encode()))
+        self.guess(head + "".join(f"\nA10000{i},m{i},{DAY} 10:00:00,1{i},{name}"
+                                  for i, name in enumerate(["天猫", "抖音", "京东", "有赞"])) + "\n")
+        for by, values in zip(["channels", "order.channel(30d)"], zip(*stored)):
+            lines = c.ctl("report", "true", "--by", by).stdout.splitlines()[1:]
+            self.assertEqual(dict(map(str.split, lines)), dict.fromkeys(values, "2"))
+
+    def test_senders_with_fewer_rights(self):
+        c, text = self.cluster, "会员号,导购,skin\nm1,王芳,干性\n"
+        self.label()
+        answer = c.http("POST", "/v1/imports/preview", form(file="会员号,导购\nm1,王芳\n"), key="till", headers=TYPE)
+        self.assertIn('"g1"', json.dumps(json.loads(answer.body)["reconciliation"]["notes"]))
+        hidden = c.http("POST", "/v1/imports/preview", form(file=text), key="till", headers=TYPE)
+        self.assertNotIn("dry", str(hidden.body))
+        c.ctl("key", "add", "--name", "shop", "--roles", "reader,writer")
+        key = ("--key", f"{c.folder}/keys/shop.key")
+        c.wait(lambda: c.ctl("count", "true", *key, check=False).returncode == 0, "the key is read")
+        told = c.ctl("import", self.write("k.csv", text.encode()), "--guess", "--preview", *key)
+        self.assertIn("display names stay as they are", told.stderr)
 
     def test_names_and_dates_are_settled_in_chinese(self):
         def stops():

@@ -261,7 +261,6 @@ static enum error_code look_up_spellings(const struct table_setup *s, struct tab
                      oneid_code_text(lookup.failure));
 }
 
-/* Only an admin's key gets them. Without them, the first pass asks for the levels. */
 static void fetch_labels(const struct table_setup *s, struct buf *out)
 {
     struct oneid_result *r =
@@ -269,6 +268,8 @@ static void fetch_labels(const struct table_setup *s, struct buf *out)
     const struct oneid_entries *found = oneid_result_entries(r);
     if (found && found->n_entries > 0)
         buf_put(out, found->entries[0]->value.data, found->entries[0]->value.len);
+    if (s->options->guess && oneid_result_code(r) == ONEID_ERR_DENIED)
+        complain("note: display names stay as they are; to get their codes, use an admin's key");
     oneid_result_free(r);
 }
 
@@ -402,7 +403,7 @@ static bool add_codes(const struct options *o, const struct reconciliation *r, s
         buf_put(text, note->choices->yaml, strlen(note->choices->yaml));
         buf_put_u8(text, '\n');
         if (!o->json)
-            (void)printf("# display names become their codes:\n%s\n", note->choices->yaml);
+            (void)printf("# the guess now adds codes for these names:\n%s\n", note->choices->yaml);
     }
     return text->len > before;
 }

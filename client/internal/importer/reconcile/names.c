@@ -34,13 +34,16 @@ void names_open(struct reconcile *r, struct evidence *c, struct bytes labels)
     if (!c->column || c->column->constant || c->has_answers || !r->map->reconciles ||
         r->map->is_verbatim)
         return;
-    const char *field = role == COLUMN_TAGS ? "tag" : c->column->target;
+    const char *field = c->column->target;
     if (e && role == COLUMN_LINE)
         e = schema_event_by_id(r->map->schema, e->lines);
     const struct schema_field *f = e ? schema_field_by_name(e, bytes_of_str(field)) : NULL;
     r->naming = c;
-    if (c->is_enum || column_is_list(c->column)) {
-        c->by = role == COLUMN_TAGS ? "tags" : field;
+    if (role == COLUMN_TAGS || role == COLUMN_SOURCE) {
+        field = role == COLUMN_TAGS ? "tag" : "channel";
+        c->by = reconcile_print(r, "%ss", field);
+    } else if (c->is_enum || column_is_list(c->column)) {
+        c->by = field;
     } else if ((role == COLUMN_FIELD || role == COLUMN_LINE) && f && f->type == FIELD_ENUM) {
         c->by = reconcile_print(r, "%s.%s(%ud)", e->name, field, (unsigned)e->keep_days);
         labels_each(labels, reconcile_print(r, "%s.%s.", e->name, field), keep_name, r);
@@ -48,6 +51,10 @@ void names_open(struct reconcile *r, struct evidence *c, struct bytes labels)
         return;
     }
     labels_each(labels, reconcile_print(r, "%s.", field), keep_name, r);
+    for (struct evidence *of = r->columns; c->column->n_parts == 1 && of < c; of++) {
+        if (bytes_equal(of->name, bytes_of_str(c->column->parts[0])))
+            of->copy = c;
+    }
     c->n_names = c->names.len / sizeof(struct name);
     if (c->n_names > 0)
         qsort(c->names.data, c->n_names, sizeof(struct name), compare_names);
@@ -81,6 +88,8 @@ static size_t find_codes(const struct evidence *c, const struct name *of,
         if (x->is_own && bytes_equal(x->code, of->text))
             return 0;
         bool is_new = bytes_equal(x->text, of->text) && (x->is_own || cells_is_known(c, x->code));
+        if (is_new && c->copy && cells_is_known(c->copy, x->text))
+            is_new = !cells_is_known(c->copy, x->code); /* the two could not be kept apart */
         for (size_t i = 0; is_new && i < n; i++)
             is_new = !bytes_equal(x->code, bytes_of_str(codes[i]));
         if (is_new && n < FEW_VALUES)
@@ -101,6 +110,8 @@ static void translate(struct reconcile *r, const struct evidence *c, struct byte
                       const char *code)
 {
     stop_edit_value(r, c, name, code);
+    if (c->copy && cells_is_known(c->copy, name))
+        stop_edit_value(r, c->copy, bytes_of_str(code), (const char *)name.data);
     for (size_t i = 0; i < c->column->n_values; i++) {
         const struct column_value *v = &c->column->values[i];
         if (bytes_equal(v->to, name) && !bytes_equal(v->cell, name))
@@ -120,7 +131,7 @@ void names_judge(struct reconcile *r, const struct evidence *c)
     size_t room = COLUMN_VALUES_MAX - c->column->n_values;
     for (size_t i = 0, asked = 0; i < c->n_names; i++) {
         size_t n = find_codes(c, &all[i], codes);
-        if (n == 1 && c->was_told) {
+        if (n == 1 && c->was_told && (!c->copy || !c->copy->has_names || c->copy->was_told)) {
             share_add(&clear, all[i].all.rows, 0, all[i].all.line);
             clear.line = all[i].all.line < clear.line ? all[i].all.line : clear.line;
         } else if (n > 0 && asked++ < FEW_VALUES) {

@@ -181,7 +181,8 @@ struct evidence {
     const char *by;   /* see reconcile_wish */
     struct buf names; /* sorted */
     size_t n_names;
-    bool has_names; /* in its cells */
+    const struct evidence *copy; /* `joined` of this alone; it keeps the cluster's spellings */
+    bool has_names;              /* in its cells */
 
     /* formatted.c */
     bool is_formatted;               /* a number format changes whom or what a cell names */

@@ -33,10 +33,10 @@ static size_t shared_path(const struct reconciled_edit *a, const struct reconcil
     size_t n = 0;
     while (n + 1 < a->n_path && n + 1 < b->n_path && bytes_equal(a->path[n], b->path[n]))
         n++;
-    return n;
+    return n == 1 && bytes_equal(a->path[0], bytes_of_str("values")) ? 0 : n;
 }
 
-/* Edits under one key follow each other. */
+/* Edits under one key follow each other, except in `values`: there, each column begins a line. */
 static void put_yaml(struct buf *out, const struct reconciled_edit *edits, size_t n)
 {
     for (const struct reconciled_edit *e = edits; e < edits + n; e++) {

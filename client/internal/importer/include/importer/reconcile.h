@@ -42,8 +42,7 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
 void reconcile_reserve(struct reconcile *r, size_t rows);
 /* The file has no more rows. */
 void reconcile_end(struct reconcile *r);
-/* The key of the next breakdown whose values would help, such as "city". NULL: there is none left.
- */
+/* The key of the next breakdown whose values would help, such as "city". NULL: none is left. */
 const char *reconcile_wish(struct reconcile *r);
 /* Answers the last wish, before reconcile_result. Without that, a column has no `fresh` values. */
 void reconcile_know(struct reconcile *r, struct bytes values);

@@ -66,7 +66,7 @@ export const IMPORTS = {
   row_source_too_long: '来源不能超过 64 字节。',
   trait_cell_unreadable: '“$1”的单元格无法读取。',
   row_time_missing: '缺少时间。',
-  id_columns_empty: '该行没有任何身份标识。',
+  id_columns_empty: '手机号、会员卡号等均为空。',
   leave_out_such_rows: '“$1”为“$2”的行如果不是会员消费，无需处理。',
   walk_in_customer: '散客，或身份标识已脱敏、无效。',
   walk_in_or_masked: '散客，或身份标识已脱敏、无效。',

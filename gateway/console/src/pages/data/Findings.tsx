@@ -1,5 +1,5 @@
 /** What a file adds up to, and what its columns hold (docs/reference/reconciliation.md). */
-import type { JSX } from 'preact';
+import type { ComponentProps, JSX } from 'preact';
 import * as format from '../../core/format';
 import { textOf, texts } from '../../core/texts';
 import { namespaceName } from '../../core/words';
@@ -114,19 +114,18 @@ export const reasonColumns = (): Column<Findings['refusals'][number]>[] => [
   { title: t.reason, cell: ({ reason, reason_parts }) => plain(reason, reason_parts) },
 ];
 
-interface ListProps<R> {
-  title: string;
-  hint?: string;
+export type Frame = { title: string } & Pick<ComponentProps<typeof Card>, 'hint' | 'actions'>;
+interface ListProps<R> extends Frame {
   foot?: string;
   rows: R[];
   columns: Column<R>[];
 }
 
-export function List<R>({ title, hint, foot, rows, columns }: ListProps<R>): JSX.Element | null {
+export function List<R>({ foot, rows, columns, ...frame }: ListProps<R>): JSX.Element | null {
   if (!rows.length) return null;
   return (
-    <Card flush title={title} hint={hint}>
-      <Table label={title} rows={rows} columns={columns} />
+    <Card flush {...frame}>
+      <Table label={frame.title} rows={rows} columns={columns} />
       {foot && <p class="data-foot muted small">{foot}</p>}
     </Card>
   );

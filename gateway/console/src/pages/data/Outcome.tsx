@@ -1,17 +1,17 @@
 /** An import's progress, and then its summary and its refused rows. */
 import { ArrowLeft, Download, FileUp, LoaderCircle, Play } from 'lucide-preact';
-import type { ComponentChildren, JSX } from 'preact';
+import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { ApiError, download } from '../../core/api';
 import * as format from '../../core/format';
 import { textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
-import { Progress, Table } from '../../ui/data';
+import { Progress } from '../../ui/data';
 import { Card, Stat } from '../../ui/layout';
 import { Failure, Notice } from '../../ui/states';
 import { Balances } from './Balances';
 import { Doubts, Effects, Merges } from './Effects';
-import { Details, reasonColumns } from './Findings';
+import { Details, type Frame, List, reasonColumns } from './Findings';
 import { automationsText } from './Questions';
 import { refusedFile } from './refusedFile';
 import type { Findings, Refusal, Summary } from './routes';
@@ -155,23 +155,13 @@ function Counts({ summary }: { summary: Summary }): JSX.Element {
   );
 }
 
-interface RefusalsProps {
-  title: string;
-  hint: string;
-  actions?: ComponentChildren;
-  list: Refusal[];
-  all: number;
-}
-
-function Refusals({ list, all, ...frame }: RefusalsProps): JSX.Element {
+function Refusals({ list, all = list.length, ...frame }: Frame & { list: Refusal[]; all?: number }): JSX.Element {
   const first = list.slice(0, SHOWN).sort((a, b) => a.line - b.line);
+  const foot = all > SHOWN ? t.more(format.number(all - SHOWN)) : undefined;
   return (
-    <Card flush {...frame}>
-      <div class="data-reasons">
-        <Table label={frame.title} rows={first} columns={reasonColumns()} />
-      </div>
-      {all > SHOWN && <p class="data-foot muted small">{t.more(format.number(all - SHOWN))}</p>}
-    </Card>
+    <div class="data-reasons">
+      <List {...frame} foot={foot} rows={first} columns={reasonColumns()} />
+    </div>
   );
 }
 
@@ -211,6 +201,12 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
     const made = refusedFile(head, refused, (row) => t.explain(row.line, plain(row.reason, row.reason_parts)));
     download(made.file, `${file.name.replace(/\.\w+(\.gz)?$/, '')}-refused.${made.ending}`);
   };
+  const saver = !isRunning(now) && (
+    <Button icon={Download} onClick={save}>
+      {t.download}
+    </Button>
+  );
+  const cells = summary?.cells_left_out;
   // The buttons change with this, and one of them may have had the focus.
   useEffect(() => status.current?.focus(), [isRunning(now)]);
   return (
@@ -247,24 +243,8 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
       )}
       {summary && <Doubts summary={summary} />}
       {summary?.effects !== undefined && summary.sent > 0 && <Effects summary={summary} />}
-      {refused.length > 0 && (
-        <Refusals
-          title={t.refused}
-          hint={t.refusedHint}
-          actions={
-            !isRunning(now) && (
-              <Button icon={Download} onClick={save}>
-                {t.download}
-              </Button>
-            )
-          }
-          list={refused}
-          all={refused.length}
-        />
-      )}
-      {leftOut.length > 0 && (
-        <Refusals title={t.cells} hint={t.cellsHint} list={leftOut} all={summary?.cells_left_out ?? leftOut.length} />
-      )}
+      {refused.length > 0 && <Refusals title={t.refused} hint={t.refusedHint} actions={saver} list={refused} />}
+      {leftOut.length > 0 && <Refusals title={t.cells} hint={t.cellsHint} list={leftOut} all={cells} />}
       {summary?.complete && summary.reconciliation && <Details found={summary.reconciliation} />}
     </>
   );

@@ -4,6 +4,7 @@ import { post } from '../../core/api';
 import { useLoad } from '../../core/load';
 import { hidesFields, may } from '../../core/session';
 import { texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import { Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import type { Mapping } from './mapping';
@@ -86,7 +87,7 @@ function Question({ yes, no, answer, onAnswer, ...field }: QuestionProps): JSX.E
 
 export const automationsText = (names: string[], isBackfill?: boolean): string =>
   (isBackfill === undefined ? t.unknown : isBackfill ? t.quiet : t.loud) +
-  (names.length ? ` ${t.names(names.join(', '))}` : '');
+  (names.length ? ` ${t.names(names.map((name) => valueName('automation', name)).join(', '))}` : '');
 
 export function Questions({ at, asked: { automations, ofBalances } }: { at: Work; asked: Asked }): JSX.Element | null {
   if (!automations && !ofBalances) return null;

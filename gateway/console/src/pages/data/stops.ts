@@ -5,7 +5,7 @@ import { textOf, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { meaningName, readings } from './meanings';
 import type { Findings, Stop, StopChoice } from './routes';
-import { plain } from './wording';
+import { madeName, plain } from './wording';
 
 const kinds = texts({
   unknown_status: ['A status that is not understood', '无法识别的状态'],
@@ -118,7 +118,6 @@ const advice = texts({
   placeholder_identity: ['Empty these cells in the file.', '请在文件中清空这些单元格。'],
   placeholder_date: ['Empty these cells in the file.', '请在文件中清空这些单元格。'],
   shared_identity: ['Correct or empty these cells in the file.', '请在文件中更正或清空这些单元格。'],
-  refused_rows: ['See the reason of the refused rows, and correct the file.', '请查看这些行被拒绝的原因，并更正文件。'],
 });
 
 export const codes = texts({
@@ -133,6 +132,7 @@ export const codes = texts({
   mdy: ['Month first: 01/31/2024', '月在前：01/31/2024'],
   '.': ['Numbers are written as 1,234.5', '数字写作 1,234.5'],
   ',': ['Numbers are written as 1.234,5', '数字写作 1.234,5'],
+  once: ['It is the order’s: count it once', '是整单金额，每单只计一次'],
   accept: ['It is right as it is', '确认无误，照此导入'],
   ignore: ['Ignore this column, also in later files', '忽略此列，今后的文件也不再检查'],
 });
@@ -191,22 +191,23 @@ export const adviceOf = ({ kind, choices }: Stop): string =>
   choices.every(({ code }) => code === 'accept') && Object.hasOwn(advice, kind) ? textOf(advice, kind) : '';
 
 /** Such as "订单状态: 挂起"; empty if the stop is of the whole file. */
-export const subjectOf = ({ column, value }: Stop): string => [column, value].filter(Boolean).join(': ');
+export const subjectOf = ({ column, value }: Stop): string => [madeName(column), value].filter(Boolean).join(': ');
 
 export const stopText = (stop: Stop): string => [subjectOf(stop), causeOf(stop)].filter(Boolean).join(' · ');
 
 /** A choice that gives a column a role is named by that, such as "日期 + 时间 → Time". */
-export function choiceName({ code, column, edits }: StopChoice, { kind, rows }: Stop): string {
+export function choiceName({ code, column, edits }: StopChoice, { kind, rows, choices, column: own }: Stop): string {
   const last = edits.filter(({ path }) => path[0] === 'columns' || path[0] === 'joined').at(-1);
   if (column && last) {
     const parts = edits.find(({ path }) => path[0] === 'joined' && path[2] === 'of')?.value ?? column;
     return `${[parts].flat().join(' + ')} → ${meaningName(String(last.value))}`;
   }
   if (code === 'accept' && kind === 'skipped_status') return codes.ignore;
+  if (kind === 'repeated_amount' && choices[0]?.edits[0]?.value === 'line amount') return codes.once;
   if (code === 'accept') return losses[kind]?.(format.number(rows)) ?? codes.accept;
   const to = String(edits.at(-1)?.value);
   if (kind === 'display_names') {
-    const pairs = edits.flatMap(({ path: [, , name], value }) => (name ? [`${name} → ${String(value)}`] : []));
+    const pairs = edits.flatMap(({ path, value }) => (path[1] === own ? [path[2], value].join(' → ') : []));
     return pairs.slice(0, 2).join(', ') + (pairs.length > 2 ? ', …' : '');
   }
   if (code === 'translate' && kind === 'unknown_word') return `→ ${textOf(words, to)}`;

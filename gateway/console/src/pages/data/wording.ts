@@ -205,9 +205,13 @@ const t = texts({
   ],
 });
 
+/** Translates the name of a column that a guess has made. */
+export const madeName = (text: string): string =>
+  language.value === 'zh' ? text.replace(/^date and time/, '日期和时间').replace(/^channel of the order/, '订单渠道') : text;
+
 /** Plain text stays as it is, such as the name of a column. */
 export function plain(text: string, parts: Parts | undefined): string {
   if (hasCode(parts, 'needs_rules') && hasCode(parts, 'word_backfill', 'word_added_balance')) return t.upgrade;
-  if (language.value === 'zh') return serverText(text, parts).replace(/^date and time/, '日期和时间');
+  if (language.value === 'zh') return madeName(serverText(text, parts));
   return reworded(partsOf(text, parts), (code) => WORDING[code], false);
 }

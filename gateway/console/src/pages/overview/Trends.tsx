@@ -14,7 +14,7 @@ import { type Channel, colourOf, type Figure, FIGURES, largestOf, type Period } 
 import { words } from './words';
 
 const t = texts({
-  newMembers: ['By their first event of any kind, before merges', '按首次出现统计，含未购买的和之后被合并的档案'],
+  newMembers: ['By their first event or import, before merges', '按首次出现统计，含导入的老会员、未购买的和之后被合并的档案'],
   events: ['Orders, visits and changes, without duplicates', '订单、访问和资料变更，已去重'],
   merges: ['Two profiles turned out to be one person', '两份档案被识别为同一个人'],
   nothing: ['None in this period', '该时段内没有数据'],
