@@ -47,7 +47,7 @@ class CampaignTest(ConsoleTest):
         targets = json.dumps([{"url": f"{self.mock.url.rstrip('/')}/", "networks": ["127.0.0.1"]}])
         with open(c.file, "a", encoding="utf-8") as f:
             f.write(f"\naccounts: ./accounts.yml\nwebhook_targets: {targets}\n")
-        for role in ("admin", "marketer"):
+        for role in ("admin", "marketer", "analyst"):
             add_account(c, role, role)
         c.start().events([member(i) for i in range(50)])
         c.ctl("directory", "secret")
@@ -55,12 +55,12 @@ class CampaignTest(ConsoleTest):
         c.ctl("segment", "define", "全部", "tag(all)")
         self.b = self.browser("admin", language="zh", size=(375, 800))
 
-    def sign_in(self):
-        """As the marketer, on the cluster's day."""
+    def sign_in(self, account="marketer"):
+        """On the cluster's day."""
         self.b.driver.execute_cdp_cmd("Network.clearBrowserCookies", {})
         self.b.driver.refresh()
         self.b.script("const now = Date.now; Date.now = () => now() + arguments[0]", self.cluster.offset * 1000)
-        self.b.sign_in("marketer")
+        self.b.sign_in(account)
 
     def fits(self, page):
         self.b.settle()
@@ -135,6 +135,10 @@ class CampaignTest(ConsoleTest):
         b.click("取消")
 
     def try_messages(self, b):
+        self.sign_in("analyst")
+        b.open("audiences", "saved", "老客")
+        b.click("发起活动")
+        b.see("请联系会员运营或管理员")
         self.sign_in()
         self.begin("老客")
         values = {"name": "姓名（没有则填“会员”）", "level": "等级", "city": "城市", "shop": "固定文字"}

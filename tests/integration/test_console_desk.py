@@ -299,6 +299,7 @@ class CounterTest(ConsoleTest):
         for typed, kept in (("202701020007", "T-2701020007"), ("20417", "T-20417")):
             b.fill("工单号（选填）", typed)
             b.see(f"将记录为 {kept}")
+            self.assertEqual("只保留后 10 位" in b.text(), typed not in kept)
         self.confirm(b, "确认退订")
         self.shows(b, "1990-05-01", "已撤回", "上海")
         b.click("授权记录")

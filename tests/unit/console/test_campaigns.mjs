@@ -5,8 +5,8 @@ import { load } from './load.mjs';
 
 Object.defineProperty(globalThis, 'navigator', { value: { language: 'en' } });
 Object.assign(globalThis, { document: { documentElement: { dataset: {} } }, matchMedia: () => ({}) });
-const { campaignOf, definitionOf, draftOf, faultsOf, postingOf, reasonName, session } = await load(
-  ['core/session', ...['draft', 'templates', 'reasons'].map((name) => `pages/automations/${name}`)]);
+const { campaignOf, definitionOf, draftOf, faultsOf, labels, postingOf, reasonName, session } = await load(
+  ['core/labels', 'core/session', ...['draft', 'templates', 'reasons'].map((name) => `pages/automations/${name}`)]);
 
 session.set({ timezone: 'Asia/Shanghai' });
 Date.now = () => Date.parse('2027-03-07T17:00:00Z');
@@ -27,6 +27,12 @@ test('a campaign takes the present members, by day and with consent, and closes 
     when: 'segment(vips)', once: 'ever', from: 'start', ends: '2027-03-08', control: 10,
     steps: [{ name: 'message', post: 'ali', consent: 'marketing.sms', hours: '09:00..21:00', skip_after: '3d' }],
   });
+});
+
+test('a campaign is named after its audience’s display name', () => {
+  labels.set({ 'segment.loyal': { en: 'Old hands' } });
+  assert.equal(campaign('loyal').name, 'Old_hands_20270308');
+  assert.equal(campaign('loyal').when, 'segment(loyal)');
 });
 
 test('any audience gives a valid name', () => {

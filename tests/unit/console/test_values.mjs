@@ -32,6 +32,8 @@ const NAMES = { schema, computed: [], segments: [] };
 test('names become codes wherever a value stands', async () => {
   for (const [typed, meant] of [
     ['guide=王芳', 'guide=g1'],
+    ['case level = 金卡: "金卡", guide = 王芳: "王芳", else "王芳"', 'case level = gold: "金卡", guide = g1: "王芳", else "王芳"'],
+    ['coalesce(guide, "王芳")', 'coalesce(guide, "王芳")'],
     ['guide not in ("wang fang", 新人, 别人)', 'guide not in (g1, "007", 别人)'],
     ['tag(爱用券) and level >= 金卡 and gender = 男', 'tag(coupon) and level >= gold and gender = male'],
     ['count(order where guide = 王芳, 30d) > 0', 'count(order where guide = g1, 30d) > 0'],

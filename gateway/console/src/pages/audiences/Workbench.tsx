@@ -16,6 +16,7 @@ import { Badge } from '../../ui/data';
 import { useKeptHeight } from '../../ui/height';
 import { Card, Page } from '../../ui/layout';
 import { Sentence } from '../../ui/Sentence';
+import { toast } from '../../ui/states';
 import { Builder } from './Builder';
 import { exprOf, isRefusal, useCount } from './count';
 import { useDraft } from './draft';
@@ -38,6 +39,7 @@ const t = texts({
   tag: ['Tag members', '批量打标'],
   handOver: ['Hand over', '客户交接'],
   campaign: ['Start a campaign', '发起活动'],
+  ask: ['Ask a marketer or an admin to start the campaign.', '请联系会员运营或管理员发起活动。'],
   rules: ['Rules', '圈选规则'],
   code: ['The same as text, if you prefer to type', '表达式（高级，与上方规则同步）'],
   condition: ['Condition', '圈选条件'],
@@ -103,14 +105,15 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
     },
   });
   const traits = handoverTraits(names.schema);
+  const launch = (saved: string): void => (may('automate') ? go('automations', 'campaign', saved) : toast(t.ask));
   const actions = (
     <>
       {name !== undefined && text !== start && <Badge tone="warn">{t.changed}</Badge>}
       {name !== undefined && may('define') && (
         <Button kind="quiet" icon={Trash2} label={common.delete} onClick={() => setDialog('delete')} />
       )}
-      {name !== undefined && may('automate') && (
-        <Button icon={Send} disabled={text !== start} onClick={() => go('automations', 'campaign', name)}>
+      {name !== undefined && may('define') && (
+        <Button icon={Send} disabled={text !== start} onClick={() => launch(name)}>
           {t.campaign}
         </Button>
       )}

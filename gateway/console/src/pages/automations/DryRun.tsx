@@ -71,7 +71,9 @@ interface Props {
 
 export function DryRunDialog(props: Props): JSX.Element {
   const { name, definition, onClose } = props;
-  const run = useLoad((signal) => call<DryRun>('PUT', `${pathOf(name)}?dry_run=true`, definition, signal), []);
+  // The input that was just left may still turn a display name into its code.
+  const inputs = [JSON.stringify(definition)];
+  const run = useLoad((signal) => call<DryRun>('PUT', `${pathOf(name)}?dry_run=true`, definition, signal), inputs);
   const save = useAction(async () => {
     await call('PUT', pathOf(name), definition);
     toast(t.saved(titleOf(name)));

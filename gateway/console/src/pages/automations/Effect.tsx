@@ -40,6 +40,7 @@ const t = texts({
     (n: string) => `${n} 人未计入：当时的订单已超出保留期，或先后进入过两个组。`,
   ],
   too_small: ['Too few to tell', '样本太少，无法判断'],
+  needs: ['Each group needs at least 30 members, and 10 who bought.', '每组至少需要 30 人，且其中 10 人下单，才能判断。'],
   unclear: ['No clear difference', '差异不显著'],
   more: ['More', '显著提升'],
   less: ['Less', '显著下降'],
@@ -108,6 +109,7 @@ export function Effect(props: Props): JSX.Element {
             {done + control > 0 && <span class="muted">{t.people(format.number(done), format.number(control))}</span>}
           </div>
           <Rest {...props} step={step} compared={done + control} />
+          {done + control > 0 && orders.verdict === 'too_small' && <p class="muted">{t.needs}</p>}
           {done + control > 0 && (
             <div class="columns">
               <Comparison label={t.orders} estimate={orders} write={(n) => format.number(n, 3)} />

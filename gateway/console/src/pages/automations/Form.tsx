@@ -12,7 +12,7 @@ import { Choice, Entry } from '../../ui/fields';
 import { Card, Page } from '../../ui/layout';
 import { Notice } from '../../ui/states';
 import { useDraft } from '../audiences/draft';
-import { NumberInput, Select } from '../audiences/inputs';
+import { NumberInput } from '../audiences/inputs';
 import type { Webhook } from './answers';
 import { Condition } from './Condition';
 import { budgetedCounter, budgetedCoupon, definitionOf, type Draft, faultsOf } from './draft';
@@ -93,6 +93,7 @@ interface SettingsProps {
 }
 
 function Settings({ draft, isSaved, coupon, set }: SettingsProps): JSX.Element {
+  const often = { label: words.once, hint: ['ever', 'order'].includes(draft.once) ? undefined : t.again };
   const number = (key: 'brake' | 'control' | 'budget', label: string, hint: string): JSX.Element => (
     <Field label={label} hint={hint}>
       <NumberInput label={label} value={draft[key] ?? ''} onChange={(value) => set({ [key]: value })} />
@@ -104,12 +105,8 @@ function Settings({ draft, isSaved, coupon, set }: SettingsProps): JSX.Element {
         <Entry label={common.name} value={draft.name} onChange={(name) => set({ name })} />
       </fieldset>
       <fieldset class="stack" disabled={isSaved || draft.ends !== undefined}>
-        <Field label={words.once} hint={['ever', 'order'].includes(draft.once) ? undefined : t.again}>
-          <Select label={words.once} value={draft.once} options={choicesOf(onces)} onChange={(once) => set({ once })} />
-        </Field>
-        <Field label={words.from}>
-          <Select label={words.from} value={draft.from} options={choicesOf(froms)} onChange={(from) => set({ from })} />
-        </Field>
+        <Choice {...often} value={draft.once} choices={choicesOf(onces)} onChange={(once) => set({ once })} />
+        <Choice label={words.from} value={draft.from} choices={choicesOf(froms)} onChange={(from) => set({ from })} />
       </fieldset>
       {draft.once !== 'ever' && (
         <Field label={words.rest} hint={t.restHint}>

@@ -21,7 +21,7 @@ import { startOf, type Template, TEMPLATES } from './templates';
 const t = texts({
   hint: ['Gifts, tags and messages that each member gets at the right time.', '在合适的时机，自动为会员送积分、打标签、发消息。'],
   none: ['No automations yet', '还没有自动化'],
-  readOnly: ['Your account can see automations, but not change them.', '您的账号可以查看自动化，但不能修改。'],
+  readOnly: ['Your account can see automations, but not change them. Ask a marketer.', '您的账号可以查看自动化，但不能修改；请联系会员运营。'],
   state: ['State', '状态'],
   rest: [(time: string) => `at least ${time} apart`, (time: string) => `至少间隔 ${time}`],
   templates: ['Start from a template', '从模板开始'],

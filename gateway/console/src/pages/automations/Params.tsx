@@ -2,7 +2,7 @@
 import { ArrowUp, Plus, X } from 'lucide-preact';
 import type { JSX, RenderableProps } from 'preact';
 import { texts } from '../../core/texts';
-import { fieldName, valueName } from '../../core/words';
+import { fieldName, labelledValues, valueName } from '../../core/words';
 import { Editor } from '../../editor/Editor';
 import { levelsOf, type Names, traitsOf } from '../../editor/names';
 import { inQuotes, quoted, tokensOf } from '../../editor/tokens';
@@ -16,6 +16,7 @@ const t = texts({
   value: ['Filled with', '填入内容'],
   greeting: ['Name, or else “会员”', '姓名（没有则填“会员”）'],
   expiring: [(name: string) => `${name} that expire this month`, (name: string) => `本月到期的${name}`],
+  code: [' (the code, not its name)', '（发送编码，而非名称）'],
   fixed: ['A fixed text', '固定文字'],
   formula: ['A formula', '自定义表达式'],
   add: ['Add a variable', '添加变量'],
@@ -29,7 +30,8 @@ const measureOf = (trait: string): string => (quoted(trait) === trait ? trait : 
 
 function usualValues(names: Names): Choices {
   const traits = traitsOf(names).filter(({ type }) => type !== 'set' && type !== 'boolean');
-  const values: Choices = traits.map(({ name }) => [measureOf(name), fieldName(name)]);
+  const title = (name: string): string => fieldName(name) + (labelledValues(name).length > 0 ? t.code : '');
+  const values: Choices = traits.map(({ name }) => [measureOf(name), title(name)]);
   if (traits.some(({ name }) => name === 'name')) values.unshift(['coalesce(name, "会员")', t.greeting]);
   for (const { name, ledger } of names.schema.traits) {
     if (ledger) values.push([`expiring(${quoted(name)}, this_month)`, t.expiring(fieldName(name))]);

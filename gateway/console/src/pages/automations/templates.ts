@@ -3,6 +3,7 @@ import { today } from '../../core/format';
 import { isBirthday, orderOf } from '../../core/guesses';
 import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
 import type { Lack } from '../audiences/templates';
 import type { Definition, Step, Webhook } from './answers';
@@ -48,7 +49,8 @@ export function postingOf({ consents = [] }: Schema, webhook: Webhook): Pick<Ste
 export function campaignOf(audience: string, schema: Schema, webhooks: Webhook[]): [name: string, Definition] {
   const webhook = webhooks.find(({ provider }) => provider) ?? webhooks[0];
   const steps = webhook ? [{ name: proposals.message, skip_after: '3d', ...postingOf(schema, webhook) }] : [];
-  const name = `${audience.replace(/[^\p{L}\d]/gu, '_').slice(0, 10)}_${today().replaceAll('-', '')}`;
+  const title = valueName('segment', audience).replace(/[^\p{L}\d]/gu, '_');
+  const name = `${title.slice(0, 10)}_${today().replaceAll('-', '')}`;
   return [name, { when: `segment(${quoted(audience)})`, from: 'start', ends: today(), control: 10, steps }];
 }
 

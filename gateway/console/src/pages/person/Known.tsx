@@ -79,12 +79,12 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
         <div class="person-main">
           <div class={classOf('orders')}>
             <Timeline oneId={oneId} schema={schema} />
-            {schema?.step_event && <Steps oneId={oneId} event={schema.step_event} />}
           </div>
           <div class={classOf('points')}>
-            {schema?.traits.some(({ coupon }) => coupon) && <Coupons {...card} />}
             {may('statement') && <Points {...card} />}
+            {schema?.traits.some(({ coupon }) => coupon) && <Coupons {...card} />}
           </div>
+          <div class={classOf('orders')}>{schema?.step_event && <Steps oneId={oneId} event={schema.step_event} />}</div>
         </div>
         <div class={classOf('about')}>
           <Traits {...card} />

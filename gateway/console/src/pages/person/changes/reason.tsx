@@ -2,8 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { texts } from '../../../core/texts';
-import { Field } from '../../../ui/controls';
-import { Choice, type Choices } from '../../../ui/fields';
+import { Choice, type Choices, Entry } from '../../../ui/fields';
 
 const t = texts({
   reason: ['Reason', '原因'],
@@ -12,6 +11,7 @@ const t = texts({
   ticket: ['Ticket (optional)', '工单号（选填）'],
   ticketHint: ['Such as 20417 or CS-20417.', '例如 20417 或 CS-20417。'],
   recorded: [(ticket: string) => `It is recorded as ${ticket}.`, (ticket: string) => `将记录为 ${ticket}。`],
+  cut: ['Only the last 10 digits are kept. ', '只保留后 10 位，'],
   badTicket: [
     'A phone number must not enter the audit log. Type letters and digits, or only the last 6 digits of a long ticket.',
     '电话号码不能记入审计日志。请只填字母和数字；工单号较长时，填后 6 位即可。',
@@ -52,21 +52,14 @@ export function useReason(offered: Reason[]): Asked {
   const text = typed.normalize('NFKC').trim().replace(/^#/, '');
   const ticket = PLAIN_NUMBER.test(text) ? `T-${text.slice(-10)}` : text || undefined;
   const isBadTicket = ticket !== undefined && !isTicket(ticket);
-  const hint = ticket && ticket !== text ? t.recorded(ticket) : t.ticketHint;
+  const kept = ticket && ticket !== text && (ticket.endsWith(text) ? '' : t.cut) + t.recorded(ticket);
+  const hint = isBadTicket ? t.badTicket : kept || t.ticketHint;
   if (offered.length === 0) return { isReady: true };
   const choices: Choices = [['', t.choose], ...offered.map((word): Choices[number] => [word, reasons[word]])];
   const fields = (
     <div class="person-pair">
       <Choice label={t.reason} hint={t.audited} choices={choices} value={reason} onChange={setReason} />
-      <Field label={t.ticket} hint={isBadTicket ? t.badTicket : hint}>
-        <input
-          class="person-ticket"
-          autocomplete="off"
-          aria-invalid={isBadTicket}
-          value={typed}
-          onInput={(event) => setTyped(event.currentTarget.value)}
-        />
-      </Field>
+      <Entry label={t.ticket} hint={hint} aria-invalid={isBadTicket} value={typed} onChange={setTyped} />
     </div>
   );
   return { fields, values: { reason, ticket }, isReady: reason !== '' && !isBadTicket };

@@ -37,7 +37,7 @@ export function List({ label, identities, schema, chosen, onToggle, after }: Lis
   const kinds = [...groupBy(wanted, ({ id }) => namespaceOf(id))].sort((a, b) => rankOf(...a) - rankOf(...b));
   const line = (identity: Identity): JSX.Element => (
     <div key={identity.ref} class="person-entry">
-      <label class="person-check grow">
+      <label class="check grow">
         <input
           type="checkbox"
           aria-label={labelOf(shown(identity))}
