@@ -12,7 +12,7 @@ from test_console_sales import NONE, OTHERS, TODAY, TOTAL, Order, ago, buyers, f
 from test_console_sales import revenue
 
 SCHEMA = IDENTITIES + """currency: CNY
-traits: [{name: name, type: string}, {name: city, type: enum}]
+traits: [{name: name, type: string}, {name: city, type: enum}, {name: shop, type: enum}]
 events:
   order:
     fields: {amount: number, shop: enum, sku: enum}
@@ -81,6 +81,7 @@ class ComparedTest(browser.ConsoleTest):
         c.wait(lambda: sum(row[2] for row in c.json("activity", "--days", "90")["rows"]) == len(sold((ago(89), TODAY))),
                "the router has reported")
         self.b = self.browser("admin", language="zh")
+        self.figures_do_not_wait_for_comparisons()
         self.overview()
         self.bases_that_are_not_kept()
         self.shops_that_opened_or_closed()
@@ -106,6 +107,19 @@ class ComparedTest(browser.ConsoleTest):
         self.b.click("下载 CSV")
         return list(csv.reader(io.StringIO(self.b.downloaded()[1].decode("utf-8-sig"))))
 
+    def figures_do_not_wait_for_comparisons(self):
+        b = self.b
+        b.see("去年同期")
+        b.script("""const [plain, own] = [fetch, arguments[0]], gate = new Promise((open) => window.release = open);
+                    window.fetch = async (url, options) => {
+                      if (String(url).endsWith('/report') && !options.body.includes(own)) await gate;
+                      return plain(url, options);
+                    }""", f"{ago(6)}..{TODAY}")
+        b.choose("日期范围", "近 7 天")
+        self.see_tile("销售额", f"¥{revenue(sold((ago(6), TODAY))):,.2f}同比 …环比 …")
+        b.script("release()")
+        self.see_tile("销售额", f"此前 7 天：¥{revenue(sold((ago(13), ago(7)))):,.2f}")
+
     def overview(self):
         b, last = self.b, 31 if TODAY == month(0)[1] else TODAY.day
         b.choose("日期范围", "本月")
@@ -128,12 +142,14 @@ class ComparedTest(browser.ConsoleTest):
         b.find("button", "移除 s1")
         b.driver.refresh()
         self.assertEqual(b.script("return location.hash"), "#/overview/s299/s1")
+        b.see("以下数据不受店铺筛选影响")
         self.see_revenue(periods, ["s299", "s1"])
         self.fits_a_phone()
         earlier = buyers(o for o in ORDERS if o.day < periods[0][0])
         self.leads_to("老客", 3, buyers(sold(periods[0], ["s299", "s1"])) & earlier, "新老客")
         b.click("销售报表")
         b.find("select", "分组维度")
+        self.see_revenue(periods, ["s299", "s1"])
         b.choose("日期范围", "上月")
         self.see_revenue(periods, ["s299", "s1"])
         b.click("保存报表")
@@ -205,6 +221,7 @@ class ComparedTest(browser.ConsoleTest):
         b, orders = self.b, sold((month(3)[0], month(1)[1]))
         b.open("reports", "sales")
         shops = greatest(orders, "shop", 10)
+        b.choose("第二维度", "会员所属店铺")
         for label, field in (("城市", "city"), ("商品编码", "sku")):
             b.choose("第二维度", label)
             columns = [own for own in greatest(orders, field, 7).values() if own]

@@ -89,8 +89,11 @@ function optionsOf(now: { current: ChartProps }, width: number, onPoint: (step: 
   };
 }
 
-export const Swatch = ({ index }: { index: number }): JSX.Element => (
-  <span class="swatch" style={{ background: colourOf(index) }} />
+export const Swatch = ({ index, children }: { index?: number; children?: string }): JSX.Element => (
+  <span>
+    {index !== undefined && <span class="swatch" style={{ background: colourOf(index) }} />}
+    {children}
+  </span>
 );
 
 function Tip({ steps, series, step }: ChartProps & { step: number }): JSX.Element {
@@ -101,10 +104,7 @@ function Tip({ steps, series, step }: ChartProps & { step: number }): JSX.Elemen
         const value = values[step];
         return (
           <Fragment key={i}>
-            <span>
-              <Swatch index={colour ?? i} />
-              {name}
-            </span>
+            <Swatch index={colour ?? i}>{name}</Swatch>
             <span class="bars-value">{typeof value === 'number' ? format.number(value) : '–'}</span>
           </Fragment>
         );
@@ -145,10 +145,7 @@ export function Chart(props: ChartProps): JSX.Element {
       {series.length > 1 && (
         <figcaption class="legend">
           {series.map(({ name, colour }, i) => (
-            <span key={i}>
-              <Swatch index={colour ?? i} />
-              {name}
-            </span>
+            <Swatch key={i} index={colour ?? i}>{name}</Swatch>
           ))}
         </figcaption>
       )}

@@ -17,6 +17,7 @@ import { Page } from '../../ui/layout';
 import { Failure, Loading, Notice, PartialNotice } from '../../ui/states';
 import { RangeInput } from '../reports/RangeInput';
 import { ShopInput } from '../reports/ShopInput';
+import { words as reportWords } from '../reports/words';
 import { KEPT_DAYS, readPeriod } from './activity';
 import { Levels, Segments } from './Groups';
 import { Headlines } from './Headlines';
@@ -75,6 +76,7 @@ function Figures({ range, setRange, shops, schema, members }: FiguresProps): JSX
         <Sales schema={schema.data} {...{ order, range, shops }} isWarned={members.data?.partial ?? false} />
       )}
       {shops.length > 0 && <Notice tone="plain">{t.allShops}</Notice>}
+      {!order && period?.days.at(-1) === today && <p class="muted small">{reportWords.running}</p>}
       {period?.isCut && <Notice tone="plain">{t.cut}</Notice>}
       {needsUpgrade(activity.error) && <Notice tone="accent">{t.needsUpgrade}</Notice>}
       {period?.incompleteUntil && <Notice tone="accent">{t.incomplete(period.incompleteUntil)}</Notice>}

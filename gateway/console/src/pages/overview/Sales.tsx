@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { needsUpgrade } from '../../core/api';
 import * as format from '../../core/format';
+import { keep, keptAs } from '../../core/kept';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
 import { salesWords, valuesOf, written } from '../../core/sales';
@@ -17,8 +18,10 @@ import { Failure, Loading, Notice, PartialNotice } from '../../ui/states';
 import { Totals } from '../reports/Compared';
 import { daysName, lengthOf, movingWindowOf } from '../reports/dates';
 import { NoPast, Reader } from '../reports/query';
-import { buyersOf, countOf, figuresOf, inShops, queryOf, readSold, type Sold, type Values } from '../reports/sold';
+import { buyersOf, countOf, figuresOf, inShops, queryOf, readEarlier, readGrouped } from '../reports/sold';
+import type { Grouped, Values } from '../reports/sold';
 import { words as reportWords } from '../reports/words';
+import { shareOf } from './Trends';
 import { words } from './words';
 
 const t = texts({
@@ -32,7 +35,7 @@ const t = texts({
 
 const KINDS = ['new', 'returning'] as const;
 type Kind = (typeof KINDS)[number];
-type Answer = Sold & Record<Kind, Values> & { partial: boolean; cutAt?: string };
+type Answer = Grouped & Record<Kind, Values> & { partial: boolean; cutAt?: string };
 
 const BARS_MAX = 92;
 /** An account without the right to export gets only so many rows of few people. */
@@ -52,19 +55,24 @@ async function readAnswer({ schema: { today }, order, range, shops }: Props, rea
   const unit = reader.unitFor(days, 'day', may('export') ? BARS_MAX : SMALL_ROWS);
   const q = { expr: 'true', order, rows: 'order', where: inShops(order, shops), range, days, unit, figure: 0 } as const;
   const [sold, kinds] = await Promise.all([
-    readSold(q, today, reader),
+    readGrouped(q, [], reader),
     reader.rows(queryOf(q, `first(${quoted(order.name)}) >= ${days.from}`)),
   ]);
   const of = (isNew: number): Values => valuesOf(figuresOf(q), kinds.find(([key]) => key === isNew));
   return { ...sold, new: of(1), returning: of(0), partial: reader.partial, cutAt: reader.cutAt };
 }
 
-function Revenue({ sold, shops }: { sold: Sold; shops: string[] }): JSX.Element {
+function Revenue({ sold, shops }: { sold: Grouped; shops: string[] }): JSX.Element {
   const name = salesWords[figuresOf(sold)[0]?.name ?? 'orders'];
   const title = reportWords.title(name, reportWords[sold.unit ?? 'day']);
   const series = [{ name, values: sold.total.parts.map(([value = null]) => value) }];
+  const askTheSame = (): void => {
+    keep('audience', {});
+    keep('drafts', { ...keptAs<object>('drafts'), sales: { range: sold.range } });
+  };
+  const link = <a href={href('reports', 'sales', ...shops)} onClick={askTheSame}>{t.more}</a>;
   return (
-    <Card title={title} hint={reportWords.net} actions={<a href={href('reports', 'sales', ...shops)}>{t.more}</a>}>
+    <Card title={title} hint={reportWords.net} actions={link}>
       <Chart label={title} kind="bars" steps={sold.steps.map((step) => step.name)} series={series} />
     </Card>
   );
@@ -78,12 +86,7 @@ function Buyers({ sold }: { sold: Answer }): JSX.Element {
   const bought = `${countOf(sold, movingWindowOf(range, days))} >= 1`;
   const membersOf = (kind: Kind): string =>
     `${bought} and first(${quoted(sold.order.name)}) ${kind === 'new' ? '>' : '<='} ${start}`;
-  const nameOf = (kind: Kind, i: number): JSX.Element => (
-    <>
-      <Swatch index={i} />
-      {salesWords[kind]}
-    </>
-  );
+  const nameOf = (kind: Kind, i: number): JSX.Element => <Swatch index={i}>{salesWords[kind]}</Swatch>;
   const columns = figuresOf(sold).map((figure, i): Column<Kind> => ({
     title: salesWords[figure.name],
     number: true,
@@ -93,11 +96,7 @@ function Buyers({ sold }: { sold: Answer }): JSX.Element {
         <Drill names={[period, salesWords[kind]]} expr={membersOf(kind)}>
           {written(figure, sold[kind][i])}
         </Drill>
-        {figure.name !== 'average' && (
-          <span class="overview-share muted small wide-only">
-            {format.percent(sold[kind][i] ?? 0, sold.total.values[i] ?? 0)}
-          </span>
-        )}
+        {figure.name !== 'average' && shareOf(sold[kind][i], sold.total.values[i])}
       </>
     ),
   }));
@@ -116,19 +115,24 @@ function Buyers({ sold }: { sold: Answer }): JSX.Element {
 export function Sales(props: Props): JSX.Element {
   const { schema, order, range, shops } = props;
   // Each reading of a small row is charged to the account's allowance.
-  const options = { every: may('export') ? 60_000 : undefined, keep: true };
+  const minute = may('export') ? 60_000 : 0;
   const inputs = [range, JSON.stringify(shops), schema.today];
-  const load = useLoad((signal) => readAnswer(props, new Reader(signal)), inputs, options);
+  const load = useLoad((signal) => readAnswer(props, new Reader(signal)), inputs, { every: minute, keep: true });
   const sold = load.data;
+  // Earlier periods seldom change, and the period's own figures do not wait for them.
+  const compare = async (q: Grouped, reader: Reader) => ({ ...(await readEarlier(q, schema.today, reader)), reader });
+  const read = sold && !load.isLoading ? (signal: AbortSignal) => compare(sold, new Reader(signal)) : null;
+  const earlier = useLoad(read, [...inputs, sold?.partial], { every: 10 * minute });
+  const { error, reload } = load.error ? load : earlier;
   const cut = <Notice tone="plain">{reportWords.cut(format.dateBefore(schema.today, order.keep_days - 1))}</Notice>;
   if (needsUpgrade(load.error)) return <Notice tone="accent">{salesWords.needsUpgrade}</Notice>;
   if (load.error instanceof NoPast) return cut;
   return (
     <div class="stack overview-sales" aria-busy={load.isLoading}>
-      {load.error ? <Failure error={load.error} onRetry={load.reload} /> : !sold && <Loading />}
-      {sold?.partial && !props.isWarned && <PartialNotice />}
+      {error ? <Failure error={error} onRetry={reload} /> : !sold && <Loading />}
+      {(sold?.partial || earlier.data?.reader.partial) && !props.isWarned && <PartialNotice />}
       {sold?.cutAt && cut}
-      {sold && <Totals schema={schema} sold={sold} />}
+      {sold && <Totals schema={schema} sold={sold} earlier={earlier.data} />}
       {sold && <Revenue sold={sold} shops={shops} />}
       {sold && <Buyers sold={sold} />}
     </div>

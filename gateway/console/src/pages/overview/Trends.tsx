@@ -52,25 +52,23 @@ export function Trend({ figure, period }: { figure: Figure; period?: Period }): 
 const FIRST_ROWS = 8;
 const MORE_ROWS = 50;
 
+export const shareOf = (part?: number | null, whole?: number | null): JSX.Element => (
+  <span class="overview-share muted small wide-only">{format.percent(part ?? 0, whole ?? 0)}</span>
+);
+
 function columnsOf({ channels, sums }: Period): Column<Channel>[] {
   const name: Column<Channel> = {
     title: t.channel,
     cell: (channel, i) => (
       <span class="overview-name">
-        <Swatch index={channels.length > 1 ? colourOf(channel, i) : 0} />
-        {nameOf(channel, channels)}
+        <Swatch index={channels.length > 1 ? colourOf(channel, i) : 0}>{nameOf(channel, channels)}</Swatch>
       </span>
     ),
   };
   const figures = FIGURES.filter((f) => sums[f] !== null).map((f): Column<Channel> => ({
     title: words[f],
     number: true,
-    cell: (channel) => (
-      <>
-        {format.number(channel.sums[f] ?? 0)}
-        <span class="overview-share muted small wide-only">{format.percent(channel.sums[f] ?? 0, sums[f] ?? 0)}</span>
-      </>
-    ),
+    cell: (channel) => [format.number(channel.sums[f] ?? 0), shareOf(channel.sums[f], sums[f])],
   }));
   return [name, ...figures];
 }
@@ -87,7 +85,7 @@ export function Channels({ period }: { period?: Period }): JSX.Element {
         <Empty title={period.sums.newMembers === null ? words.unknown : t.nothing} />
       )}
       {period && period.channels.length > shown && (
-        <div class="overview-more">
+        <div class="reports-more">
           <Button kind="quiet" little onClick={() => setShown(shown + MORE_ROWS)}>
             {common.more}
           </Button>

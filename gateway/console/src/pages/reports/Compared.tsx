@@ -8,7 +8,7 @@ import { texts } from '../../core/texts';
 import { Badge } from '../../ui/data';
 import { Stat } from '../../ui/layout';
 import { COMPARISONS, comparedDays, type Days, daysName, lengthOf } from './dates';
-import { figuresOf, growthOf, type Sold } from './sold';
+import { type Earlier, figuresOf, type Grouped, growthOf } from './sold';
 import { words } from './words';
 
 const t = texts({
@@ -22,7 +22,6 @@ const t = texts({
   length: [(n: number) => ` (${n} ${n === 1 ? 'day' : 'days'})`, (n: number) => `（${n} 天）`],
   noDay: ['has no such date', '没有对应的日期'],
   since: [(day: string) => `, but the kept orders begin on ${day}`, (day: string) => `，但现存订单始于 ${day}`],
-  today: ['Today is not over, while the compared days are whole.', '今天尚未结束，对比时段为完整天数。'],
 });
 
 interface ChangeProps {
@@ -48,22 +47,24 @@ export function Change({ now, before, isNeutral }: ChangeProps): JSX.Element {
 
 interface TotalsProps {
   schema: Schema;
-  sold: Sold;
+  sold: Grouped;
+  /** Absent until it is read. */
+  earlier?: Earlier;
   wrap?: (text: string) => ComponentChildren;
 }
 
 /** Each figure with its changes, and beneath them the compared dates. */
-export function Totals({ schema, sold, wrap = String }: TotalsProps): JSX.Element {
-  const { total, days, range, since } = sold;
+export function Totals({ schema, sold, earlier, wrap = String }: TotalsProps): JSX.Element {
+  const { total, days, range } = sold;
   const stats = figuresOf(sold).map((figure, i) => {
     const write = (value?: number | null): string => headlineOf(figure, value, schema.currency);
     const changes = COMPARISONS.map((kind, k) => {
-      const before = total.bases[k]?.[i];
+      const before = earlier?.bases[k]?.[i];
       const text = kind === 'year' ? t.year(write(before)) : beforeText(write(before), range);
       return (
         <div key={kind} class="reports-change">
           <div>
-            {words[kind]} <Change now={total.values[i]} before={before} />
+            {words[kind]} {earlier ? <Change now={total.values[i]} before={before} /> : <Badge>…</Badge>}
           </div>
           {before !== undefined && <div>{text}</div>}
         </div>
@@ -78,12 +79,12 @@ export function Totals({ schema, sold, wrap = String }: TotalsProps): JSX.Elemen
   const nameOf = (some?: Days): string => (some ? daysName(some) + t.length(lengthOf(some)) : t.noDay);
   const bases = COMPARISONS.map((kind) => {
     const base = comparedDays(days, range, kind);
-    return `${words[kind]} ${nameOf(base)}${base && base.from < since ? t.since(since) : ''}`;
+    return `${words[kind]} ${nameOf(base)}${base && earlier && base.from < earlier.since ? t.since(earlier.since) : ''}`;
   });
-  const notes = [`${t.now} ${nameOf(days)}`, ...bases, ...(days.to === schema.today ? [t.today] : [])];
+  const notes = [`${t.now} ${nameOf(days)}`, ...bases, ...(days.to === schema.today ? [words.running] : [])];
   return (
     <>
-      <div class="stats">{stats}</div>
+      <div class="stats" aria-busy={!earlier}>{stats}</div>
       <p class="reports-periods muted small">{notes.map((note) => <span key={note}>{note}</span>)}</p>
     </>
   );

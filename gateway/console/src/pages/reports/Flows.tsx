@@ -63,14 +63,8 @@ function Matrix({ catalogue, figures, flow }: { catalogue: Catalogue; figures: F
       </Drill>
     );
   };
-  const nameOf = (from: number): JSX.Element => (
-    <span>
-      <Swatch index={from} />
-      {stages[from]}
-    </span>
-  );
   const columns: Column<number>[] = [
-    { title: figures.dates[0], cell: nameOf },
+    { title: figures.dates[0], cell: (from) => <Swatch index={from}>{stages[from]}</Swatch> },
     ...stages.map((name, to) => ({ title: `→ ${name}`, number: true, cell: (from: number) => cellOf(from, to) })),
     { title: words.total, number: true, cell: (from) => cellOf(from) },
   ];

@@ -77,7 +77,8 @@ export default function Reports({ parts }: PageProps): JSX.Element {
   const order = load.data && countedOrderOf(load.data.schema);
   const tab = TABS.find((name) => name === parts[0]) ?? (load.data && !order ? 'report' : 'sales');
   const [audience, setAudience] = useKept<Audience>('audience', {});
-  const [drafts, setDrafts] = useKept('drafts', USUAL);
+  const [changed, setDrafts] = useKept<Partial<Drafts>>('drafts', {});
+  const drafts = { ...USUAL, ...changed };
   const draftOf = <K extends keyof Drafts>(kind: K) => ({
     draft: drafts[kind],
     onDraft: (change: Partial<Drafts[K]>) => setDrafts({ ...drafts, [kind]: { ...drafts[kind], ...change } }),
@@ -87,7 +88,7 @@ export default function Reports({ parts }: PageProps): JSX.Element {
   const question = isKind(tab)
     ? { kind: tab, expr: exprOf(audience), options: { ...drafts[tab], shops: shops.length > 0 ? shops : undefined } }
     : undefined;
-  const currency = load.data?.schema.currency;
+  const currency = tab !== 'points' && load.data?.schema.currency;
   const hint = `${t.hint} ${currency ? salesWords.currency(currency) : ''}`;
 
   const open = ({ kind, expr, options }: SavedReport): boolean => {

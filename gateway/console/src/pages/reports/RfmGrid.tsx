@@ -155,14 +155,8 @@ function Groups({ grid, today }: { grid: Grid & { partial: boolean }; today: str
       );
     },
   });
-  const headOf = (row: Row, i: number): JSX.Element => (
-    <>
-      {COLOURS[i] !== undefined && <Swatch index={COLOURS[i]} />}
-      {nameOf(row)}
-    </>
-  );
   const columns = [
-    { title: t.group, cell: headOf },
+    { title: t.group, cell: (row: Row, i: number) => <Swatch index={COLOURS[i]}>{nameOf(row)}</Swatch> },
     figure(t.members, 0, format.number),
     { ...figure(t.share, 0, (members) => format.percent(members, total.values[0] ?? 0)), wideOnly: true },
     { ...figure(salesWords.orders, 1, format.number), wideOnly: true },

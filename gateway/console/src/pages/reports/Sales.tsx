@@ -24,7 +24,7 @@ const t = texts({
   range: ['None', '整个时段'],
   second: ['Then by', '第二维度'],
   compare: ['Compare each row', '明细显示同比、环比'],
-  stepwise: ['Each row is compared with its own earlier interval.', '每行与各自的上一期和去年同期对比。'],
+  stepwise: ['Each row, and the total, is compared with its own earlier period.', '各行与合计分别对比各自的上一期，因此“上期”一列不能相加。'],
   uncarried: [
     'Products cannot be filtered by shop until an administrator lets the order’s lines carry it.',
     '商品明细未记录店铺，筛选店铺时无法按商品分组。可请管理员在数据模型中开启。',
@@ -191,7 +191,7 @@ function Answer(props: AnswerProps): JSX.Element {
   const kinds = [sold.by, sold.second].map((by) => by && t[by.kind === 'line' && sold.order.spread ? 'paid' : by.kind]);
   return (
     <>
-      <Totals schema={catalogue.schema} sold={sold} wrap={(text) => cellOf(props, sold.total, 0, -1, text)} />
+      <Totals schema={catalogue.schema} sold={sold} earlier={sold} wrap={(n) => cellOf(props, sold.total, 0, -1, n)} />
       <Drawing {...props} />
       <TableCard
         hint={[...new Set(kinds), words.once, sold.compare && sold.unit && t.stepwise].filter(Boolean).join(' ')}

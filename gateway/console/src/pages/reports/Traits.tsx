@@ -30,7 +30,6 @@ const t = texts({
   noMatch: ['No computed trait matches.', '没有匹配的计算标签。'],
   type: ['Type', '类型'],
   definition: ['Definition', '计算规则'],
-  actions: ['Actions', '操作'],
   unusable: ['Does not fit the schema', '与数据模型不符'],
   report: [(name: string) => `Report by ${name}`, (name: string) => `按 ${name} 查看报表`],
   edit: [(name: string) => `Edit ${name}`, (name: string) => `编辑 ${name}`],
@@ -61,12 +60,9 @@ function DeleteDialog(props: { name: string; onDeleted: () => void; onClose: () 
     toast(t.deleted(props.name));
     props.onDeleted();
   });
+  const confirm = { ...drop, text: common.delete, danger: true };
   return (
-    <Dialog
-      title={t.delete(props.name)}
-      confirm={{ ...drop, text: common.delete, danger: true }}
-      onClose={props.onClose}
-    >
+    <Dialog title={t.delete(props.name)} confirm={confirm} onClose={props.onClose}>
       <p>{t.deleteWhy}</p>
     </Dialog>
   );
@@ -133,7 +129,7 @@ export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Elem
       cell: ({ type }) => (type ? <Badge>{textOf(types, type)}</Badge> : <Badge tone="warn">{t.unusable}</Badge>),
     },
     { title: t.definition, wideOnly: true, cell: (one) => <p class="reports-code">{say(one.measure, one.name)}</p> },
-    { title: t.actions, number: true, cell: actionsOf },
+    { title: common.actions, number: true, cell: actionsOf },
   ];
   const actions = (
     <>

@@ -24,6 +24,7 @@ const t = texts({
   level: ['Level', '会员等级'],
   entry: ['Refunds on their own days', '退款计在退款当天'],
   ofEntry: [(field: string) => `${field} of the entry`, (field: string) => `流水${field}`],
+  ofMember: [(field: string) => `${field} of the member`, (field: string) => `会员所属${field}`],
   ofLine: [(field: string) => `${field} of the product`, (field: string) => `商品${field}`],
 });
 
@@ -50,13 +51,15 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
   const ofMember = (text: string, label: string): Dimension => ({ kind: 'member', text, label, group: t.buyers });
   const carried = order.lines.length > 0 ? (order.carry ?? []) : [];
   const computed = traits.filter(({ type }) => type === 'text').map(({ name }) => name);
+  const ofOrder = enums(order.fields).map((name) => ofField('order', name));
+  const apart = (label: string): string => (ofOrder.some((one) => one.label === label) ? t.ofMember(label) : label);
   return [
-    ...enums(order.fields).map((name) => ofField('order', name)),
+    ...ofOrder,
     ...[...new Set([...enums(order.lines), ...carried])].map((name) => ofField('line', name)),
     ...(order.entries ? [...(order.carry ?? []), 'kind'] : []).map((name) => ofField('entry', name)),
     { ...ofMember(`first(${event})`, salesWords.newness), kind: 'newness' },
     ...(schema.levels.length > 0 ? [ofMember('level', t.level)] : []),
-    ...[...enums(schema.traits), ...computed].map((name) => ofMember(quoted(name), fieldName(name))),
+    ...[...enums(schema.traits), ...computed].map((name) => ofMember(quoted(name), apart(fieldName(name)))),
   ];
 }
 
@@ -112,10 +115,15 @@ export interface Grouped extends SalesQuestion {
   across?: Grouped;
 }
 
-export interface Sold extends Grouped {
-  count: number;
+export interface Earlier {
   /** The first day whose orders are known. */
   since: string;
+  /** Of the total. */
+  bases: Bases;
+}
+
+export interface Sold extends Grouped, Earlier {
+  count: number;
   stepBases: Bases[];
 }
 
@@ -162,19 +170,17 @@ const basesOf = (days: Days, range: string, since: string): (Days | undefined)[]
 const placeOf = (key: string, named: Cell[]): string =>
   `(case ${named.map((value, i) => `${among(key, [value])}: ${i}`).join(', ')}, else ${named.length})`;
 
-async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[], reader: Reader): Promise<Grouped> {
+export async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[], reader: Reader): Promise<Grouped> {
   const [figures, time, key] = [figuresOf(q), timeOf(q), keyOf(q)];
   const steps = q.unit ? stepsOf(q.days, q.unit) : [];
-  const readBases = (isWanted: unknown, by: (base: SalesQuestion) => string | undefined) =>
-    Promise.all(bases.map(async (days) => (days && isWanted ? read({ ...q, days }, by({ ...q, days })) : undefined)));
   const read = (...query: Parameters<typeof queryOf>): Promise<Cell[][]> => reader.rows(queryOf(...query));
   const sorted = { ...queryOf(q, key), sort: String(q.figure + 2) };
-  const isCompared = key && q.compare && !time;
-  const [total, totalBases, top, topBases, across] = await Promise.all([
+  const readBases = (by: typeof keyOf) =>
+    Promise.all(bases.map(async (days) => days && read({ ...q, days }, by({ ...q, days }))));
+  const [total, top, topBases, across] = await Promise.all([
     read(q),
-    readBases(true, () => undefined),
     !key ? { rows: [], groups: 0 } : q.most ? reader.figures(sorted, q.most) : reader.series(sorted),
-    readBases(isCompared, keyOf),
+    key ? readBases(keyOf) : [],
     q.second && readGrouped({ ...q, by: q.second, second: undefined, most: undefined }, [], reader),
   ]);
   // A shop that has closed is only in a base.
@@ -189,7 +195,7 @@ async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[], reader
     part ? read(q, part) : [],
     key && part ? read(q, place ?? keyOf(q, time), part) : [],
     isNamed ? read(q, isNamed) : [],
-    readBases(isCompared && isNamed, () => isNamed),
+    isNamed ? readBases(() => isNamed) : [],
     isNamed && part ? read(q, isNamed, part) : [],
   ]);
   const at = (rows: Cell[][], value?: Cell): Values =>
@@ -204,7 +210,7 @@ async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[], reader
     ...groupOf(top.rows, topBases, startingWith(topParts, place ? i : value), value),
   }));
   if (isNamed) groups.push({ key: 'others', ...groupOf(rest, restBases, startingWith(restParts, 0), 0) });
-  return { ...q, steps, named, groups, across, total: { key: 'total', ...groupOf(total, totalBases, totalParts) } };
+  return { ...q, steps, named, groups, across, total: { key: 'total', ...groupOf(total, [], totalParts) } };
 }
 
 /** The spans rise and do not overlap, so one report has them all. */
@@ -218,16 +224,23 @@ async function readSpans(q: SalesQuestion, spans: (Days | undefined)[], reader: 
   return spans.map((span) => span && valuesOf(figuresOf(q), rowOf(span)));
 }
 
-export async function readSold(q: SalesQuestion, today: string, reader: Reader): Promise<Sold> {
+export async function readEarlier(q: SalesQuestion, today: string, reader: Reader): Promise<Earlier> {
   const [[first] = []] = await reader.rows({ expr: 'true', measure: `first(${quoted(q.order.name)})` });
   const oldest = dateAfter(today, 1 - q.order.keep_days);
   const since = typeof first === 'string' && first > oldest ? first : oldest;
-  const grouped = await readGrouped(q, basesOf(q.days, q.range, since), reader);
+  const read = async (days?: Days) => days && valuesOf(figuresOf(q), (await reader.rows(queryOf({ ...q, days })))[0]);
+  return { since, bases: await Promise.all(basesOf(q.days, q.range, since).map(read)) };
+}
+
+export async function readSold(q: SalesQuestion, today: string, reader: Reader): Promise<Sold> {
+  const { since, bases } = await readEarlier(q, today, reader);
+  const grouped = await readGrouped(q, q.compare && !q.unit ? basesOf(q.days, q.range, since) : [], reader);
   const spans = q.compare ? grouped.steps.map((step) => basesOf(step, `this_${q.unit}`, since)) : [];
   const column = <T>(rows: T[][], i: number): (T | undefined)[] => rows.map((row) => row[i]);
-  const bases = await Promise.all(COMPARISONS.map((_, k) => readSpans(q, column(spans, k), reader)));
-  const count = Math.max(...[grouped.total.values, ...grouped.total.bases].map((values = []) => buyersOf(q, values)));
-  return { ...grouped, count, since, stepBases: spans.map((_, i) => column(bases, i)) };
+  const stepwise = await Promise.all(COMPARISONS.map((_, k) => readSpans(q, column(spans, k), reader)));
+  const count = Math.max(...[grouped.total.values, ...bases].map((values = []) => buyersOf(q, values)));
+  const total = { ...grouped.total, bases };
+  return { ...grouped, total, count, since, bases, stepBases: spans.map((_, i) => column(stepwise, i)) };
 }
 
 export const buyersOf = (q: SalesQuestion, values: Values): number =>

@@ -29,6 +29,7 @@ export const words = texts({
     (n: string, days: number) => `此前 ${days} 天：${n}`,
   ],
   periodBefore: [(n: string) => `${n} in the period before`, (n: string) => `上期：${n}`],
+  running: ['Today is not over, while the compared days are whole.', '今天尚未结束，对比时段为完整天数。'],
   net: ['Net of refunds and cancellations', '已扣除退款和取消的订单'],
   once: [
     'A total counts each member once and computes its own averages, so it may not be the sum of its parts.',
