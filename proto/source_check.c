@@ -46,7 +46,7 @@ enum error_code source_check_daily(const char *lines, const struct schema *schem
             return error_set(
                 err, ERR_INVALID,
                 CODED(bad_daily_allowance,
-                      "daily: expected a counter, enrol, reveal or people, found '%.*s'"),
+                      "daily: expected a counter, enrol, claim, reveal or people, found '%.*s'"),
                 (int)name.len, (const char *)name.data);
     }
     return ERR_OK;

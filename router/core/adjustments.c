@@ -56,6 +56,9 @@ enum error_code adjustments_check(const struct request *q, const struct schema *
         return error_set(err, ERR_INVALID,
                          "an adjustment has a One-ID and a message id, and no spend, import or "
                          "event other than a note or a task");
+    if (bytes_equal(q->reason, bytes_of_str(REASON_CLAIM)) && /* its id names no operator */
+        e->n_counters + e->n_tags_add + e->n_tags_remove + e->n_consents + e->event.len > 0)
+        return error_set(err, ERR_INVALID, "a claim sets only traits; give another reason");
     if (adjustments_is_task(e) && !grant_may_see(grant, DATUM_TAG, e->tags_remove[0]))
         return error_set(err, ERR_DENIED, "task: only a caller who sees its tag may finish it");
     for (size_t i = 0; i < e->n_counters; i++) {

@@ -22,7 +22,8 @@ def guide(name, more="daily: {claim: 100}", scope=""):
 
 
 SOURCES = {"all": (KEY, ALL_RIGHTS), "g1": guide("g1"), "g2": guide("g2"), "plain": guide("plain", "daily: {enrol: 9}"),
-           "local": guide("local", scope=" and store = s1"), "few": guide("few", "daily: {claim: 2}, write: [phone]")}
+           "local": guide("local", scope=" and store = s1"), "few": guide("few", "daily: {claim: 2}, write: [phone]"),
+           "free": guide("free", "mask: [name]"), "blind": guide("blind", "daily: {claim: 9}, mask: [guide]")}
 
 
 class ClaimsTest(unittest.TestCase):
@@ -68,6 +69,31 @@ class ClaimsTest(unittest.TestCase):
         self.cluster.events([{"ids": {"member": "b1", "phone": "13900010001"}}])
         self.assertEqual(self.person("member:b1")["traits"]["guide"], "g2")
 
+    def test_a_guide_need_not_see_the_trait(self):
+        self.add(d1={})
+        self.claim("blind", "member:d1")
+        self.assertEqual(self.person("member:d1")["traits"]["guide"], "blind")
+
+    def test_an_undo_keeps_a_claim_and_frees_a_wrongly_assigned_member(self):
+        self.add(u1={})
+        path = pathlib.Path(self.cluster.folder, "wrong.jsonl")
+        path.write_text('{"message_id": "u1", "ids": {"member": "u1"}, "traits": {"guide": "g2"}}\n'
+                        '{"message_id": "u2", "ids": {"member": "u2"}, "traits": {"name": "Li"}}\n')
+        wrong = self.cluster.json("import", str(path), *PATIENT)["import"]["id"]
+        self.claim("g1", "member:u1", 409)
+        self.claim("g1", "member:u2")
+        self.cluster.ctl("import", "undo", str(wrong), "--yes", *PATIENT)
+        self.claim("g1", "member:u1")
+        self.assertEqual(self.person("member:u2")["traits"], {"guide": "g1", "store": "s1"})
+
+    def test_an_erase_ends_a_claim(self):
+        self.add(e1={})
+        self.claim("g1", "member:e1")
+        self.cluster.ctl("erase", "member:e1", "--yes", *PATIENT)
+        self.claim("g1", "member:e1", 409)
+        self.cluster.events([{"ids": {"member": "e1"}}])
+        self.claim("g2", "member:e1")
+
     def test_one_of_two_guides_wins_and_the_audit_log_names_her(self):
         c, winners = self.cluster, {}
         self.add(**{f"r{i}": {} for i in range(30)})
@@ -89,7 +115,8 @@ class ClaimsTest(unittest.TestCase):
 
     def test_an_admin_grants_it_and_each_guess_costs_once(self):
         self.add(c1={})
-        for source, code in ("plain", "over_allowance"), (KEY, "forbidden"), ("few", "forbidden"):
+        for source, code in (("plain", "over_allowance"), ("free", "over_allowance"), (KEY, "forbidden"),
+                             ("few", "forbidden")):
             self.assertEqual(self.claim(source, "member:c1", 403)["error"]["code"], code)
         adjustment = {"key": "member:c1", "request_id": "1", "reason": "claim", "traits": {"guide": "plain"}}
         self.api.post("/v1/people/adjust", adjustment, key="plain", status=400)
@@ -177,6 +204,11 @@ class GuidesDayTest(ConsoleTest):
             b.choose(menu, "不限")
         b.choose("近 7 天联系", "未联系")
         b.see("全部 22", "近期生日 0")
+        b.settle()
+        first = b.script("return document.querySelector('.person-brief').hash")
+        b.script("document.querySelector('.guide-customer > button').click()")
+        self.shows(b, "全部 21")
+        b.wait(lambda: not b.peek(f"[href='{first}']"), "the customer leaves the list")
 
     def check_claiming(self, b):
         b.click("录入会员")
@@ -188,6 +220,8 @@ class GuidesDayTest(ConsoleTest):
         self.assertNotRegex(b.text(), "录入已提交|可尝试认领")
         b.fill("手机号", "13900187000")
         b.click("已是会员但没有导购？认领")
+        self.shows(b, "认领成功", "授权未登记")
+        b.act("dialog .person-brief", None, None, lambda row: row.click())
         b.find("h1", "周敏")
         b.click("修改资料")
         b.choose("修改项目", "生日")

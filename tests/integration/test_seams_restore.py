@@ -134,7 +134,7 @@ class ChangesTest(RestoreCase):
         c = self.new_cluster(nodes=1, shards=2, gateways=1, secure=True, schema=SCHEMA,
                              gateway_options="console: true", sections="accounts: ./accounts.yml")
         accounts = {"li": ["desk", "--daily", "points=500"], "an": ["analyst"],
-                    "g1": ["guide", "--scope", "guide = g1", "--assign", "guide=g1"]}
+                    "g1": ["guide", "--scope", "guide = g1", "--assign", "guide=g1", "--daily", "claim=1"]}
         for name, terms in accounts.items():
             add_account(c, name, *terms)
         c.start().events([message("member:M1", consent=YES, traits={"guide": "g1"}),
@@ -154,6 +154,7 @@ class ChangesTest(RestoreCase):
         adjust("member:M1", counters={"points": 400})
         post("an", "segments/update", expr="guide = g1", job="leaves", set={"guide": "g2"})
         post("g1", "people/enrol", key="phone:13900000008")
+        post("g1", "people/claim", key="member:M2")
         said, = self.noes(c, "member:M1")
         self.back_up(c)
         adjust("member:M2", opt_out=["marketing.sms"])
@@ -169,6 +170,7 @@ class ChangesTest(RestoreCase):
         self.assertIn(["points +400"], [line.get("changes") for line in told["audited"]])
         text = c.ctl("resume", "--yes", "--skip", "backup,check").stdout
         self.assertRegex(text, r"adjust .*points \+400.*account:li")
+        self.assertRegex(text, r"adjust .*trait guide.*account:g1")
         self.assertRegex(text, r"enrol .*namespace phone .*is_new yes .*account:g1")
         self.assertRegex(text, r"update_end .*guide = .*people 1 .*account:an")
         self.assertIn(said["received"], [no["at"] for no in self.noes(c, "member:M1")])

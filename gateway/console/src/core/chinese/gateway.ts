@@ -127,7 +127,7 @@ export const GATEWAY = {
   other_person_unknown: '没有找到该客户',
   leaves_count: '请选择 1 至 $1 个要拆出的身份标识',
   force_needs_erase: '强制执行需要删除客户的权限',
-  not_claimable: '无法认领：对方还不是会员、已有专属导购，或不开放认领。新客户请录入会员；如需转到您名下，请联系管理员',
+  not_claimable: '无法认领：对方还不是会员、曾分配过导购，或不开放认领。新客户请录入会员；如需转到您名下，请联系管理员',
   claim_not_granted: '您的账号不能认领会员，请联系管理员：“新客归属”须填写导购，且不能有名为 claim 的计数器',
   enrol_namespace_unknown: '未定义的身份类型',
   enrol_identity_denied: '您无权修改“$1”',

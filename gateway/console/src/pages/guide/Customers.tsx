@@ -7,7 +7,7 @@ import { get, post } from '../../core/api';
 import * as format from '../../core/format';
 import { countedOrderOf, isBirthday, moneyOf } from '../../core/guesses';
 import { useKept } from '../../core/kept';
-import { type Load, useLoad } from '../../core/load';
+import { type Load, useAction, useLoad } from '../../core/load';
 import { go } from '../../core/route';
 import { ANY_ORDER, readTop, type Top, TOP_MAX } from '../../core/sample';
 import type { Schema } from '../../core/schema';
@@ -17,10 +17,11 @@ import { quoted } from '../../editor/tokens';
 import { Button, Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Empty, Failure, Loaded, Loading } from '../../ui/states';
+import { mayAdjust } from '../person/adjust/rights';
 import { Allowances } from '../person/Allowances';
 import type { Parts } from '../person/answers';
 import { Brief } from '../person/Brief';
-import { isNote } from '../person/Timeline';
+import { isNote, NOTE } from '../person/Timeline';
 import { money, ordersOf, TASK, taskName } from '../person/words';
 import { EnrolDialog } from './EnrolDialog';
 import { CONTACTS, type Filter, Filters, seesTags } from './Filters';
@@ -44,6 +45,8 @@ const t = texts({
     (days: number) => `${['今天', '明天'][days] ?? `${days} 天后`}生日`,
   ],
   contacted: [(day: string) => `Contacted ${day}`, (day: string) => `已联系 ${day}`],
+  mark: ['Mark as contacted', '标记已联系'],
+  note: ['Contacted.', '已联系。'],
   previous: ['Previous page', '上一页'],
   next: ['Next page', '下一页'],
 });
@@ -52,7 +55,6 @@ const hints = texts({
   all: ['The latest buyers come first.', '最近购买的排在前面。'],
   birthdays: ['Today and in the next 6 days.', '今天起 7 天内过生日的客户。'],
   sleepers: ['Bought before, but not in the last 90 days. The best come first.', '买过，但近 90 天未购买，消费多的排在前面。'],
-  contact: [' A note or a finished task marks a customer as contacted.', '写备注或完成待办后，即标记为已联系。'],
   task: ['Open a customer to finish the task.', '联系客户后，在客户页点击“完成”。'],
 });
 
@@ -101,9 +103,35 @@ function contactOf({ metrics }: Parts): string[] {
   return last ? [t.contacted(format.day(last))] : [];
 }
 
-function List({ view, expr, schema }: { view: View; expr: string; schema: Schema }): JSX.Element {
+type Marking = { schema: Schema; onMarked: () => void };
+
+/** The mark is a note. Its id is the day, so a second tap writes none. */
+function Customer({ oneId, schema, due, onMarked }: Marking & { oneId: string; due: string | false }): JSX.Element {
+  const [isMarked, setMarked] = useState(false);
+  const mark = useAction(async () => {
+    await post('/v1/people/adjust', { key: oneId, request_id: `contact-${format.today()}`, note: t.note });
+    setMarked(true);
+    onMarked();
+  });
+  const mayMark = schema.events.some(isNote) && mayAdjust('event', NOTE);
+  return (
+    <div class="guide-customer">
+      <Brief key={isMarked} oneId={oneId} facts={(person) => [...purchasesOf(person, schema), ...contactOf(person)]}>
+        {(due || mayMark) && <span class="guide-due small">{due}</span>}
+      </Brief>
+      {mayMark && <Button little disabled={isMarked} busy={mark.isBusy} onClick={mark.run}>{t.mark}</Button>}
+      {mark.error && <Failure error={mark.error} />}
+    </div>
+  );
+}
+
+function List({ view, expr, schema, onMarked }: Marking & { view: View; expr: string }): JSX.Element {
   const [wanted, setWanted] = useKept(`customers.${expr}`, 1);
   const top = useLoad((signal) => readTop({ ...view.top, expr, limit: wanted * PAGE }, signal), [wanted]);
+  const reload = (): void => {
+    top.reload();
+    onMarked();
+  };
   const pages = Math.ceil(Math.min(top.data?.count ?? 0, TOP_MAX) / PAGE);
   const page = Math.min(wanted, pages);
   const from = (page - 1) * PAGE;
@@ -113,13 +141,10 @@ function List({ view, expr, schema }: { view: View; expr: string; schema: Schema
         <>
           {pages === 0 && !partial && <Empty icon={Users} title={t.nobody} />}
           <div class="person-briefs">
-            {oneIds.slice(from).map((oneId, i) => (
-              <Brief key={oneId} oneId={oneId} facts={(who) => [...purchasesOf(who, schema), ...contactOf(who)]}>
-                {view.name === 'birthdays' && (
-                  <span class="guide-due small">{t.birthday(Number(values[from + i]))}</span>
-                )}
-              </Brief>
-            ))}
+            {oneIds.slice(from).map((oneId, i) => {
+              const due = view.name === 'birthdays' && t.birthday(Number(values[from + i]));
+              return <Customer key={oneId} oneId={oneId} schema={schema} due={due} onMarked={reload} />;
+            })}
           </div>
           {pages > 1 && (
             <div class="row guide-pager">
@@ -155,8 +180,8 @@ function Views({ schema }: { schema: Schema }): JSX.Element {
       {tasks.error && <Failure error={tasks.error} onRetry={tasks.reload} />}
       <Tabs label={t.title} tabs={tabs} value={view.name} onChange={setChosen} />
       <Filters schema={schema} filter={filter} onChange={setFilter} />
-      <p class="muted small">{[view.hint, schema.events.some(isNote) && hints.contact]}</p>
-      <List key={exprOf(view)} view={view} expr={exprOf(view)} schema={schema} />
+      {view.hint && <p class="muted small">{view.hint}</p>}
+      <List key={exprOf(view)} view={view} expr={exprOf(view)} schema={schema} onMarked={counts.reload} />
     </div>
   );
 }

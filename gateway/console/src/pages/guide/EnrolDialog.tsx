@@ -78,27 +78,29 @@ export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Elemen
   const consents = narrowest(schema.consents ?? []).filter((name) => mayWrite('consent', name));
   const options: Choices = consents.map((name) => [name, consentName(name)]);
   const [agreed, setAgreed] = useState<string[]>([]);
-  const [known, setKnown] = useState<{ key: string; oneId?: string }>();
+  const [known, setKnown] = useState<{ key: string; oneId?: string; text: string }>();
   const key = `${namespace}:${id}`;
   const request_id = useRequestId([key, traits, agreed]);
   const [accepted, setAccepted] = useState('');
   const [mistyped, setMistyped] = useState<string>();
+  const mayClaim = Boolean(session.value?.daily?.claim);
   const sent = useRef('');
   const enrol = useAction(async (claims?: boolean) => {
     if (normalize === 'phone' && isMistypedMobile(id)) return setMistyped(id);
     if (claims) {
       const { one_id } = await post<{ one_id: string }>('/v1/people/claim', { key });
+      if (agreed.length > 0) return setKnown({ key, oneId: one_id, text: t.claimed });
       toast(t.claimed);
       return onOpen(one_id);
     }
     const find = async (): Promise<string | undefined> => (await readProfile(key, ['tags']))?.one_id;
     const before = sent.current === request_id ? undefined : await find();
-    if (before) return setKnown({ key, oneId: before });
+    if (before) return setKnown({ key, oneId: before, text: t.yours });
     sent.current = request_id;
     await post('/v1/people/enrol', { key, traits, request_id, opt_in: agreed.length > 0 ? agreed : undefined });
     setAccepted(request_id);
     const oneId = await find();
-    if (!oneId) return setKnown({ key });
+    if (!oneId) return setKnown({ key, text: mayClaim ? t.tryClaim : t.taken });
     toast(t.done);
     return onOpen(oneId);
   });
@@ -112,7 +114,6 @@ export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Elemen
   );
   const isKnown = known?.key === key;
   const yours = isKnown && known.oneId;
-  const mayClaim = Boolean(session.value?.daily?.claim);
   return (
     <Dialog title={t.title} confirm={{ ...enrol, text: t.confirm, disabled: !id || isKnown }} onClose={onClose}>
       <div class="stack person-form">
@@ -135,10 +136,10 @@ export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Elemen
       </div>
       <Allowances key={enrol.error ?? known} only={mayClaim ? undefined : 'enrol'} />
       {mayClaim && <p class="muted small">{t.costs}</p>}
-      {isKnown && !enrol.error && <Notice tone="warn">{yours ? t.yours : mayClaim ? t.tryClaim : t.taken}</Notice>}
-      {isKnown && agreed.length > 0 && <p class="muted small">{t.noConsent}</p>}
+      {isKnown && !enrol.error && <Notice tone="warn">{known.text}</Notice>}
+      {isKnown && agreed.length > 0 && <Notice tone="warn">{t.noConsent}</Notice>}
       {yours && <Brief oneId={yours} onPick={() => onOpen(yours)} />}
-      {mayClaim && (
+      {mayClaim && !yours && (
         <Button disabled={!id} onClick={() => enrol.run(true)}>
           {t.claim}
         </Button>
