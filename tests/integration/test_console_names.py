@@ -7,6 +7,7 @@ from browser import PASSWORD, confirmed, session_headers
 from harness import SCHEMA
 from test_console_data import FileTest
 
+US = "  - {name: us, limit: 1, normalize: phone, country: US}\n"
 TRAITS = """traits:
   - {name: name, type: string, merge: latest}
   - {name: guide, type: enum, merge: latest}
@@ -18,7 +19,7 @@ LABELS = {"guide.g1": "王芳", "guide.g2": "李娜", "guide.g3": "李娜", "gui
 
 
 class NamesTest(FileTest):
-    options = {"secure": True, "schema": SCHEMA.replace("traits:\n", TRAITS)}
+    options = {"secure": True, "schema": SCHEMA.replace("traits:\n", US + TRAITS)}
     accounts = [("admin", "admin")]
 
     def api(self, path, body=None):
@@ -32,6 +33,7 @@ class NamesTest(FileTest):
         self.api("labels", {"labels": {key: {"zh": name} for key, name in LABELS.items()}})
         c.events([{"ids": {"phone": f"1390017000{i}"}, "traits": {"name": f"顾客{i}", "guide": guide, "gender": "female"},
                    "event": {"name": "order", "amount": 9.5}} for i, guide in enumerate(["g1", "g1", "g2"])])
+        self.assertEqual([ns["name"] for ns in self.api("schema")["identities"] if ns.get("abroad")], ["us"])
         self.staff()
         b = self.browser("admin", language="zh")
         self.scope(b)
@@ -48,6 +50,10 @@ class NamesTest(FileTest):
         for name, store in zip("abcd", ("s1", "万达店", "s2", "老店")):
             stored = self.api(f"accounts/{name}")
             self.assertEqual((stored["scope"], stored["assign"]), (f'store in ("{store}")', {"store": store}))
+        for store in ("徐汇店", "老店"):
+            done = self.cluster.ctl("account", "set", "d", "--in-cluster", "--scope", f"store = {store}",
+                                    "--assign", "")
+            self.assertEqual("not display names" in done.stderr, store == "徐汇店")
 
     def scope(self, b):
         b.open("settings")
@@ -62,21 +68,30 @@ class NamesTest(FileTest):
         b.see("目前没有符合的客户")
         b.check_access()
         b.click("移除 李娜")
-        b.fill("范围取值", "王芳\n")
+        b.fill("范围取值", "王芳\ue00c\t")  # Escape closes the list
         b.see("目前有 2 位客户")
         b.fill("数据范围", "guide = 李娜")
         b.see("有重名")
         b.fill("数据范围", "guide in (王芳, 新人)")
         b.choose("新客归属", "门店")
         b.fill("门店", "徐汇店\t")
+        b.click("字段权限")
+        b.click("允许修改姓名、性别、生日和营销授权")
         b.click("保存")
         b.fill("您的登录密码", PASSWORD + "\n")
         b.click("关闭")
         stored = self.api("accounts/wang")
         self.assertEqual((stored["scope"], stored["assign"]), ("guide in (g1, g4)", {"guide": "g1", "store": "s1"}))
+        self.assertLessEqual({"id:phone", "trait:name", "tags"}, set(stored["write"]))
+        self.assertNotIn("trait:guide", stored["write"])
         b.fill("搜索名称、角色或范围", "王芳")
         b.see("共 1 个", "新人")
         b.check_access()
+        b.click("编辑 wang")
+        b.choose("角色", "客服")
+        b.choose("范围字段", "门店")
+        b.see("保存后将能查看全部客户")
+        b.click("取消")
 
     def settings(self, b):
         b.click("Webhook 推送")
@@ -100,7 +115,7 @@ class NamesTest(FileTest):
         self.assertEqual(self.api("check")["cluster"], [])
 
     def export(self, b):
-        self.cluster.ctl("segment", "define", "all", "gender = female")
+        self.cluster.ctl("segment", "define", "all", "gender = female and count(order, ever) >= 1")
         b.open("audiences", "saved", "all")
         for name in ("导出", "手机号", "性别"):
             b.click(name)
@@ -115,7 +130,7 @@ class NamesTest(FileTest):
         b.click("包含查询记录")
         b.see("身份标识 手机号", "人数 3")
         b.check_access()
-        self.assertNotRegex(b.text(), r'[{\[]"|female|ever')
+        self.assertNotRegex(b.text(), r'[{\[]"|gender|female|ever')
         return data
 
     def import_again(self, b, data):

@@ -54,6 +54,8 @@ class ClusterRoutesTest(unittest.TestCase):
         c.start()
         status = self.until("/v1/status", lambda s: s["ok"], "the cluster serves")
         self.assertEqual(status["nodes"][0]["endpoint"], f"tcp://127.0.0.1:{port}")
+        for form in ([], ["--json"]):
+            self.assertIn(f"tcp://127.0.0.1:{port}", c.ctl("node", "list", *form).stdout)
 
     def test_a_cluster_that_is_well(self):
         c, api = self.cluster, self.api

@@ -3,6 +3,7 @@
 
 #include <base/coded.h>
 #include <cluster/generation.h>
+#include <health/reporters.h>
 #include <health/tasks.h>
 
 /* --- tasks --- */
@@ -107,21 +108,12 @@ static bool is_in_map(const struct oneid_map *m, uint16_t node)
     return false;
 }
 
-static bool is_named(const struct cluster_config *c, uint16_t node)
-{
-    for (size_t i = 0; i < c->n_nodes; i++) {
-        if (c->nodes[i].id == node)
-            return true;
-    }
-    return false;
-}
-
 static void check_file(struct look *l)
 {
     const struct cluster_config *c = l->v->config;
     for (size_t i = 0; c && i < l->map->n_nodes; i++) {
         const struct oneid_map_node *n = l->map->nodes[i];
-        if (is_named(c, n->node) || n->state == ONEID_NODE_LEAVING)
+        if (reporters_in_file(c, n->node, NULL) || n->state == ONEID_NODE_LEAVING)
             continue;
         struct finding *f = finding_add(l, FINDING_NODE_NOT_NAMED);
         f->node = n->node;

@@ -6,14 +6,19 @@
 
 enum { NAMED_MAX = 4 };
 
+const char *reporters_in_file(const struct cluster_config *c, uint16_t node, const char *otherwise)
+{
+    for (size_t i = 0; c && i < c->n_nodes; i++) {
+        if (c->nodes[i].id == node)
+            return c->nodes[i].listen;
+    }
+    return otherwise;
+}
+
 const char *reporters_endpoint(const struct cluster_status *v, uint16_t node)
 {
-    for (size_t i = 0; v->config && i < v->config->n_nodes; i++) {
-        if (v->config->nodes[i].id == node)
-            return v->config->nodes[i].listen;
-    }
     const struct oneid_map_node *place = cluster_status_place(v, node);
-    return place ? place->endpoint : "";
+    return reporters_in_file(v->config, node, place ? place->endpoint : "");
 }
 
 void reporters_list(const struct cluster_status *v, struct reporters *out)

@@ -62,3 +62,9 @@ test('an export has only names that lead back, and no formula of a member', asyn
     '',
   ]);
 });
+
+test('neither a head nor a text behind a control character runs as a formula', async () => {
+  const rows = ['\0=1', 'a,"b"\n=c'].map((name) => `${JSON.stringify({ one_id: 'a', name })}\n`);
+  const file = await readable(new Blob(rows), ['=h'], ['name'], [], NAMES);
+  assert.equal(await file.text(), `"'=h"\r\n"a","'\0=1"\r\n"a","a,""b""\n=c"\r\n`);
+});

@@ -223,6 +223,9 @@ static int change_in_cluster(const struct verb *v, struct change *c, struct dire
     int rc = directory_access_write(d, change);
     if (rc == EXIT_OK)
         show_change(c, v->done);
+    if (rc == EXIT_OK && c->o->scope && directory_access_find(d, ONEID_ENTRY_LABELS, "labels") &&
+        session_count(d->session.client, c->o->scope) == 0)
+        complain("note: nobody is in this scope yet; it takes stored values, not display names");
     return rc;
 }
 

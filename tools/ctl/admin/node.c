@@ -9,6 +9,7 @@
 #include "health/probe.h"
 
 #include <base/clock.h>
+#include <health/reporters.h>
 #include <health/status.h>
 
 #include <stdio.h>
@@ -44,15 +45,6 @@ static uint32_t number_of(const struct options *o, const char *text, uint32_t ma
 
 /* --- checks before and after --- */
 
-static const char *endpoint_in_file(const struct session *s, uint16_t node)
-{
-    for (size_t i = 0; s->config && i < s->config->n_nodes; i++) {
-        if (s->config->nodes[i].id == node)
-            return s->config->nodes[i].listen;
-    }
-    return NULL;
-}
-
 static bool is_in_map(struct session *s, uint16_t node)
 {
     bool there = false;
@@ -68,7 +60,7 @@ static bool is_in_map(struct session *s, uint16_t node)
  * else from the cluster file. False: unknown. */
 static bool find_endpoint(struct session *s, struct node_args *w, uint16_t node)
 {
-    const char *named = endpoint_in_file(s, node);
+    const char *named = reporters_in_file(s->config, node, NULL);
     if (!w->endpoint) {
         bool is_known = is_in_map(s, node);
         w->endpoint = is_known ? NULL : named;
@@ -296,10 +288,10 @@ static int run_nodes(struct session *s, const struct options *o)
         struct emit e = emit_begin(stdout);
         emit_unsigned(&e, "map_epoch", m->epoch);
         emit_unsigned(&e, "replicas", m->n_replicas);
-        node_emit_nodes(&e, m, oneid_result_reports(status));
+        node_emit_nodes(&e, s, m, oneid_result_reports(status));
         emit_end(&e);
     } else if (m) {
-        node_show_nodes(m, oneid_result_reports(status));
+        node_show_nodes(s, m, oneid_result_reports(status));
     }
     oneid_result_free(r);
     oneid_result_free(status);

@@ -25,8 +25,10 @@ void node_show_progress(const struct oneid_task *t, const struct task_progress *
 void node_show_moves(const struct oneid_map *m, const struct oneid_task *t);
 void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct oneid_task *t);
 /* `status` says which nodes answer; it may be NULL. */
-void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *status);
-void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct oneid_reports *status);
+void node_show_nodes(struct session *s, const struct oneid_map *m,
+                     const struct oneid_reports *status);
+void node_emit_nodes(struct emit *e, struct session *s, const struct oneid_map *m,
+                     const struct oneid_reports *status);
 
 /* --- node_wait.c --- */
 /* Waits until the task ends. EXIT_OK if it is done or, with `cancelled`, cancelled. `m` must

@@ -140,13 +140,15 @@ static const struct oneid_node *status_of(const struct oneid_reports *status, ui
     return NULL;
 }
 
-void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *status)
+void node_show_nodes(struct session *s, const struct oneid_map *m,
+                     const struct oneid_reports *status)
 {
     for (size_t i = 0; i < m->n_nodes; i++) {
         const struct oneid_map_node *n = m->nodes[i];
         const struct oneid_node *heard = status_of(status, n->node);
-        (void)printf("node %-4u %-28s %-8s %u replicas, leads %u", n->node, n->endpoint,
-                     node_state_name(n->state), n->replicas, n->leads);
+        (void)printf("node %-4u %-28s %-8s %u replicas, leads %u", n->node,
+                     reporters_in_file(s->config, n->node, n->endpoint), node_state_name(n->state),
+                     n->replicas, n->leads);
         if (n->leaving)
             (void)printf(", %u to give up", n->leaving);
         const char *why = heard && !heard->answers ? reporters_why_silent(status, heard) : NULL;
@@ -160,7 +162,8 @@ void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *stat
     }
 }
 
-void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct oneid_reports *status)
+void node_emit_nodes(struct emit *e, struct session *s, const struct oneid_map *m,
+                     const struct oneid_reports *status)
 {
     emit_array(e, "nodes");
     for (size_t i = 0; i < m->n_nodes; i++) {
@@ -169,7 +172,7 @@ void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct one
         emit_object(e, NULL);
         emit_unsigned(e, "node", n->node);
         emit_string(e, "state", node_state_name(n->state));
-        emit_string(e, "endpoint", n->endpoint);
+        emit_string(e, "endpoint", reporters_in_file(s->config, n->node, n->endpoint));
         emit_unsigned(e, "replicas", n->replicas);
         emit_unsigned(e, "leads", n->leads);
         emit_unsigned(e, "leaving", n->leaving);

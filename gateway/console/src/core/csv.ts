@@ -2,7 +2,7 @@
 
 /** An apostrophe keeps a formula from running, and a long number from being rounded. An import removes it. */
 export function csvText(text: string): string {
-  const needsGuard = /^\s*[=+\-@＝＋－＠]|^0\d+$|^\d{12,}$/.test(text);
+  const needsGuard = /^[\s\p{Cc}]*[=+\-@＝＋－＠]|^0\d+$|^\d{12,}$/u.test(text);
   return `"${(needsGuard ? `'${text.trimStart()}` : text).replaceAll('"', '""')}"`;
 }
 

@@ -26,6 +26,7 @@ struct roll {
 void reporters_list(const struct cluster_status *v, struct reporters *out);
 /* A process prefers the address in its file to that in the map. "": not known. */
 const char *reporters_endpoint(const struct cluster_status *v, uint16_t node);
+const char *reporters_in_file(const struct cluster_config *c, uint16_t node, const char *otherwise);
 void roll_add(struct roll *r, const char *name);
 /* The process's trouble with this node. NULL: none. `s` may be NULL. */
 const struct oneid_link *setup_link(const struct oneid_setup *s, uint16_t node);

@@ -50,7 +50,7 @@ export function Picker(props: PickerProps): JSX.Element {
   const path = !choices || Array.isArray(choices) ? '' : pathOfKey(choices.by);
   const codes = all.map((v) => v.value);
   /** With a doubt, the list stays open and the form cannot be sent. */
-  const { code: meant, doubt } = typed === null ? { code: value } : meaningOf(path, value, codes);
+  const { code: meant, doubt } = typed ? meaningOf(path, value, codes) : { code: value };
   const offered = typed === null ? [] : all.filter((v) => !without?.includes(v.value));
   const shown = matching(offered, typed?.trim() ?? '', (v) => [...namesOfValue(path, v.value), v.value].join('\n'));
   const options = shown.map(({ value: choice, count }) => ({
@@ -74,8 +74,10 @@ export function Picker(props: PickerProps): JSX.Element {
     if (step && typed === null) open('');
     else if (step) setActive(Math.max(0, Math.min(shown.length - 1, active + step)));
     else if (event.key === 'Enter' && typed !== null) pick(shown[active]?.value ?? meant);
-    else if (event.key === 'Escape' && shown.length > 0 && !doubt) open(null);
-    else return;
+    else if (event.key === 'Escape' && shown.length > 0) {
+      if (meant !== value) onInput(meant);
+      if (!doubt) open(null);
+    } else return;
     event.preventDefault();
   };
   return (

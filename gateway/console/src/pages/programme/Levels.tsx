@@ -7,6 +7,7 @@ import { Button, Dialog } from '../../ui/controls';
 import { Check, Choice, Entry } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Notice } from '../../ui/states';
+import { Picker } from '../audiences/Picker';
 import * as drafts from './draft';
 import { Figure, FirstRule, type FormProps } from './inputs';
 import { counterWords, ends, freshName, levelName, rename, say, traitName, w } from './sentences';
@@ -44,7 +45,8 @@ export function StoredOrders({ saved, draft }: drafts.Work): JSX.Element | null 
   );
 }
 
-function PaidDialog({ name, today, change, onClose }: FormProps & { name: string; onClose: () => void }): JSX.Element {
+function PaidDialog(props: FormProps & { name: string; onClose: () => void }): JSX.Element {
+  const { name, today, change, onClose } = props;
   const [label, setLabel] = useState('');
   const [sku, setSku] = useState('');
   const [months, setMonths] = useState<number | undefined>(12);
@@ -62,7 +64,12 @@ function PaidDialog({ name, today, change, onClose }: FormProps & { name: string
   return (
     <Dialog title={t.paid} confirm={{ text: w.ok, run: () => change(add) }} onClose={onClose}>
       <Entry required label={common.name} value={label} onChange={setLabel} />
-      <Entry required label={t.sku} hint={t.skuHint} value={sku} onChange={setSku} />
+      <div class="field">
+        <span class="field-label">{t.sku}</span>
+        <Picker required label={t.sku} choices={{ by: `${drafts.orderOf(props.draft)}.line.sku` }}
+          value={sku} onInput={setSku} />
+        <span class="muted small">{t.skuHint}</span>
+      </div>
       <Figure required min={1} label={w.months} value={months} onChange={setMonths} />
     </Dialog>
   );

@@ -18,6 +18,7 @@ const t = texts({
   field: ['Field', '字段'],
   sign: ['Comparison', '关系'],
   value: ['Value', '取值'],
+  codes: ['Write stored values here. A display name would match nothing.', '此处须填写原始编码，显示名称不会生效。'],
   plain: ['Earn 1 for each 1 spent', '设为每消费 1 元得 1'],
 });
 
@@ -59,7 +60,8 @@ export const Day = ({ label, value = '', onChange, ...rest }: Bound<string>): JS
 /** The text is rewritten only when a test changes. */
 export function Tests({ label, subjects, value, onChange }: Bound<string> & { subjects: Subjects }): JSX.Element {
   const [tests, setTests] = useState(() => testsOf(value, subjects));
-  if (!tests) return <Entry label={label} value={value ?? ''} onChange={(text) => onChange(text || undefined)} />;
+  const type = (text: string): void => onChange(text || undefined);
+  if (!tests) return <Entry label={label} hint={t.codes} value={value ?? ''} onChange={type} />;
   const put = (i: number, ...test: Test[]): void => {
     const next = [...tests.slice(0, i), ...test, ...tests.slice(i + 1)];
     setTests(next);

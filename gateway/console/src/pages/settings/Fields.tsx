@@ -78,7 +78,8 @@ function AddDialog({ schema, of, onClose }: { schema: Schema; of: string; onClos
     if (zh || en) await saveLabel(prefix + name, { zh, en }).catch(() => toast(t.unlabelled));
   };
   return (
-    <SchemaDialog title={t.add} edit={name ? { add: additionOf(draft) } : null} onApplied={label} onClose={onClose}>
+    <SchemaDialog title={kind === 'consent' ? t.addConsent : t.add}
+      edit={name ? { add: additionOf(draft) } : null} onApplied={label} onClose={onClose}>
       <div class="settings-grid">
         <Choice label={t.kind} choices={Object.entries(kinds)} value={kind} onChange={setKind} />
         {prefix && <Choice label={words.event} choices={events} {...bind('event')} />}

@@ -20,7 +20,7 @@ const t = texts({
   trait: ['Field of the scope', '范围字段'],
   values: ['Values of the scope', '范围取值'],
   typed: ['Or type a condition', '也可直接输入条件'],
-  all: ['Empty: everybody.', '留空表示全部客户。'],
+  all: ['Empty: everybody.', '未设范围，保存后将能查看全部客户。'],
   some: [(n: string) => `Customers at present: ${n}`, (n: string) => `目前有 ${n} 位客户`],
   nobody: [
     'No customer matches. Unless the guide or the store is new, check the value.',
@@ -52,6 +52,7 @@ export function Scope({ schema, required, value, onChange, onPick }: Props): JSX
   const traits = schema.traits.filter(({ type }) => type === 'enum');
   const subjects = Object.fromEntries(traits.map(({ name }) => [name, { path: name, isNumber: false }]));
   const [chosen, setChosen] = useState('guide' in subjects ? 'guide' : traits[0]?.name);
+  const [hadScope] = useState(value !== '');
   const [test, second] = testsOf(value.trim(), subjects) ?? [];
   const by = !value.trim() ? chosen : test?.sign === 'in' && !second && test.field;
   const pick = (trait: string, values: string[] = []): void => {
@@ -76,7 +77,7 @@ export function Scope({ schema, required, value, onChange, onPick }: Props): JSX
         value={value}
         onInput={(event) => onChange(event.currentTarget.value)}
       />
-      {!value && !required && <span class="muted small">{t.all}</span>}
+      {!value.trim() && !required && <Notice tone={hadScope ? 'warn' : 'plain'}>{t.all}</Notice>}
       <Matches text={value} schema={schema} />
     </div>
   );

@@ -6,6 +6,7 @@ import type { Schema } from '../../core/schema';
 import { textOf, texts } from '../../core/texts';
 import { consentName, menuName, menuNamespace } from '../../core/words';
 import { quoted } from '../../editor/tokens';
+import { Button } from '../../ui/controls';
 import { Check, type Choices } from '../../ui/fields';
 import { Sentence } from '../../ui/Sentence';
 import { eventsOf } from './declared';
@@ -29,6 +30,7 @@ const t = texts({
   write: ['Writes only', '仅可写入'],
   watch: ['Watches only', '仅可订阅'],
   commas: ['Names with commas between them', '名称之间用英文逗号分隔'],
+  corrects: ['Allow changing name, gender, birthday and consent', '允许修改姓名、性别、生日和营销授权'],
   none: ['nothing', '无'],
 });
 
@@ -39,6 +41,8 @@ const allowances = texts({
   people: ['Customers seen', '查看客户人数'],
 });
 
+/** A list of what a guide writes replaces her usual rights, so it must repeat them. */
+const CORRECTS = /^(id:(phone|member)|trait:(name|gender|birth)|tags|event:(note|task)|consent:marketing.*)$/;
 const LISTS = ['fields', 'mask', 'write', 'watch'] as const;
 type List = (typeof LISTS)[number];
 type Paired = 'assign' | 'daily' | 'budget';
@@ -138,6 +142,9 @@ export function TermsInputs({ schema, bind, role }: Props & { role?: string }): 
     const { [trait]: old = '', ...others } = assign.value;
     if (!values.includes(old)) assign.onChange(values[0] ? { ...others, [trait]: values[0] } : others);
   };
+  const isNeeded = (name: string): boolean => CORRECTS.test(name) || name.replace('trait:', '') in bind('daily').value;
+  const needed = permissionsOf(schema, 'write').map(([name]) => name).filter(isNeeded);
+  const allow = (): void => bind('write').onChange(needed.join(', '));
   return (
     <>
       {role === 'marketer' && (
@@ -153,6 +160,7 @@ export function TermsInputs({ schema, bind, role }: Props & { role?: string }): 
       </div>
       <details class="settings-more" open={hadLists}>
         <summary>{t.lists}</summary>
+        {role === 'guide' && !bind('write').value && <Button little onClick={allow}>{t.corrects}</Button>}
         <div class="stack tight">
           {LISTS.map((list) => (
             <ListInput key={list} schema={schema} bind={bind} list={list} />

@@ -135,7 +135,7 @@ function detailOf(line: Line, key: string, say: Say): string {
   const wording = (text: string, i: number): string =>
     line.action === 'adjust' ? adjustmentOf(text) : serverText(text, line.changes_parts?.[i]);
   if (key === 'changes' && Array.isArray(value)) return value.map(String).map(wording).join(' ');
-  const text = key === 'condition' ? say(String(value)) : plainOf(key, value);
+  const text = key === 'condition' ? say(String(value).replace(/([ (,=<>])\?/g, '$1"?"')) : plainOf(key, value);
   if (key === 'reason') return textOf({ ...parts, ...reasons }, text);
   if (key === 'namespace') return namespaceName(text);
   if (key !== 'entry') return text && `${textOf(parts, key)} ${text}`;
