@@ -60,7 +60,7 @@ export function Table<R>({ label, columns, rows, total }: TableProps<R>): JSX.El
         <tbody>{rows.map(lineOf)}</tbody>
         {total !== undefined && <tfoot>{lineOf(total, rows.length)}</tfoot>}
       </table>
-    </div>
+    </section>
   );
 }
 
