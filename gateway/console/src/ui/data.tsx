@@ -39,7 +39,7 @@ export function Table<R>({ label, columns, rows, total }: TableProps<R>): JSX.El
     </tr>
   );
   return (
-    <div class="table-frame" role="article" tabIndex={0}>
+    <section class="table-frame" tabIndex={0}>
       <table class="table" aria-label={label}>
         <thead>
           <tr>
