@@ -11,6 +11,7 @@ import { quoted } from '../../editor/tokens';
 import { namesOf } from '../../editor/vocabulary';
 import { Button, Field } from '../../ui/controls';
 import { Builder } from '../audiences/Builder';
+import { hasBlank } from '../audiences/tree';
 import { type Choice, labelOf } from './choices';
 import { errorIn, type Query } from './query';
 import { partsOf } from './syntax';
@@ -53,6 +54,11 @@ export function AudienceInput({ catalogue, value, onChange, error }: AudiencePro
   const chosen = value.segment !== undefined ? `=${value.segment}` : value.condition !== undefined ? 'custom' : 'all';
   const saved = catalogue.segments.map((s) => ({ text: `=${s}`, label: valueName('segment', s), group: t.saved }));
   const write = (condition: string): void => onChange({ condition });
+  const [typed, setTyped] = useState<string>();
+  const type = (condition: string): void => {
+    setTyped(condition);
+    write(condition);
+  };
   return (
     <div class={`stack tight ${chosen === 'custom' ? 'reports-typed' : ''}`}>
       <Field label={t.audience}>
@@ -65,7 +71,9 @@ export function AudienceInput({ catalogue, value, onChange, error }: AudiencePro
       {value.condition !== undefined && (
         <>
           <Builder text={value.condition} names={namesOf(catalogue)} empty={t.all} onChange={write} />
-          <Editor label={t.condition} kind="condition" value={value.condition} onChange={write} error={error} />
+          {(value.condition === typed || !hasBlank(value.condition)) && (
+            <Editor label={t.condition} kind="condition" value={value.condition} onChange={type} error={error} />
+          )}
         </>
       )}
     </div>
