@@ -14,7 +14,7 @@ static void must(int rc)
 
 /* --- one listing --- */
 
-static struct hold *hold_new(uint64_t listing, uint32_t n_chunks)
+struct hold *hold_new(uint64_t listing, uint32_t n_chunks)
 {
     struct hold *hold = calloc(1, sizeof *hold);
     if (!hold)
@@ -27,7 +27,7 @@ static struct hold *hold_new(uint64_t listing, uint32_t n_chunks)
     return NULL;
 }
 
-static void hold_free(struct hold *hold)
+void hold_free(struct hold *hold)
 {
     if (!hold)
         return;
@@ -37,8 +37,7 @@ static void hold_free(struct hold *hold)
     free(hold);
 }
 
-/* False: out of memory. */
-static bool hold_set_chunk(struct hold *hold, uint32_t chunk, const uint64_t *members)
+bool hold_set_chunk(struct hold *hold, uint32_t chunk, const uint64_t *members)
 {
     uint64_t *words = hold->chunks[chunk] = malloc(CHUNK_BYTES);
     if (!words)
@@ -130,9 +129,7 @@ void holds_close(struct holds *h)
     must(pthread_mutex_destroy(&h->lock));
 }
 
-/* Takes `hold`, a new listing. If full, evicts a listing of the owner with the most. False: all
- * listings are being read. */
-static bool holds_put(struct holds *h, struct hold *hold)
+bool holds_put(struct holds *h, struct hold *hold)
 {
     msec_t now = hold->used_ms = clock_mono_ms();
     must(pthread_mutex_lock(&h->lock));

@@ -38,6 +38,9 @@ void holds_init(struct holds *h);
 /* The writer, inside the gate: ends all listings. */
 void holds_clear(struct holds *h);
 void holds_close(struct holds *h);
+/* Takes `hold`, a new listing. If full, evicts a listing of the owner with the most. False: all
+ * listings are being read. */
+bool holds_put(struct holds *h, struct hold *hold);
 /* The caller must unpin it. NULL: the listing is unknown or has expired. */
 struct hold *holds_pin(struct holds *h, uint64_t listing);
 void holds_unpin(struct holds *h, struct hold *hold);
@@ -50,6 +53,10 @@ void holds_end(struct holds *h, uint32_t chunk, const uint64_t *members);
 /* The writer, inside the gate: removes the member's dead ordinals from all listings. */
 void holds_erase(struct holds *h, const struct ids *ids, one_id member);
 
+struct hold *hold_new(uint64_t listing, uint32_t n_chunks);
+void hold_free(struct hold *hold);
+/* False: out of memory. */
+bool hold_set_chunk(struct hold *hold, uint32_t chunk, const uint64_t *members);
 static inline const uint64_t *hold_chunk(const struct hold *hold, uint32_t chunk)
 {
     return chunk < hold->n_chunks ? hold->chunks[chunk] : NULL;
