@@ -55,7 +55,7 @@ interface TotalsProps {
 
 /** Each figure with its changes, and beneath them the compared dates. */
 export function Totals({ schema, sold, earlier, wrap = String }: TotalsProps): JSX.Element {
-  const { total, days, range } = sold;
+  const { total, days, range, since = '' } = { ...sold, ...earlier };
   const stats = figuresOf(sold).map((figure, i) => {
     const write = (value?: number | null): string => headlineOf(figure, value, schema.currency);
     const changes = COMPARISONS.map((kind, k) => {
@@ -79,7 +79,7 @@ export function Totals({ schema, sold, earlier, wrap = String }: TotalsProps): J
   const nameOf = (some?: Days): string => (some ? daysName(some) + t.length(lengthOf(some)) : t.noDay);
   const bases = COMPARISONS.map((kind) => {
     const base = comparedDays(days, range, kind);
-    return `${words[kind]} ${nameOf(base)}${base && earlier && base.from < earlier.since ? t.since(earlier.since) : ''}`;
+    return `${words[kind]} ${nameOf(base)}${base && base.from < since ? t.since(since) : ''}`;
   });
   const notes = [`${t.now} ${nameOf(days)}`, ...bases, ...(days.to === schema.today ? [words.running] : [])];
   return (
