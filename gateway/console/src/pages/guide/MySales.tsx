@@ -31,8 +31,8 @@ type Period = keyof typeof UNITS;
 
 const t = texts({
   hint: [
-    (guide: string) => `Orders with the guide ${guide}, net of refunds`,
-    (guide: string) => `导购为 ${guide} 的订单，已扣除退款`,
+    (guide: string) => `Orders with the guide ${guide}, net of refunds. `,
+    (guide: string) => `导购为 ${guide} 的订单，已扣除退款。`,
   ],
   whole: [
     'This covers all your orders, also of customers whom you handed over. A refund lowers the day of its order.',
@@ -165,8 +165,9 @@ function Figures({ order }: { order: SchemaEvent }): JSX.Element {
 export default function MySales(): JSX.Element {
   const schema = useSchema();
   const order = schema.data && countedOrderOf(schema.data);
+  const currency = schema.data?.currency ? salesWords.currency(schema.data.currency) : '';
   return (
-    <Page title={titles.sales} hint={t.hint(valueName(GUIDE, ownGuide()))}>
+    <Page title={titles.sales} hint={t.hint(valueName(GUIDE, ownGuide())) + currency}>
       <Loaded load={schema}>
         {() =>
           order?.fields.some(({ name, type }) => name === GUIDE && type === 'enum') ? (

@@ -68,7 +68,7 @@ export const Accounts = (): JSX.Element => (
   <Callers<AccountEntry>
     kind="accounts"
     wording={t}
-    column={{ title: t.role, cell: ({ role }) => role && roleNames[role] }}
+    column={{ title: t.role, cell: ({ role }) => role && <span class="unbroken">{roleNames[role]}</span> }}
     Form={Form}
   />
 );
