@@ -11,8 +11,9 @@ from harness import BIN
 from pages import ROOT, read, with_free_ports
 
 MAIN = ("overview", "audiences", "automations", "programme", "data", "cluster")
-REPORTS = ("sales", "cohorts", "funnel", "rfm", "report", "trend", "flows", "points", "traits")
-SETTINGS = ("accounts", "sources", "webhooks", "fields", "schema", "labels", "audit")
+TABS = {"reports": ("sales", "cohorts", "funnel", "rfm", "report", "trend", "flows", "points", "traits"),
+        "settings": ("accounts", "sources", "webhooks", "fields", "schema", "labels", "audit"),
+        "programme": ("rules", "levels", "coupons"), "data": ("history", "sources", "links", "feeds")}
 
 
 def demo(*args):
@@ -37,7 +38,7 @@ class Tour(contextlib.ExitStack):
             "admin": {**{name: name for name in MAIN},
                       "audience": "audiences/saved/loyal", "new-audience": "audiences/new",
                       "automation": "automations/saved/newborn_gift", "new-automation": "automations/new/welcome",
-                      **{tab: f"reports/{tab}" for tab in REPORTS}, **{tab: f"settings/{tab}" for tab in SETTINGS},
+                      **{f"{page}-{tab}": f"{page}/{tab}" for page, tabs in TABS.items() for tab in tabs},
                       "search": "person", "person": person},
             "desk": {"person": person},
             "guide": {"customers": "person", "person": person, "sales": "sales"}}
