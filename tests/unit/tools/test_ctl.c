@@ -254,7 +254,7 @@ static void emit_map(struct emit *e)
     struct oneid_reports status = {.nodes = &heard, .n_nodes = 1};
     emit_object(e, NULL);
     node_emit_moves(e, &MAP, task_find(&MAP, 7));
-    node_emit_nodes(e, &MAP, &status);
+    node_emit_nodes(e, &(struct session){0}, &MAP, &status);
     emit_end(e);
 }
 
