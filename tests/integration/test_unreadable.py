@@ -7,6 +7,7 @@ import time
 import unittest
 
 from harness import KEY, PATIENT, ClusterTest, faketime_library
+from marks import unsanitized
 from released import ROOT
 from test_sdks import FORM, SdkTest, form, shipped_schema
 
@@ -195,6 +196,7 @@ class NewClusterTest(ClusterTest):
 
 
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
+@unsanitized
 class Release02Test(unittest.TestCase):
     def test_its_cluster_keeps_the_rest_before_and_after_the_switch(self):
         c = self.enterContext(PinnedCluster(OPENED_AT, 1))
