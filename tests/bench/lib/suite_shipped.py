@@ -115,9 +115,9 @@ def report_writes(ctx: Context, builds: list[Contender]) -> None:
         ctx.rows.add(f"shipped, {kind} during the import", kind, n, {BASELINE: made[kind] for made in old})
 
 
-def read_us(system: OneidCopies, ids: str, seconds: int) -> float:
+def read_us(ctx: Context, system: OneidCopies, ids: str, seconds: int) -> float:
     """The gateway's CPU for one profile."""
-    command = [f"{system.programs}/bench_http", "get", system.http_port, system.key, READERS, ids, seconds]
+    command = [f"{ctx.programs}/bench_http", "get", system.http_port, system.key, READERS, ids, seconds]
     run = machine.run(list(map(str, command)), [system.cluster.processes["gateway-1"].pid])
     result = json.loads(run.text)
     compare(system.name, result, {"missed": 0})
@@ -139,10 +139,10 @@ def report_loaded(ctx: Context, data: ShippedData, systems: list[OneidCopies]) -
     add_cost(ctx, "shipped, CPU of a count of three tags", "µs",
              in_turns(ctx, systems, lambda s: s.count_us(question.expr, seconds)), COUNT_CPU)
     add_cost(ctx, "shipped, CPU of the gateway for a read", "µs",
-             in_turns(ctx, systems, lambda s: read_us(s, data.ids, seconds)), GATEWAY_CPU)
+             in_turns(ctx, systems, lambda s: read_us(ctx, s, data.ids, seconds)), GATEWAY_CPU)
     systems[0].limit_heads(SMALL_HEAD_KB)
     add_cost(ctx, f"shipped, CPU of the gateway for a read with head_kb {SMALL_HEAD_KB}", "µs",
-             in_turns(ctx, systems, lambda s: read_us(s, data.ids, seconds)), None)
+             in_turns(ctx, systems, lambda s: read_us(ctx, s, data.ids, seconds)), None)
 
 
 def shipped(ctx: Context, args: argparse.Namespace) -> None:
