@@ -58,17 +58,17 @@ class NewClusterTest(ClusterTest):
         c = self.cluster
         release = subprocess.check_output([f"{BIN}/oneid-node", "--version"], text=True).split()[1]
         c.events([tagged(p, "vip") for p in range(20)])
-        c.wait(lambda: active_rules(c) == {24}, "all replicas have rules 24")
+        c.wait(lambda: active_rules(c) == {25}, "all replicas have rules 25")
         status = c.json("status")
         self.assertEqual([(p["release"], p["oldest_rules"], p["newest_rules"])
-                          for p in status["routers"] + status["nodes"]], [(release, 6, 24)] * 4)
+                          for p in status["routers"] + status["nodes"]], [(release, 6, 25)] * 4)
         self.assertEqual(c.ctl("status").stdout.count(f"release {release}"), 6)
         c.kill("gateway-2")
         gateways = [{"gateway": 1, "endpoint": c.url(1), "release": release},
                     {"gateway": 2, "endpoint": c.url(2), "release": None}]
         c.wait(lambda: c.json("status")["gateways"] == gateways, "the router misses gateway 2")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
-        self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 24, "rules": 24, "pending": []})
+        self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 25, "rules": 25, "pending": []})
 
 
 class RebuildTest(ClusterTest):
@@ -172,7 +172,7 @@ class RollingLongTest(unittest.TestCase):
         c = self.cluster
         self.watcher.change()
         self.watcher.catch_up()
-        c.wait(lambda: active_rules(c) == {24}, "all replicas have rules 24")
+        c.wait(lambda: active_rules(c) == {25}, "all replicas have rules 25")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
         self.assertEqual(c.json("activity", "--days", "400")["rows"][0][1:], list(oldest_activity))
         end = self.ledger.ask("end")
@@ -227,7 +227,7 @@ class RollingLongTest(unittest.TestCase):
         self.replace_all(is_old=True)
         self.assertEqual(active_rules(c), {6})
         self.replace_all(is_old=False)
-        self.assertIn("all processes support 24", c.ctl("status").stdout)
+        self.assertIn("all processes support 25", c.ctl("status").stdout)
         self.assertIn("oneidctl upgrade", c.ctl("history", "member:ann", check=False).stderr)
         self.assertEqual(c.json("automation", "list")["automations"], [])
         define = ("automation", "define", "hello", "-")
@@ -241,7 +241,7 @@ class RollingLongTest(unittest.TestCase):
         c.terminate("node-2")
         refused = c.run_old("oneid-node", "-c", c.file, "-n", "2")
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("was written by rules 24", refused.stderr)
+        self.assertIn("was written by rules 25", refused.stderr)
         c.start_node(2)
         self.assert_whole()
         c.terminate("router-2")
@@ -314,7 +314,7 @@ class RollingLongTest(unittest.TestCase):
         buy(3)
         self.assertNotIn("index_rebuild", c.log("node-1"))
         c.ctl("upgrade", "--yes")
-        c.wait(lambda: active_rules(c) == {24}, "all replicas have rules 24")
+        c.wait(lambda: active_rules(c) == {25}, "all replicas have rules 25")
         self.assertIn("the rules changed", c.log("node-1"))
         buy(4)
         c.replace("node-1", is_old=False)
@@ -334,7 +334,7 @@ class RollingLongTest(unittest.TestCase):
         c.kill(victim)
         upgrade.wait()
         if "rules_recorded" in c.log(victim):
-            self.assertIn("was written by rules 24", c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
+            self.assertIn("was written by rules 25", c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
         c.start_key(victim)
         c.wait(lambda: c.ctl("upgrade", "--yes", check=False).returncode == 0, "the switch is finished")
         self.assert_whole()

@@ -37,6 +37,7 @@
  *      earning by `per`, days and `if`, once a year, and `pending_from`; the role `marketer`
  *  24  messages: `template` and `params`, the reasons of steps, providers in the directory;
  *      a source's `show` and `redeem` in the directory; the tasks of guides
+ *  25  release 0.6
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -85,7 +86,9 @@ enum {
     RULES_MESSAGES = 24,
     RULES_MEMBERS = 24,
     RULES_TASKS = 24,
-    RULES_NEWEST = 24,
+    RULES_KINDS = 25,
+    RULES_TAG_LIMIT = 25,
+    RULES_NEWEST = 25,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
