@@ -57,12 +57,13 @@ if(ONEID_LTO)
 endif()
 set_target_properties(sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/sim)
 set(timed ${PROJECT_SOURCE_DIR}/tests/support/launch ${CMAKE_BINARY_DIR}/times.log)
-# A sanitizer makes a seed ten times slower. With any argument, sim leaves out the kept seeds.
+# A sanitizer makes a seed ten times slower. With any argument, sim leaves out the kept seeds: a landing runs them
+# in the optimised build, and only the long form sanitizes them.
 if(ONEID_SANITIZE OR ONEID_COVERAGE)
     target_compile_definitions(sim PRIVATE SEEDS_DEFAULT=25)
     add_test(NAME test_sim COMMAND ${timed} test_sim $<TARGET_FILE:sim> --first 1)
     add_test(NAME test_sim_kept COMMAND ${timed} test_sim_kept $<TARGET_FILE:sim>)
-    set_tests_properties(test_sim_kept PROPERTIES TIMEOUT 3600 COST 300 LABELS land ENVIRONMENT ONEID_SIM_SEEDS=0)
+    set_tests_properties(test_sim_kept PROPERTIES TIMEOUT 3600 COST 300 LABELS long ENVIRONMENT ONEID_SIM_SEEDS=0)
 else()
     target_compile_definitions(sim PRIVATE SEEDS_DEFAULT=1000)
     add_test(NAME test_sim COMMAND ${timed} test_sim $<TARGET_FILE:sim>)

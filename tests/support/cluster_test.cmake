@@ -1,5 +1,6 @@
 # oneid_cluster_test(NAME x COMMAND ... [LABELS ...]): a test that starts oneid's programs. It fails if one of them
-# crashes (launch). Status 77 means skipped. The labels choose the step of tools/test:
+# crashes (launch). Status 77 means skipped. The labels choose the step of tools/test. A landing runs the cases of
+# `clusters`, `release` and `previous` in one order (tests/landing).
 #   promise  `asan`, before each commit
 #   release  `release`
 #   previous `previous`: in a landing with the label `sample`, else in the long form

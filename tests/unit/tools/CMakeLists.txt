@@ -47,5 +47,7 @@ endif()
 
 add_test(NAME test_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py)
 set_tests_properties(test_lint PROPERTIES TIMEOUT 600 LABELS release)
+add_test(NAME test_landing COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_landing.py)
+set_tests_properties(test_landing PROPERTIES TIMEOUT 600 LABELS release)
 add_test(NAME test_planted_list COMMAND ${PROJECT_SOURCE_DIR}/tests/planted --check)
 add_test(NAME test_previous COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_previous.py)

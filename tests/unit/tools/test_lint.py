@@ -68,6 +68,10 @@ class LintTest(unittest.TestCase):
         self.exempt()
         self.lint(failed=("clang_tidy, " if HAS_LLVM_14 else "") + "ruff_or_flake8, mypy, shellcheck, eslint, tsc")
 
+    def test_c_can_be_left_out(self):
+        self.exempt()
+        self.lint("--without-c", failed="ruff_or_flake8, mypy, shellcheck, eslint, tsc")
+
     def test_new_files_may_use_exempt_ones(self):
         self.write({"tests/new.c": '#include "old.h"\n', "src/new.py": "import old\n\nprint(old)\n",
                     "src/new.js": 'console.log(require("./old.js")(1));\n'})
