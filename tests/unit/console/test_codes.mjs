@@ -84,4 +84,6 @@ test('the build keeps an unchanged table, and refuses marks that contradict each
   assert.match(collect('CODED(a, "one") CODED(a, "two")'), /the code a has another format/);
   assert.match(collect('CODED(a, "one") CODED(b, "one")'), /has the code a already/);
   assert.match(collect('CODED(a, "one" MORE)'), /only literals/);
+  assert.equal(collect('f(CODE(a), ENCODE(b)); CODED(a, "one")'), '');
+  assert.match(collect('{CODE(a), CODE(b)}; CODED(a, "one")'), /a.c: b: no mark has this code/);
 });

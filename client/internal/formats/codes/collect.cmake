@@ -1,5 +1,6 @@
 # cmake -DLIST=FILE -DTABLE=FILE -P collect.cmake
 # Writes a row of `struct code_format` for each mark (base/coded.h) of the sources that LIST names.
+# Fails if a source decides by a code (formats/clause.h) that no mark has.
 cmake_minimum_required(VERSION 3.25)
 
 set(literal "\"[^\"]*\"")
@@ -26,6 +27,13 @@ endfunction()
 file(STRINGS ${LIST} paths ENCODING UTF-8)
 foreach(path IN LISTS paths)
     file(READ ${path} source)
+    string(FIND "${source}" "CODE(" at)
+    if(NOT at EQUAL -1)
+        string(REPLACE "#define CODE(" "" uses "${source}")
+        string(REGEX MATCHALL "[ \n({]CODE\\([ \n]*[A-Za-z0-9_]*" uses "${uses}")
+        list(TRANSFORM uses REPLACE "^.CODE\\([ \n]*" "${path}: ")
+        list(APPEND all_uses ${uses})
+    endif()
     string(FIND "${source}" "CODED" at)
     if(at EQUAL -1)
         continue()
@@ -68,6 +76,13 @@ foreach(path IN LISTS paths)
             list(APPEND rows "{\"${code}\", \"${format}\", ${nested}, \"${anchor}\"},\n")
         endif()
     endforeach()
+endforeach()
+
+foreach(use IN LISTS all_uses)
+    string(REGEX REPLACE ".*: " "" code "${use}")
+    if(NOT DEFINED format_of_${code})
+        message(SEND_ERROR "${use}: no mark has this code")
+    endif()
 endforeach()
 
 list(SORT rows)

@@ -20,6 +20,7 @@ struct attempt {
     struct match *m;
     size_t to; /* the end of the range */
     struct match_part now, best;
+    bool is_alone; /* neither the rest nor the arguments are read */
 };
 
 static const struct match_part *read_range(struct match *m, size_t from, size_t to,
@@ -78,10 +79,11 @@ static int score_of_arguments(struct match *m, const struct match_part *p)
 static void end_part(struct attempt *a, size_t at, int score, enum match_after after)
 {
     assert(a->now.range.from < at && at <= a->to);
-    const struct match_part *next = at < a->to ? read_range(a->m, at, a->to, after) : NULL;
-    if (at < a->to && !next)
+    bool has_rest = at < a->to && !a->is_alone;
+    const struct match_part *next = has_rest ? read_range(a->m, at, a->to, after) : NULL;
+    if (has_rest && !next)
         return;
-    score += (next ? next->score : 0) + score_of_arguments(a->m, &a->now);
+    score += (next ? next->score : 0) + (a->is_alone ? 0 : score_of_arguments(a->m, &a->now));
     if (score <= a->best.score)
         return;
     a->best = a->now;
@@ -93,11 +95,13 @@ static void end_part(struct attempt *a, size_t at, int score, enum match_after a
 static void end_format(struct attempt *a, const char *end, size_t at, int score)
 {
     const char *text = a->m->text;
-    if (at < a->to && is_word(a->now.format) && !separator_at(a->m, at, a->to))
+    bool ends_clause = is_one_of(end[-1], " .:?");
+    if (at < a->to && (is_word(a->now.format) || (a->is_alone && !ends_clause)) &&
+        !separator_at(a->m, at, a->to))
         return;
     if (at < a->to && end[-1] != ' ' && !is_one_of(text[at], ":;., "))
         return;
-    end_part(a, at, score, is_one_of(end[-1], " .:?") ? MATCH_AFTER_CLAUSE : MATCH_AFTER_FORMAT);
+    end_part(a, at, score, ends_clause ? MATCH_AFTER_CLAUSE : MATCH_AFTER_FORMAT);
 }
 
 /* A full buffer may have cut the text before `rest`. It must have all its arguments, and no other
@@ -311,16 +315,21 @@ static const struct match_part *if_coded(const struct match_part *first)
     return NULL;
 }
 
-const struct match_part *match_text(struct match *m, struct bytes text)
+static void take_text(struct match *m, struct bytes text)
 {
-    if (text.len == 0 || text.len > MATCH_TEXT_MAX)
-        return NULL;
     memcpy(m->text, text.data, text.len);
     m->text[text.len] = '\0';
     m->len = text.len;
     m->n_memos = m->steps = m->depth = 0;
     memset(m->newest, 0, (text.len + 1) * sizeof *m->newest);
     find_quotes(m);
+}
+
+const struct match_part *match_text(struct match *m, struct bytes text)
+{
+    if (text.len == 0 || text.len > MATCH_TEXT_MAX)
+        return NULL;
+    take_text(m, text);
     find_candidates(m);
     const struct match_part *first = read_range(m, 0, text.len, MATCH_AFTER_CLAUSE);
     assert(m->depth == 0);
@@ -334,4 +343,27 @@ const struct match_part *match_argument(const struct match *m, const struct matc
     if (!is_nested(p->format, i))
         return NULL;
     return if_coded(recall(m, p->args[i].from, p->args[i].to, MATCH_AFTER_CLAUSE));
+}
+
+/* A format that begins with a space or a separator may follow any text. */
+static bool may_begin(const struct match *m, const struct code_format *f, size_t at)
+{
+    return !m->is_quoted[at] && (at == 0 || is_one_of(f->format[0], " :;.,") ||
+                                 (at >= 2 && separator_at(m, at - 2, m->len)));
+}
+
+bool match_format(struct match *m, struct bytes text, const struct code_format *f, size_t last_from,
+                  struct match_part *out)
+{
+    if (text.len == 0)
+        return false;
+    take_text(m, bytes_of(text.data, text.len < MATCH_TEXT_MAX ? text.len : MATCH_TEXT_MAX));
+    struct attempt a = {m, m->len, .now.format = f, .best.score = IMPOSSIBLE, .is_alone = true};
+    for (size_t at = 0; at < m->len && at <= last_from && !a.best.format; at++) {
+        a.now.range.from = (uint16_t)at;
+        if (may_begin(m, f, at))
+            follow_format(&a, f->format, at, 0);
+    }
+    *out = a.best;
+    return a.best.format != NULL;
 }

@@ -70,5 +70,9 @@ const struct match_part *match_text(struct match *m, struct bytes text);
 /* The first part of an argument. NULL: it is not nested, or no part of it has a code. */
 const struct match_part *match_argument(const struct match *m, const struct match_part *p,
                                         unsigned i);
+/* Finds the first clause of this one format that begins at `last_from` or before. No other format
+ * and no later clause changes the result. Only the first MATCH_TEXT_MAX bytes are read. */
+bool match_format(struct match *m, struct bytes text, const struct code_format *f, size_t last_from,
+                  struct match_part *out);
 
 #endif
