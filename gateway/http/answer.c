@@ -3,7 +3,9 @@
 
 #include <base/emit.h>
 #include <base/coded.h>
+#include <formats/clause.h>
 #include <formats/codes.h>
+#include <proto/role.h>
 
 #include <assert.h>
 #include <stdarg.h>
@@ -131,6 +133,13 @@ void exchange_fail(struct exchange *x, unsigned status, const char *code, const 
     exchange_send(x, status, EXCHANGE_JSON);
 }
 
+static bool lacks_admin(const char *text)
+{
+    struct clause c;
+    return clause_find(bytes_of_str(text), CODE(needs_key_role), &c) &&
+           bytes_equal(c.args[1], bytes_of_str(role_name(ROLE_ADMIN)));
+}
+
 void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *text)
 {
     static const struct refusal BY_CODE[] = {
@@ -157,7 +166,7 @@ void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *te
     if ((size_t)code < sizeof BY_CODE / sizeof *BY_CODE && BY_CODE[code].status)
         r = BY_CODE[code];
     bool needs_admin = x->source && x->source->config.is_account && code == ONEID_ERR_DENIED &&
-                       text && strstr(text, "role admin");
+                       text && lacks_admin(text);
     exchange_fail(x, r.status, r.code, "%s%s%s", r.text,
                   text && text[0] ? text : oneid_code_text(code),
                   needs_admin ? CODED(gateway_key_needs_admin,

@@ -8,6 +8,7 @@
 #include <base/hash.h>
 #include <cluster/adjustment.h>
 #include <cluster/terms.h>
+#include <formats/clause.h>
 #include <formats/event_line.h>
 #include <http/account.h>
 #include <people/people.h>
@@ -182,21 +183,23 @@ static void send_event(struct job *j, bool is_trial, job_step_cb then)
 
 /* --- the steps --- */
 
-/* NULL: the result is no conflict of this kind. */
+/* The reason that follows the kind. NULL: the result is no conflict of this kind. */
 static const char *conflict_of(const struct oneid_result *r, const char *kind)
 {
     const char *text = oneid_result_text(r);
-    bool is = oneid_result_code(r) == ONEID_ERR_CONFLICT && strncmp(text, kind, strlen(kind)) == 0;
-    return is ? text + strlen(kind) : NULL;
+    struct clause c;
+    if (oneid_result_code(r) != ONEID_ERR_CONFLICT || !clause_begins(bytes_of_str(text), kind, &c))
+        return NULL;
+    return text + c.to;
 }
 
 /* False: ENDS the exchange. */
 static bool check_outcome(struct job *j, const struct oneid_result *r)
 {
     const struct oneid_outcome *o = oneid_result_outcome(r);
-    const char *outranked = conflict_of(r, ADJUSTMENT_OUTRANKED);
-    const char *full = conflict_of(r, ADJUSTMENT_NO_ROOM);
-    const char *closed = conflict_of(r, ADJUSTMENT_NOT_OPEN);
+    const char *outranked = conflict_of(r, CODE(conflict_outranked));
+    const char *full = conflict_of(r, CODE(conflict_no_room));
+    const char *closed = conflict_of(r, CODE(conflict_not_open));
     if (closed)
         return job_fail(j, 409, "not_open", "%s", closed);
     if (outranked)

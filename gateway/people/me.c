@@ -3,6 +3,7 @@
 #include "redeem.h"
 
 #include <cluster/member.h>
+#include <formats/clause.h>
 #include <formats/sidebar.h>
 #include <ingest/schema.h>
 #include <people/people.h>
@@ -100,13 +101,16 @@ static void fail_field(struct job *j, const char *name, const char *why)
         m->failed[m->n_failed++] = note;
 }
 
-/* A router refuses the whole read for one measure that no longer fits the schema, with a text that
- * begins as "field 3: ". False: the error is of another kind. */
+/* A router refuses the whole read for one measure that no longer fits the schema, and names its
+ * place first. False: the error is of another kind. */
 static bool drop_refused_field(struct job *j, const char *text)
 {
     struct names *asked = &((struct member *)j->ctx)->asked;
-    char *why = NULL;
-    size_t number = strncmp(text, "field ", 6) == 0 ? strtoul(text + 6, &why, 10) : 0;
+    struct clause field;
+    if (!clause_begins(bytes_of_str(text), CODE(in_field), &field))
+        return false;
+    const char *why = text + field.to;
+    size_t number = strtoul((const char *)field.args[0].data, NULL, 10);
     if (number == 0 || number > asked->n)
         return false;
     fail_field(j, asked->names[number - 1], why + strspn(why, ": "));

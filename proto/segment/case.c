@@ -124,6 +124,7 @@ static enum error_code check_mixed_names(struct parser *p, const struct operand_
     const char *advice = CODED(
         hint_case_results,
         "Write a \"label\" in quotes, a (value) in parentheses, and none or no else for no value");
+    p->has_null_advice = true;
     if (like.len)
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          CODED_AROUND(misspelt_case_result, (4),

@@ -121,7 +121,7 @@ enum error_code check_event(struct parser *p, const struct token *name,
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_events; i++)
         suggest(&s, p->schema->events[i].name);
-    return check_unknown_name(p, name, "event", &s);
+    return check_unknown_name(p, name, CODED(word_event, "event"), &s);
 }
 
 enum error_code check_field(struct parser *p, const struct schema_event *event,

@@ -94,7 +94,7 @@ void parser_add_hint(const struct parser *p)
         before--;
     while (before > 0 && !is_apart(text.data[before - 1]))
         before--;
-    const char *meant = strstr(msg, "for no value") ? NULL : sql_hint(text, at);
+    const char *meant = p->has_null_advice ? NULL : sql_hint(text, at);
     if (!meant &&
         (find_hint(text, at, hint.text, sizeof hint.text) ||
          (p->err->code == ERR_SYNTAX && find_hint(text, before, hint.text, sizeof hint.text))))

@@ -28,6 +28,7 @@ struct parser {
     struct measure *spare; /* its memory is used again */
     bool is_new;           /* expr_is_new */
     bool has_bare_keyword; /* as in struct expr */
+    bool has_null_advice;  /* the error says already how to write "no value" */
     bool takes_totals;     /* the text is a column of a report */
     /* In a report over events: reads a primary of its own, or leaves `out` and the token alone. */
     enum error_code (*parse_own)(struct parser *p, struct operand *out);

@@ -5,6 +5,7 @@
 #include <base/hash.h>
 #include <cluster/accounts.h>
 #include <cluster/rules.h>
+#include <formats/clause.h>
 #include <proto/directory.h>
 #include <proto/imports.h>
 
@@ -43,9 +44,20 @@ static bool is_tags_or_channels(struct bytes name)
 /* After a failed parse: does the error say no more than that the text is no name? */
 static bool is_unknown_word(const struct gather *g, struct bytes text)
 {
+    static const char *const HINTS[] = {CODE(did_you_mean),
+                                        CODE(misspelt_reversal),
+                                        CODE(misspelt_event_part),
+                                        CODE(misspelt_operand),
+                                        CODE(misspelt_case_result),
+                                        CODE(field_as_trait),
+                                        CODE(invisible_character),
+                                        CODE(unusual_space),
+                                        CODE(wrong_character),
+                                        CODE(character_needs_quotes),
+                                        NULL};
     return g->err.code != ERR_DENIED && !expr_is_measure(text) &&
-           !memchr(text.data, ' ', text.len) && !strstr(g->err.msg, "did you mean") &&
-           !strstr(g->err.msg, "(U+");
+           !memchr(text.data, ' ', text.len) &&
+           !clause_find_any(bytes_of_str(g->err.msg), HINTS, NULL);
 }
 
 static enum error_code check_by(struct texts *t, struct bytes by)

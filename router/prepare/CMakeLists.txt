@@ -3,4 +3,5 @@ oneid_layer(prepare
             include/prepare/enrolment.h include/prepare/sidebar.h
     SOURCES behaviour.c consent.c earning.c enrolment.c exchange.c hashes.c history.c lists.c people.c points.c prepare.c sidebar.c
             coupons.c sidebar_names.c time.c values.c version.c
-    USES oneid_base oneid_cluster oneid_proto oneid_hashing oneid_merge oneid_permit oneid_segment OWNS m)
+    USES oneid_base oneid_cluster oneid_proto oneid_hashing oneid_merge oneid_permit oneid_segment
+    OWNS m oneid_codes)

@@ -2,6 +2,7 @@
 
 #include <base/decimal.h>
 #include <base/iso_time.h>
+#include <formats/clause.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -66,16 +67,18 @@ static enum error_code refuse(const char *name, msec_t ts, const struct prepare_
 
 struct bytes prepare_without_values(struct bytes text, char *room, size_t size)
 {
-    struct error whole;
-    size_t len = sizeof ADVICE - 1;
+    static const char *const WITH_TIME[] = {CODE(event_time_too_early), CODE(event_time_in_future),
+                                            NULL};
+    struct clause c;
+    size_t len = sizeof ADVICE - 1; /* most texts lack it, and need no search */
     if (text.len < len || memcmp(text.data + text.len - len, ADVICE, len) != 0)
         return text;
-    (void)error_set(&whole, ERR_INVALID, "%.*s", (int)text.len, (const char *)text.data);
-    const char *why = strstr(whole.msg, " is ");
-    if (!why)
-        return text;
-    (void)snprintf(room, size, "%.*s: " CODED(word_the_time, "the time") "%s",
-                   (int)strcspn(whole.msg, ":"), whole.msg, why);
+    if (!clause_find_any(text, WITH_TIME, &c))
+        return bytes_of_str(ADVICE);
+    const uint8_t *rest = c.args[1].data + c.args[1].len;
+    (void)snprintf(room, size, "%.*s: " CODED(word_the_time, "the time") "%.*s", (int)c.args[0].len,
+                   (const char *)c.args[0].data, (int)(text.data + text.len - rest),
+                   (const char *)rest);
     return bytes_of_str(room);
 }
 

@@ -3,6 +3,7 @@
 
 #include <base/coded.h>
 #include <base/iso_time.h>
+#include <formats/clause.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -103,10 +104,17 @@ static void take_counts(struct review *r, const struct oneid_result *result)
     risks_note(r);
 }
 
+static bool is_unknown_event(struct bytes text)
+{
+    static const char *const UNKNOWN[] = {CODE(unknown_name), CODE(unknown_kind), NULL};
+    struct clause c;
+    return clause_find_any(text, UNKNOWN, &c) && clause_begins(c.args[1], CODE(word_event), NULL);
+}
+
 /* The check has passed, so an unknown event can only be that of steps. */
 static bool explain_counts(struct review *r, const struct oneid_result *result)
 {
-    if (!r->has_records && strstr(oneid_result_text(result), "unknown event"))
+    if (!r->has_records && is_unknown_event(bytes_of_str(oneid_result_text(result))))
         review_fail(
             r, ONEID_ERR_CONFLICT,
             CODED(steps_not_countable_yet,

@@ -5,6 +5,7 @@
 #include "stage.h"
 
 #include <base/coded.h>
+#include <formats/clause.h>
 
 enum { DAYS_DEFAULT = 7 };
 static const char OF_DEFAULT[] = "order.amount";
@@ -105,9 +106,9 @@ bool effect_excuse(struct review *r, const struct oneid_result *result)
     if (code != ONEID_ERR_INVALID && code != ONEID_ERR_SYNTAX)
         return false;
     const char *why = oneid_result_text(result);
-    const char *place = strstr(why, "column "); /* of a text that the user has not written */
-    const char *rest = place ? strstr(place, ": ") : NULL;
-    why = rest ? rest + 2 : why;
+    struct clause place; /* in a text that the user has not written */
+    if (clause_find(bytes_of_str(why), CODE(at_column), &place))
+        why = (const char *)place.args[1].data;
     if (r->is_of_default)
         review_note(
             r,

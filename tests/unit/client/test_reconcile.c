@@ -219,6 +219,59 @@ static void test_traps_stop_and_each_choice_settles_its_stop(void **state)
         check_stops(l->stops, l->mapping, bytes_of_str(l->file));
 }
 
+#define FIVE_PEOPLE(cell) "m1," cell "\nm2," cell "\nm3," cell "\nm4," cell "\nm5," cell "\n"
+#define LATER_LINE(n) "A" n ",m" n "," T ",x,1\nA" n ",m" n "," T ",y,many\n"
+
+static void check_refusal(const char *choices, const char *says, const char *mapping,
+                          const char *file)
+{
+    struct run run = {0};
+    struct buf found = {0};
+    const struct reconciliation *r = pass(&run, mapping, bytes_of_str(file));
+    assert_int_equal(r->n_stops, 1);
+    for (size_t i = 0; i < r->stops->n_choices; i++)
+        put(&found, "%s;", r->stops->choices[i].code);
+    assert_string_equal((const char *)found.data, choices);
+    assert_string_equal(strstr(r->stops->text, " the file: "), says);
+    buf_free(&found);
+    end(&run);
+}
+
+static void test_a_refusals_kind_gives_its_choices_whatever_the_columns_name(void **state)
+{
+    (void)state;
+    static const char *const NAMES[] = {"p",
+                                        "no identity",
+                                        "add dates: x",
+                                        "add decimal: x",
+                                        "p (in line 3)",
+                                        "p. Its opt-out has not counted"};
+    for (size_t i = 0; i < COUNT(NAMES); i++) {
+        struct buf mapping = {0}, file = {0};
+        put(&mapping, LIST ", \"%s\": add points}\n", NAMES[i]);
+        put(&file, "m,%s\n" FIVE_PEOPLE("x"), NAMES[i]);
+        check_refusal("skip;accept;", " the file: not a number such as 1234.5; correct the cell",
+                      (const char *)mapping.data, (const char *)file.data);
+        buf_free(&mapping);
+        buf_free(&file);
+    }
+    check_refusal(
+        "notation;notation;skip;accept;",
+        " the file: the day or the month may be first; add dates: dmy or dates: mdy to the mapping",
+        LIST ", b: trait birth}\n", "m,b\n" FIVE_PEOPLE("1/2/1990"));
+    check_refusal("notation;notation;accept;",
+                  " the file: the mark may be decimal or group thousands; add decimal: \".\" or "
+                  "decimal: \",\" to the mapping",
+                  SALES ", sum: field amount}\n", "m,t,sum\n" FIVE_PEOPLE(T ",\"1,234\""));
+}
+
+static void test_refusals_in_different_lines_have_one_cause(void **state)
+{
+    (void)state;
+    check_stops("refused_rows n ;", ITEMS ", n: line qty}\n",
+                bytes_of_str("no,m,t,sku,n\n" LATER_LINE("1") LATER_LINE("2") LATER_LINE("3")));
+}
+
 /* More identities, keys and remarks than are kept. */
 static void put_many_orders(struct buf *file, unsigned n)
 {
@@ -536,6 +589,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_traps_stop_and_each_choice_settles_its_stop),
+        cmocka_unit_test(test_a_refusals_kind_gives_its_choices_whatever_the_columns_name),
+        cmocka_unit_test(test_refusals_in_different_lines_have_one_cause),
         cmocka_unit_test(test_many_notes_with_a_few_digits_are_no_marks),
         cmocka_unit_test(test_a_trap_in_the_last_row_stops),
         cmocka_unit_test(test_little_memory_still_finds_traps),

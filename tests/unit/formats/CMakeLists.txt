@@ -6,6 +6,7 @@ oneid_test(NAME test_document SOURCES test_document.c USES oneid_json_judge Thre
 target_compile_definitions(test_document PRIVATE _GNU_SOURCE) # RTLD_NEXT
 oneid_test(NAME test_sdk SOURCES test_sdk.c USES oneid_formats)
 oneid_test(NAME test_sdk_money SOURCES test_sdk_money.c USES oneid_formats)
+oneid_test(NAME test_clause SOURCES test_clause.c USES oneid_codes)
 oneid_test(NAME test_query SOURCES test_query.c USES oneid_formats)
 
 oneid_test(NAME test_csv SOURCES test_csv.c USES oneid_formats)

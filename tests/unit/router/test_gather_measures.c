@@ -191,6 +191,23 @@ static void test_a_breakdown_by_a_measure_waits_for_the_rules(void **state)
     assert_int_equal(got.catalogue, newest->version);
 }
 
+static void test_an_unknown_key_keeps_the_parsers_error_only_with_a_hint(void **state)
+{
+    static const char *const KEYS[][2] = {{"zzzzzz", "expected one of the cluster file's"},
+                                          {"ctiy", "did you mean 'city'?"},
+                                          {"city，", "(U+FF0C); write ','"},
+                                          {"“city”", "(U+201C)"},
+                                          {"city\xE2\x80\x8B", "(U+200B); remove it"}};
+    (void)state;
+    switch_rules(RULES_GROUPING);
+    refresh_cache();
+    for (size_t i = 0; i < sizeof KEYS / sizeof *KEYS; i++) {
+        assert_int_not_equal(breakdown(KEYS[i][0]), ERR_OK);
+        if (!strstr(got.text, KEYS[i][1]))
+            fail_msg("%s: %s", KEYS[i][0], got.text);
+    }
+}
+
 static void test_a_stale_router_finds_new_definitions(void **state)
 {
     (void)state;
@@ -315,6 +332,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_new_forms_wait_for_the_rules),
         TEST(test_a_breakdown_by_a_measure_waits_for_the_rules),
+        TEST(test_an_unknown_key_keeps_the_parsers_error_only_with_a_hint),
         TEST(test_a_stale_router_finds_new_definitions),
         TEST(test_a_misspelt_trait_does_not_wait_for_shard_0),
         TEST(test_an_export_keeps_one_meaning_of_a_field),

@@ -559,6 +559,25 @@ static void refused(struct event_message e, const char *says)
     assert_true(strlen(err.msg) < 200); /* of a complaint of an import */
 }
 
+static void test_a_listed_refusal_lacks_its_time(void **state)
+{
+    (void)state;
+    static const struct {
+        msec_t ts;
+        const char *listed;
+    } CASES[] = {{1, "ts: the time is before 2000-01-01 (earliest). Expected milliseconds"},
+                 {1797336000, "ts: the time is before 2000-01-01 (earliest). These are seconds. E"},
+                 {INT64_MAX, "ts: the time is more than a day from now. Expected milliseconds"}};
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct error err;
+        char room[256];
+        msec_t ts;
+        (void)prepare_time(&(struct event_message){.ts = CASES[i].ts}, &at_noon, &ts, &err);
+        struct bytes listed = prepare_without_values(str(err.msg), room, sizeof room);
+        assert_memory_equal(listed.data, CASES[i].listed, strlen(CASES[i].listed));
+    }
+}
+
 static void test_times_that_cannot_be_meant_are_refused(void **state)
 {
     (void)state;
@@ -687,6 +706,7 @@ int main(void)
         cmocka_unit_test(test_prepare_refuses_with_what_was_expected),
         cmocka_unit_test(test_an_order_counts_without_the_fields_that_do_not_fit),
         cmocka_unit_test(test_times_in_words_and_digits),
+        cmocka_unit_test(test_a_listed_refusal_lacks_its_time),
         cmocka_unit_test(test_times_that_cannot_be_meant_are_refused),
         cmocka_unit_test(test_stamps_of_wrong_clocks_are_corrected),
         cmocka_unit_test(test_events_of_one_ms_keep_their_order),

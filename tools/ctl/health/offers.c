@@ -3,6 +3,7 @@
 #include "admin/schema.h"
 
 #include <cluster/member.h>
+#include <formats/clause.h>
 #include <formats/names.h>
 #include <oneid/report.h>
 
@@ -21,6 +22,29 @@ static bool is_part(const struct schema *schema, const char *name)
            (e && schema_any_field_by_name(e, bytes_of_str(dot + 1)));
 }
 
+/* The reason without its column. NULL: the refusal is not of an unknown name. */
+static const char *unknown_name_of(const char *text)
+{
+    static const char *const UNKNOWN[] = {CODE(unknown_name),
+                                          CODE(unknown_kind),
+                                          CODE(unknown_label),
+                                          CODE(unknown_label_of_many),
+                                          CODE(unknown_period_function),
+                                          CODE(unknown_rounding_function),
+                                          CODE(expression_unknown_consent),
+                                          CODE(misspelt_reversal),
+                                          CODE(misspelt_event_part),
+                                          CODE(misspelt_operand),
+                                          CODE(field_as_trait),
+                                          NULL};
+    struct clause place;
+    if (!clause_find_any(bytes_of_str(text), UNKNOWN, NULL))
+        return NULL;
+    return clause_find(bytes_of_str(text), CODE(at_column), &place)
+               ? (const char *)place.args[1].data
+               : text;
+}
+
 /* A report on nobody makes the router resolve the names. False: it did not answer. */
 static bool try_field(struct session *s, const char *source, const char *name)
 {
@@ -33,7 +57,7 @@ static bool try_field(struct session *s, const char *source, const char *name)
     struct oneid_result *r = oneid_wait(oneid_report(s->client, "false", &query, 0));
     const bool is_answered =
         !oneid_is_retryable(oneid_result_code(r)) && !oneid_result_is_partial(r);
-    const char *why = strstr(oneid_result_text(r), "unknown ");
+    const char *why = unknown_name_of(oneid_result_text(r));
     if (is_answered && why)
         complain("note: source %s: show: members do not get '%s': %s", source, name, why);
     oneid_result_free(r);

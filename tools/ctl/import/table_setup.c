@@ -11,6 +11,7 @@
 #include <base/iso_time.h>
 #include <base/whole_file.h>
 #include <cluster/rules.h>
+#include <formats/clause.h>
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
 #include <importer/spellings.h>
@@ -194,7 +195,9 @@ static enum error_code begin_table(struct table_setup *s, struct table *t, struc
     s->items.is_items = true;
     s->items.seal = s->items_seal.path ? &s->items_seal : NULL;
     if (input_open(&s->items, o->items, o, err) != ERR_OK) {
-        if (strstr(err->msg, "--sheet"))
+        static const char *const OF_SHEET[] = {CODE(choose_sheet), CODE(sheet_needs_workbook),
+                                               NULL};
+        if (clause_find_any(bytes_of_str(err->msg), OF_SHEET, NULL))
             complain("note: the sheet of the items is chosen with --items-sheet");
         return err->code;
     }
@@ -326,9 +329,10 @@ struct pass {
 /* An error is short, so each column that was passed over gets its own. */
 static enum error_code refuse_guess(const char *problem, struct error *err)
 {
-    for (const char *end; (end = strstr(problem, ". Passed over")); problem = end + 2) {
-        (void)error_set(err, ERR_INVALID, "%.*s", (int)(end - problem), problem);
+    for (struct clause c; clause_find(bytes_of_str(problem), CODE(column_passed_over), &c);) {
+        (void)error_set(err, ERR_INVALID, "%.*s", (int)c.from, problem);
         (void)report(err);
+        problem += c.from + strlen(". ");
     }
     return error_set(err, ERR_INVALID, "%s", problem);
 }

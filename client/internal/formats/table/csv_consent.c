@@ -187,12 +187,13 @@ const struct oneid_event *csv_events_salvage_opt_out(struct csv_events *e,
 void csv_consents_note_refusal(struct csv_events *e, const struct csv_row *rows,
                                struct complaint *why)
 {
-    static const char NOTE[] = CSV_LOST_OPTOUT;
+    static const char NOTE[] = CODED(opt_out_lost, ". Its opt-out has not counted");
     const struct oneid_event *no = csv_events_read_opt_out(e, rows);
     if (!no || no->n_ids > 0)
         return;
     size_t len = strnlen(why->reason, sizeof why->reason - sizeof NOTE);
     while (len > 0 && ((uint8_t)why->reason[len] & 0xC0) == 0x80) /* not within a character */
         len--;
+    complaint_begin_note(why, len);
     memcpy(why->reason + len, NOTE, sizeof NOTE);
 }

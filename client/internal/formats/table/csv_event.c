@@ -495,6 +495,9 @@ bool csv_refuse_cell(const struct csv_events *e, size_t i, const char *reason,
     while (len < p->name.len && (p->name.data[len] & 0xC0) == 0x80) /* not within a character */
         len--;
     why->column = csv_cell_number_of(e, i);
+    why->kind = reason == CSV_UNCLEAR_ORDER  ? COMPLAINT_UNCLEAR_DATES
+                : reason == CSV_UNCLEAR_MARK ? COMPLAINT_UNCLEAR_MARK
+                                             : COMPLAINT_OTHER;
     (void)snprintf(why->reason, sizeof why->reason, "%.*s: %s", (int)len,
                    (const char *)p->name.data, reason);
     return false;

@@ -546,6 +546,7 @@ void csv_join_blame(struct csv_join *j, const struct csv_row *rows, struct compl
             continue;
         *why = own;
         size_t len = strlen(why->reason);
+        complaint_begin_note(why, len);
         (void)snprintf(why->reason + len, sizeof why->reason - len,
                        CODED(in_item_line, " (in line %" PRIu64 " of the items)"), rows->item_line);
         return;

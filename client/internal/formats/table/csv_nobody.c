@@ -22,6 +22,7 @@ static bool needs_escape(struct bytes text)
     return false;
 }
 
+#define CSV_NO_IDENTITY CODED(row_lacks_identity, "no identity: ")
 #define NO_IDS CSV_NO_IDENTITY CODED(id_columns_empty, "its id columns are empty")
 #define LEAVE_OUT                                                                                  \
     CODED(leave_out_such_rows,                                                                     \
@@ -31,6 +32,7 @@ static bool needs_escape(struct bytes text)
 struct csv_event *csv_refuse_nobody(const struct csv_events *e, const struct csv_row *rows,
                                     struct complaint *why)
 {
+    why->kind = COMPLAINT_NO_IDENTITY;
     for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
         const struct column *c = e->places[i].column;
         struct bytes word = csv_value(e, rows, i);
@@ -58,6 +60,7 @@ struct csv_event *csv_refuse_empty(const struct csv_events *e, const struct csv_
         n += csv_role_at(e, k) == COLUMN_ID;
     struct bytes word = csv_cell_trim(rows->cells[i]);
     const char *name = e->places[i].column->name;
+    why->kind = COMPLAINT_NO_IDENTITY;
     if (n == 1 && e->map->reconciles && csv_cell_is_among(word, "-|--|—|–|/|") &&
         !needs_escape(bytes_of_str(name)) &&
         snprintf(why->reason, sizeof why->reason, NO_IDS LEAVE_OUT, name, (int)word.len,

@@ -275,6 +275,28 @@ static bool is_figure(const struct csv_events *e, size_t i)
     return f && f->type == FIELD_NUMBER;
 }
 
+#define ROWS_DIFFER CODED(order_rows_differ, "the rows of one order differ here; ")
+
+static bool refuse_differing(const struct csv_events *e, size_t i, struct complaint *why)
+{
+    enum column_role role = csv_role_at(e, i);
+    (void)csv_refuse_cell(
+        e, i,
+        role == COLUMN_ADD
+            ? ROWS_DIFFER CODED(map_line_add,
+                                "if each line has its own, write 'line_add' for 'add'")
+        : role == COLUMN_REFUNDED
+            ? ROWS_DIFFER CODED(map_line_refunded,
+                                "if each line has its own, write 'line_refunded' for 'refunded'")
+        : role == COLUMN_SPEND
+            ? ROWS_DIFFER CODED(spend_in_first_row,
+                                "write the whole order's spend into its first row")
+            : ROWS_DIFFER CODED(map_as_line, "map the column as 'line NAME', or skip it"),
+        why);
+    why->kind = COMPLAINT_ROWS_DIFFER;
+    return false;
+}
+
 /* The order's own values stand in one of its rows, or alike in several. Without lines, a number
  * that is repeated may as well be that of two equal lines. */
 static bool check_column(const struct csv_events *e, const struct csv_row *rows, size_t i,
@@ -299,21 +321,7 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
                 why);
         if (differ(known, text) &&
             !(is_number && csv_cell_is_same_number(known, text, &e->map->notation)))
-            return csv_refuse_cell(
-                e, i,
-                role == COLUMN_ADD
-                    ? CSV_ROWS_DIFFER CODED(map_line_add,
-                                            "if each line has its own, write 'line_add' for 'add'")
-                : role == COLUMN_REFUNDED
-                    ? CSV_ROWS_DIFFER CODED(
-                          map_line_refunded,
-                          "if each line has its own, write 'line_refunded' for 'refunded'")
-                : role == COLUMN_SPEND
-                    ? CSV_ROWS_DIFFER CODED(spend_in_first_row,
-                                            "write the whole order's spend into its first row")
-                    : CSV_ROWS_DIFFER CODED(map_as_line,
-                                            "map the column as 'line NAME', or skip it"),
-                why);
+            return refuse_differing(e, i, why);
         known = text.len ? text : known;
     }
     return true;
@@ -364,6 +372,7 @@ static bool read_lines(struct csv_events *e, const struct csv_row *rows, struct 
             read_line(e, rows, row, why))
             continue;
         size_t len = strlen(why->reason);
+        complaint_begin_note(why, len);
         if (row != rows)
             (void)snprintf(why->reason + len, sizeof why->reason - len,
                            CODED(in_file_line, " (in line %llu)"), (unsigned long long)row->line);
@@ -452,6 +461,9 @@ static bool is_beside_lines(const struct csv_events *e, const struct csv_row *ro
            !csv_has_item(e, e->behaviour, row);
 }
 
+#define SOME_CANCELLED                                                                             \
+    CODED(order_partly_cancelled, "only some of the order's rows are cancelled; ")
+
 /* Single lines may be cancelled or left out, if the order's figures are those of its lines. */
 static bool check_dropped(struct csv_events *e, const struct csv_row *rows, struct complaint *why)
 {
@@ -460,13 +472,16 @@ static bool check_dropped(struct csv_events *e, const struct csv_row *rows, stru
         any |= csv_is_dropped(e, rows, row) && !is_beside_lines(e, rows, row);
     for (size_t i = 0; any && i < e->n_places; i++)
         is_sum &= !is_figure(e, i);
-    return !any || e->is_void || is_sum ||
-           refuse_role(e, COLUMN_VOID,
-                       CSV_SOME_CANCELLED CODED(
-                           read_as_refunded,
-                           "read them as 'refunded', or map its amounts as 'line amount' and "
-                           "'line_add', or its versions' time as 'updated'"),
-                       why);
+    if (!any || e->is_void || is_sum)
+        return true;
+    (void)refuse_role(
+        e, COLUMN_VOID,
+        SOME_CANCELLED CODED(read_as_refunded,
+                             "read them as 'refunded', or map its amounts as 'line amount' and "
+                             "'line_add', or its versions' time as 'updated'"),
+        why);
+    why->kind = COMPLAINT_SOME_CANCELLED;
+    return false;
 }
 
 /* A list without signs would add the goods that came back. */

@@ -164,7 +164,8 @@ static enum error_code open_stages(struct unpack *u, struct error *err)
     if (find_other_format(b))
         return error_set(err, ERR_INVALID, "%s", find_other_format(b));
     if (u->plan.sheet)
-        return error_set(err, ERR_USAGE, "--sheet: this is not a workbook (.xlsx)");
+        return error_set(err, ERR_USAGE,
+                         CODED(sheet_needs_workbook, "--sheet: this is not a workbook (.xlsx)"));
     u->converts = u->plan.encoding || has_at(b, 0, "\xFF\xFE") || has_at(b, 0, "\xFE\xFF");
     return ERR_OK;
 }

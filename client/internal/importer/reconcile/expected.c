@@ -114,7 +114,7 @@ static bool add_nobodys(struct reconcile *r, const struct order *o)
         return false;
     if (o->outcome == RECONCILED_LEFT_OUT && is_left_out_walk_in(r, o))
         a = account_left_out(r, o);
-    else if (!o->why || strncmp(o->why->reason, CSV_NO_IDENTITY, strlen(CSV_NO_IDENTITY)) != 0)
+    else if (!o->why || o->why->kind != COMPLAINT_NO_IDENTITY)
         return false;
     r->standing.nobodys_in[o->outcome] += o->account.money;
     if (a.outcome == CSV_REFUND)

@@ -448,7 +448,7 @@ void orders_add(struct reconcile *r, const struct order *o)
         compare_rows(r, o);
     if (is_sale)
         add_sale(r, o);
-    else if (!r->key && r->money_above != 0 && o->why && strstr(o->why->reason, CSV_NO_IDENTITY))
+    else if (!r->key && r->money_above != 0 && o->why && o->why->kind == COMPLAINT_NO_IDENTITY)
         follow_nameless(r);
     r->money_above = is_sale ? o->account.money : 0;
 }

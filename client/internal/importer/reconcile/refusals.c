@@ -2,24 +2,28 @@
  * fit it. */
 #include "reconcile_internal.h"
 
+#include <base/coded.h>
+
 enum {
     LARGE_PART = 5, /* one row in so many */
     LEAST_ROWS = 5,
     LEAST_TIMES = 3 /* one long order is one mistake */
 };
 
+/* A stop writes the column's name and this space. A mark needs it to follow plain text. */
+static const char OF_COLUMN[] =
+    CODED(column_refuses_many, " would refuse a large part of the file: ");
+static const char OF_FILE[] =
+    CODED(many_rows_refused, "a large part of the file would be refused: ");
+
 /* If there are too many causes, the rarest gives way. */
 void refusals_add(struct reconcile *r, const struct complaint *why, const struct share *rows)
 {
-    struct complaint own = *why;
-    char *note = strstr(own.reason, CSV_LOST_OPTOUT);
-    if (note)
-        *note = '\0';
-    char *line = strstr(own.reason, CSV_IN_LINE);
-    if (strncmp(own.reason, CSV_NO_IDENTITY, strlen(CSV_NO_IDENTITY)) == 0)
+    if (why->kind == COMPLAINT_NO_IDENTITY)
         return;
-    if (line)
-        *line = '\0';
+    struct complaint own = *why;
+    if (own.notes_from > 0)
+        own.reason[own.notes_from] = '\0';
     struct cause *rarest = r->causes;
     for (struct cause *c = r->causes; c < r->causes + GROUPS_MAX; c++) {
         if (c->why.column == own.column && strcmp(c->why.reason, own.reason) == 0) {
@@ -42,17 +46,14 @@ static bool has_stop(const struct reconcile *r, const struct evidence *c, const 
     return false;
 }
 
-/* A reason names the key that the mapping lacks. */
-static void choose_notation(struct reconcile *r, const char *reason)
+/* The mapping lacks `key`, which has one of two values. */
+static void choose_notation(struct reconcile *r, const char *key, const char *one,
+                            const char *other)
 {
-    static const char *const KEYS[][4] = {{"add dates:", "dates", "dmy", "mdy"},
-                                          {"add decimal:", "decimal", ".", ","}};
-    for (size_t i = 0; i < sizeof KEYS / sizeof *KEYS; i++) {
-        for (size_t k = 2; k < 4 && strstr(reason, KEYS[i][0]); k++) {
-            stop_choose(r, "notation", NULL);
-            stop_edit_key(r, KEYS[i][1], KEYS[i][k]);
-        }
-    }
+    stop_choose(r, "notation", NULL);
+    stop_edit_key(r, key, one);
+    stop_choose(r, "notation", NULL);
+    stop_edit_key(r, key, other);
 }
 
 static void choose_lines(struct reconcile *r, const struct evidence *c)
@@ -100,14 +101,15 @@ static void judge_cause(struct reconcile *r, const struct cause *cause)
         strncmp(reason + c->name.len, ": ", 2) == 0)
         reason += c->name.len + 2;
     stop_begin(r, "refused_rows", c, bytes_of_str(""), &cause->all,
-               reconcile_print(r,
-                               c ? "would refuse a large part of the file: %s"
-                                 : "a large part of the file would be refused: %s",
-                               reason));
-    choose_notation(r, reason);
-    if (c && c->column && strstr(reason, CSV_ROWS_DIFFER))
+               reconcile_print(r, "%s%s", c ? OF_COLUMN + 1 : OF_FILE, reason));
+    enum complaint_kind kind = cause->why.kind;
+    if (kind == COMPLAINT_UNCLEAR_DATES)
+        choose_notation(r, "dates", "dmy", "mdy");
+    if (kind == COMPLAINT_UNCLEAR_MARK)
+        choose_notation(r, "decimal", ".", ",");
+    if (c && c->column && kind == COMPLAINT_ROWS_DIFFER)
         choose_lines(r, c);
-    if (strstr(reason, CSV_SOME_CANCELLED))
+    if (kind == COMPLAINT_SOME_CANCELLED)
         meanings_choose_refunded(r);
     if (c && may_skip(r, c)) {
         stop_choose(r, "skip", NULL);

@@ -131,7 +131,7 @@ static bool is_discounted_sum(const struct reconcile *r, const struct order *o)
 static void compare_first_row(struct reconcile *r, const struct order *o)
 {
     bool is_misread =
-        role_of(r->amount) == COLUMN_LINE || (o->why && !strstr(o->why->reason, CSV_NO_IDENTITY));
+        role_of(r->amount) == COLUMN_LINE || (o->why && o->why->kind != COMPLAINT_NO_IDENTITY);
     bool is_sum = sums_others(r, o, r->amount);
     r->heads.cases++;
     if ((is_sum || is_discounted_sum(r, o)) && lacks_first_item(r, o)) {

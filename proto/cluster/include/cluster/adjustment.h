@@ -4,6 +4,7 @@
 #ifndef CLUSTER_ADJUSTMENT_H
 #define CLUSTER_ADJUSTMENT_H
 
+#include <base/coded.h>
 #include <cluster/schema.h>
 
 #define ADJUSTMENT_SOURCE "desk"
@@ -11,9 +12,9 @@
 #define ADJUSTMENT_TASK "task" /* likewise */
 #define ADJUSTMENT_TASK_TAG "task:"
 /* A shard's ERR_CONFLICT begins with one of these. */
-#define ADJUSTMENT_OUTRANKED "outranked: "
-#define ADJUSTMENT_NO_ROOM "no_room: "
-#define ADJUSTMENT_NOT_OPEN "not_open: "
+#define ADJUSTMENT_OUTRANKED CODED(conflict_outranked, "outranked: ")
+#define ADJUSTMENT_NO_ROOM CODED(conflict_no_room, "no_room: ")
+#define ADJUSTMENT_NOT_OPEN CODED(conflict_not_open, "not_open: ")
 
 struct adjustment {
     struct bytes reason, ticket; /* valid (proto/reason.h), or empty */

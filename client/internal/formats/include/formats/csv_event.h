@@ -30,16 +30,6 @@ struct csv_event {
     bool has_unsplit; /* a list has a usual separator that is none in the mapping */
 };
 
-/* Parts of the reasons for refused rows. The first begins that of a row of nobody, and the last
- * ends one that a later row of an order has caused. */
-#define CSV_NO_IDENTITY CODED(row_lacks_identity, "no identity: ")
-#define CSV_ROWS_DIFFER CODED(order_rows_differ, "the rows of one order differ here; ")
-#define CSV_SOME_CANCELLED                                                                         \
-    CODED(order_partly_cancelled, "only some of the order's rows are cancelled; ")
-#define CSV_IN_LINE " (in line "
-#define CSV_LOST_OPTOUT                                                                            \
-    CODED(opt_out_lost, ". Its opt-out has not counted") /* may end any reason */
-
 struct csv_events;
 /* Keeps `map` and the head's cells. ERR_CONFIG: the head lacks a mapped column, or has it twice.
  * ERR_NOMEM. */

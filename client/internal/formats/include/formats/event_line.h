@@ -16,12 +16,31 @@ enum { EVENT_TEXT_MAX = 1024 * 1024 };
 /* The only reason that is not the input's fault. */
 #define COMPLAINT_NO_MEMORY "out of memory"
 
+/* The refusals of a table's rows that the importer tells apart. */
+enum complaint_kind {
+    COMPLAINT_OTHER,
+    COMPLAINT_NO_IDENTITY,
+    COMPLAINT_ROWS_DIFFER,    /* of one order, in this column */
+    COMPLAINT_SOME_CANCELLED, /* of an order's rows */
+    COMPLAINT_UNCLEAR_DATES,  /* the day or the month may be first */
+    COMPLAINT_UNCLEAR_MARK,   /* it may be decimal or group thousands */
+};
+
 struct complaint {
     size_t column;       /* characters, or a table's cells, from 1; 0: of the line as a whole */
     char reason[200];    /* names keys, never values */
     const char *counter; /* if set: the counter that refused a spend, and its balance */
     int64_t balance;
+    enum complaint_kind kind;
+    size_t notes_from; /* in `reason`: where the notes on this one row begin; 0: it has none */
 };
+
+/* Call it before writing a note, such as the row's line, at this offset of the reason. */
+static inline void complaint_begin_note(struct complaint *c, size_t from)
+{
+    if (c->notes_from == 0 || from < c->notes_from)
+        c->notes_from = from;
+}
 
 struct event_line;
 /* NULL: no memory. */
