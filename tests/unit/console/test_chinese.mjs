@@ -105,6 +105,15 @@ test('a page can leave out the place at the beginning', () => {
   assert.equal(withoutColumn(text, text_parts), '未定义的属性“x”');
 });
 
+test('the reason of refused rows follows the sentence of their stop', async () => {
+  const { reasonPartsOf } = await load(['pages/data/stops']);
+  const reason = 'a row of more than 64 KiB';
+  for (const { text_parts } of matched([`a large part of the file would be refused: ${reason}`,
+    `line 2 and 4 more: 'a large part of the file' would refuse a large part of the file: a and b: ${reason}`])) {
+    assert.deepEqual(reasonPartsOf({ kind: 'refused_rows', text_parts }).map(({ code }) => code), ['row_too_long']);
+  }
+});
+
 test('names, commands and unknown clauses stay as they are', () => {
   for (const [text, chinese = text] of [
     ["column 1: unknown trait 'ctiy'; did you mean 'city'?", '第 1 个字符：未定义的属性“ctiy”；是否想写“city”？'],

@@ -1,6 +1,6 @@
 /** The words for stops and their choices (docs/reference/reconciliation.md). */
 import * as format from '../../core/format';
-import type { Parts } from '../../core/parts';
+import { hasCode, type Parts } from '../../core/parts';
 import { textOf, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { meaningName, readings } from './meanings';
@@ -179,8 +179,9 @@ export const causeOf = ({ kind, text }: Stop): string => (Object.hasOwn(kinds, k
 
 /** Why its rows would be refused, without the English sentence around that. */
 export function reasonPartsOf({ kind, text_parts: parts = [] }: Stop): Parts {
-  const start = parts.findIndex(({ text }) => text.includes('a large part of the file'));
-  return kind === 'refused_rows' ? parts.slice(start + 1) : [];
+  const start = parts.findIndex((part) => hasCode([part], 'column_refuses_many', 'many_rows_refused'));
+  const rest = kind === 'refused_rows' ? parts.slice(start + 1) : [];
+  return rest[0]?.code ? rest : rest.slice(1); // plain text there is the name of a joined column
 }
 
 export const reasonOf = (stop: Stop): string =>
