@@ -47,7 +47,7 @@ static void put_state(struct machine *m, uint64_t written)
     buf_put_u64(out, s->crossings.sum);
     buf_put_u64(out, m->digest);
     buf_put_u64(out, written);
-    store_put(m->o.store, bytes_of_str("S"), buf_bytes(out));
+    store_put(m->o.store, kind_key(KIND_COUNTERS), buf_bytes(out));
     m->digest = hash64(buf_bytes(out));
     (void)store_take_written(m->o.store); /* the row itself */
 }
@@ -114,9 +114,9 @@ static enum error_code load(struct machine *m, struct error *err)
         return rc;
     split_load(m);
     m->next_handle = m->next_refused = 1;
-    if (store_get(m->o.store, bytes_of_str("S"), &value) && !take_state(m, value))
+    if (store_get(m->o.store, kind_key(KIND_COUNTERS), &value) && !take_state(m, value))
         return error_set(err, ERR_CORRUPT, "the machine's counters are damaged");
-    store_scan(m->o.store, bytes_of_str("m"), load_flight, m);
+    store_scan(m->o.store, kind_key(KIND_FLIGHT), load_flight, m);
     rc = segments_load(m, err);
     if (rc != ERR_OK)
         return rc;
@@ -413,7 +413,7 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
 void machine_prefetch(struct machine *m, const struct command *c, enum store_hint hint)
 {
     if (c->profile)
-        store_prefetch(m->o.store, key_of_number(m, 'P', c->profile), hint);
+        store_prefetch(m->o.store, key_of_number(m, KIND_PROFILE, c->profile), hint);
     else if (c->n_ids > 0)
         store_prefetch(m->o.store, key_of_identity(m, c->ids[0]), hint);
     if (c->profile &&

@@ -8,6 +8,7 @@
 #include "forgetting.h"
 #include "import_queue.h"
 #include "inbox.h"
+#include "kinds.h"
 #include "memory.h"
 #include "record.h"
 #include "tombstones.h"
@@ -106,17 +107,11 @@ enum { MAP_AUTHORITY = 0 };
 /* Keys are built in m->key and borrow it until the next key. */
 struct bytes key_of_identity(struct machine *m, struct identity id);
 struct bytes view_key(struct machine *m, one_id p);
-struct bytes key_of_number(struct machine *m, char kind, uint64_t number);
+struct bytes key_of_number(struct machine *m, enum kind kind, uint64_t number);
 /* The key of a part of a key_of_number row. Parts sort directly after their row, so that one event
  * changes few pages. */
-struct bytes key_of_part(struct machine *m, char kind, uint64_t number, char part_kind,
-                         uint32_t part, size_t width);
-/* The kind of a key's row: the letter of its part, if it has one. */
-static inline char row_kind(struct bytes key)
-{
-    bool has_parts = key.data[0] == 'P' || key.data[0] == 'F';
-    return (char)key.data[has_parts && key.len > 9 ? 9 : 0];
-}
+struct bytes key_of_part(struct machine *m, enum kind kind, uint64_t number, uint32_t part,
+                         size_t width);
 /* The number after the first byte of a key, such as a One-ID. */
 static inline uint64_t row_key_number(struct bytes key)
 {

@@ -9,7 +9,7 @@ static void put_big_endian(uint8_t *p, uint64_t v, size_t width)
         *p++ = (uint8_t)(v >> 8 * i);
 }
 
-struct bytes key_of_number(struct machine *m, char kind, uint64_t number)
+struct bytes key_of_number(struct machine *m, enum kind kind, uint64_t number)
 {
     buf_reset(&m->key);
     uint8_t *p = buf_reserve(&m->key, 1 + 8);
@@ -19,12 +19,12 @@ struct bytes key_of_number(struct machine *m, char kind, uint64_t number)
     return buf_bytes(&m->key);
 }
 
-struct bytes key_of_part(struct machine *m, char kind, uint64_t number, char part_kind,
-                         uint32_t part, size_t width)
+struct bytes key_of_part(struct machine *m, enum kind kind, uint64_t number, uint32_t part,
+                         size_t width)
 {
     key_of_number(m, kind, number);
     uint8_t *p = buf_reserve(&m->key, 1 + width);
-    p[0] = (uint8_t)part_kind;
+    p[0] = (uint8_t)(kind >> 8);
     put_big_endian(p + 1, part, width);
     m->key.len += 1 + width;
     return buf_bytes(&m->key);
@@ -35,7 +35,7 @@ struct bytes key_of_part(struct machine *m, char kind, uint64_t number, char par
 struct bytes key_of_identity(struct machine *m, struct identity id)
 {
     buf_reset(&m->key);
-    buf_put_u8(&m->key, 'I');
+    buf_put_u8(&m->key, KIND_INDEX_ENTRY);
     buf_put_u32(&m->key, id.ns);
     buf_put(&m->key, id.value.data, id.value.len);
     return buf_bytes(&m->key);

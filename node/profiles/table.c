@@ -8,12 +8,13 @@
 
 enum {
     ENTRIES_PER_ROW = 32, /* on average; rows that are not split yet have up to twice as many */
-    ROWS_MAX = 1 << 24
+    ROWS_MAX = 1 << 24,
+    PART_ROW = 'r'
 };
 
 static struct bytes row_key(struct machine *m, const struct table *t, uint32_t row)
 {
-    return key_of_part(m, 'D', t->number, 'r', row, 4);
+    return key_of_part(m, KIND_PART(KIND_HASH_TABLE, PART_ROW), t->number, row, 4);
 }
 
 static uint32_t power_of_two_from(uint32_t n)

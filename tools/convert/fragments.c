@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-enum { IN_BLOCKS = 0xFF, BLOCK_ENTRIES = 128 };
+enum { IN_BLOCKS = 0xFF, BLOCK_ENTRIES = 128, PART_MESSAGES = 'D' };
 
 /* --- message ids --- */
 
@@ -21,7 +21,8 @@ static void take_list(struct reader *r, size_t n, size_t skip, struct buf *out)
 
 static struct reader block_of(struct shard *s, uint64_t handle, uint32_t number)
 {
-    struct bytes key = key_of_part(s->machine, 'F', handle, 'D', number, 4);
+    struct bytes key =
+        key_of_part(s->machine, KIND_PART(KIND_FRAGMENT, PART_MESSAGES), handle, number, 4);
     return reader_of(old_file_get(&s->old, OLD_ROWS, key));
 }
 
@@ -47,7 +48,7 @@ static bool take_blocks(struct shard *s, uint64_t handle, struct buf *out)
 /* Returns the rest of the fragment. */
 static struct reader take_messages(struct shard *s, uint64_t handle, struct buf *out)
 {
-    struct bytes key = key_of_number(s->machine, 'F', handle);
+    struct bytes key = key_of_number(s->machine, KIND_FRAGMENT, handle);
     struct reader r = reader_of(old_file_get(&s->old, OLD_ROWS, key));
     uint8_t n = reader_u8(&r);
     if (n == IN_BLOCKS)
@@ -198,7 +199,8 @@ static const struct bytes *copy_behaviour(struct shard *s, uint64_t handle, stru
     for (size_t i = 0; i < f->n_buckets; i++) {
         uint16_t bucket = reader_u16(r);
         f->buckets[i] = (int16_t)bucket;
-        rows[i] = old_file_get(&s->old, OLD_ROWS, key_of_part(m, 'F', handle, 'R', bucket, 2));
+        rows[i] =
+            old_file_get(&s->old, OLD_ROWS, key_of_part(m, KIND_BEHAVIOUR, handle, bucket, 2));
         r->ok = r->ok && behaviour_row_check(rows[i], f->buckets[i]);
         behaviour_row_put(m, handle, f->buckets[i], rows[i]);
     }

@@ -30,14 +30,14 @@ static struct shard *shard_of_key(struct conversion *c, struct reader *key)
  * A snapshot: 's', shard -> u64 index, and more. */
 static void read_positions(struct conversion *c, struct old_file *log)
 {
-    for (struct old_scan s = old_scan_of(log, OLD_ROWS, ""); old_scan_next(&s);) {
+    for (struct old_scan s = old_scan_of(log, OLD_ROWS, bytes_of_str("")); old_scan_next(&s);) {
         struct reader key = reader_of(s.key), entry = reader_of(s.value);
         struct shard *shard = shard_of_key(c, &key);
         (void)reader_u64(&entry);
         if (shard && reader_u8(&entry) == REPLICA_COMMAND)
             raise_to(&shard->needed, reader_be64(&key));
     }
-    for (struct old_scan s = old_scan_of(log, OLD_RECORDS, ""); old_scan_next(&s);) {
+    for (struct old_scan s = old_scan_of(log, OLD_RECORDS, bytes_of_str("")); old_scan_next(&s);) {
         struct reader key = reader_of(s.key), value = reader_of(s.value);
         uint8_t kind = reader_u8(&key);
         struct shard *shard = shard_of_key(c, &key);
@@ -115,7 +115,7 @@ static enum error_code open_shard(struct conversion *c, shard_id shard, struct e
     if (s->needed > s->old.disk.mark)
         return error_set(err, ERR_BUSY,
                          "shard %u has log entries that no replica has applied: " SETTLE, shard);
-    struct old_scan merges = old_scan_of(&s->old, OLD_ROWS, "m");
+    struct old_scan merges = old_scan_of(&s->old, OLD_ROWS, kind_key(KIND_FLIGHT));
     if (old_scan_next(&merges))
         return error_set(err, ERR_BUSY, "shard %u has an unfinished merge: " SETTLE, shard);
     s->index = s->old.disk.mark;
@@ -147,7 +147,7 @@ enum error_code old_cluster_open(struct conversion *c, struct error *err)
         return rc;
     /* The nodes may have stopped before they stored the last change. A change that moves no shard
      * leaves the holders as they are. */
-    struct bytes row = old_file_get(&c->shards[MAP_AUTHORITY].old, OLD_ROWS, bytes_of_str("M"));
+    struct bytes row = old_file_get(&c->shards[MAP_AUTHORITY].old, OLD_ROWS, kind_key(KIND_MAP));
     rc = take_map_if_newer(c, row, err);
     return rc == ERR_OK ? check_settled(&c->map, err) : rc;
 }

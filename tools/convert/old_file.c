@@ -94,7 +94,7 @@ struct bytes old_file_get(const struct old_file *f, enum old_db db, struct bytes
 
 bool old_scan_next(struct old_scan *s)
 {
-    struct bytes prefix = bytes_of_str(s->prefix);
+    struct bytes prefix = s->prefix;
     MDB_val k = disk_val(prefix), v = {0};
     MDB_cursor_op start = prefix.len ? MDB_SET_RANGE : MDB_FIRST;
     int rc = mdb_cursor_get(s->file->cursors[s->db], &k, &v, s->key.len ? MDB_NEXT : start);

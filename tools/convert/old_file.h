@@ -17,7 +17,7 @@ struct old_file {
 struct old_scan {
     struct old_file *file;
     enum old_db db;
-    const char *prefix;
+    struct bytes prefix;
     struct bytes key, value; /* borrow until the file is closed */
 };
 
@@ -32,7 +32,7 @@ void old_file_close(struct old_file *f);
 
 /* Borrows until the file is closed. Empty: there is no such row. */
 struct bytes old_file_get(const struct old_file *f, enum old_db db, struct bytes key);
-static inline struct old_scan old_scan_of(struct old_file *f, enum old_db db, const char *prefix)
+static inline struct old_scan old_scan_of(struct old_file *f, enum old_db db, struct bytes prefix)
 {
     return (struct old_scan){.file = f, .db = db, .prefix = prefix};
 }

@@ -37,11 +37,11 @@ static enum error_code write_if_full(const struct conversion *c, struct shard *s
 }
 
 /* For rows that have kept their form. */
-static enum error_code copy_rows(const struct conversion *c, struct shard *s, const char *prefix,
+static enum error_code copy_rows(const struct conversion *c, struct shard *s, enum kind kind,
                                  struct error *err)
 {
     enum error_code rc = ERR_OK;
-    for (struct old_scan row = old_scan_of(&s->old, OLD_ROWS, prefix);
+    for (struct old_scan row = old_scan_of(&s->old, OLD_ROWS, kind_key(kind));
          rc == ERR_OK && old_scan_next(&row);) {
         store_put(s->store, row.key, row.value);
         rc = s->machine ? write_if_full(c, s, err) : ERR_OK;
@@ -101,10 +101,10 @@ static enum error_code make_catalogue(struct conversion *c, struct catalogue **o
                                       struct error *err)
 {
     struct old_file *old = &c->shards[SEGMENTS_AUTHORITY].old;
-    struct reader head = reader_of(old_file_get(old, OLD_ROWS, bytes_of_str("g")));
+    struct reader head = reader_of(old_file_get(old, OLD_ROWS, kind_key(KIND_CATALOGUE)));
     uint64_t version = reader_u8(&head) ? reader_varint(&head) : 1, n = 0;
     struct catalogue_row rows[CATALOGUE_SEGMENTS_MAX];
-    for (struct old_scan s = old_scan_of(old, OLD_ROWS, "G");
+    for (struct old_scan s = old_scan_of(old, OLD_ROWS, kind_key(KIND_SEGMENT));
          n < CATALOGUE_SEGMENTS_MAX && old_scan_next(&s);)
         rows[n++] = (struct catalogue_row){.name = bytes_of(s.key.data + 1, s.key.len - 1),
                                            .text = s.value};
@@ -131,7 +131,7 @@ static enum error_code open_shard(struct conversion *c, shard_id number,
                                   .cluster_id = c->map.cluster_id,
                                   .shard = number};
     enum error_code rc = store_open(&store, &s->store, err);
-    static const char *const KEPT[] = {"d", "w", "M"}; /* the day, watches, the map */
+    static const enum kind KEPT[] = {KIND_DAY, KIND_WATCH, KIND_MAP};
     for (size_t i = 0; i < sizeof KEPT / sizeof *KEPT && rc == ERR_OK; i++)
         rc = copy_rows(c, s, KEPT[i], err);
     if (rc != ERR_OK)
@@ -140,7 +140,8 @@ static enum error_code open_shard(struct conversion *c, shard_id number,
     if (machine_open(&machine, &s->machine, err) != ERR_OK)
         return error_wrap(err, "%s", s->old.disk.file);
     segments_adopt(s->machine, catalogue_keep(catalogue), NULL);
-    s->counters = take_counters(s->machine, old_file_get(&s->old, OLD_ROWS, bytes_of_str("S")));
+    s->counters =
+        take_counters(s->machine, old_file_get(&s->old, OLD_ROWS, kind_key(KIND_COUNTERS)));
     return ERR_OK;
 }
 
@@ -210,7 +211,7 @@ static enum error_code each_profile(struct conversion *c, struct shard *s, profi
                                     struct error *err)
 {
     enum error_code rc = ERR_OK;
-    for (struct old_scan row = old_scan_of(&s->old, OLD_ROWS, "P");
+    for (struct old_scan row = old_scan_of(&s->old, OLD_ROWS, kind_key(KIND_PROFILE));
          rc == ERR_OK && old_scan_next(&row);) {
         if (row.key.len != RECORD_KEY_BYTES) /* a view: the fragments are folded again */
             continue;
@@ -286,7 +287,7 @@ static enum error_code convert_refusals(struct conversion *c, struct shard *s, s
 {
     struct machine *m = s->machine;
     enum error_code rc = ERR_OK;
-    for (struct old_scan old = old_scan_of(&s->old, OLD_ROWS, "X");
+    for (struct old_scan old = old_scan_of(&s->old, OLD_ROWS, kind_key(KIND_REFUSED));
          rc == ERR_OK && old_scan_next(&old);) {
         struct reader r = reader_of(old.value);
         struct refused_row row = {.at = reader_zigzag(&r)};
@@ -316,7 +317,7 @@ static enum error_code convert_rows(struct conversion *c, struct shard *s, struc
 {
     enum error_code rc = each_profile(c, s, convert_profile, err);
     if (rc == ERR_OK)
-        rc = copy_rows(c, s, "t", err); /* tombstones keep their ages */
+        rc = copy_rows(c, s, KIND_TOMBSTONE, err); /* tombstones keep their ages */
     return rc == ERR_OK ? convert_refusals(c, s, err) : rc;
 }
 

@@ -7,11 +7,11 @@
 #include <proto/ignored.h>
 
 enum { ROW_VERSION = 1 };
-static const char HEAD_KEY[] = "a", WHAT[] = CODED(word_daily_activity, "daily activity");
+static const char WHAT[] = CODED(word_daily_activity, "daily activity");
 
 static struct bytes key_of(struct machine *m, int32_t day)
 {
-    return key_of_number(m, 'a', activity_place(day));
+    return key_of_number(m, KIND_ACTIVITY, activity_place(day));
 }
 
 /* Empty if there is none, or the machine has failed. */
@@ -53,20 +53,20 @@ void activity_rows_begin(struct machine *m)
 {
     Oneid__V1__ActivityList head = {GENERATED(activity_list), .first_whole_day = m->today + 1};
     generated_pack(&head.base, begin_row(m));
-    put_row(m, bytes_of_str(HEAD_KEY));
+    put_row(m, kind_key(KIND_ACTIVITY));
 }
 
 /* False: the report has counted before. */
 static bool admit(struct machine *m, Oneid__V1__IgnoredSender *sender)
 {
-    Oneid__V1__ActivityList head = get(m, bytes_of_str(HEAD_KEY));
+    Oneid__V1__ActivityList head = get(m, kind_key(KIND_ACTIVITY));
     Oneid__V1__IgnoredSender *senders[IGNORED_SENDERS];
     head.n_senders = ignored_admit_sender(head.senders, head.n_senders, sender, senders);
     head.senders = senders;
     if (head.n_senders == 0)
         return false;
     generated_pack(&head.base, begin_row(m));
-    put_row(m, bytes_of_str(HEAD_KEY));
+    put_row(m, kind_key(KIND_ACTIVITY));
     return true;
 }
 
@@ -101,7 +101,7 @@ void activity_rows_read(struct machine *m, msec_t now_ms, const struct command *
 {
     (void)now_ms;
     struct buf packed = {0};
-    Oneid__V1__ActivityList head = get(m, bytes_of_str(HEAD_KEY));
+    Oneid__V1__ActivityList head = get(m, kind_key(KIND_ACTIVITY));
     head.n_senders = 0;
     generated_pack(&head.base, &packed);
     for (uint32_t ago = 0; ago < c->limit && ago < ACTIVITY_DAYS; ago++) {

@@ -24,7 +24,7 @@ struct bucket {
 
 static struct bytes key_of(struct machine *m, struct bytes holder)
 {
-    return key_of_number(m, 'q', hash_checksum(holder) % BUCKETS);
+    return key_of_number(m, KIND_ALLOWANCES, hash_checksum(holder) % BUCKETS);
 }
 
 static void load(struct machine *m, struct bytes holder, struct bucket *b)

@@ -12,8 +12,6 @@
 enum { ROW_VERSION = 2, IS_HOLDING = 1, IS_FOLLOWING = 2, HAS_FAILED = 4 };
 enum { REPLACED_DAYS = 7 }; /* for so long, an archive that began anew is news */
 
-static const char ROW_KEY[] = "A";
-
 static void put_row(struct machine *m)
 {
     const struct machine_archives *all = &m->archives;
@@ -39,7 +37,7 @@ static void put_row(struct machine *m)
         buf_put_zigzag(row, a->began_ms);
         buf_put_zigzag(row, a->due_ms);
     }
-    store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(row));
+    store_put(m->o.store, kind_key(KIND_ARCHIVES), buf_bytes(row));
 }
 
 static void take_archive(struct reader *r, uint8_t version, struct machine_archive *a)
@@ -63,7 +61,7 @@ void archives_load(struct machine *m)
 {
     struct machine_archives *all = &m->archives;
     struct bytes row;
-    if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &row) ||
+    if (!store_get(m->o.store, kind_key(KIND_ARCHIVES), &row) ||
         !machine_knows_row(m, row, ROW_VERSION, "archives"))
         return;
     struct reader r = reader_of(row);

@@ -16,7 +16,7 @@ struct stored {
 static struct bytes key_of_bookmark(struct machine *m, struct bytes name)
 {
     buf_reset(&m->key);
-    buf_put_u8(&m->key, 'b');
+    buf_put_u8(&m->key, KIND_BOOKMARK);
     buf_put(&m->key, name.data, name.len);
     return buf_bytes(&m->key);
 }
@@ -44,7 +44,7 @@ static size_t get_names(struct machine *m, struct bytes names[BOOKMARKS_MAX])
 {
     struct bytes row;
     size_t n = 0;
-    if (!store_get(m->o.store, bytes_of_str("B"), &row))
+    if (!store_get(m->o.store, kind_key(KIND_BOOKMARK_NAMES), &row))
         return 0;
     struct reader r = reader_of(arena_copy(&m->scratch, row));
     while (r.ok && reader_left(&r) > 0 && n < BOOKMARKS_MAX)
@@ -109,7 +109,7 @@ static bool add_name(struct machine *m, struct bytes name)
     buf_reset(&m->row);
     for (size_t i = 0; i < n; i++)
         buf_put_bytes(&m->row, names[i]);
-    store_put(m->o.store, bytes_of_str("B"), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_BOOKMARK_NAMES), buf_bytes(&m->row));
     return true;
 }
 

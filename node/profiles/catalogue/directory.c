@@ -13,6 +13,7 @@
 #include <assert.h>
 
 enum { ROW_VERSION = 1, PAGE_ENTRIES = 1000, PAGE_BYTES = 256 << 10, PAGE_VERSIONS = 8192 };
+enum { BY_NAME = 'n', BY_VERSION = 'v' };
 
 struct directory_head {
     uint64_t version;
@@ -28,7 +29,7 @@ static struct directory_head get_head(struct machine *m)
 {
     struct directory_head h = {0};
     struct bytes row;
-    if (!store_get(m->o.store, bytes_of_str("K"), &row))
+    if (!store_get(m->o.store, kind_key(KIND_DIRECTORY), &row))
         return h;
     struct reader r = reader_of(row);
     (void)reader_u8(&r);
@@ -57,13 +58,14 @@ static void put_head(struct machine *m, const struct directory_head *h)
         buf_put_varint(&m->row, h->counts[kind]);
     for (size_t i = 0; i < DIRECTORY_WEBHOOKS_MAX; i++)
         buf_put_varint(&m->row, h->webhooks[i]);
-    store_put(m->o.store, bytes_of_str("K"), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_DIRECTORY), buf_bytes(&m->row));
 }
 
 static struct bytes key_of_name(struct machine *m, uint32_t kind, ProtobufCBinaryData name)
 {
     buf_reset(&m->key);
-    buf_put(&m->key, "Kn", 2);
+    buf_put_u8(&m->key, KIND_DIRECTORY);
+    buf_put_u8(&m->key, BY_NAME);
     buf_put_u8(&m->key, (uint8_t)kind);
     buf_put(&m->key, name.data, name.len);
     return buf_bytes(&m->key);
@@ -72,7 +74,8 @@ static struct bytes key_of_name(struct machine *m, uint32_t kind, ProtobufCBinar
 static struct bytes key_of_version(struct machine *m, uint64_t version)
 {
     buf_reset(&m->key);
-    buf_put(&m->key, "Kv", 2);
+    buf_put_u8(&m->key, KIND_DIRECTORY);
+    buf_put_u8(&m->key, BY_VERSION);
     buf_put_be64(&m->key, version);
     return buf_bytes(&m->key);
 }

@@ -13,7 +13,7 @@ static Oneid__V1__IgnoredList get_row(struct machine *m)
     const Oneid__V1__IgnoredList none = {GENERATED(ignored_list)};
     struct bytes row;
     struct error err;
-    if (!store_get(m->o.store, bytes_of_str("i"), &row) ||
+    if (!store_get(m->o.store, kind_key(KIND_IGNORED), &row) ||
         !machine_knows_row(m, row, ROW_VERSION, "list of ignored parts"))
         return none;
     const Oneid__V1__IgnoredList *list =
@@ -32,7 +32,7 @@ static void put_row(struct machine *m, const Oneid__V1__IgnoredList *list)
     buf_reset(&m->row);
     buf_put_u8(&m->row, ROW_VERSION);
     generated_pack(&list->base, &m->row);
-    store_put(m->o.store, bytes_of_str("i"), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_IGNORED), buf_bytes(&m->row));
 }
 
 static bool is_kept(const Oneid__V1__StatusIgnored *row, msec_t now_ms)

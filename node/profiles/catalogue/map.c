@@ -8,8 +8,6 @@
 
 #include <stdlib.h>
 
-static const char ROW_KEY[] = "M";
-
 static bool is_authority(const struct machine *m)
 {
     return m->o.shard == MAP_AUTHORITY;
@@ -43,7 +41,7 @@ static void put_map(struct machine *m)
 {
     buf_reset(&m->row);
     cluster_map_encode(m->map, &m->row);
-    store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_MAP), buf_bytes(&m->row));
 }
 
 enum error_code map_row_load(struct machine *m, struct error *err)
@@ -54,7 +52,7 @@ enum error_code map_row_load(struct machine *m, struct error *err)
     m->map = calloc(1, sizeof *m->map);
     if (!m->map)
         return error_set(err, ERR_NOMEM, "no memory for the cluster map");
-    if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
+    if (!store_get(m->o.store, kind_key(KIND_MAP), &value))
         return ERR_OK;
     if (decode(m, value, m->map, err) != ERR_OK)
         return error_wrap(err, "row of the cluster map");
@@ -64,7 +62,7 @@ enum error_code map_row_load(struct machine *m, struct error *err)
 void map_row_drop(struct machine *m)
 {
     if (m->map)
-        store_del(m->o.store, bytes_of_str(ROW_KEY));
+        store_del(m->o.store, kind_key(KIND_MAP));
     free(m->map);
     m->map = NULL;
 }
@@ -77,7 +75,7 @@ const struct cluster_map *machine_map(const struct machine *m)
 const char *map_row_finding(struct machine *m)
 {
     struct bytes value;
-    bool is_there = store_get(m->o.store, bytes_of_str(ROW_KEY), &value);
+    bool is_there = store_get(m->o.store, kind_key(KIND_MAP), &value);
     if (!is_authority(m))
         return is_there ? "this shard has a cluster map, but only shard 0 may" : NULL;
     if (is_there != (machine_map(m) != NULL))

@@ -5,15 +5,13 @@
  * RULES_OLDEST. */
 #include "machine_internal.h"
 
-static const char ROW_KEY[] = "r";
-
 void rules_row_put(struct machine *m)
 {
     buf_reset(&m->row);
     buf_put_varint(&m->row, m->catalogue->rules);
     if (m->catalogue->rules >= RULES_UNREADABLE)
         buf_put_u8(&m->row, m->catalogue->is_from_oldest);
-    store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_RULES), buf_bytes(&m->row));
 }
 
 enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *is_from_oldest,
@@ -22,7 +20,7 @@ enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *is_from_o
     struct bytes value;
     *out = RULES_OLDEST;
     *is_from_oldest = false;
-    if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
+    if (!store_get(m->o.store, kind_key(KIND_RULES), &value))
         return ERR_OK;
     struct reader r = reader_of(value);
     uint64_t rules = reader_varint(&r);

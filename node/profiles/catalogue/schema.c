@@ -10,8 +10,6 @@
 
 enum { ROW_VERSION = 1, ROW_VERSION_STEPS = 2 };
 
-static const char ROW_KEY[] = "s";
-
 /* --- the row --- */
 
 void schema_row_put(struct machine *m)
@@ -24,14 +22,14 @@ void schema_row_put(struct machine *m)
     if (steps.len)
         buf_put_bytes(&m->row, steps);
     buf_put(&m->row, text.data, text.len);
-    store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_SCHEMA), buf_bytes(&m->row));
 }
 
 enum error_code schema_row_load(struct machine *m, struct schema_version **out, struct error *err)
 {
     struct bytes value;
     *out = NULL;
-    if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
+    if (!store_get(m->o.store, kind_key(KIND_SCHEMA), &value))
         return ERR_OK;
     if (!machine_knows_row(m, value, ROW_VERSION_STEPS, "schema"))
         return ERR_MISMATCH;

@@ -13,7 +13,7 @@ enum { ROW_VERSION = 1, VERSIONS_MAX = 1000, BYTES_MAX = 4 << 20 };
 
 static struct bytes key_of(struct machine *m, uint32_t number)
 {
-    return key_of_number(m, 'v', number);
+    return key_of_number(m, KIND_SCHEMA_HISTORY, number);
 }
 
 static uint32_t oldest_number(uint32_t newest)

@@ -12,7 +12,7 @@ enum { ROW_VERSION = 1 };
 static struct bytes key_of(struct machine *m, bool is_trait, struct bytes name)
 {
     buf_reset(&m->key);
-    buf_put_u8(&m->key, is_trait ? 'C' : 'G');
+    buf_put_u8(&m->key, is_trait ? KIND_TRAIT : KIND_SEGMENT);
     buf_put(&m->key, name.data, name.len);
     return buf_bytes(&m->key);
 }
@@ -25,7 +25,7 @@ static void put_version(struct machine *m)
     buf_put_varint(&m->row, m->catalogue->n);
     if (m->catalogue->n_traits > 0)
         buf_put_varint(&m->row, m->catalogue->n_traits);
-    store_put(m->o.store, bytes_of_str("g"), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_CATALOGUE), buf_bytes(&m->row));
 }
 
 /* A row is the text. That of an automation is a NUL, with which no text begins, the text as
@@ -106,7 +106,7 @@ static bool load_row(void *ctx, struct bytes key, struct bytes value)
     *row = (struct catalogue_row){
         .name = arena_must_copy(&l->arena, bytes_of(key.data + 1, key.len - 1)),
         .text = arena_must_copy(&l->arena, value),
-        .is_trait = key.data[0] == 'C'};
+        .is_trait = kind_of_key(key) == KIND_TRAIT};
     struct reader r = reader_of(row->text);
     if (row->is_trait && value.len > 0 && reader_u8(&r) == 0) {
         row->text = reader_bytes(&r);
@@ -130,8 +130,8 @@ static enum error_code load_catalogue(struct machine *m, struct bytes head, stru
     n += reader_left(&r) > 0 ? reader_varint(&r) : 0; /* computed traits */
     struct loading *l = arena_must(&m->scratch, sizeof *l);
     memset(l, 0, sizeof *l);
-    store_scan(m->o.store, bytes_of_str("G"), load_row, l);
-    store_scan(m->o.store, bytes_of_str("C"), load_row, l);
+    store_scan(m->o.store, kind_key(KIND_SEGMENT), load_row, l);
+    store_scan(m->o.store, kind_key(KIND_TRAIT), load_row, l);
     struct catalogue *c = NULL;
     rc = ERR_CORRUPT;
     if (r.ok && form == ROW_VERSION && !l->is_damaged && l->n == n)
@@ -155,13 +155,13 @@ enum error_code segments_load(struct machine *m, struct error *err)
     m->catalogue = catalogue_new();
     if (!m->catalogue)
         return error_set(err, ERR_NOMEM, "no memory for the saved segments");
-    if (store_get(m->o.store, bytes_of_str("d"), &value)) {
+    if (store_get(m->o.store, kind_key(KIND_DAY), &value)) {
         struct reader r = reader_of(value);
         m->today = (int32_t)reader_zigzag(&r);
         if (!r.ok || reader_left(&r) != 0)
             return error_set(err, ERR_CORRUPT, "the row of the day is damaged");
     }
-    if (store_get(m->o.store, bytes_of_str("g"), &value))
+    if (store_get(m->o.store, kind_key(KIND_CATALOGUE), &value))
         return load_catalogue(m, value, err);
     return ERR_OK;
 }
@@ -274,7 +274,7 @@ void day_set(struct machine *m, const struct command *c, struct arena *arena, st
         m->today = c->today;
         buf_reset(&m->row);
         buf_put_zigzag(&m->row, m->today);
-        store_put(m->o.store, bytes_of_str("d"), buf_bytes(&m->row));
+        store_put(m->o.store, kind_key(KIND_DAY), buf_bytes(&m->row));
         watch_rows_day_moved(m);
         emit_lapse(m);
         import_list_close_due(m);

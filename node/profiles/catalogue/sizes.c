@@ -12,7 +12,7 @@ enum { ROW_VERSION = 1 };
 static struct bytes key_of(struct machine *m, struct bytes name)
 {
     buf_reset(&m->key);
-    buf_put_u8(&m->key, 'n');
+    buf_put_u8(&m->key, KIND_SIZES);
     buf_put(&m->key, name.data, name.len);
     return buf_bytes(&m->key);
 }

@@ -23,7 +23,7 @@ static void load(struct machine *m, name_id coupon, struct stock *s)
 {
     struct bytes row;
     s->taken = s->n = 0;
-    if (!store_get(m->o.store, key_of_number(m, 'l', coupon), &row) ||
+    if (!store_get(m->o.store, key_of_number(m, KIND_STOCK, coupon), &row) ||
         !machine_knows_row(m, row, ROW_VERSION, "stock"))
         return;
     struct reader r = reader_of(row);
@@ -48,7 +48,7 @@ static void save(struct machine *m, name_id coupon, const struct stock *s)
         buf_put_u64(&m->row, s->latest[i].hash);
         buf_put_u32(&m->row, s->latest[i].at_s);
     }
-    store_put(m->o.store, key_of_number(m, 'l', coupon), buf_bytes(&m->row));
+    store_put(m->o.store, key_of_number(m, KIND_STOCK, coupon), buf_bytes(&m->row));
 }
 
 /* `s->n`: it is not there. */

@@ -20,7 +20,7 @@ _Static_assert((int)WATCH_FIELDS_MARK == (int)INDEX_WATCH_FIELDS_MARK &&
 static struct bytes key_of_watch(struct machine *m, struct bytes name)
 {
     buf_reset(&m->key);
-    buf_put_u8(&m->key, 'w');
+    buf_put_u8(&m->key, KIND_WATCH);
     buf_put(&m->key, name.data, name.len);
     return buf_bytes(&m->key);
 }
@@ -193,7 +193,7 @@ static bool load_row(void *ctx, struct bytes key, struct bytes value)
 
 void watch_rows_load(struct machine *m)
 {
-    store_scan(m->o.store, bytes_of_str("w"), load_row, m);
+    store_scan(m->o.store, kind_key(KIND_WATCH), load_row, m);
 }
 
 void watch_rows_close(struct machine *m)

@@ -46,7 +46,7 @@ struct bytes former_namespace(struct identity former)
 
 static struct bytes row_key(struct machine *m, struct barrier_key key)
 {
-    (void)key_of_number(m, 'Z', key.digest);
+    (void)key_of_number(m, KIND_BARRIER, key.digest);
     buf_put_u64(&m->key, key.check);
     return buf_bytes(&m->key);
 }
@@ -122,14 +122,14 @@ static void put_messages(struct machine *m, one_id number, const struct memory *
 {
     buf_reset(&m->row);
     memory_put(&m->row, memory);
-    store_put(m->o.store, key_of_number(m, 'z', number), buf_bytes(&m->row));
+    store_put(m->o.store, key_of_number(m, KIND_BARRED_MESSAGES, number), buf_bytes(&m->row));
 }
 
 void barrier_put_messages(struct machine *m, one_id number, struct bytes entries)
 {
     struct memory memory;
     struct bytes value;
-    if (store_get(m->o.store, key_of_number(m, 'z', number), &value))
+    if (store_get(m->o.store, key_of_number(m, KIND_BARRED_MESSAGES, number), &value))
         return;
     memory_import(m, entries, &memory);
     put_messages(m, number, &memory);
@@ -140,7 +140,7 @@ static bool get_messages(struct machine *m, const struct barrier *b, struct memo
     struct bytes value = {0};
     if (b->messages == 0)
         return false;
-    (void)store_get(m->o.store, key_of_number(m, 'z', b->messages), &value);
+    (void)store_get(m->o.store, key_of_number(m, KIND_BARRED_MESSAGES, b->messages), &value);
     struct reader r = reader_of(value);
     if (memory_take(&r, out))
         return true;
@@ -152,7 +152,7 @@ bool barrier_find_messages(struct machine *m, one_id number, struct memory *out)
 {
     struct bytes value;
     *out = (struct memory){0};
-    return store_get(m->o.store, key_of_number(m, 'z', number), &value) &&
+    return store_get(m->o.store, key_of_number(m, KIND_BARRED_MESSAGES, number), &value) &&
            get_messages(m, &(struct barrier){.messages = number}, out);
 }
 

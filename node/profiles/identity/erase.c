@@ -29,12 +29,12 @@ static bool removes_person(const struct notice *n)
 
 static struct bytes notice_key(struct machine *m, one_id id)
 {
-    return key_of_part(m, 'P', id, 'N', 0, 0);
+    return key_of_part(m, KIND_NOTICE, id, 0, 0);
 }
 
 static struct bytes receipt_key(struct machine *m, one_id id)
 {
-    return key_of_part(m, 'P', id, 'E', 0, 0);
+    return key_of_part(m, KIND_RECEIPT, id, 0, 0);
 }
 
 void erase_mark_files(struct machine *m)

@@ -84,7 +84,7 @@ static void emit_stored(struct machine *m, one_id member, bool may_have_lost)
 static bool emit_row(void *machine, struct bytes key, struct bytes value)
 {
     (void)value;
-    if (row_kind(key) == 'P')
+    if (kind_of_key(key) == KIND_PROFILE)
         emit_stored(machine, row_key_number(key), false);
     return true;
 }
@@ -176,7 +176,7 @@ static bool follow_watches(struct machine *m)
 void followed_sync(struct machine *m)
 {
     if (m->followed.generation != m->watches.generation && follow_watches(m) && m->o.emit)
-        store_scan(m->o.store, bytes_of_str("P"), emit_row, m);
+        store_scan(m->o.store, kind_key(KIND_PROFILE), emit_row, m);
 }
 
 /* The result is stored, so it must not depend on whether the machine has an index. */
@@ -186,8 +186,9 @@ uint64_t followed_fill(struct machine *m, uint64_t after)
     (void)follow_watches(m);
     if (m->followed.has_filled)
         return after;
-    const struct store_page page = store_keys(m->o.store, bytes_of_str("P"),
-                                              key_of_number(m, 'P', after), FILL_ROWS, &m->scratch);
+    const struct store_page page =
+        store_keys(m->o.store, kind_key(KIND_PROFILE), key_of_number(m, KIND_PROFILE, after),
+                   FILL_ROWS, &m->scratch);
     for (size_t i = 0; m->o.emit && i < page.n; i++) {
         (void)emit_row(m, page.keys[i], bytes_of(NULL, 0));
         store_return_values(m->o.store);

@@ -217,7 +217,7 @@ static bool on_receipt(void *ctx, struct bytes key, struct bytes value)
     struct reader k = reader_of(key);
     (void)value;
     one_id id = take_number(&k);
-    if (row_kind(key) == 'E' && !profile_is_foreign(s->m, id))
+    if (kind_of_key(key) == KIND_RECEIPT && !profile_is_foreign(s->m, id))
         s->cb.receipt(s->ctx, id);
     return true;
 }
@@ -225,7 +225,7 @@ static bool on_receipt(void *ctx, struct bytes key, struct bytes value)
 void lineage_each_receipt(struct machine *m, lineage_receipt_cb cb, void *ctx)
 {
     if (m->erasures > 0)
-        store_scan(m->o.store, bytes_of_str("P"), on_receipt,
+        store_scan(m->o.store, kind_key(KIND_PROFILE), on_receipt,
                    &(struct scan){m, {.receipt = cb}, ctx});
 }
 
@@ -234,7 +234,7 @@ static bool on_record(void *ctx, struct bytes key, struct bytes value)
     const struct scan *s = ctx;
     struct reader k = reader_of(key);
     struct record r;
-    if (row_kind(key) != 'P')
+    if (kind_of_key(key) != KIND_PROFILE)
         return true;
     one_id id = take_number(&k);
     if (profile_is_foreign(s->m, id))
@@ -258,7 +258,8 @@ static bool on_record(void *ctx, struct bytes key, struct bytes value)
 
 void lineage_each_pointer(struct machine *m, lineage_pointer_cb cb, void *ctx)
 {
-    store_scan(m->o.store, bytes_of_str("P"), on_record, &(struct scan){m, {.pointer = cb}, ctx});
+    store_scan(m->o.store, kind_key(KIND_PROFILE), on_record,
+               &(struct scan){m, {.pointer = cb}, ctx});
 }
 
 static bool on_barrier(void *ctx, struct bytes key, struct bytes value)
@@ -282,7 +283,7 @@ static bool on_barrier(void *ctx, struct bytes key, struct bytes value)
 void lineage_each_barrier(struct machine *m, lineage_barrier_cb cb, void *ctx)
 {
     if (m->barriers > 0)
-        store_scan(m->o.store, bytes_of_str("Z"), on_barrier,
+        store_scan(m->o.store, kind_key(KIND_BARRIER), on_barrier,
                    &(struct scan){m, {.barrier = cb}, ctx});
 }
 
@@ -303,5 +304,6 @@ static bool on_entry(void *ctx, struct bytes key, struct bytes value)
 
 void lineage_each_entry(struct machine *m, lineage_entry_cb cb, void *ctx)
 {
-    store_scan(m->o.store, bytes_of_str("I"), on_entry, &(struct scan){m, {.entry = cb}, ctx});
+    store_scan(m->o.store, kind_key(KIND_INDEX_ENTRY), on_entry,
+               &(struct scan){m, {.entry = cb}, ctx});
 }

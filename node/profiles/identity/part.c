@@ -423,7 +423,7 @@ static bool *drop_needless(struct machine *m, const struct record *r, const uint
             if (!is_due || !bare[i] || count_edges(r, i, heads, needless) != 1)
                 continue;
             needless[i] = true;
-            store_del(m->o.store, key_of_number(m, 'F', r->ids[i].handle));
+            store_del(m->o.store, key_of_number(m, KIND_FRAGMENT, r->ids[i].handle));
             m->counters.identities--;
         }
     }

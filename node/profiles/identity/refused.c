@@ -33,7 +33,7 @@ static uint64_t pair_hash(const struct refused_row *row)
 
 /* --- rows that hold the number of a pair --- */
 
-static uint64_t pointer_get(struct machine *m, char kind, uint64_t hash)
+static uint64_t pointer_get(struct machine *m, enum kind kind, uint64_t hash)
 {
     struct bytes value;
     if (!store_get(m->o.store, key_of_number(m, kind, hash), &value))
@@ -45,14 +45,14 @@ static uint64_t pointer_get(struct machine *m, char kind, uint64_t hash)
     return number;
 }
 
-static void pointer_put(struct machine *m, char kind, uint64_t hash, uint64_t number)
+static void pointer_put(struct machine *m, enum kind kind, uint64_t hash, uint64_t number)
 {
     uint8_t value[8];
     bytes_store_u64(value, number);
     store_put(m->o.store, key_of_number(m, kind, hash), bytes_of(value, sizeof value));
 }
 
-static void pointer_drop(struct machine *m, char kind, uint64_t hash, uint64_t number)
+static void pointer_drop(struct machine *m, enum kind kind, uint64_t hash, uint64_t number)
 {
     if (pointer_get(m, kind, hash) == number)
         store_del(m->o.store, key_of_number(m, kind, hash));
@@ -103,14 +103,14 @@ static void put_pair(struct machine *m, const struct stored_pair *pair)
         buf_put_zigzag(&m->row, pair->row.ts);
         buf_put_varint(&m->row, pair->row.import);
     }
-    store_put(m->o.store, key_of_number(m, 'X', pair->row.number), buf_bytes(&m->row));
+    store_put(m->o.store, key_of_number(m, KIND_REFUSED, pair->row.number), buf_bytes(&m->row));
 }
 
 static bool get_pair(struct machine *m, uint64_t number, struct stored_pair *out)
 {
     struct bytes value;
     if (number == 0 || number < m->refused_from ||
-        !store_get(m->o.store, key_of_number(m, 'X', number), &value))
+        !store_get(m->o.store, key_of_number(m, KIND_REFUSED, number), &value))
         return false;
     struct reader r = reader_of(value);
     *out = (struct stored_pair){.row.number = number};
@@ -130,7 +130,7 @@ static bool get_pair(struct machine *m, uint64_t number, struct stored_pair *out
 /* Compares the pair, because hashes may collide. */
 static bool find_pair(struct machine *m, const struct refused_row *row, struct stored_pair *out)
 {
-    return get_pair(m, pointer_get(m, 'x', pair_hash(row)), out) &&
+    return get_pair(m, pointer_get(m, KIND_REFUSED_BY_PAIR, pair_hash(row)), out) &&
            out->row.reason == row->reason && identity_equal(out->row.id, row->id) &&
            identity_equal(out->row.with, row->with);
 }
@@ -140,19 +140,19 @@ static void drop_pair(struct machine *m, uint64_t number)
     struct stored_pair pair;
     if (!get_pair(m, number, &pair))
         return;
-    pointer_drop(m, 'x', pair_hash(&pair.row), number);
-    pointer_drop(m, 'y', pair.links[0].digest, number);
-    pointer_drop(m, 'y', pair.links[1].digest, number);
-    store_del(m->o.store, key_of_number(m, 'X', number));
+    pointer_drop(m, KIND_REFUSED_BY_PAIR, pair_hash(&pair.row), number);
+    pointer_drop(m, KIND_REFUSED_BY_IDENTITY, pair.links[0].digest, number);
+    pointer_drop(m, KIND_REFUSED_BY_IDENTITY, pair.links[1].digest, number);
+    store_del(m->o.store, key_of_number(m, KIND_REFUSED, number));
 }
 
 static struct chain_link chain_add(struct machine *m, struct identity id, uint64_t number)
 {
     struct chain_link link = {.digest = identity_digest(id)};
-    link.older = pointer_get(m, 'y', link.digest);
+    link.older = pointer_get(m, KIND_REFUSED_BY_IDENTITY, link.digest);
     if (id.ns == 0 || link.older == number)
         return (struct chain_link){0};
-    pointer_put(m, 'y', link.digest, number);
+    pointer_put(m, KIND_REFUSED_BY_IDENTITY, link.digest, number);
     return link;
 }
 
@@ -162,7 +162,7 @@ static void begin_pair(struct machine *m, const struct refused_row *row, struct 
     *out = (struct stored_pair){.row.number = number};
     out->links[0] = chain_add(m, row->id, number);
     out->links[1] = chain_add(m, row->with, number);
-    pointer_put(m, 'x', pair_hash(row), number);
+    pointer_put(m, KIND_REFUSED_BY_PAIR, pair_hash(row), number);
     if (number > REFUSED_KEPT)
         drop_pair(m, number - REFUSED_KEPT);
 }
@@ -234,7 +234,7 @@ bool refused_get(struct machine *m, uint64_t number, struct refused_row *out)
 
 static void empty_pair(struct machine *m, struct stored_pair *pair)
 {
-    pointer_drop(m, 'x', pair_hash(&pair->row), pair->row.number);
+    pointer_drop(m, KIND_REFUSED_BY_PAIR, pair_hash(&pair->row), pair->row.number);
     pair->is_empty = true;
     put_pair(m, pair);
 }
@@ -242,9 +242,9 @@ static void empty_pair(struct machine *m, struct stored_pair *pair)
 void refused_forget(struct machine *m, uint64_t digest)
 {
     struct stored_pair pair;
-    uint64_t number = pointer_get(m, 'y', digest);
+    uint64_t number = pointer_get(m, KIND_REFUSED_BY_IDENTITY, digest);
     if (number != 0)
-        pointer_drop(m, 'y', digest, number);
+        pointer_drop(m, KIND_REFUSED_BY_IDENTITY, digest, number);
     for (; get_pair(m, number, &pair); number = pair.links[pair.links[0].digest != digest].older)
         empty_pair(m, &pair);
 }

@@ -13,8 +13,6 @@ enum { QUEUE_RULES = 7, BORN_TOMBSTONE_MS = 10 * 60 * 1000 };
 /* A sweep passes so many foreign tombstones that are due. Those behind them wait for PRUNE. */
 enum { PASSED_MAX = 4096 };
 
-static const char ENDS_KEY[] = "T";
-
 struct tombstone {
     one_id id;
     msec_t began;
@@ -55,7 +53,8 @@ static bool decode(one_id id, struct bytes value, struct tombstone *out)
 static bool find(struct machine *m, one_id id, struct tombstone *out)
 {
     struct bytes value;
-    return store_get(m->o.store, key_of_number(m, 't', id), &value) && decode(id, value, out);
+    return store_get(m->o.store, key_of_number(m, KIND_TOMBSTONE, id), &value) &&
+           decode(id, value, out);
 }
 
 static bool get(struct machine *m, one_id id, struct tombstone *out)
@@ -86,7 +85,7 @@ static void put(struct machine *m, const struct tombstone *t)
         buf_put_u64(&m->row, t->previous);
         buf_put_u64(&m->row, t->next);
     }
-    store_put(m->o.store, key_of_number(m, 't', t->id), buf_bytes(&m->row));
+    store_put(m->o.store, key_of_number(m, KIND_TOMBSTONE, t->id), buf_bytes(&m->row));
 }
 
 static void put_ends(struct machine *m)
@@ -96,13 +95,13 @@ static void put_ends(struct machine *m)
         buf_put_u64(&m->row, m->tombstones.queues[i].first);
         buf_put_u64(&m->row, m->tombstones.queues[i].last);
     }
-    store_put(m->o.store, bytes_of_str(ENDS_KEY), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_TOMBSTONE_ENDS), buf_bytes(&m->row));
 }
 
 void tombstones_load(struct machine *m)
 {
     struct bytes value;
-    if (!store_get(m->o.store, bytes_of_str(ENDS_KEY), &value))
+    if (!store_get(m->o.store, kind_key(KIND_TOMBSTONE_ENDS), &value))
         return;
     struct reader r = reader_of(value);
     for (size_t i = 0; i < 2; i++) {
@@ -170,7 +169,7 @@ void tombstones_remove(struct machine *m, one_id p)
         if (t.previous == 0 || t.next == 0)
             put_ends(m);
     }
-    store_del(m->o.store, key_of_number(m, 't', p));
+    store_del(m->o.store, key_of_number(m, KIND_TOMBSTONE, p));
 }
 
 /* --- the switch from rules 6 --- */
@@ -206,7 +205,7 @@ void tombstones_adopt_rules(struct machine *m, uint32_t was)
         return;
     struct gathering g = {.m = m};
     g.list = arena_must(&m->scratch, m->counters.tombstones * sizeof *g.list);
-    store_scan(m->o.store, bytes_of_str("t"), gather, &g);
+    store_scan(m->o.store, kind_key(KIND_TOMBSTONE), gather, &g);
     qsort(g.list, g.n, sizeof *g.list, by_age);
     for (size_t i = 0; i < g.n; i++)
         append(m, g.list[i]);
@@ -266,7 +265,7 @@ size_t tombstones_list_due(struct machine *m, msec_t now, size_t limit, one_id *
     if (has_queues(m))
         offer_fronts(&l);
     else
-        store_scan(m->o.store, bytes_of_str("t"), offer_scanned, &l);
+        store_scan(m->o.store, kind_key(KIND_TOMBSTONE), offer_scanned, &l);
     m->tombstones.due = l.earliest;
     return l.n;
 }

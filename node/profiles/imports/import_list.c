@@ -24,7 +24,7 @@ struct list {
 void import_list_load_decisions(struct machine *m)
 {
     struct bytes value;
-    if (!store_get(m->o.store, bytes_of_str("j"), &value))
+    if (!store_get(m->o.store, kind_key(KIND_IMPORT_FATES), &value))
         return;
     struct reader r = reader_of(value);
     m->catalogue->closed_import = reader_u32(&r);
@@ -45,7 +45,7 @@ void import_list_adopt(struct machine *m, const struct catalogue *was)
     buf_reset(&m->row);
     buf_put_u32(&m->row, now->closed_import);
     buf_put(&m->row, now->undone_imports.data, now->undone_imports.len);
-    store_put(m->o.store, bytes_of_str("j"), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_IMPORT_FATES), buf_bytes(&m->row));
     import_queue_reconsider(m);
 }
 
@@ -65,7 +65,7 @@ static void decide(struct machine *m, uint32_t closed, uint32_t undone)
 static struct list list_get(struct machine *m)
 {
     struct bytes value = {0};
-    (void)store_get(m->o.store, bytes_of_str("J"), &value);
+    (void)store_get(m->o.store, kind_key(KIND_IMPORT_LIST), &value);
     struct list l = {arena_must(&m->scratch, (value.len / LISTED_SIZE + 1) * sizeof *l.items), 0};
     if (value.len % LISTED_SIZE != 0)
         machine_damaged(m, "list of imports");
@@ -102,7 +102,7 @@ static void list_put(struct machine *m, struct list l)
     buf_reset(&m->row);
     for (const struct listed *i = l.items; i < l.items + l.n; i++) {
         if (spare > 0 && import_fate(m, i->id) != IMPORT_OPEN && !is_undoing(m, i)) {
-            store_del(m->o.store, key_of_number(m, 'J', i->id));
+            store_del(m->o.store, key_of_number(m, KIND_IMPORT_LIST, i->id));
             spare--;
             continue;
         }
@@ -111,7 +111,7 @@ static void list_put(struct machine *m, struct list l)
         buf_put_u32(&m->row, (uint32_t)i->last_day);
         buf_put_u8(&m->row, i->is_over);
     }
-    store_put(m->o.store, bytes_of_str("J"), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_IMPORT_LIST), buf_bytes(&m->row));
 }
 
 static Oneid__V1__ImportEntry *entry_unpack(struct machine *m, struct bytes packed)
@@ -130,7 +130,9 @@ static Oneid__V1__ImportEntry entry_of(struct machine *m, const struct listed *i
 {
     struct bytes value;
     const Oneid__V1__ImportEntry *e =
-        store_get(m->o.store, key_of_number(m, 'J', i->id), &value) ? entry_unpack(m, value) : NULL;
+        store_get(m->o.store, key_of_number(m, KIND_IMPORT_LIST, i->id), &value)
+            ? entry_unpack(m, value)
+            : NULL;
     if (e)
         return *e;
     machine_damaged(m, "import");
@@ -141,7 +143,7 @@ static void entry_store(struct machine *m, const Oneid__V1__ImportEntry *e)
 {
     buf_reset(&m->row);
     generated_pack(&e->base, &m->row);
-    store_put(m->o.store, key_of_number(m, 'J', e->id), buf_bytes(&m->row));
+    store_put(m->o.store, key_of_number(m, KIND_IMPORT_LIST, e->id), buf_bytes(&m->row));
 }
 
 /* --- closing --- */

@@ -16,7 +16,8 @@ enum { UNDO_PAUSE_MS = 2, CLOSE_PAUSE_MS = 20, STUCK_PAUSE_MS = 200, STEP_SCRATC
 
 enum { STEP_PAIRS = 512 };
 
-static const char ROW_KEY[] = "u", ROUND_KEY[] = "jr";
+enum { PART_BLOCK = 'q' };
+static const char ROUND_KEY[] = {KIND_IMPORT_FATES, 'r', 0};
 
 struct queue {
     uint32_t import;
@@ -79,7 +80,7 @@ static void put_list(struct machine *m)
     buf_reset(&m->row);
     buf_put_zigzag(&m->row, m->imports.next_ms);
     buf_put(&m->row, m->imports.imports.data, m->imports.imports.len);
-    store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_QUEUED_IMPORTS), buf_bytes(&m->row));
     import_queue_reconsider(m);
 }
 
@@ -87,7 +88,7 @@ void import_queue_load(struct machine *m)
 {
     struct bytes value;
     load_round(m);
-    if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
+    if (!store_get(m->o.store, kind_key(KIND_QUEUED_IMPORTS), &value))
         return;
     struct reader r = reader_of(value);
     m->imports.next_ms = reader_zigzag(&r);
@@ -124,7 +125,7 @@ msec_t machine_imports_due(const struct machine *m)
 
 static struct bytes block_key(struct machine *m, uint32_t import, uint32_t block)
 {
-    return key_of_part(m, 'U', import, 'q', block, 4);
+    return key_of_part(m, KIND_PART(KIND_IMPORT_QUEUE, PART_BLOCK), import, block, 4);
 }
 
 /* False, and `out` is empty: there is none. */
@@ -132,7 +133,7 @@ static bool queue_get(struct machine *m, uint32_t import, struct queue *out)
 {
     struct bytes value;
     *out = (struct queue){.import = import};
-    if (!store_get(m->o.store, key_of_number(m, 'U', import), &value))
+    if (!store_get(m->o.store, key_of_number(m, KIND_IMPORT_QUEUE, import), &value))
         return false;
     struct reader r = reader_of(value);
     uint64_t first = reader_varint(&r), next = reader_varint(&r);
@@ -152,7 +153,7 @@ static void queue_put(struct machine *m, const struct queue *q)
     buf_put_varint(&m->row, q->first);
     buf_put_varint(&m->row, q->next);
     buf_put(&m->row, q->newest.data, q->newest.len);
-    store_put(m->o.store, key_of_number(m, 'U', q->import), buf_bytes(&m->row));
+    store_put(m->o.store, key_of_number(m, KIND_IMPORT_QUEUE, q->import), buf_bytes(&m->row));
 }
 
 static uint64_t queue_length(const struct queue *q)
@@ -263,7 +264,7 @@ static bool step(struct machine *m, uint32_t import, uint32_t limit)
     release_finish(m, &release);
     unlist(m, import);
     if (queue_length(&q) == 0)
-        store_del(m->o.store, key_of_number(m, 'U', import));
+        store_del(m->o.store, key_of_number(m, KIND_IMPORT_QUEUE, import));
     else
         buf_put_u32(&m->imports.imports, import); /* the others get their turn */
     return waiting == 0 || visited > waiting;

@@ -26,7 +26,7 @@ int16_t behaviour_bucket(int32_t day)
 
 static struct bytes row_key(struct machine *m, uint64_t handle, int16_t bucket)
 {
-    return key_of_part(m, 'F', handle, 'R', (uint16_t)bucket, 2);
+    return key_of_part(m, KIND_BEHAVIOUR, handle, (uint16_t)bucket, 2);
 }
 
 bool behaviour_row_get(struct machine *m, uint64_t handle, const struct fragment *f, int16_t bucket,

@@ -64,7 +64,7 @@ void fragment_encode(const struct fragment *f, struct buf *out)
 bool fragment_find_stored(struct machine *m, uint64_t handle, struct fragment *out)
 {
     struct bytes row;
-    if (store_get(m->o.store, key_of_number(m, 'F', handle), &row))
+    if (store_get(m->o.store, key_of_number(m, KIND_FRAGMENT, handle), &row))
         return fragment_take(m, row, out);
     *out = (struct fragment){0};
     return false;
@@ -101,7 +101,7 @@ void fragment_put(struct machine *m, uint64_t handle, const struct fragment *f)
     pruned.facts = pending_pruned(m, f->facts);
     buf_reset(&m->row);
     fragment_encode(&pruned, &m->row);
-    store_put(m->o.store, key_of_number(m, 'F', handle), buf_bytes(&m->row));
+    store_put(m->o.store, key_of_number(m, KIND_FRAGMENT, handle), buf_bytes(&m->row));
 }
 
 bool fragment_has_foreign_events(const struct machine *m, const struct fragment *f)
@@ -119,7 +119,7 @@ struct memory fragment_drop(struct machine *m, uint64_t handle)
     ledger_drop(m, handle, &f);
     if (f.notes.n > 0)
         table_delete(m, &f.notes);
-    store_del(m->o.store, key_of_number(m, 'F', handle));
+    store_del(m->o.store, key_of_number(m, KIND_FRAGMENT, handle));
     return f.memory;
 }
 

@@ -56,7 +56,7 @@ static void leave(struct machine *m, struct profile *p)
         m->counters.profiles--;
     } else if (p->rec.state == PROFILE_MERGING || p->rec.state == PROFILE_ERASING) {
         flight_remove(&m->flight, p->id);
-        store_del(m->o.store, key_of_number(m, 'm', p->id));
+        store_del(m->o.store, key_of_number(m, KIND_FLIGHT, p->id));
     } else if (p->rec.state == PROFILE_REDIRECT) {
         tombstones_remove(m, p->id);
         m->counters.tombstones--;
@@ -71,7 +71,7 @@ static void enter(struct machine *m, struct profile *p, uint8_t to)
         flight_add(&m->flight, p->id, m->clock);
         buf_reset(&m->row);
         buf_put_zigzag(&m->row, m->clock);
-        store_put(m->o.store, key_of_number(m, 'm', p->id), buf_bytes(&m->row));
+        store_put(m->o.store, key_of_number(m, KIND_FLIGHT, p->id), buf_bytes(&m->row));
     } else if (to == PROFILE_REDIRECT) {
         tombstones_add(m, p->id, p->rec.born_merging);
         m->counters.tombstones++;
@@ -197,7 +197,7 @@ void profile_delete(struct machine *m, struct profile *p)
 
 struct bytes view_key(struct machine *m, one_id p)
 {
-    return key_of_part(m, 'P', p, 'V', 0, 0);
+    return key_of_part(m, KIND_VIEW, p, 0, 0);
 }
 
 bool profile_is_foreign(const struct machine *m, one_id id)
@@ -217,7 +217,7 @@ bool profile_load_any(struct machine *m, one_id id, struct profile *out)
 {
     struct bytes value;
     *out = (struct profile){.id = id};
-    if (id == 0 || !store_get(m->o.store, key_of_number(m, 'P', id), &value))
+    if (id == 0 || !store_get(m->o.store, key_of_number(m, KIND_PROFILE, id), &value))
         return false;
     if (machine_knows_row(m, value, RECORD_VERSION, "profile") &&
         record_decode(arena_must_copy(&m->scratch, value), &m->scratch, &out->rec) &&
@@ -303,7 +303,7 @@ void profile_save(struct machine *m, struct profile *p)
         followed_note(m, p);
     if (p->rec.state == PROFILE_ABSENT) {
         table_delete(m, &p->rec.more);
-        store_del(m->o.store, key_of_number(m, 'P', p->id));
+        store_del(m->o.store, key_of_number(m, KIND_PROFILE, p->id));
         return;
     }
     if (p->changed) {
@@ -312,7 +312,7 @@ void profile_save(struct machine *m, struct profile *p)
             marks_enqueue(m, p);
         buf_reset(&m->row);
         record_encode(&p->rec, &m->row);
-        store_put(m->o.store, key_of_number(m, 'P', p->id), buf_bytes(&m->row));
+        store_put(m->o.store, key_of_number(m, KIND_PROFILE, p->id), buf_bytes(&m->row));
         p->changed = false;
     }
     if (p->view_changed && has_content(p->rec.state) && record_has_view(&p->rec)) {

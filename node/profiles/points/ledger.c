@@ -12,7 +12,7 @@ enum { BLOCK_FULL_BYTES = 1024, BLOCKS_KEPT = 512 };
 
 static struct bytes block_key(struct machine *m, uint64_t handle, uint32_t number)
 {
-    return key_of_part(m, 'F', handle, 'L', number, 4);
+    return key_of_part(m, KIND_LEDGER, handle, number, 4);
 }
 
 static struct bytes block_get(struct machine *m, uint64_t handle, const struct fragment *f,

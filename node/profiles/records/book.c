@@ -27,7 +27,7 @@ void book_pads_free(struct book_pads *p)
 
 static struct bytes root_key(struct machine *m, uint64_t number)
 {
-    return key_of_part(m, 'F', number, 'H', 0, 0);
+    return key_of_part(m, KIND_BOOK, number, 0, 0);
 }
 
 static struct bytes pad_set(struct buf *pad, struct bytes b)
@@ -132,7 +132,7 @@ static struct bytes block_key(const struct book *b, size_t i)
 {
     assert(i < book_blocks(b));
     uint32_t number = bytes_load_u32(b->directory.data + i * BOUND_SIZE + 16);
-    return key_of_part(b->m, 'F', b->number, 'h', number, 4);
+    return key_of_part(b->m, KIND_BOOK_BLOCK, b->number, number, 4);
 }
 
 static size_t block_of(const struct book *b, struct sheet_place place)

@@ -10,8 +10,6 @@
 enum { ROW_VERSION = 1, NAME_SIZE = 16, PAGE_KEYS = 4096 };
 enum { ANSWER_BYTES_MAX = 1 << 20, STEP_HOLDS = 1024, STEP_BYTES = 1 << 20 };
 
-static const char DUE_KEY[] = "k";
-
 struct hold_name {
     uint64_t id, check;
 };
@@ -53,12 +51,13 @@ static struct hold_name name_in(struct bytes key)
 
 static struct bytes hold_key(struct machine *m, struct hold_name name)
 {
-    (void)key_of_number(m, 'W', name.id);
+    (void)key_of_number(m, KIND_ROW_HOLD, name.id);
     buf_put_be64(&m->key, name.check);
     return buf_bytes(&m->key);
 }
 
-static struct bytes key_under(struct machine *m, char kind, uint64_t number, struct hold_name name)
+static struct bytes key_under(struct machine *m, enum kind kind, uint64_t number,
+                              struct hold_name name)
 {
     (void)key_of_number(m, kind, number);
     put_name(&m->key, name);
@@ -94,7 +93,7 @@ static struct number_set buyers_of(struct machine *m, const Oneid__V1__RowHold *
 }
 
 /* A missing row is 0. */
-static uint64_t number_at(struct machine *m, char kind, uint64_t digest)
+static uint64_t number_at(struct machine *m, enum kind kind, uint64_t digest)
 {
     struct bytes value;
     if (!store_get(m->o.store, key_of_number(m, kind, digest), &value))
@@ -103,7 +102,7 @@ static uint64_t number_at(struct machine *m, char kind, uint64_t digest)
     return reader_varint(&r);
 }
 
-static void put_number(struct machine *m, char kind, uint64_t digest, uint64_t number)
+static void put_number(struct machine *m, enum kind kind, uint64_t digest, uint64_t number)
 {
     buf_reset(&m->row);
     buf_put_varint(&m->row, number);
@@ -116,17 +115,17 @@ static void put_number(struct machine *m, char kind, uint64_t digest, uint64_t n
 /* A listing walks all memtables. With this count, only the erase of a buyer needs one. */
 static uint64_t count_entries(struct machine *m, uint64_t digest)
 {
-    return number_at(m, 'c', digest);
+    return number_at(m, KIND_HELD_COUNT, digest);
 }
 
 static void set_entry(struct machine *m, uint64_t digest, struct hold_name name, bool is_present)
 {
     uint64_t n = count_entries(m, digest);
     if (is_present)
-        store_put(m->o.store, key_under(m, 'e', digest, name), bytes_of("", 0));
+        store_put(m->o.store, key_under(m, KIND_HELD_BUYER, digest, name), bytes_of("", 0));
     else
-        store_del(m->o.store, key_under(m, 'e', digest, name));
-    put_number(m, 'c', digest, is_present ? n + 1 : n - (n > 0));
+        store_del(m->o.store, key_under(m, KIND_HELD_BUYER, digest, name));
+    put_number(m, KIND_HELD_COUNT, digest, is_present ? n + 1 : n - (n > 0));
 }
 
 static void update_index(struct machine *m, struct loaded_hold *l)
@@ -148,13 +147,13 @@ static void update_index(struct machine *m, struct loaded_hold *l)
 /* 0: none is known. */
 static uint64_t erased_ms(struct machine *m, uint64_t digest)
 {
-    return number_at(m, 'E', digest);
+    return number_at(m, KIND_ERASE_TIME, digest);
 }
 
 static void note_erase(struct machine *m, uint64_t digest, uint64_t ms)
 {
     if (ms > erased_ms(m, digest))
-        put_number(m, 'E', digest, ms);
+        put_number(m, KIND_ERASE_TIME, digest, ms);
 }
 
 /* --- holds --- */
@@ -220,7 +219,7 @@ void row_holds_load(struct machine *m)
 {
     struct bytes value;
     m->row_holds_due_ms = FORGETTING_NEVER;
-    if (!store_get(m->o.store, bytes_of_str(DUE_KEY), &value))
+    if (!store_get(m->o.store, kind_key(KIND_HOLD_DUE), &value))
         return;
     struct reader r = reader_of(value);
     m->row_holds_due_ms = reader_zigzag(&r);
@@ -234,9 +233,9 @@ static void set_due(struct machine *m, msec_t ms)
     buf_reset(&m->row);
     buf_put_zigzag(&m->row, ms);
     if (ms == FORGETTING_NEVER)
-        store_del(m->o.store, bytes_of_str(DUE_KEY));
+        store_del(m->o.store, kind_key(KIND_HOLD_DUE));
     else
-        store_put(m->o.store, bytes_of_str(DUE_KEY), buf_bytes(&m->row));
+        store_put(m->o.store, kind_key(KIND_HOLD_DUE), buf_bytes(&m->row));
 }
 
 static void close_block(struct machine *m, struct queue_block *b)
@@ -245,7 +244,7 @@ static void close_block(struct machine *m, struct queue_block *b)
     if (b->names.len == 0)
         return;
     assert(b->names.len % NAME_SIZE == 0);
-    struct bytes key = key_under(m, 'Q', b->day, name_in(buf_bytes(&b->names)));
+    struct bytes key = key_under(m, KIND_HOLD_QUEUE, b->day, name_in(buf_bytes(&b->names)));
     if (store_get(m->o.store, key, &earlier))
         buf_put(&b->names, earlier.data, earlier.len);
     store_put(m->o.store, key, buf_bytes(&b->names));
@@ -324,8 +323,8 @@ void row_holds_expire(struct machine *m)
     size_t i = 0;
     if (m->clock < m->row_holds_due_ms)
         return;
-    struct store_page page =
-        store_keys(m->o.store, bytes_of_str("Q"), bytes_of(NULL, 0), STEP_HOLDS + 1, &m->scratch);
+    struct store_page page = store_keys(m->o.store, kind_key(KIND_HOLD_QUEUE), bytes_of(NULL, 0),
+                                        STEP_HOLDS + 1, &m->scratch);
     set_due(m, FORGETTING_NEVER);
     while (i < page.n && day_in(page.keys[i]) <= today_of(m) && visit_block(m, page.keys[i], &s))
         i++;
@@ -496,7 +495,7 @@ void row_holds_forget(struct machine *m, uint64_t digest, msec_t until_ms)
     /* A forced link may end "forever", and this shard would not hear of it. */
     note_erase(m, digest, (uint64_t)(until_ms == INT64_MAX ? m->clock : until_ms));
     for (uint64_t pages = (count_entries(m, digest) + PAGE_KEYS - 1) / PAGE_KEYS; pages-- > 0;) {
-        struct store_page page = store_keys(m->o.store, key_of_number(m, 'e', digest),
+        struct store_page page = store_keys(m->o.store, key_of_number(m, KIND_HELD_BUYER, digest),
                                             bytes_of(NULL, 0), PAGE_KEYS, &m->scratch);
         struct arena_mark mark = arena_mark(&m->scratch);
         for (size_t i = 0; i < page.n; i++) {
@@ -547,10 +546,11 @@ const char *row_holds_finding(struct machine *m, struct bytes key, struct bytes 
     if (key.len != 1 + NAME_SIZE || !decode(m, name_in(key), value, &l))
         return "a row hold is damaged";
     *n_entries += l.buyers.n;
-    if (!store_get(m->o.store, bytes_of_str(DUE_KEY), &value))
+    if (!store_get(m->o.store, kind_key(KIND_HOLD_DUE), &value))
         return "a row hold would neither expire nor be erased";
     for (size_t i = 0; i < l.buyers.n; i++) {
-        if (!store_get(m->o.store, key_under(m, 'e', l.buyers.items[i], l.name), &value) ||
+        if (!store_get(m->o.store, key_under(m, KIND_HELD_BUYER, l.buyers.items[i], l.name),
+                       &value) ||
             count_entries(m, l.buyers.items[i]) == 0)
             return "a row hold is missing from the index of buyers";
     }

@@ -23,7 +23,7 @@ static void read_fragment(struct machine *m, uint64_t handle, const struct comma
     if (c->import != 0)
         (void)table_row_of(m, &f.notes, ledger_key(c->message_id, c->ts));
     if (f.ledger_blocks > 0 && (!is_event || c->bookings.len > 0))
-        touch(m, key_of_part(m, 'F', handle, 'L', f.ledger_blocks - 1, 4));
+        touch(m, key_of_part(m, KIND_LEDGER, handle, f.ledger_blocks - 1, 4));
     for (size_t i = 0; i < f.n_buckets; i++) {
         if (!is_event ||
             (c->behaviour.len > 0 && f.buckets[i] == behaviour_bucket((int32_t)c->day)))

@@ -78,7 +78,7 @@ static void sum_link(struct checking *c, struct identity id, struct entry e, boo
 
 /* --- one profile --- */
 
-static bool has_row(struct machine *m, char kind, uint64_t number)
+static bool has_row(struct machine *m, enum kind kind, uint64_t number)
 {
     struct bytes value;
     return store_get(m->o.store, key_of_number(m, kind, number), &value);
@@ -125,7 +125,7 @@ static bool facts_are_valid(struct checking *c, const struct profile *p)
     struct bytes row;
     for (size_t i = 0; i < p->rec.n_ids; i++) {
         struct fragment f;
-        if (!has_row(c->m, 'F', p->rec.ids[i].handle)) {
+        if (!has_row(c->m, KIND_FRAGMENT, p->rec.ids[i].handle)) {
             found(c, p->id, "a fragment is missing");
             return false;
         }
@@ -215,19 +215,14 @@ static void check_content(struct checking *c, struct profile *p)
         found(c, p->id, "its edges do not connect its identities");
 }
 
-static bool check_profile(void *ctx, struct bytes key, struct bytes value)
+static void check_profile(struct checking *c, struct bytes key, struct bytes value)
 {
-    struct checking *c = ctx;
-    struct reader k = reader_of(key);
     struct profile p;
     (void)value;
-    if (!go_on(c) || row_kind(key) != 'P')
-        return !c->is_cancelled;
     arena_reset(&c->m->scratch);
-    reader_u8(&k);
-    if (!profile_load_any(c->m, reader_be64(&k), &p)) {
+    if (!profile_load_any(c->m, row_key_number(key), &p)) {
         found(c, p.id, "its record is damaged");
-        return true;
+        return;
     }
     c->table_entries += p.rec.more.n;
     overflow_fetch_all(c->m, &p.rec);
@@ -241,64 +236,66 @@ static bool check_profile(void *ctx, struct bytes key, struct bytes value)
         found(c, p.id, "belongs to another shard, but was not pruned");
     c->merging += is_in_flight;
     c->redirect += redirect;
-    if (has_row(c->m, 'm', p.id) != merging || flight_has(&c->m->flight, p.id) != is_in_flight)
+    if (has_row(c->m, KIND_FLIGHT, p.id) != merging ||
+        flight_has(&c->m->flight, p.id) != is_in_flight)
         found(c, p.id, "its state disagrees with the list of merges in flight");
-    if (has_row(c->m, 't', p.id) != redirect)
+    if (has_row(c->m, KIND_TOMBSTONE, p.id) != redirect)
         found(c, p.id, "its state disagrees with the list of tombstones");
     else if (redirect && !tombstone_is_linked(c->m, p.id))
         found(c, p.id, "its tombstone is out of place in its queue");
-    return true;
 }
 
 /* --- the rest --- */
 
-static bool check_index(void *ctx, struct bytes key, struct bytes value)
+static void check_index(struct checking *c, struct bytes key, struct bytes value)
 {
-    struct checking *c = ctx;
     struct entry e;
-    if (!go_on(c))
-        return false;
     if (!entry_decode(value, &e)) {
         found(c, 0, "an index entry is damaged");
         c->has_sums = false;
-        return true;
+        return;
     }
     struct identity id = inspect_identity_of(key);
     if (entry_is_foreign(c->m, id))
-        return true;
+        return;
     if (is_left_over(c->m, slot_of_identity(id)))
         found(c, e.profile, "an index entry belongs to another shard, but was not pruned");
     sum_link(c, id, e, true);
-    if (machine_owns(c->m, slot_of_one_id(e.profile)) && !has_row(c->m, 'P', e.profile))
+    if (machine_owns(c->m, slot_of_one_id(e.profile)) && !has_row(c->m, KIND_PROFILE, e.profile))
         found(c, e.profile, "is missing, but an index entry points to it");
-    return true;
 }
 
-static bool count_fragment(void *ctx, struct bytes key, struct bytes value)
+static void count_fragment(struct checking *c, struct bytes key, struct bytes value)
 {
-    struct checking *c = ctx;
-    c->fragments += row_kind(key) == 'F';
-    c->book_rows_found += row_kind(key) == 'H' || row_kind(key) == 'h';
-    c->ledger_blocks_found += row_kind(key) == 'L';
-    if (row_kind(key) == 'L' && !ledger_check(value))
+    (void)key, (void)value;
+    c->fragments++;
+}
+
+static void count_book_row(struct checking *c, struct bytes key, struct bytes value)
+{
+    (void)key, (void)value;
+    c->book_rows_found++;
+}
+
+static void check_ledger(struct checking *c, struct bytes key, struct bytes value)
+{
+    (void)key;
+    c->ledger_blocks_found++;
+    if (!ledger_check(value))
         found(c, 0, "a block of a ledger is damaged");
-    return go_on(c);
 }
 
-static bool count_entries(void *ctx, struct bytes key, struct bytes value)
+static void count_entries(struct checking *c, struct bytes key, struct bytes value)
 {
-    struct checking *c = ctx;
     struct table_iter it = {c->m, reader_of(value)};
     struct table_entry e;
     (void)key;
     while (table_next(&it, &e))
         c->table_entries_found++;
-    return go_on(c);
 }
 
-static bool count_barred_messages(void *ctx, struct bytes key, struct bytes value)
+static void count_barred_messages(struct checking *c, struct bytes key, struct bytes value)
 {
-    struct checking *c = ctx;
     struct reader r = reader_of(value);
     struct memory memory;
     (void)key;
@@ -306,35 +303,22 @@ static bool count_barred_messages(void *ctx, struct bytes key, struct bytes valu
         c->table_entries += memory.table.n;
     else
         found(c, 0, "the message ids of a barrier are damaged");
-    return go_on(c);
 }
 
-static bool check_row_hold(void *ctx, struct bytes key, struct bytes value)
+static void check_row_hold(struct checking *c, struct bytes key, struct bytes value)
 {
-    struct checking *c = ctx;
     arena_reset(&c->m->scratch);
     const char *problem = row_holds_finding(c->m, key, value, &c->held_buyers);
     if (problem)
         found(c, 0, "%s", problem);
     else if (is_left_over(c->m, row_holds_slot_of(key)))
         found(c, 0, "a row hold belongs to another shard, but was not pruned");
-    return go_on(c);
 }
 
-static bool count_held_buyer(void *ctx, struct bytes key, struct bytes value)
+static void count_held_buyer(struct checking *c, struct bytes key, struct bytes value)
 {
-    struct checking *c = ctx;
-    (void)key;
-    (void)value;
+    (void)key, (void)value;
     c->held_buyers_found++;
-    return go_on(c);
-}
-
-static bool visit_row(void *ctx, struct bytes key, struct bytes value)
-{
-    (void)key;
-    (void)value;
-    return go_on(ctx);
 }
 
 static void check_count(struct checking *c, const char *what, uint64_t counted, uint64_t is)
@@ -348,69 +332,46 @@ static void check_count(struct checking *c, const char *what, uint64_t counted, 
 static void on_damaged(void *ctx, struct bytes key)
 {
     struct checking *c = ctx;
-    struct reader k = reader_of(key);
-    char kind = row_kind(key);
+    enum kind kind = kind_of_key(key);
+    uint8_t letter = key.data[kind_is_part(kind) ? KIND_PART_AT : 0];
     (void)go_on(c);
     c->has_sums = false;
-    if (reader_u8(&k) == 'P' && key.len >= 9)
-        found(c, reader_be64(&k), "the checksum of its %s is wrong",
-              kind == 'V' ? "view" : "record");
+    if (key.data[0] == KIND_PROFILE && key.len >= KIND_PART_AT)
+        found(c, row_key_number(key), "the checksum of its %s is wrong",
+              kind == KIND_VIEW ? "view" : "record");
     else
         found(c, 0, "the checksum of a row of kind %c is wrong",
-              kind > ' ' && kind <= '~' ? kind : '?');
+              letter > ' ' && letter <= '~' ? letter : '?');
 }
 
-/* The last kinds are read only to verify their checksums, and only on a store view. */
+#define CHECKER_check(policy) NULL
+#define CHECKER_check_by(handler) handler
+#define CHECKER(name, letter, key, content, owner, rules, merge, unlink, undo, erase, split,       \
+                restore, check)                                                                    \
+    CHECKER_##check,
+static void (*const CHECKERS[KIND_COUNT])(struct checking *, struct bytes key,
+                                          struct bytes value) = {KIND_LIST(CHECKER)};
+
+static bool check_row(void *ctx, struct bytes key, struct bytes value)
+{
+    size_t place = kind_place(kind_of_key(key));
+    if (!go_on(ctx))
+        return false;
+    if (place < KIND_COUNT && CHECKERS[place])
+        CHECKERS[place](ctx, key, value);
+    return true;
+}
+
+/* One scan covers a kind and its parts. Kinds without a handler are read only to verify their
+ * checksums, and only on a store view. */
 static void walk_rows(struct checking *c)
 {
-    static const struct {
-        const char *prefix;
-        store_scan_cb visit;
-        bool of_view;
-    } PARTS[] = {{"P", check_profile, false},
-                 {"I", check_index, false},
-                 {"F", count_fragment, false},
-                 {"D", count_entries, false},
-                 {"z", count_barred_messages, false},
-                 {"W", check_row_hold, false},
-                 {"e", count_held_buyer, false},
-                 {"c", visit_row, true},
-                 {"E", visit_row, true},
-                 {"Q", visit_row, true},
-                 {"k", visit_row, true},
-                 {"Z", visit_row, true},
-                 {"x", visit_row, true},
-                 {"y", visit_row, true},
-                 {"X", visit_row, true},
-                 {"G", visit_row, true},
-                 {"C", visit_row, true},
-                 {"J", visit_row, true},
-                 {"K", visit_row, true},
-                 {"M", visit_row, true},
-                 {"O", visit_row, true},
-                 {"o", visit_row, true},
-                 {"S", visit_row, true},
-                 {"T", visit_row, true},
-                 {"U", visit_row, true},
-                 {"f", visit_row, true},
-                 {"A", visit_row, true},
-                 {"a", visit_row, true},
-                 {"B", visit_row, true},
-                 {"b", visit_row, true},
-                 {"d", visit_row, true},
-                 {"g", visit_row, true},
-                 {"i", visit_row, true},
-                 {"j", visit_row, true},
-                 {"m", visit_row, true},
-                 {"r", visit_row, true},
-                 {"s", visit_row, true},
-                 {"t", visit_row, true},
-                 {"u", visit_row, true},
-                 {"v", visit_row, true},
-                 {"w", visit_row, true}};
-    for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS && !c->is_cancelled; i++) {
-        if (c->walk || !PARTS[i].of_view)
-            store_scan(c->m->o.store, bytes_of_str(PARTS[i].prefix), PARTS[i].visit, c);
+    bool is_scanned[UINT8_MAX + 1] = {false};
+    for (size_t i = 0; i < KIND_COUNT && !c->is_cancelled; i++) {
+        if (is_scanned[KINDS[i].letter] || (!c->walk && !CHECKERS[i]))
+            continue;
+        is_scanned[KINDS[i].letter] = true;
+        store_scan(c->m->o.store, kind_key(KINDS[i].kind), check_row, c);
     }
 }
 

@@ -9,15 +9,13 @@ enum { FORGETTING_RULES = 7, ROUND_MS = 7 * MSEC_PER_DAY };
 /* A step ends after the fragment with which it has read this much. */
 enum { STEP_BYTES = 512 << 10 };
 
-static const char ROW_KEY[] = "f";
-
 static void put_row(struct machine *m)
 {
     buf_reset(&m->row);
     buf_put_varint(&m->row, m->forgetting.left);
     buf_put_zigzag(&m->row, m->forgetting.next_ms);
     buf_put_zigzag(&m->row, m->forgetting.due_day);
-    store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(&m->row));
+    store_put(m->o.store, kind_key(KIND_EXPIRY), buf_bytes(&m->row));
 }
 
 void forgetting_load(struct machine *m)
@@ -25,7 +23,7 @@ void forgetting_load(struct machine *m)
     struct forgetting *f = &m->forgetting;
     struct bytes value;
     *f = (struct forgetting){.due_day = FORGETTING_NEVER};
-    if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
+    if (!store_get(m->o.store, kind_key(KIND_EXPIRY), &value))
         return;
     struct reader r = reader_of(value);
     f->left = reader_varint(&r);

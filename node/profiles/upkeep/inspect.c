@@ -192,7 +192,7 @@ static void list_record(struct inspecting *s, struct bytes key)
 {
     Oneid__V1__CrossSubject subject = s->q->subject;
     struct profile p;
-    if (row_kind(key) != 'P' || !profile_load(s->m, row_key_number(key), &p))
+    if (kind_of_key(key) != KIND_PROFILE || !profile_load(s->m, row_key_number(key), &p))
         return;
     const struct record *r = &p.rec;
     overflow_fetch_ids(s->m, &p.rec);
@@ -244,13 +244,13 @@ static void list_entry(struct inspecting *s, struct bytes key)
         name_identity(s, add_item(s, e.profile, 0), id, e.version);
 }
 
-static void list(struct inspecting *s, const char *prefix,
+static void list(struct inspecting *s, enum kind kind,
                  void (*visit)(struct inspecting *s, struct bytes key))
 {
     struct store *store = s->m->o.store;
     size_t limit = s->q->limit > 0 && s->q->limit < PAGE_ROWS_MAX ? s->q->limit : PAGE_ROWS_MAX;
     struct store_page page =
-        store_keys(store, bytes_of_str(prefix), bytes_of_binary(s->q->after), limit, &s->arena);
+        store_keys(store, kind_key(kind), bytes_of_binary(s->q->after), limit, &s->arena);
     size_t n = 0;
     for (; n < page.n && s->bytes < PAGE_BYTES; n++) {
         arena_reset(&s->m->scratch);
@@ -277,13 +277,13 @@ static bool inspect(struct inspecting *s, msec_t now_ms)
     case ONEID__V1__CROSS_SUBJECT__CROSS_ABSORBED:
     case ONEID__V1__CROSS_SUBJECT__CROSS_ENDS:
     case ONEID__V1__CROSS_SUBJECT__CROSS_HOLDERS:
-        list(s, "P", list_record);
+        list(s, KIND_PROFILE, list_record);
         return true;
     case ONEID__V1__CROSS_SUBJECT__CROSS_BARRIERS:
-        list(s, "Z", list_barrier);
+        list(s, KIND_BARRIER, list_barrier);
         return true;
     case ONEID__V1__CROSS_SUBJECT__CROSS_ENTRIES:
-        list(s, "I", list_entry);
+        list(s, KIND_INDEX_ENTRY, list_entry);
         return true;
     default:
         return false;

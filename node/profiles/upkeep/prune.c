@@ -8,66 +8,116 @@
 
 #include <assert.h>
 
-/* The work of one PRUNE, in rows. A profile takes several. */
+/* The work of one PRUNE, in rows. A profile or a row hold takes several. */
 enum { PRUNE_ROWS = 512, ROWS_A_PROFILE = 4, PAGE_KEYS = 1024 };
 
-/* The first bytes of keys that may be foreign, in their order. */
-static const char KINDS[] = "BIJKPWXabilnqvxy";
+/* --- the column `split` of kind_list.h --- */
 
-static bool is_foreign(struct machine *m, struct bytes key)
+static bool is_foreign_profile(struct machine *m, struct bytes key)
 {
-    struct bytes value;
-    if (key.len == 0 || key.len > STORE_KEY_MAX)
-        return false;
-    switch (key.data[0]) {
-    case 'P':
-        return key.len >= 9 && row_kind(key) != 'V' && profile_is_foreign(m, row_key_number(key));
-    case 'I':
-        return key.len > 5 && entry_is_foreign(m, inspect_identity_of(key));
-    case 'W':
-        return !machine_owns(m, row_holds_slot_of(key));
-    case 'X':
-        return row_key_number(key) < m->refused_from;
-    case 'x':
-    case 'y':
-        return m->refused_from > 0 && store_get(m->o.store, key, &value) && value.len == 8 &&
-               bytes_load_u64(value.data) < m->refused_from;
-    case 'B':
-    case 'J':
-    case 'K':
-    case 'a':
-    case 'b':
-    case 'i':
-    case 'l':
-    case 'n':
-    case 'q':
-    case 'v':
-        return m->o.shard != MAP_AUTHORITY;
-    default:
-        return false;
-    }
+    return key.len >= KIND_PART_AT && profile_is_foreign(m, row_key_number(key));
 }
 
-static bool is_record(struct bytes key)
+static bool is_foreign_entry(struct machine *m, struct bytes key)
 {
-    return key.len == 9 && key.data[0] == 'P';
+    return key.len > 5 && entry_is_foreign(m, inspect_identity_of(key));
+}
+
+static bool is_foreign_hold(struct machine *m, struct bytes key)
+{
+    return !machine_owns(m, row_holds_slot_of(key));
+}
+
+static bool is_parents_pair(struct machine *m, struct bytes key)
+{
+    return row_key_number(key) < m->refused_from;
+}
+
+static bool names_parents_pair(struct machine *m, struct bytes key)
+{
+    struct bytes value;
+    return m->refused_from > 0 && store_get(m->o.store, key, &value) && value.len == 8 &&
+           bytes_load_u64(value.data) < m->refused_from;
+}
+
+static bool is_outside_shard_0(struct machine *m, struct bytes key)
+{
+    (void)key;
+    return m->o.shard != MAP_AUTHORITY;
+}
+
+static void prune_row(struct machine *m, struct bytes key)
+{
+    store_del(m->o.store, key);
+}
+
+static void prune_profile(struct machine *m, struct bytes key)
+{
+    one_id id = row_key_number(key);
+    struct arena_mark mark = arena_mark(&m->scratch);
+    struct profile p;
+    assert(!machine_owns(m, slot_of_one_id(id)));
+    if (!profile_load_any(m, id, &p))
+        return;
+    if (p.rec.state == PROFILE_LIVE || (p.rec.state == PROFILE_MERGING && !p.rec.born_merging))
+        emit_remove(m, id);
+    profile_delete(m, &p);
+    arena_rewind(&m->scratch, mark);
+}
+
+struct pruner {
+    bool (*is_foreign)(struct machine *m, struct bytes key); /* NULL: no PRUNE names such a row */
+    void (*prune)(struct machine *m, struct bytes key);
+};
+
+#define PRUNER_NOTHING NULL, NULL
+#define PRUNER_OWN NULL, NULL
+#define PRUNER_FOLLOWS NULL, NULL
+#define PRUNER_SHARD_0 is_outside_shard_0, prune_row
+#define PRUNER_split(policy) PRUNER_##policy
+#define PRUNER_split_by(is_foreign, prune) is_foreign, prune
+#define PRUNER(name, letter, key, content, owner, rules, merge, unlink, undo, erase, split,        \
+               restore, check)                                                                     \
+    {PRUNER_##split},
+static const struct pruner PRUNERS[KIND_COUNT] = {KIND_LIST(PRUNER)};
+
+/* NULL: the row stays. */
+static const struct pruner *pruner_if_foreign(struct machine *m, struct bytes key)
+{
+    if (key.len == 0 || key.len > STORE_KEY_MAX)
+        return NULL;
+    size_t place = kind_place(kind_of_key(key));
+    if (place == KIND_COUNT || !PRUNERS[place].is_foreign)
+        return NULL;
+    return PRUNERS[place].is_foreign(m, key) ? &PRUNERS[place] : NULL;
+}
+
+static bool may_be_foreign(uint8_t letter)
+{
+    for (size_t i = 0; i < KIND_COUNT; i++) {
+        if (KINDS[i].letter == letter && PRUNERS[i].is_foreign)
+            return true;
+    }
+    return false;
 }
 
 /* --- finding --- */
 
 /* Goes on behind `place`. False: the PRUNE is full. */
-static bool find_of_kind(struct machine *m, const char *kind, struct buf *place, size_t *rows,
+static bool find_of_kind(struct machine *m, uint8_t letter, struct buf *place, size_t *rows,
                          struct buf *out)
 {
     for (struct store_page page = {.n = PAGE_KEYS}; page.n == PAGE_KEYS;) {
         arena_reset(&m->scratch);
-        page = store_keys(m->o.store, bytes_of(kind, 1), buf_bytes(place), PAGE_KEYS, &m->scratch);
+        page =
+            store_keys(m->o.store, bytes_of(&letter, 1), buf_bytes(place), PAGE_KEYS, &m->scratch);
         for (size_t i = 0; i < page.n; i++) {
             struct bytes key = page.keys[i];
-            if (is_foreign(m, key)) {
+            const struct pruner *pruner = pruner_if_foreign(m, key);
+            if (pruner) {
                 if (*rows >= PRUNE_ROWS)
                     return false;
-                *rows += is_record(key) || *kind == 'W' ? ROWS_A_PROFILE : 1;
+                *rows += pruner->prune == prune_row ? 1 : ROWS_A_PROFILE;
                 buf_put_bytes(out, key);
             }
             buf_reset(place);
@@ -85,28 +135,16 @@ bool machine_find_foreign(const struct machine_options *o, struct buf *place, st
     bool has_room = true;
     arena_init(&m.scratch, 0);
     split_load(&m);
-    for (const char *kind = KINDS; *kind && has_room && m.split.has_foreign; kind++) {
-        if (place->len == 0 || place->data[0] <= (uint8_t)*kind)
-            has_room = find_of_kind(&m, kind, place, &rows, out);
+    for (uint8_t letter = place->len ? place->data[0] : 0;
+         letter <= INT8_MAX && has_room && m.split.has_foreign; letter++) {
+        if (may_be_foreign(letter))
+            has_room = find_of_kind(&m, letter, place, &rows, out);
     }
     arena_close(&m.scratch);
     return has_room;
 }
 
 /* --- deleting --- */
-
-static void prune_profile(struct machine *m, one_id id)
-{
-    struct arena_mark mark = arena_mark(&m->scratch);
-    struct profile p;
-    assert(!machine_owns(m, slot_of_one_id(id)));
-    if (!profile_load_any(m, id, &p))
-        return;
-    if (p.rec.state == PROFILE_LIVE || (p.rec.state == PROFILE_MERGING && !p.rec.born_merging))
-        emit_remove(m, id);
-    profile_delete(m, &p);
-    arena_rewind(&m->scratch, mark);
-}
 
 static bool is_list(struct bytes content)
 {
@@ -121,14 +159,9 @@ static void prune_rows(struct machine *m, struct bytes keys)
     const struct shard_stats was = m->counters;
     for (struct reader r = reader_of(keys); reader_left(&r) > 0;) {
         struct bytes key = reader_bytes(&r);
-        if (!is_foreign(m, key))
-            continue;
-        if (is_record(key))
-            prune_profile(m, row_key_number(key));
-        else if (key.len > 0 && key.data[0] == 'W')
-            row_holds_delete(m, key);
-        else
-            store_del(m->o.store, key);
+        const struct pruner *pruner = pruner_if_foreign(m, key);
+        if (pruner)
+            pruner->prune(m, key);
     }
     m->foreign.profiles -= (int64_t)(was.profiles - m->counters.profiles);
     m->foreign.identities -= (int64_t)(was.identities - m->counters.identities);

@@ -1,5 +1,6 @@
-/* Rows are copied by kind. The handles of each source are shifted behind those of the one before,
- * so the order of a scan does not matter. Rows under a handle are taken if a taken row names it. */
+/* Rows are taken as the column `restore` of kind_list.h says. The handles of each source are
+ * shifted behind those of the one before, so the order of a scan does not matter. Rows under a
+ * handle are taken if a taken row names it. */
 #include <profiles/reshard.h>
 
 #include "cross.h"
@@ -20,6 +21,8 @@ enum use { UNUSED, TAKEN, TAKEN_WITH_MESSAGE_IDS, TAKEN_AS_OVERFLOW };
 
 struct resharding {
     struct machine *to, *from;
+    struct machine *const *sources;
+    size_t n_sources;
     const struct machine_walk *walk;
     uint64_t rows;
     bool is_cancelled;
@@ -37,12 +40,6 @@ static bool go_on(struct resharding *g)
     buf_reset(&g->row);
     g->is_cancelled = g->is_cancelled || !g->walk->go_on(g->walk->ctx, ++g->rows);
     return !g->is_cancelled && machine_error(g->from, NULL) == ERR_OK;
-}
-
-static void scan(struct resharding *g, char kind, store_scan_cb cb)
-{
-    if (go_on(g))
-        store_scan(g->from->o.store, bytes_of(&kind, 1), cb, g);
 }
 
 static bool takes(const struct resharding *g, slot_id slot)
@@ -97,7 +94,7 @@ static struct bytes moved_fragment(struct resharding *g, struct bytes value, boo
 
 static void put_shifted(struct resharding *g, struct bytes key, struct bytes value)
 {
-    (void)key_of_number(g->to, (char)key.data[0], shifted(g, row_key_number(key)));
+    (void)key_of_number(g->to, (enum kind)key.data[0], shifted(g, row_key_number(key)));
     buf_put(&g->to->key, key.data + 9, key.len - 9);
     store_put(g->to->o.store, buf_bytes(&g->to->key), value);
 }
@@ -144,56 +141,57 @@ static struct bytes moved_receipt(struct resharding *g, struct bytes value)
     return buf_bytes(&g->row);
 }
 
-static bool on_profile(void *ctx, struct bytes key, struct bytes value)
+static bool takes_profile(const struct resharding *g, struct bytes key)
 {
-    struct resharding *g = ctx;
-    if (!takes(g, slot_of_one_id(row_key_number(key))))
-        return go_on(g);
-    if (row_kind(key) == 'P')
-        value = moved_record(g, row_key_number(key));
-    else if (row_kind(key) == 'V')
-        value = moved_view(g, value);
-    else if (row_kind(key) == 'E')
-        value = moved_receipt(g, value);
-    store_put(g->to->o.store, key, value);
-    return go_on(g);
+    return takes(g, slot_of_one_id(row_key_number(key)));
 }
 
-static bool on_entry(void *ctx, struct bytes key, struct bytes value)
+static void take_record(struct resharding *g, struct bytes key, struct bytes value)
 {
-    struct resharding *g = ctx;
+    (void)value;
+    if (takes_profile(g, key))
+        store_put(g->to->o.store, key, moved_record(g, row_key_number(key)));
+}
+
+static void take_view(struct resharding *g, struct bytes key, struct bytes value)
+{
+    if (takes_profile(g, key))
+        store_put(g->to->o.store, key, moved_view(g, value));
+}
+
+static void take_receipt(struct resharding *g, struct bytes key, struct bytes value)
+{
+    if (takes_profile(g, key))
+        store_put(g->to->o.store, key, moved_receipt(g, value));
+}
+
+static void take_entry(struct resharding *g, struct bytes key, struct bytes value)
+{
     if (takes(g, slot_of_identity(inspect_identity_of(key))))
         store_put(g->to->o.store, key, value);
-    return go_on(g);
 }
 
-static bool on_row_hold(void *ctx, struct bytes key, struct bytes value)
+static void take_row_hold(struct resharding *g, struct bytes key, struct bytes value)
 {
-    struct resharding *g = ctx;
     if (takes(g, row_holds_slot_of(key)))
         row_holds_adopt(g->to, key, value);
-    return go_on(g);
 }
 
-static bool on_erase_time(void *ctx, struct bytes key, struct bytes value)
+static void take_erase_time(struct resharding *g, struct bytes key, struct bytes value)
 {
-    struct resharding *g = ctx;
     row_holds_adopt_erase(g->to, row_key_number(key), value);
-    return go_on(g);
 }
 
 /* Without its links, as in rules 6. The queues are made at the end. */
-static bool on_tombstone(void *ctx, struct bytes key, struct bytes value)
+static void take_tombstone(struct resharding *g, struct bytes key, struct bytes value)
 {
-    struct resharding *g = ctx;
     struct reader r = reader_of(value);
-    if (takes(g, slot_of_one_id(row_key_number(key)))) {
+    if (takes_profile(g, key)) {
         buf_put_zigzag(&g->row, reader_zigzag(&r));
         buf_put_u8(&g->row, reader_u8(&r));
         store_put(g->to->o.store, key, buf_bytes(&g->row));
         g->to->counters.tombstones++;
     }
-    return go_on(g);
 }
 
 /* --- fragments, books and tables --- */
@@ -221,12 +219,14 @@ static struct bytes moved_sheets(struct resharding *g, struct bytes sheets)
     return buf_bytes(&g->row);
 }
 
-static void move_root(struct resharding *g, uint64_t number)
+static void take_book(struct resharding *g, struct bytes key, struct bytes value)
 {
+    uint64_t number = row_key_number(key);
     struct book b;
     struct sheet_head head;
     uint64_t bytes = 0;
-    if (!book_open(g->from, number, &b))
+    (void)value;
+    if (use_of(g, number) == UNUSED || !book_open(g->from, number, &b))
         return;
     for (struct book_walk w = book_newer_than(&b, NULL); book_next(&w, &head); buf_reset(&g->row)) {
         put_sheet(g, &head);
@@ -241,21 +241,24 @@ static void move_root(struct resharding *g, uint64_t number)
     book_save(&b);
 }
 
-static bool on_fragment(void *ctx, struct bytes key, struct bytes value)
+static void take_fragment(struct resharding *g, struct bytes key, struct bytes value)
 {
-    struct resharding *g = ctx;
     enum use use = use_of(g, row_key_number(key));
-    if (use == UNUSED)
-        return go_on(g);
-    if (row_kind(key) == 'F')
-        value = moved_fragment(g, value, use == TAKEN_WITH_MESSAGE_IDS);
-    else if (row_kind(key) == 'h')
-        value = moved_sheets(g, value);
-    if (row_kind(key) == 'H')
-        move_root(g, row_key_number(key));
-    else
+    if (use != UNUSED)
+        put_shifted(g, key, moved_fragment(g, value, use == TAKEN_WITH_MESSAGE_IDS));
+}
+
+static void take_sheets(struct resharding *g, struct bytes key, struct bytes value)
+{
+    if (use_of(g, row_key_number(key)) != UNUSED)
+        put_shifted(g, key, moved_sheets(g, value));
+}
+
+/* For a row under a handle whose value names none. */
+static void take_shifted(struct resharding *g, struct bytes key, struct bytes value)
+{
+    if (use_of(g, row_key_number(key)) != UNUSED)
         put_shifted(g, key, value);
-    return go_on(g);
 }
 
 static struct bytes moved_overflow(struct resharding *g, struct bytes value)
@@ -270,20 +273,17 @@ static struct bytes moved_overflow(struct resharding *g, struct bytes value)
     return buf_bytes(&g->row);
 }
 
-static bool on_table(void *ctx, struct bytes key, struct bytes value)
+static void take_table(struct resharding *g, struct bytes key, struct bytes value)
 {
-    struct resharding *g = ctx;
     enum use use = use_of(g, row_key_number(key));
     if (use != UNUSED)
         put_shifted(g, key, use == TAKEN_AS_OVERFLOW ? moved_overflow(g, value) : value);
-    return go_on(g);
 }
 
 /* --- barriers: they have no slot, so all are taken --- */
 
-static bool on_barrier(void *ctx, struct bytes key, struct bytes value)
+static void take_barrier(struct resharding *g, struct bytes key, struct bytes value)
 {
-    struct resharding *g = ctx;
     struct reader k = reader_of(key);
     struct barrier own, other;
     (void)value;
@@ -293,11 +293,12 @@ static bool on_barrier(void *ctx, struct bytes key, struct bytes value)
     if (barrier_get_by_key(g->from, at, &other) &&
         (!barrier_get_by_key(g->to, at, &own) || barrier_is_newer(&other, &own)))
         barrier_put(g->to, at, &other);
-    return go_on(g);
 }
 
-static void join_barred_messages(struct resharding *g, one_id number)
+/* Needs the order of the keys, because they may get new handles. */
+static void take_barred_messages(struct resharding *g, struct bytes key)
 {
+    one_id number = row_key_number(key);
     struct memory memory;
     struct bytes entries;
     if (!barrier_find_messages(g->from, number, &memory))
@@ -308,25 +309,6 @@ static void join_barred_messages(struct resharding *g, one_id number)
         return;
     memory_import(g->to, entries, &memory);
     barrier_join_messages(g->to, number, &memory);
-}
-
-/* In the order of their keys, because they may get new handles. */
-static void take_barred_messages(struct resharding *g)
-{
-    struct arena arena = {0};
-    buf_reset(&g->key);
-    for (struct store_page page = {.n = PAGE_KEYS}; page.n == PAGE_KEYS && !g->is_cancelled;) {
-        arena_reset(&arena);
-        page =
-            store_keys(g->from->o.store, bytes_of_str("z"), buf_bytes(&g->key), PAGE_KEYS, &arena);
-        for (size_t i = 0; i < page.n && go_on(g); i++) {
-            join_barred_messages(g, row_key_number(page.keys[i]));
-            store_return_values(g->from->o.store);
-            buf_reset(&g->key);
-            buf_put(&g->key, page.keys[i].data, page.keys[i].len);
-        }
-    }
-    arena_close(&arena);
 }
 
 /* --- whole shards --- */
@@ -352,30 +334,6 @@ static void add_totals(struct shard_stats *to, const struct shard_stats *from)
     to->crossings.sum += from->crossings.sum;
 }
 
-static void take_source(struct resharding *g)
-{
-    struct machine *to = g->to;
-    const struct machine *from = g->from;
-    g->shift = to->next_handle - 1;
-    to->next_handle += from->next_handle - 1;
-    to->clock = from->clock > to->clock ? from->clock : to->clock;
-    to->fence = from->fence > to->fence ? from->fence : to->fence;
-    mend_pass_one_id(to, mend_last_one_id(from));
-    if (is_heir(to, from))
-        add_totals(&to->counters, &from->counters);
-    g->uses = zalloc_or_abort(from->next_handle);
-    scan(g, 'P', on_profile);
-    scan(g, 'F', on_fragment);
-    scan(g, 'D', on_table);
-    free(g->uses);
-    scan(g, 'I', on_entry);
-    scan(g, 'W', on_row_hold);
-    scan(g, 'E', on_erase_time);
-    scan(g, 't', on_tombstone);
-    scan(g, 'Z', on_barrier);
-    take_barred_messages(g);
-}
-
 /* The source's next pair from `*number` on. False: it has no more. */
 static bool find_refused(struct machine *from, uint64_t *number, struct refused_row *out)
 {
@@ -387,8 +345,10 @@ static bool find_refused(struct machine *from, uint64_t *number, struct refused_
 }
 
 /* By their times, so that the newest stay if they are too many. */
-static void take_refused(struct resharding *g, struct machine *const *sources, size_t n)
+static void take_refused(struct resharding *g)
 {
+    struct machine *const *sources = g->sources;
+    size_t n = g->n_sources;
     uint64_t *numbers = zalloc_or_abort(n * sizeof *numbers);
     for (size_t best = 0; best < n && go_on(g);) {
         struct refused_row oldest = {0}, row;
@@ -409,16 +369,107 @@ static void take_refused(struct resharding *g, struct machine *const *sources, s
     free(numbers);
 }
 
-static bool copy_row(void *store, struct bytes key, struct bytes value)
+/* Earlier releases leave them behind, and all machines of a restore must build the same rows. */
+static void take_allowances(struct resharding *g, struct bytes key, struct bytes value)
 {
-    store_put(store, key, value);
+    if (machine_rules(g->to) >= RULES_KINDS && g->to->o.shard == MAP_AUTHORITY &&
+        g->from->o.shard == MAP_AUTHORITY)
+        store_put(g->to->o.store, key, value);
+}
+
+/* --- all kinds --- */
+
+struct taker {
+    void (*row)(struct resharding *g, struct bytes key, struct bytes value);
+    void (*key)(struct resharding *g, struct bytes key);
+    void (*end)(struct resharding *g);
+};
+
+#define TAKER_restore(policy) .row = NULL
+#define TAKER_restore_by(handler) .row = (handler)
+#define TAKER_restore_in_order(handler) .key = (handler)
+#define TAKER_restore_at_end(handler) .end = (handler)
+#define TAKER(name, letter, key, content, owner, rules, merge, unlink, undo, erase, split,         \
+              restore, check)                                                                      \
+    {TAKER_##restore},
+static const struct taker TAKERS[KIND_COUNT] = {KIND_LIST(TAKER)};
+
+static bool take_row(void *ctx, struct bytes key, struct bytes value)
+{
+    size_t place = kind_place(kind_of_key(key));
+    if (place < KIND_COUNT && TAKERS[place].row)
+        TAKERS[place].row(ctx, key, value);
+    return go_on(ctx);
+}
+
+static void take_in_order(struct resharding *g, size_t place)
+{
+    enum kind kind = KINDS[place].kind;
+    struct arena arena = {0};
+    buf_reset(&g->key);
+    for (struct store_page page = {.n = PAGE_KEYS}; page.n == PAGE_KEYS && go_on(g);) {
+        arena_reset(&arena);
+        page = store_keys(g->from->o.store, kind_key(kind), buf_bytes(&g->key), PAGE_KEYS, &arena);
+        for (size_t i = 0; i < page.n && go_on(g); i++) {
+            if (kind_of_key(page.keys[i]) == kind)
+                TAKERS[place].key(g, page.keys[i]);
+            store_return_values(g->from->o.store);
+            buf_reset(&g->key);
+            buf_put(&g->key, page.keys[i].data, page.keys[i].len);
+        }
+    }
+    arena_close(&arena);
+}
+
+/* One scan covers a kind and its parts. */
+static void take_rows(struct resharding *g)
+{
+    bool is_scanned[UINT8_MAX + 1] = {false};
+    for (size_t i = 0; i < KIND_COUNT; i++) {
+        if (TAKERS[i].key) {
+            take_in_order(g, i);
+        } else if (TAKERS[i].row && !is_scanned[KINDS[i].letter] && go_on(g)) {
+            is_scanned[KINDS[i].letter] = true;
+            store_scan(g->from->o.store, kind_key(KINDS[i].kind), take_row, g);
+        }
+    }
+}
+
+static void take_source(struct resharding *g)
+{
+    struct machine *to = g->to;
+    const struct machine *from = g->from;
+    g->shift = to->next_handle - 1;
+    to->next_handle += from->next_handle - 1;
+    to->clock = from->clock > to->clock ? from->clock : to->clock;
+    to->fence = from->fence > to->fence ? from->fence : to->fence;
+    mend_pass_one_id(to, mend_last_one_id(from));
+    if (is_heir(to, from))
+        add_totals(&to->counters, &from->counters);
+    g->uses = zalloc_or_abort(from->next_handle);
+    take_rows(g);
+    free(g->uses);
+}
+
+struct copying {
+    enum kind kind;
+    struct store *to;
+};
+
+static bool copy_row(void *ctx, struct bytes key, struct bytes value)
+{
+    const struct copying *c = ctx;
+    if (kind_of_key(key) == c->kind)
+        store_put(c->to, key, value);
     return true;
 }
 
-static void copy_kinds(struct store *from, const char *kinds, struct store *to)
+static void copy_kinds(struct store *from, enum kind_restore policy, struct store *to)
 {
-    for (const char *kind = kinds; *kind; kind++)
-        store_scan(from, bytes_of(kind, 1), copy_row, to);
+    for (const struct kind_info *k = KINDS; k < KINDS + KIND_COUNT; k++) {
+        if (k->restore == policy)
+            store_scan(from, kind_key(k->kind), copy_row, &(struct copying){k->kind, to});
+    }
 }
 
 /* Catalogue, day and watches come from the source with the latest day. */
@@ -427,9 +478,9 @@ static void copy_settings(const struct machine_options *o, struct machine *const
     const struct machine *latest = sources[0];
     for (size_t i = 1; i < n; i++)
         latest = sources[i]->today > latest->today ? sources[i] : latest;
-    copy_kinds(latest->o.store, "CGdgjrsw", o->store);
+    copy_kinds(latest->o.store, KIND_RESTORE_COPIED, o->store);
     if (o->shard == MAP_AUTHORITY)
-        copy_kinds(sources[0]->o.store, "BJKabilnv", o->store);
+        copy_kinds(sources[0]->o.store, KIND_RESTORE_SHARD_0, o->store);
 }
 
 static enum error_code error_of(const struct machine *m, struct error *err)
@@ -441,7 +492,7 @@ static enum error_code error_of(const struct machine *m, struct error *err)
 enum error_code machine_reshard(const struct machine_options *o, struct machine *const *sources,
                                 size_t n, const struct machine_walk *walk, struct error *err)
 {
-    struct resharding g = {.walk = walk};
+    struct resharding g = {.sources = sources, .n_sources = n, .walk = walk};
     copy_settings(o, sources, n);
     enum error_code rc = machine_open(o, &g.to, err);
     if (rc != ERR_OK)
@@ -450,7 +501,10 @@ enum error_code machine_reshard(const struct machine_options *o, struct machine 
         g.from = sources[i];
         take_source(&g);
     }
-    take_refused(&g, sources, n);
+    for (size_t i = 0; i < KIND_COUNT; i++) {
+        if (TAKERS[i].end)
+            TAKERS[i].end(&g);
+    }
     if (g.to->catalogue->relinks_from_ms != 0) /* the pairs have new numbers */
         import_queue_begin_round(g.to);
     tombstones_adopt_rules(g.to, RULES_WITHOUT_QUEUES);

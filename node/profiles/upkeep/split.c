@@ -11,8 +11,6 @@
 
 enum { ROW_VERSION = 1 };
 
-static const char SPLIT_KEY[] = "O", MIRROR_KEY[] = "o";
-
 const struct machine_split *machine_split(const struct machine *m)
 {
     return &m->split;
@@ -59,7 +57,7 @@ void split_row_put(struct machine *m)
     buf_put_zigzag(row, m->foreign.profiles);
     buf_put_zigzag(row, m->foreign.identities);
     buf_put_zigzag(row, m->foreign.tombstones);
-    store_put(m->o.store, bytes_of_str(SPLIT_KEY), buf_bytes(row));
+    store_put(m->o.store, kind_key(KIND_SLOTS), buf_bytes(row));
 }
 
 static bool take_split(struct machine *m, struct bytes row)
@@ -94,7 +92,7 @@ static void put_mirror(struct store *s, const struct machine_mirror *mirror, str
     buf_put_varint(row, mirror->is_on);
     buf_put_varint(row, mirror->forked_at);
     buf_put_varint(row, (uint64_t)mirror->forked_ms);
-    store_put(s, bytes_of_str(MIRROR_KEY), buf_bytes(row));
+    store_put(s, kind_key(KIND_MIRROR), buf_bytes(row));
     (void)store_take_written(s);
 }
 
@@ -114,13 +112,13 @@ static bool take_mirror(struct machine_mirror *mirror, struct bytes row)
 void split_load(struct machine *m)
 {
     struct bytes row;
-    if (store_get(m->o.store, bytes_of_str(MIRROR_KEY), &row) &&
+    if (store_get(m->o.store, kind_key(KIND_MIRROR), &row) &&
         !(machine_knows_row(m, row, ROW_VERSION, "mirror") && take_mirror(&m->mirror, row)))
         machine_damaged(m, "mirror");
     m->number = m->o.shard;
     if (m->mirror.is_on)
         m->o.shard = m->mirror.parent;
-    if (!store_get(m->o.store, bytes_of_str(SPLIT_KEY), &row))
+    if (!store_get(m->o.store, kind_key(KIND_SLOTS), &row))
         m->split.range = slot_range_at_founding(m->o.shard, split_founding_shards(m));
     else if (!machine_knows_row(m, row, ROW_VERSION, "slots") || !take_split(m, row))
         machine_damaged(m, "slots");

@@ -26,7 +26,7 @@ void machine_emit_member(struct machine *m, one_id member)
 static bool rebuild_one(void *ctx, struct bytes key, struct bytes value)
 {
     (void)value;
-    if (row_kind(key) == 'P')
+    if (kind_of_key(key) == KIND_PROFILE)
         machine_emit_member(ctx, row_key_number(key));
     return true;
 }
@@ -38,7 +38,7 @@ void machine_rebuild(struct machine *m, machine_emit_cb emit, void *ctx)
     m->o.emit = emit;
     m->o.emit_ctx = ctx;
     emit_narrow(m, false);
-    store_scan(m->o.store, bytes_of_str("P"), rebuild_one, m);
+    store_scan(m->o.store, kind_key(KIND_PROFILE), rebuild_one, m);
     emit_crossings(m);
     m->o.emit = was;
     m->o.emit_ctx = was_ctx;
@@ -59,7 +59,7 @@ static bool walk_one(void *ctx, struct bytes key, struct bytes value)
     struct reader k = reader_of(key);
     struct profile p;
     (void)value;
-    if (row_kind(key) != 'P')
+    if (kind_of_key(key) != KIND_PROFILE)
         return true;
     reader_u8(&k);
     if (!profile_load(w->m, reader_be64(&k), &p))
@@ -95,7 +95,7 @@ void machine_each_profile(struct machine *m, struct arena *arena, machine_profil
 {
     struct walking w = {m, arena, cb, ctx};
     arena_reset(&m->scratch);
-    store_scan(m->o.store, bytes_of_str("P"), walk_one, &w);
+    store_scan(m->o.store, kind_key(KIND_PROFILE), walk_one, &w);
 }
 
 bool machine_index_entry(struct machine *m, struct identity i, one_id *profile, uint32_t *version)

@@ -115,7 +115,7 @@ static void visit_person(const struct scan *s, one_id id)
 static bool on_row(void *people, struct bytes key, struct bytes value)
 {
     (void)value;
-    if (row_kind(key) == 'P')
+    if (kind_of_key(key) == KIND_PROFILE)
         buf_put_u64(people, row_key_number(key));
     return true;
 }
@@ -123,7 +123,7 @@ static bool on_row(void *people, struct bytes key, struct bytes value)
 static void visit_all(const struct scan *s)
 {
     struct buf people = {0};
-    store_scan(s->m->o.store, bytes_of_str("P"), on_row, &people);
+    store_scan(s->m->o.store, kind_key(KIND_PROFILE), on_row, &people);
     for (struct reader r = reader_of(buf_bytes(&people)); reader_left(&r) > 0;)
         visit_person(s, reader_u64(&r));
     buf_free(&people);

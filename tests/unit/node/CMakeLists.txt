@@ -121,6 +121,11 @@ foreach(name test_import_list test_import_queue test_undo_copies test_undo_data 
 endforeach()
 oneid_test(NAME test_undo_split SOURCES test_undo_split.c imports_rig.c machine_rig.c records_rig.c saga_rig.c split_rig.c
     USES oneid_profiles oneid_prepare)
+oneid_test(NAME test_kinds SOURCES test_kinds.c kinds_rig.c imports_rig.c machine_rig.c records_rig.c saga_rig.c split_rig.c
+    USES oneid_profiles oneid_prepare)
+target_include_directories(test_kinds PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
+add_test(NAME test_kind_list COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_kind_list.py)
+set_tests_properties(test_kind_list PROPERTIES ENVIRONMENT CC=${CMAKE_C_COMPILER})
 target_include_directories(test_inbox PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
 target_include_directories(test_single_events PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 

@@ -205,7 +205,7 @@ static bool count_cells(void *ctx, struct bytes key, struct bytes value)
     struct counting *c = ctx;
     struct behaviour_iter it;
     struct behaviour_cell cell;
-    if (row_kind(key) != 'R')
+    if (kind_of_key(key) != KIND_BEHAVIOUR)
         return true;
     assert_true(value.len > 1 && behaviour_iter_init(&it, value));
     while (behaviour_next(&it, &cell))

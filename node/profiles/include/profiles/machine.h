@@ -4,52 +4,7 @@
  * the same state and replies. It runs on a store (which may be in RAM only) and reports changes to
  * the segment index. One thread: the shard's.
  *
- * Store layout (keys; docs/internals/file-formats.md has the values). Parts sort right after their
- * row:
- *
- *   'P' be64 one_id                  profile record: state, epoch, identities {ns, value, version,
- *                                    handle, never-link tags}, edges with evidence, moved, absorbed
- *   'P' be64 one_id, 'V'             message ids, unified view (derived) and inbox. A profile of
- *                                    one identity without a book has none: the message ids precede
- *                                    its fragment
- *   'P' be64 one_id, 'N'             notice of an ERASING record
- *   'P' be64 one_id, 'E'             receipt of an erase
- *   'Z' u64, u64 hashes              barrier of an identity that was freed or erased
- *   'z' be64 one_id                  the message ids of such barriers
- *   'I' u32 ns, value                index entry of an identity: (one_id, version)
- *   'F' be64 handle                  fragment of an identity: the buckets of its behaviour, and its
- *                                    facts (proto/facts.h)
- *   'F' be64 handle, 'R' be16 b      its behaviour in the days of bucket b = day / 64
- *   'F' be64 handle, 'L' be32 n      block n of its ledger
- *   'F' be64 handle, 'H'             root of a person's book of records and history (book.h)
- *   'F' be64 handle, 'h' be32 n      block n of that book
- *   'D' be64 number, 'r' be32 n      row of a hash table: a person's large collections
- *   'W', 'e', 'c', 'Q', 'k'          row holds, their index by buyer, and their queue of expiry
- *   'E' be64 digest                  the time of an identity's erase, for row holds
- *   'X' be64 number                  refused pairs
- *   'x' be64 hash                    where the row of such a pair is
- *   'y' be64 digest                  the newest such row that names an identity
- *   'G' name, 'C' name, 'g'          saved segments, computed traits; the catalogue's version
- *   'n' name                         the daily sizes of a saved segment; at shard 0 only
- *   'a', 'a' be64 place              the daily activity; at shard 0 only
- *   'q' be64 bucket                  today's use of allowances; at shard 0 only
- *   'l' be64 trait                   the units taken of a coupon's stock; at shard 0 only
- *   's'                              the schema, under its number
- *   'v' be64 number                  a version of the schema; at shard 0 only
- *   'r'                              the active rules
- *   'd'                              the day of the shard's log
- *   'w' name                         a watch, when it was last requested, and its fields
- *   'M'                              the cluster map; at shard 0 only
- *   'm' / 't' be64 one_id            merges in flight / tombstones, with the time they began
- *   'T'                              the ends of the queues of tombstones
- *   'f'                              how far the round of expiry has come
- *   'J', 'J' be64 import             the imports that can be undone, or were; at shard 0 only
- *   'j'                              the imports that are closed or undone
- *   'j' 'r'                          how far the rows that only undos read have been emptied
- *   'u', 'U' be64 import             the queues of people who have something of an import
- *   'A'                              the last mark of each archive
- *   'O', 'o'                         its slots and splits; what it mirrors (profiles/split.h)
- *   'S'                              counters, allocators, machine clock
+ * kind_list.h lists the kinds of row in the store, and docs/internals/file-formats.md their values.
  *
  * A handle is a number of this shard, given to a fragment when it arrives and never reused: a merge
  * inside the shard moves the handle and copies nothing. */
