@@ -28,6 +28,7 @@ metrics_family(out, NAME, METRIC_HISTOGRAM, "Time in " "a queue");
 log_event(log, ok(a, ')') ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, ok ? "up" : "down", "id=%" PRIx64 " text=\"a=b\"", id);
 """),
 }
+KIND_LIST = "node/profiles/kind_list.h"
 
 
 class ReferenceTest(unittest.TestCase):
@@ -45,6 +46,17 @@ class ReferenceTest(unittest.TestCase):
 
     def read(self, page):
         return (self.root / f"docs/reference/{page}.md").read_text()
+
+    def test_the_page_of_kinds_is_stale_after_a_change_of_their_list(self):
+        for path in (KIND_LIST, "docs/internals/kinds.md", "docs/internals/file-formats.md"):
+            (self.root / path).parent.mkdir(exist_ok=True)
+            shutil.copy(ROOT / path, self.root / path)
+        for old, new, fault in (("", "", ""), ("erase(DELETES)", "erase(ADDS)", "kinds.md: the page is stale"),
+                                ("letter('l')", "letter('~')", "describe the value of STOCK")):
+            (self.root / KIND_LIST).write_text((ROOT / KIND_LIST).read_text().replace(old, new))
+            result = subprocess.run([self.root / "tools/reference", "--check", "kinds"], capture_output=True, text=True)
+            self.assertEqual(result.returncode, 1 if fault else 0, result.stderr)
+            self.assertIn(fault, result.stderr)
 
     def test_rows_come_from_the_code(self):
         for page, rows in (
