@@ -127,7 +127,7 @@ struct options {
     uint32_t interval;         /* of top, in seconds; 0: not given */
     uint32_t replicas, shards; /* of rebalance; 0: not given */
     uint32_t port, nodes;      /* of init; 0: not given */
-    bool programme;            /* of init */
+    bool programme, retail;    /* of init */
 };
 
 /* ERR_USAGE says what is wrong. After --help or --version nothing else is checked. */

@@ -21,6 +21,7 @@ enum { SHARDS_MIN = 4, SHARDS_A_NODE = 2 };
 struct layout {
     unsigned nodes, gateway_port, router_port, first_node_port;
     bool has_programme; /* the commented earning rule and consents are in force */
+    bool is_retail;     /* the schema for a brand replaces that of the file */
 };
 
 /* --- the text --- */
@@ -85,6 +86,24 @@ static void put_line(FILE *out, const char *line, const struct layout *l)
     put_processes(out, line, l);
 }
 
+/* The file's schema lies between two comments, by which tools/demo also finds it. */
+static void put_file(FILE *out, const struct layout *l)
+{
+    bool is_replaced = false;
+    for (const char *line = (const char *)SHIPPED_CLUSTER_FILE; *line;) {
+        if (l->is_retail && starts_with(line, "# The schema: ")) {
+            (void)fprintf(out, "%s\n", (const char *)SHIPPED_RETAIL_SCHEMA);
+            is_replaced = true;
+        } else if (starts_with(line, "# Gateways post ")) {
+            is_replaced = false;
+        }
+        if (!is_replaced)
+            put_line(out, line, l);
+        line += strcspn(line, "\n");
+        line += *line == '\n';
+    }
+}
+
 /* --- the files --- */
 
 static enum error_code write_file(const char *path, const struct layout *l, struct error *err)
@@ -92,11 +111,7 @@ static enum error_code write_file(const char *path, const struct layout *l, stru
     FILE *out = fopen(path, "wxe");
     if (!out)
         return error_set_sys(err, ERR_IO, errno, "%s", path);
-    for (const char *line = (const char *)SHIPPED_CLUSTER_FILE; *line;) {
-        put_line(out, line, l);
-        line += strcspn(line, "\n");
-        line += *line == '\n';
-    }
+    put_file(out, l);
     bool ok = fflush(out) == 0 && !ferror(out) && fsync(fileno(out)) == 0;
     enum error_code rc = ok ? ERR_OK : error_set_sys(err, ERR_IO, errno, "%s", path);
     (void)fclose(out);
@@ -155,6 +170,11 @@ static void print_command(const char *command, const char *file)
 
 static void print_next(const char *file, const struct layout *l)
 {
+    if (!l->is_retail)
+        (void)printf("\nThis schema has no %s.\n"
+                     "For a brand, run oneidctl init --retail in an empty folder instead.\n",
+                     l->has_programme ? "keys for revenue after discounts, or for closed months"
+                                      : "consents, so it cannot record who refuses messages");
     (void)printf("\nRead %s first: its timezone is fixed at the first start. "
                  "Then:\n\n",
                  file);
@@ -174,12 +194,12 @@ static void print_next(const char *file, const struct layout *l)
 
 static int run_init(const struct options *o)
 {
-    struct layout l = {o->nodes ? o->nodes : 1, GATEWAY_PORT, ROUTER_PORT, FIRST_NODE_PORT,
-                       o->programme};
+    struct layout l = {o->nodes ? o->nodes : 1, GATEWAY_PORT, ROUTER_PORT,
+                       FIRST_NODE_PORT,         o->programme, o->retail};
     struct cluster_config *c = NULL;
     struct error err;
     if (o->port)
-        l = (struct layout){l.nodes, o->port, o->port + 1, o->port + 2, o->programme};
+        l = (struct layout){l.nodes, o->port, o->port + 1, o->port + 2, o->programme, o->retail};
     if (l.first_node_port + l.nodes - 1 > UINT16_MAX) {
         complain(
             "--port: expected at most %u, because the router and the nodes take the next ports",
@@ -209,6 +229,9 @@ static const struct command_option INIT_OPTIONS[] = {
     OPTION_NUMBER("nodes", "N", nodes, CLUSTER_NODES_MAX,
                   "the number of nodes (default: 1); from 3 on, each shard has 3 replicas\n"
                   "oneidctl rebalance adds replicas and shards later"),
+    OPTION_FLAG("retail", retail,
+                "write the schema for a brand, which the manual teaches: with consents,\n"
+                "an earning rule, revenue after discounts, and closed months"),
     OPTION_FLAG("programme", programme,
                 "turn on the example's earning rule for points, and its consents"),
     OPTIONS_END};

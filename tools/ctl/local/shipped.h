@@ -1,7 +1,8 @@
-/* The repository's cluster.yml, which the build embeds. */
+/* The files that the build embeds. Each ends with a NUL. */
 #ifndef CTL_LOCAL_SHIPPED_H
 #define CTL_LOCAL_SHIPPED_H
 
-extern const unsigned char SHIPPED_CLUSTER_FILE[]; /* ends with a NUL */
+extern const unsigned char SHIPPED_CLUSTER_FILE[];  /* the repository's cluster.yml */
+extern const unsigned char SHIPPED_RETAIL_SCHEMA[]; /* tools/packaging/helm/retail.yml */
 
 #endif

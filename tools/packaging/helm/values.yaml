@@ -15,20 +15,8 @@ config:
   limits: {loops: 2, query_threads: 2}   # as many as a node's CPUs
 
 # The schema, as text: --set-file schema=schema.yml. A change restarts no server; run `oneidctl schema apply`.
-schema: |
-  timezone: Asia/Shanghai
-  strict: false
-  identities:
-    - {name: member, limit: 1}
-    - {name: openid, limit: 20}
-    - {name: phone, limit: 3, normalize: phone, country: CN}
-    - {name: email, limit: 5, normalize: email}
-  traits:
-    - {name: name, type: string}
-    - {name: city, type: enum}
-    - {name: points, type: counter}
-  events:
-    order: {fields: {amount: number}, metrics: [count, sum(amount)], keep_days: 1100}
+# If it is empty, a new release gets retail.yml beside this file, and an installed one keeps its schema.
+schema: ""
 
 files: {}                 # name: text. They lie beside the cluster file, such as the mappings of feeds
 

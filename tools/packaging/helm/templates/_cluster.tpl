@@ -9,6 +9,27 @@
 {{- range $key, $value := . }}{{ if kindIs "invalid" $value }}{{ $_ := unset $ $key }}{{ end }}{{ end }}
 {{- end }}
 
+{{/* The value `schema`, or else the installed one, or else retail.yml. A key under `config` replaces its section. */}}
+{{- define "oneid.schema" -}}
+{{- if .Values.schema }}
+  {{- .Values.schema }}
+{{- else if not .Values.config.identities }}
+  {{- $text := .Files.Get "retail.yml" }}
+  {{- $others := keys .Values.config }}
+  {{- with lookup "v1" "ConfigMap" .Release.Namespace .Release.Name | dig "data" "cluster.yml" "" }}
+    {{- $parts := splitList "\n# The value `schema`:\n" . }}
+    {{- $text = last $parts }}
+    {{- if eq (len $parts) 1 }}
+      {{- /* The chart of 0.5 wrote no such line. Its other keys are sorted, and only these can follow `sources`. */}}
+      {{- $text = regexFind "(?ms)^sources:.*" . }}
+      {{- $others = concat $others (list "sources" "transport" "webhook_targets" "webhooks") }}
+    {{- end }}
+  {{- end }}
+  {{- range $others }}{{ $text = regexReplaceAll (printf `(?m)^%s:.*\n([ -].*\n)*` (regexQuoteMeta .)) $text "" }}{{ end }}
+  {{- $text }}
+{{- end }}
+{{- end }}
+
 {{/* The files of /etc/oneid. The schema stays text, because Helm would sort its keys. */}}
 {{- define "oneid.files" -}}
 {{- $own := dict "data" "/var/lib/oneid" "security" (dict "keys" "./keys" "allowed" "./trust/allowed") }}
@@ -36,7 +57,8 @@
 {{- $defaults := dict "cluster" .Release.Name "sources" "./trust/sources.yml" "accounts" "./keys/accounts.yml" -}}
 cluster.yml: |
   {{- mergeOverwrite $defaults .Values.config $own | toYaml | nindent 2 }}
-  {{- .Values.schema | nindent 2 }}
+  # The value `schema`:
+  {{- include "oneid.schema" . | nindent 2 }}
 readyz: |
   {{- range until (int .Values.nodes.count) }}
   url = http://{{ include "oneid.host" (list $ "node" (add1 .)) }}:9100/readyz

@@ -1,0 +1,301 @@
+"""One schema for a brand: oneidctl init --retail, the quickstart, the Helm chart and Compose."""
+import contextlib
+import hashlib
+import http.server
+import json
+import os
+import re
+import shutil
+import subprocess
+import textwrap
+import threading
+import unittest
+import uuid
+
+from harness import patient
+from provider_mock import SECRET, ProviderMock
+from test_init import ENV, ROOT, FolderTest, first_of_free_ports, wait
+
+CHART = ROOT / "tools/packaging/helm"
+COMPOSE = (ROOT / "tools/packaging/docker/cluster.yml").read_text(encoding="utf-8")
+RETAIL = (CHART / "retail.yml").read_text(encoding="utf-8")
+HELM = shutil.which("helm", path=f"{ROOT}/build/helm/bin:{os.environ['PATH']}")
+needs_helm = unittest.skipUnless(HELM, "skipped: rendering the chart needs helm, which `tools/packages land` installs "
+                                       "with micromamba")
+RELEASE_0_5 = "36bcb8f8"
+# The chart and Compose had this one.
+SCHEMA_0_5 = """timezone: Asia/Shanghai
+strict: false
+identities:
+  - {name: member, limit: 1}
+  - {name: openid, limit: 20}
+  - {name: phone, limit: 3, normalize: phone, country: CN}
+  - {name: email, limit: 5, normalize: email}
+traits:
+  - {name: name, type: string}
+  - {name: city, type: enum}
+  - {name: points, type: counter}
+events:
+  order: {fields: {amount: number}, metrics: [count, sum(amount)], keep_days: 1100}
+"""
+
+
+def from_timezone(cluster_file):
+    return cluster_file[cluster_file.index("\ntimezone:") + 1:]
+
+
+class SchemaTest(FolderTest):
+    """Runs the schema of a cluster file on one local node."""
+
+    def write(self, schema):
+        port = self.port = getattr(self, "port", None) or first_of_free_ports(3)
+        (self.folder / "cluster.yml").write_text(patient(textwrap.dedent(f"""\
+            cluster: shop
+            data: ./data
+            shards: 1
+            security: {{keys: ./keys}}
+            sources: ./keys/sources.yml
+            nodes: [{{id: 1, listen: "tcp://127.0.0.1:{port}"}}]
+            routers: [{{id: 1, listen: "tcp://127.0.0.1:{port + 1}"}}]
+            gateways: [{{id: 1, listen: "http://127.0.0.1:{port + 2}"}}]
+            """) + schema), encoding="utf-8")
+
+    def send(self, *events):
+        lines = (json.dumps({"message_id": uuid.uuid4().hex, **event}) for event in events)
+        (self.folder / "events.jsonl").write_text("\n".join(lines))
+        self.assertIn("rejected 0, refused links 0, ignored fields 0", self.ctl("import", "events.jsonl").stdout)
+
+    def rows(self, *options):
+        return json.loads(self.ctl("report", "true", *options, "--json").stdout)["rows"]
+
+    def assert_serves_a_brand(self, cluster_file):
+        mock = self.enterContext(contextlib.closing(ProviderMock()))
+        (self.folder / "sms.secret").write_text(SECRET)
+        webhook = mock.webhook("aliyun_sms", name="sms", secret_file="sms.secret")
+        self.write(f"webhooks: [{json.dumps(webhook)}]\n{from_timezone(cluster_file)}")
+        self.ctl("up")
+        self.assert_a_refund_lowers_revenue()
+        self.assert_a_text_goes_to_the_newest_phone_and_to_no_refuser(mock)
+
+    def assert_a_refund_lowers_revenue(self):
+        order = {"name": "order", "order_no": "A"}
+        sale = {**order, "shop": "north", "amount": 100, "lines": [{"sku": "tea", "qty": 2, "amount": 120}]}
+        self.send({"ids": {"member": "M1"}, "event": sale},
+                  {"ids": {"member": "M1"}, "event": {**order, "refund": "R1", "amount": 40}})
+        self.assertEqual(self.rows("--measure", "sum(order.amount, 30d), sum(points)"), [[60, 60]])
+        self.assertEqual(self.rows("--of", "order.line", "--by", "order.line.shop", "--measure",
+                                   "sum(order.line.paid)"), [["north", 60]])
+        self.assertCountEqual(self.rows("--of", "order.entry", "--by", "order.entry.kind", "--measure",
+                                        "sum(order.entry.amount)"), [["sale", 100], ["refund", -40]])
+
+    def assert_a_text_goes_to_the_newest_phone_and_to_no_refuser(self, mock):
+        yes = {"consent": {"marketing.sms": True}}
+        self.send({"ids": {"member": "M1", "phone": "13900000011"}, "ts": "2025-03-01T10:00:00", **yes},
+                  {"ids": {"member": "M1", "phone": "13900000099"}, "ts": "2025-04-01T10:00:00"},
+                  {"ids": {"member": "M2", "phone": "13900000022"}, **yes},
+                  {"ids": {"member": "M2"}, "consent": {"marketing.sms": False}},
+                  {"ids": {"member": "M3", "phone": "13900000033"}})
+
+        def define(name, when, **step):
+            definition = {"when": when, "from": "start",
+                          "steps": [{"name": "text", "post": "sms", "template": "SMS_1", **step}]}
+            (self.folder / "sale.yml").write_text(json.dumps(definition))
+            done = self.ctl("automation", "define", name, "sale.yml")
+            return done.stdout + done.stderr
+
+        warning = "also post to people who have opted out"
+        self.assertIn(warning, define("careless", "tag(nobody)"))
+        self.assertNotIn(warning, define("sale", "true", consent="marketing.sms"))
+        wait(lambda: self.ctl("count", "count(step where outcome != unknown, 7d) = 1").stdout == "3 of 3 members\n")
+        self.assertEqual([request["to"] for request in mock.requests()], ["13900000099"])
+
+
+class InitTest(SchemaTest):
+    def init_in(self, name, *options):
+        (self.folder / name).mkdir()
+        said = self.ctl("init", *options, cwd=self.folder / name).stdout
+        return (self.folder / name / "cluster.yml").read_text(encoding="utf-8"), said
+
+    def test_the_other_forms_write_the_files_of_release_0_5_and_point_to_it(self):
+        for options, digest in (([], "653119c5e295b740"), (["--programme"], "2ff65a51be34d08c")):
+            text, said = self.init_in(digest, *options)
+            settings = re.sub(r"\s*#.*", "", text)
+            self.assertEqual(hashlib.sha256(settings.encode()).hexdigest()[:16], digest,
+                             "cluster.yml stays as it is: add new keys to tools/packaging/helm/retail.yml")
+            self.assertIn("oneidctl init --retail", said.partition("Then:")[0])
+
+    def test_only_the_schema_differs_and_it_serves_a_brand(self):
+        (plain, _), (retail, said) = self.init_in("plain"), self.init_in("retail", "--retail")
+        before, after = retail.split(RETAIL)
+        self.assertEqual((before, after), re.fullmatch(r"(?s)(.*)# The schema: .*(\n# Gateways .*)", plain).groups())
+        self.assertNotIn("--retail", said)
+        self.assertEqual(self.init_in("both", "--programme", "--retail")[0], retail)
+        self.assert_serves_a_brand(retail)
+
+
+class QuickstartTest(SchemaTest):
+    """The script runs until it would start its cluster."""
+
+    def setUp(self):
+        super().setUp()
+        self.top = self.folder / "top"
+        self.copy, self.retail = self.top / "data/quickstart/cluster.yml", self.top / "tools/packaging/helm/retail.yml"
+        self.retail.parent.mkdir(parents=True)
+        for name in ("cluster.yml", "tools/quickstart", "tools/demo", "tools/packaging/helm/retail.yml"):
+            shutil.copy(ROOT / name, self.top / name)
+        (self.top / "oneidctl").write_text(f'#!/bin/sh\n[ "$1" = init ] || exit 9\n'
+                                           f'exec "{shutil.which("oneidctl", path=ENV["PATH"])}" "$@"\n')
+        (self.top / "oneidctl").chmod(0o700)
+
+    def quickstart(self, *options):
+        return self.run_command(self.top / "tools/quickstart", *options, status=9,
+                                env={**ENV, "ONEID_QUICKSTART_BIN": str(self.top)}).stderr
+
+    def test_its_schema_serves_a_brand(self):
+        self.quickstart()
+        self.quickstart("--port", "7200")
+        text = self.copy.read_text(encoding="utf-8")
+        on_port = (self.top / "data/quickstart-7200/cluster.yml").read_text(encoding="utf-8")
+        self.assertEqual(from_timezone(on_port), from_timezone(text))
+        self.assertIn("baby_coupon", text)
+        self.assert_serves_a_brand(text)
+
+    def test_a_folder_of_release_0_5_keeps_its_schema(self):
+        text = self.run_command(ROOT / "tools/demo", "--cluster-file", ROOT / "cluster.yml", "--showcase").stdout
+        text = text.replace("\ndata: ./data ", "\ndata: ..     ")
+        self.assertIn("# spread: paid", text)
+        self.copy.parent.mkdir(parents=True)
+        for name in ("cluster.yml", ".unedited.yml"):
+            self.copy.with_name(name).write_text(text, encoding="utf-8")
+        self.assertEqual(self.quickstart(), "")
+        self.assertEqual(self.copy.read_text(encoding="utf-8"), text)
+
+    def test_a_folder_keeps_its_first_schema(self):
+        self.quickstart()
+        text = self.copy.read_text(encoding="utf-8")
+        self.retail.write_text(RETAIL + "rates: {USD: 7}\n", encoding="utf-8")
+        self.assertEqual(self.quickstart(), "")
+        self.edit_top("\nstrict: false", "\nstrict: true")
+        self.assertIn("make the same changes there", self.quickstart())
+        self.assertEqual(self.copy.read_text(encoding="utf-8"), text)
+
+    def test_a_schema_that_was_edited_before_the_first_run_is_taken(self):
+        self.edit_top("Asia/Shanghai", "Asia/Tokyo")
+        self.quickstart()
+        self.assertRegex(self.copy.read_text(encoding="utf-8"), "(?s)\ntimezone: Asia/Tokyo.*\nconsents:")
+
+    def edit_top(self, old, new):
+        file = self.top / "cluster.yml"
+        file.write_text(file.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
+
+
+class ComposeTest(SchemaTest):
+    def test_its_schema_is_the_one_and_serves_a_brand(self):
+        self.assertTrue(COMPOSE.endswith("\n\n" + RETAIL), "run tools/packaging/compose-schema")
+        self.ctl("config", "-c", ROOT / "tools/packaging/docker/cluster.yml")
+        self.assert_serves_a_brand(COMPOSE)
+
+    def test_data_of_the_former_schema_keeps_it_until_the_file_is_applied(self):
+        self.write(SCHEMA_0_5)
+        self.ctl("up")
+        self.send({"ids": {"member": "M0", "phone": "13900000010"}, "counters": {"points": 5}})
+        former = self.ctl("schema", "show").stdout
+        self.ctl("down")
+        self.write(from_timezone(COMPOSE))
+        self.ctl("up")
+        self.send({"ids": {"member": "M0"}, "event": {"name": "order", "amount": 30}})
+        self.assertEqual(self.ctl("schema", "show").stdout, former)
+        self.assertIn("schema_differs", self.ctl("check", "--quick", "--json", status=1).stdout)
+        self.ctl("schema", "apply", "--yes")
+        self.assertIn("\nconsents:", self.ctl("schema", "show").stdout)
+        self.assertEqual(self.rows("--measure", "sum(order.amount, 30d), sum(points)"), [[30, 5]])
+
+
+class KubernetesMock(http.server.BaseHTTPRequestHandler):
+    """Has the kinds that the chart makes, and one object: the server's `config_map`."""
+    KINDS = {"v1": "ConfigMap Service ServiceAccount", "apps/v1": "Deployment StatefulSet", "batch/v1": "Job",
+             "policy/v1": "PodDisruptionBudget", "rbac.authorization.k8s.io/v1": "Role RoleBinding"}
+
+    def do_GET(self):
+        answers = {"/version": {"major": "1", "minor": "34", "gitVersion": "v1.34.0"}, "/api": {"versions": ["v1"]},
+                   "/apis": {"groups": [{"name": name[:-3], "versions": [{"groupVersion": name, "version": "v1"}]}
+                                        for name in self.KINDS if name != "v1"]},
+                   "/api/v1/namespaces/default/configmaps/shop": self.server.config_map}
+        for name, kinds in self.KINDS.items():
+            answers["/api/v1" if name == "v1" else f"/apis/{name}"] = {"groupVersion": name, "resources": [
+                {"name": f"{kind.lower()}s", "kind": kind, "namespaced": True} for kind in kinds.split()]}
+        answer = answers.get(self.path.partition("?")[0])
+        self.send_response_only(200 if answer else 404)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps(answer or {"kind": "Status", "reason": "NotFound", "code": 404}).encode())
+
+
+class ChartTest(SchemaTest):
+    def setUp(self):
+        super().setUp()
+        self.api = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), KubernetesMock))
+        threading.Thread(target=self.api.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(self.api.shutdown)
+        (self.folder / "kubeconfig").write_text(json.dumps({
+            "current-context": "mock", "contexts": [{"name": "mock", "context": {"cluster": "mock"}}],
+            "clusters": [{"name": "mock", "cluster": {"server": f"http://127.0.0.1:{self.api.server_port}"}}]}))
+
+    def render(self, installed=None, chart=CHART, **values):
+        """The chart's cluster file, where the release has the file `installed`."""
+        self.api.config_map = installed and {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "shop"},
+                                             "data": {"cluster.yml": installed}}
+        (self.folder / "values.json").write_text(json.dumps({"image": "oneid", **values}))
+        objects = self.run_command(HELM, "template", "shop", chart, "-f", "values.json", "--dry-run=server",
+                                   "--disable-openapi-validation", *["--is-upgrade"] * bool(installed),
+                                   env={"HOME": str(self.folder), "KUBECONFIG": "kubeconfig"}).stdout
+        of_pods, of_hook = re.findall(r"^  cluster.yml: \|\n((?:    .*\n|\n)*)", objects, re.M)
+        self.assertEqual(of_pods, of_hook)
+        text = textwrap.dedent(of_pods).rstrip() + "\n"
+        (self.folder / "rendered.yml").write_text(text, encoding="utf-8")
+        self.ctl("config", "-c", "rendered.yml")
+        return text
+
+    def test_the_chart_has_no_copy_of_the_schema(self):
+        """Without helm, this and InitTest are all that is known of the chart."""
+        self.assertIn('\nschema: ""\n', (CHART / "values.yaml").read_text(encoding="utf-8"))
+        self.assertIn('.Files.Get "retail.yml"', (CHART / "templates/_cluster.tpl").read_text(encoding="utf-8"))
+
+    @needs_helm
+    def test_its_schema_is_the_one_and_serves_a_brand(self):
+        text = self.render()
+        self.assertTrue(text.endswith(RETAIL))
+        self.assert_serves_a_brand(text)
+
+    @needs_helm
+    def test_a_release_keeps_its_schema_unless_the_values_have_one(self):
+        own = self.render(schema=SCHEMA_0_5)
+        self.assertEqual(from_timezone(own), SCHEMA_0_5)
+        self.assertEqual(self.render(own), own)
+        self.assertEqual(self.render(self.render(), schema=SCHEMA_0_5), own)
+
+    @needs_helm
+    def test_keys_under_config_replace_their_sections(self):
+        text = self.render(config={"timezone": "UTC", "levels": {"by": "points", "steps": {"gold": 5}}})
+        self.assertNotRegex(text, "Asia/Shanghai|silver")
+        self.assertIn("\nconsents:", text)
+        whole = {"timezone": "UTC", "identities": [{"name": "card", "limit": 1}]}
+        self.assertNotIn("events:", self.render(config=whole))
+
+    @needs_helm
+    def test_a_release_of_0_5_keeps_its_schema(self):
+        archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE_0_5, "tools/packaging/helm"],
+                                 capture_output=True, check=False)
+        if archive.returncode:
+            self.skipTest(f"skipped: the chart of release 0.5, because git does not find commit {RELEASE_0_5}")
+        subprocess.run(["tar", "x", "-C", self.folder], input=archive.stdout, check=True)
+        config = {"tags": {"max_per_profile": 50}, "webhook_targets": [{"url": "https://crm.example/hooks/"}]}
+        installed = self.render(chart=self.folder / "tools/packaging/helm", config={**config, "transport": "libzmq"})
+        upgraded = self.render(installed, config=config)
+        self.assertEqual(from_timezone(upgraded), SCHEMA_0_5)
+        self.assertEqual(re.sub(r"(?m)^#.*\n", "", upgraded), installed.replace("transport: libzmq\n", ""))
+        self.assertEqual(self.render(upgraded, config=config), upgraded)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
