@@ -56,7 +56,7 @@ class ExamplesTest(PageTest):
         (self.top / "sample.py").symlink_to(ROOT / "docs/recipes/sample.py")
         shipped = read("../cluster.yml")
         if programme:
-            shipped = subprocess.check_output([*DEMO, "--cluster-file", ROOT / "cluster.yml", *options],
+            shipped = subprocess.check_output([*DEMO, "--cluster-file", ROOT / "cluster.yml", "--retail", *options],
                                               encoding="utf-8")
         shipped = with_free_ports(shipped, self.ports)
         self.file = shipped.replace("\nreplicas: 3 ", f"\nreplicas: {replicas} ")
