@@ -8,11 +8,12 @@ import pathlib
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COMMITS = {"0.1": "4aba13f", "0.2": "965eb69d", "0.3": "90c54376", "0.4": "4515f890"}
+COMMITS = {"0.1": "4aba13f", "0.2": "965eb69d", "0.3": "90c54376", "0.4": "4515f890", "0.5": "36bcb8f8"}
 PROGRAMS = {"0.1": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid"],
             "0.2": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway"],
             "0.3": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"],
-            "0.4": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"]}
+            "0.4": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"],
+            "0.5": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"]}
 CONSOLE_LIBRARIES = ROOT / "gateway/console/node_modules"  # tools/packages installs them
 
 

@@ -19,6 +19,7 @@ import rows  # noqa: E402
 from pinned import HERE, NODES, OPENED_AT, REPLAYED_AT, YEARS_LATER, PinnedCluster  # noqa: E402
 
 SINCE_04 = sorted(COMMITS.keys() - {"0.1", "0.2", "0.3"})
+SINCE_05 = SINCE_04[1:]
 needs_clock = unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 
 
@@ -125,7 +126,8 @@ class EachReleaseAfter01(EachRelease):
 class EachReleaseAfter02(EachReleaseAfter01):
     python_schema = EachReleaseAfter01.python_schema.replace(
         "events:\n", "events:\n  sale: {key: order_no, fields: {order_no: text, amount: number}, keep_days: 9,\n"
-        "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n")
+        "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n").replace(
+        "identities:\n", "identities:\n  - {name: mobile, limit: 2, over_limit: newest}\n")
 
     def test_the_archive_restores(self):
         c = self.thaw("archive")

@@ -169,13 +169,14 @@ ASKERS = {"ctl": ask_ctl, "file": ask_file, "http": ask_http, "stream": ask_stre
 
 
 def masked(value, varies):
-    """Keeps only the type of the values that vary."""
+    """Keeps only the type of the values that vary. The parts of a text vary with it."""
     if isinstance(value, list):
         return [masked(item, varies) for item in value]
     if not isinstance(value, dict):
         return value
     names = {int: "number", float: "number", str: "text", list: "list", dict: "object", bool: "bool"}
-    return {key: f"<any {names[type(item)]}>" if key in varies and item is not None else masked(item, varies)
+    varying = {*varies, *(f"{key}_parts" for key in varies)}
+    return {key: f"<any {names[type(item)]}>" if key in varying and item is not None else masked(item, varies)
             for key, item in value.items()}
 
 

@@ -1,6 +1,8 @@
-"""Reads a frozen table with a frozen mapping, and sends nothing. freeze_mappings describes the files."""
+"""Reads a frozen table with a frozen mapping or a new guess, and sends nothing. freeze_mappings describes the files."""
+import difflib
 import json
 import pathlib
+import re
 from typing import Any
 
 import answers
@@ -8,7 +10,7 @@ from harness import KEY, PATIENT
 from pinned import PinnedCluster
 
 BOUNDARY = "boundary-that-no-table-contains"
-VARIES = ["seconds", "rate", "text", "reason", "problem"]  # times, and texts for people
+VARIES = ["seconds", "rate", "text", "reason", "problem", "refused_parts"]  # times, and texts for people
 ROW_PARTS = ("ids", "traits", "counters", "tags_add", "tags_remove", "event", "lines", "time", "waits", "left_out")
 
 
@@ -33,6 +35,26 @@ def first_rows(c: PinnedCluster, table: pathlib.Path, mapping: pathlib.Path) -> 
     assert answer.status == 200, (table.name, answer)
     preview = answer.json
     return {"problem": preview.get("problem"), "rows": [comparable(row) for row in preview.get("rows", [])]}
+
+
+def guess(c: PinnedCluster, table: pathlib.Path) -> tuple[int, str]:
+    """The exit status of the preview, and the guessed mapping. That is empty if there is no guess."""
+    saved = c.path / "guess.yml"
+    saved.unlink(missing_ok=True)
+    done = c.ctl("import", str(table), "--guess", "--preview", "--out", str(saved), *PATIENT, check=False)
+    return done.returncode, saved.read_text("utf-8") if saved.exists() else ""
+
+
+def without_comments(mapping: str) -> list[str]:
+    """The lines that have an effect."""
+    bare = re.sub(r'("(?:[^"\\\n]|\\.)*")|(?:^| +)#.*', r"\1", mapping, flags=re.M)
+    return [line for line in bare.splitlines() if line]
+
+
+def guess_changes(frozen: tuple[int, str], today: tuple[int, str]) -> list[str]:
+    """The lines that a guess has lost (-) and gained (+). Its exit status counts as a line."""
+    old, new = ([f"exit status {status}", *without_comments(text)] for status, text in (frozen, today))
+    return [f"{line[0]} {line[1:].strip()}" for line in difflib.ndiff(old, new) if line[0] in "-+"]
 
 
 def reading(c: PinnedCluster, table: pathlib.Path, mapping: pathlib.Path) -> dict[str, Any]:

@@ -9,6 +9,7 @@ import shutil
 import tarfile
 import threading
 import time
+import urllib.parse
 
 from harness import BIN, KEY, Cluster, with_clock, write_clock
 
@@ -20,6 +21,7 @@ REPLAYED_AT = FROZEN_AT - 3600
 YEARS_LATER = FROZEN_AT + 5 * 365 * 86400
 NODES, SHARDS = (1, 2, 3), 4
 STEPS_PATH = "/steps"  # automations post here
+REFUSED_NAME, UNANSWERED_NAME = "空号", "无回音"  # the provider fails a message that carries one of these
 
 
 def pack(archive, members):
@@ -36,8 +38,20 @@ def pack(archive, members):
 
 
 class Receiver(http.server.BaseHTTPRequestHandler):
+    def play_aliyun(self) -> None:
+        query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(self.path).query))
+        params = json.loads(query["TemplateParam"])
+        self.server.messages.append((query["PhoneNumbers"], query["TemplateCode"], *params.values()))
+        codes = {REFUSED_NAME: "isv.MOBILE_NUMBER_ILLEGAL", UNANSWERED_NAME: "isp.SYSTEM_ERROR"}
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps({"Code": codes.get(params.get("name"), "OK")}).encode())
+
     def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.headers["x-acs-action"] == "SendSms":
+            self.play_aliyun()
+            return
         if self.path == STEPS_PATH:
             self.server.steps.append((self.headers, body))
         else:
@@ -52,7 +66,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
 
 
 class PinnedCluster(Cluster):
-    """Use it in a `with`. Its webhook posts to `receiver`."""
+    """Use it in a `with`. Its webhooks post to `receiver`."""
 
     def __init__(self, at, gateways=0, shards=SHARDS, **options):
         super().__init__(nodes=len(NODES), shards=shards, replicas=3, metrics=True, secure=False, gateways=gateways,
@@ -61,7 +75,7 @@ class PinnedCluster(Cluster):
         self.set_clock(at)
         (self.path / "hook.secret").write_text("whsec_" + "test" * 11 + "\n")
         self.receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
-        self.receiver.posts, self.receiver.steps = {}, []
+        self.receiver.posts, self.receiver.steps, self.receiver.messages = {}, [], []
         threading.Thread(target=self.receiver.serve_forever, args=(0.05,), daemon=True).start()
 
     def __enter__(self):
@@ -91,7 +105,7 @@ class PinnedCluster(Cluster):
     def use(self, text):
         """Writes a cluster file: `text` with this cluster's ports."""
         if not self.gateway_ports:
-            text = re.sub(r"^(gateways|sources|webhooks|webhook_targets):.*\n(  - .*\n)*", "", text, flags=re.M)
+            text = re.sub(r"^(gateways|sources|webhooks|webhook_targets):.*\n(  .*\n)*", "", text, flags=re.M)
         for before, ports in ((r'listen: "tcp://127\.0\.0\.1:', self.node_ports + self.router_ports),
                               (r'listen: "http://127\.0\.0\.1:', self.gateway_ports),
                               (r'url: "http://127\.0\.0\.1:', itertools.repeat(self.receiver.server_port)),
@@ -109,8 +123,11 @@ class PinnedCluster(Cluster):
         self.ctl("keygen", "--all")
         self.metrics_ports = {"gateway-1": port for port in self.gateway_ports}  # /healthz is there too
 
+    def receiver_url(self) -> str:
+        return f"http://127.0.0.1:{self.receiver.server_port}"
+
     def steps_url(self) -> str:
-        return f"http://127.0.0.1:{self.receiver.server_port}{STEPS_PATH}"
+        return self.receiver_url() + STEPS_PATH
 
     def node_folder(self, i):
         return self.path / f"data/node-{i}"

@@ -8,6 +8,7 @@ The mark `sample` is on the cases that each landing runs. may_fail.txt lists the
 import ast
 import fcntl
 import functools
+import importlib
 import os
 import re
 import runpy
@@ -28,13 +29,10 @@ TREE = FOLDER / "tree"
 ADDED_NOTES = ROOT / "tests/releases/added_notes.patch"
 LISTING = FOLDER / f"cases-{COMMIT}-{zlib.crc32(ADDED_NOTES.read_bytes()):08x}"
 MAY_FAIL = ROOT / "tests/releases/may_fail.txt"
-OUTSIDE_CASES = ROOT / "tests/releases" / RELEASE / "cases.tar.xz"  # inputs that the release's own tree lacks
 REASONS = ("insides", "added", "wrong")
 # The release's tests look for these in their own tree. tools/packages installs them into ours.
 INSTALLED = ("gateway/console/node_modules", "build/sdks", "build/duckdb", "build/seaweedfs", "build/minio",
              "build/minio-old")
-# Nothing runs beside this one: its check misses a gateway once its automation is 5 seconds old.
-ALONE = "test_automation_records.RecordsTest"
 NO_HISTORY = "history"
 SKIPPED = 77
 
@@ -57,8 +55,6 @@ def check_out() -> None:
     for link, target in links.items():
         link.parent.mkdir(parents=True, exist_ok=True)
         link.symlink_to(target)
-    if OUTSIDE_CASES.exists():
-        shutil.unpack_archive(OUTSIDE_CASES, FOLDER / "shared")
     LISTING.write_bytes(subprocess.check_output([sys.executable, "-B", TREE / CASES / "cases.py"]))
 
 
@@ -118,7 +114,6 @@ def list_cases() -> str:
     for test in read_may_fail(MAY_FAIL.read_text(encoding="utf-8")):
         if test not in cases and test.rpartition(".")[0] not in cases:
             sys.exit(f"{MAY_FAIL.name}: release {RELEASE} has no {test}. Remove its line")
-    cases.get(ALONE, []).append("alone")
     return ";".join(",".join([name, *marks, *["sample"] * is_sampled(name, marks)]) for name, marks in cases.items())
 
 
@@ -141,7 +136,10 @@ def run_case(name: str) -> int:
     os.environ.setdefault("ONEID_RELEASED", str(ROOT / "build/released"))
     os.chdir(TREE / CASES)
     sys.path[0] = str(TREE / CASES)
-    result = unittest.main(module=None, argv=[name, "-v", name], exit=False).result
+    cases = importlib.import_module("cases")  # the release's: a method with marks of its own runs apart from its class
+    named = list(cases.tests_of(unittest.TestLoader().loadTestsFromName(name)))
+    tests = [test for test in named if cases.case_of(test) == name] or named
+    result = unittest.TextTestRunner(verbosity=2, warnings="default").run(unittest.TestSuite(tests))
     return verdict(result, read_may_fail(MAY_FAIL.read_text(encoding="utf-8")))
 
 

@@ -5,7 +5,7 @@ import pathlib
 import re
 import struct
 
-from bases import CHECKSUM_BYTES, base_rows, database, varint
+from bases import CHECKSUM_BYTES, PACKED_STAMP, base_rows, database, varint
 
 INDEX_HEADER_BYTES = 48
 FORMAT_AT, GENERATION_AT = 8, 38  # in the stamp
@@ -42,6 +42,19 @@ def read(shard):
             else:
                 rows[key] = change[1:] if change[0] == WHOLE else patched(rows[key], change[1 + CHECKSUM_BYTES:])
     return rows
+
+
+def is_packed(shard: pathlib.Path) -> bool:
+    return PACKED_STAMP in (shard / "data.mdb").read_bytes()
+
+
+def kinds_of_packed(node: pathlib.Path) -> set[str]:
+    """The kinds of rows that a packed base has compressed."""
+    found = set()
+    for base in (shard / "data.mdb" for shard in node.glob("shard-*") if is_packed(shard)):
+        stored = database(base, b"state")
+        found |= kinds(row for row in base_rows(base).items() if stored[row[0]][CHECKSUM_BYTES])
+    return {f"packed {kind}" for kind in found}
 
 
 def of_node(node):

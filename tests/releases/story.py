@@ -4,7 +4,7 @@ The story has two chapters with different people. The stopped folder holds the f
 the second, which at least one replica of each shard has only in its log.
 
 From release 0.3 on, a shard splits in the first chapter, and an archive follows all of it.
-story_programme.py has the parts from release 0.4 on.
+story_programme.py has the parts from release 0.4 on, and story_campaign.py those from 0.5 on.
 """
 import contextlib
 import datetime
@@ -241,6 +241,7 @@ class Story:
         with subprocess.Popen(self.c.backup_command("run", "--follow", "--every", "2s"),
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as follower:
             try:
+                self.c.wait(lambda: self.backup("plan").returncode == 0, "the archive has its copies")
                 self.wait_archived()
                 yield
                 self.wait_archived()
