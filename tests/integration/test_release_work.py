@@ -1,4 +1,4 @@
-"""Today's programs finish the work that a release has left open (tests/releases/story_programme.py)."""
+"""Today's programs finish the work that a release has left open (story_programme.py and story_campaign.py)."""
 import base64
 import hmac
 import subprocess
@@ -9,11 +9,12 @@ from browser import confirmed, session_headers
 from harness import PATIENT, WAIT_S
 from marks import long_form, unsanitized
 from released import ROOT
-from test_releases import SINCE_04, needs_clock
+from test_releases import SINCE_04, SINCE_05, needs_clock
 
 sys.path.append(str(ROOT / "tests/releases"))
 from pinned import HERE, OPENED_AT, PinnedCluster  # noqa: E402
 from story import PASSWORD, lines, phone  # noqa: E402
+from story_campaign import IMPORT_CHANGES, INVITED, SHOP_KEY, STOCK, invitation, item_row, order_row  # noqa: E402
 from story_programme import BULK, TILL_KEY, WAIT_DAYS  # noqa: E402
 
 
@@ -126,6 +127,12 @@ class OpenWork:
         self.assert_posts([(name, "greet") for name in ("newcomer", *overdue)]
                           + [(name, "remind") for name in (*(f"joiner{n}" for n in chapters), *overdue)])
 
+    def before_the_upgrade(self, chapters, overdue):
+        """For the further work of later releases, under their own rules."""
+
+    def days_later(self, chapters, overdue):
+        """For the rest of that work, after the upgrade and the wait."""
+
     def go_on(self, chapters, overdue=()):
         """`overdue`: members who have joined while no gateway ran."""
         c = self.cluster
@@ -137,6 +144,7 @@ class OpenWork:
         c.wait(lambda: len(c.receiver.steps) >= len(overdue), "the overdue posts")
         self.wait_step("greet", 3 * len(chapters) + len(overdue))
         self.assertEqual((c.count("gifts > 100"), c.count("tag(bulk)")), (0, BULK))
+        self.before_the_upgrade(chapters, overdue)
 
         c.ctl("upgrade", "--yes", *PATIENT)
         c.halt()
@@ -149,6 +157,7 @@ class OpenWork:
             self.undo_the_wrong_import(n)
         self.assertEqual(c.count("tag(bulk)"), 0)
         self.finish_the_automation(chapters, overdue)
+        self.days_later(chapters, overdue)
         self.assertEqual(c.json("check", *PATIENT, check=False)["findings"], [])
         self.post_to_the_stored_webhook()
 
@@ -174,6 +183,89 @@ class OpenWork:
         self.go_on([1])
 
 
+class OpenWorkSince05(OpenWork):
+    def levels(self, n):
+        people = (self.get(f"member:{who}{n}") for who in ("keeper", "payer", "honoured"))
+        return [(person.get("level"), person.get("level_until")) for person in people]
+
+    def redeem(self, n, request_id):
+        answer = self.cluster.http("POST", "/v1/people/redeem", {
+            "key": f"member:collector{n}", "coupon": "off20", "request_id": request_id}, f"{SHOP_KEY}{n}")
+        return answer.status, answer.json.get("duplicate")
+
+    def spend_coupon(self, n, amount):
+        return self.send_from_till(n, ids={"member": f"collector{n}"}, spend={"off20": 1},
+                                   event={"name": "order", "order_no": f"for {amount}", "amount": amount})
+
+    def send_rows(self, *messages, check=True):
+        c = self.cluster
+        c.ctl(*IMPORT_CHANGES, str(c.path / "hold.yml"), *PATIENT, data="".join(messages), check=check)
+
+    def assert_whole_order(self, member):
+        """It has earned 27 stamps by its lines, and 100 as a first order."""
+        order, = self.cluster.json("history", f"member:{member}", "--event", "order", *PATIENT)["items"]
+        self.assertEqual(sorted(line["amount"] for line in order["lines"]), [80, 220])
+        self.assertEqual(self.figures(f"member:{member}", "sum(order.line.paid, 30d)", "stamps"), [270, 127])
+
+    def wait_done(self, step, people):
+        self.wait_step(f"{step} and outcome = done", people)
+
+    def fans(self, overdue):
+        """The phones of those who get their first message from today's programs."""
+        return [phone(1, 151), *[phone(2, 150)] * len(overdue)]
+
+    def before_the_upgrade(self, chapters, overdue):
+        c = self.cluster
+        for n in chapters:
+            self.assertEqual(self.levels(n), [("gold", "2026-06-30"), ("plus", "2026-06-16"), ("black", "2026-06-16")])
+            self.assertEqual(self.redeem(n, "first"), (200, True))
+            self.assertEqual([self.spend_coupon(n, amount) for amount in (99, 100)], [False, True])
+            self.assertEqual(self.figures(f"member:collector{n}", "off20", "stamps"), [1, 120])
+            self.send_rows(item_row(f"half{n}", 80))
+            self.assert_whole_order(f"half{n}")
+        c.events([invitation("new_fan", phone(1, 151))])
+        self.wait_done("invite", len(chapters) + len(self.fans(overdue)))
+
+    def sell_out(self, chapters):
+        left = STOCK - len(chapters)
+        self.cluster.events([{"ids": {"member": "collector1"}, "counters": {"stamps": 100}}])
+        self.assertEqual([self.redeem(1, f"later {i}")[0] for i in range(left + 1)], [200] * left + [409])
+        self.assertEqual(self.cluster.count("off20 > 0"), 1)
+
+    def finish_the_campaign(self, chapters, overdue):
+        """Nobody enters after its last day. The latecomer's welcome shows that the gateway has looked."""
+        c, fans = self.cluster, self.fans(overdue)
+        late = invitation("latecomer", phone(1, 152))
+        c.events([late | {"tags": ["invited", "joined"]}])
+        self.wait_step("greet", 3 * len(chapters) + len(overdue) + 2)
+        reached = fans + [phone(n, 140 + i) for n in chapters for i, who in enumerate(INVITED) if who != "objector"]
+        self.wait_done("last_call", len(reached))
+        self.assertCountEqual(c.receiver.messages, [(to, "SMS_1", INVITED["fan"]) for to in fans]
+                              + [(to, "SMS_2", "普通会员") for to in reached])
+        given = c.json("points-report", "tag(invited)", "--counter", "off20", *PATIENT)
+        totals = dict(zip(given["columns"], given["rows"][0]))
+        people = len(fans) + len(INVITED) * len(chapters)
+        self.assertEqual((totals["given"], totals["expired"], totals["owed"]), (people, people, 0))
+
+    def days_later(self, chapters, overdue):
+        c = self.cluster
+        for n in chapters:
+            self.assertEqual(self.levels(n), [("gold", "2026-06-30"), (None, None), (None, None)])
+            self.assertTrue(self.send_from_till(n, message_id="renewal", ids={"member": f"keeper{n}"},
+                                                counters={"growth": 5000}))
+            self.assertEqual(self.levels(n)[0], ("gold", "2027-06-30"))
+            self.assertFalse(self.spend_coupon(n, 200))
+            self.send_rows(item_row(f"bare{n}", 220), item_row(f"bare{n}", 80), order_row(f"orphan{n}"))
+            self.assert_whole_order(f"bare{n}")
+            self.assert_whole_order(f"orphan{n}")
+            self.send_rows(item_row(f"erased{n}-0", 80), check=False)
+            self.assertEqual(c.ctl("get", f"member:erased{n}-0", *PATIENT, check=False).returncode, 1)
+        self.assertEqual((c.count("level = plus"), c.count("off20 > 0")), (0, 0))
+        self.sell_out(chapters)
+        self.finish_the_campaign(chapters, overdue)
+
+
 for name in SINCE_04:
+    work = OpenWorkSince05 if name in SINCE_05 else OpenWork
     case = f"Work{name.replace('.', '')}Test"
-    globals()[case] = unsanitized(needs_clock(type(case, (OpenWork, unittest.TestCase), {"release": name})))
+    globals()[case] = unsanitized(needs_clock(type(case, (work, unittest.TestCase), {"release": name})))
