@@ -1,6 +1,10 @@
-"""Each deliberate difference between a release's frozen readings and today's. All these files stop, then as now."""
+"""Each deliberate difference between a release's frozen readings and today's."""
 from typing import Any
 
+# For each release, by SCHEMA/TABLE: the lines that today's guess has lost (-) and gained (+).
+CORRECTED_GUESSES: dict[str, dict[str, list[str]]] = {"0.5": {}}
+
+# The rest is about the saved mappings of 0.4. All these files stop, then as now.
 # The values whose stops now offer `stands` first.
 STANDS_FIRST = {
     "shipped/case-exports-lightspeed.csv.yml": ["CLOSED"],
