@@ -232,6 +232,9 @@ class OldClientLongTest(unittest.TestCase):
     def test_oneidctl_and_library_of_release_0_4_use_a_grown_cluster(self):
         self.use_a_grown_cluster(released.built("0.4") / "build/bin")
 
+    def test_oneidctl_and_library_of_release_0_5_use_a_grown_cluster(self):
+        self.use_a_grown_cluster(released.built("0.5") / "build/bin")
+
     def use_a_grown_cluster(self, old):
         c = Cluster(nodes=3, shards=1, replicas=1).start()
         self.addCleanup(c.stop)

@@ -271,9 +271,10 @@ class RollingLongTest(unittest.TestCase):
         self.assert_reads(guide, own=200, old=404)
         self.assert_reads(agent, own=200, old=200)
 
-    def test_release_0_4_goes_forward_back_and_forward(self):
-        c = self.start(release="0.4", gateways=1, gateway_options="console: true", sections="accounts: ./accounts.yml")
-        self.assertEqual({node["release"] for node in c.json("status")["nodes"]}, {"0.4.0"})
+    def go_forward_back_and_forward(self, release):
+        c = self.start(release=release, gateways=1, gateway_options="console: true",
+                       sections="accounts: ./accounts.yml")
+        self.assertEqual({node["release"] for node in c.json("status")["nodes"]}, {f"{release}.0"})
         c.events([{"message_id": "own", "ids": {"member": "own"}, "traits": {"city": "lhasa"}}])
         guide = self.new_session("g021", "guide", "--scope", "city = lhasa")
         c.ctl("automation", "define", "hello", "-", data="{when: tag(joined), steps: [{name: gift, add: {qty: 7}}]}")
@@ -293,6 +294,12 @@ class RollingLongTest(unittest.TestCase):
             self.assertEqual((undone["done"], undone["preview"]["people_gone"]), (True, 1))
         c.wait(lambda: c.count("tag(joined) and qty = 7") == len(imports) - 1, "each joiner has one gift")
         self.assert_whole(oldest_activity=(None, 0, 0, 0, 0))
+
+    def test_release_0_4_goes_forward_back_and_forward(self):
+        self.go_forward_back_and_forward("0.4")
+
+    def test_release_0_5_goes_forward_back_and_forward(self):
+        self.go_forward_back_and_forward("0.5")
 
     def test_a_watch_of_orders_notices_no_switch(self):
         c = self.cluster = MixedCluster()
