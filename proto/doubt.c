@@ -73,6 +73,11 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
                "a correction or a late message has changed the entries of a closed month"),
          "Report that month again. Send returns as refunds with their own time, and history with "
          "--backfill"},
+    [DOUBT_TAG_LIMIT] = {"tag_limit",
+                         CODED(doubt_tag_limit,
+                               "a tag was not set, because the person has too many tags"),
+                         "Remove unused tags, or raise tags.max_per_profile in the schema. Then "
+                         "send the tag again"},
     [DOUBT_NO_KEY] =
         {"no_key",
          CODED(doubt_keyless_counted,

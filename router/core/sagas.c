@@ -6,6 +6,7 @@
 #include <proto/generated.h>
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { SCRATCH_MAX = 256 << 20 };
@@ -106,6 +107,28 @@ static void note_ignored(struct sagas *s, struct saga_place *p, bool has_counted
     buf_free(&p->ignored);
 }
 
+static bool has_dropped_tag(const struct saga_answer *a)
+{
+    for (size_t i = 0; i < a->n_refused; i++) {
+        if (a->refused[i].reason == REFUSAL_TAG_LIMIT)
+            return true;
+    }
+    return false;
+}
+
+/* Some senders are told no doubts, so the tags also count as one ignored part. */
+static void tell_dropped_tag(struct sagas *s, const struct saga_place *p, struct response *resp)
+{
+    char what[IGNORED_WHAT_MAX + 1];
+    resp->ignored++;
+    resp->doubts |= doubt_bit(DOUBT_TAG_LIMIT);
+    if (p->automation.len == 0 || p->step.len == 0)
+        return;
+    (void)snprintf(what, sizeof what, IGNORED_STEP_TAG, (int)p->automation.len,
+                   (const char *)p->automation.data, (int)p->step.len, (const char *)p->step.data);
+    listing_note(s->listing, p->source, bytes_of_str(what), 1);
+}
+
 /* An event may open a profile only to merge it into an older one. Within one shard that takes
  * neither step, so across shards it counts as neither. */
 static struct activity_figures note_activity(struct sagas *s, struct saga_activity *a)
@@ -197,10 +220,11 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     if (resp.code != ERR_OK && request_has_event(t->type) &&
         (resp.code != ERR_NOT_FOUND || !p->is_by_one_id))
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
-    if (a->doubts) {
-        listing_note_doubts(s->listing, p->source, a->doubts, a->profile);
-        resp.doubts = a->doubts;
-    }
+    resp.doubts = a->doubts;
+    if (resp.code == ERR_OK && has_dropped_tag(a))
+        tell_dropped_tag(s, p, &resp);
+    if (resp.doubts)
+        listing_note_doubts(s->listing, p->source, resp.doubts, a->profile);
     if (a->duplicate && p->has_lost_copy)
         resp.doubts |= LOST_COPY_BIT;
     if (p->sidebar)
@@ -394,7 +418,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     p->has_lost_copy = false;
     p->is_claim = false;
     p->sidebar = NULL;
-    p->record_key = bytes_of(NULL, 0);
+    p->record_key = p->automation = p->step = bytes_of(NULL, 0);
     p->outcome = NULL;
     p->peeks_case = PEEKS_NO_LINK;
     p->activity = (struct saga_activity){.day = INT32_MAX};

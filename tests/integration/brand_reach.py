@@ -3,7 +3,7 @@ from urllib.parse import quote
 
 from brand import EMPTY_ACCOUNT, REVENUE
 from brand_programme import ProgrammeStories
-from model_brand import PROVIDERS, Message, number_for
+from model_brand import PROVIDERS, Message, Step, number_for
 from model_brand_programme import level
 
 
@@ -86,6 +86,18 @@ class ReachStories(ProgrammeStories):
             self.test.assertEqual([self.cluster.call("guide", "people/adjust", body, refusal=409).status
                                    for body in bodies], [200, 409])
             self.model.journal.append(Message((who,), finished_task=name))
+        yield
+
+    def full_of_tags(self):
+        """A member reaches the limit of tags. A step gives her its points, and tells that its tag is missing."""
+        c, who = self.cluster, next(filter(self.is_free, self.model.people())).who
+        self.send([(self.event(who, tags=["hoarder"]), Message((who,)))])
+        self.send([(self.event(who, tags=[f"old{i}" for i in range(200)]), Message((who,)))])
+        c.define("hoard", "tag(hoarder)", [{"name": "gift", "add": {"points": 7}, "tag": ["thanked"]}])
+        c.wait(lambda: c.automation("show", "hoard")["steps"][0].get("tags_dropped") == 1, "the step tells of its tag")
+        self.test.assertEqual(c.count("tag(thanked)"), 0)
+        self.model.record(self.model.person(who),
+                          Step("hoard", "gift", "ever", "done", self.model.today, {"points": 7}, True))
         yield
 
     def friend(self):

@@ -184,6 +184,8 @@ class Year:
                 continue
             self.end_round(chosen[0].__name__, crashes.get(rounds))
             rounds += 1
+        next(self.stories.full_of_tags())
+        self.end_round("a member with too many tags")
         self.end()
 
     def end(self):

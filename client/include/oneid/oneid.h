@@ -384,12 +384,13 @@ enum {
     ONEID_DOUBT_EARNED_BEFORE_OPENING = 1024,
     ONEID_DOUBT_UNMARKED = 2048,
     ONEID_DOUBT_OLD_SPEND = 4096,
-    ONEID_DOUBT_CLOSED_MONTH = 8192
+    ONEID_DOUBT_CLOSED_MONTH = 8192,
+    ONEID_DOUBT_TAG_LIMIT = 16384
 };
 
 struct oneid_outcome {
     bool duplicate;   /* the message had counted before */
-    uint32_t ignored; /* parts that do not fit the schema and were left out */
+    uint32_t ignored; /* parts that do not fit the schema or its limit of tags, and were left out */
     const struct oneid_refusal *const *refused;
     size_t n_refused;
     const char *counter; /* with ONEID_ERR_SHORT: its name, and the balance */

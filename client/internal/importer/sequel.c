@@ -42,6 +42,7 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->key = plan->key;
     memcpy((void *)s->scopes, (const void *)plan->scopes, sizeof s->scopes);
     s->restating = plan->restating;
+    s->tags_max = plan->tags_max;
     s->has_words = plan->has_words;
     s->n_expiring = plan->n_expiring;
     if (plan->n_expiring > 0)
@@ -160,11 +161,23 @@ static bool lacks(const struct oneid_str *texts, size_t n, struct oneid_str text
     return n == 0;
 }
 
+/* A person without room may never have had the tag. The row then has that doubt, also if it is a
+ * duplicate and no shard has tested the limit. */
+static bool has_lost_tag(struct sequel *s, struct oneid_str tag)
+{
+    const struct oneid_profile *p = oneid_result_profile(s->profile);
+    if (!lacks(p->tags, p->n_tags, tag))
+        return false;
+    if (p->n_tags < s->tags_max)
+        return true;
+    s->all->on_doubts(s->ctx, &(struct oneid_outcome){.doubts = ONEID_DOUBT_TAG_LIMIT});
+    return false;
+}
+
 static void give_tag(struct sequel *s, struct oneid_str tag)
 {
-    const struct oneid_profile *profile = oneid_result_profile(s->profile);
     char id[MESSAGE_ID_MAX];
-    s->lacks_tag = lacks(profile->tags, profile->n_tags, tag);
+    s->lacks_tag = has_lost_tag(s, tag);
     (void)snprintf(id, sizeof id, "listed-tag-%016" PRIx64, hash64(bytes_of_str_of(tag)));
     send_part(s, (struct oneid_event){.tags_add = &tag, .n_tags_add = 1}, id, on_tag);
 }
@@ -252,8 +265,12 @@ static void count_withheld(struct sequel *s)
     const struct oneid_event *row = oneid_result_event(s->row);
     const struct oneid_profile *p = oneid_result_profile(s->profile);
     s->checks_words = false;
-    for (size_t i = 0; row->is_listed && i < row->n_tags_add; i++)
-        s->all->tags_withheld += lacks(p->tags, p->n_tags, row->tags_add[i]);
+    for (size_t i = 0; row->is_listed && i < row->n_tags_add; i++) {
+        const bool is_lost = has_lost_tag(s, row->tags_add[i]);
+        s->all->tags_withheld += is_lost;
+        s->all->may_have_lacked_room |=
+            is_lost && s->mapping && oneid_result_outcome(s->row)->duplicate;
+    }
     for (size_t i = 0; i < row->n_consents; i++)
         s->all->consents_withheld +=
             row->consents[i].is_given && !oneid_profile_has_consent(p, row->consents[i].name);

@@ -82,6 +82,8 @@ static void emit_show(struct emit *e, const struct review *r)
             emit_unsigned(e, "unknown", s->unknown);
             emit_reasons(e, s);
         }
+        if (s->tags_dropped > 0)
+            emit_unsigned(e, "tags_dropped", s->tags_dropped);
         emit_effect(e, r, s);
         emit_end(e);
     }

@@ -22,6 +22,7 @@ enum doubt {
     DOUBT_UNMARKED,
     DOUBT_OLD_SPEND,
     DOUBT_CLOSED_MONTH,
+    DOUBT_TAG_LIMIT, /* the router reads it from the shard's refusals */
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,

@@ -402,11 +402,12 @@ static void print_notes(const struct import *m)
     show_effects_balances(&m->feeder.balances, m->options->add_balances, show_place, m);
     if (s->tags_withheld > 0)
         (void)printf("tags and elements: %" PRIu64
-                     " not given again, because the person has lost them %s; tags_again: true in "
+                     " not given again, because the person has lost them %s%s; tags_again: true in "
                      "the mapping gives them\n",
                      s->tags_withheld,
                      m->setup.rules >= RULES_PROGRAMME ? "by an event or another list"
-                                                       : "since an earlier list");
+                                                       : "since an earlier list",
+                     s->may_have_lacked_room ? ", or had no room for them at first" : "");
     if (s->consents_withheld > 0)
         (void)printf(
             "consents: %" PRIu64

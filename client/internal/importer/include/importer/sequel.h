@@ -37,6 +37,7 @@ struct sequel_plan {
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
     uint64_t doubts;    /* those that reading the row has raised (proto/doubt.h) */
     uint64_t restating; /* salts the id under which its tags and consents follow; 0: they do not */
+    uint64_t tags_max;  /* of one person, by the schema */
     /* The row hold that has this version's cells; `hold_revision` 0: none. */
     uint64_t hold_id, hold_check, hold_revision;
     bool is_emptied; /* the database has removed all its items, so the lines are meant to go */
@@ -65,8 +66,9 @@ struct sequels {
     uint64_t balances_opened_before; /* among the kept ones, if the shard tells */
     uint64_t tags_withheld;          /* or elements: the person has lost them in another way */
     uint64_t consents_withheld;      /* a yes that has not lifted a no */
-    uint64_t counted; /* duplicates with an event or a counter, which no mapping changes */
-    uint64_t added;   /* rows that have added to a counter, under an id of their cells */
+    bool may_have_lacked_room; /* a withheld tag is of a row that only its first import has sent */
+    uint64_t counted;          /* duplicates with an event or a counter, which no mapping changes */
+    uint64_t added;            /* rows that have added to a counter, under an id of their cells */
     uint64_t ignored, refused;
 };
 
@@ -83,7 +85,7 @@ struct sequel {
     const char *key, *scopes[RECORD_KEY_PARTS_MAX - 1];
     size_t n_expiring;
     char last_day[sizeof "2024-01-31"];
-    uint64_t restating;
+    uint64_t restating, tags_max;
     bool checks_words; /* a look-up is to tell whether the row's yes has counted */
     int64_t moment, sent_us;
     bool counts, adds, has_seq, has_words, lacks_tag;

@@ -243,6 +243,7 @@ export const IMPORTS = {
   enters_again_at_once: '下一周期开始时仍符合条件的会员会立即再次进入，建议设置再次进入的间隔。',
   tag_gives_points: '能添加该标签的人都可借此发放积分或优惠券，且不受额度限制。建议设置预算或每日进入上限。',
   automations_held: '数据恢复后自动化已挂起，运维人员执行 oneidctl resume --release 后才会继续。',
+  step_lacked_tag_room: '步骤“$1”计为已执行，但有 $2 次因客户的标签数已达上限而未能添加标签。请移除不再使用的标签，或请管理员提高上限。',
   automations_unattended_now: '当前没有网关在执行自动化。如持续出现，请联系运维人员。',
   gateway_reports_failure: '网关 $1 报告步骤执行失败，请联系运维人员：$2',
   file_unpacks_too_large: '文件解压后超过 4 GiB，请拆分，或联系运维人员导入。',

@@ -106,6 +106,8 @@ export const REQUESTS = {
   doubt_backfill_too_large: '该客户的事件过多，无法按历史数据处理，可能会进入自动化',
   doubt_spent_before_opening: '早于客户期初余额的订单使用了积分',
   doubt_closed_month: '更正或迟到的消息改变了已结月份的流水',
+  doubt_tag_limit: '客户的标签数已达上限，有标签未能添加',
+  step_tag_dropped: '客户的标签数已达上限，自动化“$1”的步骤“$2”未能添加标签',
   doubt_keyless_counted: '没有单号的行已计入，内容变化后会再次计入',
   doubt_refund_kept: '该行没有退款，但其订单仍保留此前的退款',
   doubt_keyless_skipped: '没有单号的行与此前导入的行相同，已跳过',
