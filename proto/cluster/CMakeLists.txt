@@ -14,7 +14,8 @@ oneid_layer(cluster
             config_earn.c config_events.c config_feeds.c config_gateways.c config_hash.c config_identities.c config_money.c
             config_levels.c levels.c schema_change_levels.c
             config_paid.c config_provider.c
-            config_names.c config_network.c config_node.c config_suspect.c config_search.c config_steps.c config_text.c config_traits.c
+            config_names.c config_network.c config_node.c config_repeats.c
+            config_suspect.c config_search.c config_steps.c config_text.c config_traits.c
             config_webhooks.c earn_where.c expiry.c generation.c hashed.c listen.c map.c map_codec.c mapping.c nobody.c
             normalize.c outline.c password.c pattern.c phone.c phone_plans.c placement.c placement_codec.c
             placement_moves.c placement_plan.c placement_steps.c plain.c rules.c schema.c schema_change.c

@@ -1,6 +1,7 @@
 #include "column_values.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <strings.h>
 
 static const char *const READINGS[] = {"stands", "unpaid", "void",     "leave_out",
@@ -31,17 +32,38 @@ bool column_marks_exchanges(const struct column *c)
     return c->role == COLUMN_EXCHANGE;
 }
 
+/* 0: they differ at most in the case of ASCII letters. */
+static int compare_cells(struct bytes a, struct bytes b)
+{
+    if (a.len != b.len)
+        return a.len < b.len ? -1 : 1;
+    return a.len ? strncasecmp((const char *)a.data, (const char *)b.data, a.len) : 0;
+}
+
+static int compare_entries(const void *a, const void *b)
+{
+    const struct column_value *x = *(const struct column_value *const *)a;
+    const struct column_value *y = *(const struct column_value *const *)b;
+    int order = compare_cells(x->cell, y->cell);
+    return order ? order : (x > y) - (x < y);
+}
+
+/* Without an exact match, the last entry in another case wins. */
 const struct column_value *column_value_find(const struct column *c, struct bytes cell)
 {
     const struct column_value *found = NULL;
-    for (size_t i = 0; i < c->n_values; i++) {
-        const struct column_value *v = &c->values[i];
-        if (v->cell.len != cell.len)
-            continue;
-        if (bytes_equal(v->cell, cell))
-            return v;
-        if (strncasecmp((const char *)v->cell.data, (const char *)cell.data, cell.len) == 0)
-            found = v;
+    size_t low = 0;
+    for (size_t high = c->n_values; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (compare_cells(c->by_cell[middle]->cell, cell) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (; low < c->n_values && compare_cells(c->by_cell[low]->cell, cell) == 0; low++) {
+        found = c->by_cell[low];
+        if (bytes_equal(found->cell, cell))
+            break;
     }
     return found;
 }
@@ -77,19 +99,26 @@ void column_values_read(struct config_node n, struct column *c)
         return;
     }
     struct column_value *values = config_doc_alloc(n.doc, room, sizeof *values);
-    if (!values)
+    const struct column_value **by_cell =
+        (const struct column_value **)config_doc_alloc(n.doc, room, sizeof(struct column_value *));
+    if (!values || !by_cell)
         return;
     if (c->n_values > 0)
         memcpy(values, c->values, c->n_values * sizeof *values);
+    const struct column earlier = *c; /* one list has no key twice */
     c->values = values;
     c->role = c->role == COLUMN_SKIP ? COLUMN_VOID : c->role;
     for (size_t i = 0; i < config_count(n); i++) {
         struct column_value v =
             read_value(config_pair_key(n, i), config_pair_value(n, i), c->role == COLUMN_VOID);
-        size_t at = 0;
-        while (at < c->n_values && !bytes_equal(values[at].cell, v.cell))
-            at++;
-        values[at] = v;
-        c->n_values += at == c->n_values;
+        const struct column_value *same = column_value_find(&earlier, v.cell);
+        if (same && bytes_equal(same->cell, v.cell))
+            values[same - earlier.values] = v;
+        else
+            values[c->n_values++] = v;
     }
+    for (size_t i = 0; i < c->n_values; i++)
+        by_cell[i] = &values[i];
+    qsort((void *)by_cell, c->n_values, sizeof(struct column_value *), compare_entries);
+    c->by_cell = by_cell;
 }

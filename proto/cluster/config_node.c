@@ -1,5 +1,6 @@
 #include <cluster/config_node.h>
 
+#include "config_repeats.h"
 #include "config_suspect.h"
 
 #include <base/character.h>
@@ -417,15 +418,11 @@ struct config_node config_pair_value(struct config_node map, size_t i)
     return (struct config_node){map.doc, at};
 }
 
-static bool scalar_equal(struct config_node n, struct bytes text)
-{
-    const yaml_node_t *y = node_of_type(n, YAML_SCALAR_NODE);
-    return y && bytes_equal(bytes_of(y->data.scalar.value, y->data.scalar.length), text);
-}
-
 static bool scalar_is(struct config_node n, const char *text)
 {
-    return scalar_equal(n, bytes_of_str(text));
+    const yaml_node_t *y = node_of_type(n, YAML_SCALAR_NODE);
+    return y &&
+           bytes_equal(bytes_of(y->data.scalar.value, y->data.scalar.length), bytes_of_str(text));
 }
 
 struct config_node config_get(struct config_node map, const char *key)
@@ -553,19 +550,21 @@ static bool check_count(struct config_node n, const char *what, size_t min, size
 }
 
 /* Records an error if the i-th key repeats an earlier one. */
-static void refuse_repeated_key(struct config_node map, size_t i)
+static void refuse_repeated_key(struct config_node map)
 {
-    struct config_node key = config_pair_key(map, i);
-    const yaml_node_t *y = node_of_type(key, YAML_SCALAR_NODE);
-    for (size_t j = 0; y && j < i; j++) {
-        struct bytes text = bytes_of(y->data.scalar.value, y->data.scalar.length);
-        if (scalar_equal(config_pair_key(map, j), text)) {
-            char shown[CONFIG_SHOW_MAX];
-            config_fail(key, CODED(key_twice, "key %s is there twice, expected it once"),
-                        config_show(key, shown));
-            return;
-        }
+    char shown[CONFIG_SHOW_MAX];
+    struct buf keys = {0};
+    for (struct config_key_place k = {0}; k.place < config_count(map); k.place++) {
+        const yaml_node_t *y = node_of_type(config_pair_key(map, k.place), YAML_SCALAR_NODE);
+        k.text = y ? bytes_of(y->data.scalar.value, y->data.scalar.length) : k.text;
+        buf_put(&keys, &k, y ? sizeof k : 0);
     }
+    size_t at = config_repeats_find((void *)keys.data, keys.len / sizeof(struct config_key_place));
+    buf_free(&keys);
+    if (at != SIZE_MAX)
+        config_fail(config_pair_key(map, at),
+                    CODED(key_twice, "key %s is there twice, expected it once"),
+                    config_show(config_pair_key(map, at), shown));
 }
 
 bool config_free_map(struct config_node n, const char *what, size_t min, size_t max)
@@ -580,8 +579,7 @@ bool config_free_map(struct config_node n, const char *what, size_t min, size_t 
     }
     if (!check_count(n, what, min, max))
         return false;
-    for (size_t i = 0; i < config_count(n); i++)
-        refuse_repeated_key(n, i);
+    refuse_repeated_key(n);
     return true;
 }
 

@@ -5,7 +5,7 @@
 #include <base/error.h>
 #include <cluster/schema.h>
 
-enum { COLUMNS_MAX = 1024, COLUMN_NAME_MAX = 200, COLUMN_VALUES_MAX = 1000, COLUMN_PARTS_MAX = 8 };
+enum { COLUMNS_MAX = 1024, COLUMN_NAME_MAX = 200, COLUMN_VALUES_MAX = 10000, COLUMN_PARTS_MAX = 8 };
 enum { COLUMN_CURRENT_MAX = 8 };
 
 enum column_role {
@@ -80,7 +80,8 @@ struct column {
     const struct schema_trait *trait;  /* COLUMN_TRAIT, COLUMN_BALANCE, COLUMN_ADD, COLUMN_SPEND */
     struct column_value *values;       /* readings with COLUMN_VOID, else translations */
     size_t n_values;
-    const char **parts; /* `joined`: the columns of the file that make it */
+    const struct column_value **by_cell; /* `values`, sorted for column_value_find */
+    const char **parts;                  /* `joined`: the columns of the file that make it */
     size_t n_parts;
     const char *constant; /* `constants`: the cell of every row; else NULL */
     bool is_per_line;     /* `line_add`, which is COLUMN_ADD, and the other `line_` roles */
