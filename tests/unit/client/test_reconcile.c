@@ -115,6 +115,11 @@ static const struct layout LAYOUTS[] = {
      "no,m,t,sku,sum\nA,m1," T ",S1,59\nA,m1," T ",S2,59\nB,m2," T ",S1,59\n"},
     {"", ITEMS ", sum: field amount}\n",
      "no,m,t,sku,sum\nA,m1," T ",S1,118\nA,m1," T ",S2,118\nB,m2," T ",S1,59\n"},
+    {"", ITEMS ", sum: field amount}\n", "no,m,t,sku,sum\nA,m1," T ",1,60\nA,m1," T ",2,60\n"},
+    {"repeated_amount sum ;", ITEMS ", sum: field amount}\n",
+     "no,m,t,sku,sum\nA,m1," T ",7,60\nA,m1," T ",4,60\n"},
+    {"repeated_amount sum ;", ITEMS ", sum: field amount}\n",
+     "no,m,t,sku,sum\nA,m1," T ",1,60\nA,m1," T ",2,60\nB,m2," T ",1,60\n"},
 
     {"no_time x ;", MAP "event: order\ncolumns: {m: id member, sum: field amount}\n",
      "m,x,sum\nm1,2024/12/1,5\n"},

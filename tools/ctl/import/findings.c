@@ -330,6 +330,20 @@ static void put_orders(FILE *out, decimal_t money, uint64_t n)
     (void)fprintf(out, " in %" PRIu64 " order%s", n, n == 1 ? "" : "s");
 }
 
+static void put_spend(FILE *out, const char *mark, const char *path,
+                      const struct reconciled_column *c)
+{
+    (void)fputs(mark, out);
+    put_label(out, "spends", path);
+    (void)fputs("'", out);
+    put_cell(out, c->name);
+    (void)fprintf(out,
+                  "' takes %" PRId64 " %s from the balances, in %" PRIu64
+                  " event%s; a duplicate spends nothing again\n"
+                  "%s  If the balances are without them already, skip that column\n",
+                  c->spent, c->spends, c->spending, c->spending == 1 ? "" : "s", mark);
+}
+
 /* The lines that a preview and a summary share. Each begins with `mark`. */
 static void put_notes(FILE *out, const char *mark, const char *path, const struct reconciliation *r)
 {
@@ -344,6 +358,10 @@ static void put_notes(FILE *out, const char *mark, const char *path, const struc
             (void)fputs(" has no buyer and does not come in", out);
         }
         (void)fputs("\n", out);
+    }
+    for (const struct reconciled_column *c = r->columns; c < r->columns + r->n_columns; c++) {
+        if (c->spending > 0)
+            put_spend(out, mark, path, c);
     }
     if (r->old.orders == 0)
         return;

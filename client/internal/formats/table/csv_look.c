@@ -241,6 +241,23 @@ uint32_t csv_look_name(struct bytes name)
     return hints;
 }
 
+bool csv_look_is_order_number(struct bytes name)
+{
+    struct csv_name n;
+    csv_name_read(name, &n);
+    return csv_name_means(&n, "order") || csv_name_means(&n, "suborder");
+}
+
+/* A customer's own zone says nothing of the row's time. */
+bool csv_look_is_zone(struct bytes name)
+{
+    struct csv_name n;
+    csv_name_read(name, &n);
+    return csv_cell_is_among(bytes_of_str(n.text), "tz|utcoffset|gmtoffset|") ||
+           (csv_cell_mentions(n.text, "timezone|时区|") &&
+            !csv_cell_mentions(n.text, "customer|member|user|buyer|contact|客户|会员|用户|买家|"));
+}
+
 bool csv_look_is_circumstance(struct bytes name)
 {
     struct csv_name n;

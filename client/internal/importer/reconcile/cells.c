@@ -328,6 +328,9 @@ void cells_describe(struct reconcile *r, struct evidence *c, struct reconciled_c
                      !(c->column && c->column->trait)),
         .empty = c->kinds[CSV_KIND_EMPTY],
         .unreadable = c->unreadable,
+        .spends = role_of(c) == COLUMN_SPEND ? target : NULL,
+        .spending = c->spending,
+        .spent = wide_bounded(c->spent),
         .sum = wide_bounded(c->sum),
         .sum_per_order = wide_bounded(c->sum_per_order)};
     if (are_numbers || c->has_times) {

@@ -119,6 +119,19 @@ static void translate(struct reconcile *r, const struct evidence *c, struct byte
     }
 }
 
+static void note_excess(struct reconcile *r, const struct evidence *c, const struct share *rows,
+                        size_t n_names)
+{
+    stop_begin(r, "too_many_names", c, (struct bytes){0}, rows,
+               reconcile_print(r,
+                               "has display names that become new values, because a mapping "
+                               "translates at most %d of a column: %zu are left over. Write the "
+                               "codes into the file, or split it",
+                               COLUMN_VALUES_MAX, n_names));
+    stop_mark_note(r);
+    stop_end(r, true);
+}
+
 /* Without the cluster's values, any name may be a code. A restricted sender then learns nothing,
  * because the field may be hidden from it. */
 void names_judge(struct reconcile *r, const struct evidence *c)
@@ -126,6 +139,7 @@ void names_judge(struct reconcile *r, const struct evidence *c)
     const struct name *all = (const void *)c->names.data;
     const char *codes[FEW_VALUES];
     struct share clear = {0};
+    size_t n_clear = 0;
     if (!c->has_names || (r->is_restricted && !c->was_told))
         return;
     size_t room = COLUMN_VALUES_MAX - c->column->n_values;
@@ -134,6 +148,7 @@ void names_judge(struct reconcile *r, const struct evidence *c)
         if (n == 1 && c->was_told && (!c->copy || !c->copy->has_names || c->copy->was_told)) {
             share_add(&clear, all[i].all.rows, 0, all[i].all.line);
             clear.line = all[i].all.line < clear.line ? all[i].all.line : clear.line;
+            n_clear++;
         } else if (n > 0 && asked++ < FEW_VALUES) {
             stop_begin(r, "unclear_name", c, all[i].text, &all[i].all,
                        "has a display name that may stand for several values; say which it is");
@@ -147,11 +162,14 @@ void names_judge(struct reconcile *r, const struct evidence *c)
     }
     if (clear.rows == 0)
         return;
+    if (room == 0) {
+        note_excess(r, c, &clear, n_clear);
+        return;
+    }
     stop_begin(r, "display_names", c, (struct bytes){0}, &clear,
                "has display names, which would become new values; translate them to their codes");
     stop_mark_note(r);
-    if (room > 0)
-        choose(r, c);
+    choose(r, c);
     for (size_t i = 0; room > 0 && i < c->n_names; i++) {
         if (find_codes(c, &all[i], codes) == 1) {
             translate(r, c, all[i].text, codes[0]);

@@ -4,6 +4,7 @@
 #include <base/hash.h>
 #include <formats/value.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -294,6 +295,21 @@ static bool has_several_times(const struct reconcile *r, const struct order *o)
     return false;
 }
 
+/* Are its items only numbered 1, 2, 3? Then the rows say nothing of products or their prices. */
+static bool has_numbered_items(const struct order *o)
+{
+    const struct oneid_event *e = &o->e->event;
+    for (size_t k = 0; k < e->n_lines; k++) {
+        char number[24];
+        const struct oneid_value *sku =
+            oneid_find_value(e->lines[k].fields, e->lines[k].n_fields, "sku");
+        (void)snprintf(number, sizeof number, "%zu", k + 1);
+        if (!sku || !bytes_equal(bytes_of_str_of(sku->text), bytes_of_str(number)))
+            return false;
+    }
+    return e->n_lines > 0;
+}
+
 /* Is the amount the order's or each line's? Only prices can tell, or else other orders. */
 static void compare_lines(struct reconcile *r, const struct order *o)
 {
@@ -315,6 +331,7 @@ static void compare_lines(struct reconcile *r, const struct order *o)
     if (role_of(r->amount) == COLUMN_LINE ? !is_of_line : is_of_line || !r->price) {
         share_add(&r->repeated, o->n_rows, o->account.money, o->rows->line);
         r->n_repeated++;
+        r->n_numbered += has_numbered_items(o);
     }
 }
 

@@ -171,7 +171,8 @@ static void judge_other_amount(struct reconcile *r)
 }
 
 /* Without prices, a repeated amount is the order's total if its name says so, if the quantities
- * differ, or if orders of several rows cost more than those of one. */
+ * differ, or if orders of several rows cost more than those of one. Without orders of one row, it
+ * is the total if the items are only numbered. */
 static bool may_be_of_lines(const struct reconcile *r)
 {
     for (struct evidence *c = r->columns; c < r->end; c++) {
@@ -180,8 +181,9 @@ static bool may_be_of_lines(const struct reconcile *r)
     }
     if ((r->amount->hints & CSV_NAME_WHOLE) || !r->has_lines || r->has_totals)
         return false;
-    return r->singles.rows == 0 ||
-           4 * (r->repeated.money / r->n_repeated) < 5 * (r->singles.money / r->singles.rows);
+    if (r->singles.rows == 0)
+        return r->n_numbered < r->n_repeated;
+    return 4 * (r->repeated.money / r->n_repeated) < 5 * (r->singles.money / r->singles.rows);
 }
 
 /* Equal amounts in one order happen. In nearly all orders they are no chance. */
@@ -505,11 +507,17 @@ static bool is_event_time(const struct reconcile *r, const struct evidence *c)
     return is_time(r, c) && !(c->hints & (CSV_NAME_LIFETIME | CSV_NAME_OPT_OUT));
 }
 
+/* NULL: the schema has no event for orders. */
+static const struct schema_event *find_order_event(const struct reconcile *r)
+{
+    const struct schema_event *e = schema_event_by_name(r->map->schema, bytes_of_str("order"));
+    return e ? e : schema_event_by_name(r->map->schema, bytes_of_str("purchase"));
+}
+
 /* Makes orders of the rows, with each column that may be their amount. */
 static void choose_orders(struct reconcile *r, const struct evidence *time, column_cb fits)
 {
-    const struct schema_event *e = schema_event_by_name(r->map->schema, bytes_of_str("order"));
-    e = e ? e : schema_event_by_name(r->map->schema, bytes_of_str("purchase"));
+    const struct schema_event *e = find_order_event(r);
     if (!e || !schema_field_by_name(e, bytes_of_str("amount")))
         return;
     const struct evidence *key = e->key ? find_skipped(r, is_key) : NULL;
@@ -563,6 +571,50 @@ static void judge_last_days(struct reconcile *r)
     }
 }
 
+static bool is_status(const struct reconcile *r, const struct evidence *c)
+{
+    (void)r;
+    return (c->hints & CSV_NAME_STATUS) && cells_filled(c) > 0;
+}
+
+/* A member's card or invoice may have a number and a state too, so the name must say "order". The
+ * guess takes such a column for an identity, if the schema has one. NULL: none. */
+static const struct evidence *find_order_number(const struct reconcile *r)
+{
+    for (const struct evidence *c = r->columns; c < r->columns + r->n_cells; c++) {
+        if ((c->is_skipped || role_of(c) == COLUMN_ID) && is_named_key(r, c) &&
+            cells_filled(c) > 0 && csv_look_is_order_number(c->name))
+            return c;
+    }
+    return NULL;
+}
+
+/* Orders without an amount raise no stop, and only their buyers come in. */
+static void note_lost_orders(struct reconcile *r)
+{
+    const struct evidence *key = find_order_number(r);
+    const struct evidence *time = r->time ? r->time : find_skipped(r, is_event_time);
+    const struct evidence *status = find_skipped(r, is_status);
+    const struct schema_event *e = find_order_event(r);
+    if (!key || (!time && !status))
+        return;
+    stop_begin(r, "orders_not_recorded", key, NO_VALUE, &r->sales,
+               "has numbers of orders, but no order is recorded: each row is read as a person. To "
+               "record them, add `event:`, and map their number, time, status and amount");
+    stop_mark_note(r);
+    if (e && e->key && time) {
+        stop_choose(r, "as_orders", NULL);
+        stop_edit_key(r, "event", e->name);
+        if (time != r->time)
+            stop_edit_role(r, time, "time");
+        stop_edit_role(r, key,
+                       reconcile_print(r, "field %s", schema_any_field_by_id(e, e->key)->name));
+        if (status)
+            stop_edit_role(r, status, "void");
+    }
+    stop_end(r, true);
+}
+
 /* A list of people has each of them once, says something of them, has no order numbers, and its
  * times are those of their lives. */
 static void judge_list(struct reconcile *r)
@@ -580,6 +632,7 @@ static void judge_list(struct reconcile *r)
         c = find_skipped(r, is_figure);
     if (!c) {
         judge_last_days(r);
+        note_lost_orders(r);
         return;
     }
     stop_begin(r, "no_event", c, NO_VALUE, &r->sales,

@@ -152,6 +152,7 @@ struct reconcile *reconcile_open(const struct column_map *map, const struct csv_
     find_roles(r);
     answers_open(r);
     people_open(r, memory);
+    spends_open(r, memory);
     return r;
 }
 
@@ -166,6 +167,7 @@ void reconcile_close(struct reconcile *r)
     }
     seen_close(&r->identities);
     seen_close(&r->records);
+    seen_close(&r->spends);
     traces_close(&r->traces);
     buf_free(&r->stops);
     buf_free(&r->choices);
@@ -280,6 +282,8 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     cells_add(r, &o);
     orders_add(r, &o);
     structure_add(r, &o);
+    spends_add(r, &o);
+    zones_add(r, &o);
     /* A member whose name or phone has changed is no second person. */
     if (o.e && !why && (!rows->change || rows->change->op < ENVELOPE_UPDATE))
         people_add(r, &o);
@@ -373,6 +377,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     formatted_judge(r, out);
     meanings_judge(r);
     orders_judge(r);
+    zones_judge(r);
     people_judge(r, out);
     for (const struct evidence *c = r->columns; c < r->end; c++)
         names_judge(r, c);
@@ -392,6 +397,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     stop_list(r, out);
     seen_close(&r->identities);
     seen_close(&r->records);
+    seen_close(&r->spends);
     traces_close(&r->traces);
     return r->has_failed ? NULL : out;
 }

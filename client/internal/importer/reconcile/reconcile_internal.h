@@ -188,6 +188,10 @@ struct evidence {
     bool is_formatted;               /* a number format changes whom or what a cell names */
     struct formatted_sample *sample; /* may be NULL */
 
+    /* spends.c */
+    uint64_t spending;
+    wide_t spent;
+
     wide_t standing, standing_per_order; /* expected.c: its sums over the orders that stand */
     bool is_of_items;                    /* it is of a second file */
     /* structure.c and former_key.c */
@@ -312,6 +316,7 @@ struct reconcile {
     struct share sales, keyless, reused, negative, returns, repeated;
     struct share echoes; /* with the person, the time and the amount of the order above */
     uint64_t n_sales, n_repeated, n_continued, n_echoes;
+    uint64_t n_numbered; /* of the repeated ones: their items are numbered 1, 2, 3 */
     uint64_t below_zero; /* rows, of the negative ones */
     decimal_t money_above;
     bool has_money;                 /* one has an amount, even if that is 0 */
@@ -352,6 +357,12 @@ struct reconcile {
 
     /* refusals.c */
     struct cause causes[GROUPS_MAX];
+
+    /* spends.c */
+    struct seen spends; /* of the newest version of each order, if they may have several */
+
+    /* zones.c */
+    struct share local; /* rows that count, and whose time has no offset */
 
     /* expected.c and items.c */
     struct standing standing;
@@ -468,6 +479,17 @@ void formatted_close(struct evidence *c);
 void names_open(struct reconcile *r, struct evidence *c, struct bytes labels);
 void names_add(struct reconcile *r, struct evidence *c, struct bytes cell, uint64_t line);
 void names_judge(struct reconcile *r, const struct evidence *c);
+
+/* --- spends.c --- */
+
+void spends_open(struct reconcile *r, size_t memory);
+/* After cells_add. */
+void spends_add(struct reconcile *r, const struct order *o);
+
+/* --- zones.c --- */
+
+void zones_add(struct reconcile *r, const struct order *o);
+void zones_judge(struct reconcile *r);
 
 /* --- refusals.c --- */
 

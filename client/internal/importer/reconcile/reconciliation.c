@@ -223,6 +223,25 @@ static void emit_old(struct emit *e, const struct reconciled_old *old)
     emit_end(e);
 }
 
+static void emit_spends(struct emit *e, const struct reconciliation *r)
+{
+    size_t n = 0;
+    for (const struct reconciled_column *c = r->columns; c < r->columns + r->n_columns; c++) {
+        if (c->spending == 0)
+            continue;
+        if (n++ == 0)
+            emit_array(e, "spends");
+        emit_object(e, NULL);
+        emit_text(e, "column", c->name);
+        emit_string(e, "counter", c->spends);
+        emit_unsigned(e, "events", c->spending);
+        emit_integer(e, "spent", c->spent);
+        emit_end(e);
+    }
+    if (n > 0)
+        emit_end(e);
+}
+
 static void emit_count(struct emit *e, const char *key, struct csv_join_count count)
 {
     if (count.rows == 0)
@@ -257,6 +276,7 @@ void reconciliation_emit(struct emit *e, const char *key, const struct reconcili
         emit_expected(e, &r->expected);
     if (r->old.orders > 0)
         emit_old(e, &r->old);
+    emit_spends(e, r);
     if (r->items)
         emit_items(e, r->items);
     emit_columns(e, "statuses", STATUSES, r);

@@ -69,6 +69,9 @@ enum {
 uint32_t csv_look_name(struct bytes name);
 /* Does the name speak of the reason, the campaign or the method of something? */
 bool csv_look_is_circumstance(struct bytes name);
+/* Is it the name of the row's own order number, or of its time zone? */
+bool csv_look_is_order_number(struct bytes name);
+bool csv_look_is_zone(struct bytes name);
 
 /* The subjects of a value. */
 enum csv_sense {

@@ -62,6 +62,9 @@ struct reconciled_column {
     size_t n_odd;
     const struct reconciled_value *fresh; /* values of an enum trait that the cluster lacks */
     size_t n_fresh;
+    const char *spends; /* the counter that it spends; else NULL */
+    uint64_t spending;  /* the counted orders or rows with a spend */
+    int64_t spent;      /* their points */
 };
 
 /* The rows that have one identity. */

@@ -1,0 +1,122 @@
+/* Findings that let an import go on: spends, lost orders, time zones and surplus names. */
+#include "first_pass.h"
+
+#include <base/clock.h>
+
+#define ZONED(head, time, a, b)                                                                    \
+    "no,m,t,sum," head "\nA1,m1," time ",9," a "\nA2,m2," time ",5," b "\n"
+#define ZONES(a, b) ZONED("Time Zone", T, a, b)
+
+/* `offer`: of the first choice. NULL: the file has no such note. */
+static void check_note(const char *kind, const char *offer, const char *mapping, const char *file)
+{
+    struct run run = {0};
+    const struct reconciliation *r = pass(&run, mapping, bytes_of_str(file));
+    const struct reconciled_stop *found = NULL;
+    assert_int_equal(r->n_stops, 0);
+    for (size_t i = 0; i < r->n_notes; i++)
+        found = strcmp(r->stops[i].kind, kind) == 0 ? &r->stops[i] : found;
+    if (strcmp(found ? found->choices->yaml : "", offer ? offer : "") != 0)
+        fail_msg("'%s' in\n%s", found ? found->choices->yaml : "no note", file);
+    end(&run);
+}
+
+static void test_a_skipped_zone_is_noted_only_if_it_moves_the_times(void **state)
+{
+    static const char ACCEPT[] = "accept: {\"skipped_zone Time Zone\": \"yes\"}";
+    static const struct {
+        const char *offer, *file;
+    } CASES[] = {
+        {"timezone: \"America/Los_Angeles\"",
+         ZONES("Pacific Time (US & Canada)", "America/Los_Angeles")},
+        {"timezone: \"UTC\"", ZONED("时区", T, "UTC", "")},
+        {"timezone: \"+09:00\"", ZONES("GMT+9", "(UTC+09:00) Osaka")},
+        {"timezone: \"-03:30\"", ZONES("-0330", "UTC-3:30")},
+        {ACCEPT, ZONES("Asia/Shanghai", "Asia/Tokyo")},
+        {ACCEPT, ZONES("Mars", "../../etc/passwd")},
+        {NULL, ZONES("Asia/Shanghai", "UTC+8")},
+        {NULL, ZONES("北京时间", "Asia/Hong_Kong")},
+        {NULL, ZONES("", "")},
+        {NULL, ZONED("Time Zone", "2024-12-01T10:00:00-08:00", "UTC-8", "UTC-8")},
+        {NULL, ZONED("Customer Time Zone", T, "UTC", "UTC")},
+    };
+    (void)state;
+    assert_int_equal(clock_set_timezone("Asia/Shanghai"), 0);
+    for (size_t i = 0; i < COUNT(CASES); i++)
+        check_note("skipped_zone", CASES[i].offer, ORDERS, CASES[i].file);
+    check_note("skipped_zone", "timezone: \"UTC\"", ORDERS "accept: {refused_rows sum: yes}\n",
+               "no,m,t,sum,tz\nA1,m1," T ",$9,UTC\n");
+    check_note("skipped_zone", NULL, ORDERS "timezone: UTC\n", ZONES("UTC", "UTC"));
+    check_note("skipped_zone", NULL, LIST "}\n", "m,timezone\nm1,UTC\n");
+}
+
+static void test_orders_that_come_in_as_people_are_noted(void **state)
+{
+    static const char KIND[] = "orders_not_recorded";
+    (void)state;
+    check_note(KIND,
+               "event: \"order\"\ncolumns: {\"x\": \"time\", \"order_id\": \"field order_no\", "
+               "\"order_status\": \"void\"}",
+               LIST "}\n", "order_id,m,order_status,x\nA100001,m1,delivered," T "\n");
+    check_note(KIND, "accept: {\"orders_not_recorded 订单号\": \"yes\"}", LIST "}\n",
+               "订单号,m,订单状态\nA100001,m1,已完成\n");
+    check_note(KIND, NULL, LIST ", order_id: id order}\n", "order_id,m\nA100001,m1\n");
+    check_note(KIND, NULL, LIST "}\n", "最近订单号,m,x\nA100001,m1," T "\n");
+}
+
+static void check_spent(uint64_t events, int64_t points, const char *mapping, const char *file)
+{
+    struct run run = {0};
+    const struct reconciliation *r = pass(&run, mapping, bytes_of_str(file));
+    assert_string_equal(r->columns[0].spends, "points");
+    assert_int_equal(r->columns[0].spending, events);
+    assert_int_equal(r->columns[0].spent, points);
+    end(&run);
+}
+
+static void test_each_standing_order_spends_once(void **state)
+{
+    (void)state;
+    check_spent(2, 570, ITEMS ", sum: field amount, s: void, p: spend points}\n",
+                "p,no,m,t,sku,sum,s\n500,A,m1," T ",S1,9,已完成\n500,A,m1," T ",S2,9,已完成\n"
+                "0,B,m2," T ",S1,5,已完成\n70,C,m3," T ",S1,5,已完成\n8,D,m4," T ",S1,5,已取消\n");
+    check_spent(1, 300, STATUSES "columns: {u: updated, p: spend points}\n",
+                "p,no,m,t,sum,s,u\n500,A,m1," T ",9,已完成," T "\n300,A,m1," T ",9,已完成," T2 "\n"
+                "70,B,m2," T ",5,已完成," T "\n70,B,m2," T ",5,已取消," T2 "\n");
+    check_spent(2, 12, LIST ", p: spend points}\n", "p,m\n5,m1\n7,m2\n");
+}
+
+static void test_names_beyond_a_mappings_room_are_counted(void **state)
+{
+    struct buf mapping = {0};
+    struct run run = {.table.labels = bytes_of_str(
+                          "{\"gender.a\": {\"zh\": \"甲\"}, \"gender.b\": {\"zh\": \"乙\"}}")};
+    (void)state;
+    put(&mapping, LIST ", g: trait gender}\nvalues: {g: {");
+    for (unsigned i = 0; i < COLUMN_VALUES_MAX; i++)
+        put(&mapping, "n%u: c%u,", i, i);
+    put(&mapping, "}}\n");
+    begin(&run, (const char *)mapping.data, bytes_of_str("m,g\nm1,甲\nm2,乙\nm3,乙\nm4,N9999\n"));
+    assert_non_null(reconcile_wish(run.table.reconcile));
+    reconcile_know(run.table.reconcile, bytes_of("c9999", sizeof "c9999"));
+    const struct reconciliation *r = result_of(&run);
+    assert_int_equal(r->n_stops, 0);
+    assert_int_equal(r->n_notes, 1);
+    assert_string_equal(r->stops->kind, "too_many_names");
+    assert_int_equal(r->stops->sum.rows, 3);
+    assert_non_null(strstr(r->stops->text, ": 2 are left over"));
+    assert_int_equal(r->columns[1].n_fresh, 2); /* N9999 has become the known code */
+    end(&run);
+    buf_free(&mapping);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_skipped_zone_is_noted_only_if_it_moves_the_times),
+        cmocka_unit_test(test_orders_that_come_in_as_people_are_noted),
+        cmocka_unit_test(test_each_standing_order_spends_once),
+        cmocka_unit_test(test_names_beyond_a_mappings_room_are_counted),
+    };
+    return cmocka_run_group_tests(tests, setup, teardown);
+}
