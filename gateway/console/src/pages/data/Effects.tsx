@@ -88,6 +88,12 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
     (n: string) => `Rows that changed the entries of a closed month: ${n}. Report that month again.`,
     (n: string) => `${n} 行改变了已结月份的流水，请重新出具该月报表。`,
   ],
+  tag_limit: [
+    (n: string) =>
+      `Rows with a tag that was not set, because the person has too many tags: ${n}. ` +
+      'Remove unused tags, or have the limit raised. Then import the file again.',
+    (n: string) => `${n} 行的标签未能添加，因为客户的标签数已达上限。请移除不再使用的标签，或请管理员提高上限，然后重新导入。`,
+  ],
   no_key: [
     (n: string) =>
       `Rows without a number that have counted: ${n}. ` +

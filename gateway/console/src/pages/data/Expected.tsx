@@ -34,6 +34,13 @@ const t = texts({
     (days: string, n: string, money: string) => `Orders older than ${days} days: ${n}, worth ${money}.`,
     (days: string, n: string, money: string) => `有 ${n} 笔订单早于 ${days} 天前，金额 ${money}。`,
   ],
+  spends: [
+    (name: string, spent: string, n: string) =>
+      `“${name}” takes ${spent} from the members’ balances. Orders or rows that spend: ${n}. ` +
+      'If the balances are without them already, skip that column.',
+    (name: string, spent: string, n: string) =>
+      `“${name}”共从会员余额中扣除 ${spent}，涉及 ${n} 笔。如果余额中已扣除这部分，请跳过该列。`,
+  ],
   remedy: [
     'Sales reports leave them out. To include them, have an admin keep orders for longer, before the import.',
     '销售报表不包含这些订单。如需包含，请在导入前让管理员延长订单的保留天数。',
@@ -75,7 +82,7 @@ export function ExpectedField({ value, onChange }: { value: string; onChange: (a
 }
 
 export function ExpectedNotes({ found, nameOf }: { found: Findings; nameOf: (code: string) => string }): JSX.Element {
-  const { expected, old, totals } = found;
+  const { expected, old, spends = [], totals } = found;
   const sentences = expected && [
     expected.matches
       ? t.matches(format.number(expected.amount))
@@ -87,6 +94,11 @@ export function ExpectedNotes({ found, nameOf }: { found: Findings; nameOf: (cod
     <>
       {sentences && <Notice tone={expected.matches ? 'good' : 'bad'}>{sentences.join(' ')}</Notice>}
       {!expected && totals.has_money && <p class="muted small">{t.unchecked}</p>}
+      {spends.map(({ column, spent, events }) => (
+        <Notice key={column} tone="warn">
+          {t.spends(column, format.number(spent), format.number(events))}
+        </Notice>
+      ))}
       {old && (
         <Notice tone="warn">
           {t.old(format.number(old.keep_days), format.number(old.orders), format.number(old.money))} {t.remedy}

@@ -19,6 +19,10 @@ const kinds = texts({
   unknown_level: ['A level that is not understood', '无法识别的会员等级'],
   display_names: ['It has display names of existing values', '填写的是已有取值的显示名称'],
   unclear_name: ['This display name may stand for several values', '该显示名称可能对应多个取值'],
+  too_many_names: [
+    'Display names beyond 10,000 would become new values. Write the codes into the file, or split it',
+    '显示名称超过 10,000 个，其余的将作为新的取值导入。请在文件中改用编码，或拆分文件',
+  ],
   skipped_level: [
     'These members do not get their levels. First allow given levels in the programme',
     '这些会员的等级不会导入。请先在“会员体系”中允许导入原有等级',
@@ -28,10 +32,18 @@ const kinds = texts({
   no_amount: ['The orders have no amount', '订单没有金额'],
   no_time: ['The rows have no time, and would count as today’s', '没有时间，将按今天计入'],
   no_time_of_day: ['The time of day is in another column', '具体时刻在另一列中'],
+  skipped_zone: [
+    'This time zone is skipped, so the times are read in the cluster’s. Name it under “More settings”, one zone a file',
+    '该时区列被跳过，时间将按集群时区读取。请在“更多设置”中指定时区，每个文件只能有一个时区',
+  ],
   no_key: ['The orders have no number, so later changes would not find them', '订单没有订单号，之后的变更将无法对应'],
   no_event: [
     'These look like orders or refunds, but each row is read as a person. Choose their event under “Columns”',
     '数据像是订单或退款，但每行被当作一位客户。请在“字段对应”中选择事件',
+  ],
+  orders_not_recorded: [
+    'No order is recorded: each row is read as a person. To record them, choose their event under “Columns”',
+    '不会记录任何订单：每行被当作一位客户。如需记录订单，请在“字段对应”中选择事件',
   ],
   finer_key: [
     'This number is of an order’s parts, so the total would count for each. Undo earlier imports before you change it',
@@ -124,6 +136,8 @@ export const codes = texts({
   no_value: ['Treat the value as empty', '将该值视为空'],
   first_row: ['The first row is the order, and no item', '第一行是整单合计，不作为商品明细'],
   scale: ['It is in cents', '单位是分'],
+  as_orders: ['Read the rows as orders', '按订单导入'],
+  timezone: ['The time zone of all rows is', '所有行的时区为'],
   skip: ['Skip the column', '跳过该列'],
   currency: ['The currency of all rows is', '所有行的币种为'],
   plain: ['They are the same: use the plain numbers', '是已有的记录：使用不带格式的原始数字'],
@@ -147,6 +161,8 @@ const losses: Record<string, (rows: string) => string> = texts({
   shared_identity: [() => 'Make them one person', () => '合并为同一位客户'],
   display_names: [() => 'Add the names as new values', () => '不转换，作为新的取值导入'],
   unclear_name: [() => 'Add all such names as new values', () => '此类名称均作为新的取值导入'],
+  too_many_names: [() => 'Add the names as new values', () => '不转换，作为新的取值导入'],
+  orders_not_recorded: [() => 'Import only the people', () => '只导入客户'],
 });
 
 export const formatNames = texts({
@@ -167,7 +183,7 @@ export const stopsAndNotes = (found?: Findings | null): Stop[] => [
   ...(found?.notes ?? []).map((note) => (note.kind === 'skipped_status' ? { ...note, kind: 'closed_accounts' } : note)),
 ];
 
-const MERE_NOTES = ['closed_accounts', 'skipped_level'];
+const MERE_NOTES = ['closed_accounts', 'skipped_level', 'orders_not_recorded', 'skipped_zone'];
 
 /** The gateway takes an edited guess for a saved mapping. So the page itself stops it at the notes on its layout. */
 export const stopsOf = (found: Findings, isSaved = false): Stop[] =>
@@ -214,6 +230,6 @@ export function choiceName({ code, column, edits }: StopChoice, { kind, rows, ch
   if (code === 'translate' && kind === 'unknown_word') return `→ ${textOf(words, to)}`;
   if (kind === 'unknown_level') return `→ ${valueName('level', to)}`;
   if (code === 'translate') return `→ ${kind === 'new_value' ? valueName('gender', to) : to}`;
-  if (code === 'currency') return `${codes.currency} ${to}`;
+  if (code === 'currency' || code === 'timezone') return `${codes[code]} ${to}`;
   return textOf({ ...readings, ...codes }, code === 'notation' ? to : code);
 }

@@ -1,0 +1,98 @@
+"""The preview, the summary and the console tell of spends, lost orders, time zones and display names."""
+import json
+import pathlib
+
+import test_console_data as data
+from browser import session_headers
+from harness import ALL_RIGHTS, KEY, PATIENT
+from test_console_data import DAY
+from test_sdks import shipped_schema
+
+YEAR = int(DAY[:4]) - 1
+USED_POINTS = f"订单号,会员号,下单时间,实付金额,使用积分\nP1,A,{DAY} 10:00,100,500\nP2,B,{DAY} 10:00,100,0\n"
+NO_AMOUNT = ("order_id,customer_id,order_status,order_purchase_stamp\n"
+             f"O100001,c1,delivered,{DAY} 10:00:00\nO100002,c2,canceled,{DAY} 11:00:00\n")
+SQUARE = "Date,Time,Time Zone,Total Collected,Transaction ID,Customer ID\n" + "".join(
+    f"{YEAR}-12-0{i},10:05:07,Pacific Time (US & Canada),138.24,TX1400000{i},CUST{i}\n" for i in (1, 2))
+SHOPS = 2000
+
+
+class ImportNotesTest(data.FileTest):
+    options = {"schema": shipped_schema(), "sources": {"test": (KEY, ALL_RIGHTS)}}
+    accounts = [("admin", "admin")]
+
+    def run_import(self, text, *options):
+        return self.cluster.ctl("import", self.write("t.csv", text.encode()), *options, *PATIENT).stdout
+
+    def told(self, text):
+        """The preview, and the summary of the import."""
+        preview = self.run_import(text, "--guess", "--preview")
+        return preview, self.run_import(text, "--guess", "--yes").partition("\nsent ")[2]
+
+    def take_offer(self, text, kind, *more):
+        """Imports the file with the first offer of that note."""
+        mapping = pathlib.Path(self.cluster.folder, f"{kind}.yml")
+        found = json.loads(self.run_import(text, "--guess", "--preview", "--json", "--out", mapping))
+        offer, = (note["choices"][0]["yaml"] for note in found["reconciliation"]["notes"] if note["kind"] == kind)
+        mapping.write_text("\n".join([mapping.read_text("utf-8"), offer, *more]), "utf-8")
+        self.assertNotIn("check:", self.run_import(text, "--map", mapping))
+
+    def test_oneidctl(self):
+        for check in (self.check_spends, self.check_lost_orders, self.check_zone, self.check_names,
+                      self.check_numbered_items):
+            with self.subTest(check.__name__):
+                check()
+
+    def check_spends(self):
+        self.cluster.events([{"ids": {"member": "A"}, "counters": {"points": 800}}])
+        for out in self.told(USED_POINTS):
+            self.assertIn("spends: '使用积分' takes 500 points from the balances, in 1 event", out)
+        self.assertEqual(self.cluster.json("get", "member:A")["counters"]["points"], 300)
+
+    def check_lost_orders(self):
+        for out in self.told(NO_AMOUNT):
+            self.assertIn("'order_id' has numbers of orders, but no order is recorded", out)
+        before = self.cluster.count("count(order) > 0")
+        self.take_offer(NO_AMOUNT, "orders_not_recorded", "accept: {no_amount: yes}")
+        self.assertEqual(self.cluster.count("count(order) > 0"), before + 1)
+
+    def check_zone(self):
+        for out in self.told(SQUARE.replace("CUST", "EARLY")):
+            self.assertRegex(out, "'Time Zone' is skipped.*timezone: \"America/Los_Angeles\"")
+        self.take_offer(SQUARE, "skipped_zone")
+        self.assertIn(f"{YEAR}-12-01 18:05:07Z", self.cluster.ctl("history", "customer:CUST1").stdout)
+
+    def check_names(self):
+        names = [f"上海浦东万象城店{i:04}" for i in range(SHOPS)]
+        body = json.dumps({"labels": {f"store.S{i:04}": {"zh": name} for i, name in enumerate(names)}})
+        answer = self.cluster.http("PUT", "/v1/labels", body, key=None, headers=session_headers(self.cluster, "admin"))
+        self.assertEqual(answer.status, 200, answer.body)
+        for batch in "DE":  # the cluster has the codes the second time
+            rows = "".join(f"{batch}{i},{name}\n" for i, name in enumerate(names))
+            self.assertNotIn("check:", self.run_import("会员卡号,所属门店\n" + rows, "--guess", "--yes"))
+        stores = self.cluster.json("report", "true", "--by", "store", *PATIENT)["rows"]
+        self.assertEqual(sorted(row for row in stores if row[0]), [[f"S{i:04}", 2] for i in range(SHOPS)])
+
+    def check_numbered_items(self):
+        rows = "".join(f"N100001,N,{DAY} 10:00,60,{item}\n" for item in (1, 2))
+        self.run_import("订单号,会员号,下单时间,实付金额,商品编号\n" + rows, "--guess", "--yes")
+        measures = self.cluster.json("get", "member:N", "--fields", "count(order),sum(order.amount)")["measures"]
+        self.assertEqual(list(measures.values()), [1, 60])
+
+    def test_the_console_in_chinese(self):
+        browser = self.browser("admin", language="zh")
+        browser.open("data")
+        self.give(browser, "a.csv", USED_POINTS.replace(",A,", ",Z,").encode())
+        browser.see("“使用积分”共从会员余额中扣除 500，涉及 1 笔")
+        browser.click("更换文件")
+        self.give(browser, "b.csv", NO_AMOUNT.encode())
+        browser.see("不会记录任何订单")
+        browser.click("更换文件")
+        self.give(browser, "c.csv", SQUARE.replace("CUST", "WEB").encode())
+        browser.see("该时区列被跳过")
+        browser.choose("Time Zone 该时区列被跳过，时间将按集群时区读取。请在“更多设置”中指定时区，每个文件只能有一个时区",
+                       "所有行的时区为 America/Los_Angeles")
+        browser.see("已确认")
+        browser.click("开始导入")
+        browser.see("导入完成")
+        self.assertIn(f"{YEAR}-12-01 18:05:07Z", self.cluster.ctl("history", "customer:WEB1").stdout)
