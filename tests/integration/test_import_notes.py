@@ -52,6 +52,7 @@ class ImportNotesTest(data.FileTest):
     def check_lost_orders(self):
         for out in self.told(NO_AMOUNT):
             self.assertIn("'order_id' has numbers of orders, but no order is recorded", out)
+            self.assertNotIn("closed accounts", out)
         before = self.cluster.count("count(order) > 0")
         self.take_offer(NO_AMOUNT, "orders_not_recorded", "accept: {no_amount: yes}")
         self.assertEqual(self.cluster.count("count(order) > 0"), before + 1)

@@ -598,6 +598,8 @@ static void note_lost_orders(struct reconcile *r)
     const struct schema_event *e = find_order_event(r);
     if (!key || (!time && !status))
         return;
+    if (status) /* it would speak of closed accounts */
+        stop_withdraw(r, "skipped_status", status);
     stop_begin(r, "orders_not_recorded", key, NO_VALUE, &r->sales,
                "has numbers of orders, but no order is recorded: each row is read as a person. To "
                "record them, add `event:`, and map their number, time, status and amount");

@@ -536,6 +536,8 @@ void stop_edit_accept(struct reconcile *r);
 /* These set `is_note` and `is_of_layout` of the stop that has begun. */
 void stop_mark_note(struct reconcile *r);
 void stop_mark_layout(struct reconcile *r);
+/* Takes back the column's stops of that kind, because another one explains them better. */
+void stop_withdraw(struct reconcile *r, const char *kind, const struct evidence *c);
 /* Gives the result its stops and notes. */
 void stop_list(struct reconcile *r, struct reconciliation *out);
 void stop_end(struct reconcile *r, bool may_accept);

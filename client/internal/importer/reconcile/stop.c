@@ -226,6 +226,17 @@ void stop_mark_layout(struct reconcile *r)
         s->is_of_layout = true;
 }
 
+void stop_withdraw(struct reconcile *r, const char *kind, const struct evidence *c)
+{
+    struct reconciled_stop *all = (void *)r->stops.data;
+    size_t n = 0;
+    for (size_t i = 0; i < r->stops.len / sizeof *all; i++) {
+        if (strcmp(all[i].kind, kind) != 0 || !bytes_equal(all[i].column, c->name))
+            all[n++] = all[i];
+    }
+    r->stops.len = n * sizeof *all;
+}
+
 void stop_list(struct reconcile *r, struct reconciliation *out)
 {
     struct reconciled_stop *all = (void *)r->stops.data;
