@@ -116,6 +116,32 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
                                      CODED(mend_provider,
                                            "oneidctl automation list has the provider's code; mend "
                                            "the account or the step, and resume")},
+     [WARNING_NO_CONSENTS] =
+         {"no_consents",
+          CODED(posts_without_consents, "the schema has no consents, so people who have said no "
+                                        "get the posts of these steps: "),
+          CODED(declare_consents,
+                "add `consents: {marketing: [sms]}` to the schema, import each yes and no, and "
+                "give each step a `consent`; see docs/reference/messages.md")},
+     [WARNING_CONSENT_NOT_ASKED] =
+         {"consent_not_asked",
+          CODED(posts_ask_no_consent,
+                "these steps ask for no consent, so people who have opted out get their posts: "),
+          CODED(ask_for_consent, "give each step or its webhook a `consent`")},
+     [WARNING_CONSENT_UNKNOWN] = {"consent_unknown",
+                                  CODED(posts_may_ask_no_consent,
+                                        "these steps ask for no consent, and this check cannot see "
+                                        "whether their webhooks do: "),
+                                  CODED(check_with_webhooks,
+                                        "check with the gateways' cluster file and an admin key, "
+                                        "or give each step a `consent`")},
+     [WARNING_NO_CURRENT_PHONE] =
+         {"no_current_phone",
+          CODED(
+              posts_to_old_phones,
+              "the phone has no current value, so these steps may send to a member's old number: "),
+          CODED(keep_newest_phone, "give the namespace `over_limit: newest` in the schema; see "
+                                   "docs/reference/messages.md")},
      [WARNING_UNDO_UNFINISHED] =
          {"undo_unfinished",
           CODED(undo_unfinished,
@@ -270,6 +296,7 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
     health_warn_of_certificates(v, f);
     health_warn_of_tasks(v, f);
     health_warn_of_pauses(v, f);
+    health_warn_of_messages(v, f);
     health_warn_of_layout(v, f);
     health_warn_of_feeds(v, f);
 }

@@ -2,6 +2,7 @@
 #include "stage.h"
 
 #include <base/coded.h>
+#include <health/messages.h>
 #include <oneid/admin.h>
 
 #include <regex.h>
@@ -12,38 +13,43 @@ enum { DAY_MINUTES = 24 * 60 };
 /* A gateway may replace its webhooks while a call is open. */
 void risks_keep_webhooks(struct review *r, const struct cluster_config *config)
 {
-    r->webhooks_with_consent = r->webhooks_without = " ";
-    for (size_t i = 0; config && i < config->n_step_webhooks; i++) {
-        const struct cluster_webhook *w = &config->step_webhooks[i];
-        const char **names = w->consent ? &r->webhooks_with_consent : &r->webhooks_without;
-        *names = review_text(r, "%s%s ", *names, w->name);
+    if (!config || config->n_step_webhooks == 0)
+        return;
+    r->webhooks = arena_zalloc(r->arena, config->n_step_webhooks * sizeof *r->webhooks);
+    if (!r->webhooks) {
+        review_fail(r, ONEID_ERR_NOMEM, "");
+        return;
     }
+    for (; r->n_webhooks < config->n_step_webhooks; r->n_webhooks++) {
+        const struct cluster_webhook *w = &config->step_webhooks[r->n_webhooks];
+        struct cluster_webhook *kept = &r->webhooks[r->n_webhooks];
+        kept->name = review_text(r, "%s", w->name);
+        kept->consent = w->consent ? review_text(r, "%s", w->consent) : NULL;
+        for (; kept->n_ids < w->n_ids; kept->n_ids++)
+            kept->ids[kept->n_ids] = review_text(r, "%s", w->ids[kept->n_ids]);
+    }
+}
+
+/* NULL: the step has none, or the review's owner cannot see it. */
+static const struct cluster_webhook *webhook_of(const struct review *r,
+                                                const struct automation_step *s)
+{
+    for (size_t i = 0; s->post && i < r->n_webhooks; i++) {
+        if (strcmp(r->webhooks[i].name, s->post) == 0)
+            return &r->webhooks[i];
+    }
+    return NULL;
 }
 
 void risks_prepare(struct review *r)
 {
-    const char *steps = "";
-    bool is_sure = true;
-    for (size_t i = 0; i < r->definition.n_steps; i++) {
-        const struct automation_step *s = &r->definition.steps[i];
-        const char *webhook = s->post ? review_text(r, " %s ", s->post) : NULL;
-        if (!webhook || s->consent || strstr(r->webhooks_with_consent, webhook))
-            continue;
-        steps = review_text(r, "%s%s%s", steps, *steps ? ", " : "", s->name);
-        is_sure = is_sure && strstr(r->webhooks_without, webhook);
-    }
-    if (*steps)
-        r->consent_note = review_text(
-            r,
-            CODED(
-                steps_lack_consent,
-                "these steps also post to people who have opted out%s: %s; give each a 'consent'"),
-            is_sure ? "" : ", unless their webhook has a consent", steps);
+    for (size_t i = 0; i < r->definition.n_steps; i++)
+        r->has_unjudged_posts |= r->definition.steps[i].post != NULL;
 }
 
 bool risks_needs_schema(const struct review *r)
 {
-    return r->consent_note != NULL;
+    return r->has_unjudged_posts;
 }
 
 struct oneid_call *risks_ask_schema(struct review *r, struct oneid_client *client)
@@ -52,23 +58,71 @@ struct oneid_call *risks_ask_schema(struct review *r, struct oneid_client *clien
     return oneid_schema_get(client, 0);
 }
 
-/* A schema that this release cannot read may have some. */
-static bool has_consents(const struct oneid_schema *schema)
+static const char *with_step(struct review *r, const char *names, const struct automation_step *s)
 {
-    struct schema_version *v = NULL;
-    struct error err;
-    if (schema_version_open(schema->version, bytes_of_str(schema->text), &v, &err) != ERR_OK)
-        return true;
-    const bool has_any = schema_version_schema(v)->n_consents > 0;
-    schema_version_drop(v);
-    return has_any;
+    return review_text(r, "%s%s%s", names, *names ? ", " : "", s->name);
 }
 
+static void note_consents(struct review *r, bool has_consents)
+{
+    const char *steps = "";
+    bool is_sure = true;
+    for (size_t i = 0; i < r->definition.n_steps; i++) {
+        const struct automation_step *s = &r->definition.steps[i];
+        if (!messages_lack_consent(s, webhook_of(r, s)))
+            continue;
+        steps = with_step(r, steps, s);
+        is_sure = is_sure && webhook_of(r, s);
+    }
+    if (*steps && has_consents)
+        review_note(
+            r, review_text(r,
+                           CODED(steps_lack_consent, "these steps also post to people who have "
+                                                     "opted out%s: %s; give each a 'consent'"),
+                           is_sure ? "" : ", unless their webhook has a consent", steps));
+    else if (*steps)
+        review_note(
+            r, review_text(r,
+                           CODED(schema_lacks_consents,
+                                 "the schema has no consents, so these steps also post to people "
+                                 "who have said no: %s; add 'consents: {marketing: [sms]}' to it, "
+                                 "import each yes and no, and give each step a 'consent'"),
+                           steps));
+}
+
+static void note_old_phones(struct review *r, const struct schema_namespace *ns)
+{
+    const char *steps = "";
+    for (size_t i = 0; i < r->definition.n_steps; i++) {
+        const struct automation_step *s = &r->definition.steps[i];
+        if (messages_may_use_old_phone(s, webhook_of(r, s), ns))
+            steps = with_step(r, steps, s);
+    }
+    if (*steps)
+        review_note(
+            r, review_text(
+                   r,
+                   CODED(steps_use_old_phone,
+                         "the namespace '%s' has no current value, so these steps may send to a "
+                         "member's old number: %s; give it 'over_limit: newest' in the schema"),
+                   ns->name, steps));
+}
+
+/* A schema that this release cannot read may have consents. */
 void risks_take_schema(struct review *r, const struct oneid_result *result)
 {
-    if (has_consents(oneid_result_schema(result)))
-        review_note(r, r->consent_note);
-    r->consent_note = NULL;
+    const struct oneid_schema *live = oneid_result_schema(result);
+    struct schema_version *v = NULL;
+    struct error err;
+    const struct schema *s =
+        schema_version_open(live->version, bytes_of_str(live->text), &v, &err) == ERR_OK
+            ? schema_version_schema(v)
+            : NULL;
+    note_consents(r, !s || s->n_consents > 0);
+    for (size_t i = 0; s && i < s->n_namespaces; i++)
+        note_old_phones(r, &s->namespaces[i]);
+    schema_version_drop(v);
+    r->has_unjudged_posts = false;
 }
 
 /* The days after an order's own on which `when` still holds; -1: it has no usual form of that. */

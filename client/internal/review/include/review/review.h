@@ -17,7 +17,7 @@
 #include <review/uplift.h>
 #include <segment/catalogue.h>
 
-enum { REVIEW_NOTES_MAX = 8, REVIEW_DAYS_MAX = 400 };
+enum { REVIEW_NOTES_MAX = 16, REVIEW_DAYS_MAX = 400 };
 
 struct review_reason {
     const char *name;
@@ -89,9 +89,10 @@ struct review {
     /* Private. */
     struct review_edit *edit;
     int64_t created_ms;
-    const char *missed;       /* selects those whose only day has passed; NULL: nothing to count */
-    const char *consent_note; /* holds if the schema has consents; NULL: nothing to ask */
-    const char *webhooks_with_consent, *webhooks_without; /* names between spaces */
+    const char *missed;      /* selects those whose only day has passed; NULL: nothing to count */
+    bool has_unjudged_posts; /* the schema is needed for them */
+    struct cluster_webhook *webhooks; /* for steps; only the names, consents and ids */
+    size_t n_webhooks;
     struct arena *arena;
     const struct review_stage *stage;
     size_t step; /* whose effect comes next; or the entrants that are counted next */

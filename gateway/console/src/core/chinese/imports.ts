@@ -238,6 +238,8 @@ export const IMPORTS = {
   rehearsal_takes_no_steps: '当前是演练集群，不会执行任何步骤。',
   automation_effect_unknown: '无法确定对自动化的影响：$1',
   steps_lack_consent: '以下消息步骤未要求授权，已退订的会员也会收到：$2',
+  schema_lacks_consents: '系统尚未记录任何授权，步骤“$1”也会发给已拒收的会员。',
+  steps_use_old_phone: '身份标识“$1”不区分新旧号码，步骤“$2”可能发到会员的旧号码。',
   order_may_miss_run: '流程进行期间的新订单可能不会再次触发。请让进入条件在下单后至少 $1 天内成立。',
   entry_holds_one_day: '进入条件只在一天内成立，暂停或故障期间会漏掉会员。建议放宽到几天，并设置再次进入的间隔。',
   enters_again_at_once: '下一周期开始时仍符合条件的会员会立即再次进入，建议设置再次进入的间隔。',
