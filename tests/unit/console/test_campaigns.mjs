@@ -5,8 +5,9 @@ import { load } from './load.mjs';
 
 Object.defineProperty(globalThis, 'navigator', { value: { language: 'en' } });
 Object.assign(globalThis, { document: { documentElement: { dataset: {} } }, matchMedia: () => ({}) });
-const { campaignOf, definitionOf, draftOf, faultsOf, labels, postingOf, reasonName, session } = await load(
-  ['core/labels', 'core/session', ...['draft', 'templates', 'reasons'].map((name) => `pages/automations/${name}`)]);
+const { campaignOf, definitionOf, draftOf, faultsOf, labels, postingOf, reasonName, session, withName, withNewest } =
+  await load(['core/labels', 'core/session', 'pages/settings/newest',
+    ...['draft', 'templates', 'reasons'].map((name) => `pages/automations/${name}`)]);
 
 session.set({ timezone: 'Asia/Shanghai' });
 Date.now = () => Date.parse('2027-03-07T17:00:00Z');
@@ -85,4 +86,18 @@ test('a provider’s code is explained, and stays visible', () => {
   }
   assert.match(reasonName('SignatureDoesNotMatch'), /key/);
   assert.match(reasonName('constructor'), /^Look up .*\(constructor\)$/);
+});
+
+test('a template’s points become one coupon, and come back', () => {
+  const schema = { traits: [{ name: 'off30', coupon: {} }, { name: 'off50', coupon: {} }] };
+  let change = { kind: 'add', name: 'points', value: '300' };
+  const amounts = ['growth', 'off30', 'off50', 'points'].map((name) => (change = withName(change, name, schema)).value);
+  assert.deepEqual(amounts, ['300', '1', '1', '300']);
+});
+
+test('only the named namespace gets a current value, unless it refuses new ones on purpose', () => {
+  const lines = ['identities:', '  - {name: phone2, limit: 1, over_limit: refuse}', '  - {name: phone, limit: 3}', ''];
+  assert.equal(withNewest(lines.join('\n'), 'phone'),
+    lines.join('\n').replace('phone, ', 'phone, over_limit: newest, '));
+  for (const name of ['phone2', 'mobile']) assert.equal(withNewest(lines.join('\n'), name), undefined);
 });

@@ -11,7 +11,8 @@ import { type Choices, Entry } from '../../ui/fields';
 import { DateInput, NumberInput, optionsOf, Select } from '../audiences/inputs';
 import { Picker } from '../audiences/Picker';
 import type { Webhook } from './answers';
-import { type Change, CHANGES, type StepDraft } from './draft';
+import { amountFor, type Change, CHANGES, type StepDraft, withName } from './draft';
+import { Guards, webhookOf } from './Guards';
 import { Params } from './Params';
 import { quantityText } from './parts';
 import { countersOf, pointsOf, postingOf } from './templates';
@@ -51,22 +52,27 @@ export interface StepProps {
   step: StepDraft;
   names: Names;
   webhooks: Webhook[];
+  /** The schema has changed. */
+  onSchema: () => void;
   onChange: (part: Partial<StepDraft>) => void;
 }
 
-export const newChange = (kind: Change['kind'], schema: Schema): Change =>
-  kind === 'add' ? { kind, name: pointsOf(schema) ?? '', value: '100' } : { kind, name: '', value: '' };
+export function newChange(kind: Change['kind'], schema: Schema): Change {
+  const name = pointsOf(schema) ?? '';
+  return kind === 'add' ? { kind, name, value: amountFor(schema, name) } : { kind, name: '', value: '' };
+}
 
 function ChangeInputs(props: { change: Change; names: Names; onChange: (change: Change) => void }): JSX.Element {
   const { change, names, onChange } = props;
-  const setName = (name: string): void => onChange({ ...change, name });
+  const setName = (name: string): void => onChange(withName(change, name, names.schema));
   if (change.kind === 'tag' || change.kind === 'untag') {
     return <Picker label={t.tagName} choices={{ by: 'tags' }} value={change.name} onInput={setName} />;
   }
   const traits = names.schema.traits.filter(({ type }) => (type === 'counter') === (change.kind === 'add'));
   const options = traits.map(({ name }): [string, string] => [name, menuName(name)]);
   const trait = traitOf(names, change.name);
-  const input = { label: t.value, value: change.value, onChange: (value: string) => onChange({ ...change, value }) };
+  const setValue = (value: string): void => onChange({ ...change, value, isTyped: true });
+  const input = { label: t.value, value: change.value, onChange: setValue };
   return (
     <>
       <Select label={t.trait} value={change.name} options={options} onChange={setName} />
@@ -115,12 +121,13 @@ const menu = (label: string, value: string | undefined, options: Choices, set: (
 );
 
 export function Message(props: StepProps): JSX.Element {
-  const { step, names: { schema }, webhooks, onChange } = props;
+  const { step, names: { schema }, webhooks, onSchema, onChange } = props;
   const [isTesting, setTesting] = useState(false);
-  const webhookOf = (name = ''): Webhook => webhooks.find((other) => other.name === name) ?? { name };
-  const { consent, cap, provider } = webhookOf(step.post);
-  const choose = (post: string): void =>
-    onChange({ post, consent: postingOf(schema, { ...webhookOf(post), consent: undefined }).consent ?? step.consent });
+  const { consent, cap, provider } = webhookOf(webhooks, step.post);
+  const choose = (post: string): void => {
+    const usual = postingOf(schema, { ...webhookOf(webhooks, post), consent: undefined });
+    onChange({ post, consent: usual.consent ?? step.consent });
+  };
   const demand = (name: string): void => onChange({ consent: name || undefined });
   const consents = (schema.consents ?? []).map((name): [string, string] => [name, consentName(name)]);
   const text = provider ? textOf(t, provider) : t.outside;
@@ -133,6 +140,7 @@ export function Message(props: StepProps): JSX.Element {
         <Entry label={t.template} value={step.template ?? ''} onChange={(template) => onChange({ template })} />
       </div>
       <p class="muted small">{hints.filter(Boolean).join(' ')}</p>
+      <Guards {...{ step, schema, webhooks, onSchema }} onConsent={demand} />
       <Params {...props}>
         <Button kind="quiet" little icon={Send} onClick={() => setTesting(true)}>
           {t.test}

@@ -24,7 +24,8 @@ function One({ view, name = '' }: { view: string; name?: string }): JSX.Element 
   const load = useLoad((signal) => Promise.all([readNames(signal), readAutomations(signal)]), []);
   const page = ([names, { automations, webhooks }]: NonNullable<typeof load.data>): JSX.Element => {
     const children = <Full automations={automations} onDeleted={load.reload} />;
-    const unsaved = { names, webhooks, children, isSaved: false, takenNames: automations.map((other) => other.name) };
+    const known = { names, webhooks, onSchema: load.reload };
+    const unsaved = { ...known, children, isSaved: false, takenNames: automations.map((other) => other.name) };
     if (view === 'campaign') return <Form {...unsaved} start={draftOf(...campaignOf(name, names.schema, webhooks))} />;
     if (view === 'new') {
       const template = TEMPLATES.find((other) => other === name);
@@ -41,8 +42,8 @@ function One({ view, name = '' }: { view: string; name?: string }): JSX.Element 
         </Empty>
       );
     }
-    if (view === 'saved') return <Results saved={saved} schema={names.schema} onChange={load.reload} />;
-    return <Form {...{ names, webhooks }} start={draftOf(saved.name, saved.definition)} isSaved takenNames={[]} />;
+    if (view === 'saved') return <Results {...{ saved, webhooks }} schema={names.schema} onChange={load.reload} />;
+    return <Form {...known} start={draftOf(saved.name, saved.definition)} isSaved takenNames={[]} />;
   };
   return <Loaded load={load}>{page}</Loaded>;
 }

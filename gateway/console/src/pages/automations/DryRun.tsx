@@ -12,6 +12,8 @@ import { Stat } from '../../ui/layout';
 import { Loaded, Notice, toast } from '../../ui/states';
 import { type Definition, type DryRun, pathOf } from './answers';
 import { Cost } from './Cost';
+import { FaceValues } from './FaceValues';
+import type { Known } from './Guards';
 import { titleOf, useStepFacts } from './parts';
 import { Remarks } from './Remarks';
 
@@ -39,7 +41,8 @@ const t = texts({
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
 });
 
-function Outcome({ run, definition: { starts, control }, givesCoupons }: Props & { run: DryRun }): JSX.Element {
+function Outcome(props: Props & { run: DryRun }): JSX.Element {
+  const { run, definition: { starts, control, steps }, givesCoupons, known, onConsent } = props;
   const label = starts && starts > format.today() ? t.enter(starts) : t.begin;
   return (
     <>
@@ -53,11 +56,12 @@ function Outcome({ run, definition: { starts, control }, givesCoupons }: Props &
             {format.number(run.points)}
           </Stat>
         )}
+        <FaceValues steps={steps} schema={known.schema} begin={run.begin} />
       </div>
       {run.begin > 0 && run.messages?.map((cost) => <Cost key={cost.step} {...cost} />)}
       {control ? <Notice tone="accent">{t.control(control)}</Notice> : null}
       {run.replaces && <Notice tone="warn">{t.edit}</Notice>}
-      <Remarks notes={run.notes} parts={run.notes_parts} />
+      <Remarks notes={run.notes} parts={run.notes_parts} {...{ steps, known, onConsent }} />
     </>
   );
 }
@@ -66,13 +70,15 @@ interface Props {
   name: string;
   definition: Definition;
   givesCoupons: boolean;
+  known: Known;
+  onConsent: (post: string | undefined, consent: string) => void;
   onClose: () => void;
 }
 
 export function DryRunDialog(props: Props): JSX.Element {
   const { name, definition, onClose } = props;
   // The input that was just left may still turn a display name into its code.
-  const inputs = [JSON.stringify(definition)];
+  const inputs = [JSON.stringify(definition), props.known.schema.version];
   const run = useLoad((signal) => call<DryRun>('PUT', `${pathOf(name)}?dry_run=true`, definition, signal), inputs);
   const save = useAction(async () => {
     await call('PUT', pathOf(name), definition);

@@ -80,6 +80,8 @@ interface Props {
   takenNames: string[];
   names: Names;
   webhooks: Webhook[];
+  /** The schema has changed. */
+  onSchema: () => void;
 }
 
 const choicesOf = <K extends string>(table: Record<K, string>): [K, string][] => Object.entries(table) as [K, string][];
@@ -149,7 +151,8 @@ function Dates({ draft, set }: Pick<SettingsProps, 'draft' | 'set'>): JSX.Elemen
   );
 }
 
-export function Form({ start, isSaved, takenNames, names, webhooks, children }: RenderableProps<Props>): JSX.Element {
+export function Form(props: RenderableProps<Props>): JSX.Element {
+  const { start, isSaved, takenNames, names, webhooks, onSchema, children } = props;
   const [text, setText] = useDraft(JSON.stringify(start));
   const [isChecking, setChecking] = useState(false);
   const draft = JSON.parse(text) as Draft;
@@ -159,6 +162,8 @@ export function Form({ start, isSaved, takenNames, names, webhooks, children }: 
   const budget = draft.budget || String(ownLimit(draft) || '');
   const coupon = budgetedCoupon(draft, names.schema);
   const close = (): void => setChecking(false);
+  const demand = (post: string | undefined, consent: string): void =>
+    set({ steps: draft.steps.map((step) => (step.post === post && !step.consent ? { ...step, consent } : step)) });
   const condition = (key: 'when' | 'exit'): JSX.Element => (
     <Card title={words[key]} hint={t[`${key}Hint`]}>
       <Condition
@@ -178,7 +183,7 @@ export function Form({ start, isSaved, takenNames, names, webhooks, children }: 
           {condition('when')}
           {(start.starts ?? start.ends) && <Dates draft={draft} set={set} />}
           <Card title={words.steps} hint={isSaved ? `${t.stepsHint} ${t.fixed}` : t.stepsHint}>
-            <Steps {...{ names, webhooks, saved }} steps={draft.steps} onChange={(steps) => set({ steps })} />
+            <Steps {...{ names, webhooks, saved, onSchema }} steps={draft.steps} onChange={(steps) => set({ steps })} />
           </Card>
           {condition('exit')}
         </div>
@@ -206,6 +211,8 @@ export function Form({ start, isSaved, takenNames, names, webhooks, children }: 
           name={draft.name.trim()}
           definition={definitionOf({ ...draft, budget })}
           givesCoupons={coupon !== undefined}
+          known={{ schema: names.schema, webhooks, onSchema }}
+          onConsent={demand}
           onClose={close}
         />
       )}

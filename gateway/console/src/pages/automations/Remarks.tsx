@@ -1,9 +1,12 @@
 /** The notes of a dry run or of an automation's figures. */
-import type { JSX } from 'preact';
-import { hasCode, type Parts, reworded } from '../../core/parts';
+import type { ComponentChildren, JSX } from 'preact';
+import { argsOf, hasCode, type Parts, reworded } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { language } from '../../core/settings';
 import { Notice } from '../../ui/states';
+import { NewestOffer } from '../settings/Safeguards';
+import type { Step } from './answers';
+import { ConsentRemedy, isUnguarded, type Known, UnansweredOf } from './Guards';
 
 /** The server's English names keys of the definition. Its Chinese speaks of the form already. */
 const ENGLISH: Record<string, string> = {
@@ -14,6 +17,8 @@ const ENGLISH: Record<string, string> = {
   name_was_used: 'Members who were in a deleted automation of this name do not enter again. Choose another name.',
   runs_keep_steps: 'Members under way keep their finished steps, and go on by the new rules.',
   steps_lack_consent: 'These messages require no consent, so they also reach members who have said no: $2',
+  schema_lacks_consents: 'No consent is recorded yet, so these messages also reach members who have said no: $1',
+  steps_use_old_phone: '“$1” has no current value, so these messages may go to a member’s old number: $2',
   brake_will_pause: 'The brake will pause it after $1 entries.',
   entry_holds_one_day:
     'The entry holds for one day, so a pause or an outage misses members. Let it hold for some days, and set a rest.',
@@ -28,20 +33,50 @@ const ENGLISH: Record<string, string> = {
   gateway_reports_failure: 'A step fails. Tell your operator: $2',
 };
 
-function Remark({ note, parts = [{ text: note }] }: { note: string; parts?: Parts }): JSX.Element {
+function Remark(props: { note: string; parts?: Parts; children: ComponentChildren }): JSX.Element {
+  const { note, parts = [{ text: note }], children } = props;
   const warns =
     hasCode(parts, ...Object.keys(ENGLISH)) && !hasCode(parts, 'present_matches_left_out', 'runs_keep_steps');
   // This note ends with a condition, which may have come apart at its commas.
   const told = hasCode(parts, 'people_missed') ? parts.slice(0, 1) : parts;
   const original = told.map((part) => part.text).join('');
   const text = language.value === 'zh' ? serverText(original, told) : reworded(told, (code) => ENGLISH[code], false);
-  return <Notice tone={hasCode(parts, 'gateway_reports_failure') ? 'bad' : warns ? 'warn' : 'plain'}>{text}</Notice>;
+  return (
+    <Notice tone={hasCode(parts, 'gateway_reports_failure') ? 'bad' : warns ? 'warn' : 'plain'}>
+      <div class="stack tight">
+        <p>{text}</p>
+        {children}
+      </div>
+    </Notice>
+  );
 }
 
-export const Remarks = ({ notes, parts }: { notes: string[]; parts?: Parts[] }): JSX.Element => (
-  <>
-    {notes.map((note, i) => (
-      <Remark key={note} note={note} parts={parts?.[i]} />
-    ))}
-  </>
-);
+interface Props {
+  notes: string[];
+  parts?: Parts[];
+  steps: Step[];
+  known: Known;
+  /** The steps of this webhook are to require the consent. Absent: they are not being edited. */
+  onConsent?: (post: string | undefined, consent: string) => void;
+}
+
+export function Remarks({ notes, parts, steps, known, onConsent }: Props): JSX.Element {
+  const step = steps.find((one) => isUnguarded(one, known.webhooks));
+  const remedyOf = (of?: Parts): ComponentChildren => {
+    const [namespace] = argsOf(of, 'steps_use_old_phone') ?? [];
+    if (namespace) return <NewestOffer schema={known.schema} namespace={namespace} onApplied={known.onSchema} />;
+    if (!step || !hasCode(of, 'schema_lacks_consents', 'steps_lack_consent')) return null;
+    const demand = onConsent && ((consent: string): void => onConsent(step.post, consent));
+    return <ConsentRemedy {...known} step={step} onConsent={demand} />;
+  };
+  return (
+    <>
+      {notes.map((note, i) => (
+        <Remark key={note} note={note} parts={parts?.[i]}>
+          {remedyOf(parts?.[i])}
+        </Remark>
+      ))}
+      <UnansweredOf steps={steps} webhooks={known.webhooks} />
+    </>
+  );
+}

@@ -19,7 +19,7 @@ import { Drill } from '../../ui/Drill';
 import { Card, Page, Stat } from '../../ui/layout';
 import { Sentence } from '../../ui/Sentence';
 import { Failure, Loaded, Notice } from '../../ui/states';
-import { type Definition, pathOf, type Report, type Saved, waitingIn } from './answers';
+import { type Definition, pathOf, type Report, type Saved, waitingIn, type Webhook } from './answers';
 import { Delete } from './Delete';
 import { budgetedCoupon, draftOf } from './draft';
 import { Effect } from './Effect';
@@ -171,9 +171,15 @@ function Rules(definition: Definition): JSX.Element {
   );
 }
 
+interface Props {
+  saved: Saved;
+  schema: Schema;
+  webhooks: Webhook[];
+  onChange: () => void;
+}
+
 /** The buttons need only `saved`, so an automation can be paused while its figures are slow or fail. */
-export function Results(props: { saved: Saved; schema: Schema; onChange: () => void }): JSX.Element {
-  const { saved, schema, onChange } = props;
+export function Results({ saved, schema, webhooks, onChange }: Props): JSX.Element {
   const { name, state, reason } = saved;
   const [days, setDays] = useState(7);
   const report = useLoad((signal) => readReport(name, days, schema, signal), [saved, days], { keep: true });
@@ -216,7 +222,12 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
       <Loaded load={report}>
         {(data) => (
           <>
-            <Remarks notes={data.notes} parts={data.notes_parts} />
+            <Remarks
+              notes={data.notes}
+              parts={data.notes_parts}
+              steps={saved.definition.steps}
+              known={{ schema, webhooks, onSchema: onChange }}
+            />
             <People report={data} schema={schema} />
             <Card title={t.effect} hint={t.effectHint(data.days)} actions={tabs}>
               <Effect report={data} event={schema.step_event} />

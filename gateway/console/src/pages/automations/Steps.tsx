@@ -132,7 +132,7 @@ function StepInputs(props: StepProps): JSX.Element {
   );
 }
 
-interface Props extends Pick<StepProps, 'names' | 'webhooks'> {
+interface Props extends Pick<StepProps, 'names' | 'webhooks' | 'onSchema'> {
   steps: StepDraft[];
   /** These keep their names and their order. */
   saved: StepDraft[];

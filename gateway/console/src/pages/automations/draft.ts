@@ -1,6 +1,6 @@
 /** A definition while it is edited. Values are kept as they were typed. */
 import { today } from '../../core/format';
-import type { Schema } from '../../core/schema';
+import { isCoupon, type Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { hasBlank } from '../audiences/tree';
 import type { Definition, Step } from './answers';
@@ -41,6 +41,18 @@ export interface Change {
   name: string;
   /** Of `add` and `set`. */
   value: string;
+  /** The user has typed the amount, so it stays when the counter changes. */
+  isTyped?: boolean;
+  /** The amount before the counter changed between points and a coupon. */
+  before?: string;
+}
+
+export const amountFor = (schema: Schema, counter: string): string => (isCoupon(schema, counter) ? '1' : '100');
+
+/** An amount that was proposed for points must not become as many coupons. */
+export function withName(change: Change, name: string, schema: Schema): Change {
+  const keeps = change.kind !== 'add' || change.isTyped || isCoupon(schema, name) === isCoupon(schema, change.name);
+  return { ...change, name, ...(!keeps && { value: change.before ?? amountFor(schema, name), before: change.value }) };
 }
 
 export interface Param {

@@ -38,6 +38,12 @@ export const pointsOf = (schema: Schema): string | undefined =>
   schema.traits.find(({ ledger, coupon }) => ledger && !coupon)?.name ??
   countersOf(schema).find((name) => /point|积分/i.test(name));
 
+/** The channel whose consent a webhook needs, if the schema has none for it. */
+export function channelOf({ provider, name }: Pick<Webhook, 'provider' | 'name'>): string {
+  const word = /sms|wechat|mail/.exec(provider ?? name)?.[0] ?? 'sms';
+  return word === 'mail' ? 'email' : word;
+}
+
 /** A new message asks for the consent that is named like its provider or webhook, and is not sent at night. */
 export function postingOf({ consents = [] }: Schema, webhook: Webhook): Pick<Step, 'post' | 'consent' | 'hours'> {
   const channel = /sms|wechat/.exec(webhook.provider ?? '')?.[0] ?? webhook.name;

@@ -1,10 +1,12 @@
 /** The tab Import: choose a file, map its columns, and import it. */
 import { FileUp } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import { href, place } from '../../core/route';
 import { useStore } from '../../core/store';
 import { texts } from '../../core/texts';
 import { Notice } from '../../ui/states';
+import { OnlyConsents } from './ConsentColumn';
 import { amountOf, ExpectedQuestion } from './Expected';
 import { Outcome } from './Outcome';
 import { FILE_MAX } from './routes';
@@ -29,16 +31,17 @@ const t = texts({
   several: ['Drop one file at a time.', '一次只能导入一个文件。'],
 });
 
-function DropZone(): JSX.Element {
+function DropZone({ isForConsents }: { isForConsents: boolean }): JSX.Element {
   const [isOver, setOver] = useState(false);
   const [problem, setProblem] = useState<'large' | 'several'>();
   const [typed, setTyped] = useState('');
+  const terms = { sheet: '', encoding: '', expected: amountOf(typed) };
   const take = (files?: FileList | null): void => {
     const file = files?.[0];
     if (!file) return;
     if (files.length > 1) setProblem('several');
     else if (file.size > FILE_MAX) setProblem('large');
-    else work.set({ upload: { file, sheet: '', encoding: '', expected: amountOf(typed) }, corrects: false });
+    else work.set({ upload: { file, ...terms }, corrects: false, isForConsents });
   };
   const onDrag = (event: DragEvent): void => {
     event.preventDefault();
@@ -48,7 +51,7 @@ function DropZone(): JSX.Element {
   return (
     <>
       {problem && <Notice tone="bad">{t[problem]}</Notice>}
-      <ExpectedQuestion value={typed} onInput={setTyped} />
+      {isForConsents ? <OnlyConsents /> : <ExpectedQuestion value={typed} onInput={setTyped} />}
       <label class={isOver ? 'data-drop over' : 'data-drop'} onDragOver={onDrag} onDragLeave={onDrag} onDrop={onDrag}>
         <FileUp size={32} strokeWidth={1.5} />
         <h2>{t.drop}</h2>
@@ -64,6 +67,11 @@ function DropZone(): JSX.Element {
 export function Import(): JSX.Element {
   const at = useStore(work);
   const now = useStore(run);
-  if (!at) return <DropZone />;
+  const asksConsents = useStore(place)[2] === 'consents';
+  // The next file is an ordinary one, and Back leads to the draft that asked for this one.
+  useEffect(() => {
+    if (asksConsents && at?.isForConsents) location.replace(href('data', 'import'));
+  }, [asksConsents, at?.isForConsents]);
+  if (!at) return <DropZone isForConsents={asksConsents} />;
   return now ? <Outcome work={at} now={now} /> : <Setup at={at} />;
 }

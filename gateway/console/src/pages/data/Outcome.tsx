@@ -4,12 +4,14 @@ import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { ApiError, download } from '../../core/api';
 import * as format from '../../core/format';
+import { useSchema } from '../../core/schema';
 import { textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Progress } from '../../ui/data';
 import { Card, Stat } from '../../ui/layout';
 import { Failure, Notice } from '../../ui/states';
 import { Balances } from './Balances';
+import { ConsentColumn } from './ConsentColumn';
 import { Doubts, Effects, Merges } from './Effects';
 import { Details, type Frame, List, reasonColumns } from './Findings';
 import { automationsText } from './Questions';
@@ -18,7 +20,7 @@ import type { Findings, Refusal, Summary } from './routes';
 import { stopsAndNotes, stopText } from './stops';
 import { UndoOffer } from './Undo';
 import { plain } from './wording';
-import { cancel, isRunning, putAway, type Run, run, start, type Work } from './work';
+import { cancel, importConsents, isRunning, putAway, type Run, run, start, type Work } from './work';
 
 const t = texts({
   sending: ['Sending and checking the file…', '正在上传并检查文件…'],
@@ -186,8 +188,10 @@ function Actions({ work, now }: { work: Work; now: Run }): JSX.Element {
 
 export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
   const { stage, head, summary, refused, leftOut, error } = now;
-  const { file } = work.upload;
+  const { upload } = work;
+  const { file } = upload;
   const stops = stopsAndNotes(summary?.reconciliation);
+  const schema = useSchema();
   const status = useRef<HTMLSpanElement>(null);
   const isEmpty = stage === 'done' && summary?.accepted === 0 && summary.duplicates === 0 && !summary.opt_outs;
   const title = (
@@ -222,6 +226,9 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
           {error && <Failure error={new ApiError(error.status, error.code, plain(error.message, error.parts))} />}
           {head && (stage === 'cancelled' || stage === 'failed') && <Notice tone="plain">{t.resume}</Notice>}
           {stage === 'undone' && now.isContinued && <Notice tone="warn">{t.earlier}</Notice>}
+          {stage === 'done' && (
+            <ConsentColumn isImported {...{ upload, schema }} mapping={now.mapping} onMapped={importConsents} />
+          )}
           <Merges effects={summary?.effects} />
           {summary && <Balances summary={summary} areAdded={work.addsBalances} />}
           {summary?.automations && summary.accepted > 0 && (

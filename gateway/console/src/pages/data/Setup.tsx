@@ -14,6 +14,8 @@ import { Failure, Loaded, Loading, Notice, toast } from '../../ui/states';
 import { Picker } from '../audiences/Picker';
 import { type Check, judgedOf, useCheck } from './check';
 import { Columns } from './Columns';
+import { ConsentColumn, OnlyConsents } from './ConsentColumn';
+import { onlyConsents } from './consents';
 import { decide, withDecisions } from './decisions';
 import { ExpectedField } from './Expected';
 import { Details } from './Findings';
@@ -46,8 +48,9 @@ const t = texts({
 const ENCODINGS = ['UTF-8', 'GB18030', 'Big5', 'UTF-16LE', 'Shift_JIS', 'EUC-KR', 'Windows-1252'];
 
 function FileBar({ at, sheets }: { at: Work; sheets: string[] }): JSX.Element {
-  const { upload } = at;
-  const change = (part: Partial<Upload>): void => work.set({ upload: { ...upload, ...part }, corrects: false });
+  const { upload, isForConsents } = at;
+  const change = (part: Partial<Upload>): void =>
+    work.set({ upload: { ...upload, ...part }, corrects: false, isForConsents });
   const [name, names] = sheets.length ? (['sheet', sheets] as const) : (['encoding', ENCODINGS] as const);
   return (
     <div class="card data-file">
@@ -125,6 +128,8 @@ function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check
   const begin = (): void => void start(at, withOption(mapping, ['source'], source.trim() || undefined));
   return (
     <>
+      {at.isForConsents && <OnlyConsents mapping={mapping} />}
+      <ConsentColumn upload={at.upload} mapping={mapping} schema={schema} onMapped={set} />
       <Verdict
         check={check}
         base={base}
@@ -197,7 +202,8 @@ export function Setup({ at }: { at: Work }): JSX.Element {
   const firstText = useMemo(() => (at.mapping ? judgedOf(withDecisions(at.mapping, decisions)) : ''), [at.upload]);
   const first = useLoad((signal) => preview(at.upload, firstText, signal), [at.upload]);
   const sheets = useRef<string[]>([]);
-  const base = at.mapping ?? (first.data?.columns.length ? mappingOf(first.data) : undefined);
+  const guess = first.data?.columns.length ? mappingOf(first.data) : undefined;
+  const base = at.mapping ?? (guess && at.isForConsents ? onlyConsents(guess) : guess);
   const mapping = base && withDecisions(base, decisions);
   const check = useCheck(at.upload, first, firstText, mapping);
   sheets.current = first.data?.sheets ?? sheets.current;

@@ -9,6 +9,7 @@ import { Badge } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Failure, Notice, type Tone } from '../../ui/states';
 import type { Check } from './check';
+import { isUnrecorded } from './consents';
 import { type Decision, idOf, isSettledIn } from './decisions';
 import { hasOddCells } from './Findings';
 import { isSkippedJoining, type Mapping, placeOf } from './mapping';
@@ -92,9 +93,10 @@ function badgesOf(check: Check, base: Mapping): [Tone, string][] {
   const { counted, cancelled, refunds, refused } = found.totals;
   const unreadable = found.columns.reduce((sum, column) => sum + (column.unreadable ?? 0), 0);
   const stops = stopsOf(found, base.isSaved).length;
+  const losesColumn = base.columns.some((one) => isSkippedJoining(base, one) || isUnrecorded(one));
   const all: [applies: boolean, Tone, string][] = [
     [stops > 0, 'bad', t.stops(format.number(stops))],
-    [stopsAndNotes(found).length > stops || base.columns.some((one) => isSkippedJoining(base, one)), 'warn', t.note],
+    [stopsAndNotes(found).length > stops || losesColumn, 'warn', t.note],
     [refused.rows > 0, 'bad', t.refused(format.number(refused.rows))],
     [!found.whole || found.partial || Boolean(found.unchecked_formats), 'warn', t.partial],
     [counted.rows + cancelled.rows + refunds.rows === 0, 'warn', t.nothing],

@@ -2,6 +2,7 @@
 import { ApiError } from '../../core/api';
 import { session } from '../../core/session';
 import { Store } from '../../core/store';
+import { onlyConsents } from './consents';
 import type { Decision } from './decisions';
 import { fileOf, type Mapping } from './mapping';
 import { type Head, importFile, type Line, type Progress, type Refusal, type Summary, type Upload } from './routes';
@@ -13,6 +14,8 @@ export interface Work {
   /** They lie on top of the mapping. */
   decisions?: Decision[];
   corrects: boolean;
+  /** The list was imported before, and comes again for its consents alone. */
+  isForConsents?: boolean;
   /** The time of change of orders that have none. */
   asOf?: string;
   /** The answers to Questions.tsx. */
@@ -78,6 +81,13 @@ export async function start(at: Work, mapping: Mapping): Promise<void> {
 export function cancel(): void {
   control.abort();
   change({ stage: 'cancelled' });
+}
+
+/** Goes back to the columns of the file at hand, with only its identities and consents. */
+export function importConsents(mapping: Mapping): void {
+  if (!work.value) return;
+  work.set({ upload: work.value.upload, mapping: onlyConsents(mapping), corrects: false, isForConsents: true });
+  run.set(null);
 }
 
 /** After its undo, an import's figures are void. The file stays at hand, for a better mapping. */

@@ -139,7 +139,7 @@ export const Delivery = ({ bind }: { bind: Bind<Draft> }): JSX.Element => (
   </div>
 );
 
-export type Props = FormProps<WebhookEntry> & { catalogue: Catalogue; targets: string[] };
+export type Props = FormProps<WebhookEntry> & { catalogue: Catalogue; targets: string[]; onSchema: () => void };
 
 export function WebhookDialog({ entry, catalogue, targets, onClose }: Props): JSX.Element {
   const [draft, bind] = useDraft(draftOf(entry));

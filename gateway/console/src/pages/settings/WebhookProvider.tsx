@@ -5,8 +5,10 @@ import { call } from '../../core/api';
 import { common, texts } from '../../core/texts';
 import { menuNamespace } from '../../core/words';
 import { Check, Choice, Entry } from '../../ui/fields';
+import { channelOf, postingOf } from '../automations/templates';
 import { ChangeDialog, pathOf, useSecret } from './changes';
 import { choicesOf, including, useDraft } from './inputs';
+import { NoPurpose, OldPhones } from './Safeguards';
 import { bodyOf, Consent, Delivery, draftOf, NAME, type Props, webhookWords } from './WebhookDialog';
 import { words } from './words';
 
@@ -40,7 +42,7 @@ function labelsOf(provider: string): Partial<Record<Key, string>> {
 const BLANK = { provider: 'aliyun_sms', key_id: '', app_id: '', secret: '', sign_name: '', region: 'ap-guangzhou' };
 const USUAL: Partial<WebhookEntry> = { parallel: 64, cap: { posts: 2, per: '7d' } };
 
-export function ProviderDialog({ entry, catalogue, targets, onClose }: Props): JSX.Element {
+export function ProviderDialog({ entry, catalogue, targets, onSchema, onClose }: Props): JSX.Element {
   const [draft, bind] = useDraft(draftOf(entry ?? USUAL));
   const [account, bindAccount] = useDraft({ ...BLANK, ...entry, moves: false });
   const [, finish] = useSecret(onClose);
@@ -54,6 +56,12 @@ export function ProviderDialog({ entry, catalogue, targets, onClose }: Props): J
     const body = { ...bodyOf(draft), provider, ids: [to], version: entry?.version, url: moves ? draft.url : undefined };
     await call('PUT', pathOf('webhooks', draft.name), { ...body, ...Object.fromEntries(keys) });
     finish();
+  };
+  const hook = { name: draft.name, provider };
+  const lacksPurpose = !draft.consent && !postingOf(catalogue.schema, hook).consent;
+  const onAdded = (consent: string): void => {
+    onSchema();
+    bind('consent').onChange(consent);
   };
   const keeps = entry?.provider === provider && !moves;
   const hint = keeps ? webhookWords.kept : t.hidden;
@@ -71,6 +79,8 @@ export function ProviderDialog({ entry, catalogue, targets, onClose }: Props): J
         <Choice label={t.to} choices={including(ids, [to])} value={to} onChange={(id) => bind('ids').onChange([id])} />
         <Consent bind={bind} catalogue={catalogue} />
       </div>
+      {lacksPurpose && <NoPurpose schema={catalogue.schema} channel={channelOf(hook)} onAdded={onAdded} />}
+      <OldPhones schema={catalogue.schema} ids={[to]} onApplied={onSchema} />
       <Delivery bind={bind} />
       {targets.length > 0 && <Check label={t.address} checked={moves} onChange={bindAccount('moves').onChange} />}
       {moves && <Entry type="url" label={webhookWords.url} hint={allowed} placeholder={t.own} {...bind('url')} />}

@@ -5,13 +5,16 @@ import { get } from '../../core/api';
 import { readCatalogue } from '../../core/catalogue';
 import { useLoad } from '../../core/load';
 import { serverText } from '../../core/refusals';
+import type { Schema } from '../../core/schema';
 import { common, textOf, texts } from '../../core/texts';
 import { menuName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Empty, Loaded, Notice, type Tone } from '../../ui/states';
+import { channelOf, postingOf } from '../automations/templates';
 import { type FormProps, useChanges } from './changes';
+import { NoPurpose, OldPhones, Unanswered } from './Safeguards';
 import { audienceName, subjectOf, subjects, WebhookDialog, webhookWords } from './WebhookDialog';
 import { ProviderDialog, providers } from './WebhookProvider';
 import { words } from './words';
@@ -61,12 +64,29 @@ const stateCell = ({ state, reason, reason_parts, aside }: WebhookEntry): JSX.El
   </div>
 );
 
+/** Also of the providers in the cluster file, which have no dialog. */
+function Risks(props: { hooks: WebhookEntry[]; schema: Schema; onSchema: () => void }): JSX.Element {
+  const { hooks, schema, onSchema } = props;
+  const consentOf = (hook: WebhookEntry): string | undefined => hook.consent ?? postingOf(schema, hook).consent;
+  const lacking = hooks.find((hook) => !consentOf(hook));
+  const consents = new Set(hooks.flatMap((hook) => consentOf(hook) ?? []));
+  return (
+    <>
+      {lacking && <NoPurpose schema={schema} channel={channelOf(lacking)} onAdded={onSchema} />}
+      {[...consents].map((consent) => <Unanswered key={consent} consent={consent} />)}
+      <OldPhones schema={schema} ids={hooks.flatMap(({ ids = [] }) => ids)} onApplied={onSchema} />
+    </>
+  );
+}
+
 export function Webhooks(): JSX.Element {
   const list = useLoad((signal) => get<WebhookList>('/v1/webhooks', signal), [], { every: 3000 });
   const catalogue = useLoad(readCatalogue, []);
   const targets = list.data?.targets ?? [];
   const form = (props: FormProps<WebhookEntry>, Form = props.entry?.provider ? ProviderDialog : WebhookDialog) => (
-    <Loaded load={catalogue}>{(data) => <Form {...props} catalogue={data} targets={targets} />}</Loaded>
+    <Loaded load={catalogue}>
+      {(data) => <Form {...props} catalogue={data} targets={targets} onSchema={catalogue.reload} />}
+    </Loaded>
   );
   const changes = useChanges('webhooks', list.reload, form);
   const connecting = useChanges<WebhookEntry>('webhooks', list.reload, (props) => form(props, ProviderDialog));
@@ -78,6 +98,7 @@ export function Webhooks(): JSX.Element {
     changes.column,
   ];
   const title = words.webhooks;
+  const senders = list.data?.webhooks.filter(({ provider }) => provider) ?? [];
   const add = (
     <>
       <Button icon={Send} onClick={connecting.add}>
@@ -92,6 +113,7 @@ export function Webhooks(): JSX.Element {
     <>
       {changes.dialog ?? connecting.dialog}
       {list.data && !targets.length && <Notice tone="accent">{t.noTargets}</Notice>}
+      {catalogue.data && <Risks hooks={senders} schema={catalogue.data.schema} onSchema={catalogue.reload} />}
       <details class="settings-more" open={list.data && !targets.length}>
         <summary>{t.allow}</summary>
         <p>{t.ask}</p>

@@ -1,0 +1,32 @@
+/** What the coupons of a definition are worth. */
+import type { JSX } from 'preact';
+import * as format from '../../core/format';
+import type { Schema } from '../../core/schema';
+import { texts } from '../../core/texts';
+import { menuName } from '../../core/words';
+import { Stat } from '../../ui/layout';
+import type { Step } from './answers';
+
+const t = texts({
+  all: [(name: string) => `Face value of “${name}”`, (name: string) => `“${name}”总面值`],
+  each: [(name: string) => `Face value of “${name}” for each member`, (name: string) => `“${name}”每人面值`],
+  product: [(n: string, one: string) => `at most ${n} × ${one}`, (n: string, one: string) => `最多 ${n} 张 × ${one}`],
+  unvalued: [(n: string) => `${n}, without a face value`, (n: string) => `${n} 张，未设置面值`],
+});
+
+/** While nobody begins at once, the figures are those of one member. */
+export function FaceValues({ steps, schema, begin }: { steps: Step[]; schema: Schema; begin: number }): JSX.Element {
+  const money = (n: number): string => (schema.currency ? format.currencySign(schema.currency) : '') + format.number(n);
+  const stats = schema.traits.map(({ name, coupon }) => {
+    const n = steps.reduce((sum, { add }) => sum + (add?.[name] ?? 0), 0) * Math.max(begin, 1);
+    if (!coupon || !n) return null;
+    const { value } = coupon;
+    const hint = value ? t.product(format.number(n), money(value)) : t.unvalued(format.number(n));
+    return (
+      <Stat key={name} label={(begin > 0 ? t.all : t.each)(menuName(name))} hint={hint}>
+        {value ? money(n * value) : '–'}
+      </Stat>
+    );
+  });
+  return <>{stats}</>;
+}
