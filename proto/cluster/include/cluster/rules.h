@@ -37,7 +37,7 @@
  *      earning by `per`, days and `if`, once a year, and `pending_from`; the role `marketer`
  *  24  messages: `template` and `params`, the reasons of steps, providers in the directory;
  *      a source's `show` and `redeem` in the directory; the tasks of guides
- *  25  release 0.6
+ *  25  a restore into another number of shards keeps the use of allowances
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -87,7 +87,6 @@ enum {
     RULES_MEMBERS = 24,
     RULES_TASKS = 24,
     RULES_KINDS = 25,
-    RULES_TAG_LIMIT = 25,
     RULES_NEWEST = 25,
 };
 
