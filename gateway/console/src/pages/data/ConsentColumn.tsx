@@ -9,6 +9,7 @@ import { PurposeOffer, Warning } from '../settings/Safeguards';
 import { channelIn, isConsent, isUnrecorded, withConsentsOf } from './consents';
 import { type Mapping, mappingOf, withMeaning } from './mapping';
 import { previewBeginning, type Upload } from './routes';
+import { work } from './work';
 
 const t = texts({
   lost: [
@@ -50,9 +51,10 @@ interface Props {
 export function ConsentColumn({ upload, mapping, schema, isImported, onMapped }: Props): JSX.Element | null {
   const column = mapping.columns.find(isUnrecorded);
   const channel = column ? channelIn(column) : '';
-  const consent = schema.data?.consents?.find((name) => name.endsWith(`.${channel}`));
+  const consent = schema.data?.consents?.find((name) => name === `marketing.${channel}`);
   const remap = useAction(async (name: string, to: string) => {
     const guessed = withConsentsOf(mapping, mappingOf(await previewBeginning(upload, '')));
+    if (work.value?.upload !== upload) return;
     const { role, target } = guessed.columns.find((one) => one.name === name) ?? {};
     // A tag shows the sense of the column. The user must choose that of a skipped one.
     if (role === 'tag') {
