@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { post } from '../../core/api';
 import { useLoad } from '../../core/load';
+import type { Schema } from '../../core/schema';
 import { hidesFields, may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { valueName } from '../../core/words';
@@ -23,6 +24,10 @@ const t = texts({
   unknown: ['These rows may start automations.', '这些数据可能触发自动化。'],
   quiet: ['The rows let nobody enter an automation: no gift, no message.', '这些数据不会触发自动化：不赠送，不发消息。'],
   loud: ['People who now match get the gifts and messages.', '符合条件的客户将收到赠送和消息。'],
+  months: [
+    'Old orders that come as news are reported as changes of closed months.',
+    '历史订单如按新数据导入，将被提示为改变了已结月份。',
+  ],
   names: [(names: string) => `Automations: ${names}.`, (names: string) => `自动化：${names}。`],
   points: ['Do these balances include the points given here?', '文件中的余额是否已包含本系统发放的积分？'],
   add: ['No: add them', '不包含：累加'],
@@ -40,13 +45,16 @@ const t = texts({
 
 export interface Asked {
   automations?: string[];
+  /** The rows' event has entries, so that old rows change closed months. */
+  ofMonths: boolean;
   ofBalances: boolean;
   /** As obstacleOf gives it. */
   obstacle?: string;
 }
 
 /** Without automations no answer is required, and a list leaves people with points alone. */
-export function useQuestions(at: Work, mapping: Mapping, automations?: string[]): Asked {
+export function useQuestions(at: Work, mapping: Mapping, schema?: Schema, automations?: string[]): Asked {
+  const ofMonths = schema?.events.some(({ name, entries }) => entries && name === mapping.options.event) ?? false;
   const expr = mapping.columns
     .filter(({ role, target }) => role === 'balance' && target)
     .map(({ target }) => `exists(${target})`)
@@ -54,11 +62,12 @@ export function useQuestions(at: Work, mapping: Mapping, automations?: string[])
   const count = (signal: AbortSignal): Promise<{ count: number }> => post('/v1/segments/count', { expr }, signal);
   const holders = useLoad(expr && may('read') && !hidesFields() ? count : null, [expr]);
   const ofBalances = expr !== '' && !holders.isLoading && holders.data?.count !== 0;
-  if (!automations) return { ofBalances };
-  const spend = at.isBackfill && mapping.columns.find(({ role }) => role === 'spend');
-  if (spend) return { automations, ofBalances, obstacle: t.spends(spend.name) };
+  const asked = { automations, ofMonths, ofBalances };
+  const spend = (automations || ofMonths) && at.isBackfill && mapping.columns.find(({ role }) => role === 'spend');
+  if (spend) return { ...asked, obstacle: t.spends(spend.name) };
+  if (!automations) return asked;
   const isOpen = at.isBackfill === undefined || (ofBalances && at.addsBalances === undefined);
-  return { automations, ofBalances, obstacle: isOpen ? t.open : holders.isLoading ? '' : undefined };
+  return { ...asked, obstacle: isOpen ? t.open : holders.isLoading ? '' : undefined };
 }
 
 interface QuestionProps {
@@ -89,16 +98,17 @@ export const automationsText = (names: string[], isBackfill?: boolean): string =
   (isBackfill === undefined ? t.unknown : isBackfill ? t.quiet : t.loud) +
   (names.length ? ` ${t.names(names.map((name) => valueName('automation', name)).join(', '))}` : '');
 
-export function Questions({ at, asked: { automations, ofBalances } }: { at: Work; asked: Asked }): JSX.Element | null {
-  if (!automations && !ofBalances) return null;
+export function Questions({ at, asked }: { at: Work; asked: Asked }): JSX.Element | null {
+  const { automations, ofMonths, ofBalances } = asked;
+  if (!automations && !ofMonths && !ofBalances) return null;
   const adds = at.addsBalances ?? (automations ? undefined : false);
   return (
     <Card>
       <div class="data-setup">
-        {automations && (
+        {(automations || ofMonths) && (
           <Question
             label={t.kind}
-            hint={automationsText(automations, at.isBackfill)}
+            hint={automations ? automationsText(automations, at.isBackfill) : t.months}
             yes={t.history}
             no={t.news}
             answer={at.isBackfill}

@@ -118,7 +118,7 @@ function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check
   const schema = useSchema();
   const { rows } = check;
   const problem = rows.data?.problem ? placeOf(rows.data.problem, rows.data.problem_parts, mapping) : undefined;
-  const asked = useQuestions(at, mapping, rows.data?.automations);
+  const asked = useQuestions(at, mapping, schema.data, rows.data?.automations);
   const obstacle = obstacleOf(check, mapping) ?? asked.obstacle;
   const found = check.whole.data?.reconciliation;
   const decisions = at.decisions ?? [];
