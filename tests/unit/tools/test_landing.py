@@ -128,7 +128,7 @@ class ClockTest(Repository):
         self.assertIn("asan/test_points.Case: no data", output)
         self.assertIn("nothing was left out\n9 passed, 0 failed, 1 skipped\n", output)
         self.assertEqual([path.stem for path in self.top.glob("build/cache/**/*.checked")],
-                         self.run_in("git", "rev-parse", "HEAD").split())
+                         self.run_in("git", "rev-parse", "HEAD").split() if landing["has_llvm_14"]() else [])
 
     def test_a_failure_fails_the_landing_wherever_it_is(self):
         for fault, minutes in (("optimised/test_brand_year.Case", "0"), ("step/changed", "60"), ("step/tsan", "60"),
