@@ -549,7 +549,7 @@ static bool check_count(struct config_node n, const char *what, size_t min, size
     return false;
 }
 
-/* Records an error if the i-th key repeats an earlier one. */
+/* Records an error at the first key that repeats an earlier one. */
 static void refuse_repeated_key(struct config_node map)
 {
     char shown[CONFIG_SHOW_MAX];
