@@ -95,6 +95,47 @@ class ExportsTest(unittest.TestCase):
     def products(self, figure="amount"):
         return dict(self.report("order.line", f"sum(order.line.{figure})", "--by", "order.line.sku"))
 
+    def two_rows(self, n, item, total, cells=("1,60", "2,60")):
+        """Guesses the n-th file of one order, which has its own buyer."""
+        head = ("order_id,customer_id,order_date", "订单号,会员号,下单时间")[n % 2]
+        path = self.folder / "two.csv"
+        path.write_text(f"{head},{item},{total}\n" + "".join(f"A1000{n},M{n},{T},{c}\n" for c in cells), "utf-8")
+        self.mapping.unlink(missing_ok=True)
+        self.cluster.ctl("import", path, "--guess", "--preview", "--out", self.mapping, *PATIENT, check=False)
+        return path
+
+    def test_numbered_items_with_one_total_are_one_order(self):
+        self.start()
+        products = [("item_id", "total"), ("item_no", "paid_amount"), ("item_number", "grand_total"),
+                    ("line_no", "order_total"), ("line_item_id", "销售金额"), ("商品编号", "实付金额")]
+        numbers = [("item", "total"), ("order_item_id", "order_total"), ("商品序号", "订单金额"), ("行号", "订单总额"),
+                   ("序号", "总金额"), ("明细ID", "grand_total")]
+        for n, heads in enumerate(numbers + products, 1):
+            with self.subTest(heads):
+                self.assertEqual((self.settle(self.two_rows(n, *heads)), self.sales()), ([], [n, 60 * n]))
+                self.assertEqual("line sku" in self.mapping.read_text("utf-8"), heads in products)
+
+    def test_an_amount_that_may_be_each_items_is_not_taken_for_the_total(self):
+        self.start()
+        for n, file in enumerate([("行号", "实付金额"), ("行号", "total_price"), ("备注", "订单金额"), ("item_id", "amount"),
+                                  ("子订单号", "订单金额"), ("行号", "订单金额", ("1,60", "1,60"))]):
+            with self.subTest(file):
+                out, _ = self.attempt(self.two_rows(n, *file))
+                self.assertEqual((out.returncode, self.imports), (1, []))
+                self.assertRegex(out.stdout + out.stderr, "repeated_amount|the order has several rows")
+        self.assertEqual((self.settle(self.two_rows(7, "行号", "金额")), self.sales()), (["repeated_amount"], [1, 60]))
+
+    def test_repeated_totals_must_be_accepted_and_equal(self):
+        self.start()
+        path = self.two_rows(1, "行号", "订单金额")
+        self.add("accept: {repeated_totals: no}")
+        self.assertIn("the order has several rows", self.attempt(path)[0].stderr)
+        self.add("accept: {repeated_totals: yes}")
+        path.write_text(path.read_text("utf-8").replace("2,60", "2,50"), "utf-8")
+        out, _ = self.attempt(path)
+        self.assertEqual((out.returncode, self.imports), (1, []))
+        self.assertIn("the rows of one order differ", out.stdout + out.stderr)
+
     def test_the_first_offers_lead_to_the_right_result(self):
         for name, known, stops, sales, products in EXPORTS:
             with self.subTest(name):

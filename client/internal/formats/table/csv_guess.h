@@ -86,7 +86,8 @@ struct guess {
     const char *lunar_trait; /* its column's name says that all dates are lunar; may be NULL */
     bool has_changes;        /* as in the sample */
     bool has_time, has_events, has_person, is_export;
-    bool is_for_excel; /* an export of the console */
+    bool is_for_excel;   /* an export of the console */
+    bool repeats_totals; /* each item's row has its order's total, and no column is a line */
 };
 
 /* No role is proposed for the column yet. */

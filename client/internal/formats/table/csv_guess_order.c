@@ -258,6 +258,39 @@ static void find_line_counters(struct guess *g)
     }
 }
 
+/* Does a skipped column number the items of each order? Such numbers are no products, so they make
+ * no lines. */
+static bool numbers_items(const struct guess *g, const struct proposal *p)
+{
+    static const char NAMES[] =
+        "item|itemid|itemno|itemnumber|line|lineid|lineno|linenumber|lineitemid|orderitemid|"
+        "orderlineid|序号|行号|项次|商品序号|商品编号|明细id|明细序号|明细编号|明细行号|订单行号|";
+    if (!proposal_is_free(p) || !csv_cell_is_among(bytes_of_str(p->name.text), NAMES))
+        return false;
+    struct pairs pairs = compare_neighbours(g, p);
+    return pairs.own == pairs.all;
+}
+
+/* Only if the amount's name says that it is the whole order's, and nothing else explains the rows:
+ * lines, prices, sub-orders or versions. */
+static bool repeats_totals(struct guess *g)
+{
+    const struct proposal *total = guess_with_role(g, COLUMN_FIELD, "amount");
+    if (!total || !csv_cell_mentions(total->name.text, "order|total|订单|整单|总|") ||
+        csv_cell_mentions(total->name.text, "price|line|item|sub|价|商品|子|") ||
+        guess_find_role(g, COLUMN_LINE, NULL) || guess_choose(g, "price", NULL) ||
+        guess_choose(g, "suborder", NULL) || guess_find_role(g, COLUMN_UPDATED, NULL))
+        return false;
+    bool is_numbered = false;
+    for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p->column.is_per_line)
+            return false;
+        is_numbered |= numbers_items(g, p);
+    }
+    struct pairs pairs = compare_neighbours(g, total);
+    return is_numbered && pairs.filled > 0 && pairs.own == 0;
+}
+
 /* --- changes --- */
 
 bool guess_is_status_code(struct bytes cell)
@@ -435,8 +468,11 @@ void guess_order(struct guess *g)
     guess_take(g, "updated", guess_is_time, COLUMN_UPDATED, "");
     if (g->has_programme)
         guess_order_details(g);
-    if (g->is_of_refunds)
+    if (g->is_of_refunds) {
         guess_refunds(g);
-    else
-        take_cancellations(g, guess_returns(g));
+        return;
+    }
+    bool has_returns = guess_returns(g);
+    take_cancellations(g, has_returns);
+    g->repeats_totals = !has_returns && repeats_totals(g);
 }

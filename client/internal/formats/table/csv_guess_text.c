@@ -285,6 +285,9 @@ void guess_write(struct guess *g, struct buf *out)
     if (g->has_spends && g->event && g->key && g->event->lines && !g->is_of_refunds &&
         !guess_find_role(g, COLUMN_LINE, NULL))
         put(out, "keeps: [lines]", "  # the file has no lines, so stored ones stay", "\n");
+    if (g->repeats_totals)
+        put(out, "accept: {repeated_totals: yes}", "  # each item's row has its order's total",
+            "\n");
     if (g->is_export)
         put(out, "decimal: \".\"\n",
             g->is_for_excel ? "" : "verbatim: true  # an export of oneid\n", "");

@@ -297,8 +297,18 @@ static bool refuse_differing(const struct csv_events *e, size_t i, struct compla
     return false;
 }
 
-/* The order's own values stand in one of its rows, or alike in several. Without lines, a number
- * that is repeated may as well be that of two equal lines. */
+/* Without lines, a number that is repeated may as well be that of two equal lines. The mapping can
+ * say that it is the order's. That tells nothing of a refund's rows. */
+static bool may_repeat(const struct csv_events *e)
+{
+    for (size_t i = 0; !e->has_lines && !e->out.is_refund && i < e->map->n_accepted; i++) {
+        if (strcmp(e->map->accepted[i], "repeated_totals") == 0)
+            return true;
+    }
+    return e->has_lines;
+}
+
+/* The order's own values stand in one of its rows, or alike in several. */
 static bool check_column(const struct csv_events *e, const struct csv_row *rows, size_t i,
                          struct complaint *why)
 {
@@ -312,7 +322,7 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
         return true;
     for (; rows; rows = rows->next) {
         struct bytes text = csv_value(e, rows, i);
-        if (!e->has_lines && known.len > 0 && text.len > 0 && is_figure(e, i))
+        if (known.len > 0 && text.len > 0 && is_figure(e, i) && !may_repeat(e))
             return csv_refuse_cell(
                 e, i,
                 CODED(order_has_several_rows,

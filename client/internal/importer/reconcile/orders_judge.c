@@ -186,6 +186,16 @@ static bool may_be_of_lines(const struct reconcile *r)
     return 4 * (r->repeated.money / r->n_repeated) < 5 * (r->singles.money / r->singles.rows);
 }
 
+static bool is_only_line(const struct reconcile *r, const struct evidence *c)
+{
+    const struct column_map *m = r->map;
+    for (const struct column *other = m->columns; other < m->columns + m->n_columns; other++) {
+        if (other != c->column && (other->role == COLUMN_LINE || other->is_per_line))
+            return false;
+    }
+    return true;
+}
+
 /* Equal amounts in one order happen. In nearly all orders they are no chance. */
 static void judge_repeated_amount(struct reconcile *r)
 {
@@ -205,6 +215,8 @@ static void judge_repeated_amount(struct reconcile *r)
         stop_choose_column(r, "use_column", r->amount, is_of_lines ? "field amount" : "line amount",
                            NULL);
         stop_edit_accept(r);
+        if (is_of_lines && is_only_line(r, r->amount))
+            stop_edit_repeated_totals(r); /* without lines, the order would be refused */
     }
     stop_end(r, true);
 }

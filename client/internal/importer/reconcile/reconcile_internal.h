@@ -533,6 +533,8 @@ void stop_edit_key(struct reconcile *r, const char *key, const char *text);
 void stop_edit_cents(struct reconcile *r, const struct evidence *c);
 /* The current choice also answers the question for good. */
 void stop_edit_accept(struct reconcile *r);
+/* The current choice also says that an order's rows repeat its totals. */
+void stop_edit_repeated_totals(struct reconcile *r);
 /* These set `is_note` and `is_of_layout` of the stop that has begun. */
 void stop_mark_note(struct reconcile *r);
 void stop_mark_layout(struct reconcile *r);

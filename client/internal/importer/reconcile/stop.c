@@ -212,6 +212,14 @@ void stop_edit_accept(struct reconcile *r)
                 {bytes_of_str("accept"), bytes_of_str(key)}, 2, {bytes_of_str("yes")}, 1});
 }
 
+void stop_edit_repeated_totals(struct reconcile *r)
+{
+    edit(r, (struct reconciled_edit){{bytes_of_str("accept"), bytes_of_str("repeated_totals")},
+                                     2,
+                                     {bytes_of_str("yes")},
+                                     1});
+}
+
 void stop_mark_note(struct reconcile *r)
 {
     struct reconciled_stop *s = r->is_stopping ? last_of(&r->stops, sizeof *s) : NULL;

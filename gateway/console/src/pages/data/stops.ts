@@ -64,6 +64,7 @@ const kinds = texts({
     'The rows of an order repeat one amount. Is it the order’s, or each item’s?',
     '同一订单各行的金额相同，请确认它是整单金额还是单品金额',
   ],
+  repeated_totals: ['Each row of an order repeats the order’s total', '同一订单的各行重复填写整单金额'],
   other_amount: ['A skipped column suggests another amount', '被跳过的列给出了不同的金额'],
   return_key: [
     'Some order numbers look like those of returns, which would count as purchases',
