@@ -193,6 +193,9 @@ class OlderSchemaTest(ConsoleTest):
         b.click("再次导入该列")
         run_import(b)
         self.assertEqual([self.consent_of(m) for m in ("M3", "M4")], [True, False])
+        b.open("data", "import", "consents")
+        b.see("请再次选择会员名单")
+        self.assertNotIn("导入完成\n", b.text())
 
         self.drop_consents()
         c.ctl("directory", "secret")

@@ -11,7 +11,7 @@ import { amountOf, ExpectedQuestion } from './Expected';
 import { Outcome } from './Outcome';
 import { FILE_MAX } from './routes';
 import { Setup } from './Setup';
-import { run, work } from './work';
+import { isRunning, putAway, run, work } from './work';
 
 const t = texts({
   drop: ['Drop a file of members or orders here', '将会员或订单文件拖到此处'],
@@ -68,9 +68,13 @@ export function Import(): JSX.Element {
   const at = useStore(work);
   const now = useStore(run);
   const asksConsents = useStore(place)[2] === 'consents';
+  // An earlier import's result would look like the answer to this request.
+  useEffect(() => {
+    if (asksConsents && !isRunning(run.value)) putAway();
+  }, [asksConsents]);
   // The next file is an ordinary one, and Back leads to the draft that asked for this one.
   useEffect(() => {
-    if (asksConsents && at?.isForConsents) location.replace(href('data', 'import'));
+    if (asksConsents && work.value?.isForConsents) location.replace(href('data', 'import'));
   }, [asksConsents, at?.isForConsents]);
   if (!at) return <DropZone isForConsents={asksConsents} />;
   return now ? <Outcome work={at} now={now} /> : <Setup at={at} />;
