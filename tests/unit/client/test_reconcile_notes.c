@@ -64,6 +64,26 @@ static void test_orders_that_come_in_as_people_are_noted(void **state)
     check_note(KIND, NULL, LIST "}\n", "最近订单号,m,x\nA100001,m1," T "\n");
 }
 
+static void test_a_tag_is_noted_once_the_schema_has_its_consent(void **state)
+{
+    static const char KIND[] = "consent_as_tag", FILE_TEXT[] = "m,x\nm1,yes\nm2,no\n";
+    static const char CONSENTS[] = "timezone: UTC\nidentities: [{name: member, limit: 1}]\n"
+                                   "consents: {marketing: [sms]}\n";
+    struct schema_version *plain = schema;
+    (void)state;
+    check_note(KIND, NULL, LIST ", x: tag sms}\n", FILE_TEXT);
+    assert_int_equal(schema_version_open(1, bytes_of_str(CONSENTS), &schema, NULL), ERR_OK);
+    check_note(KIND, "columns: {\"x\": \"consent marketing.sms\"}", LIST ", x: tag sms}\n",
+               FILE_TEXT);
+    check_note(KIND, "columns: {\"x\": \"optout marketing\"}", LIST ", x: tag opted_out}\n",
+               FILE_TEXT);
+    check_note(KIND, NULL, LIST ", x: tag newsletter}\n", FILE_TEXT);
+    check_note(KIND, NULL, LIST ", x: tag vip}\n", FILE_TEXT);
+    check_note(KIND, NULL, LIST ", x: consent marketing.sms}\n", FILE_TEXT);
+    schema_version_drop(schema);
+    schema = plain;
+}
+
 static void check_spent(uint64_t events, int64_t points, const char *mapping, const char *file)
 {
     struct run run = {0};
@@ -115,6 +135,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_skipped_zone_is_noted_only_if_it_moves_the_times),
         cmocka_unit_test(test_orders_that_come_in_as_people_are_noted),
+        cmocka_unit_test(test_a_tag_is_noted_once_the_schema_has_its_consent),
         cmocka_unit_test(test_each_standing_order_spends_once),
         cmocka_unit_test(test_names_beyond_a_mappings_room_are_counted),
     };

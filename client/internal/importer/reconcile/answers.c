@@ -75,6 +75,34 @@ void answers_note_levels(struct reconcile *r, const struct evidence *c)
     stop_end(r, true);
 }
 
+/* The guess makes these tags while the schema lacks the consent. NULL: it still does. */
+static const char *role_for_tag(struct reconcile *r, const char *tag)
+{
+    const struct schema *s = r->map->schema;
+    const bool is_opt_out = strcmp(tag, "opted_out") == 0;
+    const char *name = is_opt_out                       ? "marketing"
+                       : strcmp(tag, "sms") == 0        ? "marketing.sms"
+                       : strcmp(tag, "newsletter") == 0 ? "marketing.email"
+                                                        : "";
+    for (size_t k = 0; k < s->n_consents; k++) {
+        if (strcmp(s->consents[k].name, name) == 0)
+            return reconcile_print(r, "%s %s", is_opt_out ? "optout" : "consent", name);
+    }
+    return NULL;
+}
+
+void answers_note_tag(struct reconcile *r, const struct evidence *c)
+{
+    const char *role = role_of(c) == COLUMN_TAG ? role_for_tag(r, c->column->target) : NULL;
+    if (!role || r->map->is_verbatim || cells_filled(c) == 0)
+        return;
+    stop_begin(r, "consent_as_tag", c, (struct bytes){0}, &r->outcomes[RECONCILED_COUNTED],
+               "is only a tag, so a no in it stops no message; map it as a consent");
+    stop_mark_note(r);
+    stop_choose_column(r, "use_column", c, role, NULL);
+    stop_end(r, true);
+}
+
 void answers_judge(struct reconcile *r, const struct evidence *c)
 {
     bool is_calendar = role_of(c) == COLUMN_CALENDAR;

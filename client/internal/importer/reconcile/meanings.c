@@ -762,5 +762,6 @@ void meanings_judge(struct reconcile *r)
             judge_filled(r, c, is_sparse, c == restated);
         judge_opt_outs(r, c);
         answers_note_levels(r, c);
+        answers_note_tag(r, c);
     }
 }

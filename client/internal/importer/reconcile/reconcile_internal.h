@@ -430,6 +430,8 @@ bool answers_is_unknown(const struct reconcile *r, const struct evidence *c, str
 void answers_judge(struct reconcile *r, const struct evidence *c);
 /* Notes a column of levels that the schema has no place for. */
 void answers_note_levels(struct reconcile *r, const struct evidence *c);
+/* Notes a column that a mapping from before the schema's consents still makes a tag. */
+void answers_note_tag(struct reconcile *r, const struct evidence *c);
 /* For a skipped column of opt-outs: adds a choice for each declared consent. */
 void answers_choose_consents(struct reconcile *r, const struct evidence *c);
 

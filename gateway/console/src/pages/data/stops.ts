@@ -23,6 +23,7 @@ const kinds = texts({
     'Display names beyond 10,000 would become new values. Write the codes into the file, or split it',
     '显示名称超过 10,000 个，其余的将作为新的取值导入。请在文件中改用编码，或拆分文件',
   ],
+  consent_as_tag: ['It is only a tag, so a no in it stops no message', '该列只会成为标签，其中的拒收不会阻止消息发送'],
   skipped_level: [
     'These members do not get their levels. First allow given levels in the programme',
     '这些会员的等级不会导入。请先在“会员体系”中允许导入原有等级',
@@ -184,7 +185,7 @@ export const stopsAndNotes = (found?: Findings | null): Stop[] => [
   ...(found?.notes ?? []).map((note) => (note.kind === 'skipped_status' ? { ...note, kind: 'closed_accounts' } : note)),
 ];
 
-const MERE_NOTES = ['closed_accounts', 'skipped_level', 'orders_not_recorded', 'skipped_zone'];
+const MERE_NOTES = ['closed_accounts', 'skipped_level', 'consent_as_tag', 'orders_not_recorded', 'skipped_zone'];
 
 /** The gateway takes an edited guess for a saved mapping. So the page itself stops it at the notes on its layout. */
 export const stopsOf = (found: Findings, isSaved = false): Stop[] =>
