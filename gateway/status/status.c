@@ -82,7 +82,7 @@ static void judge(struct looks *s, const struct cluster_status *v)
     s->n_unclear = is_clear ? 0 : s->n_unclear + 1;
     buf_reset(&s->check.json);
     if (is_clear || s->n_unclear >= HEALTH_LOOKS_MAX) {
-        memcpy(confirmed.warned, s->listed.warned, sizeof confirmed.warned);
+        warnings_copy(&confirmed, &s->listed);
         warnings_note(v, &confirmed);
         write_check(&confirmed, &s->check.json);
     }
@@ -157,7 +157,7 @@ static void on_list(void *ctx, const struct oneid_result *r)
 {
     struct looks *s = ctx;
     if (oneid_result_code(r) == ONEID_OK) {
-        memset(s->listed.warned, 0, sizeof s->listed.warned);
+        findings_close(&s->listed);
         warnings_note_ignored(oneid_result_ignored(r), clock_wall_ms(), &s->listed);
     }
     s->began_ms = loop_now(s->g->loop);
@@ -276,6 +276,7 @@ static void close_looks(void *state)
     struct looks *s = state;
     cluster_config_close(s->config);
     cluster_config_close(s->reloaded);
+    findings_close(&s->listed);
     buf_free(&s->status.json);
     buf_free(&s->check.json);
     buf_free(&s->feeds.json);

@@ -18,8 +18,8 @@ traits:
   - {name: points, type: counter}
 """
 CONSENTS = "consents: {marketing: [sms]}\n"
-WARNINGS = {"no_consents", "consent_not_asked", "consent_unknown", "no_current_phone"}
-NOTES = {"schema_lacks_consents", "steps_lack_consent", "steps_use_old_phone"}
+WARNINGS = {"no_consents", "consent_not_asked", "consent_unknown", "consent_not_sms", "no_current_phone"}
+NOTES = {"schema_lacks_consents", "steps_lack_consent", "steps_ignore_sms_consent", "steps_use_old_phone"}
 SEND = {"name": "send", "post": "sms", "template": "SMS_1"}
 
 
@@ -105,6 +105,52 @@ class MessageRisksTest(unittest.TestCase):
                          ["phone"])
         self.assertEqual(self.define(*(step | {"consent": "marketing.sms"} for step in steps)), {})
         self.assert_warnings({})
+
+    def test_an_sms_needs_a_consent_that_a_no_to_sms_withdraws(self):
+        c = self.cluster
+        self.apply(lambda text: text.replace("limit: 3,", "limit: 3, over_limit: newest,")
+                   + "consents: {marketing: [email, text], market: [], profiling: [], service: [app]}\n")
+        steps = [SEND | {"name": consent.replace(".", "_"), "consent": consent}
+                 for consent in ("marketing.email", "marketing", "market", "profiling", "service")]
+        steps.append(SEND | {"name": "chat", "post": "mini", "consent": "profiling"})
+        self.assertEqual(self.define(*steps), {})
+        self.assert_warnings({})
+
+        self.apply(lambda text: text.replace("[email, text]", "[email, text, sms]"))
+        steps.append(SEND | {"consent": "marketing.sms"})
+        self.assertEqual(self.define(*steps),
+                         {"steps_ignore_sms_consent": "marketing_email, market, profiling, service"})
+        self.assert_warnings({"consent_not_sms": "a/marketing_email, a/market, a/profiling, a/service"})
+
+        self.apply(lambda text: text.replace("[app]", "[app, sms]"))
+        self.assert_warnings({"consent_not_sms": "a/marketing_email, a/market, a/profiling"})
+
+        c.ctl("directory", "secret")
+        admin = confirmed(c, session_headers(c, "boss"))
+        for name, consent in (("right", "marketing.sms"), ("wrong", "marketing.email")):
+            body = self.mock.webhook("tencent_sms", secret=SECRET, consent=consent)
+            self.assertEqual(c.http("PUT", f"/v1/webhooks/{name}", body, None, admin).status, 200)
+        steps = [SEND | {"name": "marketing", "post": "wrong", "consent": "marketing"},
+                 SEND | {"name": "profiling", "post": "right", "consent": "profiling"}, SEND | {"post": "wrong"}]
+        self.assertEqual(self.define(*steps), {"steps_ignore_sms_consent": "send"})
+        self.assert_warnings({"consent_not_sms": "a/send"})
+
+    def test_a_long_list_has_whole_names_and_counts_the_rest(self):
+        c, name = self.cluster, "三八女神节金卡会员短信活动"
+        steps = [SEND | {"name": f"第{i:02}条短信提醒会员领取礼品"} for i in range(16)]
+        c.ctl("automation", "define", name, "-", *PATIENT, data=json.dumps(definition(*steps)))
+
+        def listed(n, suffix):
+            return ", ".join(f"{name}/{step['name']}{suffix}" for step in steps[:n]) + f" and {16 - n} more"
+
+        expected = {"no_consents": listed(12, ""), "no_current_phone": listed(11, " (phone)")}
+        self.assert_warnings(expected)
+        told = c.ctl("check", "--quick", *PATIENT).stdout
+        for names in expected.values():
+            self.assertIn(f": {names}\n", told)
+        ends = [w["text_parts"][-1] for w in self.api.get("/v1/check")["warnings"] if w["warning"] in expected]
+        self.assertEqual([(end["code"], end["args"]) for end in ends],
+                         [("and_more_nodes", ["4"]), ("and_more_nodes", ["5"])])
 
     def test_a_repeated_list_records_its_consents_although_its_rows_are_duplicates(self):
         c = self.cluster

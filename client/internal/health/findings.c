@@ -21,6 +21,8 @@ const char *finding_name(enum finding_kind kind)
 void findings_close(struct findings *f)
 {
     free(f->list);
+    for (size_t i = 0; i < WARNING_KINDS; i++)
+        buf_free(&f->unlisted[i]);
     *f = (struct findings){0};
 }
 

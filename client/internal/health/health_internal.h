@@ -43,7 +43,7 @@ void health_warn_of_sources(const struct cluster_status *v, struct findings *f);
 void health_warn_of_certificates(const struct cluster_status *v, struct findings *f);
 
 /* --- warnings.c --- */
-/* Adds a name to the warning, once, if it fits. */
+/* Adds a name to the warning, once. A name that does not fit whole is only counted. */
 void warning_add(struct findings *f, enum warning_kind kind, struct bytes name);
 
 /* --- health_replicas.c --- */

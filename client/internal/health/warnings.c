@@ -135,6 +135,12 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
                                   CODED(check_with_webhooks,
                                         "check with the gateways' cluster file and an admin key, "
                                         "or give each step a `consent`")},
+     [WARNING_CONSENT_NOT_SMS] =
+         {"consent_not_sms",
+          CODED(texts_ask_other_consent, "these steps send SMS but ask for another consent, so "
+                                         "people who have said no to SMS get them: "),
+          CODED(ask_for_sms_consent,
+                "give each step or its webhook the `consent` of a channel `sms`")},
      [WARNING_NO_CURRENT_PHONE] =
          {"no_current_phone",
           CODED(
@@ -275,13 +281,35 @@ static bool has_name(const char *list, struct bytes name)
     return false;
 }
 
+static void add_unlisted(struct buf *names, struct bytes name)
+{
+    for (size_t at = 0, n; at < names->len; at += n + 1) {
+        n = strlen((const char *)names->data + at);
+        if (bytes_equal(bytes_of(names->data + at, n), name))
+            return;
+    }
+    buf_put(names, name.data, name.len);
+    buf_put_u8(names, 0);
+}
+
 void warning_add(struct findings *f, enum warning_kind kind, struct bytes name)
 {
     char *list = f->warned[kind];
     size_t len = strlen(list), size = sizeof f->warned[kind];
-    if (len + 2 + name.len < size && !has_name(list, name))
+    if (has_name(list, name))
+        return;
+    if (len + 2 + name.len >= size)
+        add_unlisted(&f->unlisted[kind], name);
+    else
         (void)snprintf(list + len, size - len, "%s%.*s", len ? ", " : "", (int)name.len,
                        (const char *)name.data);
+}
+
+void warnings_copy(struct findings *to, const struct findings *from)
+{
+    memcpy(to->warned, from->warned, sizeof to->warned);
+    for (size_t i = 0; i < WARNING_KINDS; i++)
+        buf_put(&to->unlisted[i], from->unlisted[i].data, from->unlisted[i].len);
 }
 
 void warnings_note(const struct cluster_status *v, struct findings *f)
@@ -311,17 +339,33 @@ void warnings_note_imports(const struct oneid_imports *list, struct findings *f)
     }
 }
 
+struct sentence {
+    char text[2048];
+};
+
+static struct sentence sentence_of(const struct findings *f, size_t kind)
+{
+    struct sentence s;
+    char more[32] = "";
+    size_t n = 0;
+    for (size_t i = 0; i < f->unlisted[kind].len; i++)
+        n += f->unlisted[kind].data[i] == 0;
+    if (n > 0)
+        (void)snprintf(more, sizeof more, CODED(and_more_nodes, " and %zu more"), n);
+    (void)snprintf(s.text, sizeof s.text, "%s%.1023s%s", WARNINGS[kind].text, f->warned[kind],
+                   more);
+    return s;
+}
+
 void warnings_emit(struct emit *e, const struct findings *f)
 {
-    char text[2 * sizeof f->warned[0]];
     emit_array(e, "warnings");
     for (size_t i = 0; i < WARNING_KINDS; i++) {
         if (!f->warned[i][0])
             continue;
-        (void)snprintf(text, sizeof text, "%s%.1023s", WARNINGS[i].text, f->warned[i]);
         emit_object(e, NULL);
         emit_string(e, "warning", WARNINGS[i].name);
-        codes_emit_string(e, "text", text);
+        codes_emit_string(e, "text", sentence_of(f, i).text);
         codes_emit_string(e, "remedy", remedy_of(f, i));
         emit_end(e);
     }
@@ -332,7 +376,7 @@ void warnings_show(FILE *out, const struct findings *f)
 {
     for (size_t i = 0; i < WARNING_KINDS; i++) {
         if (f->warned[i][0])
-            (void)fprintf(out, "warning: %s: %s%s\n    remedy: %s\n", WARNINGS[i].name,
-                          WARNINGS[i].text, f->warned[i], remedy_of(f, i));
+            (void)fprintf(out, "warning: %s: %s\n    remedy: %s\n", WARNINGS[i].name,
+                          sentence_of(f, i).text, remedy_of(f, i));
     }
 }

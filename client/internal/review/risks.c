@@ -2,6 +2,7 @@
 #include "stage.h"
 
 #include <base/coded.h>
+#include <cluster/provider.h>
 #include <health/messages.h>
 #include <oneid/admin.h>
 
@@ -16,7 +17,9 @@ void risks_keep_webhooks(struct review *r, const struct cluster_config *config)
     if (!config || config->n_step_webhooks == 0)
         return;
     r->webhooks = arena_zalloc(r->arena, config->n_step_webhooks * sizeof *r->webhooks);
-    if (!r->webhooks) {
+    struct cluster_provider *providers =
+        arena_zalloc(r->arena, config->n_step_webhooks * sizeof *providers);
+    if (!r->webhooks || !providers) {
         review_fail(r, ONEID_ERR_NOMEM, "");
         return;
     }
@@ -25,6 +28,10 @@ void risks_keep_webhooks(struct review *r, const struct cluster_config *config)
         struct cluster_webhook *kept = &r->webhooks[r->n_webhooks];
         kept->name = review_text(r, "%s", w->name);
         kept->consent = w->consent ? review_text(r, "%s", w->consent) : NULL;
+        if (w->provider) {
+            providers[r->n_webhooks].kind = w->provider->kind;
+            kept->provider = &providers[r->n_webhooks];
+        }
         for (; kept->n_ids < w->n_ids; kept->n_ids++)
             kept->ids[kept->n_ids] = review_text(r, "%s", w->ids[kept->n_ids]);
     }
@@ -90,6 +97,25 @@ static void note_consents(struct review *r, bool has_consents)
                            steps));
 }
 
+static void note_sms_consents(struct review *r, const struct schema *schema)
+{
+    const char *steps = "";
+    for (size_t i = 0; i < r->definition.n_steps; i++) {
+        const struct automation_step *s = &r->definition.steps[i];
+        if (messages_ignore_sms_consent(s, webhook_of(r, s), schema))
+            steps = with_step(r, steps, s);
+    }
+    if (*steps)
+        review_note(
+            r, review_text(
+                   r,
+                   CODED(steps_ignore_sms_consent,
+                         "these steps ask for another consent than that of SMS, so they also text "
+                         "people who have said no to SMS: %s; give each the 'consent' of a channel "
+                         "'sms'"),
+                   steps));
+}
+
 static void note_old_phones(struct review *r, const struct schema_namespace *ns)
 {
     const char *steps = "";
@@ -119,6 +145,8 @@ void risks_take_schema(struct review *r, const struct oneid_result *result)
             ? schema_version_schema(v)
             : NULL;
     note_consents(r, !s || s->n_consents > 0);
+    if (s)
+        note_sms_consents(r, s);
     for (size_t i = 0; s && i < s->n_namespaces; i++)
         note_old_phones(r, &s->namespaces[i]);
     schema_version_drop(v);

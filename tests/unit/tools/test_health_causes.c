@@ -2,7 +2,10 @@
 #include "admin/key.h"
 #include "health_rig.h"
 
+#include <proto/doubt.h>
+
 #include <stdio.h>
+#include <stdlib.h>
 
 #define KEY(last) "000000000000000000000000000000000000000" last
 #define SERVERS KEY("1") " node node-1\n" KEY("2") " node node-2\n" KEY("3") " node node-3\n"
@@ -318,6 +321,31 @@ static void test_damage_and_lost_folders_are_not_blamed_on_the_network(void **st
     assert_has(first_of(w, FINDING_NO_LEADER).remedy, "oneid-backup restore");
 }
 
+/* 16 names of 60 bytes fit. A gateway copies these warnings into each answer. */
+static void test_a_long_warning_counts_each_further_name_once(void **state)
+{
+    (void)state;
+    struct findings listed = {0}, f = {0};
+    char name[64], *text;
+    size_t len;
+    for (unsigned i = 0; i < 100; i++) {
+        (void)snprintf(name, sizeof name, "%060u", i % 50);
+        const struct oneid_ignored row = {
+            .source = {.data = name, .len = strlen(name)},
+            .what = {.data = DOUBT_LISTED, .len = strlen(DOUBT_LISTED)}};
+        const struct oneid_ignored *rows[] = {&row};
+        warnings_note_ignored(&(struct oneid_ignored_list){.rows = rows, .n_rows = 1}, 0, &listed);
+    }
+    warnings_copy(&f, &listed);
+    findings_close(&listed);
+    FILE *out = open_memstream(&text, &len);
+    warnings_show(out, &f);
+    assert_int_equal(fclose(out), 0);
+    assert_non_null(strstr(text, "0015 and 34 more\n"));
+    findings_close(&f);
+    free(text);
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup_with_keys, teardown)
@@ -330,6 +358,7 @@ int main(void)
         T(test_an_address_outside_the_running_network),
         T(test_damaged_lists_are_found_once),
         T(test_other_lists_and_unused_keys_are_warnings),
+        T(test_a_long_warning_counts_each_further_name_once),
         T(test_keys_in_use_are_not_revoked),
         T(test_a_drained_node_may_be_stopped_once_it_is_empty),
         T(test_a_lost_majority_leads_to_salvage),

@@ -124,6 +124,7 @@ enum warning_kind {
     WARNING_NO_CONSENTS,
     WARNING_CONSENT_NOT_ASKED,
     WARNING_CONSENT_UNKNOWN,
+    WARNING_CONSENT_NOT_SMS,
     WARNING_NO_CURRENT_PHONE,
     WARNING_UNDO_UNFINISHED,
     WARNING_FEED_SNAPSHOT_IS_NEWS,
@@ -143,7 +144,8 @@ struct findings {
     size_t n, cap;
     /* The names that each warning is about, with ", " between them. */
     char warned[WARNING_KINDS][1024];
-    char advised[WARNING_KINDS][64]; /* a command in place of the usual remedy; "": none */
+    struct buf unlisted[WARNING_KINDS]; /* the names that do not fit there, each with a NUL */
+    char advised[WARNING_KINDS][64];    /* a command in place of the usual remedy; "": none */
 };
 void findings_close(struct findings *f);
 
@@ -157,6 +159,8 @@ bool findings_confirm(struct findings *f, struct findings *again);
 
 /* Fills `f->warned`. */
 void warnings_note(const struct cluster_status *v, struct findings *f);
+/* `to` has no warnings yet. */
+void warnings_copy(struct findings *to, const struct findings *from);
 /* For the list of imports, which is no part of the status. `list` may be NULL. */
 void warnings_note_imports(const struct oneid_imports *list, struct findings *f);
 /* Likewise for the list of ignored input. */

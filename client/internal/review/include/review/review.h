@@ -91,7 +91,7 @@ struct review {
     int64_t created_ms;
     const char *missed;      /* selects those whose only day has passed; NULL: nothing to count */
     bool has_unjudged_posts; /* the schema is needed for them */
-    struct cluster_webhook *webhooks; /* for steps; only the names, consents and ids */
+    struct cluster_webhook *webhooks; /* for steps; only names, consents, ids, providers' kinds */
     size_t n_webhooks;
     struct arena *arena;
     const struct review_stage *stage;

@@ -209,6 +209,8 @@ export const GATEWAY = {
   ask_for_consent: '请为每个步骤或其发送通道选择“所需授权”',
   posts_may_ask_no_consent: '以下步骤未要求授权，且本次检查无法确认其发送通道是否要求授权：',
   check_with_webhooks: '请使用网关的集群文件和管理员密钥重新检查，或为每个步骤选择“所需授权”',
+  texts_ask_other_consent: '以下步骤发送短信，但要求的不是短信授权，已退订短信的会员也会收到：',
+  ask_for_sms_consent: '请将每个步骤或其发送通道的“所需授权”改为短信授权',
   posts_to_old_phones: '手机号不区分新旧，以下步骤的消息可能发到会员的旧号码：',
   keep_newest_phone: '请在“自动化”中打开这些自动化，按提示改为使用最新号码；或在数据模型中为该身份标识设置 `over_limit: newest`',
   budget_pause_figures: '：$3 已用 $1，预算为 $2；请调高预算后恢复',

@@ -239,6 +239,7 @@ export const IMPORTS = {
   automation_effect_unknown: '无法确定对自动化的影响：$1',
   steps_lack_consent: '以下消息步骤未要求授权，已退订的会员也会收到：$2',
   schema_lacks_consents: '系统尚未记录任何授权，步骤“$1”也会发给已拒收的会员。',
+  steps_ignore_sms_consent: '步骤“$1”要求的不是短信授权，已退订短信的会员也会收到。请将“所需授权”改为短信授权。',
   steps_use_old_phone: '身份标识“$1”不区分新旧号码，步骤“$2”可能发到会员的旧号码。',
   order_may_miss_run: '流程进行期间的新订单可能不会再次触发。请让进入条件在下单后至少 $1 天内成立。',
   entry_holds_one_day: '进入条件只在一天内成立，暂停或故障期间会漏掉会员。建议放宽到几天，并设置再次进入的间隔。',

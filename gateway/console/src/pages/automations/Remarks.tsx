@@ -18,6 +18,8 @@ const ENGLISH: Record<string, string> = {
   runs_keep_steps: 'Members under way keep their finished steps, and go on by the new rules.',
   steps_lack_consent: 'These messages require no consent, so they also reach members who have said no: $2',
   schema_lacks_consents: 'No consent is recorded yet, so these messages also reach members who have said no: $1',
+  steps_ignore_sms_consent:
+    'These messages also reach members who have said no to SMS: $1. Require the consent of SMS in each.',
   steps_use_old_phone: '“$1” has no current value, so these messages may go to a member’s old number: $2',
   brake_will_pause: 'The brake will pause it after $1 entries.',
   entry_holds_one_day:
