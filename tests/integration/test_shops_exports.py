@@ -125,6 +125,22 @@ class ExportsTest(unittest.TestCase):
                 self.assertRegex(out.stdout + out.stderr, "repeated_amount|the order has several rows")
         self.assertEqual((self.settle(self.two_rows(7, "行号", "金额")), self.sales()), (["repeated_amount"], [1, 60]))
 
+    def test_a_gift_does_not_double_its_orders_total(self):
+        self.start()
+        gift, plain = [(100, "A", 100), (100, "B", 100)], [(70, "C", 40), (70, "D", 30)]
+        files = [("订单总金额", [gift, plain], 170), ("Order Total", [gift], 100), ("Grand Total", [gift[:1] * 2], 100),
+                 ("订单总额", [gift, [(40, "C", 40)]], 140), ("订单金额", [gift, plain, plain], 240),
+                 ("Total", [gift], 200), ("Order Total", [gift, [(40, "C", 40), (30, "D", 30)]], 270)]
+        for n, (head, orders, paid) in enumerate(files):
+            with self.subTest(head=head, paid=paid):
+                path = self.folder / "gifts.csv"
+                path.write_text(f"订单号,会员号,下单时间,{head},商品编码,单价,数量\n" + "".join(
+                    f"G1000{n}{k},M{n},{T},{total},{sku},{price},1\n"
+                    for k, rows in enumerate(orders) for total, sku, price in rows), "utf-8")
+                self.cluster.ctl("import", path, "--guess", "--yes", *PATIENT)
+                found = self.cluster.json("get", f"member:M{n}", "--fields", "count(order),sum(order.amount)")
+                self.assertEqual(list(found["measures"].values()), [len(orders), paid])
+
     def test_repeated_totals_must_be_accepted_and_equal(self):
         self.start()
         path = self.two_rows(1, "行号", "订单金额")

@@ -6,6 +6,7 @@
 
 #include <base/coded.h>
 #include <base/wide.h>
+#include <formats/csv_look.h>
 
 #include <ctype.h>
 
@@ -88,6 +89,8 @@ static struct proposal *find_key(struct guess *g, const char *key)
 struct pairs {
     size_t all, filled; /* both rows have a value */
     size_t own;         /* these differ, or each is its row's price times its quantity */
+    size_t differing;
+    size_t shared; /* they are equal, although the rows' prices times their quantities are not */
 };
 
 static bool number_at(const struct guess *g, size_t row, const char *target, decimal_t *out)
@@ -100,13 +103,22 @@ static bool number_at(const struct guess *g, size_t row, const char *target, dec
     return false;
 }
 
-static bool is_price_of_row(const struct guess *g, size_t row, size_t i)
+/* The row's price times its quantity. False: it has no price. */
+static bool worth_at(const struct guess *g, size_t row, wide_t *out)
 {
-    decimal_t amount, price, qty = DECIMAL_ONE;
+    decimal_t price, qty = DECIMAL_ONE;
     (void)(number_at(g, row, "qty", &qty) || number_at(g, row, "quantity", &qty));
-    return !csv_cell_number(g->rows[row][i], &(struct notation){0}, &amount) &&
-           number_at(g, row, "price", &price) &&
-           (wide_t)price * qty == (wide_t)amount * DECIMAL_ONE;
+    if (!number_at(g, row, "price", &price))
+        return false;
+    *out = (wide_t)price * qty;
+    return true;
+}
+
+static bool is_worth(struct bytes cell, wide_t worth)
+{
+    decimal_t amount;
+    return !csv_cell_number(cell, &(struct notation){0}, &amount) &&
+           worth == (wide_t)amount * DECIMAL_ONE;
 }
 
 /* Merged cells leave an order's later rows without its key. A row of sums has no item either. */
@@ -132,8 +144,12 @@ static struct pairs compare_neighbours(const struct guess *g, const struct propo
         if (a[i].len == 0 || b[i].len == 0)
             continue;
         p.filled++;
-        p.own += !csv_cell_is_same_number(a[i], b[i], &(struct notation){0}) ||
-                 (is_price_of_row(g, r - 1, i) && is_price_of_row(g, r, i));
+        wide_t worth_a = 0, worth_b = 0;
+        bool has_prices = worth_at(g, r - 1, &worth_a) && worth_at(g, r, &worth_b);
+        bool differs = !csv_cell_is_same_number(a[i], b[i], &(struct notation){0});
+        p.own += differs || (has_prices && is_worth(a[i], worth_a) && is_worth(b[i], worth_b));
+        p.differing += differs;
+        p.shared += !differs && has_prices && worth_a != worth_b;
     }
     return p;
 }
@@ -150,12 +166,17 @@ static bool is_of_order(struct pairs p)
 }
 
 /* A total is the order's, unless its rows often differ, or each is an order of its own kind. A
- * plain amount is the line's. */
+ * plain amount is the line's. With "buy one, get one", the order's total is also the price of each
+ * row, so the column's name and the other orders count for more than that. */
 static bool is_of_line(struct guess *g, const struct proposal *column)
 {
     struct pairs p = compare_neighbours(g, column);
-    return 4 * p.own > p.filled || csv_name_means(&column->name, "line amount") ||
-           csv_name_means(&column->name, "qty") ||
+    bool is_repeated = p.filled > 0 && p.differing == 0;
+    if (is_repeated && strcmp(column->column.target, "amount") == 0 &&
+        csv_look_is_order_total(bytes_of_str(column->name.text)))
+        return false;
+    return (4 * p.own > p.filled && !(is_repeated && p.shared > 0)) ||
+           csv_name_means(&column->name, "line amount") || csv_name_means(&column->name, "qty") ||
            (guess_choose(g, "suborder", NULL) && !is_of_order(p));
 }
 

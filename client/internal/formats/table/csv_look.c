@@ -111,6 +111,14 @@ int64_t csv_look_cell_seconds(struct bytes text, const struct notation *n)
     return csv_cell_time(text, n, false, written) ? 0 : csv_look_seconds(bytes_of_str(written));
 }
 
+bool csv_look_is_local_time(struct bytes cell, const struct notation *n)
+{
+    enum { CLOCK_END = sizeof "2024-01-31T10:20:30" - 1 };
+    char written[CSV_TIME_MAX];
+    return !csv_cell_time(cell, n, false, written) && strlen(written) >= CLOCK_END &&
+           strlen(written) <= CLOCK_END + strlen(".000");
+}
+
 /* --- names --- */
 
 /* NOLINTBEGIN(bugprone-suspicious-missing-comma): long rows continue */
@@ -246,6 +254,16 @@ bool csv_look_is_order_number(struct bytes name)
     struct csv_name n;
     csv_name_read(name, &n);
     return csv_name_means(&n, "order") || csv_name_means(&n, "suborder");
+}
+
+bool csv_look_is_order_total(struct bytes name)
+{
+    struct csv_name n;
+    csv_name_read(name, &n);
+    return (csv_cell_mentions(n.text, "grandtotal|整单|") ||
+            (csv_cell_mentions(n.text, "order|receipt|invoice|订单|本单|单据|小票|") &&
+             csv_cell_mentions(n.text, "total|总|合计|"))) &&
+           !csv_cell_mentions(n.text, "line|item|product|sub|detail|商品|明细|行|子|");
 }
 
 /* A customer's own zone says nothing of the row's time. */

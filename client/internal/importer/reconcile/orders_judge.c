@@ -201,6 +201,8 @@ static void judge_repeated_amount(struct reconcile *r)
 {
     bool is_of_lines = role_of(r->amount) == COLUMN_LINE;
     bool differs = r->amount->split.rows > 0;
+    if (!is_of_lines && !differs && csv_look_is_order_total(r->amount->name))
+        return; /* it equals each row's price if the second item was a gift */
     if (r->repeated.rows == 0 ||
         (is_of_lines
              ? 10 * r->n_repeated < 9 * r->with_rows

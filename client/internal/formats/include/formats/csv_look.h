@@ -1,6 +1,7 @@
 /* The shapes of cells and names, whatever the mapping says of them. Any thread.
  *
- * These are hints for a question to the user. They never decide what is imported. */
+ * These are hints for a guess or a question to the user. They never decide what a mapping imports.
+ */
 #ifndef FORMATS_CSV_LOOK_H
 #define FORMATS_CSV_LOOK_H
 
@@ -72,6 +73,10 @@ bool csv_look_is_circumstance(struct bytes name);
 /* Is it the name of the row's own order number, or of its time zone? */
 bool csv_look_is_order_number(struct bytes name);
 bool csv_look_is_zone(struct bytes name);
+/* Does it say "the whole order's total"? A plain "Total" or 订单金额 may be that of a line. */
+bool csv_look_is_order_total(struct bytes name);
+/* Is it a time without an offset, whose zone the mapping or the cluster gives? */
+bool csv_look_is_local_time(struct bytes cell, const struct notation *n);
 
 /* The subjects of a value. */
 enum csv_sense {
