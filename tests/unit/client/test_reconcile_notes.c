@@ -50,6 +50,55 @@ static void test_a_skipped_zone_is_noted_only_if_it_moves_the_times(void **state
     check_note("skipped_zone", NULL, LIST "}\n", "m,timezone\nm1,UTC\n");
 }
 
+#define PACIFIC ORDERS "timezone: America/Los_Angeles\n"
+
+static void test_a_skipped_zone_is_compared_with_the_mappings(void **state)
+{
+    static const char KIND[] = "other_zone";
+    (void)state;
+    check_note(KIND, "timezone: \"Asia/Tokyo\"", PACIFIC, ZONES("Tokyo", "Tokyo"));
+    check_note(KIND, "timezone: \"Asia/Shanghai\"", PACIFIC, ZONES("Beijing", "Beijing"));
+    check_note(KIND, "accept: {\"other_zone Time Zone\": \"yes\"}", PACIFIC, ZONES("PST", "Tokyo"));
+    check_note(KIND, NULL, PACIFIC, ZONES("Pacific Time (US & Canada)", "America/Vancouver"));
+    check_note(KIND, NULL, PACIFIC, ZONED("Time Zone", "2024-12-01T10:00:00-08:00", "PST", "UTC"));
+    check_note(KIND, NULL, PACIFIC, ZONED("Time Zone", "2024-12-01", "Tokyo", "Tokyo"));
+}
+
+static void test_a_plain_zone_is_noted_only_with_time_zones(void **state)
+{
+    static const char KIND[] = "skipped_zone";
+    (void)state;
+    check_note(KIND, "timezone: \"America/New_York\"", ORDERS,
+               ZONED("Zone", T, "America/New_York", "America/New_York"));
+    check_note(KIND, NULL, ORDERS, ZONED("Zone", T, "1", "2"));
+    check_note(KIND, NULL, ORDERS, ZONED("Zone", T, "London", "North/East"));
+}
+
+#define HEADED(head, more)                                                                         \
+    "event: order\ncolumns: {no: field order_no, m: id member, sum: field amount, \"" head         \
+    "\": time}\n" more,                                                                            \
+        "no,m,sum," head "\nA1,m1,9," T "\n"
+
+static void test_a_zone_in_the_head_of_the_times_is_noted(void **state)
+{
+    static const char KIND[] = "other_zone";
+    (void)state;
+    check_note(KIND, "timezone: \"America/Los_Angeles\"", HEADED("Order Date (PST)", ""));
+    check_note(KIND, "timezone: \"-07:00\"", HEADED("Order Time (GMT-7)", ""));
+    check_note(KIND, "timezone: \"Asia/Tokyo\"", HEADED("下单时间（Asia/Tokyo）", ""));
+    check_note(KIND, "timezone: \"UTC\"", HEADED("Date (UTC)", "timezone: Asia/Tokyo\n"));
+    check_note(KIND, "timezone: \"Asia/Tokyo\"",
+               "event: order\ncolumns: {no: field order_no, m: id member, sum: field amount}\n"
+               "joined: {t: {of: [d, Time (JST)], as: time}}\n",
+               "no,m,sum,d,Time (JST)\nA1,m1,9,2024-12-01,10:00:00\n");
+    check_note(KIND, NULL, HEADED("Order Date (PST)", "timezone: America/Los_Angeles\n"));
+    check_note(KIND, NULL, HEADED("Date (UTC)", "")); /* it has a doubt */
+    check_note(KIND, NULL, HEADED("Date (GMT+8)", ""));
+    check_note(KIND, NULL, HEADED("Date (CST)", ""));
+    check_note(KIND, NULL, HEADED("Date (2)", ""));
+    check_note(KIND, NULL, HEADED("Date (Y/M/D)", ""));
+}
+
 static void test_orders_that_come_in_as_people_are_noted(void **state)
 {
     static const char KIND[] = "orders_not_recorded";
@@ -134,6 +183,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_skipped_zone_is_noted_only_if_it_moves_the_times),
+        cmocka_unit_test(test_a_skipped_zone_is_compared_with_the_mappings),
+        cmocka_unit_test(test_a_plain_zone_is_noted_only_with_time_zones),
+        cmocka_unit_test(test_a_zone_in_the_head_of_the_times_is_noted),
         cmocka_unit_test(test_orders_that_come_in_as_people_are_noted),
         cmocka_unit_test(test_a_tag_is_noted_once_the_schema_has_its_consent),
         cmocka_unit_test(test_each_standing_order_spends_once),

@@ -37,6 +37,10 @@ const kinds = texts({
     'This time zone is skipped, so the times are read in the cluster’s. Name it under “More settings”, one zone a file',
     '该时区列被跳过，时间将按集群时区读取。请在“更多设置”中指定时区，每个文件只能有一个时区',
   ],
+  other_zone: [
+    'The times are read in another zone than this column names. Name it under “More settings”, one zone a file',
+    '该列所示的时区与读取时间所用的时区不同。请在“更多设置”中指定时区，每个文件只能有一个时区',
+  ],
   no_key: ['The orders have no number, so later changes would not find them', '订单没有订单号，之后的变更将无法对应'],
   no_event: [
     'These look like orders or refunds, but each row is read as a person. Choose their event under “Columns”',
@@ -185,7 +189,14 @@ export const stopsAndNotes = (found?: Findings | null): Stop[] => [
   ...(found?.notes ?? []).map((note) => (note.kind === 'skipped_status' ? { ...note, kind: 'closed_accounts' } : note)),
 ];
 
-const MERE_NOTES = ['closed_accounts', 'skipped_level', 'consent_as_tag', 'orders_not_recorded', 'skipped_zone'];
+const MERE_NOTES = [
+  'closed_accounts',
+  'skipped_level',
+  'consent_as_tag',
+  'orders_not_recorded',
+  'skipped_zone',
+  'other_zone',
+];
 
 /** The gateway takes an edited guess for a saved mapping. So the page itself stops it at the notes on its layout. */
 export const stopsOf = (found: Findings, isSaved = false): Stop[] =>
