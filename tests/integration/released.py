@@ -37,6 +37,8 @@ def built(release):
                 link.symlink_to(CONSOLE_LIBRARIES)
             run("cmake", "-G", "Ninja", "-S", folder, "-B", folder / "build", "-DBUILD_TESTING=OFF",
                 "-DCMAKE_C_FLAGS=-O1")
-            run("cmake", "--build", folder / "build", "--target", *PROGRAMS[release])
+            # With these, clones in different folders share ccache's objects, as they do with the presets.
+            shared = {"CCACHE_DEPEND": "1", "CCACHE_BASEDIR": str(folder.resolve()), "CCACHE_NOHASHDIR": "1"}
+            run("cmake", "--build", folder / "build", "--target", *PROGRAMS[release], env=os.environ | shared)
             (folder / "done").touch()
     return folder
