@@ -1,4 +1,4 @@
-/* What a review makes of a router's refusal. */
+/* A review explains a router's refusal by its code. */
 #include "result.h"
 #include "stage.h"
 
