@@ -35,6 +35,7 @@ include(GNUInstallDirs)
 
 add_subdirectory(base)
 add_subdirectory(proto/cluster)
+add_subdirectory(proto/lookup)
 add_subdirectory(proto/segment)
 add_subdirectory(proto)
 add_subdirectory(proto/net)

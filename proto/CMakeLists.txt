@@ -3,7 +3,7 @@ set(contract oneid/v1/envelope.proto oneid/v1/client.proto oneid/v1/status.proto
     oneid/v1/cross.proto oneid/v1/report.proto oneid/v1/sidebar.proto oneid/v1/sizes.proto
     oneid/v1/activity.proto oneid/v1/schema.proto oneid/v1/imports.proto oneid/v1/automations.proto
     oneid/v1/allowances.proto oneid/v1/feeds.proto oneid/v1/search.proto oneid/v1/directory.proto
-    oneid/v1/coupon_kinds.proto
+    oneid/v1/coupon_kinds.proto oneid/v1/tables.proto
     oneid/v1/audit.proto oneid/v1/holds.proto oneid/v1/statement.proto)
 install(FILES ${contract} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/oneid/v1 COMPONENT headers)
 
@@ -40,5 +40,5 @@ oneid_layer(proto
             facts.c facts_join.c facts_set.c facts_sums.c facts_tags.c frame.c generated.c grant.c graph.c history.c ignored.c
             issued.c link_sums.c nearest.c pb.c points.c reason.c records.c request.c request_check.c role.c rows.c sidebar.c
             search.c shares.c source_check.c status.c watch.c directory.c doubt.c row_hold.c
-    USES oneid_base oneid_cluster oneid_segment oneid_proto_generated)
+    USES oneid_base oneid_cluster oneid_lookup oneid_segment oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

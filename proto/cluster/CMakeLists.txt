@@ -10,7 +10,7 @@ oneid_layer(cluster
             include/cluster/slot.h include/cluster/split.h include/cluster/member.h include/cluster/subnet.h include/cluster/walk_in.h
             include/cluster/terms.h include/cluster/webhook_text.h include/cluster/webhooks.h include/cluster/hold.h
             include/cluster/schema_addition.h include/cluster/adjustment.h include/cluster/zone.h include/cluster/coupon.h
-            include/cluster/gift.h
+            include/cluster/gift.h include/cluster/tables.h
     SOURCES account_name.c accounts.c column_map.c column_values.c config.c config_cluster.c config_consents.c
             column_lines.c config_inherit.c schema_change_inherit.c
             config_rated.c former_steps.c schema_change_rated.c
@@ -25,6 +25,7 @@ oneid_layer(cluster
             schema_change_earn.c schema_key.c config_wecom.c
             schema_addition.c schema_version.c slot.c source_key.c split.c subnet.c terms.c walk_in.c webhook_state.c
             adjustment.c column_options.c zone.c config_coupons.c schema_change_coupon.c
+            tables.c
     USES oneid_base
     OWNS PkgConfig::YAML PkgConfig::SODIUM)
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -8,5 +8,5 @@ oneid_layer(segment HEADERS include/segment/catalogue.h include/segment/expand.h
             arithmetic.c audit.c card.c case.c comparison.c events.c format_measure.c function.c operand.c parser_steps.c
             report.c report_cells.c report_events.c report_heads.c report_texts.c split.c walk.c window.c
             catalogue_build.c catalogue_change.c consent.c equal.c solar.c within.c
-    USES oneid_base oneid_cluster m)
+    USES oneid_base oneid_cluster oneid_lookup m)
 target_include_directories(oneid_segment PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

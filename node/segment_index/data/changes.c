@@ -14,7 +14,7 @@ enum {
 };
 
 _Static_assert((int)INDEX_SEARCH < (int)CHANGE_END_ENTRY, "the kinds share five bits");
-_Static_assert(EVENT_FIELDS_MAX <= 8, "one byte says which fields are present");
+_Static_assert(EVENT_FIELDS_FORMER_MAX <= 8, "one byte says which fields are present");
 
 static void apply_watches(struct core *c, struct bytes text)
 {

@@ -38,7 +38,8 @@
  *  24  messages: `template` and `params`, the reasons of steps, providers in the directory;
  *      a source's `show` and `redeem` in the directory; the tasks of guides
  *  25  a restore into another number of shards keeps the use of allowances; `rated`, grants, cards
- *      and `keep: rolling`; kinds of coupon and issued coupons; `take_back`; corrected debts
+ *      and `keep: rolling`; kinds of coupon and issued coupons; `take_back`; corrected debts;
+ *      look-up tables, walk-ins, 16 fields of an event, and conditions on a part of a text
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -89,6 +90,7 @@ enum {
     RULES_TASKS = 24,
     RULES_KINDS = 25,
     RULES_ACCOUNT = 25,
+    RULES_TABLES = 25,
     RULES_NEWEST = 25,
 };
 

@@ -28,7 +28,9 @@ enum name_kind {
     NAME_FIELD,
     NAME_LEVEL,
     NAME_SOURCE,
-    NAME_CONSENT
+    NAME_CONSENT,
+    NAME_TABLE,
+    NAME_COLUMN
 };
 
 /* The low 32 bits of XXH3-64 over the kind's byte and the name; 0 becomes 1. Only the first
@@ -42,8 +44,9 @@ enum {
     STRING_VALUE_MAX = 1024, /* bytes of a string or enum value */
     SOURCE_MAX_LEN = 64,
     MESSAGE_ID_MAX = 128,
-    EVENT_MAX_SIZE = 32 * 1024, /* bytes of one incoming event, without its lines */
-    EVENT_FIELDS_MAX = 8,       /* numbers and enums, of an event or of its lines */
+    EVENT_MAX_SIZE = 32 * 1024,  /* bytes of one incoming event, without its lines */
+    EVENT_FIELDS_MAX = 16,       /* numbers and enums, of an event or of its lines */
+    EVENT_FIELDS_FORMER_MAX = 8, /* the same before RULES_TABLES */
     EVENT_TEXTS_MAX = 8,
     EVENT_LINES_MAX = 2000,
     EVENT_LINES_MAX_SIZE = 256 * 1024, /* bytes of all their names and values */
@@ -72,6 +75,7 @@ enum normalize {
 
 struct phone_plan;
 struct schema_hash;
+struct schema_table; /* cluster/tables.h */
 
 struct schema_namespace {
     const char *name;
@@ -86,6 +90,7 @@ struct schema_namespace {
     size_t n_block;
     const struct schema_hash *hash; /* cluster/hashed.h; NULL: its values are no hashes */
     bool is_searched;               /* by its last four digits */
+    bool is_walk_in; /* a receipt: a profile with only such identities is no member */
 };
 
 enum trait_type { TRAIT_ENUM, TRAIT_STRING, TRAIT_DATE, TRAIT_NUMBER, TRAIT_COUNTER, TRAIT_SET };
@@ -124,14 +129,15 @@ struct schema_trait {
     size_t n_sources;
     /* Counters only (docs/reference/points.md). */
     struct schema_expiry expires;
-    bool has_min;                /* a negative number in `counters` is a spend */
-    bool has_ledger;             /* each change is kept for statements */
-    uint32_t pending_days;       /* points begin this many days after their event's day */
-    bool is_birthday;            /* a date that may be lunar, or lack its year */
-    bool is_searched;            /* a string, by its whole value */
-    bool waits_from_earned;      /* `pending_from: earned` */
-    bool is_card;                /* no schema declares it: see level_rules.cards */
-    const struct coupon *coupon; /* NULL: the counter is none */
+    bool has_min;                     /* a negative number in `counters` is a spend */
+    bool has_ledger;                  /* each change is kept for statements */
+    uint32_t pending_days;            /* points begin this many days after their event's day */
+    bool is_birthday;                 /* a date that may be lunar, or lack its year */
+    bool is_searched;                 /* a string, by its whole value */
+    bool waits_from_earned;           /* `pending_from: earned` */
+    bool is_card;                     /* no schema declares it: see level_rules.cards */
+    const struct coupon *coupon;      /* NULL: the counter is none */
+    const struct schema_table *table; /* whose keys an enum's values are; NULL: none */
 };
 
 /* FIELD_TEXT is only kept in the history: indexes and behaviour never have it. */
@@ -141,10 +147,11 @@ struct schema_field {
     const char *name;
     name_id id;
     enum field_type type;
-    bool summed;     /* a metric sum(field) is kept */
-    bool is_money;   /* a number of type `money`, or one that is called `amount` */
-    bool is_charge;  /* a part of `amount` that is not goods, such as shipping */
-    bool is_derived; /* from `spread`, `carry` or `entries`: no message has it */
+    bool summed;                      /* a metric sum(field) is kept */
+    bool is_money;                    /* a number of type `money`, or one that is called `amount` */
+    bool is_charge;                   /* a part of `amount` that is not goods, such as shipping */
+    bool is_derived;                  /* from `spread`, `carry` or `entries`: no message has it */
+    const struct schema_table *table; /* whose keys an enum's values are; NULL: none */
 };
 
 /* The lines of `order` are the event `order.line`. It follows its parent in the schema's array. */
@@ -307,7 +314,7 @@ struct schema_level {
     int64_t at_least; /* in whole units of the trait `by` */
 };
 
-/* One row of a look-up table, sorted by id. */
+/* One entry of an index of names, sorted by id. */
 struct schema_entry {
     name_id id;
     uint32_t at; /* position in the indexed array */
@@ -353,9 +360,14 @@ struct schema {
     const char *account_key;               /* likewise, for RULES_ACCOUNT */
     bool needs_grants, needs_coupons;      /* a key of its text needs that built-in event */
     const struct level_rules *level_rules; /* NULL: the balance of `level_by` alone decides */
+    const struct schema_table *tables;     /* as in the file */
+    size_t n_tables;
+    bool has_copied_tables;
+    bool has_walk_ins;      /* a namespace has */
+    const char *tables_key; /* as `programme_key`, for RULES_TABLES */
 };
 
-/* Builds the look-up tables in `arena`, which must outlive the schema. False: out of memory. Only
+/* Builds the indexes of names in `arena`, which must outlive the schema. False: out of memory. Only
  * hand-made schemas need this; cluster_config_open calls it. */
 bool schema_seal(struct schema *s, struct arena *arena);
 
