@@ -27,7 +27,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             watch/journal.c watch/journals_file.c watch/watch.c watch/watch_causes.c watch/watch_compare.c
             watch/watch_fields.c watch/watch_file.c watch/watch_keep.c watch/watch_program.c watch/watch_read.c
             ${index_x86}
-    USES oneid_base oneid_cluster oneid_segment Threads::Threads)
+    USES oneid_base oneid_cluster oneid_lookup oneid_segment Threads::Threads)
 
 # The inner loops rely on the auto-vectoriser; one file per instruction set, chosen at run time.
 set(index_fast "$<$<CONFIG:Release,RelWithDebInfo>:-O3>")

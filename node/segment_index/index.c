@@ -5,6 +5,7 @@
 #include "watch_keep.h"
 
 #include <cluster/rules.h>
+#include <lookup/lookup.h>
 
 #include <stdlib.h>
 
@@ -179,6 +180,14 @@ void index_set_today(struct index *ix, int32_t day)
 {
     struct index_op op = call(CHANGE_TODAY, day, bytes_of(NULL, 0));
     index_apply(ix, &op);
+}
+
+void index_set_tables(struct index *ix, const struct lookup *tables)
+{
+    struct index_op op = call(CHANGE_TABLES, 0, bytes_of(NULL, 0));
+    const struct lookup *retained = lookup_retain(tables);
+    buf_put(&ix->core.next_tables, &retained, sizeof retained);
+    apply_or_defer(ix, &op);
 }
 
 void index_set_now(struct index *ix, int64_t now)

@@ -44,6 +44,9 @@ void change_apply(struct core *c, const struct index_op *op)
     case CHANGE_WATCHES:
         apply_watches(c, op->text);
         return;
+    case CHANGE_TABLES:
+        core_advance_tables(c);
+        return;
     default:
         core_apply(c, op);
     }

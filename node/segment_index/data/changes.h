@@ -11,6 +11,7 @@ enum {
     CHANGE_EXPIRE = 28,    /* number: today */
     CHANGE_TODAY = 29,     /* number: today */
     CHANGE_WATCHES = 30,   /* text: `bytes` name and `bytes` expression of each */
+    CHANGE_TABLES = 31,    /* core_advance_tables; never in a file */
 };
 
 /* Zero it to start. */

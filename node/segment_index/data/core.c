@@ -4,6 +4,7 @@
 #include "refill.h"
 
 #include <cluster/schema_change.h>
+#include <lookup/lookup.h>
 
 static void open_columns(struct core *c, const struct schema *schema)
 {
@@ -71,6 +72,15 @@ void core_init(struct core *c, const struct schema *schema, bool has_measures)
     open_columns(c, schema);
 }
 
+static const struct lookup *take_next_tables(struct core *c)
+{
+    const struct lookup *next;
+    memcpy(&next, c->next_tables.data, sizeof next);
+    c->next_tables.len -= sizeof next;
+    memmove(c->next_tables.data, c->next_tables.data + sizeof next, c->next_tables.len);
+    return next;
+}
+
 void core_close(struct core *c)
 {
     struct mem *m = &c->mem;
@@ -84,6 +94,10 @@ void core_close(struct core *c)
     watches_close(c);
     ids_close(m, &c->ids);
     close_columns(c, m);
+    lookup_release(c->tables);
+    while (c->next_tables.len > 0)
+        lookup_release(take_next_tables(c));
+    buf_free(&c->next_tables);
     *c = (struct core){0};
 }
 
@@ -258,6 +272,15 @@ void core_set_today(struct core *c, int32_t day)
     watches_day_changed(c);
     c->today = day;
     kept_day_changed(c);
+}
+
+void core_advance_tables(struct core *c)
+{
+    const struct lookup *was = c->tables;
+    if (c->next_tables.len == 0)
+        return;
+    c->tables = take_next_tables(c);
+    lookup_release(was);
 }
 
 void core_expire(struct core *c, int32_t today)

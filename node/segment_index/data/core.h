@@ -83,8 +83,10 @@ struct core {
     struct index_range range;
     struct index_range next_range; /* from INDEX_NARROW until its entry ends */
     bool is_forking_child;
-    struct holds *holds; /* owned by the index; may be NULL */
-    int32_t today;       /* reference day of kept aggregates and watches; 0: not set */
+    struct holds *holds;         /* owned by the index; may be NULL */
+    int32_t today;               /* reference day of kept aggregates and watches; 0: not set */
+    const struct lookup *tables; /* that they read */
+    struct buf next_tables;      /* the versions of the pending CHANGE_TABLES, as pointers */
     struct watches watches;
     one_id recent; /* the member looked up last; 0: none */
     uint32_t recent_ordinal;
@@ -104,6 +106,8 @@ void core_remove(struct core *c, one_id member);
 void core_refill(struct core *c, const struct index_op *op);
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 void core_set_today(struct core *c, int32_t day);
+/* Takes the first of `next_tables`. */
+void core_advance_tables(struct core *c);
 void core_expire(struct core *c, int32_t today);
 /* Frees all dead ordinals of the chunk. */
 void core_clean_chunk(struct core *c, uint32_t chunk);

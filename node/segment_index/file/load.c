@@ -4,6 +4,7 @@
 #include "watch_file.h"
 
 #include <base/hash.h>
+#include <lookup/lookup.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -560,6 +561,7 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
         return error_set(err, ERR_INVALID, "cannot load: the index is not empty");
     core_init(&fresh, ix->core.schema, ix->core.has_measures);
     fresh.has_programme = ix->core.has_programme;
+    fresh.tables = lookup_retain(ix->core.tables);
     saved.rows = row_files_new();
     enum error_code code = load_core(&fresh, &saved, path, cluster_id, shard, store_index, err);
     if (code == ERR_NOT_FOUND) { /* they may hold people whom a copied state has erased */

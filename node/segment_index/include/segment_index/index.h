@@ -25,6 +25,7 @@
 #include <stdint.h>
 
 struct index;
+struct lookup;
 
 enum { INDEX_FORMAT_VERSION = 6, INDEX_CHUNK_BITS = 16 };
 
@@ -109,6 +110,7 @@ enum index_cause {
     INDEX_CAUSE_FREE,
     INDEX_CAUSE_ERASE,
     INDEX_CAUSE_UNDO,
+    INDEX_CAUSE_TABLE, /* only of a transition: see index_set_tables */
 };
 
 struct index_event {
@@ -178,6 +180,10 @@ void index_keep(struct index *ix, const struct index_definition *definitions, si
 /* Sets the reference day of kept aggregates and watches (watch.h). Queries for another day read the
  * events instead. The day is saved: a loaded index has the day of its log position. */
 void index_set_today(struct index *ix, int32_t today);
+/* Retains the version of the look-up tables that watches and kept aggregates read from this entry
+ * on. The files do not name it. So give the state's version before index_load or a rebuild, and
+ * then each later one, also in the entries that a loaded index already has. Publish afterwards. */
+void index_set_tables(struct index *ix, const struct lookup *tables);
 
 /* --- queries: any thread --- */
 
@@ -203,6 +209,8 @@ struct index_query {
     /* A scope (segment/within.h), or NULL. Only its members match, count as the population, and
      * appear on the pages of a listing. Queries that are answered together have the same. */
     const struct expr *within;
+    /* The version that joins read, borrowed. NULL: that of index_set_tables. */
+    const struct lookup *tables;
 };
 
 /* True: queries wait for a change, which waits for the running queries. Any thread. */
