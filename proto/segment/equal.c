@@ -14,12 +14,18 @@ static bool texts_equal(const struct bytes *a, const struct bytes *b, size_t n)
     return same;
 }
 
+static bool joins_equal(struct expr_join a, struct expr_join b)
+{
+    return a.table == b.table && a.column == b.column;
+}
+
 static bool wheres_equal(const struct expr_where *a, const struct expr_where *b, size_t n)
 {
     bool same = true;
     for (size_t i = 0; same && i < n; i++)
         same = a[i].field == b[i].field && a[i].negate == b[i].negate && a[i].lo == b[i].lo &&
-               a[i].hi == b[i].hi && a[i].n_values == b[i].n_values &&
+               a[i].hi == b[i].hi && a[i].test == b[i].test && joins_equal(a[i].join, b[i].join) &&
+               a[i].n_values == b[i].n_values &&
                texts_equal(a[i].values, b[i].values, a[i].n_values);
     return same;
 }
@@ -28,9 +34,9 @@ bool measure_events_equal(const struct measure_events *a, const struct measure_e
 {
     const struct period *p = &a->period, *q = &b->period;
     return a->fold == b->fold && a->event == b->event && a->field == b->field && a->by == b->by &&
-           p->kind == q->kind && days_equal(p->from, q->from) && days_equal(p->to, q->to) &&
-           p->back == q->back && p->back_to == q->back_to && a->n_wheres == b->n_wheres &&
-           wheres_equal(a->wheres, b->wheres, a->n_wheres);
+           joins_equal(a->join, b->join) && p->kind == q->kind && days_equal(p->from, q->from) &&
+           days_equal(p->to, q->to) && p->back == q->back && p->back_to == q->back_to &&
+           a->n_wheres == b->n_wheres && wheres_equal(a->wheres, b->wheres, a->n_wheres);
 }
 
 static bool terms_equal(const struct expr *a, const struct expr *b)
@@ -69,8 +75,8 @@ bool measure_equal(const struct measure *a, const struct measure *b)
     bool same = a->kind == b->kind && a->type == b->type &&
                 measure_events_equal(&a->events, &b->events) && a->number == b->number &&
                 bytes_equal(a->text, b->text) && a->trait == b->trait && a->ns == b->ns &&
-                days_equal(a->day, b->day) && a->n_operands == b->n_operands &&
-                conditions_equal(a->condition, b->condition);
+                days_equal(a->day, b->day) && joins_equal(a->join, b->join) &&
+                a->n_operands == b->n_operands && conditions_equal(a->condition, b->condition);
     for (size_t i = 0; same && i < a->n_operands; i++)
         same = measure_equal(a->operands[i], b->operands[i]) &&
                (a->kind != MEASURE_CASE || conditions_equal(a->conditions[i], b->conditions[i]));

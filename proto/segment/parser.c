@@ -177,7 +177,7 @@ enum error_code parse_field_to_end(struct parser *p, struct expr_field *out)
         rc = check_coupon_window(p, e.event);
     if (!rc && p->token.kind == TOKEN_OPEN)
         rc = parse_last_days(p, e.event, &days);
-    *out = (struct expr_field){e.event, e.field, days};
+    *out = (struct expr_field){e.event, e.field, days, e.join};
     return rc ? rc
               : parser_take(p, TOKEN_END,
                             days ? "the end"

@@ -332,6 +332,37 @@ struct measure_value value_apply(enum measure_kind kind, const struct measure_va
     return kind == MEASURE_MULTIPLY ? multiply(a, b) : divide(a, b);
 }
 
+static uint8_t lower_case(uint8_t c)
+{
+    return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 'a' - 'A') : c;
+}
+
+/* After a mismatch, only the latest star needs to take one more byte. */
+bool value_is_like(struct bytes text, struct bytes pattern)
+{
+    size_t at = 0, in_pattern = 0, after_star = 0, star_end = 0;
+    while (at < text.len) {
+        if (in_pattern < pattern.len && pattern.data[in_pattern] == '*') {
+            after_star = ++in_pattern;
+            star_end = at;
+            if (after_star == pattern.len)
+                return true;
+        } else if (in_pattern < pattern.len &&
+                   lower_case(pattern.data[in_pattern]) == lower_case(text.data[at])) {
+            in_pattern++;
+            at++;
+        } else if (after_star) {
+            in_pattern = after_star;
+            at = ++star_end;
+        } else {
+            return false;
+        }
+    }
+    while (in_pattern < pattern.len && pattern.data[in_pattern] == '*')
+        in_pattern++;
+    return in_pattern == pattern.len;
+}
+
 static bool passes(const struct expr *e, const struct measure_value *subject,
                    const struct measure_value *others)
 {
@@ -351,6 +382,8 @@ static bool passes(const struct expr *e, const struct measure_value *subject,
         return order > 0;
     case TEST_AT_LEAST:
         return order >= 0;
+    case TEST_LIKE:
+        return value_is_like(subject->text, others[0].text);
     }
     return false;
 }

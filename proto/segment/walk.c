@@ -94,3 +94,30 @@ const char *measure_runs_feature(const struct expr *e, const struct measure *m)
     (void)(e ? expr_walk(e, &w) : measure_walk(m, &w));
     return feature;
 }
+
+static bool has_no_pattern(const struct expr_where *wheres, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (wheres[i].test == WHERE_LIKE)
+            return false;
+    }
+    return true;
+}
+
+static bool is_term_before_tables(void *ctx, const struct expr *e)
+{
+    (void)ctx;
+    return e->test != TEST_LIKE && has_no_pattern(e->wheres, e->n_wheres);
+}
+
+static bool is_measure_before_tables(void *ctx, const struct measure *m)
+{
+    (void)ctx;
+    return has_no_pattern(m->events.wheres, m->events.n_wheres);
+}
+
+const char *measure_tables_feature(const struct expr *e, const struct measure *m)
+{
+    const struct measure_walk w = {is_term_before_tables, is_measure_before_tables, NULL, false};
+    return (e ? expr_walk(e, &w) : measure_walk(m, &w)) ? NULL : "like";
+}

@@ -332,6 +332,8 @@ static bool sees_part(struct permit_view *v, const struct measure *m)
     case MEASURE_AT:
     case MEASURE_CASE:
     case MEASURE_TOTAL:
+    case MEASURE_JOIN:
+    case MEASURE_NEAREST:
     case MEASURE_ADD:
     case MEASURE_SUBTRACT:
     case MEASURE_MULTIPLY:

@@ -92,6 +92,8 @@ static void add_number_ranges(struct measure_test *t)
     case TEST_AT_LEAST:
         add_range(t, first.up, INT64_MAX);
         break;
+    case TEST_LIKE: /* only of texts */
+        break;
     }
 }
 

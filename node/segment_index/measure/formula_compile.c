@@ -467,6 +467,8 @@ static enum error_code compile_kind(struct compiler *k, const struct measure *m,
         return compile_case(k, m, out);
     case MEASURE_TOTAL:
     case MEASURE_OF_EVENT:
+    case MEASURE_JOIN:
+    case MEASURE_NEAREST:
         break;
     case MEASURE_ADD:
     case MEASURE_SUBTRACT:

@@ -57,18 +57,36 @@ enum expr_test {
     TEST_AT_MOST,
     TEST_GREATER,
     TEST_AT_LEAST,
+    TEST_LIKE, /* others[0] is a constant text, the pattern of value_is_like */
 };
 
 struct measure; /* segment/measure.h */
 
-/* A condition on a field of an event: the field is present and is (negate: is not) one of `values`,
- * or a number in lo..hi. Only a measure has conditions on numbers. */
+struct schema_column; /* cluster/tables.h */
+
+/* A step from a key to a value in its row of a look-up table (segment/joined.h). */
+struct expr_join {
+    const struct schema_table *table;   /* NULL: there is no join */
+    const struct schema_column *column; /* no list. NULL: `key`, which only a row has */
+};
+
+enum where_test {
+    WHERE_IS,     /* a text is one of `values`; a number or date is in lo..hi */
+    WHERE_LIKE,   /* values[0] is the pattern of value_is_like */
+    WHERE_EXISTS, /* only with a join: it gives a value */
+};
+
+/* A condition on a field of an event: the field is present and passes (negate: fails) the test.
+ * With a join, the field is an enum and the joined value is tested. It must be present too, except
+ * for WHERE_EXISTS. Only a measure has conditions on number fields. */
 struct expr_where {
-    const struct schema_field *field;
+    const struct schema_field *field; /* NULL in MEASURE_NEAREST, which tests the rows themselves */
     bool negate;
+    enum where_test test;
     struct bytes *values;
     size_t n_values;
-    int64_t lo, hi; /* millionths, inclusive */
+    int64_t lo, hi; /* millionths or days, inclusive */
+    struct expr_join join;
 };
 
 struct expr {
@@ -136,11 +154,12 @@ enum error_code expr_parse_in(struct bytes text, const struct expr_scope *scope,
 /* Is the text meant as a measure, and not as a plain name? */
 bool expr_is_measure(struct bytes text);
 
-/* An enum field of the events in a window: event "." field [ "(" days ")" ]. */
+/* An enum field of the events in a window: event "." field [ "." column ] [ "(" days ")" ]. */
 struct expr_field {
     const struct schema_event *event;
     const struct schema_field *field;
-    uint32_t window_days; /* 0: everything that is kept */
+    uint32_t window_days;  /* 0: everything that is kept */
+    struct expr_join join; /* to an enum column */
 };
 /* Errors as with expr_parse; `arena` is scratch. */
 enum error_code expr_parse_field(struct bytes text, const struct schema *schema,

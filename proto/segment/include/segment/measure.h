@@ -38,6 +38,10 @@ enum measure_kind {
     MEASURE_TOTAL,    /* only in a report: the result of its total `number` (segment/report.h) */
     MEASURE_IDS,      /* only in a watch: a digest of the identities of `ns` */
     MEASURE_OF_EVENT, /* only in a report over events: each one's `events.field`; NULL: its day */
+    MEASURE_JOIN,     /* what `join` gives for the key operands[0] */
+    /* The key of the row of `join.table` that passes `events.wheres` and is closest to the latitude
+     * and longitude in the two operands, within `number` metres unless that is 0. */
+    MEASURE_NEAREST,
 
     /* The rest depend on their operands alone: value_apply. */
     MEASURE_ADD, /* of two numbers, or of a date and whole days */
@@ -84,6 +88,9 @@ struct measure_events {
     const struct schema_event *event;
     const struct schema_field *field;
     const struct schema_field *by; /* FOLD_TOP; NULL: the count */
+    /* From the enum `field` to a column, whose values then take its place: an enum for DISTINCT and
+     * TOP, and a number or date for MIN, MAX and MEDIAN. */
+    struct expr_join join;
     struct expr_where *wheres;
     size_t n_wheres;
     struct period period;
@@ -114,6 +121,7 @@ struct measure {
     const struct schema_namespace *ns;
     struct measure_events events;
     struct period_day day;
+    struct expr_join join;
 };
 
 /* Parses a measure, or a condition as MEASURE_CONDITION. Memory and errors as with expr_parse. */
@@ -141,6 +149,8 @@ static inline bool measure_is_new(const struct measure *m)
 const char *measure_programme_feature(const struct expr *e, const struct measure *m);
 /* The same for RULES_RUNS. */
 const char *measure_runs_feature(const struct expr *e, const struct measure *m);
+/* The same for RULES_TABLES. It leaves out joins, which need a schema with tables. */
+const char *measure_tables_feature(const struct expr *e, const struct measure *m);
 
 /* Can its value be a reserved number (base/birthday.h)? The parser puts solar() around such a
  * measure wherever dates are compared, ordered or added. */

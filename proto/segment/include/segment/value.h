@@ -55,6 +55,9 @@ struct measure_value value_apply(enum measure_kind kind, const struct measure_va
                                  size_t n, int32_t today);
 /* Exact, for two present values of one type: negative, 0 or positive. */
 int value_compare(const struct measure_value *a, const struct measure_value *b);
+/* In a pattern, `*` stands for any text, also the empty one. The case of ASCII letters is ignored.
+ */
+bool value_is_like(struct bytes text, struct bytes pattern);
 /* An EXPR_COMPARE, given the values of its measures. */
 bool value_passes(const struct expr *e, const struct measure_value *subject,
                   const struct measure_value *others);
