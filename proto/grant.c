@@ -7,16 +7,15 @@
 #include <segment/within.h>
 
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* A name without a prefix may be of any kind that a schema declares. */
 enum { DECLARED = 1U << DATUM_ID | 1U << DATUM_TRAIT | 1U << DATUM_EVENT };
 
-static const char *const PREFIXES[DATA] = {[DATUM_ID] = "id:",
-                                           [DATUM_TRAIT] = "trait:",
-                                           [DATUM_EVENT] = "event:",
-                                           [DATUM_CONSENT] = "consent:",
-                                           [DATUM_TAG] = "tag:"};
+static const char *const PREFIXES[DATA] = {
+    [DATUM_ID] = "id:",           [DATUM_TRAIT] = "trait:", [DATUM_EVENT] = "event:",
+    [DATUM_CONSENT] = "consent:", [DATUM_TABLE] = "table:", [DATUM_TAG] = "tag:"};
 static const char *const WORDS[DATA] = {
     [DATUM_TAG] = "tags", [DATUM_LEVEL] = "level", [DATUM_CHANNELS] = "channels"};
 
@@ -239,6 +238,13 @@ static unsigned declared_kinds(const struct schema *s, struct bytes name)
     return kinds == 0 && is_built_in ? 1U << DATUM_EVENT : kinds;
 }
 
+static bool is_in_tables(const struct schema *s, const struct rule *r)
+{
+    size_t len = strcspn(r->name, ".");
+    const struct schema_table *t = schema_table_by_name(s, bytes_of(r->name, len));
+    return t && (len == r->len || schema_column_by_name(t, bytes_of_str(r->name + len + 1)));
+}
+
 static enum error_code check_list(const struct grant *g, enum grant_list list,
                                   const struct schema *schema, struct error *err)
 {
@@ -248,6 +254,11 @@ static enum error_code check_list(const struct grant *g, enum grant_list list,
         if (r->kinds == 1U << DATUM_CONSENT && !schema_consent_by_name(schema, name_of(r)))
             return error_set(err, ERR_DENIED,
                              "'consent:%s' in the key's %s is not in the schema; correct the name",
+                             r->name, grant_list_name(list));
+        if (r->kinds == 1U << DATUM_TABLE && !is_in_tables(schema, r))
+            return error_set(err, ERR_DENIED,
+                             CODED(grant_unknown_table, "'table:%s' in the key's %s is no table or "
+                                                        "column of the schema; correct the name"),
                              r->name, grant_list_name(list));
         if ((r->kinds & DECLARED) && meanings == 0)
             return error_set(
@@ -294,18 +305,18 @@ enum error_code grant_check(const struct grant *g, const struct schema *schema, 
 
 /* --- decisions --- */
 
-static bool is_purpose_of(const struct rule *r, struct bytes channel)
+/* A purpose covers its channels, and a table its columns. */
+static bool covers(const struct rule *r, struct bytes part)
 {
-    return r->kinds == 1U << DATUM_CONSENT && channel.len > r->len && channel.data[r->len] == '.' &&
-           memcmp(channel.data, r->name, r->len) == 0;
+    return (r->kinds & (1U << DATUM_CONSENT | 1U << DATUM_TABLE)) && part.len > r->len &&
+           part.data[r->len] == '.' && memcmp(part.data, r->name, r->len) == 0;
 }
 
 static bool is_listed(const struct rules *l, unsigned kinds, struct bytes name)
 {
     for (size_t i = 0; i < l->n; i++) {
         const struct rule *r = &l->all[i];
-        if ((r->kinds & kinds) &&
-            (r->len == 0 || bytes_equal(name_of(r), name) || is_purpose_of(r, name)))
+        if ((r->kinds & kinds) && (r->len == 0 || bytes_equal(name_of(r), name) || covers(r, name)))
             return true;
     }
     return false;
@@ -371,6 +382,35 @@ bool grant_may_write_ids(const struct grant *g, const struct schema_namespace *n
     return grant_may_write(g, DATUM_ID, bytes_of_str(ns->name));
 }
 
+enum { COLUMN_NAME_SIZE = 2 * NAME_MAX_LEN + 2 };
+
+static const char *name_of_column(const struct schema_column *c, char out[COLUMN_NAME_SIZE])
+{
+    (void)snprintf(out, COLUMN_NAME_SIZE, "%s.%s", c->table->name, c->name);
+    return out;
+}
+
+bool grant_reads_column(const struct grant *g, const struct schema_column *c)
+{
+    char name[COLUMN_NAME_SIZE];
+    return !g || grant_may_see(g, DATUM_TABLE, bytes_of_str(name_of_column(c, name)));
+}
+
+bool grant_writes_column(const struct grant *g, const struct schema_column *c)
+{
+    char name[COLUMN_NAME_SIZE];
+    return !g || grant_may_write(g, DATUM_TABLE, bytes_of_str(name_of_column(c, name)));
+}
+
+bool grant_reads_table(const struct grant *g, const struct schema_table *t)
+{
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (grant_reads_column(g, &t->columns[i]))
+            return true;
+    }
+    return false;
+}
+
 bool grant_may_watch(const struct grant *g, struct bytes segment)
 {
     while (g && is_listed(&g->lists[GRANT_WATCH], DECLARED, segment))
@@ -408,6 +448,12 @@ void grant_list_visible(const struct grant *g, const struct schema *schema, gran
     }
     for (size_t i = 0; i < schema->n_consents; i++)
         tell_visible(g, DATUM_CONSENT, schema->consents[i].name, cb, ctx);
+    for (size_t i = 0; i < schema->n_tables; i++) {
+        char name[COLUMN_NAME_SIZE];
+        for (size_t j = 0; j < schema->tables[i].n_columns; j++)
+            tell_visible(g, DATUM_TABLE, name_of_column(&schema->tables[i].columns[j], name), cb,
+                         ctx);
+    }
     const struct rules *tags = list_of_tags(g);
     for (size_t i = 0; tags && i < tags->n; i++) {
         const struct rule *r = &tags->all[i];

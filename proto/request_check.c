@@ -1,4 +1,5 @@
 #include <cluster/placement.h>
+#include <cluster/tables.h>
 #include <proto/audit_job.h>
 #include <proto/bookmark.h>
 #include <proto/coupon_kind.h>
@@ -556,6 +557,30 @@ static bool check_coupon_define(struct checker *c, const struct request *r)
     return check_coupon_name(c, r) &&
            (r->change.len <= COUPON_KIND_BYTES_MAX + DIRECTORY_QUERY_MAX ||
             fail(c, ERR_TOO_LARGE, "kind of coupon: more than 128 KiB"));
+}
+
+static bool check_table_name(struct checker *c, const struct request *r)
+{
+    return coupon_kind_is_name(r->name) ||
+           fail(c, ERR_INVALID,
+                CODED(bad_table_name, "name of a table: expected at most 64 letters a-z, digits "
+                                      "and _, a letter first"));
+}
+
+static bool check_table_write(struct checker *c, const struct request *r)
+{
+    return check_table_name(c, r) &&
+           (r->change.len <= TABLE_BATCH_MAX ||
+            fail(c, ERR_TOO_LARGE,
+                 CODED(table_batch_too_large,
+                       "a write to a table has at most 256 KiB: send fewer rows at a time")));
+}
+
+static bool check_table_read(struct checker *c, const struct request *r)
+{
+    return check_table_name(c, r) &&
+           (r->change.len <= (size_t)(TABLE_READ_MAX + 64) * (TABLE_KEY_MAX + 4) ||
+            fail(c, ERR_TOO_LARGE, "a read of a table has at most 1000 keys of 256 bytes"));
 }
 
 static bool check_bookmarks(struct checker *c, const struct request *r)

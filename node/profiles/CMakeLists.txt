@@ -1,11 +1,11 @@
 oneid_layer(profiles
     HEADERS include/profiles/lineage.h include/profiles/machine.h include/profiles/reshard.h include/profiles/split.h
-            include/profiles/withdrawn.h
+            include/profiles/tables.h include/profiles/withdrawn.h
     PARTS identity records points person catalogue imports upkeep
     SOURCES apply.c apply_adjustment.c apply_enrolment.c apply_links.c kinds.c machine.c number_set.c rows.c table.c
             catalogue/allowances.c catalogue/stocks.c
             catalogue/activity.c catalogue/archives.c catalogue/bookmarks.c catalogue/directory.c
-            catalogue/kind_rows.c
+            catalogue/kind_rows.c catalogue/tables.c
             catalogue/ignored.c catalogue/map.c
             catalogue/rules.c catalogue/schema.c catalogue/schema_history.c catalogue/segments.c catalogue/sizes.c
             catalogue/watches.c

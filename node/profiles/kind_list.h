@@ -246,6 +246,11 @@ enum kind_check {
       rules(23),                                                                                   \
       merge(NOTHING), unlink(NOTHING), undo(NOTHING), erase(NOTHING),                              \
       split(SHARD_0), restore(SHARD_0), check(CHECKSUM))                                           \
+    X(LOOKUP, letter('Y'), "[`k` be32 table, key] [`p` be32 table, be32 block] [`v` …] [`w` …]",   \
+      "the rows of look-up tables, their order, their changes, and the last writes",               \
+      owner(SHARD_0), rules(25),                                                                   \
+      merge(NOTHING), unlink(NOTHING), undo(NOTHING), erase(NOTHING),                              \
+      split(SHARD_0), restore(SHARD_0), check(CHECKSUM))                                           \
     X(ALLOWANCES, letter('q'), "be64 bucket", "one day's use of allowances", owner(SHARD_0),       \
       rules(19),                                                                                   \
       merge(NOTHING), unlink(NOTHING), undo(NOTHING), erase(NOTHING),                              \

@@ -6,6 +6,7 @@
 #include "row_holds.h"
 #include "undo.h"
 #include "searched.h"
+#include "tables.h"
 
 #include <stdlib.h>
 

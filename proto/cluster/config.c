@@ -60,7 +60,8 @@ struct loaded {
  * matches a prefix.
  * @key consents: Up to {SCHEMA_CONSENTS_MAX} purposes and channels together, such as `{marketing:
  * [email, sms], profiling: []}`. A name such as `marketing.sms` has up to 64 characters.
- * @key levels: Membership levels. */
+ * @key levels: Membership levels.
+ * @key tables: Up to {SCHEMA_TABLES_MAX} look-up tables by name, such as products and shops. */
 static const struct section {
     struct config_key key;
     void (*read)(struct config_node n, struct cluster_config *c);
@@ -89,6 +90,7 @@ static const struct section {
     {{"own_message_ids", false}, config_read_own_message_ids, true},
     {{"consents", false}, config_read_consents, true},
     {{"levels", false}, config_read_levels, true},
+    {{"tables", false}, config_read_tables, true},
     {{"transport", false}, config_read_transport, false},
     {{"cluster_network", false}, config_read_cluster_network, false},
     {{"log_level", false}, config_read_log_level, false},

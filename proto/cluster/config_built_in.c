@@ -92,6 +92,17 @@ static void add_coupon_part(struct schema *s, const struct schema_event *coupons
     s->events[s->n_events++] = e;
 }
 
+/* A coupon's shop is the `shop` of the order that uses it. */
+static const struct schema_table *table_of_shops(const struct schema *s)
+{
+    for (size_t i = 0; i < s->n_events; i++) {
+        const struct schema_field *f = schema_field_by_name(&s->events[i], bytes_of_str("shop"));
+        if (f && f->table)
+            return f->table;
+    }
+    return NULL;
+}
+
 static void add_coupons(struct schema *s, const char *name)
 {
     static const char *const ENUMS[] = {"kind", "cause", "campaign", "shop", NULL};
@@ -101,6 +112,7 @@ static void add_coupons(struct schema *s, const char *name)
     struct schema_event e = keyed_event(name, "number", ENUMS);
     for (size_t i = 0; i < sizeof TEXTS / sizeof *TEXTS; i++)
         e.texts[e.n_texts++] = field_of(TEXTS[i], FIELD_TEXT);
+    e.fields[COUPON_FIELD_SHOP].table = table_of_shops(s);
     e.keep_days = e.history_days = COUPON_KEEP_DAYS;
     e.has_only_rows = true;
     insert(s, &e);

@@ -85,6 +85,8 @@ void config_read_where(struct config_node n, const struct schema_event *e,
 /* Call after config_read_where. */
 void config_read_if(struct config_node n, const struct schema *s, struct schema_earn *rule);
 void config_read_consents(struct config_node n, struct cluster_config *c);
+/* Call after reading the traits and events. */
+void config_read_tables(struct config_node n, struct cluster_config *c);
 /* The `coupon` of each trait. Call after reading the traits and events. */
 void config_read_coupons(struct config_node traits, struct cluster_config *c);
 /* The name of a Kafka topic; NULL if absent. */

@@ -95,6 +95,8 @@ static const char *subject_name(enum request_type type)
         return "import";
     case REQUEST_AUDIT_ENTRY:
         return "entry";
+    case REQUEST_AUDIT_TABLE:
+        return "table";
     case REQUEST_AUDIT_TASK:
         return "task";
     case REQUEST_AUDIT_SEGMENT:

@@ -10,6 +10,7 @@
 #include "imports.h"
 #include "intake.h"
 #include "kind_requests.h"
+#include "table_requests.h"
 #include "row_holds.h"
 #include "status_polls.h"
 #include "sweeps.h"
@@ -61,6 +62,7 @@ struct router {
 #define TASK_IMPORTS &IMPORTS_KIND, &r->gathers
 #define TASK_ROW_HOLDS &ROW_HOLDS_KIND, &r->gathers
 #define TASK_KIND_REQUESTS &KIND_REQUESTS_KIND, &r->kind_sync
+#define TASK_TABLE_REQUESTS &TABLE_REQUESTS_KIND, &r->gathers
 #define TASK_LISTING &LISTING_KIND, &r->listing
 #define TASK_CROSS_CHECKS &CROSS_CHECKS_KIND, &r->cross_checks
 #define TASK_WATCH_BATCHES &WATCH_BATCHES_KIND, &r->watch_batches

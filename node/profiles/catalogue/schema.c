@@ -159,6 +159,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
         rc = rules_require(rules, RULES_ACCOUNT, "a schema with the key 'rated'", err);
     if (rc == ERR_OK && next->config->schema.account_key)
         rc = rules_require(rules, RULES_ACCOUNT, next->config->schema.account_key, err);
+    if (rc == ERR_OK && next->config->schema.tables_key)
+        rc = rules_require(rules, RULES_TABLES, next->config->schema.tables_key, err);
     if (rc == ERR_OK && next->config->schema.has_paid_key)
         rc = rules_require(rules, RULES_PAID, "a schema with 'spread', 'carry' or 'entries'", err);
     if (rc == ERR_OK && next->config->schema.has_first_key)

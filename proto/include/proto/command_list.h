@@ -151,7 +151,12 @@ enum command_flag {
     X(ROW_HOLDS, 111, WRITE, row_holds_put, IS(WHOLE), 0, 0, F(content), )                         \
     X(COUPON_KINDS, 112, READ, kind_rows_read, , 0, 0, , F(content))                               \
     X(COUPON_KIND_SET, 113, WRITE, kind_rows_set, , 0, 0, F(content), )                          \
-    X(GRANT_EVENT, 114, WRITE, schema_take_grants, , 0, 0, , )
+    X(GRANT_EVENT, 114, WRITE, schema_take_grants, , 0, 0, , )                                     \
+    X(TABLE_WRITE, 115, WRITE, tables_write, IS(SLOW), 0, 0, F(name) F(other), F(content))         \
+    X(TABLE_READ, 116, READ, tables_read, , 0, 0, F(name), F(content))                             \
+    X(TABLES, 117, READ, tables_read_sizes, , 0, 0, , )                                            \
+    X(TABLE_CHANGES, 118, READ, tables_read_changes, , 0, 0, , F(content))                         \
+    X(TABLE_UPKEEP, 119, WRITE, tables_upkeep, IS(SLOW), 0, 0, , )
 /* clang-format on */
 
 /* Initializes an array, indexed by type, with the handlers of one place. */

@@ -11,7 +11,7 @@
 #define PROTO_GRANT_H
 
 #include <base/error.h>
-#include <cluster/schema.h>
+#include <cluster/tables.h>
 
 enum { GRANT_NAMES_MAX = 256 };     /* in one list */
 enum { GRANT_TEXT_MAX = 80 << 10 }; /* of grant_parse; four full lists and a scope fit */
@@ -25,6 +25,7 @@ enum datum {
     DATUM_TRAIT,
     DATUM_EVENT,
     DATUM_CONSENT,
+    DATUM_TABLE, /* no data of a person: "products.price". A rule for a table covers its columns */
     DATUM_TAG,
     DATUM_LEVEL,
     DATUM_CHANNELS,
@@ -67,6 +68,10 @@ bool grant_may_see_ids(const struct grant *g, const struct schema_namespace *ns)
 bool grant_may_write(const struct grant *g, enum datum kind, struct bytes name);
 /* Without a list `write`, a key does not write the hashes that a mask hides. */
 bool grant_may_write_ids(const struct grant *g, const struct schema_namespace *ns);
+bool grant_reads_column(const struct grant *g, const struct schema_column *c);
+bool grant_writes_column(const struct grant *g, const struct schema_column *c);
+/* True if it reads any column. It then sees the keys too. */
+bool grant_reads_table(const struct grant *g, const struct schema_table *t);
 bool grant_may_watch(const struct grant *g, struct bytes segment);
 
 /* Calls `cb` for everything that the key sees, such as ("id:", "phone") or ("level", ""). */

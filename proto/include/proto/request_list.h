@@ -45,6 +45,7 @@ enum request_audit {
     REQUEST_AUDIT_AUTOMATION,
     REQUEST_AUDIT_IMPORT,
     REQUEST_AUDIT_ENTRY, /* of the directory */
+    REQUEST_AUDIT_TABLE, /* `name` */
     REQUEST_AUDIT_TASK   /* the node task in `change` */
 };
 
@@ -260,7 +261,13 @@ enum request_flag {
     X(COUPON_END, 107, "coupon_end", ADMIN, KIND_REQUESTS, 0, check_coupon_name,                   \
       OTHER, ENTRY, , F(name))                                                                     \
     X(BOOKED_ROWS, 108, "booked_rows", READER, SAGAS, 0, check_statement_rows,                     \
-      PERSON, NO_LINE, IS(OPEN) IS(SCOPED) IS(POINT), F(profile) F(name))
+      PERSON, NO_LINE, IS(OPEN) IS(SCOPED) IS(POINT), F(profile) F(name))                          \
+    X(TABLE_WRITE, 109, "table_write", WRITER, TABLE_REQUESTS, 0, check_table_write,               \
+      OTHER, TABLE, IS(OPEN), F(name) F(change))                                                   \
+    X(TABLE_READ, 110, "table_read", READER, TABLE_REQUESTS, 0, check_table_read,                  \
+      OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(ABOUT_CLUSTER), F(name) F(change))                    \
+    X(TABLES, 111, "tables", READER, TABLE_REQUESTS, 0, check_nothing,                             \
+      OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(ABOUT_CLUSTER), )
 /* clang-format on */
 
 #endif

@@ -16,6 +16,9 @@ enum {
     TABLE_PLACES_MAX = 100000, /* rows for `nearest` */
     TABLE_READ_MAX = 1000,     /* keys of one read, and rows of one page */
     TABLE_BATCH_MAX = 256 << 10,
+    TABLE_BATCH_ROWS_MAX = 10000,
+    TABLES_MIB_MAX = 4096,
+    TABLES_COPIED_MIB_MAX = 1024, /* with the earlier values */
 };
 
 /* The numbers are stored and sent. */

@@ -1,0 +1,23 @@
+/* The commands about look-up tables, at shard 0. */
+#ifndef CATALOGUE_TABLES_H
+#define CATALOGUE_TABLES_H
+
+#include "machine_internal.h"
+
+void tables_write(struct machine *m, const struct command *c, struct arena *arena,
+                  struct reply *out);
+void tables_upkeep(struct machine *m, const struct command *c, struct arena *arena,
+                   struct reply *out);
+void tables_read(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+                 struct reply *out);
+void tables_read_sizes(struct machine *m, msec_t now_ms, const struct command *c,
+                       struct arena *arena, struct reply *out);
+void tables_read_changes(struct machine *m, msec_t now_ms, const struct command *c,
+                         struct arena *arena, struct reply *out);
+/* ERR_CONFLICT: the stored rows do not allow this change of the schema. */
+enum error_code tables_check_schema(struct machine *m, const struct schema *next,
+                                    struct error *err);
+/* Call when shard 0 takes a schema that has passed the check. */
+void tables_take_schema(struct machine *m, const struct schema *next);
+
+#endif
