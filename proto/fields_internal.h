@@ -132,6 +132,7 @@
     FIELD(X, 52, BOOL, is_backfill, ANY)                                                           \
     FIELD(X, 53, BOOL, adds_balance, ANY)                                                          \
     FIELD(X, 54, BYTES, gifts, ANY)                                                                \
+    FIELD(X, 55, U64, tables, ANY)                                                                 \
     FIELD(X, 58, BOOL, is_undated, ANY)                                                            \
     FIELD(X, 59, BOOL, earns_again, ANY)                                                           \
     FIELD(X, 60, S64, day, ANY)                                                                    \
@@ -255,7 +256,8 @@
     FIELD(X, 41, U32, doubts, ANY)                                                                 \
     FIELD(X, 50, U32, counter, ANY)                                                                \
     FIELD(X, 51, S64, balance, ANY)                                                                \
-    FIELD(X, 52, BYTES, coupon, ANY)
+    FIELD(X, 52, BYTES, coupon, ANY)                                                               \
+    FIELD(X, 53, U64, tables, ANY)
 
 #define FIELDS_named_identity(X)                                                                   \
     FIELD(X, 1, BYTES, ns, ANY)                                                                    \

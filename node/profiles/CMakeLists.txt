@@ -8,7 +8,7 @@ oneid_layer(profiles
             catalogue/kind_rows.c catalogue/tables.c
             catalogue/ignored.c catalogue/map.c
             catalogue/rules.c catalogue/schema.c catalogue/schema_history.c catalogue/segments.c catalogue/sizes.c
-            catalogue/watches.c
+            catalogue/tables_version.c catalogue/watches.c
             identity/aliases.c identity/barrier.c identity/causes.c identity/erase.c identity/flight.c
             identity/followed.c identity/limits.c identity/lineage.c identity/merge.c identity/newest.c identity/part.c
             identity/peek.c identity/preview.c identity/reerase.c identity/refused.c identity/tombstones.c
@@ -32,4 +32,4 @@ oneid_layer(profiles
             records/grants.c records/grants_apply.c
             upkeep/ahead.c upkeep/check.c upkeep/forgetting.c upkeep/inspect.c upkeep/mend.c upkeep/prune.c
             upkeep/reshard.c upkeep/split.c upkeep/walk.c upkeep/withdrawn.c
-    USES oneid_automation oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
+    USES oneid_automation oneid_base oneid_cluster oneid_lookup oneid_proto oneid_store oneid_segment_index oneid_segment)

@@ -189,6 +189,10 @@ enum kind_check {
     X(DAY, letter('d'), "", "the day of the shard's log", owner(SHARD), rules(6),                  \
       merge(NOTHING), unlink(NOTHING), undo(NOTHING), erase(NOTHING),                              \
       split(NOTHING), restore(COPIED), check(CHECKSUM))                                            \
+    X(TABLES_VERSION, letter('V'), "", "the version of the look-up tables that the shard reads",   \
+      owner(SHARD), rules(25),                                                                     \
+      merge(NOTHING), unlink(NOTHING), undo(NOTHING), erase(NOTHING),                              \
+      split(NOTHING), restore(COPIED), check(CHECKSUM))                                            \
     X(WATCH, letter('w'), "name", "a watch", owner(SHARD), rules(6),                               \
       merge(NOTHING), unlink(NOTHING), undo(NOTHING), erase(NOTHING),                              \
       split(NOTHING), restore(COPIED), check(CHECKSUM))                                            \

@@ -134,6 +134,7 @@ static enum error_code load(struct machine *m, struct error *err)
     forgetting_load(m);
     row_holds_load(m);
     archives_load(m);
+    tables_version_load(m);
     barrier_load(m);
     (void)store_take_written(m->o.store);
     if (store_error(m->o.store, err) != ERR_OK)
@@ -180,6 +181,7 @@ void machine_close(struct machine *m)
         return;
     watch_rows_close(m);
     followed_close(m);
+    machine_set_tables(m, NULL);
     catalogue_drop(m->catalogue);
     free(m->map);
     machine_free_parts(m);

@@ -59,6 +59,8 @@ struct machine {
         *catalogue;    /* schema and saved segments of the cluster, as this shard has them */
     bool takes_events; /* there is a schema */
     int32_t today;     /* never goes back; 0: none yet */
+    uint64_t tables_version;
+    const struct lookup *tables;
     struct machine_watches watches;
     struct followed followed;
     struct cluster_map *map; /* shard 0: its epoch is 0 before there is one. NULL at the others */
@@ -563,6 +565,10 @@ void archives_load(struct machine *m);
 void archives_inherit(struct machine *m);
 void archives_mark(struct machine *m, const struct command *c, struct arena *arena,
                    struct reply *out);
+/* tables_version.c: the version of the look-up tables that the shard reads ('V' row). */
+void tables_version_load(struct machine *m);
+void tables_version_set(struct machine *m, const struct command *c, struct arena *arena,
+                        struct reply *out);
 /* rules.c: the active rules ('r' row). */
 enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *is_from_oldest,
                                struct error *err);

@@ -6,7 +6,7 @@ oneid_layer(node_shell
             files/damage.c files/install.c files/node_folder.c files/opening.c files/record.c files/remains.c
             files/shard_folder.c files/shared_log.c
             query/query.c query/query_pool.c query/query_threads.c query/range.c query/reports.c
-            query/candidates.c query/quick_counts.c query/watch_rows.c query/watch_thread.c
+            query/candidates.c query/quick_counts.c query/table_search.c query/watch_rows.c query/watch_thread.c
             threads/mailbox.c threads/pool.c threads/process.c threads/state_slot.c threads/thread.c
             threads/yielding.c
             transfer/copy_files.c transfer/receiving.c transfer/transfer_job.c transfer/transfer_thread.c

@@ -2,6 +2,7 @@
 
 #include "candidates.h"
 #include "reports.h"
+#include "table_search.h"
 
 #include <base/birthday.h>
 #include <segment/value.h>

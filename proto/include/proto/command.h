@@ -210,6 +210,8 @@ struct skip {
  *           else 0), ERROR (the reason; the map is unchanged; BUSY: there is none yet)
  * DAY     today: the day that the cluster's time zone has. Proposed by the shard itself, also at
  *         each new minute while a watch reads the minute. → OK
+ * TABLES_VERSION  tables: the version of the look-up tables that the shard reads from here on. An
+ *         older one counts only with `forever`. Proposed by the shard itself, from rules 25. → OK
  * EXPIRE  limit: the most handles to visit. One step of the round that deletes old behaviour;
  *         nothing if none is due. Proposed by the shard itself, from rules 7. → OK
  * IMPORT_BEGIN  cursor: a token, with which a retry gets the same import; limit: its days; content:
@@ -293,6 +295,7 @@ struct skip {
  *           also STALE (catalogue): the watch may have the definitions of another version
  *         All queries: catalogue, where saved segments or computed traits are named: the version
  *         that defines them. → STALE (catalogue: the version here) where that is another one
+ *         tables: the version of the look-up tables to read, plus one; 0: the shard's own.
  *         now, from rules 11: as in struct moment (segment/period.h).
  */
 /* clang-format on */
@@ -359,6 +362,7 @@ struct command {
     bool convert;
     bool explain;
     struct bytes within; /* from rules 19: a scope (segment/within.h); empty: none */
+    uint64_t tables;     /* from rules 25: a version of the look-up tables */
 };
 
 /* Entries of `held` with namespace 0 come last, and are never-link tags. */
@@ -519,6 +523,7 @@ struct reply {
     struct crossings crossings; /* queries: as of the moment of the read */
     uint64_t nanos;             /* queries: time it took */
     uint64_t within;            /* the digest of the scope that was applied; 0: none was */
+    uint64_t tables;            /* queries: the version that it read, plus one; 0: it read none */
 };
 
 /* Does it have enough ids, and the profile and name that its row requires? */

@@ -115,27 +115,29 @@ enum command_flag {
     X(RELINKS, 63, READ, refused_read_relinks, IS(WHOLE), 0, 0, F(limit), F(ts) F(cursor))         \
     X(COUNT, 64, QUERY, on_count, IS(PARSED) IS(WHOLE), 0, 0,                                      \
       F(expr), F(explain) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)          \
-      F(within))                                                                                   \
+      F(within) F(tables))                                                                         \
     X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING) IS(WHOLE), 0, 0,                           \
       F(expr), F(other) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)  \
-      F(within))                                                                                   \
+      F(within) F(tables))                                                                         \
     X(BREAKDOWN, 66, QUERY, reports_run_breakdown, IS(PARSED) IS(WHOLE), 0, 0,                     \
       F(expr) F(by), F(by2) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)        \
-      F(within))                                                                                   \
+      F(within) F(tables))                                                                         \
     X(REFRESH, 67, QUERY, run_refresh, IS(WHOLE), 0, 0,                                            \
-      F(catalogue), F(version) F(today) F(now) F(limit) F(deadline_ms) F(within))                  \
+      F(catalogue), F(version) F(today) F(now) F(limit) F(deadline_ms) F(within) F(tables))        \
     X(OVERLAP, 68, QUERY, run_overlap, IS(WHOLE), 0, 0,                                            \
-      F(exprs), F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue) F(within))         \
+      F(exprs), F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue) F(within)          \
+      F(tables))                                                                                   \
     X(ROWS, 69, QUERY, run_rows, IS(PARSED) IS(LISTING) IS(WHOLE), 0, 0,                           \
       F(expr), F(fields) F(other) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms)     \
-      F(catalogue) F(within))                                                                      \
+      F(catalogue) F(within) F(tables))                                                            \
     X(HOLD, 70, QUERY, run_hold, IS(LISTING) IS(WHOLE), 0, 0,                                      \
       F(other), F(expr) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)  \
-      F(within))                                                                                   \
+      F(within) F(tables))                                                                         \
     X(REPORT, 71, QUERY, reports_run_round, IS(PARSED) IS(WHOLE), 0, 0,                            \
-      F(expr) F(content), F(version) F(today) F(now) F(deadline_ms) F(catalogue) F(within))        \
+      F(expr) F(content), F(version) F(today) F(now) F(deadline_ms) F(catalogue) F(within)         \
+      F(tables))                                                                                   \
     X(TOP, 72, QUERY, reports_run_top, IS(PARSED) IS(WHOLE), 0, 0, F(expr) F(content) F(limit),    \
-      F(fields) F(version) F(today) F(now) F(deadline_ms) F(catalogue) F(within))                  \
+      F(fields) F(version) F(today) F(now) F(deadline_ms) F(catalogue) F(within) F(tables))        \
     X(CHANNELS, 73, QUERY, run_channels, IS(WHOLE), 0, 0, F(content),                              \
       F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))                             \
     X(WATCH_READ, 96, WATCH, none, IS(WHOLE), 0, 0,                                                \
@@ -146,7 +148,7 @@ enum command_flag {
     X(DIRECTORY_SET, 104, WRITE, directory_rows_set, , 0, 0, F(content), )                         \
     X(DIRECTORY_RESUME, 105, WRITE, directory_rows_resume, , 0, 0, , )                             \
     X(SEARCH, 109, QUERY, candidates_run, IS(WHOLE), 0, 0,                                         \
-      , F(content) F(version) F(today) F(now) F(deadline_ms) F(catalogue) F(within))               \
+      , F(content) F(version) F(today) F(now) F(deadline_ms) F(catalogue) F(within) F(tables))     \
     X(CONFIRM, 110, READ, searched_confirm, IS(WHOLE), 0, 0, F(content), F(within))                \
     X(ROW_HOLDS, 111, WRITE, row_holds_put, IS(WHOLE), 0, 0, F(content), )                         \
     X(COUPON_KINDS, 112, READ, kind_rows_read, , 0, 0, , F(content))                               \
@@ -156,7 +158,10 @@ enum command_flag {
     X(TABLE_READ, 116, READ, tables_read, , 0, 0, F(name), F(content))                             \
     X(TABLES, 117, READ, tables_read_sizes, , 0, 0, , )                                            \
     X(TABLE_CHANGES, 118, READ, tables_read_changes, , 0, 0, , F(content))                         \
-    X(TABLE_UPKEEP, 119, WRITE, tables_upkeep, IS(SLOW), 0, 0, , )
+    X(TABLE_UPKEEP, 119, WRITE, tables_upkeep, IS(SLOW), 0, 0, , )                                 \
+    X(TABLES_VERSION, 120, WRITE, tables_version_set, IS(SLOW), 0, 0, , F(tables) F(forever))      \
+    X(TABLE_SEARCH, 121, QUERY, table_search_run, , 0, 0,                                          \
+      F(name), F(content) F(version) F(deadline_ms))
 /* clang-format on */
 
 /* Initializes an array, indexed by type, with the handlers of one place. */

@@ -21,6 +21,7 @@
 
 struct machine;
 struct catalogue;
+struct lookup;
 
 /* Reports a change to the segment index; called during machine_apply and machine_rebuild. */
 typedef void (*machine_emit_cb)(void *ctx, const struct index_op *op);
@@ -96,6 +97,13 @@ uint32_t machine_rules(const struct machine *m);
 msec_t machine_clock(const struct machine *m);
 /* The log's current day; 0 before the first DAY. */
 int32_t machine_today(const struct machine *m);
+/* The version of the look-up tables that the log has named; 0: none. */
+uint64_t machine_tables_version(const struct machine *m);
+/* The owner gives the machine that version's rows: after opening it, and after each command that
+ * has changed the number. The machine retains them. */
+void machine_set_tables(struct machine *m, const struct lookup *tables);
+/* Borrowed until the next machine_set_tables. NULL: there are none. */
+const struct lookup *machine_tables(const struct machine *m);
 /* The log's time from which an EXPIRE has work to do; INT64_MAX: none until the state changes. */
 msec_t machine_expiry_due(const struct machine *m);
 /* The same for an IMPORT_STEP. */
