@@ -16,6 +16,7 @@ struct index *index_new(const struct schema *schema)
         return NULL;
     core_init(&ix->core, schema, true);
     ix->core.has_programme = true;
+    refill_switch_tables(&ix->core);
     holds_init(&ix->holds);
     ix->core.holds = &ix->holds;
     gate_init(&ix->gate);
@@ -78,7 +79,9 @@ bool index_switch_schema(struct index *ix, const struct schema *schema)
 bool index_switch_rules(struct index *ix, uint32_t rules)
 {
     bool crosses_measures = ix->core.has_measures != (rules >= RULES_MEASURES);
-    if (!crosses_measures && ix->core.has_programme == (rules >= RULES_PROGRAMME))
+    bool crosses_tables = ix->core.has_tables != (rules >= RULES_TABLES);
+    if (!crosses_measures && !crosses_tables &&
+        ix->core.has_programme == (rules >= RULES_PROGRAMME))
         return true;
     if (!writer_catch_up(ix))
         return false;
@@ -87,6 +90,8 @@ bool index_switch_rules(struct index *ix, uint32_t rules)
     ix->core.has_programme = rules >= RULES_PROGRAMME;
     if (crosses_measures)
         refill_switch_measures(&ix->core);
+    if (crosses_tables)
+        refill_switch_tables(&ix->core);
     ix->core.is_torn = ix->is_in_entry;
     return index_publish(ix);
 }

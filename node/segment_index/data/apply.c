@@ -256,22 +256,26 @@ static void apply_event(struct core *c, const struct index_op *op, uint32_t ordi
         return;
     struct metric *x = &e->metric;
     uint32_t tuple[EVENT_FIELDS_MAX] = {0};
-    struct metric_row row = {.count = op->event->count};
+    struct metric_row row; /* only the metric's sums are set */
+    row.count = op->event->count;
+    memset(row.sums, 0, x->n_sums * sizeof *row.sums);
     uint32_t lacks = (1u << x->n_sums) - 1;
     for (size_t i = 0, n = schema_n_indexed(e->schema); i < n; i++) {
         if (!op->event->fields[i].present)
             continue;
         if (x->enum_of[i] >= 0) {
-            tuple[x->enum_of[i]] =
-                1 + dict_find_or_add(&c->mem, &x->values[x->enum_of[i]], op->event->fields[i].text);
+            tuple[x->enum_of[i]] = 1 + dict_packed_find_or_add(&c->mem, &x->values[x->enum_of[i]],
+                                                               op->event->fields[i].text);
         } else if (x->sum_of[i] >= 0) {
             row.sums[x->sum_of[i]] = op->event->fields[i].sum;
             lacks &= ~(1u << x->sum_of[i]);
         }
     }
-    row.combo = metric_combo_of(&c->mem, x, tuple);
-    if (x->has_singles && row.count != 0)
-        row.detail = metric_detail_of(op->event->day, op->event->second, lacks);
+    for (size_t side = 0; side < METRIC_SIDES; side++)
+        row.combos[side] = combos_find_or_add(&c->mem, &x->combos[side], tuple);
+    row.detail = x->has_singles && row.count != 0
+                     ? metric_detail_of(op->event->day, op->event->second, lacks)
+                     : 0;
     if (is_refill && x->has_singles)
         metric_add_net(&c->mem, x, ordinal, op->event->day, &row);
     else

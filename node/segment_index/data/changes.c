@@ -7,6 +7,8 @@ enum {
     HEAD_MEMBER = 128,
     HEAD_FIELD = HEAD_ON, /* these two in a total */
     HEAD_SAME_NAME = HEAD_EVENT,
+    /* Beside the second of an event: two bytes say which fields are present, and not one. */
+    SECOND_IS_WIDE = 1 << METRIC_SECOND_BITS,
     KEEP_BYTES = 1 << 20,
     WATCHES_A_CHANGE = 4, /* these two cost about as much as one change */
     ROWS_A_CHANGE = 400,
@@ -14,7 +16,7 @@ enum {
 };
 
 _Static_assert((int)INDEX_SEARCH < (int)CHANGE_END_ENTRY, "the kinds share five bits");
-_Static_assert(EVENT_FIELDS_FORMER_MAX <= 8, "one byte says which fields are present");
+_Static_assert(EVENT_FIELDS_MAX <= 16, "two bytes say which fields are present");
 
 static void apply_watches(struct core *c, struct bytes text)
 {
@@ -61,14 +63,22 @@ uint64_t changes_take_work(struct core *c, uint64_t n)
 
 /* --- encoding --- */
 
-static void put_event(struct buf *b, const struct index_event *e)
+static unsigned present_of(const struct index_event *e)
 {
     unsigned present = 0;
+#pragma GCC unroll 16
     for (unsigned i = 0; i < EVENT_FIELDS_MAX; i++)
         present |= (unsigned)e->fields[i].present << i;
+    return present;
+}
+
+static void put_event(struct buf *b, const struct index_event *e, unsigned present)
+{
     buf_put_zigzag(b, e->day);
     buf_put_zigzag(b, e->count);
     buf_put_u8(b, (uint8_t)present);
+    if (present >> 8)
+        buf_put_u8(b, (uint8_t)(present >> 8));
     for (; present; present &= present - 1) {
         buf_put_zigzag(b, e->fields[__builtin_ctz(present)].sum);
         buf_put_bytes(b, e->fields[__builtin_ctz(present)].text);
@@ -115,8 +125,10 @@ void changes_put(struct changes *list, const struct index_op *op)
     }
     put_head(list, op, (op->on ? HEAD_ON : 0U) | (has_event ? HEAD_EVENT : 0U));
     buf_put_u32(b, op->name);
+    const unsigned present = op->kind == INDEX_EVENT && has_event ? present_of(op->event) : 0;
     if (op->kind == INDEX_EVENT && has_event)
-        buf_put_zigzag(b, metric_detail_of(op->event->day, op->event->second, 0));
+        buf_put_zigzag(b, (int64_t)metric_detail_of(op->event->day, op->event->second, 0) |
+                              (present >> 8 ? SECOND_IS_WIDE : 0));
     else
         buf_put_zigzag(b, op->number);
     if (is_end(op))
@@ -124,7 +136,7 @@ void changes_put(struct changes *list, const struct index_op *op)
     else
         buf_put_bytes(b, op->text);
     if (has_event)
-        put_event(b, op->event);
+        put_event(b, op->event, present);
     if (op->kind == INDEX_CROSSED) {
         buf_put_varint(b, op->crossings.begun);
         buf_put_zigzag(b, op->crossings.open);
@@ -154,11 +166,11 @@ struct change {
     struct index_event event;
 };
 
-static void get_event(struct reader *r, struct index_event *e)
+static void get_event(struct reader *r, bool is_wide, struct index_event *e)
 {
     e->day = (int32_t)reader_zigzag(r);
     e->count = (int32_t)reader_zigzag(r);
-    unsigned present = reader_u8(r);
+    unsigned present = is_wide ? reader_u16(r) : reader_u8(r);
     for (unsigned i = 0; i < EVENT_FIELDS_MAX; i++) {
         e->fields[i].present = present >> i & 1;
         if (!e->fields[i].present)
@@ -200,9 +212,11 @@ static bool next_change(struct decoder *d, struct change *out)
     op->text = is_end(op) ? bytes_of(NULL, 0) : reader_bytes(r);
     op->event = head & HEAD_EVENT ? &out->event : NULL;
     if (op->event) {
-        get_event(r, &out->event);
+        get_event(r, op->kind == INDEX_EVENT && op->number & SECOND_IS_WIDE, &out->event);
         out->event.second =
-            op->kind == INDEX_EVENT ? metric_second_of(out->event.day, (uint32_t)op->number) : 0;
+            op->kind == INDEX_EVENT
+                ? metric_second_of(out->event.day, (uint64_t)op->number & METRIC_SECOND_MASK)
+                : 0;
     }
     if (op->kind == INDEX_CROSSED) {
         op->crossings.begun = reader_varint(r);

@@ -24,9 +24,15 @@ static void open_columns(struct core *c, const struct schema *schema)
     }
     for (size_t i = 0; i < schema->n_events; i++) {
         c->events[i].schema = &schema->events[i];
-        metric_init(&c->events[i].metric, &schema->events[i],
-                    core_keeps_singles(c, &schema->events[i]));
+        core_init_metric(c, &c->events[i].metric, &schema->events[i]);
     }
+}
+
+void core_init_metric(const struct core *c, struct metric *x, const struct schema_event *e)
+{
+    metric_init(x, e, core_keeps_singles(c, e));
+    if (c->has_tables && metric_may_part(x))
+        metric_part(x);
 }
 
 void core_close_event_columns(struct mem *m, struct event_index *e)

@@ -47,7 +47,8 @@ struct event_index {
 };
 
 enum { EVENT_COLUMNS = 5 + EVENT_FIELDS_MAX };
-/* Each of its columns, by a number below EVENT_COLUMNS. Files store these numbers. */
+/* Each of its columns, by a number below EVENT_COLUMNS. Files store these numbers
+ * (file_event_family). */
 static inline struct column *event_column(struct event_index *e, uint32_t i)
 {
     struct column *const named[] = {&e->last, &e->first, &e->last_second, &e->first_second,
@@ -76,6 +77,7 @@ struct core {
     bool is_refilling;      /* a part of the index is, or an event is upgrading */
     bool has_measures;      /* the rules are RULES_MEASURES or newer */
     bool has_programme;     /* likewise RULES_PROGRAMME */
+    bool has_tables;        /* likewise RULES_TABLES */
     bool may_sweep;         /* an event may have a step of metric_sweep_step left */
     uint32_t refilled;      /* the ordinals below it are done */
     struct remembered *remembered;
@@ -118,6 +120,8 @@ static inline bool core_keeps_singles(const struct core *c, const struct schema_
 {
     return c->has_measures && e->history_days > 0;
 }
+/* Opens the empty metric of an event, in the form of the core's rules. */
+void core_init_metric(const struct core *c, struct metric *x, const struct schema_event *e);
 void core_close_event_columns(struct mem *m, struct event_index *e);
 /* The sum column of a field, or -1. */
 int core_sum_column(const struct event_index *e, name_id field);

@@ -32,7 +32,7 @@ static uint32_t find_slot(const struct dict *d, struct bytes text, uint32_t hash
 uint32_t dict_find(const struct dict *d, struct bytes text)
 {
     if (d->n_slots == 0)
-        return DICT_NONE;
+        return d->packed ? dict_packed_find(d, text) : DICT_NONE;
     uint32_t slot = d->slots[find_slot(d, text, hash_of(text))];
     return slot ? slot - 1 : DICT_NONE;
 }
@@ -134,6 +134,10 @@ void dict_drop(struct mem *m, struct dict *d, uint32_t id)
 
 void dict_close(struct mem *m, struct dict *d)
 {
+    if (d->packed) {
+        dict_packed_close(m, d);
+        return;
+    }
     for (uint32_t id = 0; id < d->n; id++) {
         struct dict_value *v = &d->values[id];
         if (!v->text)

@@ -1,9 +1,10 @@
 /* The values of one trait (or all tags, or all channels): maps a text to a small number and to the
  * set of members that have it. The owner calls dict_drop when a set becomes empty. Numbers are
- * reused. */
+ * reused. The values of an event's field have no sets, and are packed (dict_packed.h). */
 #ifndef SEGMENT_INDEX_DICT_H
 #define SEGMENT_INDEX_DICT_H
 
+#include "dict_packed.h"
 #include "set.h"
 
 #include <base/bytes.h>
@@ -19,7 +20,8 @@ struct dict_value {
 
 struct dict {
     struct dict_value *values;
-    uint32_t n, cap; /* numbers allocated so far, including free ones */
+    struct dict_packed *packed; /* in place of `values` and `slots` */
+    uint32_t n, cap;            /* numbers allocated so far, including free ones */
     uint32_t used;
     uint32_t free_head; /* number + 1; 0: none */
     uint32_t *slots;    /* number + 1; 0: empty */
@@ -36,8 +38,15 @@ uint32_t dict_find_or_add(struct mem *m, struct dict *d, struct bytes text);
 /* Forgets a value; its set must be empty. */
 void dict_drop(struct mem *m, struct dict *d, uint32_t id);
 void dict_close(struct mem *m, struct dict *d);
+/* False: this number below `n` is free. */
+static inline bool dict_has(const struct dict *d, uint32_t id)
+{
+    return d->packed ? dict_packed_has(d->packed, id) : d->values[id].text != NULL;
+}
 static inline struct bytes dict_text(const struct dict *d, uint32_t id)
 {
+    if (d->packed)
+        return dict_packed_text(d->packed, id);
     return bytes_of(d->values[id].text, d->values[id].len);
 }
 

@@ -85,11 +85,11 @@ static uint64_t digest_column(const struct core *c, const struct column *column,
     return sum;
 }
 
-static uint64_t digest_combo(const struct metric *x, uint32_t combo)
+static uint64_t digest_combo(const struct metric *x, const uint32_t *combos)
 {
     uint64_t h = 1;
     for (uint32_t i = 0; i < x->n_enums; i++) {
-        uint32_t value = x->combos.tuples[(size_t)combo * x->n_enums + i];
+        uint32_t value = metric_value_of(x, combos, i);
         h = mix(h, value ? hash64(dict_text(&x->values[i], value - 1)) : 2);
     }
     return h;
@@ -106,8 +106,7 @@ static uint64_t digest_block(const struct core *c, const struct metric *x, uint3
         uint32_t ordinal = chunk << CHUNK_BITS | row.low;
         if (!is_live(c, ordinal) || metric_is_gone(b, row.low))
             continue;
-        uint64_t h = mix(mix(day, digest_combo(x, metric_combo_below(b, i, x->combos.n))),
-                         ids_member(&c->ids, ordinal));
+        uint64_t h = mix(mix(day, digest_combo(x, row.combos)), ids_member(&c->ids, ordinal));
         if (row.detail != 0 && b->day >= single_from) {
             h = mix(h, row.detail);
             for (uint32_t k = 0; k < x->n_sums; k++)

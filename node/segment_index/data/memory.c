@@ -38,8 +38,7 @@ static void add_column(const struct column *c, struct index_memory *out)
 static void add_metric(const struct metric *x, struct index_memory *out)
 {
     out->events += x->n_chunks * sizeof *x->chunks;
-    out->events += (uint64_t)x->combos.cap * (x->n_enums * sizeof(uint32_t) + 1);
-    out->events += x->combos.n_slots * sizeof(uint32_t);
+    out->events += combos_bytes(&x->combos[METRIC_OWN]) + combos_bytes(&x->combos[METRIC_CARRIED]);
     for (uint32_t i = 0; i < x->n_chunks; i++) {
         const struct metric_chunk *c = &x->chunks[i];
         out->events += c->cap * sizeof *c->blocks;
@@ -53,7 +52,7 @@ static void add_metric(const struct metric *x, struct index_memory *out)
                 metric_block_bytes(&c->blocks[k], c->blocks[k].cap);
     }
     for (uint32_t i = 0; i < x->n_enums; i++)
-        add_dict(&x->values[i], out);
+        out->dictionaries += dict_packed_bytes(&x->values[i]);
 }
 
 static void add_ids(const struct ids *ids, struct index_memory *out)

@@ -3,6 +3,7 @@
 #include <base/hash.h>
 #include <base/wide.h>
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +20,28 @@ void metric_init(struct metric *x, const struct schema_event *event, bool has_si
         else if (event->fields[i].summed)
             x->sum_of[i] = (int8_t)x->n_sums++;
     }
+    x->combos[METRIC_OWN].width = x->n_enums;
+}
+
+/* Declared fields come before derived ones. */
+static uint8_t n_own_enums(const struct metric *x)
+{
+    uint8_t n = 0;
+    for (size_t i = 0; i < x->event->n_fields; i++)
+        n = (uint8_t)(n + (x->enum_of[i] >= 0));
+    return n;
+}
+
+bool metric_may_part(const struct metric *x)
+{
+    return n_own_enums(x) > 0 && n_own_enums(x) < x->n_enums;
+}
+
+void metric_part(struct metric *x)
+{
+    assert(metric_may_part(x) && x->combos[METRIC_OWN].cap == 0);
+    x->combos[METRIC_CARRIED].first = x->combos[METRIC_OWN].width = n_own_enums(x);
+    x->combos[METRIC_CARRIED].width = (uint8_t)(x->n_enums - n_own_enums(x));
 }
 
 int metric_field_place(const struct metric *x, const struct schema_field *f)
@@ -39,7 +62,7 @@ const uint8_t *metric_sum_column(const struct metric_block *b, uint32_t i)
 
 size_t metric_block_bytes(const struct metric_block *b, uint32_t cap)
 {
-    size_t row = 2u + b->combo_width + b->count_width + b->detail_width;
+    size_t row = 2u + b->combo_width + b->count_width + b->detail_width + b->carried_width;
     for (uint32_t i = 0; i < b->n_sums; i++)
         row += metric_sum_width(b, i);
     return row * cap;
@@ -56,21 +79,25 @@ int64_t metric_sum_at(const struct metric_block *b, uint32_t column, uint32_t i)
 void metric_block_row(const struct metric_block *b, uint32_t i, struct metric_row *out)
 {
     out->low = metric_positions(b)[i];
-    out->combo = metric_combo_at(b, i);
+    out->combos[METRIC_OWN] = metric_combo_at(b, METRIC_OWN, i);
+    out->combos[METRIC_CARRIED] = metric_combo_at(b, METRIC_CARRIED, i);
     out->count = metric_count_at(b, i);
     out->detail = metric_detail_at(b, i);
     for (uint32_t k = 0; k < b->n_sums; k++)
         out->sums[k] = metric_sum_at(b, k, i);
 }
 
-static void store_combo(struct metric_block *b, size_t at, uint32_t combo)
+static void store_combo(struct metric_block *b, enum metric_side side, size_t at, uint32_t combo)
 {
-    uint8_t *p = b->data + (size_t)b->cap * 2;
-    if (b->combo_width == 1)
+    const uint8_t width = metric_combo_width(b, side);
+    if (width == 0)
+        return;
+    uint8_t *p = b->data + (metric_combo_column(b, side) - b->data);
+    if (width == 1)
         p[at] = (uint8_t)combo;
-    else if (b->combo_width == 2)
+    else if (width == 2)
         ((uint16_t *)(void *)p)[at] = (uint16_t)combo;
-    else if (b->combo_width == 4)
+    else
         ((uint32_t *)(void *)p)[at] = combo;
 }
 
@@ -79,7 +106,8 @@ static void block_store(struct metric_block *b, uint32_t i, const struct metric_
 {
     size_t at = (size_t)i;
     ((uint16_t *)(void *)b->data)[at] = row->low;
-    store_combo(b, at, row->combo);
+    store_combo(b, METRIC_OWN, at, row->combos[METRIC_OWN]);
+    store_combo(b, METRIC_CARRIED, at, row->combos[METRIC_CARRIED]);
     uint8_t *p = b->data + (size_t)b->cap * (2u + b->combo_width);
     if (b->count_width == 1)
         p[at] = (uint8_t)(int8_t)row->count;
@@ -97,24 +125,30 @@ static void block_store(struct metric_block *b, uint32_t i, const struct metric_
         p[at * b->detail_width + k] = (uint8_t)(row->detail >> 8 * k);
 }
 
+static uint8_t wider(uint8_t a, uint8_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint8_t width_of_combo(uint32_t combo)
+{
+    return combo == 0 ? 0 : combo <= UINT8_MAX ? 1 : combo <= UINT16_MAX ? 2 : 4;
+}
+
 /* The widths needed for the rows of `b` and the new row. */
 static struct metric_block widths_for(const struct metric_block *b, const struct metric_row *row)
 {
     struct metric_block w = *b;
-    uint8_t combo = row->combo == 0            ? 0
-                    : row->combo <= UINT8_MAX  ? 1
-                    : row->combo <= UINT16_MAX ? 2
-                                               : 4;
-    if (combo > w.combo_width)
-        w.combo_width = combo;
+    w.combo_width = wider(w.combo_width, width_of_combo(row->combos[METRIC_OWN]));
+    w.carried_width = wider(w.carried_width, width_of_combo(row->combos[METRIC_CARRIED]));
     if (row->count < INT8_MIN || row->count > INT8_MAX)
         w.count_width = 4;
-    if (row->detail != 0 && w.detail_width < 4)
-        w.detail_width = row->detail >> 24 ? 4 : 3;
+    if (row->detail != 0)
+        w.detail_width = wider(w.detail_width, row->detail >> 32 ? 5 : row->detail >> 24 ? 4 : 3);
     for (uint32_t k = 0; k < b->n_sums; k++) {
         int64_t cents = row->sums[k] / METRIC_CENT;
         if (row->sums[k] % METRIC_CENT != 0 || cents < INT32_MIN || cents > INT32_MAX)
-            w.wide_sums |= (uint8_t)(1u << k);
+            w.wide_sums |= (uint16_t)(1u << k);
     }
     return w;
 }
@@ -122,7 +156,8 @@ static struct metric_block widths_for(const struct metric_block *b, const struct
 static bool same_widths(const struct metric_block *a, const struct metric_block *b)
 {
     return a->combo_width == b->combo_width && a->count_width == b->count_width &&
-           a->wide_sums == b->wide_sums && a->detail_width == b->detail_width;
+           a->wide_sums == b->wide_sums && a->detail_width == b->detail_width &&
+           a->carried_width == b->carried_width;
 }
 
 void metric_block_close(struct mem *m, struct metric_block *b)
@@ -135,13 +170,15 @@ void metric_block_close(struct mem *m, struct metric_block *b)
 /* Appends all rows of a block with the same widths. */
 static void copy_columns(struct metric_block *to, const struct metric_block *from)
 {
-    size_t widths[4 + EVENT_FIELDS_MAX] = {2, to->combo_width, to->count_width}, before = 0;
+    uint8_t widths[5 + EVENT_FIELDS_MAX] = {2, to->combo_width, to->count_width};
+    size_t before = 0;
     for (uint32_t k = 0; k < to->n_sums; k++)
-        widths[3 + k] = metric_sum_width(to, k);
+        widths[3 + k] = (uint8_t)metric_sum_width(to, k);
     widths[3 + to->n_sums] = to->detail_width;
-    for (uint32_t k = 0; k < 4u + to->n_sums && from->n > 0; before += widths[k++])
-        memcpy(to->data + before * to->cap + widths[k] * to->n, from->data + before * from->cap,
-               widths[k] * from->n);
+    widths[4 + to->n_sums] = to->carried_width;
+    for (uint32_t k = 0; k < 5u + to->n_sums && from->n > 0; before += widths[k++])
+        memcpy(to->data + before * to->cap + (size_t)widths[k] * to->n,
+               from->data + before * from->cap, (size_t)widths[k] * from->n);
     to->n += from->n;
 }
 
@@ -179,10 +216,11 @@ struct metric_block metric_blocks_join(struct mem *m, const struct metric_block 
     uint32_t rows = 0;
     for (const struct metric_block *b = blocks; b < blocks + n; b++) {
         rows += b->n;
-        to.combo_width = b->combo_width > to.combo_width ? b->combo_width : to.combo_width;
-        to.count_width = b->count_width > to.count_width ? b->count_width : to.count_width;
+        to.combo_width = wider(to.combo_width, b->combo_width);
+        to.carried_width = wider(to.carried_width, b->carried_width);
+        to.count_width = wider(to.count_width, b->count_width);
         to.wide_sums |= b->wide_sums;
-        to.detail_width = b->detail_width > to.detail_width ? b->detail_width : to.detail_width;
+        to.detail_width = wider(to.detail_width, b->detail_width);
     }
     to.cap = mem_grow_cap(0, rows);
     to.data = mem_resize(m, NULL, 0, metric_block_bytes(&to, to.cap));
@@ -201,7 +239,7 @@ void metric_block_push(struct mem *m, struct metric_block *b, const struct metri
 
 struct sort_key {
     uint64_t key;
-    uint32_t event; /* a hash of a single event; 0: bulk */
+    uint32_t event; /* a hash of the carried combination, and of a single event */
     uint32_t row;
 };
 
@@ -210,9 +248,10 @@ static struct sort_key sort_key_of(const struct metric_block *b, uint32_t i)
     uint64_t hash = metric_detail_at(b, i);
     for (uint32_t k = 0; k < b->n_sums && hash != 0; k++)
         hash = hash_u64(hash) ^ (uint64_t)metric_number_at(b, k, i);
-    return (struct sort_key){.key = (uint64_t)metric_positions(b)[i] << 32 | metric_combo_at(b, i),
-                             .event = hash ? (uint32_t)hash_u64(hash) : 0,
-                             .row = i};
+    return (struct sort_key){
+        .key = (uint64_t)metric_positions(b)[i] << 32 | metric_combo_at(b, METRIC_OWN, i),
+        .event = (hash ? (uint32_t)hash_u64(hash) : 0) ^ metric_combo_at(b, METRIC_CARRIED, i),
+        .row = i};
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -225,10 +264,11 @@ static int compare_keys(const void *a, const void *b)
     return x->row < y->row ? -1 : x->row > y->row;
 }
 
-/* Are both bulk, or of equal events? Both are of one member and combination. */
+/* Do both carry the same, and are they bulk or of equal events? Both are of one member and own
+ * combination. */
 static bool rows_are_alike(const struct metric_row *a, const struct metric_row *b, uint32_t n_sums)
 {
-    bool same = a->detail == b->detail;
+    bool same = a->detail == b->detail && a->combos[METRIC_CARRIED] == b->combos[METRIC_CARRIED];
     for (uint32_t k = 0; k < n_sums && same && a->detail != 0; k++)
         same = (wide_t)a->sums[k] * b->count == (wide_t)b->sums[k] * a->count;
     return same;
@@ -237,13 +277,17 @@ static bool rows_are_alike(const struct metric_row *a, const struct metric_row *
 /* Adds `from` to `into`. On overflow returns false and changes nothing. */
 static bool row_join(struct metric_row *into, const struct metric_row *from, uint32_t n_sums)
 {
-    struct metric_row both = *into;
-    bool overflow = __builtin_add_overflow(into->count, from->count, &both.count);
+    int32_t count;
+    int64_t sum;
+    bool overflow = __builtin_add_overflow(into->count, from->count, &count);
     for (uint32_t k = 0; k < n_sums; k++)
-        overflow |= __builtin_add_overflow(into->sums[k], from->sums[k], &both.sums[k]);
-    if (!overflow)
-        *into = both;
-    return !overflow;
+        overflow |= __builtin_add_overflow(into->sums[k], from->sums[k], &sum);
+    if (overflow)
+        return false;
+    into->count = count;
+    for (uint32_t k = 0; k < n_sums; k++)
+        into->sums[k] += from->sums[k];
+    return true;
 }
 
 static bool row_is_zero(const struct metric_row *row, uint32_t n_sums)
@@ -333,12 +377,12 @@ struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t c
     return b;
 }
 
-uint32_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks)
+uint64_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks)
 {
     int64_t from = ((int64_t)day - 1) * METRIC_DAY_SECONDS;
     if (second == 0 || second <= from || second > from + METRIC_SECOND_MASK)
         return 0;
-    return (uint32_t)(second - from) | lacks << METRIC_SECOND_BITS;
+    return (uint64_t)(second - from) | (uint64_t)lacks << METRIC_SECOND_BITS;
 }
 
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,
@@ -435,11 +479,14 @@ uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped)
     return bytes;
 }
 
-void metric_chunk_renumber(struct metric_chunk *c, const uint32_t *numbers, uint32_t n)
+void metric_chunk_renumber(struct metric_chunk *c, enum metric_side side, const uint32_t *numbers,
+                           uint32_t n)
 {
     for (uint32_t k = 0; k < c->n; k++) {
-        for (uint32_t i = 0; i < c->blocks[k].n; i++)
-            store_combo(&c->blocks[k], i, numbers[metric_combo_below(&c->blocks[k], i, n)]);
+        for (uint32_t i = 0; i < c->blocks[k].n; i++) {
+            const uint32_t old = metric_combo_at(&c->blocks[k], side, i);
+            store_combo(&c->blocks[k], side, i, numbers[old < n ? old : 0]);
+        }
     }
 }
 
@@ -477,122 +524,14 @@ void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const ui
     c->n = n;
 }
 
-static uint64_t tuple_hash(const struct metric *x, const uint32_t *tuple)
-{
-    return hash64(bytes_of(tuple, x->n_enums * sizeof *tuple));
-}
-
-static uint32_t combo_slot(const struct metric *x, const uint32_t *tuple)
-{
-    const struct metric_combos *c = &x->combos;
-    uint32_t i = (uint32_t)tuple_hash(x, tuple) & (c->n_slots - 1);
-    while (c->slots[i] && memcmp(c->tuples + (size_t)(c->slots[i] - 1) * x->n_enums, tuple,
-                                 x->n_enums * sizeof *tuple) != 0)
-        i = (i + 1) & (c->n_slots - 1);
-    return i;
-}
-
-void metric_rehash_combos(struct mem *m, struct metric *x, uint32_t n_slots)
-{
-    struct metric_combos *c = &x->combos;
-    (void)mem_resize(m, c->slots, c->n_slots * sizeof *c->slots, 0);
-    c->slots = mem_resize_zero(m, NULL, 0, n_slots * sizeof *c->slots);
-    c->n_slots = n_slots;
-    for (uint32_t i = 0; i < c->n; i++) {
-        if (c->marks[i] == COMBO_FREE)
-            continue;
-        uint32_t at = (uint32_t)tuple_hash(x, c->tuples + (size_t)i * x->n_enums) & (n_slots - 1);
-        while (c->slots[at])
-            at = (at + 1) & (n_slots - 1);
-        c->slots[at] = i + 1;
-    }
-}
-
-/* Moves later entries of the slot's run back, as dict.c does. */
-void metric_free_combo(struct metric *x, uint32_t combo)
-{
-    struct metric_combos *c = &x->combos;
-    uint32_t *tuple = c->tuples + (size_t)combo * x->n_enums;
-    uint32_t mask = c->n_slots - 1, gap = combo_slot(x, tuple);
-    for (uint32_t k = (gap + 1) & mask; c->slots[k]; k = (k + 1) & mask) {
-        uint32_t home = (uint32_t)tuple_hash(x, c->tuples + (size_t)(c->slots[k] - 1) * x->n_enums);
-        if (((k - home) & mask) >= ((k - gap) & mask)) {
-            c->slots[gap] = c->slots[k];
-            gap = k;
-        }
-    }
-    c->slots[gap] = 0;
-    c->marks[combo] = COMBO_FREE;
-    memset(tuple, 0, x->n_enums * sizeof *tuple);
-}
-
-static void combos_grow(struct mem *m, struct metric *x)
-{
-    struct metric_combos *c = &x->combos;
-    size_t size = x->n_enums * sizeof *c->tuples;
-    if (c->n == c->cap) {
-        uint32_t cap = mem_grow_cap(c->cap, c->n + 1);
-        c->tuples = mem_resize(m, c->tuples, c->cap * size, cap * size);
-        c->marks = mem_resize(m, c->marks, c->cap, cap);
-        c->cap = cap;
-    }
-    if ((uint64_t)(c->n + 1) * 4 > (uint64_t)c->n_slots * 3)
-        metric_rehash_combos(m, x, c->n_slots ? c->n_slots * 2 : 8);
-}
-
-static uint32_t take_combo(struct metric_combos *c)
-{
-    while (c->first_free < c->n && c->marks[c->first_free] != COMBO_FREE)
-        c->first_free++;
-    c->n += c->first_free == c->n;
-    c->marks[c->first_free] = COMBO_USED;
-    return c->first_free++;
-}
-
-uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple)
-{
-    if (x->n_enums == 0)
-        return 0;
-    struct metric_combos *c = &x->combos;
-    combos_grow(m, x);
-    uint32_t slot = combo_slot(x, tuple);
-    if (c->slots[slot] == 0) {
-        uint32_t combo = take_combo(c);
-        memcpy(c->tuples + (size_t)combo * x->n_enums, tuple, x->n_enums * sizeof *tuple);
-        c->slots[slot] = combo + 1;
-    }
-    metric_combo_seen(c, c->slots[slot] - 1);
-    return c->slots[slot] - 1;
-}
-
-void metric_skip_combo(struct mem *m, struct metric *x)
-{
-    struct metric_combos *c = &x->combos;
-    combos_grow(m, x);
-    memset(c->tuples + (size_t)c->n * x->n_enums, 0, x->n_enums * sizeof *c->tuples);
-    c->marks[c->n] = COMBO_FREE;
-    c->first_free = ++c->n;
-}
-
-void metric_reuse_combos(struct metric *x)
-{
-    x->combos.first_free = 0;
-}
-
-static void combos_close(struct mem *m, struct metric *x)
-{
-    for (uint32_t i = 0; i < x->n_enums; i++)
-        dict_close(m, &x->values[i]);
-    (void)mem_resize(m, x->combos.tuples, (size_t)x->combos.cap * x->n_enums * sizeof(uint32_t), 0);
-    (void)mem_resize(m, x->combos.marks, x->combos.cap, 0);
-    (void)mem_resize(m, x->combos.slots, x->combos.n_slots * sizeof(uint32_t), 0);
-}
-
 void metric_close(struct mem *m, struct metric *x)
 {
     for (uint32_t i = 0; i < x->n_chunks; i++)
         metric_chunk_close(m, &x->chunks[i]);
     (void)mem_resize(m, x->chunks, x->n_chunks * sizeof *x->chunks, 0);
-    combos_close(m, x);
+    for (uint32_t i = 0; i < x->n_enums; i++)
+        dict_close(m, &x->values[i]);
+    combos_close(m, &x->combos[METRIC_OWN]);
+    combos_close(m, &x->combos[METRIC_CARRIED]);
     *x = (struct metric){0};
 }

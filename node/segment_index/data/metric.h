@@ -4,6 +4,9 @@
  * block grows, and when one with corrections is saved. A day's saved rows are a further block, in a
  * mapped file (metric_saved.h).
  *
+ * Lines have a second combination, of the fields that they carry from their order. With only one,
+ * SKU, shop and guide would make nearly every line a new combination.
+ *
  * A metric may keep single events. A row with a second then stands for |count| equal events, each
  * with the numbers sum / count, and is merged only with its equals. A row without one is bulk: a
  * sum of unknown events, which has no part in a minimum, a condition on a number or a window in
@@ -11,6 +14,7 @@
 #ifndef SEGMENT_INDEX_METRIC_H
 #define SEGMENT_INDEX_METRIC_H
 
+#include "combos.h"
 #include "dict.h"
 #include "mem.h"
 
@@ -23,6 +27,9 @@ enum { METRIC_CENT = 10000 }; /* a sum column of 4 bytes counts hundredths */
 enum { METRIC_SECOND_BITS = 18, METRIC_SECOND_MASK = (1 << METRIC_SECOND_BITS) - 1 };
 enum { METRIC_DAY_SECONDS = 86400 };
 
+/* A row's two combinations. */
+enum metric_side { METRIC_OWN, METRIC_CARRIED, METRIC_SIDES };
+
 /* The columns of a mapped block are not aligned. */
 typedef uint16_t loose_u16 __attribute__((aligned(1)));
 typedef uint32_t loose_u32 __attribute__((aligned(1)));
@@ -31,20 +38,22 @@ typedef int64_t loose_i64 __attribute__((aligned(1)));
 
 struct metric_block {
     union {
-        uint8_t *data; /* positions u16 | combinations | counts | sums | details, each `cap` long */
+        /* positions u16 | combinations | counts | sums | details | carried, each `cap` long */
+        uint8_t *data;
         const uint8_t *mapped;
     };
     const uint64_t *gone; /* the positions whose rows do not count; NULL unless it is mapped */
     int32_t day;
-    uint32_t n, cap;     /* in RAM, `cap` is a multiple of 8 */
-    uint32_t merged;     /* row count after the last merge */
-    uint8_t combo_width; /* 0 (all are 0), 1, 2 or 4 */
-    uint8_t count_width; /* 1 or 4, signed */
-    uint8_t wide_sums;   /* bit i: sum column i has 8 bytes of millionths, else 4 of hundredths */
+    uint32_t n, cap;       /* in RAM, `cap` is a multiple of 8 */
+    uint32_t merged;       /* row count after the last merge */
+    uint16_t wide_sums;    /* bit i: sum column i has 8 bytes of millionths, else 4 of hundredths */
+    uint8_t combo_width;   /* 0 (all are 0), 1, 2 or 4 */
+    uint8_t carried_width; /* likewise */
+    uint8_t count_width;   /* 1 or 4, signed */
     uint8_t n_sums;
-    uint8_t detail_width; /* 0 (all are bulk, as in a total), 3 or 4 */
-    bool is_mapped;
-    bool is_sealed; /* it takes no new rows */
+    uint8_t detail_width; /* 0 (all are bulk, as in a total), 3, 4 or 5 */
+    bool is_mapped : 1;
+    bool is_sealed : 1; /* it takes no new rows */
 };
 
 /* The sums of the mapped blocks of the days `rows.day` to `last_day` (metric_totals.h). */
@@ -67,28 +76,6 @@ struct metric_chunk {
     bool is_stale;       /* a scrub waits for a file without the rows that are gone */
 };
 
-/* UNSEEN: a sweep has not met it in a row so far. FREE: its number may be given again. */
-enum combo_mark { COMBO_USED, COMBO_UNSEEN, COMBO_FREE };
-
-/* Combinations of values of the enum fields: tuples of value number + 1, 0 where absent. */
-struct metric_combos {
-    uint32_t *tuples; /* n * n_enums */
-    uint8_t *marks;   /* enum combo_mark */
-    uint32_t n, cap;
-    uint32_t n_unseen;
-    uint32_t first_free; /* none below it is */
-    uint32_t *slots;     /* combination + 1; 0: empty */
-    uint32_t n_slots;
-};
-
-static inline void metric_combo_seen(struct metric_combos *c, uint32_t combo)
-{
-    if (c->n_unseen > 0 && c->marks[combo] == COMBO_UNSEEN) {
-        c->marks[combo] = COMBO_USED;
-        c->n_unseen--;
-    }
-}
-
 /* A search for the combinations that no row uses. */
 struct metric_sweep {
     enum { SWEEP_NONE, SWEEP_SCRUB, SWEEP_EXPIRY } cause;
@@ -99,10 +86,10 @@ struct metric_sweep {
 struct metric {
     const struct schema_event *event;
     uint8_t n_enums, n_sums;
-    int8_t enum_of[EVENT_FIELDS_MAX];     /* per field: its index in a tuple, -1 for none */
+    int8_t enum_of[EVENT_FIELDS_MAX];     /* per field: its place among the enums, -1 for none */
     int8_t sum_of[EVENT_FIELDS_MAX];      /* per field: its sum column, -1 for none */
-    struct dict values[EVENT_FIELDS_MAX]; /* per enum field, by tuple index; sets unused */
-    struct metric_combos combos;
+    struct dict values[EVENT_FIELDS_MAX]; /* by place; packed */
+    struct combos combos[METRIC_SIDES];
     struct metric_sweep sweep;
     int32_t kept_from; /* days before it were dropped and are ignored */
     /* It keeps single events. Before the event's history_days, only the rows' sums mean anything: a
@@ -114,26 +101,22 @@ struct metric {
 
 struct metric_row {
     uint16_t low;
-    uint32_t combo;
     int32_t count;
-    uint32_t detail;
+    uint32_t combos[METRIC_SIDES];
+    uint64_t detail;
     int64_t sums[EVENT_FIELDS_MAX];
 };
 
 void metric_init(struct metric *x, const struct schema_event *event, bool has_singles);
+/* Has it enum fields of its own, and carried ones? */
+bool metric_may_part(const struct metric *x);
+/* Gives the carried fields of an empty metric their own combinations. It needs RULES_TABLES. */
+void metric_part(struct metric *x);
 void metric_close(struct mem *m, struct metric *x);
 /* The field's index in the metric's event, -1 if unknown. */
 int metric_field_place(const struct metric *x, const struct schema_field *f);
-/* The number of a combination, created if new; 0 if the event has no enum field. */
-uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple);
-/* Appends a free number, as a file has it. metric_combo_of takes it after metric_reuse_combos. */
-void metric_skip_combo(struct mem *m, struct metric *x);
-void metric_reuse_combos(struct metric *x);
-/* Its number is given again after metric_reuse_combos. */
-void metric_free_combo(struct metric *x, uint32_t combo);
-void metric_rehash_combos(struct mem *m, struct metric *x, uint32_t n_slots);
 /* `lacks` has a bit for each sum column. 0: the second is not of that day in any time zone. */
-uint32_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks);
+uint64_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks);
 /* The ordinal gives the row its position. */
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,
                 struct metric_row *row);
@@ -160,7 +143,8 @@ struct metric_chunk *metric_ensure_chunk(struct mem *m, struct metric *x, uint32
 struct metric_block *metric_chunk_insert(struct mem *m, struct metric_chunk *c, uint32_t at);
 void metric_chunk_close(struct mem *m, struct metric_chunk *c);
 /* Gives rows in RAM the combination `numbers[old]`, which is not greater. */
-void metric_chunk_renumber(struct metric_chunk *c, const uint32_t *numbers, uint32_t n);
+void metric_chunk_renumber(struct metric_chunk *c, enum metric_side side, const uint32_t *numbers,
+                           uint32_t n);
 /* The bytes of its mapped rows, or of those in RAM. */
 uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped);
 /* One block in RAM with the rows that count; `n` > 0 blocks of one day. */
@@ -180,6 +164,18 @@ struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t c
 void metric_block_row(const struct metric_block *b, uint32_t i, struct metric_row *out);
 size_t metric_block_bytes(const struct metric_block *b, uint32_t cap);
 
+static inline enum metric_side metric_side_of(const struct metric *x, uint32_t place)
+{
+    return place < x->combos[METRIC_OWN].width ? METRIC_OWN : METRIC_CARRIED;
+}
+/* The value of the enum at `place` in a row with these combinations: its number + 1, or 0. */
+static inline uint32_t metric_value_of(const struct metric *x, const uint32_t combos[METRIC_SIDES],
+                                       uint32_t place)
+{
+    const enum metric_side side = metric_side_of(x, place);
+    return combos_value(&x->combos[side], combos[side], place);
+}
+
 static inline const loose_u16 *metric_positions(const struct metric_block *b)
 {
     return (const loose_u16 *)(const void *)b->data;
@@ -188,13 +184,9 @@ static inline bool metric_is_gone(const struct metric_block *b, uint32_t low)
 {
     return b->gone && bit_get(b->gone, low);
 }
-static inline const uint8_t *metric_combo_column(const struct metric_block *b)
-{
-    return b->data + (size_t)b->cap * 2;
-}
 static inline const uint8_t *metric_count_column(const struct metric_block *b)
 {
-    return metric_combo_column(b) + (size_t)b->cap * b->combo_width;
+    return b->data + (size_t)b->cap * (2u + b->combo_width);
 }
 static inline uint32_t metric_sum_width(const struct metric_block *b, uint32_t i)
 {
@@ -204,26 +196,6 @@ const uint8_t *metric_sum_column(const struct metric_block *b, uint32_t i);
 /* In millionths. */
 int64_t metric_sum_at(const struct metric_block *b, uint32_t column, uint32_t i);
 
-static inline uint32_t metric_combo_at(const struct metric_block *b, uint32_t i)
-{
-    const uint8_t *p = metric_combo_column(b);
-    switch (b->combo_width) {
-    case 0:
-        return 0;
-    case 1:
-        return p[i];
-    case 2:
-        return ((const loose_u16 *)(const void *)p)[i];
-    default:
-        return ((const loose_u32 *)(const void *)p)[i];
-    }
-}
-/* Less than `n`, even if the file was damaged after it was verified. */
-static inline uint32_t metric_combo_below(const struct metric_block *b, uint32_t i, uint32_t n)
-{
-    uint32_t combo = metric_combo_at(b, i);
-    return combo < n ? combo : 0;
-}
 static inline int32_t metric_count_at(const struct metric_block *b, uint32_t i)
 {
     const uint8_t *p = metric_count_column(b);
@@ -235,18 +207,21 @@ static inline const uint8_t *metric_detail_column(const struct metric_block *b)
     size_t before = 4 * (b->n_sums + (size_t)__builtin_popcount(b->wide_sums));
     return metric_count_column(b) + (size_t)b->cap * (b->count_width + before);
 }
-static inline uint32_t metric_detail_at(const struct metric_block *b, uint32_t i)
+static inline uint64_t metric_detail_at(const struct metric_block *b, uint32_t i)
 {
     if (b->detail_width == 0)
         return 0;
     const uint8_t *p = metric_detail_column(b) + (size_t)i * b->detail_width;
     uint32_t low = *(const loose_u16 *)(const void *)p | (uint32_t)p[2] << 16;
-    return b->detail_width == 3 ? low : low | (uint32_t)p[3] << 24;
+    if (b->detail_width == 3)
+        return low;
+    return low | (uint64_t)p[3] << 24 | (b->detail_width == 5 ? (uint64_t)p[4] << 32 : 0);
 }
 /* Seconds since 1970; 0: the row is bulk. */
-static inline int64_t metric_second_of(int32_t day, uint32_t detail)
+static inline int64_t metric_second_of(int32_t day, uint64_t detail)
 {
-    return detail ? ((int64_t)day - 1) * METRIC_DAY_SECONDS + (detail & METRIC_SECOND_MASK) : 0;
+    return detail ? ((int64_t)day - 1) * METRIC_DAY_SECONDS + (int64_t)(detail & METRIC_SECOND_MASK)
+                  : 0;
 }
 static inline int64_t metric_second_at(const struct metric_block *b, uint32_t i)
 {
@@ -255,7 +230,7 @@ static inline int64_t metric_second_at(const struct metric_block *b, uint32_t i)
 /* Do the row's events have the number of this sum column? False for bulk. */
 static inline bool metric_has_number_at(const struct metric_block *b, uint32_t column, uint32_t i)
 {
-    uint32_t detail = metric_detail_at(b, i);
+    uint64_t detail = metric_detail_at(b, i);
     return detail != 0 && !(detail >> (METRIC_SECOND_BITS + column) & 1);
 }
 /* The number of each of the row's events, in millionths. Not for bulk. */
@@ -266,6 +241,37 @@ static inline int64_t metric_number_at(const struct metric_block *b, uint32_t co
     if (count == -1)
         return (int64_t)(0 - (uint64_t)sum);
     return count == 0 || count == 1 ? sum : sum / count;
+}
+
+static inline uint8_t metric_combo_width(const struct metric_block *b, enum metric_side side)
+{
+    return side == METRIC_OWN ? b->combo_width : b->carried_width;
+}
+static inline const uint8_t *metric_combo_column(const struct metric_block *b,
+                                                 enum metric_side side)
+{
+    return side == METRIC_OWN ? b->data + (size_t)b->cap * 2
+                              : metric_detail_column(b) + (size_t)b->cap * b->detail_width;
+}
+static inline uint32_t metric_combo_in(const uint8_t *column, uint8_t width, uint32_t i)
+{
+    switch (width) {
+    case 0:
+        return 0;
+    case 1:
+        return column[i];
+    case 2:
+        return ((const loose_u16 *)(const void *)column)[i];
+    default:
+        return ((const loose_u32 *)(const void *)column)[i];
+    }
+}
+/* It may be any number if the file was damaged after it was verified. */
+static inline uint32_t metric_combo_at(const struct metric_block *b, enum metric_side side,
+                                       uint32_t i)
+{
+    const uint8_t width = metric_combo_width(b, side);
+    return width ? metric_combo_in(metric_combo_column(b, side), width, i) : 0;
 }
 
 #endif

@@ -29,9 +29,11 @@ static void put_head(struct buf *out, const struct metric_block *b)
 {
     buf_put_u32(out, (uint32_t)b->day);
     buf_put_u32(out, b->n);
-    buf_put_u8(out, b->combo_width);
+    buf_put_u8(out, (uint8_t)(b->carried_width << 4 | b->combo_width));
     buf_put_u8(out, (uint8_t)(b->detail_width << 4 | b->count_width));
-    buf_put_u8(out, b->wide_sums);
+    buf_put_u8(out, (uint8_t)b->wide_sums);
+    if (b->n_sums > 8)
+        buf_put_u8(out, (uint8_t)(b->wide_sums >> 8));
 }
 
 uint32_t metric_block_put(struct buf *out, const struct metric_block *b)
@@ -40,11 +42,12 @@ uint32_t metric_block_put(struct buf *out, const struct metric_block *b)
         return 0;
     put_head(out, b);
     buf_put(out, b->data, (size_t)b->n * 2);
-    buf_put(out, metric_combo_column(b), (size_t)b->n * b->combo_width);
+    buf_put(out, metric_combo_column(b, METRIC_OWN), (size_t)b->n * b->combo_width);
     buf_put(out, metric_count_column(b), (size_t)b->n * b->count_width);
     for (uint32_t i = 0; i < b->n_sums; i++)
         buf_put(out, metric_sum_column(b, i), (size_t)b->n * metric_sum_width(b, i));
     buf_put(out, metric_detail_column(b), (size_t)b->n * b->detail_width);
+    buf_put(out, metric_combo_column(b, METRIC_CARRIED), (size_t)b->n * b->carried_width);
     return 1;
 }
 
@@ -89,14 +92,17 @@ static bool get_head(struct reader *r, uint8_t n_sums, struct metric_block *out)
     *out = (struct metric_block){.n_sums = n_sums, .is_mapped = true, .is_sealed = true};
     out->day = (int32_t)reader_u32(r);
     out->n = out->cap = reader_u32(r);
-    out->combo_width = reader_u8(r);
     uint8_t widths = reader_u8(r);
+    out->combo_width = widths & 15;
+    out->carried_width = widths >> 4;
+    widths = reader_u8(r);
     out->count_width = widths & 15;
     out->detail_width = widths >> 4;
-    out->wide_sums = reader_u8(r);
+    out->wide_sums = n_sums > 8 ? reader_u16(r) : reader_u8(r);
     return r->ok && out->n > 0 && (out->combo_width <= 2 || out->combo_width == 4) &&
+           (out->carried_width <= 2 || out->carried_width == 4) &&
            (out->count_width == 1 || out->count_width == 4) && out->wide_sums >> n_sums == 0 &&
-           (out->detail_width == 0 || out->detail_width == 3 || out->detail_width == 4);
+           (out->detail_width == 0 || (out->detail_width >= 3 && out->detail_width <= 5));
 }
 
 bool metric_block_get(struct reader *r, uint8_t n_sums, struct metric_block *out)

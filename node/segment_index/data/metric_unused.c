@@ -2,8 +2,6 @@
  * row files have them. Without row files no gap is left, because release 0.2 would refuse it. */
 #include "metric.h"
 
-#include <string.h>
-
 enum {
     SWEEP_EVERY_DAYS = 32,
     SWEEP_COMBOS_MIN = 1024, /* fewer are not worth reading all rows */
@@ -12,42 +10,42 @@ enum {
 
 void metric_begin_marking(struct metric *x)
 {
-    struct metric_combos *c = &x->combos;
     x->sweep.cause = SWEEP_SCRUB;
-    c->n_unseen = 0;
-    for (uint32_t i = 0; i < c->n; i++) {
-        if (c->marks[i] != COMBO_FREE) {
-            c->marks[i] = COMBO_UNSEEN;
-            c->n_unseen++;
+    for (struct combos *c = x->combos; c < x->combos + METRIC_SIDES; c++) {
+        c->n_unseen = 0;
+        for (uint32_t i = 0; i < c->n; i++) {
+            if (c->marks[i] != COMBO_FREE) {
+                c->marks[i] = COMBO_UNSEEN;
+                c->n_unseen++;
+            }
         }
     }
 }
 
-static void mark_block(struct metric_combos *c, const struct metric_block *b)
+static void mark_block(struct metric *x, const struct metric_block *b)
 {
-    for (uint32_t i = 0; i < b->n && c->n_unseen > 0; i++) {
-        if (!metric_is_gone(b, metric_positions(b)[i]))
-            metric_combo_seen(c, metric_combo_below(b, i, c->n));
+    for (enum metric_side side = METRIC_OWN; side < METRIC_SIDES; side++) {
+        for (uint32_t i = 0; i < b->n && x->combos[side].n_unseen > 0; i++) {
+            if (!metric_is_gone(b, metric_positions(b)[i]))
+                combos_see(&x->combos[side], metric_combo_at(b, side, i));
+        }
     }
 }
 
 void metric_mark_chunk(struct metric *x, uint32_t chunk)
 {
     for (uint32_t i = 0; chunk < x->n_chunks && i < x->chunks[chunk].n; i++)
-        mark_block(&x->combos, &x->chunks[chunk].blocks[i]);
+        mark_block(x, &x->chunks[chunk].blocks[i]);
 }
 
-static void drop_unused_values(struct mem *m, struct metric *x, uint32_t field)
+static void drop_unused_values(struct mem *m, const struct combos *c, uint32_t place,
+                               struct dict *d)
 {
-    struct dict *d = &x->values[field];
     const size_t bytes = ((size_t)d->n / 64 + 1) * sizeof(uint64_t);
     uint64_t *used = mem_resize_zero(m, NULL, 0, bytes);
-    for (size_t i = 0; i < x->combos.n; i++)
-        bit_set(used, x->combos.tuples[i * x->n_enums + field]);
-    for (uint32_t id = 0; id < d->n; id++) {
-        if (!bit_get(used, id + 1) && d->values[id].text)
-            dict_drop(m, d, id);
-    }
+    for (uint32_t i = 0; i < c->n; i++)
+        bit_set(used, combos_value(c, i, place));
+    dict_packed_keep(m, d, used);
     (void)mem_resize(m, used, bytes, 0);
 }
 
@@ -60,41 +58,38 @@ static bool is_all_in_ram(const struct metric *x)
     return true;
 }
 
-static void close_gaps(struct mem *m, struct metric *x)
+static void close_gaps(struct mem *m, struct metric *x, enum metric_side side)
 {
-    struct metric_combos *c = &x->combos;
-    const size_t size = x->n_enums * sizeof *c->tuples, old_n = c->n;
+    const uint32_t old_n = x->combos[side].n;
     uint32_t *numbers = mem_resize_zero(m, NULL, 0, old_n * sizeof *numbers);
-    c->n = 0;
-    for (size_t i = 0; i < old_n; i++) {
-        if (c->marks[i] == COMBO_FREE)
-            continue;
-        memmove(c->tuples + (size_t)c->n * x->n_enums, c->tuples + i * x->n_enums, size);
-        c->marks[c->n] = COMBO_USED;
-        numbers[i] = c->n++;
-    }
+    combos_close_gaps(m, &x->combos[side], numbers);
     for (uint32_t i = 0; i < x->n_chunks; i++)
-        metric_chunk_renumber(&x->chunks[i], numbers, (uint32_t)old_n);
+        metric_chunk_renumber(&x->chunks[i], side, numbers, old_n);
     (void)mem_resize(m, numbers, old_n * sizeof *numbers, 0);
-    metric_rehash_combos(m, x, c->n_slots);
 }
 
-static void end_sweep(struct mem *m, struct metric *x)
+static void drop_unseen(struct mem *m, struct metric *x, enum metric_side side)
 {
-    struct metric_combos *c = &x->combos;
-    x->sweep.cause = SWEEP_NONE;
+    struct combos *c = &x->combos[side];
     if (c->n_unseen == 0)
         return;
     for (uint32_t i = 0; i < c->n; i++) {
         if (c->marks[i] == COMBO_UNSEEN)
-            metric_free_combo(x, i);
+            combos_free(c, i);
     }
     c->n_unseen = 0;
-    metric_reuse_combos(x);
+    combos_reuse(c);
     if (is_all_in_ram(x))
-        close_gaps(m, x);
-    for (uint32_t field = 0; field < x->n_enums; field++)
-        drop_unused_values(m, x, field);
+        close_gaps(m, x, side);
+    for (uint32_t place = c->first; place < c->first + c->width; place++)
+        drop_unused_values(m, c, place, &x->values[place]);
+}
+
+static void end_sweep(struct mem *m, struct metric *x)
+{
+    x->sweep.cause = SWEEP_NONE;
+    drop_unseen(m, x, METRIC_OWN);
+    drop_unseen(m, x, METRIC_CARRIED);
 }
 
 /* The metric may be younger than the scrub, and then lacks the marks of its first steps. */
@@ -108,7 +103,8 @@ void metric_drop_unused(struct mem *m, struct metric *x)
 
 void metric_sweep_if_due(struct metric *x, int32_t from)
 {
-    if (x->sweep.cause != SWEEP_NONE || x->combos.n < SWEEP_COMBOS_MIN ||
+    if (x->sweep.cause != SWEEP_NONE ||
+        x->combos[METRIC_OWN].n + x->combos[METRIC_CARRIED].n < SWEEP_COMBOS_MIN ||
         from / SWEEP_EVERY_DAYS == x->kept_from / SWEEP_EVERY_DAYS)
         return;
     metric_begin_marking(x);
@@ -132,7 +128,7 @@ bool metric_sweep_step(struct mem *m, struct metric *x)
         s->day = c->blocks[i].day;
         if (is_next_day && rows >= SWEEP_STEP_ROWS)
             return true;
-        mark_block(&x->combos, &c->blocks[i]);
+        mark_block(x, &c->blocks[i]);
         rows += c->blocks[i].n;
     }
     *s = (struct metric_sweep){.cause = SWEEP_EXPIRY, .chunk = s->chunk + 1, .day = INT64_MIN};

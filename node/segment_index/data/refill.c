@@ -22,7 +22,7 @@ static void empty_event(struct core *c, struct event_index *e, const struct sche
     core_close_event_columns(&c->mem, e);
     metric_close(&c->mem, &e->metric);
     *e = (struct event_index){.schema = e->schema, .is_refilling = true};
-    metric_init(&e->metric, as, core_keeps_singles(c, as));
+    core_init_metric(c, &e->metric, as);
 }
 
 /* A refill that is under way starts again. Listings end: their removed members have no profile. */
@@ -128,6 +128,27 @@ void refill_switch_measures(struct core *c)
     c->refilled = 0;
     if (c->ids.next == 0)
         end_refill(c);
+    watches_switch_schema(c);
+    if (c->today != 0)
+        core_expire(c, c->today);
+}
+
+void refill_switch_tables(struct core *c)
+{
+    const bool is_empty = c->ids.next == 0;
+    bool has_any = false;
+    c->has_tables = !c->has_tables;
+    for (struct event_index *e = c->events; e < c->events + c->schema->n_events; e++) {
+        if (!metric_may_part(&e->metric))
+            continue;
+        empty_event(c, e, e->schema);
+        e->is_refilling = !is_empty;
+        has_any = true;
+    }
+    if (!has_any)
+        return;
+    if (!is_empty)
+        restart(c);
     watches_switch_schema(c);
     if (c->today != 0)
         core_expire(c, c->today);

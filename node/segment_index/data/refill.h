@@ -15,6 +15,9 @@ void refill_begin(struct core *c, const struct schema *next);
 void refill_begin_events(struct core *c);
 /* Flips `has_measures`. Setting it begins to upgrade the events; clear it only in an empty core. */
 void refill_switch_measures(struct core *c);
+/* Flips `has_tables`, and empties the events whose rows then have another form: lines with carried
+ * fields. */
+void refill_switch_tables(struct core *c);
 /* Is it a change of a trait or event that was emptied? */
 bool refill_covers(const struct core *c, const struct index_op *op);
 /* Is this part of a whole profile wanted? */

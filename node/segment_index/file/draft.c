@@ -29,6 +29,8 @@ uint64_t file_schema_digest(const struct core *c)
             buf_put_u8(&b, (uint8_t)e->fields[k].type);
             buf_put_u8(&b, e->fields[k].summed);
         }
+        if (c->events[i].metric.combos[METRIC_CARRIED].width > 0)
+            buf_put_u8(&b, c->events[i].metric.combos[METRIC_CARRIED].width);
     }
     for (size_t i = 0; i < s->n_consents; i++)
         buf_put_u32(&b, s->consents[i].id);
@@ -244,7 +246,7 @@ static void save_columns(struct saver *s)
     }
     for (uint32_t i = 0; i < schema->n_events; i++) {
         for (uint32_t k = 0; k < EVENT_COLUMNS; k++)
-            save_column(s, COLUMN_EVENT + k, i, event_column(&s->core->events[i], k));
+            save_column(s, file_event_family(k), i, event_column(&s->core->events[i], k));
     }
     for (uint32_t i = 0; i < schema->n_namespaces; i++)
         save_column(s, COLUMN_IDS, i, &s->core->id_digests[i]);
@@ -256,7 +258,7 @@ static uint32_t *put_values(struct buf *b, struct mem *m, const struct dict *d)
     uint32_t *numbers = mem_resize_zero(m, NULL, 0, ((size_t)d->n + 1) * sizeof *numbers), n = 0;
     buf_put_varint(b, d->used);
     for (uint32_t id = 0; id < d->n; id++) {
-        if (d->values[id].text) {
+        if (dict_has(d, id)) {
             buf_put_bytes(b, dict_text(d, id));
             numbers[id + 1] = ++n;
         }
@@ -264,23 +266,29 @@ static uint32_t *put_values(struct buf *b, struct mem *m, const struct dict *d)
     return numbers;
 }
 
+static void put_combos(struct buf *b, const struct combos *c, uint32_t *const *numbers)
+{
+    buf_put_varint(b, c->n);
+    for (uint32_t i = 0; i < c->n; i++) {
+        for (uint32_t k = c->first; k < c->first + c->width; k++)
+            buf_put_varint(b, c->marks[i] == COMBO_FREE ? FILE_FREE_COMBO
+                                                        : numbers[k][combos_value(c, i, k)]);
+    }
+}
+
 static void save_event(struct saver *s, uint32_t place, const struct metric *x)
 {
     struct buf *b = &s->part;
     struct mem mem = {0};
-    uint32_t *numbers[EVENT_FIELDS_MAX];
+    uint32_t *numbers[EVENT_FIELDS_MAX] = {0};
     const uint32_t n_enums = x->n_enums;
     buf_put_u32(b, place);
     buf_put_u32(b, (uint32_t)x->kept_from);
     for (uint32_t k = 0; k < n_enums; k++)
         numbers[k] = put_values(b, &mem, &x->values[k]);
-    buf_put_varint(b, x->combos.n);
-    for (size_t i = 0; i < x->combos.n; i++) {
-        bool is_free = x->combos.marks[i] == COMBO_FREE;
-        for (uint32_t k = 0; k < n_enums; k++)
-            buf_put_varint(b, is_free ? FILE_FREE_COMBO
-                                      : numbers[k][x->combos.tuples[i * n_enums + k]]);
-    }
+    put_combos(b, &x->combos[METRIC_OWN], numbers);
+    if (x->combos[METRIC_CARRIED].width > 0)
+        put_combos(b, &x->combos[METRIC_CARRIED], numbers);
     for (uint32_t k = 0; k < n_enums; k++)
         (void)mem_resize(&mem, numbers[k], ((size_t)x->values[k].n + 1) * sizeof **numbers, 0);
     end_part(s, PART_EVENT);

@@ -43,9 +43,13 @@ enum { FILE_HAS_DEAD = 1, FILE_HAS_AWAY = 2 };
 enum dict_family { DICT_TAGS, DICT_CHANNELS, DICT_TRAIT };
 enum column_family {
     COLUMN_TRAIT,
-    COLUMN_EVENT, /* plus the number for event_column */
-    COLUMN_IDS = COLUMN_EVENT + EVENT_COLUMNS,
+    COLUMN_EVENT,                                            /* plus the number for event_column */
+    COLUMN_IDS = COLUMN_EVENT + 5 + EVENT_FIELDS_FORMER_MAX, /* the further sums follow it */
 };
+static inline uint32_t file_event_family(uint32_t column)
+{
+    return COLUMN_EVENT + column + (COLUMN_EVENT + column >= COLUMN_IDS);
+}
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
                "the file holds arrays as they lie in RAM");

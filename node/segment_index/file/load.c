@@ -1,6 +1,7 @@
 #include "file_internal.h"
 #include "metric_saved.h"
 #include "recency_file.h"
+#include "refill.h"
 #include "watch_file.h"
 
 #include <base/hash.h>
@@ -193,9 +194,10 @@ static struct column *column_of(const struct loader *l, uint8_t family, uint32_t
         return &l->core->traits[place].column;
     if (family == COLUMN_IDS && place < l->core->schema->n_namespaces)
         return &l->core->id_digests[place];
-    if (family >= COLUMN_EVENT && family < COLUMN_EVENT + EVENT_COLUMNS &&
-        place < l->core->schema->n_events)
-        return event_column(&l->core->events[place], (uint32_t)family - COLUMN_EVENT);
+    for (uint32_t k = 0; k < EVENT_COLUMNS && place < l->core->schema->n_events; k++) {
+        if (family == file_event_family(k))
+            return event_column(&l->core->events[place], k);
+    }
     return NULL;
 }
 
@@ -267,21 +269,23 @@ static bool load_values(struct loader *l, struct reader *r, struct dict *d)
     uint64_t n = reader_varint(r);
     for (uint64_t i = 0; i < n && r->ok; i++) {
         struct bytes text = reader_bytes(r);
-        if (!r->ok || dict_find_or_add(&l->core->mem, d, text) != i)
+        if (!r->ok || text.len >= DICT_PACKED_LEN_MASK ||
+            dict_packed_find_or_add(&l->core->mem, d, text) != i)
             return false;
     }
     return r->ok;
 }
 
-static bool load_combos(struct loader *l, struct reader *r, struct metric *x)
+static bool load_combos(struct loader *l, struct reader *r, const struct metric *x,
+                        struct combos *c)
 {
     uint64_t n = reader_varint(r);
-    if (x->n_enums == 0)
+    if (c->width == 0)
         return r->ok && n == 0;
     for (uint64_t i = 0; i < n && r->ok; i++) {
         uint32_t tuple[EVENT_FIELDS_MAX];
         bool is_free = false;
-        for (uint32_t k = 0; k < x->n_enums; k++) {
+        for (uint32_t k = c->first; k < c->first + c->width; k++) {
             uint64_t value = reader_varint(r);
             is_free = is_free || value == FILE_FREE_COMBO;
             if (!r->ok || (value > x->values[k].n && !is_free))
@@ -289,11 +293,11 @@ static bool load_combos(struct loader *l, struct reader *r, struct metric *x)
             tuple[k] = (uint32_t)value;
         }
         if (is_free)
-            metric_skip_combo(&l->core->mem, x);
-        else if (metric_combo_of(&l->core->mem, x, tuple) != i)
+            combos_skip(&l->core->mem, c);
+        else if (combos_find_or_add(&l->core->mem, c, tuple) != i)
             return false;
     }
-    metric_reuse_combos(x);
+    combos_reuse(c);
     return r->ok;
 }
 
@@ -309,15 +313,20 @@ static bool load_event(struct loader *l, struct reader *r)
     for (uint32_t i = 0; i < x->n_enums; i++)
         if (!load_values(l, r, &x->values[i]))
             return false;
-    return load_combos(l, r, x);
+    return load_combos(l, r, x, &x->combos[METRIC_OWN]) &&
+           (x->combos[METRIC_CARRIED].width == 0 ||
+            load_combos(l, r, x, &x->combos[METRIC_CARRIED]));
 }
 
 static bool block_is_valid(const struct loader *l, const struct metric *x, uint32_t chunk,
                            const struct metric_block *b)
 {
-    uint32_t n_combos = x->n_enums ? x->combos.n : 1;
+    const struct combos *own = &x->combos[METRIC_OWN], *carried = &x->combos[METRIC_CARRIED];
+    const uint32_t n_own = own->width ? own->n : 1, n_carried = carried->width ? carried->n : 1;
     for (uint32_t i = 0; i < b->n; i++)
-        if (!is_taken(l, chunk, metric_positions(b)[i]) || metric_combo_at(b, i) >= n_combos)
+        if (!is_taken(l, chunk, metric_positions(b)[i]) ||
+            metric_combo_at(b, METRIC_OWN, i) >= n_own ||
+            metric_combo_at(b, METRIC_CARRIED, i) >= n_carried)
             return false;
     return true;
 }
@@ -562,6 +571,8 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
     core_init(&fresh, ix->core.schema, ix->core.has_measures);
     fresh.has_programme = ix->core.has_programme;
     fresh.tables = lookup_retain(ix->core.tables);
+    if (ix->core.has_tables)
+        refill_switch_tables(&fresh);
     saved.rows = row_files_new();
     enum error_code code = load_core(&fresh, &saved, path, cluster_id, shard, store_index, err);
     if (code == ERR_NOT_FOUND) { /* they may hold people whom a copied state has erased */

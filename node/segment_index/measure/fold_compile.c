@@ -15,7 +15,7 @@ static bool add_condition(struct selection *s, const struct expr_where *w)
     int column = column_of(s->metric, s->metric->sum_of, w->field);
     s->numbers[s->n_numbers++] =
         (struct number_condition){(uint8_t)column, w->negate, w->lo, w->hi};
-    s->lacks |= column < 0 ? 0 : 1U << (METRIC_SECOND_BITS + column);
+    s->lacks |= column < 0 ? 0 : UINT64_C(1) << (METRIC_SECOND_BITS + column);
     return column >= 0;
 }
 

@@ -60,7 +60,7 @@ static void rank_values(struct top_table *t, const struct dict *d)
     assert(d->n <= VALUES_MAX);
     t->n_ranks = 1;
     for (uint32_t id = 0; id < d->n; id++) {
-        if (d->values[id].text)
+        if (dict_has(d, id))
             t->by_rank[t->n_ranks++] = (struct top_value){dict_text(d, id), id};
     }
     qsort(t->by_rank + 1, t->n_ranks - 1, sizeof *t->by_rank, by_falling_text);

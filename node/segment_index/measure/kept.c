@@ -124,10 +124,10 @@ static size_t select_rows(const struct kept *k, const struct kept_chunk *values,
         const struct dated_row *r = row_at(b, i, size);
         if (!has_day(values->from, values->to, r->day))
             continue;
-        uint8_t rare = UNKNOWN,
-                *verdict = r->row.combo < VERDICTS ? &verdicts[r->row.combo] : &rare;
+        const uint32_t combo = r->row.combos[METRIC_CARRIED] ? VERDICTS : r->row.combos[METRIC_OWN];
+        uint8_t rare = UNKNOWN, *verdict = combo < VERDICTS ? &verdicts[combo] : &rare;
         if (*verdict == UNKNOWN)
-            *verdict = kept_takes_combo(k, r->row.combo) ? PASSES : FAILS;
+            *verdict = kept_takes_combo(k, &r->row) ? PASSES : FAILS;
         out[n] = (uint16_t)i;
         n += *verdict == PASSES && kept_takes_numbers(k, &r->row);
     }
@@ -192,7 +192,9 @@ void kept_add(struct core *c, const struct event_index *e, uint32_t chunk, int32
         b->rows = mem_resize(&mem, NULL, 0, backlog_bytes(&e->metric));
         (void)__atomic_fetch_add(&c->kept->value_bytes, mem.bytes, __ATOMIC_RELAXED);
     }
-    *row_at(b, b->n, row_bytes(&e->metric)) = (struct dated_row){day, *row};
+    struct dated_row *to = row_at(b, b->n, row_bytes(&e->metric));
+    to->day = day;
+    memcpy(&to->row, row, row_bytes(&e->metric) - offsetof(struct dated_row, row));
     b->end++;
     if (++b->n == BACKLOG_ROWS)
         end_backlog(c, place_of(c, e), chunk);
@@ -315,9 +317,7 @@ static void take_block(const struct kept *k, struct kept_chunk *values,
     struct metric_row row;
     for (uint32_t i = 0; i < b->n && values->is_built; i++) {
         metric_block_row(b, i, &row);
-        row.combo = metric_combo_below(b, i, k->fold.rows.metric->combos.n);
-        if (!metric_is_gone(b, row.low) && kept_takes_numbers(k, &row) &&
-            kept_takes_combo(k, row.combo))
+        if (!metric_is_gone(b, row.low) && kept_takes_numbers(k, &row) && kept_takes_combo(k, &row))
             kept_chunk_take(values, &k->fold, b->day, &row, sign);
     }
 }

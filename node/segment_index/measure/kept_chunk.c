@@ -235,7 +235,7 @@ void kept_chunk_take(struct kept_chunk *c, const struct fold *f, int32_t day,
     uint32_t value = 1;
     uint64_t was = 0;
     if (fold_is_by_value(f->kind))
-        value = x->combos.tuples[(size_t)row->combo * x->n_enums + f->place];
+        value = metric_value_of(x, row->combos, f->place);
     if (value == 0)
         return;
     if (keeps_days(f)) {

@@ -222,11 +222,11 @@ bool kept_takes_numbers(const struct kept *k, const struct metric_row *row)
     return true;
 }
 
-bool kept_takes_combo(const struct kept *k, uint32_t combo)
+bool kept_takes_combo(const struct kept *k, const struct metric_row *row)
 {
     for (const struct kept_labels *c = k->labels; c < k->labels + k->n_labels; c++) {
         const struct metric *x = k->fold.rows.metric;
-        uint32_t value = x->combos.tuples[(size_t)combo * x->n_enums + c->place];
+        uint32_t value = metric_value_of(x, row->combos, c->place);
         if (value == 0)
             return false;
         struct bytes text = dict_text(&x->values[c->place], value - 1);

@@ -68,7 +68,7 @@ uint64_t kept_hash(const struct measure_events *e);
 /* Resolves the fields in the event's metric. False: it has no such fields. */
 bool kept_bind(struct kept_list *l, struct kept *k, const struct metric *x);
 /* Does a row meet the conditions on enums, and the others? */
-bool kept_takes_combo(const struct kept *k, uint32_t combo);
+bool kept_takes_combo(const struct kept *k, const struct metric_row *row);
 bool kept_takes_numbers(const struct kept *k, const struct metric_row *row);
 
 #endif

@@ -37,7 +37,7 @@ void scan_begin(struct scan *s, const struct selection *selection, const struct 
     s->has_gone = gone && s->kernels->and_count(scope->among, gone) > 0;
     if (s->has_gone)
         (void)s->kernels->and_not(memcpy(s->not_gone, scope->among, CHUNK_BYTES), gone);
-    if (selection->filter && !selection->filter->table && n > FEW_MAX)
+    if (selection->filter && filter_may_make_table(selection->filter) && n > FEW_MAX)
         filter_expect(selection->filter,
                       selection_rows(selection, scope->chunk) * selection->metric->n_chunks);
 }
@@ -112,28 +112,27 @@ const int64_t *scan_numbers(struct scan *s, int column)
     return s->numbers;
 }
 
-static void decode_combos(struct scan *s)
+static void decode_combos(struct scan *s, enum metric_side side)
 {
-    const uint8_t *combos = metric_combo_column(s->block);
-    if (s->block->combo_width == 0)
+    const uint8_t *combos = metric_combo_column(s->block, side);
+    const uint8_t width = metric_combo_width(s->block, side);
+    if (width == 0)
         memset(s->values, 0, s->n * sizeof *s->values);
-    else if (s->block->combo_width == 1)
+    else if (width == 1)
         DECODE(s, uint8_t, combos, values, cell);
-    else if (s->block->combo_width == 2)
+    else if (width == 2)
         DECODE(s, loose_u16, combos, values, cell);
     else
         DECODE(s, loose_u32, combos, values, cell);
 }
 
-/* A damaged file may give any number as a row's combination. */
 const uint32_t *scan_values(struct scan *s, uint8_t place)
 {
-    const struct metric *x = s->selection->metric;
-    const uint32_t *tuples = x->combos.tuples, n_combos = x->combos.n;
-    const size_t stride = x->n_enums;
-    decode_combos(s);
+    const enum metric_side side = metric_side_of(s->selection->metric, place);
+    const struct combos c = s->selection->metric->combos[side];
+    decode_combos(s, side);
     for (size_t i = 0, n = s->n; i < n; i++)
-        s->values[i] = s->values[i] < n_combos ? tuples[s->values[i] * stride + place] : 0;
+        s->values[i] = combos_value(&c, s->values[i], place);
     return s->values;
 }
 
@@ -175,22 +174,23 @@ static void keep_windows(struct scan *s)
     KEEP(s, (windows[s->lows[i]].from <= day) & (day <= windows[s->lows[i]].to));
 }
 
-static void keep_values(struct scan *s, struct filter *f)
+static void keep_values(struct scan *s, struct filter *f, enum metric_side side)
 {
-    const uint64_t *table = f->table;
-    const uint32_t n_combos = f->n_combos, *combos = s->values;
-    const uint8_t width = s->block->combo_width;
+    const uint64_t *table = f->sides[side].table;
+    const uint32_t n_combos = f->sides[side].n_combos, *combos = s->values;
+    const uint8_t width = metric_combo_width(s->block, side);
     if (table && s->is_whole && width > 0) {
-        s->n = s->kernels->select_numbers(metric_combo_column(s->block) + (size_t)s->from * width,
+        s->n = s->kernels->select_numbers(metric_combo_column(s->block, side) +
+                                              (size_t)s->from * width,
                                           width, s->n, n_combos, table, s->rows);
         s->is_whole = false;
         return;
     }
-    decode_combos(s);
+    decode_combos(s, side);
     if (table)
         KEEP(s, bit_get(table, combos[i] < n_combos ? combos[i] : 0));
     else
-        KEEP(s, combos[i] < n_combos && filter_test(f, combos[i]));
+        KEEP(s, combos[i] < n_combos && filter_test(f, side, combos[i]));
 }
 
 /* Is each row of the whole piece one event, with its number in hundredths? */
@@ -251,6 +251,14 @@ static void decode_details(struct scan *s)
         DECODE(s, loose_u32, details, values, cell);
         return;
     }
+    if (s->block->detail_width == 5) {
+        /* An event that lacks a wanted number beyond these 32 bits is then like bulk. */
+        for (uint32_t i = 0; i < s->n; i++) {
+            const uint64_t detail = metric_detail_at(s->block, row_at(s, i));
+            s->values[i] = (detail & s->selection->lacks) >> 32 ? 0 : (uint32_t)detail;
+        }
+        return;
+    }
     /* Reads the byte before each of them too: the block has other columns before this one. */
     for (uint32_t i = 0, n = s->n; i < n; i++)
         s->values[i] =
@@ -272,7 +280,7 @@ static void keep_singles(struct scan *s)
     const struct selection *sel = s->selection;
     const uint32_t *details = s->values;
     const int32_t day = s->day;
-    const uint32_t lacks = sel->lacks;
+    const uint32_t lacks = (uint32_t)sel->lacks;
     uint32_t unfit = 0;
     decode_details(s);
     if (sel->span.second_from != INT64_MIN || sel->span.second_to != INT64_MAX) {
@@ -321,8 +329,10 @@ static void prefetch(const struct scan *s, const uint8_t *column, size_t width)
 static void prefetch_piece(const struct scan *s)
 {
     const struct metric_block *b = s->block;
-    if (s->selection->filter)
-        prefetch(s, metric_combo_column(b), b->combo_width);
+    for (enum metric_side side = METRIC_OWN; s->selection->filter && side < METRIC_SIDES; side++) {
+        if (s->selection->filter->sides[side].is_tested)
+            prefetch(s, metric_combo_column(b, side), metric_combo_width(b, side));
+    }
     for (uint32_t left = s->sums_read, k; left; left &= left - 1) {
         k = (uint32_t)__builtin_ctz(left);
         prefetch(s, metric_sum_column(b, k), metric_sum_width(b, k));
@@ -345,8 +355,10 @@ bool scan_next(struct scan *s)
         if (s->scope.among && !s->are_few)
             prefetch_piece(s);
         keep_members(s);
-        if (sel->filter && s->n > 0)
-            keep_values(s, sel->filter);
+        for (enum metric_side side = METRIC_OWN; sel->filter && side < METRIC_SIDES; side++) {
+            if (sel->filter->sides[side].is_tested && s->n > 0)
+                keep_values(s, sel->filter, side);
+        }
         for (size_t i = 0; i < sel->n_numbers && s->n > 0; i++)
             keep_numbers(s, &sel->numbers[i]);
         if (s->scope.windows && s->n > 0)

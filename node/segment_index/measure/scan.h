@@ -39,7 +39,7 @@ struct selection {
     struct filter *filter; /* NULL: no condition on an enum */
     struct number_condition *numbers;
     size_t n_numbers;
-    uint32_t lacks;     /* the bits of a detail that say that one of those numbers is missing */
+    uint64_t lacks;     /* the bits of a detail that say that one of those numbers is missing */
     bool needs_singles; /* bulk does not count */
     bool takes_totals;
 };

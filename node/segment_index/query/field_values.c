@@ -59,12 +59,12 @@ static bool make_room(struct field_values *v, size_t more)
 static void link_rows(struct field_values *v, const struct metric_block *b, const uint64_t *members)
 {
     const struct metric *x = v->metric;
+    const enum metric_side side = metric_side_of(x, v->place);
     for (uint32_t i = 0; i < b->n; i++) {
         uint16_t low = metric_positions(b)[i];
         if (!bit_get(members, low) || metric_is_gone(b, low))
             continue;
-        size_t combo = metric_combo_below(b, i, x->combos.n);
-        uint32_t value = x->combos.tuples[combo * x->n_enums + v->place];
+        uint32_t value = combos_value(&x->combos[side], metric_combo_at(b, side, i), v->place);
         if (value == 0)
             continue;
         v->links[v->n_links] = (struct field_link){v->heads[low], value - 1, metric_count_at(b, i)};

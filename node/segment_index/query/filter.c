@@ -30,9 +30,13 @@ static enum error_code resolve(const struct metric *x, const struct expr_where *
 void filter_restart(struct filter *f, struct arena *arena)
 {
     f->arena = arena;
-    f->n_combos = f->metric->combos.n;
-    f->tests_left = 1 + f->n_combos / COMBOS_A_TEST;
-    f->table = NULL;
+    f->sides[METRIC_OWN] = f->sides[METRIC_CARRIED] = (struct filter_side){0};
+    for (size_t i = 0; i < f->n_conditions; i++) {
+        const enum metric_side side = metric_side_of(f->metric, f->conditions[i].place);
+        const uint32_t n = f->metric->combos[side].n;
+        f->sides[side] = (struct filter_side){
+            .is_tested = true, .n_combos = n, .tests_left = 1 + n / COMBOS_A_TEST};
+    }
 }
 
 enum error_code filter_new(const struct metric *x, const struct expr_where *wheres, size_t n,
@@ -43,13 +47,14 @@ enum error_code filter_new(const struct metric *x, const struct expr_where *wher
     if (!f || !conditions)
         return ERR_NOMEM;
     *f = (struct filter){.metric = x, .conditions = conditions};
-    filter_restart(f, arena);
     *out = f;
     enum error_code code = ERR_OK;
     for (size_t i = 0; i < n && code == ERR_OK; i++) {
         if (wheres[i].field->type != FIELD_NUMBER)
             code = resolve(x, &wheres[i], arena, &conditions[f->n_conditions++]);
     }
+    if (code == ERR_OK)
+        filter_restart(f, arena);
     return code;
 }
 
@@ -85,10 +90,12 @@ static bool apply_to_table(const struct filter *f, const struct filter_condition
     bit_clear(wanted, 0);
     for (size_t i = 0; i < c->n_values; i++)
         (c->negate ? bit_clear : bit_set)(wanted, c->values[i]);
-    const size_t stride = f->metric->n_enums;
-    const uint32_t *values = f->metric->combos.tuples + c->place;
-    for (uint32_t from = 0; from < f->n_combos; from += 64) {
-        uint32_t n = f->n_combos - from < 64 ? f->n_combos - from : 64;
+    const enum metric_side side = metric_side_of(f->metric, c->place);
+    const struct combos *combos = &f->metric->combos[side];
+    const size_t stride = combos->width;
+    const uint32_t *values = combos->tuples + (c->place - combos->first);
+    for (uint32_t from = 0, end = f->sides[side].n_combos; from < end; from += 64) {
+        uint32_t n = end - from < 64 ? end - from : 64;
         uint64_t word = 0;
         for (uint32_t i = 0; i < n; i++, values += stride)
             word |= (uint64_t)bit_get(wanted, *values) << i;
@@ -97,21 +104,24 @@ static bool apply_to_table(const struct filter *f, const struct filter_condition
     return true;
 }
 
-static void make_table(struct filter *f)
+static void make_table(struct filter *f, enum metric_side side)
 {
-    uint64_t *table = new_bitmap(f->arena, f->n_combos | UINT8_MAX, true);
-    f->tests_left = 0;
+    uint64_t *table = new_bitmap(f->arena, f->sides[side].n_combos | UINT8_MAX, true);
+    f->sides[side].tests_left = 0;
     for (size_t i = 0; table && i < f->n_conditions; i++) {
-        if (!apply_to_table(f, &f->conditions[i], table))
+        if (metric_side_of(f->metric, f->conditions[i].place) == side &&
+            !apply_to_table(f, &f->conditions[i], table))
             return;
     }
-    f->table = table;
+    f->sides[side].table = table;
 }
 
 void filter_expect(struct filter *f, uint64_t rows)
 {
-    if (f->tests_left > 0 && rows >= f->tests_left)
-        make_table(f);
+    for (enum metric_side side = METRIC_OWN; side < METRIC_SIDES; side++) {
+        if (f->sides[side].tests_left > 0 && rows >= f->sides[side].tests_left)
+            make_table(f, side);
+    }
 }
 
 /* --- one combination --- */
@@ -124,14 +134,16 @@ static bool is_listed(const struct filter_condition *c, uint32_t value)
     return c->n_values > 0 && *at == value;
 }
 
-bool filter_test(struct filter *f, uint32_t combo)
+bool filter_test(struct filter *f, enum metric_side side, uint32_t combo)
 {
-    if (f->tests_left > 0 && --f->tests_left == 0)
-        make_table(f);
-    const uint32_t *tuple = f->metric->combos.tuples + (size_t)combo * f->metric->n_enums;
+    if (f->sides[side].tests_left > 0 && --f->sides[side].tests_left == 0)
+        make_table(f, side);
     for (size_t i = 0; i < f->n_conditions; i++) {
         const struct filter_condition *c = &f->conditions[i];
-        if (tuple[c->place] == 0 || is_listed(c, tuple[c->place]) == c->negate)
+        if (metric_side_of(f->metric, c->place) != side)
+            continue;
+        const uint32_t value = combos_value(&f->metric->combos[side], combo, c->place);
+        if (value == 0 || is_listed(c, value) == c->negate)
             return false;
     }
     return true;

@@ -17,14 +17,20 @@ struct filter_condition {
     bool negate;
 };
 
+/* For one of a row's two combinations. The row must pass both. */
+struct filter_side {
+    bool is_tested; /* a condition names one of its fields */
+    uint32_t n_combos;
+    uint32_t tests_left;   /* until the table is made; 0: that has been tried */
+    const uint64_t *table; /* a bit for each combination, and at least 256; or NULL */
+};
+
 struct filter {
     const struct metric *metric;
     struct filter_condition *conditions;
     size_t n_conditions;
     struct arena *arena;
-    uint32_t n_combos;
-    uint32_t tests_left;   /* until the table is made; 0: that has been tried */
-    const uint64_t *table; /* a bit for each combination, and at least 256; or NULL */
+    struct filter_side sides[METRIC_SIDES];
 };
 
 /* It lives in `arena`, and so will its table. Conditions on numbers are left out. ERR_NOMEM, or
@@ -37,6 +43,11 @@ void filter_restart(struct filter *f, struct arena *arena);
 bool filter_equal(const struct filter *a, const struct filter *b);
 /* A hint: about so many rows will be tested. */
 void filter_expect(struct filter *f, uint64_t rows);
-bool filter_test(struct filter *f, uint32_t combo);
+bool filter_test(struct filter *f, enum metric_side side, uint32_t combo);
+
+static inline bool filter_may_make_table(const struct filter *f)
+{
+    return f->sides[METRIC_OWN].tests_left > 0 || f->sides[METRIC_CARRIED].tests_left > 0;
+}
 
 #endif

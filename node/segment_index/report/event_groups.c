@@ -13,7 +13,10 @@ enum { NEAR = 1 << 16 };
 static struct event_row row_of(const struct scan *s, size_t i)
 {
     uint32_t row = s->from + (s->is_whole ? (uint32_t)i : s->rows[i]);
-    return (struct event_row){s->day, s->lows[i], metric_combo_at(s->block, row)};
+    return (struct event_row){s->day,
+                              s->lows[i],
+                              {metric_combo_at(s->block, METRIC_OWN, row),
+                               metric_combo_at(s->block, METRIC_CARRIED, row)}};
 }
 
 static int64_t range_of(const struct report_key *key, int64_t shown)
@@ -219,9 +222,10 @@ void event_groups_begin_piece(struct event_groups *g, const struct scan *s)
 
 uint32_t *event_groups_by_combo(struct event_groups *g)
 {
-    const uint32_t n = g->keys.metric->combos.n;
+    const uint32_t n = g->keys.metric->combos[event_groups_side(g)].n;
     struct memo_pairs *m = &g->by_combo;
     if (g->keys.n_measures > 0 || event_groups_are_by_day(g) || n == 0 ||
+        g->sides != 1U << event_groups_side(g) ||
         !memo_fit_grid(m, g->of_day, n - 1, g->keys.arena))
         return NULL;
     return m->grid + (size_t)g->of_day * m->columns;
@@ -302,6 +306,8 @@ static bool add_parts(struct event_groups *g, const struct event_term *t,
         p->by_member = allocate(g, CHUNK_SIZE);
     if (kind == EVENT_INPUT_MEMBER || kind == EVENT_INPUT_GAP)
         p->by_input = allocate(g, NEAR + 1);
+    if (kind == EVENT_INPUT_FIELD)
+        g->sides |= 1U << metric_side_of(g->keys.metric, t->input.place);
     if (kind == EVENT_INPUT_FIELD && t->n_operands > 0) /* else each value is a class */
         p->by_input = allocate(g, (size_t)g->keys.metric->values[t->input.place].n + 1);
     return true;

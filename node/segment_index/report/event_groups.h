@@ -32,6 +32,7 @@ struct event_groups {
     uint32_t *slots;            /* a hash table of the groups by their labels */
     uint32_t of_day;            /* the pair of the piece's day parts */
     struct memo_pairs by_combo; /* of that and a combination */
+    unsigned sides;             /* a bit for each side of which a key reads a field */
     uint32_t n_evaluated;       /* in this piece */
     uint32_t last;              /* the group that was last evaluated in this piece, or 0 */
     bool has_too_many, is_out_of_memory;
@@ -47,11 +48,16 @@ enum error_code event_groups_begin_chunk(struct event_groups *g, struct run *run
 void event_groups_begin_piece(struct event_groups *g, const struct scan *s);
 /* A table with an entry for each combination, at first 0, which the caller may set to its group.
  * It serves all days that are like the piece's. NULL: a key reads the member, none reads a field,
- * or the tables would be too large. */
+ * keys read both of a row's combinations, or the tables would be too large. */
 uint32_t *event_groups_by_combo(struct event_groups *g);
 /* Fills `of_rows`. ERR_TOO_LARGE, and the errors of run_check. */
 enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct error *err);
 
+/* Whose combinations that table has. */
+static inline enum metric_side event_groups_side(const struct event_groups *g)
+{
+    return g->sides == 1U << METRIC_CARRIED ? METRIC_CARRIED : METRIC_OWN;
+}
 /* Are all rows of a piece in one group? */
 static inline bool event_groups_are_by_day(const struct event_groups *g)
 {

@@ -203,8 +203,7 @@ static struct measure_value value_of_leaf(const struct event_keys *k, const stru
     if (t->input.kind == EVENT_INPUT_DAY)
         return value_of_whole(row.day);
     if (t->input.kind == EVENT_INPUT_FIELD) {
-        uint32_t value =
-            row.combo < x->combos.n ? x->combos.tuples[(size_t)row.combo * x->n_enums + place] : 0;
+        uint32_t value = metric_value_of(x, row.combos, t->input.place);
         return value ? value_of_text(dict_text(&x->values[place], value - 1)) : none;
     }
     if (t->input.kind == EVENT_INPUT_MEMBER) {

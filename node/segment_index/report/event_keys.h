@@ -58,7 +58,7 @@ struct event_keys {
 struct event_row {
     int32_t day;
     uint16_t low;
-    uint32_t combo;
+    uint32_t combos[METRIC_SIDES];
 };
 
 /* The errors of formulas_compile, and ERR_TOO_LARGE. */

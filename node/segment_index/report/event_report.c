@@ -127,11 +127,13 @@ static void add_numbers(const uint32_t *groups, struct scan *s, const struct eve
 /* A group with enough people needs no more sampling, so later rows take the short way. */
 static void note_large_groups(const struct pass *p, const struct scan *s, uint32_t *by_combo)
 {
+    const enum metric_side side = event_groups_side(&p->groups);
     for (uint32_t i = 0; i < s->n; i++) {
         const uint32_t group = p->groups.of_rows[i];
-        if (p->people->counts[group] >= REPORT_ANONYMOUS_MEMBERS)
-            by_combo[metric_combo_below(s->block, s->from + s->rows[i],
-                                        p->groups.keys.metric->combos.n)] = group;
+        if (p->people->counts[group] < REPORT_ANONYMOUS_MEMBERS)
+            continue;
+        const uint32_t combo = metric_combo_at(s->block, side, s->from + s->rows[i]);
+        by_combo[combo < p->groups.keys.metric->combos[side].n ? combo : 0] = group;
     }
 }
 
@@ -141,7 +143,8 @@ static enum error_code take_piece(struct pass *p, const struct event_total *tota
     const uint32_t *groups = p->groups.of_rows;
     event_groups_begin_piece(&p->groups, s);
     uint32_t *by_combo = uses & USE_SAMPLING ? event_groups_by_combo(&p->groups) : NULL;
-    const bool has_short_way = by_combo && event_sums_add_known(&p->sums, s, by_combo);
+    const bool has_short_way =
+        by_combo && event_sums_add_known(&p->sums, s, event_groups_side(&p->groups), by_combo);
     enum error_code code = event_groups_find(&p->groups, s, p->err);
     if (code != ERR_OK || s->n == 0)
         return code;

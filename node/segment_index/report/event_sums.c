@@ -113,21 +113,21 @@ void event_sums_add(struct event_sums *e, struct scan *s, const uint32_t *groups
 
 /* The usual `combo_width` and `is_whole` get a loop of their own. */
 __attribute__((always_inline)) static inline void add_known(struct event_sums *e, struct scan *s,
+                                                            enum metric_side side,
                                                             const uint32_t *by_combo,
                                                             uint8_t combo_width, bool is_whole)
 {
-    struct metric_block b = *s->block;
-    const int8_t *counts = (const int8_t *)metric_count_column(&b) + s->from;
+    const uint8_t *combos = metric_combo_column(s->block, side) + (size_t)s->from * combo_width;
+    const int8_t *counts = (const int8_t *)metric_count_column(s->block) + s->from;
     const loose_i32 *cents =
         (const loose_i32 *)(const void *)metric_sum_column(s->block, e->columns[0]) + s->from;
-    const uint32_t n_combos = s->selection->metric->combos.n;
+    const uint32_t n_combos = s->selection->metric->combos[side].n;
     int64_t *narrow = e->narrow;
     uint32_t left = 0;
-    b.combo_width = combo_width;
-    b.mapped += (size_t)s->from * combo_width; /* its combinations are then those of the piece */
 #pragma GCC unroll 4
     for (uint32_t i = 0, n = s->n; i < n; i++) {
-        const uint32_t row = is_whole ? i : s->rows[i], combo = metric_combo_at(&b, row);
+        const uint32_t row = is_whole ? i : s->rows[i],
+                       combo = metric_combo_in(combos, combo_width, row);
         const size_t group = by_combo[combo < n_combos ? combo : 0];
         if (__builtin_expect(group == 0, 0)) {
             s->rows[left] = (uint16_t)row;
@@ -141,16 +141,17 @@ __attribute__((always_inline)) static inline void add_known(struct event_sums *e
     s->is_whole = false;
 }
 
-bool event_sums_add_known(struct event_sums *e, struct scan *s, const uint32_t *by_combo)
+bool event_sums_add_known(struct event_sums *e, struct scan *s, enum metric_side side,
+                          const uint32_t *by_combo)
 {
     const struct metric_block *b = s->block;
     if (e->n_columns != 1 || b->count_width != 1 || metric_sum_width(b, e->columns[0]) != 4)
         return false;
     make_room(e, s->n);
     s->sums_read |= 1U << e->columns[0]; /* so the scan prefetches it */
-    if (b->combo_width == 2 && s->is_whole)
-        add_known(e, s, by_combo, 2, true);
+    if (metric_combo_width(b, side) == 2 && s->is_whole)
+        add_known(e, s, side, by_combo, 2, true);
     else
-        add_known(e, s, by_combo, b->combo_width, s->is_whole);
+        add_known(e, s, side, by_combo, metric_combo_width(b, side), s->is_whole);
     return true;
 }

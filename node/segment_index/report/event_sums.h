@@ -27,7 +27,8 @@ void event_sums_add_group(struct event_sums *e);
 void event_sums_add(struct event_sums *e, struct scan *s, const uint32_t *groups, bool is_one);
 /* In one loop, adds the rows whose combination has a group in `by_combo`, and takes them out of the
  * piece. False: it has done nothing, because it needs exactly one sum, and narrow columns. */
-bool event_sums_add_known(struct event_sums *e, struct scan *s, const uint32_t *by_combo);
+bool event_sums_add_known(struct event_sums *e, struct scan *s, enum metric_side side,
+                          const uint32_t *by_combo);
 wide_t event_sums_get(const struct event_sums *e, uint32_t group, size_t place);
 
 #endif

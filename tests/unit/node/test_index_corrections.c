@@ -380,7 +380,7 @@ static void forget_expired_values(struct rig *r, bool is_saved)
     assert_int_equal(index_digest(r->ix), digest);
     put_skus(r, 0, KEPT / DAYS, RIG_TODAY, 1); /* each is found again */
     put_skus(r, KEPT + OLD, KEPT + 2 * OLD - 1, RIG_TODAY, 1);
-    assert_int_equal(lines_of(r)->combos.n, KEPT + OLD);
+    assert_int_equal(lines_of(r)->combos[METRIC_OWN].n, KEPT + OLD);
     assert_int_equal(lines_of(r)->values[0].n, KEPT + OLD);
     assert_int_equal(rig_count(r, "count(order.line where sku in (s0, s75000, s77001)) > 0"), 2);
     tempdir_remove(dir);

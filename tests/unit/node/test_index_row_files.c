@@ -167,7 +167,7 @@ static void test_a_forgotten_combination_gives_its_number_to_the_next(void **sta
     assert_int_equal(x->values[0].n, 3);
     rig_order(r, 6, RIG_TODAY, 1, 0, "wine", NULL);
     rig_publish(r);
-    assert_int_equal(x->combos.n, 4);
+    assert_int_equal(x->combos[METRIC_OWN].n, 4);
     assert_int_equal(rig_count(r, "count(order where category in (tea, rice, wine), 1d) = 1"), 3);
     tempdir_remove(f.dir);
 }
@@ -184,7 +184,7 @@ static void test_without_row_files_a_scrub_leaves_no_free_number(void **state)
     while (index_scrub(r->ix, &cursor, false) != INDEX_SCRUB_DONE)
         continue;
     rig_publish(r);
-    assert_int_equal(r->ix->core.events[0].metric.combos.n, 1);
+    assert_int_equal(r->ix->core.events[0].metric.combos[METRIC_OWN].n, 1);
     assert_int_equal(rig_count(r, "count(order where category = tea, 1d) = 1"), 1);
 }
 
