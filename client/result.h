@@ -17,6 +17,7 @@
 #include <oneid/report.h>
 #include <oneid/segments.h>
 #include <oneid/sidebar.h>
+#include <oneid/tables.h>
 
 /* One bit for each accessor. */
 enum result_part {
@@ -62,6 +63,10 @@ enum result_part {
 #define PART_AUDIT_LINES (UINT64_C(1) << 44)
 #define PART_HELD_ROWS (UINT64_C(1) << 45)
 #define PART_STATEMENT_ROWS (UINT64_C(1) << 50)
+#define PART_TABLE_SIZES (UINT64_C(1) << 52)
+#define PART_TABLE_WRITTEN (UINT64_C(1) << 53)
+#define PART_TABLE_PAGE (UINT64_C(1) << 54)
+#define PART_TABLE_ROWS (UINT64_C(1) << 55)
 
 /* An ingest's event, decoded on demand. */
 struct decoded_event {
@@ -141,6 +146,11 @@ struct oneid_result {
             struct oneid_coupon_kinds list;
             const void *page; /* an Oneid__V1__CouponKindPage */
         } coupon_kinds;
+        struct {
+            const void *message; /* the answer, as protobuf-c has unpacked it */
+            struct oneid_table_written written;
+            struct oneid_table_rows rows;
+        } tables;
         struct oneid_ignored_list ignored;
         struct oneid_mends mends;
         struct oneid_audit_lines audit_lines;
