@@ -7,6 +7,7 @@
 #include <http/exchange.h>
 
 struct ask;
+struct value_names;
 /* Writes the answer from a successful result. */
 typedef void (*ask_write_cb)(struct emit *e, const struct oneid_result *r, const struct ask *a);
 
@@ -26,6 +27,8 @@ struct ask {
     ask_delay_cb delay;        /* NULL: none */
     struct oneid_result *held; /* a copy that `delay` keeps for ask_answer_held */
     bool has_free_groups;      /* they show no data of a person, so small ones are not limited */
+    struct value_names *names; /* of named.h; NULL: they were not asked for */
+    ask_delay_cb after_names;
     uint64_t call;
 };
 

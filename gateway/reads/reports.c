@@ -1,20 +1,20 @@
 /* Reports, top lists, daily sizes and daily activity, as JSON or CSV. */
-#include "ask.h"
+#include "named.h"
 
 #include <formats/segments.h>
 #include <formats/table.h>
+#include <formats/value_names.h>
 #include <reads/reads.h>
 #include <base/coded.h>
 
 #include <inttypes.h>
 
 #define FORM "format, raw, excel, bom, encoding"
-#define COMMON "sort, ascending, limit, " FORM
+#define COMMON "sort, ascending, limit, names, " FORM
 
 static void write_json(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
-    (void)a;
-    table_emit(e, oneid_result_table(r), r);
+    table_emit(e, oneid_result_table(r), r, a->names);
 }
 
 /* CSV has no place to say that it is partial. */
@@ -32,6 +32,7 @@ static void answer_csv(struct ask *a, const struct oneid_result *r)
     exchange_add_header(a->x, "Oneid-In-Flight-Merges", number);
     ask_add_notes(a, r);
     struct oneid_table table = table_with_heads(r);
+    value_names_apply(a->names, &table);
     table_write_csv(&text, plan, &table);
     exchange_write(a->x, buf_bytes(&text));
     buf_free(&text);
@@ -54,6 +55,7 @@ static struct ask *choose_form(struct ask *a)
     }
     a->ctx = plan;
     a->delay = format == TABLE_CSV ? answer_csv : NULL;
+    named_prepare(a);
     return a;
 }
 

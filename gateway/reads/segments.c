@@ -1,4 +1,5 @@
 /* Queries in the segment language, and saved segments. */
+#include "named.h"
 #include "reviewer.h"
 
 #include <formats/overlap.h>
@@ -56,15 +57,16 @@ void reads_list(struct exchange *x)
 
 static void write_groups(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
-    segments_emit_groups(e, r, a->query.by.n == 2);
+    segments_emit_groups(e, r, a->query.by.n == 2, a->names);
 }
 
 void reads_breakdown(struct exchange *x)
 {
-    struct ask *a = begin_with_expr(x, "expr, by");
+    struct ask *a = begin_with_expr(x, "expr, by, names");
     if (!a)
         return;
     const struct names *by = &a->query.by;
+    named_prepare(a);
     if (by->n < 1 || by->n > 2)
         exchange_fail(x, 400, "invalid",
                       CODED(breakdown_keys, "by: expected one or two traits or fields"));

@@ -93,7 +93,7 @@ struct options {
     const char *encoding;
     const char *measure, *sort;      /* of report and list */
     const char *of, *during, *where; /* of report */
-    bool ascending;
+    bool ascending, names;
     bool guess, correct, earn_again, group, no_undo, paid;
     const char *from, *cursor_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */

@@ -38,3 +38,14 @@ void labels_each(struct bytes entry, const char *prefix, label_cb visit, void *c
     }
     json_decref(all);
 }
+
+/* A name with a dot is no function, so in order.shop(30d) a window follows it. */
+struct bytes labels_field_of(const char *measure)
+{
+    size_t len = strcspn(measure, "(), ");
+    while (measure[len] == '(' && !memchr(measure, '.', len)) {
+        measure += len + 1;
+        len = strcspn(measure, "(), ");
+    }
+    return bytes_of(measure, len);
+}

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum kind { TEXT, LIST, LIMIT, FLAG, NESTED, TAGS };
+enum kind { TEXT, LIST, LIMIT, FLAG, NESTED, TAGS, ARRAY };
 
 static const char *const EXPECTED[] = {
     [TEXT] = "a text",
@@ -16,6 +16,7 @@ static const char *const EXPECTED[] = {
     [FLAG] = "true or false",
     [NESTED] = "an object",
     [TAGS] = "a list of tags, or an object with the lists add and remove",
+    [ARRAY] = "a list in a JSON body",
 };
 
 #define ROW(name, kind) {#name, kind, offsetof(struct query, name)},
@@ -39,6 +40,7 @@ static const struct parameter {
     ROW(request_id, TEXT) ROW(coupon, TEXT) ROW(note, TEXT) ROW(opt_out, LIST) ROW(traits, NESTED)
     ROW(counters, NESTED) ROW(tags, TAGS) ROW(set, NESTED) ROW(task, TEXT) ROW(opt_in, LIST)
     ROW(grant, NESTED) ROW(end_grant, TEXT) ROW(void_grant, TEXT) ROW(shop, TEXT) ROW(ts, TEXT)
+    ROW(keys, ARRAY) ROW(q, TEXT) ROW(field, TEXT) ROW(columns, LIST) ROW(names, FLAG)
     /* clang-format on */
 };
 _Static_assert(sizeof PARAMETERS / sizeof *PARAMETERS <= 128, "`given` has a bit for each");
@@ -123,6 +125,7 @@ static bool set_text(struct query *q, const struct parameter *p, const char *tex
         return set_limit(place, text);
     case NESTED:
     case TAGS:
+    case ARRAY:
         return false;
     case FLAG:
         break;
@@ -145,7 +148,8 @@ static bool set_nested(struct query *q, const char **place, const json_t *v)
 static bool set_json(struct query *q, const struct parameter *p, const json_t *v)
 {
     char number[32];
-    if ((p->kind == NESTED || p->kind == TAGS) && (json_is_object(v) || json_is_array(v)))
+    if ((p->kind == NESTED || p->kind == TAGS || p->kind == ARRAY) &&
+        (json_is_object(v) || json_is_array(v)))
         return set_nested(q, place_of(q, p), v);
     if (json_is_string(v))
         return set_text(q, p, json_string_value(v));

@@ -16,7 +16,7 @@ mv "$prefix/first" "$prefix/usr"
 
 # Nothing but the client and the contract is installed, and nothing but its API shows.
 find "$prefix/usr" -type f -o -type l | sed "s|$prefix/usr/||" | sort >"$prefix/files"
-if grep -vE '^(include/oneid/((oneid|segments|people|admin|automations|consent|coupon_kinds|coupons|directory|history|imports|report|sidebar)\.h|v1/[a-z_]+\.proto)|lib.*/(liboneid\.so(\.[0-9.]+)?|cmake/oneid/oneid[A-Za-z-]*\.cmake|pkgconfig/oneid\.pc))$' "$prefix/files"; then
+if grep -vE '^(include/oneid/((oneid|segments|people|admin|automations|consent|coupon_kinds|coupons|directory|history|imports|report|sidebar|tables)\.h|v1/[a-z_]+\.proto)|lib.*/(liboneid\.so(\.[0-9.]+)?|cmake/oneid/oneid[A-Za-z-]*\.cmake|pkgconfig/oneid\.pc))$' "$prefix/files"; then
     echo "installed, but not of the client" >&2
     exit 1
 fi
@@ -67,6 +67,7 @@ cat >app.c <<'END'
 #include <oneid/directory.h>
 #include <oneid/consent.h>
 #include <oneid/imports.h>
+#include <oneid/tables.h>
 #include <stdio.h>
 int main(void)
 {

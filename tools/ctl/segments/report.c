@@ -3,6 +3,7 @@
 #include "export.h"
 #include "other_case.h"
 #include "table.h"
+#include "tables/names.h"
 
 #include <inttypes.h>
 
@@ -60,12 +61,16 @@ static int run_report(const struct options *o)
     if (rc == EXIT_OK) {
         struct oneid_result *r = session_wait(oneid_report(s.client, o->args[0], &query, 0));
         const struct oneid_table *t = oneid_result_table(r);
+        struct arena arena = {0};
+        int named = names_fetch(&s, o, r, NULL, &arena, &form.names);
         if (t) {
             struct oneid_table shown = table_with_heads(r);
             size_t bars = find_bars(t, o->sort, find_bars(&shown, o->sort, t->n_keys));
             table_print(&form, form.format == TABLE_JSON ? t : &shown, bars, r);
         }
         rc = conclude(o, &form, &s, r);
+        rc = rc == EXIT_OK ? named : rc;
+        arena_close(&arena);
         oneid_result_free(r);
     }
     session_close(&s);
@@ -124,8 +129,10 @@ static int print_top(struct top *x, const struct oneid_result *r)
         complain("out of memory");
         return EXIT_PROBLEM;
     }
+    int named = names_fetch(&x->session, x->o, r, NULL, &x->arena, &x->form.names);
     table_print(&x->form, &t, bars, r);
-    return conclude(x->o, &x->form, &x->session, r);
+    int rc = conclude(x->o, &x->form, &x->session, r);
+    return rc == EXIT_OK ? named : rc;
 }
 
 static int plan_top(struct top *x)
@@ -171,7 +178,7 @@ static int run_top(const struct options *o)
 static int run_list_or_top(const struct options *o)
 {
     bool is_top = o->sort || o->ascending || o->fields || o->ids || o->format || o->encoding ||
-                  o->raw || o->excel || o->bom;
+                  o->raw || o->excel || o->bom || o->names;
     return is_top ? run_top(o) : run_list(o);
 }
 
@@ -184,6 +191,7 @@ static const struct command_option LIST_OPTIONS[] = {
     OPTION_FLAG("ascending", ascending, "the least values"),
     OPTION_TEXT("fields", "A,B,...", fields, "the columns, as in an export (default: the measure)"),
     OPTION_TEXT("ids", "NS,NS,...", ids, "identities of these namespaces as well"),
+    OPTION_NAMES,
     OPTION_STALE,
     OPTIONS_END};
 COMMAND(LIST_COMMAND, "list", "EXPR",
@@ -208,6 +216,7 @@ static const struct command_option REPORT_OPTIONS[] = {
     OPTION_ONCE("sort", "COLUMN", sort, "as it is written, or its number; the greatest come first"),
     OPTION_FLAG("ascending", ascending, "the least come first"),
     OPTION_LIMIT("at most N rows (default: all)"),
+    OPTION_NAMES,
     OPTION_STALE,
     OPTIONS_END};
 COMMAND(REPORT_COMMAND, "report", "EXPR",

@@ -4,6 +4,7 @@
 #include "other_case.h"
 #include "session.h"
 #include "show.h"
+#include "tables/names.h"
 
 #include <formats/names.h>
 #include <formats/segments.h>
@@ -77,20 +78,21 @@ static void show_group_value(struct oneid_str value, bool none)
 }
 
 static void print_groups(const struct options *o, const struct oneid_result *r,
-                         const struct oneid_groups *all, bool two)
+                         const struct oneid_groups *all, bool two, const struct value_names *names)
 {
     if (o->json) {
         struct emit e;
         emit_init(&e, stdout);
-        segments_emit_groups(&e, r, two);
+        segments_emit_groups(&e, r, two, names);
         return;
     }
     for (size_t i = 0; i < all->n_groups; i++) {
         (void)printf("%12" PRIu64 "  ", all->groups[i]->members);
-        show_group_value(all->groups[i]->value, all->groups[i]->none);
+        show_group_value(value_names_show(names, 0, all->groups[i]->value), all->groups[i]->none);
         if (two) {
             (void)printf("  |  ");
-            show_group_value(all->groups[i]->value2, all->groups[i]->none2);
+            show_group_value(value_names_show(names, 1, all->groups[i]->value2),
+                             all->groups[i]->none2);
         }
         (void)printf("\n");
     }
@@ -105,9 +107,14 @@ static int break_down(const struct options *o, const char *first, const char *se
         struct oneid_result *r =
             session_wait(oneid_breakdown(s.client, o->args[0], first, second, 0));
         const struct oneid_groups *all = oneid_result_groups(r);
+        struct arena arena = {0};
+        struct value_names *names;
+        int named = names_fetch(&s, o, r, (const char *[]){first, second}, &arena, &names);
         if (all)
-            print_groups(o, r, all, second != NULL);
+            print_groups(o, r, all, second != NULL, names);
         rc = result_check(r);
+        rc = rc == EXIT_OK ? named : rc;
+        arena_close(&arena);
         oneid_result_free(r);
     }
     session_close(&s);
@@ -244,6 +251,7 @@ static const struct command_option BREAKDOWN_OPTIONS[] = {
      "one or two traits, computed traits, measures, level, tags, channels, or\n"
      "enum fields of events: order.category, or 'order.category(30d)'",
      .missing = "--by TRAIT is missing"},
+    OPTION_NAMES,
     OPTION_STALE,
     OPTIONS_END};
 COMMAND(BREAKDOWN_COMMAND, "breakdown", "EXPR",

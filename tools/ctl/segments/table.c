@@ -4,6 +4,7 @@
 #include "show.h"
 
 #include <base/grid.h>
+#include <formats/value_names.h>
 
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -158,14 +159,17 @@ void table_print(const struct table_form *form, const struct oneid_table *t, siz
     struct buf text = {0};
     struct emit e;
     emit_init_buf(&e, &text);
+    struct oneid_table shown = *t;
+    if (form->format != TABLE_JSON)
+        value_names_apply(form->names, &shown);
     if (form->format == TABLE_TEXT) {
-        table_write_text(stdout, t, bars, terminal_width());
+        table_write_text(stdout, &shown, bars, terminal_width());
         return;
     }
     if (form->format == TABLE_CSV) {
-        table_write_csv(&text, &form->csv, t);
+        table_write_csv(&text, &form->csv, &shown);
     } else if (r) {
-        table_emit(&e, t, r);
+        table_emit(&e, t, r, form->names);
     } else {
         emit_object(&e, NULL);
         table_emit_rows(&e, t);

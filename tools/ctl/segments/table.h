@@ -9,6 +9,7 @@
 struct table_form {
     enum table_format format;
     struct export_plan csv;
+    struct value_names *names; /* of --names; NULL: none */
 };
 
 /* Reads --json and TABLE_OPTIONS. Reports a mistake, and returns an exit status. */

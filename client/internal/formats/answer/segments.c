@@ -1,5 +1,7 @@
 #include <formats/segments.h>
 
+#include <formats/value_names.h>
+
 #include <cluster/webhooks.h>
 #include <formats/codes.h>
 
@@ -38,7 +40,8 @@ static void emit_group_value(struct emit *e, const char *key, struct oneid_str v
         emit_text(e, key, bytes_of_str_of(value));
 }
 
-void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two)
+void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two,
+                          const struct value_names *names)
 {
     const struct oneid_groups *all = oneid_result_groups(r);
     emit_object(e, NULL);
@@ -53,6 +56,7 @@ void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two
         emit_end(e);
     }
     emit_end(e);
+    value_names_emit(e, names);
     emit_bool(e, "partial", oneid_result_is_partial(r));
     emit_unsigned(e, "in_flight_merges", result_totals(r).in_flight_merges);
     segments_emit_notes(e, r);

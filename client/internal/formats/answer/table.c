@@ -3,6 +3,7 @@
 #include "charset.h"
 
 #include <formats/segments.h>
+#include <formats/value_names.h>
 
 enum error_code table_set_form(struct export_plan *plan, const struct export_form *form,
                                enum table_format *out, struct error *err)
@@ -63,13 +64,15 @@ void table_emit_rows(struct emit *e, const struct oneid_table *t)
     emit_end(e);
 }
 
-void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_result *r)
+void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_result *r,
+                const struct value_names *names)
 {
     emit_object(e, NULL);
     table_emit_rows(e, t);
     const char *const *heads = oneid_result_heads(r);
     if (heads)
         emit_strings(e, "heads", heads, t->n_columns);
+    value_names_emit(e, names);
     if (!t->has_one_ids)
         emit_unsigned(e, "groups", t->n_all);
     segments_emit_count(e, r);

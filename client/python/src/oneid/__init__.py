@@ -16,11 +16,12 @@ from ._ffi import ARRAYS, CODES, HAS_0_5, HAS_COUPONS, HAS_PROGRAMME, STATES, ff
 from ._imports import Import, UndoPreview, imports_of, preview_of
 from ._reports import Activity, SegmentSize, Table, activity_of, joined, sizes_of, table_of
 from ._sidebar import Sidebar, sidebar_of
+from ._tables import TableCalls, TableWritten
 from ._updates import LISTINGS_MAX, NOBODY, PAGE, Summary, message_id_of, new_summary, send_page
 
 __all__ = ["Activity", "Automation", "Change", "Changes", "Client", "ComputedTrait", "Consents", "CouponKind",
            "Error", "Import",
-           "SegmentSize", "Sidebar", "Summary", "Table", "UndoPreview"]
+           "SegmentSize", "Sidebar", "Summary", "Table", "TableWritten", "UndoPreview"]
 
 _HAS_NOTES = hasattr(lib, "oneid_result_note")
 
@@ -255,7 +256,7 @@ def _watched_values(t: Any) -> dict[str, Any]:
     return {**_values(t, "values"), **ids}
 
 
-class Client(AutomationCalls, CouponKindCalls):
+class Client(AutomationCalls, CouponKindCalls, TableCalls):
     """Threads may share a client, and a forked child may go on using it: it gets its own connections.
 
     Calls block without holding the GIL, and raise Error. The options are those of struct oneid_options.
@@ -558,6 +559,11 @@ class Client(AutomationCalls, CouponKindCalls):
             raise Error(lib.ONEID_ERR_USAGE, f"{feature} need liboneid {version} or later")
         a = _Arguments()
         return self._call(getattr(lib, operation), *map(a.name, texts), deadline_ms)
+
+    def _table_arguments(self) -> _Arguments:
+        if not hasattr(lib, "oneid_table_put"):
+            raise Error(lib.ONEID_ERR_USAGE, "look-up tables need liboneid 0.6 or later")
+        return _Arguments()
 
     def define_trait(self, name: str, measure: str, *, deadline_ms: int = 0) -> None:
         """Defines or replaces a computed trait (docs/reference/computed-traits.md). It needs an admin key."""

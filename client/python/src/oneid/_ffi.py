@@ -7,7 +7,7 @@ import cffi
 
 # Each after its includes.
 HEADERS = ("oneid.h", "segments.h", "history.h", "report.h", "sidebar.h", "imports.h", "consent.h", "automations.h",
-           "coupon_kinds.h", "people.h", "coupons.h")
+           "coupon_kinds.h", "people.h", "coupons.h", "tables.h")
 # cffi has no preprocessor. It needs neither comments, nor the parts for C++, nor directives, nor our attributes.
 NOT_FOR_CFFI = re.compile(r"/\*.*?\*/|^#ifdef __cplusplus.*?^#endif|^#[^\n]*|\bONEID_(?:API|CALL|MUST_USE)\b",
                           re.DOTALL | re.MULTILINE)
@@ -31,8 +31,8 @@ HAS_0_5 = [int(n) for n in ffi.string(lib.oneid_version()).split(b".")[:2]] >= [
 HAS_COUPONS = hasattr(lib, "oneid_coupon_use")  # likewise, also for grants
 ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
           for name in ("str", "identity", "value", "line", "options", "event", "history_query", "watch_options",
-                       "report_query", "top_query", "consent", "coupon_change", "client *")}
-ARRAYS.update({name: ffi.typeof(f"{name}[]") for name in ("char", "char *")})
+                       "report_query", "top_query", "consent", "coupon_change", "table_row", "table_row *", "client *")}
+ARRAYS.update({name: ffi.typeof(f"{name}[]") for name in ("char", "char *", "double", "double *")})
 CODES = {number: name.removeprefix("ONEID_ERR_") for number, name in ffi.typeof("enum oneid_code").elements.items()}
 STATES = {number: name.removeprefix("ONEID_HISTORY_").lower()
           for number, name in ffi.typeof("enum oneid_history_state").elements.items()}

@@ -51,6 +51,15 @@ void reads_top(struct exchange *x);
 void reads_sizes(struct exchange *x);
 void reads_activity(struct exchange *x);
 
+/* --- tables.c --- */
+void reads_tables(struct exchange *x);
+/* Of the table {table}. */
+void reads_table_write(struct exchange *x);
+void reads_table_read(struct exchange *x);
+void reads_table_rows(struct exchange *x);
+void reads_table_export(struct exchange *x);
+void reads_names(struct exchange *x);
+
 /* --- coupons.c --- */
 void reads_coupons(struct exchange *x);
 

@@ -9,5 +9,7 @@ typedef void (*label_cb)(void *ctx, struct bytes rest_of_key, struct bytes name,
 /* Visits the keys that begin with `prefix`: the console's usual Chinese names first, and then each
  * language of the directory's `entry`, which may be empty. */
 void labels_each(struct bytes entry, const char *prefix, label_cb visit, void *ctx);
+/* The field whose labels a measure's values have: `order.shop` for last(order.shop, 30d). */
+struct bytes labels_field_of(const char *measure);
 
 #endif

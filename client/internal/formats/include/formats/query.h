@@ -27,7 +27,11 @@ struct query {
     const char *end_grant, *void_grant;
     struct names opt_in, opt_out;
     const char *shop, *ts;
-    const char *set;   /* as `traits` */
+    const char *set;  /* as `traits` */
+    const char *keys; /* likewise */
+    const char *q, *field;
+    struct names columns;
+    bool names;
     uint64_t given[2]; /* private */
 };
 

@@ -15,7 +15,9 @@ void segments_emit_count(struct emit *e, const struct oneid_result *r);
 /* Adds the key `notes` to an open object, if the result has any. */
 void segments_emit_notes(struct emit *e, const struct oneid_result *r);
 /* `two`: the breakdown is by two traits. */
-void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two);
+struct value_names; /* may be NULL */
+void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two,
+                          const struct value_names *names);
 /* The caller writes the members' One-IDs between these two. */
 void segments_begin_list(struct emit *e, const struct oneid_result *first);
 void segments_end_list(struct emit *e, const char *cursor, uint64_t in_flight_merges, bool partial);

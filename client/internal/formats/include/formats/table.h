@@ -7,6 +7,8 @@
 #include <formats/export.h>
 #include <oneid/report.h>
 
+struct value_names;
+
 enum table_format { TABLE_TEXT, TABLE_JSON, TABLE_CSV };
 
 /* As export_set_form, with the formats table, json and csv. `*out` has the default, and is never
@@ -16,8 +18,9 @@ enum error_code table_set_form(struct export_plan *plan, const struct export_for
 
 /* Writes "columns" and "rows" into an object that is open. */
 void table_emit_rows(struct emit *e, const struct oneid_table *t);
-/* The whole answer, with the totals of `r`. */
-void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_result *r);
+/* The whole answer, with the totals of `r`. `names` may be NULL. */
+void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_result *r,
+                const struct value_names *names);
 /* Appends to `out`. The plan's names do not matter. */
 void table_write_csv(struct buf *out, const struct export_plan *plan, const struct oneid_table *t);
 

@@ -105,6 +105,7 @@ export const REQUESTS = {
   coupon_kinds_kept_too_large: '含已停发的在内，所有优惠券合计不能超过 $1 MiB。请缩短其他优惠券的列表，或等到已停发的券全部过期 $2 天之后',
   no_such_coupon_kind: '没有优惠券“$1”',
   no_coupon_kind_of_name: '没有这个优惠券',
+  table_request_too_large: '请求中的行或编码共 $1 字节，上限为 $2 字节；请分多次发送',
   claim_condition_unfit: '无法判断“$1”的领取条件，未扣除积分，请重新保存该优惠券',
   claim_not_eligible: '该会员不符合“$1”的领取条件',
   coupon_without_claim: '“$1”未开放领取，只能发放',
