@@ -103,6 +103,7 @@ static struct oneid_profile *profile_of(struct builder *b, const struct profile_
         .n_cards = v->n_cards,
         .grants = grants_of(b, v->grants, v->n_grants),
         .n_grants = v->n_grants,
+        .is_walk_in = v->is_walk_in,
     };
     return p;
 }

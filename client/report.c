@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-ASSERT_ENDS_WITH(struct oneid_report_query, where);
+ASSERT_ENDS_WITH(struct oneid_report_query, walk_ins);
 ASSERT_ENDS_WITH(struct oneid_top_query, n_fields);
 
 static struct bytes pack_query(struct input *in, const struct oneid_report_query *q)
@@ -21,7 +21,8 @@ static struct bytes pack_query(struct input *in, const struct oneid_report_query
                                 .ascending = q->ascending,
                                 .of = binary_of_bytes(bytes_of_str(q->of)),
                                 .during = binary_of_bytes(bytes_of_str(q->during)),
-                                .where = binary_of_bytes(bytes_of_str(q->where))};
+                                .where = binary_of_bytes(bytes_of_str(q->where)),
+                                .walk_ins = q->walk_ins != 0};
     uint8_t *data = builder_array(&in->memory, protobuf_c_message_get_packed_size(&m.base), 1);
     return bytes_of(data, data ? protobuf_c_message_pack(&m.base, data) : 0);
 }
@@ -133,7 +134,8 @@ struct oneid_call *oneid_report(struct oneid_client *c, const char *expr,
         input_sized(&in, "query", query, SIZE_THROUGH(struct oneid_report_query, sort), &q,
                     sizeof q);
     /* An older router would ignore these in a REPORT, and group the members. */
-    bool is_of_events = (q.of && *q.of) || (q.during && *q.during) || (q.where && *q.where);
+    bool is_of_events =
+        (q.of && *q.of) || (q.during && *q.during) || (q.where && *q.where) || q.walk_ins;
     struct step s = {.request = {.type = is_of_events ? REQUEST_EVENT_REPORT : REQUEST_REPORT,
                                  .expr = bytes_of_str(expr),
                                  .change = pack_query(&in, &q),

@@ -238,7 +238,7 @@ bool earning_stamp_has(struct bytes stamp, enum earning_answer answer, uint32_t 
 
 bool earning_stamped_first(struct bytes stamp, bool *is_first)
 {
-    bool says_no = has_answer(stamp, EARNING_FIRST, 0);
+    bool says_no = has_answer(stamp, EARNING_FIRST, 0) || has_answer(stamp, EARNING_WALK_IN, 0);
     *is_first = !says_no && has_answer(stamp, EARNING_FIRST, 1);
     return says_no || *is_first;
 }

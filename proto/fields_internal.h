@@ -424,7 +424,8 @@
     FIELD(X, 18, STRINGS, given_up, ANY) \
     FIELD(X, 24, BYTES, level_until, ANY)                                                          \
     FIELD(X, 25, LIST, cards, ANY, profile_card)                                                   \
-    FIELD(X, 26, LIST, grants, ANY, profile_grant)
+    FIELD(X, 26, LIST, grants, ANY, profile_grant)                                                 \
+    FIELD(X, 27, BOOL, is_walk_in, ANY)
 
 #define FIELDS_history_query(X)                                                                    \
     FIELD(X, 1, U32, limit, HISTORY_LIMIT_MAX)                                                     \

@@ -217,6 +217,7 @@ const struct oneid_profile *sight_profile(const struct job *j, const struct onei
                                 .channels = p->channels,
                                 .n_channels = sees(j, DATUM_CHANNELS, "") ? p->n_channels : 0,
                                 .level = sees(j, DATUM_LEVEL, "") ? p->level : NULL};
+    v->is_walk_in = p->is_walk_in;
     v->level_until = v->level ? p->level_until : NULL;
     if (sees(j, DATUM_LEVEL, "")) {
         v->cards = p->cards;

@@ -79,7 +79,7 @@ static const char *joined(struct exchange *x, const struct names *list)
 
 void reads_report(struct exchange *x)
 {
-    struct ask *a = begin_table(x, "expr, by, measure, of, during, where, " COMMON);
+    struct ask *a = begin_table(x, "expr, by, measure, of, during, where, walk_ins, " COMMON);
     if (!a)
         return;
     const struct query *q = &a->query;
@@ -91,7 +91,8 @@ void reads_report(struct exchange *x)
                                        .sort = q->sort,
                                        .of = q->of,
                                        .during = q->during,
-                                       .where = q->where};
+                                       .where = q->where,
+                                       .walk_ins = q->walk_ins};
     ask_call(a, oneid_report(exchange_client(x), q->expr, &query, 0), write_json);
 }
 

@@ -38,6 +38,8 @@ static void emit_identities(struct emit *e, const struct schema *s, const struct
         emit_string(e, "normalize", NORMALIZE_NAMES[ns->normalize]);
         if (ns->country && hashed_national(ns, bytes_of_str("+8613800138000")).len == 0)
             emit_bool(e, "abroad", true);
+        if (ns->is_walk_in)
+            emit_bool(e, "walk_in", true);
         if (ns->keeps_newest)
             emit_bool(e, "current", true);
         emit_end(e);

@@ -19,6 +19,7 @@
 #include "take_back.h"
 #include "written.h"
 #include "aliases.h"
+#include "walk_ins.h"
 
 #include <base/hash.h>
 #include <cluster/gift.h>
@@ -144,6 +145,8 @@ static bool open_profile(struct applying *a)
     }
     if (reason != REFUSAL_NONE)
         return answer_barred(a, reason, barrier.owner);
+    if (m->o.schema->has_walk_ins && walk_ins_is_receipt(m, i) && apply_refuses_walk_in(a))
+        return false;
     if (a->c->bookings.len && spend_stops(m, NULL, a->c, a->record, a->c->n_ids == 1, a->out))
         return false;
     a->p = (struct profile){.id = a->c->other}; /* only peek_open sets it */
@@ -720,7 +723,8 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         if (c->skips[i].reason == REFUSAL_ERASED)
             erase_mark_files(m);
     }
-    if (!find_profile(&a) || !load_content(&a) || is_answered(&a) || stops_claim(&a) ||
+    if (!find_profile(&a) || !load_content(&a) || is_answered(&a) ||
+        (a.p.rec.is_walk_in && apply_refuses_walk_in(&a)) || stops_claim(&a) ||
         ((c->is_adjustment || c->is_trial) && apply_stops_adjustment(&a)) || is_stopped_early(&a))
         return;
     if (apply_enrols_known_person(&a)) {
@@ -750,7 +754,8 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         out->other = newest_trim(m, &a.p, c);
     } else if (apply_would_restore_erased(&a)) {
         discard_profile(&a);
-    } else if (c->bookings.len && spend_stops(m, &a.p, c, a.record, true, out)) {
+    } else if ((m->o.schema->has_walk_ins && apply_refuses_for_receipt(&a)) ||
+               (c->bookings.len && spend_stops(m, &a.p, c, a.record, true, out))) {
         emit_view(m, &a.p);
         out->other = newest_trim(m, &a.p, c);
     } else {

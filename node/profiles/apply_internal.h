@@ -89,6 +89,12 @@ bool apply_enrols_known_person(const struct applying *a);
  * must not create a person from its other identities: that would be the erased person again. */
 bool apply_would_restore_erased(const struct applying *a);
 
+/* apply_walk_ins.c. True: the reply is the event's refusal. This one is for a walk-in, or for an
+ * event that would open one. */
+bool apply_refuses_walk_in(struct applying *a);
+/* Once the links are settled. An order whose receipt is somebody else's would count twice. */
+bool apply_refuses_for_receipt(struct applying *a);
+
 /* apply_adjustment.c. True: it is refused, or is a trial, and the reply is complete. */
 bool apply_stops_adjustment(struct applying *a);
 /* Plans the grant that the event gives or ends. True: `out` has its refusal. */

@@ -6,6 +6,7 @@
 #include "marks.h"
 #include "runs.h"
 #include "searched.h"
+#include "walk_ins.h"
 
 enum { DISPLACED_MESSAGES_MAX = 10000 };
 
@@ -81,6 +82,9 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
     bool q_wins = a->fresh || q->id < p->id;
     struct profile *winner = q_wins ? q : p, *loser = q_wins ? p : q;
     enum refusal reason = merge_refusal(m, &winner->rec, &loser->rec, mandate_for(a, j));
+    if (mandate_for(a, j) != MANDATE_FORCE &&
+        walk_ins_would_join(m, &p->rec, &q->rec, a->c->ids[0], a->c->ids[j]))
+        reason = REFUSAL_NON_BRIDGING;
     if (is_hash_of_old_owner(a, j, q))
         reason = REFUSAL_NEVER_LINK;
     if (reason != REFUSAL_NONE) {

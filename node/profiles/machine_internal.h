@@ -422,6 +422,8 @@ void emit_erase(struct machine *m, one_id member);
 /* away: the member began to merge into a profile of another shard. back: the merge was aborted. */
 void emit_away(struct machine *m, one_id member);
 void emit_back(struct machine *m, one_id member);
+/* Whether it is a walk-in, as its record's flag says. */
+void emit_walk_in(struct machine *m, const struct profile *p);
 /* After the counters' crossings have changed. */
 void emit_crossings(struct machine *m);
 /* Of the last fork. */

@@ -189,6 +189,9 @@ void config_join_hashes(struct config_node list, struct schema *s)
             config_fail(config_get(n, "of"), "expected a declared identity that is no hash itself");
             continue;
         }
+        if (of->is_walk_in)
+            config_fail(config_get(n, "of"),
+                        CODED(walk_in_hashed, "expected an identity without 'walk_in'"));
         if (needs_phone(ns->hash) && of->normalize != NORMALIZE_PHONE)
             config_fail(config_get(n, "recipe"),
                         "expected 'value': only 'normalize: phone' has digits and national");

@@ -27,11 +27,13 @@ enum { WILD_MAX = 32, WILD_LEN_MAX = 64 };
  * @key bridges: If false, a value belongs to a person but never joins two.
  * @key search: With `last4`, people can be found by a value's last four digits.
  * @key hash: The values are hashes of another namespace, whose `limit`, `over_limit` and `bridges`
- * apply. */
+ * apply.
+ * @key walk_in: If true, the values are receipts, and a profile with only these is no member.
+ * With `over_limit: newest`, a member shows her newest receipts, and older ones still find her. */
 static const struct config_key NAMESPACE_KEYS[] = {
     {"name", true},   {"limit", true},    {"priority", false}, {"normalize", false},
     {"block", false}, {"bridges", false}, {"country", false},  {"over_limit", false},
-    {"hash", false},  {"search", false},
+    {"hash", false},  {"search", false},  {"walk_in", false},
 };
 enum { N_NAMESPACE_KEYS = sizeof NAMESPACE_KEYS / sizeof *NAMESPACE_KEYS };
 
@@ -198,6 +200,24 @@ static struct schema_namespace read_namespace(struct config_node n, size_t place
     return ns;
 }
 
+static void read_walk_in(struct config_node item, struct schema_namespace *ns, struct schema *s)
+{
+    struct config_node n = config_get(item, "walk_in");
+    if (!config_exists(n))
+        return;
+    s->tables_key = "a schema with the key 'walk_in'";
+    ns->is_walk_in = config_bool(n, false);
+    s->has_walk_ins |= ns->is_walk_in;
+    if (ns->is_walk_in && ns->keeps_newest) {
+        ns->shown = ns->limit;
+        ns->limit = IDENTITY_LIMIT_MAX;
+        ns->keeps_newest = false;
+    }
+    if (ns->is_walk_in && (!ns->bridges || ns->is_searched))
+        config_fail(n, CODED(walk_in_alone, "expected neither 'bridges: false' nor 'search' beside "
+                                            "it: a receipt joins a member, and is read in full"));
+}
+
 /* Reports an error if an earlier namespace has the same priority as the i-th. */
 static void refuse_equal_priority(struct config_node list, const struct schema *s, size_t i)
 {
@@ -232,6 +252,7 @@ void config_read_identities(struct config_node n, struct cluster_config *c)
         s->namespaces[s->n_namespaces++] = read_namespace(config_item(n, i), i, &names, is_file);
         s->namespaces[i].is_searched =
             config_read_search(config_item(n, i), NAME_NAMESPACE, true, s);
+        read_walk_in(config_item(n, i), &s->namespaces[i], s);
     }
     if (!config_doc_ok(n.doc))
         return;

@@ -30,7 +30,7 @@ static const struct {
     {"/webhooks/cap", " posts per "},
     {"/webhook_targets", " networks "},
     {"/feeds", " name format from metrics "},
-    {"/identities", " name limit over_limit priority normalize country bridges search "},
+    {"/identities", " name limit over_limit priority normalize country bridges search walk_in "},
     {"/identities/hash", " of "},
     {"/traits", " name type merge min ledger pending_days pending_from birthday search "},
     {"/traits/expires", NULL},

@@ -107,6 +107,12 @@ static void compare_namespace(const struct comparing *c, const struct schema_nam
                 country_changed,
                 "identity %s: numbers without a calling code are of another country from now on."),
             now->name);
+    if (was->is_walk_in != now->is_walk_in)
+        say(c, SCHEMA_REFUSED,
+            CODED(walk_in_fixed,
+                  "identity %s: 'walk_in' cannot change: it decides who is a member. "
+                  "Declare an identity of another name."),
+            now->name);
     compare_limit(c, was, now);
     compare_search(c, CODED(word_identity, "identity"), now->name, was->is_searched,
                    now->is_searched);

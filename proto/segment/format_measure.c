@@ -232,6 +232,10 @@ static void put_plain(struct buf *out, const struct measure *m, bool in_full)
         put(out, ")");
         break;
     case MEASURE_OF_EVENT:
+        if (m->type == AS_TRUTH) {
+            put(out, "walk_in");
+            break;
+        }
         format_event(out, m->events.event, m->events.field);
         put(out, m->events.field ? "" : ".day");
         break;

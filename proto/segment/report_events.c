@@ -174,8 +174,27 @@ static enum error_code parse_function_total(struct parser *p, const struct funct
     return rc ? rc : arithmetic_of(p, MEASURE_DIVIDE, out->measure, count, &out->measure);
 }
 
+static enum error_code parse_walk_in(struct parser *p, struct operand *out)
+{
+    const struct measure m = {.kind = MEASURE_OF_EVENT,
+                              .type = AS_TRUTH,
+                              .column = p->token.column,
+                              .events.event = reading_of(p)->report->of->events.event};
+    enum error_code rc = parser_advance(p);
+    return rc ? rc : parser_new_measure(p, &m, &out->measure);
+}
+
+/* Without --walk-ins, the word keeps any meaning that it has. */
+static bool is_at_walk_in(struct parser *p)
+{
+    return !p->takes_totals && token_is_word(&p->token, "walk_in") &&
+           lexer_peek(&p->lexer, 1).kind != TOKEN_DOT && reading_of(p)->report->has_walk_ins;
+}
+
 static enum error_code parse_own(struct parser *p, struct operand *out)
 {
+    if (is_at_walk_in(p))
+        return parse_walk_in(p, out);
     if (token_is_name(&p->token) && lexer_peek(&p->lexer, 1).kind == TOKEN_DOT)
         return p->takes_totals ? report_events_refuse_column(reading_of(p), p->token.column)
                                : parse_part(p, out);
@@ -231,6 +250,11 @@ enum error_code report_events_add_hint(struct report_reading *r, const struct to
             p->err, ERR_UNKNOWN_NAME,
             CODED(people_needs_event,
                   "column %u: 'people' needs --of; without it, 'count' counts the members"),
+            name->column);
+    if (!r->report->has_walk_ins && token_is_word(name, "walk_in"))
+        return error_set(
+            p->err, ERR_UNKNOWN_NAME,
+            CODED(key_needs_walk_ins, "column %u: 'walk_in' needs --of and --walk-ins"),
             name->column);
     if (of && (token_is_word(name, "day") || schema_indexed_field_by_name(of, name->text)))
         return error_set(p->err, ERR_UNKNOWN_NAME,
@@ -311,6 +335,12 @@ enum error_code report_events_begin(struct report_reading *r, const struct repor
         .events = {.fold = FOLD_COUNT, .period.kind = PERIOD_KEPT}};
     struct parser *p = &r->parser;
     struct measure *m = NULL;
+    if (events->has_walk_ins && events->of.len == 0)
+        return error_set(p->err, ERR_INVALID,
+                         CODED(walk_ins_need_event,
+                               "walk-ins are no members, and only their events "
+                               "can be reported: add --of order"));
+    r->report->has_walk_ins = events->has_walk_ins;
     if (events->of.len + events->during.len + events->where.len == 0) {
         p->parse_own = refuse_own;
         return ERR_OK;

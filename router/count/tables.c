@@ -58,6 +58,23 @@ static enum error_code take_events(struct texts *t, const struct measure *of)
     return rc;
 }
 
+/* A condition on members says nothing about a walk-in, and neither does a scope. */
+static enum error_code take_walk_ins(struct texts *t)
+{
+    struct gather *g = t->g;
+    if (grant_within(g->grant).len > 0)
+        return error_set(&g->err, ERR_DENIED,
+                         CODED(walk_ins_scoped,
+                               "walk-ins are in no scope, so a caller with a scope "
+                               "cannot report them"));
+    if (!bytes_equal(schema_trimmed(g->command.expr), bytes_of_str("true")))
+        return error_set(&g->err, ERR_INVALID,
+                         CODED(walk_ins_need_true,
+                               "with --walk-ins, the condition must be 'true': narrow the events "
+                               "with --where, or group by a measure of the members"));
+    return texts_require(t, RULES_TABLES, "a report with walk-ins");
+}
+
 static enum error_code plan_report(struct texts *t)
 {
     struct gather *g = t->g;
@@ -69,6 +86,8 @@ static enum error_code plan_report(struct texts *t)
     const struct report *r = report_join_report(g->table.join);
     if (r->of)
         rc = take_events(t, r->of);
+    if (rc == ERR_OK && r->has_walk_ins)
+        rc = take_walk_ins(t);
     for (size_t k = 0; k < r->n_keys && rc == ERR_OK; k++) {
         if (tables_take_key(t, &r->keys[k]) != ERR_OK)
             rc = error_wrap(&g->err, "by");

@@ -15,7 +15,7 @@
 
 static bool is_bridging(const struct ingest *g, uint32_t id)
 {
-    return id < g->in.n_bridging;
+    return id < g->in.n_bridging || id + g->in.n_receipts >= g->in.n_ids;
 }
 
 static struct identity anchor_of(const struct ingest *g, uint32_t id)

@@ -50,6 +50,7 @@ static struct profile_view visible_part(const struct grant *g, const struct sche
                                         const struct profile_view *all)
 {
     struct profile_view v = {.id = all->id,
+                             .is_walk_in = all->is_walk_in,
                              .ids = all->ids,
                              .current = all->current,
                              .given_up = all->given_up,

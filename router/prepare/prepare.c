@@ -25,6 +25,8 @@ struct candidate {
 
 static bool is_stronger(const struct candidate *x, const struct candidate *y)
 {
+    if (x->ns->is_walk_in != y->ns->is_walk_in)
+        return y->ns->is_walk_in;
     if (x->ns->bridges != y->ns->bridges)
         return x->ns->bridges;
     return x->ns->priority < y->ns->priority;
@@ -160,7 +162,8 @@ static enum error_code prepare_ids(struct preparing *r, struct saga_ingest *out)
         return no_identity(r);
     for (size_t i = 0; i < n; i++) {
         ids[i] = c[i].id;
-        out->n_bridging += c[i].ns->bridges;
+        out->n_bridging += c[i].ns->bridges && !c[i].ns->is_walk_in;
+        out->n_receipts += c[i].ns->is_walk_in;
     }
     out->ids = ids;
     out->n_ids = n;

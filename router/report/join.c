@@ -18,12 +18,12 @@ enum error_code report_query_unpack(struct bytes in, struct arena *arena, struct
         generated_unpack(&oneid__v1__report_query__descriptor, in, arena, err);
     if (!m)
         return error_set(err, ERR_INVALID, "change: expected a ReportQuery");
-    *out = (struct report_query){
-        bytes_of_binary(m->by),
-        bytes_of_binary(m->measures),
-        bytes_of_binary(m->sort),
-        m->ascending,
-        {bytes_of_binary(m->of), bytes_of_binary(m->during), bytes_of_binary(m->where)}};
+    *out = (struct report_query){bytes_of_binary(m->by),
+                                 bytes_of_binary(m->measures),
+                                 bytes_of_binary(m->sort),
+                                 m->ascending,
+                                 {bytes_of_binary(m->of), bytes_of_binary(m->during),
+                                  bytes_of_binary(m->where), m->walk_ins}};
     if (bytes_is_utf8(out->by) && bytes_is_utf8(out->measures) && bytes_is_utf8(out->sort) &&
         bytes_is_utf8(out->events.of) && bytes_is_utf8(out->events.during) &&
         bytes_is_utf8(out->events.where))

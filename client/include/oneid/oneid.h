@@ -502,6 +502,7 @@ struct oneid_profile {
     /* Those that still count, and the 20 latest others. The newest is first. */
     const struct oneid_grant *const *grants;
     size_t n_grants;
+    bool is_walk_in; /* it has only receipts, so it is no member, and shows no counters */
 };
 
 /* Finds only the One-ID. ONEID_ERR_NOT_FOUND. */

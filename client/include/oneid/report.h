@@ -36,6 +36,9 @@ struct oneid_report_query {
     const char *of;
     const char *during; /* with `of`: a window, such as "last_month"; all kept days */
     const char *where;  /* with `of`: a condition on the event's fields, such as "shop = a" */
+    /* With `of`, and the expression "true": 1 adds the events of walk-ins. The key "walk_in" then
+     * tells them from the members'. */
+    uint64_t walk_ins;
 };
 
 /* Groups the members of `expr` or their events, and computes the measures of each group. `query`

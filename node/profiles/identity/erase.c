@@ -114,7 +114,8 @@ static void begin(struct machine *m, struct profile *p, const struct notice *n,
     buf_free(&out);
     if (removes_person(n)) {
         emit_erase(m, p->id);
-        causes_give(m, INDEX_CAUSE_ERASE, p->id, 0);
+        if (!p->rec.is_walk_in)
+            causes_give(m, INDEX_CAUSE_ERASE, p->id, 0);
         erase_mark_files(m);
     }
     p->rec.epoch++;

@@ -10,6 +10,7 @@
 #include "records.h"
 #include "aliases.h"
 #include "searched.h"
+#include "walk_ins.h"
 
 #include <base/hash.h>
 
@@ -62,6 +63,7 @@ void merge_local(struct machine *m, struct profile *w, struct profile *l)
 {
     assert(w->id < l->id);
     l->rec = overflow_whole(m, &l->rec);
+    const bool is_of_members = !walk_ins_is_one(m, &w->rec) && !walk_ins_is_one(m, &l->rec);
     emit_remove(m, l->id);
     causes_move(m, INDEX_CAUSE_MERGE, l->id, w->id);
     profile_set_view(w, level_merged_view(m, w, l));
@@ -75,7 +77,7 @@ void merge_local(struct machine *m, struct profile *w, struct profile *l)
     l->rec.target = w->id;
     profile_move(m, l, PROFILE_REDIRECT);
     profile_save(m, l);
-    m->counters.merges++;
+    m->counters.merges += is_of_members;
 }
 
 void merge_fresh(struct machine *m, struct profile *w, struct profile *fresh)
@@ -366,6 +368,8 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
                    const struct content *content, struct bytes view)
 {
     struct record l = install(m, content);
+    l.is_walk_in = walk_ins_is_one(m, &l);
+    const bool is_of_members = !l.is_walk_in && !w->rec.is_walk_in;
     if (!content->born_merging)
         causes_absorb(m, w->id, &(struct profile){.id = c->other, .rec = l, .view = view},
                       content->book);
@@ -387,7 +391,7 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
     m->counters.identities += l.n_ids;
     /* A claim's One-ID was never given out, so this does not count as a merge. */
     if (!content->born_merging) {
-        m->counters.merges++;
+        m->counters.merges += is_of_members;
         crossings_arrive(&m->counters.crossings, c->other);
         emit_crossings(m);
     }
@@ -470,7 +474,10 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
     }
     struct bytes view = fold_content(m, &content);
     profile_load_view(m, &w);
-    enum refusal reason = merge_refusal(m, &w.rec, &l, merge_mandate(m, &w, &content.evidence));
+    const enum mandate mandate = merge_mandate(m, &w, &content.evidence);
+    enum refusal reason = merge_refusal(m, &w.rec, &l, mandate);
+    if (mandate != MANDATE_FORCE && walk_ins_would_join(m, &w.rec, &l, c->ids[0], c->ids[1]))
+        reason = REFUSAL_NON_BRIDGING;
     if (evidence_is_hash(&content.evidence) && !content.born_merging &&
         aliases_were_parted(m, (struct aliases_side){w.id, &w.rec, c->ids[0]},
                             (struct aliases_side){c->other, &l, c->ids[1]}))

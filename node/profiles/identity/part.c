@@ -369,7 +369,7 @@ bool part_is_shared(const struct machine *m, const struct record_id *id)
         id->id.ns == NAMESPACE_FORMER
             ? schema_namespace_by_name(m->o.schema, former_namespace(id->id))
             : schema_namespace_by_id(m->o.schema, id->id.ns);
-    return ns && !ns->bridges;
+    return ns && (!ns->bridges || ns->is_walk_in);
 }
 
 struct bytes part_former_facts(struct machine *m, struct bytes facts)

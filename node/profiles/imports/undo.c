@@ -148,7 +148,8 @@ static void empty_person(struct undoing *u)
     p->rec.n_ids = u->was.n_ids;
     p->rec.imports = p->rec.stored_imports; /* they decide where its message ids are */
     emit_remove(u->m, p->id);
-    causes_give(u->m, INDEX_CAUSE_UNDO, p->id, 0);
+    if (!p->rec.is_walk_in)
+        causes_give(u->m, INDEX_CAUSE_UNDO, p->id, 0);
     profile_move(u->m, p, PROFILE_ERASED);
     p->rec.n_ids = 0;
     p->rec.is_undone = true;

@@ -41,6 +41,13 @@ void emit_back(struct machine *m, one_id member)
         emit(m, &(struct index_op){.kind = INDEX_BACK, .member = member});
 }
 
+void emit_walk_in(struct machine *m, const struct profile *p)
+{
+    if (m->o.emit)
+        emit(m,
+             &(struct index_op){.kind = INDEX_WALK_IN, .member = p->id, .on = p->rec.is_walk_in});
+}
+
 void emit_crossings(struct machine *m)
 {
     if (m->o.emit)
@@ -416,6 +423,8 @@ void emit_content(struct machine *m, struct profile *p, struct bytes sheets)
     if (!m->o.emit)
         return;
     emit_add(m, p->id);
+    if (p->rec.is_walk_in)
+        emit_walk_in(m, p);
     p->shown = bytes_of(NULL, 0);
     emit_view(m, p);
     struct record all = p->rec;

@@ -350,13 +350,13 @@ static enum error_code take_error(struct person *p, struct error *err)
 
 enum error_code person_matches(struct person *p, const struct expr *e, bool *out, struct error *err)
 {
-    *out = holds_definition(p, e, &p->moment) && p->err.code == ERR_OK;
+    *out = !p->profile->rec.is_walk_in && holds_definition(p, e, &p->moment) && p->err.code == ERR_OK;
     return take_error(p, err);
 }
 
 enum error_code person_measure(struct person *p, const struct measure *m, struct measure_value *out,
                                struct error *err)
 {
-    *out = value_of(p, m, &p->moment);
+    *out = p->profile->rec.is_walk_in ? (struct measure_value){0} : value_of(p, m, &p->moment);
     return take_error(p, err);
 }

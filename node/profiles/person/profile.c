@@ -11,6 +11,7 @@
 #include "points.h"
 #include "layers.h"
 #include "peek.h"
+#include "walk_ins.h"
 
 #include <assert.h>
 
@@ -53,7 +54,7 @@ static bool is_consistent(const struct profile *p)
 static void leave(struct machine *m, struct profile *p)
 {
     if (p->rec.state == PROFILE_LIVE) {
-        m->counters.profiles--;
+        m->counters.profiles -= !p->rec.is_walk_in;
     } else if (p->rec.state == PROFILE_MERGING || p->rec.state == PROFILE_ERASING) {
         flight_remove(&m->flight, p->id);
         store_del(m->o.store, key_of_number(m, KIND_FLIGHT, p->id));
@@ -66,7 +67,7 @@ static void leave(struct machine *m, struct profile *p)
 static void enter(struct machine *m, struct profile *p, uint8_t to)
 {
     if (to == PROFILE_LIVE) {
-        m->counters.profiles++;
+        m->counters.profiles += !p->rec.is_walk_in;
     } else if (to == PROFILE_MERGING || to == PROFILE_ERASING) {
         flight_add(&m->flight, p->id, m->clock);
         buf_reset(&m->row);
@@ -81,6 +82,8 @@ static void enter(struct machine *m, struct profile *p, uint8_t to)
 uint64_t profile_rank(const struct machine *m, name_id id)
 {
     const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, id);
+    if (ns && ns->is_walk_in) /* behind shared keys */
+        return UINT64_C(3) << 31 | ns->priority;
     return ns ? (uint64_t)!ns->bridges << 32 | ns->priority : UINT64_MAX;
 }
 
@@ -307,6 +310,8 @@ void profile_save(struct machine *m, struct profile *p)
         return;
     }
     if (p->changed) {
+        if (m->o.schema->has_walk_ins || p->rec.is_walk_in)
+            walk_ins_note(m, p);
         overflow_store(m, &p->rec);
         if (p->rec.imports.len > 0)
             marks_enqueue(m, p);

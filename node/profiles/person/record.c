@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-enum { FLAG_BORN_MERGING = 1, FLAG_TOO_LARGE = 2, FLAG_UNDONE = 4 };
+enum { FLAG_BORN_MERGING = 1, FLAG_TOO_LARGE = 2, FLAG_UNDONE = 4, FLAG_WALK_IN = 8 };
 enum { EVIDENCE_HAS_IMPORT = 0x80, EVIDENCE_IS_BACKFILL = 0x40 }; /* beside the mandate */
 enum { TAG_HAS_LEFT = 1, TAG_IS_FREE = 2 };
 
@@ -261,7 +261,8 @@ void record_encode(const struct record *r, struct buf *out)
     buf_put_u8(out, r->state);
     buf_put_u8(out,
                (uint8_t)((r->born_merging ? FLAG_BORN_MERGING : 0) |
-                         (r->too_large ? FLAG_TOO_LARGE : 0) | (r->is_undone ? FLAG_UNDONE : 0)));
+                         (r->too_large ? FLAG_TOO_LARGE : 0) | (r->is_undone ? FLAG_UNDONE : 0) |
+                         (r->is_walk_in ? FLAG_WALK_IN : 0)));
     buf_put_varint(out, r->epoch);
     buf_put_varint(out, r->gate);
     buf_put_zigzag(out, r->created);
@@ -434,6 +435,7 @@ bool record_decode(struct bytes in, struct arena *arena, struct record *out)
     out->born_merging = (flags & FLAG_BORN_MERGING) != 0;
     out->too_large = (flags & FLAG_TOO_LARGE) != 0;
     out->is_undone = (flags & FLAG_UNDONE) != 0;
+    out->is_walk_in = (flags & FLAG_WALK_IN) != 0;
     if (!take_u32(&r, &out->epoch) || !take_u32(&r, &out->gate))
         return false;
     out->created = reader_zigzag(&r);

@@ -81,8 +81,9 @@ struct record_count {
 struct record {
     uint8_t state; /* machine_profile's states */
     bool born_merging;
-    bool too_large; /* an earlier attempt found it too large to move */
-    bool is_undone; /* ERASED: by the undo of an import, so nobody has asked for it */
+    bool too_large;  /* an earlier attempt found it too large to move */
+    bool is_undone;  /* ERASED: by the undo of an import, so nobody has asked for it */
+    bool is_walk_in; /* when it was last saved as LIVE (walk_ins.h) */
     uint32_t epoch;
     uint32_t gate; /* merges into this profile that name another gate are over */
     msec_t created;

@@ -264,6 +264,19 @@ const char *view_namespace(const struct machine *m, name_id id)
     return ns ? ns->name : id == NAMESPACE_FORMER ? NAMESPACE_FORMER_NAME : "?";
 }
 
+/* Leaves out the receipts that were linked first. */
+static void hide_old_receipts(struct profile_view *v, const struct schema_namespace *ns, size_t n)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < v->n_ids; i++) {
+        if (n > ns->shown && bytes_equal(v->ids[i].ns, bytes_of_str(ns->name)))
+            n--;
+        else
+            v->ids[kept++] = v->ids[i];
+    }
+    v->n_ids = kept;
+}
+
 static void shape_ids(struct shaping *s, const struct record *r)
 {
     s->v->ids = take(s, r->n_ids, sizeof *s->v->ids);
@@ -272,6 +285,12 @@ static void shape_ids(struct shaping *s, const struct record *r)
         if (id.ns != NAMESPACE_FORMER)
             s->v->ids[s->v->n_ids++] =
                 (struct profile_identity){bytes_of_str(view_namespace(s->m, id.ns)), id.value};
+    }
+    const struct schema *schema = s->m->o.schema;
+    for (size_t i = 0; schema->has_walk_ins && i < schema->n_namespaces; i++) {
+        const struct schema_namespace *ns = &schema->namespaces[i];
+        if (ns->shown)
+            hide_old_receipts(s->v, ns, record_count(r, ns->id));
     }
 }
 
@@ -327,7 +346,11 @@ bool view_pack(struct machine *m, struct profile *p, struct arena *arena, struct
     shape_ids(&s, &p->rec);
     shape_current(&s, &p->rec);
     shape_traits(&s);
-    shape_level(&s);
+    v.is_walk_in = p->rec.is_walk_in;
+    if (v.is_walk_in) /* its points are nobody's until a member claims it */
+        v.n_counters = 0;
+    else
+        shape_level(&s);
     if (m->o.schema->level_rules && s.n_facts > 0 && s.facts[s.n_facts - 1].kind >= FACT_GRANT)
         grants_shape(m, p, &v);
     shape_tags_and_channels(&s);

@@ -245,6 +245,9 @@ static struct lines read_lines(struct machine *m, struct profile *p,
 
 bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out)
 {
+    struct profile nobody = {.id = p->id};
+    if (p->rec.is_walk_in) /* its points are nobody's yet */
+        p = &nobody;
     struct lines l = read_lines(m, p, NULL, NULL);
     buf_reset(&m->row);
     put_accounts(m, p->view, &l, &m->row);
@@ -330,7 +333,7 @@ bool statement_pack_rows(struct machine *m, struct profile *p, struct bytes coun
     const struct schema_trait *t = schema_trait_by_name(m->o.schema, counter);
     if (!t || t->type != TRAIT_COUNTER)
         return true;
-    put_rows(m, p, t, is_booked);
+    put_rows(m, p->rec.is_walk_in ? &(struct profile){.id = p->id} : p, t, is_booked);
     *out = arena_copy(arena, buf_bytes(&m->row));
     return out->len == m->row.len;
 }

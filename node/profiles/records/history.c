@@ -27,6 +27,7 @@ struct paging {
     bool is_ahead;           /* false: there are no more sheets */
     struct candidate *lasts; /* those that are left, oldest first */
     size_t n_lasts;
+    bool hides_points; /* of a walk-in */
 };
 
 /* --- what is shown --- */
@@ -130,6 +131,7 @@ static bool begin(struct paging *g, struct profile *p)
     struct history_position at = {0};
     bool has_cursor = history_cursor_parse(g->query.cursor, &at);
     const struct sheet_place *before = has_cursor ? &(struct sheet_place){at.time, at.hash} : NULL;
+    g->hides_points = p->rec.is_walk_in;
     g->earliest = INT64_MAX;
     for (size_t i = 0; i < g->query.n_events; i++) {
         msec_t own = earliest_of(g->m, schema_event_by_id(g->m->o.schema, g->query.events[i]));
@@ -166,6 +168,8 @@ static void put_candidate(struct paging *g, const struct candidate *e, struct bu
     struct arena_mark mark = arena_mark(&g->m->scratch);
     struct history_item item =
         history_item_of(g->m->o.schema, e->event, &e->sheet, g->m->today, &g->m->scratch);
+    if (g->hides_points)
+        item.n_counters = 0;
     history_item_encode(&item, page);
     arena_rewind(&g->m->scratch, mark);
     read_ahead(g);

@@ -9,6 +9,7 @@
 #include "records.h"
 #include "rerating.h"
 #include "stamp.h"
+#include "walk_ins.h"
 
 #include <base/hash.h>
 #include <cluster/rules.h>
@@ -285,6 +286,8 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
         s->versions->v.stamp =
             stamp_make(m, s->event, &s->versions->v, plan->has_was ? &plan->was : NULL,
                        p ? p->view : bytes_of(NULL, 0), c->facts);
+    if (m->o.schema->has_walk_ins && p && walk_ins_is_one(m, &p->rec))
+        s->versions->v.stamp = stamp_as_walk_in(m, &s->versions->v);
     if (m->o.schema->loyalty_key && s->versions->v.is_extended)
         s->versions->v.stamp =
             bonuses_stamp(m, plan, &s->versions->v, p ? p->view : bytes_of(NULL, 0), c->facts);
@@ -353,7 +356,9 @@ struct records_plan records_plan(struct machine *m, const struct profile *p,
     if (p && p->rec.book)
         (void)book_open(m, p->rec.book, &plan.book);
     uint64_t owner = p ? p->rec.ids[record_find(&p->rec, c->ids[0])].handle : 0;
-    if (r)
+    if (m->o.schema->has_walk_ins && p && records_is_keyed(r) && !coupons_is_message(m, r))
+        plan_message(m, p, walk_ins_owner(m, &p->rec, c, owner), c, &plan);
+    else if (r)
         plan_message(m, p, owner, c, &plan);
     coupons_plan(m, p, owner, c, &plan);
     return plan;

@@ -234,6 +234,17 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
     return arena_must_copy(&m->scratch, buf_bytes(&m->row));
 }
 
+struct bytes stamp_as_walk_in(struct machine *m, const struct version *v)
+{
+    if (!v->is_extended || (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) ||
+        earning_stamp_has(v->stamp, EARNING_WALK_IN, 0))
+        return v->stamp;
+    buf_reset(&m->row);
+    buf_put(&m->row, v->stamp.data, v->stamp.len);
+    earning_stamp_put(&m->row, EARNING_WALK_IN, 0);
+    return arena_must_copy(&m->scratch, buf_bytes(&m->row));
+}
+
 bool stamp_is_late(struct machine *m, const struct version *v, struct bytes view)
 {
     name_id level;

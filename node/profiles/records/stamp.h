@@ -11,6 +11,8 @@
  * answers that the record has. `view` is the person's before the message, which brings `facts`. */
 struct bytes stamp_make(struct machine *m, name_id event, const struct version *v,
                         const struct sheet *was, struct bytes view, struct bytes facts);
+/* The stamp of `v` with the answer that it came for a walk-in. */
+struct bytes stamp_as_walk_in(struct machine *m, const struct version *v);
 /* The version whose time the record has with `v`. */
 const struct version *stamp_timing(const struct version *v, const struct sheet *was);
 /* How near that day is to the birthday in the trait, which may be NULL. */

@@ -237,6 +237,8 @@ static void read_gifts(struct standing *s, struct arena *arena)
     const struct version *v = &s->best->v;
     struct earning_basis b = basis_of(s);
     struct gift g;
+    if (earning_stamp_has(v->stamp, EARNING_WALK_IN, 0))
+        return;
     s->gifts = arena_must(arena, v->gifts.len / GIFT_BYTES_MIN * sizeof *s->gifts);
     for (struct reader r = reader_of(v->gifts); gift_next(&r, &g); s->n_gifts++) {
         wide_t sum = earning_sum(v->terms, EARNING_GIFTS + s->n_gifts, &b);

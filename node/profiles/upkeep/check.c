@@ -228,7 +228,7 @@ static void check_profile(struct checking *c, struct bytes key, struct bytes val
     overflow_fetch_all(c->m, &p.rec);
     if (p.rec.state == PROFILE_LIVE || p.rec.state == PROFILE_MERGING)
         check_content(c, &p);
-    c->live += p.rec.state == PROFILE_LIVE;
+    c->live += p.rec.state == PROFILE_LIVE && !p.rec.is_walk_in;
     bool merging = p.rec.state == PROFILE_MERGING || p.rec.state == PROFILE_ERASING;
     bool redirect = p.rec.state == PROFILE_REDIRECT;
     bool is_in_flight = merging && !profile_is_foreign(c->m, p.id);

@@ -372,6 +372,9 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     case INDEX_SEARCH:
         apply_search(c, op, ordinal);
         return;
+    case INDEX_WALK_IN:
+        ids_set_walk_in(&c->mem, &c->ids, ordinal, op->on);
+        return;
     case INDEX_AWAY:
     case INDEX_GUEST:
         if (!ids_is_away(&c->ids, ordinal))

@@ -15,7 +15,7 @@ enum {
     BATCH = 32, /* changes whose members are prefetched together */
 };
 
-_Static_assert((int)INDEX_SEARCH < (int)CHANGE_END_ENTRY, "the kinds share five bits");
+_Static_assert((int)INDEX_WALK_IN < (int)CHANGE_END_ENTRY, "the kinds share five bits");
 _Static_assert(EVENT_FIELDS_MAX <= 16, "two bytes say which fields are present");
 
 static void apply_watches(struct core *c, struct bytes text)

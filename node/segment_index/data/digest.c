@@ -11,9 +11,11 @@ static uint64_t mix(uint64_t a, uint64_t b)
     return hash_u64(a * UINT64_C(0x9E3779B97F4A7C15) + b);
 }
 
+/* Or a walk-in, which reports see. */
 static bool is_live(const struct core *c, uint32_t ordinal)
 {
-    return bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal));
+    return bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal)) ||
+           (ids_is_walk_in(&c->ids, ordinal) && !ids_is_away(&c->ids, ordinal));
 }
 
 static uint64_t digest_member(const struct core *c, uint32_t ordinal, uint64_t fact)
@@ -152,7 +154,7 @@ static uint64_t digest_core(const struct core *c)
         sum += digest_pairs(c, &c->pairs[i]);
     for (uint32_t ordinal = 0; ordinal < c->ids.next; ordinal++)
         if (is_live(c, ordinal))
-            sum += mix(3, ids_member(&c->ids, ordinal));
+            sum += mix(ids_is_walk_in(&c->ids, ordinal) ? 24 : 3, ids_member(&c->ids, ordinal));
     for (size_t i = 0; i < s->n_namespaces; i++) {
         sum += digest_set(c, &c->namespaces[i], mix(4, s->namespaces[i].id));
         sum += digest_column(c, &c->id_digests[i], NULL, mix(22, s->namespaces[i].id));

@@ -67,6 +67,7 @@ uint64_t facets_of_op(const struct index_op *op)
     case INDEX_NARROW:
     case INDEX_SEARCH:
         return 0;
+    case INDEX_WALK_IN:
     case INDEX_BACK: /* changes made while it was away were deferred */
         return UINT64_MAX;
     }

@@ -229,24 +229,43 @@ bool ids_next_away(const struct ids *ids, uint32_t *ordinal)
     return false;
 }
 
+/* Call it after a change of `away` or `walk_ins`. */
+static void update_live(struct ids *ids, uint32_t ordinal)
+{
+    struct ids_chunk *c = &ids->chunks[chunk_of(ordinal)];
+    const bool is_live = !ids_is_away(ids, ordinal) && !ids_is_walk_in(ids, ordinal);
+    if (is_live == bit_get(c->live, low_of(ordinal)))
+        return;
+    (is_live ? bit_set : bit_clear)(c->live, low_of(ordinal));
+    c->n_live = is_live ? c->n_live + 1 : c->n_live - 1;
+    ids->n_live = is_live ? ids->n_live + 1 : ids->n_live - 1;
+}
+
+void ids_set_walk_in(struct mem *m, struct ids *ids, uint32_t ordinal, bool on)
+{
+    struct ids_chunk *c = &ids->chunks[chunk_of(ordinal)];
+    if (on == ids_is_walk_in(ids, ordinal))
+        return;
+    if (!c->walk_ins)
+        c->walk_ins = mem_bitmap_new(m);
+    (on ? bit_set : bit_clear)(c->walk_ins, low_of(ordinal));
+    update_live(ids, ordinal);
+}
+
 void ids_hide(struct mem *m, struct ids *ids, uint32_t ordinal)
 {
     struct ids_chunk *c = &ids->chunks[chunk_of(ordinal)];
     if (!c->away)
         c->away = mem_bitmap_new(m);
-    bit_clear(c->live, low_of(ordinal));
     bit_set(c->away, low_of(ordinal));
-    c->n_live--;
-    ids->n_live--;
+    update_live(ids, ordinal);
 }
 
 void ids_show(struct ids *ids, uint32_t ordinal)
 {
     struct ids_chunk *c = &ids->chunks[chunk_of(ordinal)];
     bit_clear(c->away, low_of(ordinal));
-    bit_set(c->live, low_of(ordinal));
-    c->n_live++;
-    ids->n_live++;
+    update_live(ids, ordinal);
 }
 
 /* One bit for each of 64 members. The first loop vectorises, and a product gathers eight bytes. */
@@ -268,14 +287,14 @@ void ids_hide_outside(struct mem *m, struct ids *ids, uint32_t chunk, struct slo
     uint32_t n = 0;
     for (uint32_t w = 0; w < CHUNK_WORDS; w++) {
         outside[w] = ids_held(c, w) ? find_outside(c->members + (size_t)w * 64, range) : 0;
-        uint64_t hidden = c->live[w] & outside[w];
+        uint64_t hidden = ids_held(c, w) & outside[w];
         if (!hidden)
             continue;
         if (!c->away)
             c->away = mem_bitmap_new(m);
+        n += (uint32_t)__builtin_popcountll(c->live[w] & hidden);
         c->live[w] &= ~hidden;
         c->away[w] |= hidden;
-        n += (uint32_t)__builtin_popcountll(hidden);
     }
     c->n_live -= n;
     ids->n_live -= n;
@@ -287,6 +306,7 @@ uint32_t ids_kill(struct mem *m, struct ids *ids, uint32_t ordinal)
     uint64_t hash = hash_u64(c->members[low_of(ordinal)]);
     if (ids_is_away(ids, ordinal))
         ids_show(ids, ordinal);
+    ids_set_walk_in(m, ids, ordinal, false);
     table_remove(ids, table_of(ids, hash), hash, ordinal);
     if (!c->dead)
         c->dead = mem_bitmap_new(m);
@@ -342,6 +362,7 @@ void ids_close(struct mem *m, struct ids *ids)
         mem_bitmap_free(m, c->live);
         mem_bitmap_free(m, c->dead);
         mem_bitmap_free(m, c->away);
+        mem_bitmap_free(m, c->walk_ins);
     }
     (void)mem_resize(m, ids->chunks, ids->n_chunks * sizeof *ids->chunks, 0);
     for (uint32_t i = 0; i < IDS_TABLES; i++)
@@ -350,34 +371,38 @@ void ids_close(struct mem *m, struct ids *ids)
 }
 
 bool ids_load_chunk(struct mem *m, struct ids *ids, uint32_t chunk, uint32_t n, const void *members,
-                    const uint64_t *live, const uint64_t *dead, const uint64_t *away)
+                    const uint64_t *live, const uint64_t *dead, const uint64_t *away,
+                    const uint64_t *walk_ins)
 {
     if (n == 0 || n > CHUNK_SIZE || chunk != ids->n_chunks || low_of(ids->next) != 0)
         return false;
     struct ids_chunk *c = ensure_position(m, ids, (chunk << CHUNK_BITS) + n - 1);
     memcpy(c->members, members, n * sizeof *c->members);
     ids->next = (chunk << CHUNK_BITS) + n;
-    uint32_t n_away = 0;
+    uint32_t n_hidden = 0;
     for (uint32_t w = 0; w < CHUNK_WORDS; w++) {
         uint64_t given = w < n / 64 ? UINT64_MAX : w > n / 64 ? 0 : (UINT64_C(1) << n % 64) - 1;
-        uint64_t gone = dead ? dead[w] : 0, hidden = away ? away[w] : 0;
+        uint64_t gone = dead ? dead[w] : 0,
+                 hidden = (away ? away[w] : 0) | (walk_ins ? walk_ins[w] : 0);
         if ((live[w] & gone) || ((live[w] | gone) & hidden) || ((live[w] | gone | hidden) & ~given))
             return false;
         c->n_live += (uint32_t)__builtin_popcountll(live[w]);
         c->n_dead += (uint32_t)__builtin_popcountll(gone);
-        n_away += (uint32_t)__builtin_popcountll(hidden);
+        n_hidden += (uint32_t)__builtin_popcountll(hidden);
     }
     memcpy(c->live, live, CHUNK_BYTES);
     if (c->n_dead > 0) {
         c->dead = mem_bitmap_new(m);
         memcpy(c->dead, dead, CHUNK_BYTES);
     }
-    if (n_away > 0) {
+    if (walk_ins)
+        c->walk_ins = memcpy(mem_bitmap_new(m), walk_ins, CHUNK_BYTES);
+    if (away && has_any(away)) {
         c->away = mem_bitmap_new(m);
         memcpy(c->away, away, CHUNK_BYTES);
     }
     ids->n_live += c->n_live;
-    ids->n_free += n - c->n_live - c->n_dead - n_away;
+    ids->n_free += n - c->n_live - c->n_dead - n_hidden;
     for (uint32_t low = 1; low < n && c->sorted; low++)
         c->sorted = c->members[low - 1] <= c->members[low];
     tighten(c);

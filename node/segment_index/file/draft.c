@@ -88,12 +88,15 @@ static void save_ids(struct saver *s)
         buf_put_u32(&s->part, i);
         buf_put_u32(&s->part, n);
         buf_put_u8(&s->part,
-                   (uint8_t)((c->dead ? FILE_HAS_DEAD : 0) | (c->away ? FILE_HAS_AWAY : 0)));
+                   (uint8_t)((c->dead ? FILE_HAS_DEAD : 0) | (c->away ? FILE_HAS_AWAY : 0) |
+                             (c->walk_ins ? FILE_HAS_WALK_INS : 0)));
         buf_put(&s->part, c->live, CHUNK_BYTES);
         if (c->dead)
             buf_put(&s->part, c->dead, CHUNK_BYTES);
         if (c->away)
             buf_put(&s->part, c->away, CHUNK_BYTES);
+        if (c->walk_ins)
+            buf_put(&s->part, c->walk_ins, CHUNK_BYTES);
         buf_put(&s->part, c->members, n * sizeof *c->members);
         end_part(s, PART_IDS);
     }

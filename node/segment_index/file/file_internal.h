@@ -35,7 +35,7 @@ enum part_kind {
 };
 
 /* Flags for the optional bitmaps of a PART_IDS chunk. */
-enum { FILE_HAS_DEAD = 1, FILE_HAS_AWAY = 2 };
+enum { FILE_HAS_DEAD = 1, FILE_HAS_AWAY = 2, FILE_HAS_WALK_INS = 4 };
 
 /* Each value of a combination whose number is free. */
 #define FILE_FREE_COMBO UINT32_MAX

@@ -89,16 +89,19 @@ static bool load_meta(struct loader *l, struct reader *r)
 
 static bool load_ids(struct loader *l, struct reader *r)
 {
-    uint64_t live[CHUNK_WORDS], dead[CHUNK_WORDS], away[CHUNK_WORDS];
+    uint64_t live[CHUNK_WORDS], dead[CHUNK_WORDS], away[CHUNK_WORDS], walk_ins[CHUNK_WORDS];
     uint32_t chunk = reader_u32(r), n = reader_u32(r);
     uint8_t has = reader_u8(r);
     bool has_dead = has & FILE_HAS_DEAD, has_away = has & FILE_HAS_AWAY;
+    bool has_walk_ins = has & FILE_HAS_WALK_INS;
     if (!get_bitmap(r, live) || (has_dead && !get_bitmap(r, dead)) ||
-        (has_away && !get_bitmap(r, away)) || n > CHUNK_SIZE)
+        (has_away && !get_bitmap(r, away)) || (has_walk_ins && !get_bitmap(r, walk_ins)) ||
+        n > CHUNK_SIZE)
         return false;
     struct bytes members = reader_take(r, (size_t)n * sizeof(one_id));
     return r->ok && ids_load_chunk(&l->core->mem, &l->core->ids, chunk, n, members.data, live,
-                                   has_dead ? dead : NULL, has_away ? away : NULL);
+                                   has_dead ? dead : NULL, has_away ? away : NULL,
+                                   has_walk_ins ? walk_ins : NULL);
 }
 
 static bool get_array(struct loader *l, struct reader *r, struct set *s, uint32_t chunk)

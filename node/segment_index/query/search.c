@@ -23,7 +23,8 @@ static bool is_wanted(const struct finding *f, uint32_t ordinal)
     uint64_t rows_read = 0;
     bool is_merging =
         ids_is_away(&c->ids, ordinal) && !narrow_excludes(c, ids_member(&c->ids, ordinal));
-    return (is_merging || bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal))) &&
+    return !ids_is_walk_in(&c->ids, ordinal) &&
+           (is_merging || bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal))) &&
            (!f->named || set_has(f->named, ordinal)) &&
            (!f->session->within || program_matches_held(f->session->within, ordinal, &rows_read));
 }

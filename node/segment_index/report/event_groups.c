@@ -277,6 +277,15 @@ enum error_code event_groups_begin_chunk(struct event_groups *g, struct run *run
     return code;
 }
 
+void event_groups_begin_walk_ins(struct event_groups *g, const uint64_t *walk_ins)
+{
+    event_keys_take_walk_ins(&g->keys, walk_ins);
+    for (size_t i = 0; i < g->n_parts; i++) {
+        if (g->parts[i].by_member)
+            fill_members(g, &g->parts[i], walk_ins);
+    }
+}
+
 /* --- parts --- */
 
 static void *allocate(struct event_groups *g, size_t n)

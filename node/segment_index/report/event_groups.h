@@ -45,6 +45,8 @@ enum error_code event_groups_init(struct event_groups *g, const struct core *c,
 /* Evaluates the measures of these members; only their rows may follow. The errors of run_check. */
 enum error_code event_groups_begin_chunk(struct event_groups *g, struct run *run, uint32_t chunk,
                                          const uint64_t *members, struct error *err);
+/* The same for a chunk's walk-ins. */
+void event_groups_begin_walk_ins(struct event_groups *g, const uint64_t *walk_ins);
 void event_groups_begin_piece(struct event_groups *g, const struct scan *s);
 /* A table with an entry for each combination, at first 0, which the caller may set to its group.
  * It serves all days that are like the piece's. NULL: a key reads the member, none reads a field,

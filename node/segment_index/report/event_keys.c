@@ -64,6 +64,8 @@ static bool is_constant(void *ctx, const struct measure *m)
 static const struct measure_walk NOT_OF_EVENT = {.measure = is_not_of_event};
 static const struct measure_walk CONSTANT = {.measure = is_constant};
 static const struct event_term NO_VALUE;
+/* The key `walk_in`, as members have it. */
+static const struct measure WALK_IN = {.kind = MEASURE_CONSTANT, .type = AS_TRUTH};
 
 static struct event_term *new_term(struct event_keys *k, const struct measure *m, size_t n)
 {
@@ -100,6 +102,8 @@ static const struct event_term *term_of_member(struct event_keys *k, const struc
 
 static const struct event_term *term_of_event(struct event_keys *k, const struct measure *m)
 {
+    if (m->type == AS_TRUTH)
+        return term_of_member(k, &WALK_IN);
     if (!m->events.field && k->day)
         return k->day;
     struct event_term *t = new_term(k, m, 0);
@@ -182,6 +186,19 @@ enum error_code event_keys_compile(struct event_keys *k, const struct core *c,
     if (k->n_measures == 0)
         return ERR_OK;
     return formulas_compile(c, q, k->measures, k->n_measures, k->arena, &k->formulas, err);
+}
+
+void event_keys_take_walk_ins(struct event_keys *k, const uint64_t *walk_ins)
+{
+    for (size_t i = 0; i < k->n_measures; i++) {
+        struct values *v = k->values[i];
+        memset(v->present, 0, sizeof v->present);
+        if (k->measures[i] != &WALK_IN)
+            continue;
+        memcpy(v->present, walk_ins, sizeof v->present);
+        for (size_t low = 0; low < CHUNK_SIZE; low++)
+            v->at[low] = 1;
+    }
 }
 
 /* --- one row --- */

@@ -66,6 +66,8 @@ enum error_code event_keys_compile(struct event_keys *k, const struct core *c,
                                    const struct index_query *q, struct error *err);
 /* Sets ERR_TOO_LARGE for more than EVENT_PARTS_MAX. */
 enum error_code event_keys_refuse_parts(struct error *err);
+/* Sets the values of a chunk's walk-ins. They have none but the key `walk_in`. */
+void event_keys_take_walk_ins(struct event_keys *k, const uint64_t *walk_ins);
 /* Too slow for each row. Texts borrow from the index or the report. */
 struct measure_value event_keys_evaluate(const struct event_keys *k, const struct event_term *t,
                                          struct event_row row);

@@ -218,6 +218,31 @@ static enum error_code scan_totals(struct pass *p, const uint64_t *members)
     return p->s.run.kernels->count(people->unsure) ? scan_sorting(p, people->unsure, 0) : ERR_OK;
 }
 
+static enum error_code scan_numbers_of(struct pass *p, const uint64_t *members)
+{
+    enum error_code code = ERR_OK;
+    for (size_t t = 1; code == ERR_OK && t < p->report->n_totals; t++) {
+        if (p->totals[t].ranges || p->totals[t].scales)
+            code = scan_rows(p, &p->totals[t], members, USE_NUMBERS);
+    }
+    return code;
+}
+
+/* Their rows get a scan of their own, which counts no people. */
+static enum error_code take_walk_ins(struct pass *p)
+{
+    _Alignas(64) uint64_t walk_ins[CHUNK_WORDS];
+    const struct ids_chunk *ids = &p->s.ix->core.ids.chunks[p->chunk];
+    if (!ids->walk_ins || selection_rows(&p->totals[0].fold.rows, p->chunk) == 0)
+        return ERR_OK;
+    for (uint32_t w = 0; w < CHUNK_WORDS; w++)
+        walk_ins[w] = ids_walk_ins_here(ids, w);
+    event_groups_begin_walk_ins(&p->groups, walk_ins);
+    enum error_code code =
+        p->round->wants_totals ? scan_rows(p, &p->totals[0], walk_ins, USE_SUMS) : ERR_OK;
+    return code == ERR_OK ? scan_numbers_of(p, walk_ins) : code;
+}
+
 static enum error_code take_chunk(struct pass *p, const struct node *root)
 {
     struct run *run = &p->s.run;
@@ -231,11 +256,7 @@ static enum error_code take_chunk(struct pass *p, const struct node *root)
     enum error_code code = event_groups_begin_chunk(&p->groups, run, p->chunk, members, p->err);
     if (code == ERR_OK && p->round->wants_totals)
         code = scan_totals(p, members);
-    for (size_t t = 1; code == ERR_OK && t < p->report->n_totals; t++) {
-        if (p->totals[t].ranges || p->totals[t].scales)
-            code = scan_rows(p, &p->totals[t], members, USE_NUMBERS);
-    }
-    return code;
+    return code == ERR_OK ? scan_numbers_of(p, members) : code;
 }
 
 /* --- the share --- */
@@ -254,6 +275,7 @@ static bool fill_cells(const struct pass *p, uint32_t group, struct report_cell 
             out[t] = (int64_t)total->ranges[group].members > 0
                          ? total->ranges[group]
                          : report_cell_empty(TOTAL_PERCENTILE);
+            has_any |= p->report->has_walk_ins && out[t].members > 0;
         }
     }
     return has_any;
@@ -292,8 +314,11 @@ enum error_code index_report_events(struct index *ix, const struct index_query *
     enum error_code code = session_open(&p.s, ix, q, &root, err);
     if (code != ERR_OK)
         return code;
-    for (code = prepare(&p, q); code == ERR_OK && p.chunk < ix->core.ids.n_chunks; p.chunk++)
+    for (code = prepare(&p, q); code == ERR_OK && p.chunk < ix->core.ids.n_chunks; p.chunk++) {
         code = take_chunk(&p, root);
+        if (code == ERR_OK && r->has_walk_ins)
+            code = take_walk_ins(&p);
+    }
     if (code == ERR_OK && !(report_searches_share(&p.searches, arena, out) &&
                             (!round->wants_totals || share_totals(&p, out))))
         code = report_refuse_memory(err);

@@ -134,7 +134,7 @@ static void mark_neighbours(const struct touched *t, const struct watch_dirty *d
     const struct core *c = t->k->core;
     for (; d < c->watches.dirty + c->watches.n_dirty; d++) {
         if (!(d->facets & t->k->watch->facets) || d->ordinal == WATCH_NO_ORDINAL ||
-            ids_is_away(&c->ids, d->ordinal))
+            ids_is_away(&c->ids, d->ordinal) || ids_is_walk_in(&c->ids, d->ordinal))
             continue;
         if (chunk_of(d->ordinal) != t->chunk)
             return;
@@ -157,7 +157,8 @@ static bool matches(struct touched *t, const struct watch_dirty *d, uint32_t ord
 {
     struct comparison *k = t->k;
     if (d->is_leaving)
-        return program_matches_held(k->root, ordinal, &k->run.rows_read);
+        return !ids_is_walk_in(&k->core->ids, ordinal) &&
+               program_matches_held(k->root, ordinal, &k->run.rows_read);
     if (!t->by_chunk)
         return program_matches(k->core, k->root, ordinal, &k->run.rows_read);
     if (t->chunk != chunk_of(ordinal))
@@ -205,7 +206,7 @@ static void mark_away(struct comparison *k)
 {
     struct core *c = k->core;
     for (uint32_t ordinal = 0; ids_next_away(&c->ids, &ordinal); ordinal++) {
-        if (!narrow_excludes(c, ids_member(&c->ids, ordinal)))
+        if (!narrow_excludes(c, ids_member(&c->ids, ordinal)) && !ids_is_walk_in(&c->ids, ordinal))
             watch_mark(c, k->watch, ordinal,
                        program_matches_held(k->root, ordinal, &k->run.rows_read));
     }

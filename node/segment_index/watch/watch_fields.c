@@ -100,7 +100,7 @@ static void judge_chunk(struct comparison *k, uint32_t chunk, const uint64_t *am
 static bool is_touched(const struct comparison *k, const struct watch_dirty *d)
 {
     return d->ordinal != WATCH_NO_ORDINAL && (d->facets & k->watch->facets) &&
-           !ids_is_away(&k->core->ids, d->ordinal);
+           !ids_is_away(&k->core->ids, d->ordinal) && !ids_is_walk_in(&k->core->ids, d->ordinal);
 }
 
 /* False: there is none. */
@@ -152,7 +152,9 @@ static void forget_returned(struct comparison *k)
 static bool is_judged_singly(const struct comparison *k, const struct watch_dirty *d,
                              bool after_chunks)
 {
-    return (d->is_leaving && d->ordinal != WATCH_NO_ORDINAL) || (!after_chunks && is_touched(k, d));
+    return (d->is_leaving && d->ordinal != WATCH_NO_ORDINAL &&
+            !ids_is_walk_in(&k->core->ids, d->ordinal)) ||
+           (!after_chunks && is_touched(k, d));
 }
 
 /* A field that may read rows often reads none, as when nobody takes that arm of a case. False: it
@@ -201,8 +203,13 @@ void watch_fields_note_causes(struct comparison *k)
     for (const struct watch_cause *c = ws->causes; c < ws->causes + ws->n_causes; c++) {
         uint32_t ordinal;
         bool exists = ids_find(&k->core->ids, c->member, &ordinal);
-        if (c->cause != INDEX_CAUSE_MERGE ||
-            (c->receives && exists && watch_has(k->watch, ordinal)))
+        if (exists && ids_is_walk_in(&k->core->ids, ordinal)) {
+            if (watch_has(k->watch, ordinal)) /* an unlink or an undo has left only receipts */
+                comparison_note(k, c->member, false);
+            watch_mark(k->core, k->watch, ordinal, false);
+        } else if (c->cause != INDEX_CAUSE_MERGE ||
+                   (c->receives && exists && watch_has(k->watch, ordinal))) {
             comparison_note(k, c->member, exists);
+        }
     }
 }

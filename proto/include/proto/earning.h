@@ -90,7 +90,9 @@ enum earning_answer {
     EARNING_CARD,       /* a card that the person held */
     EARNING_RATED = 32, /* the day on which it was first rated from the history */
     EARNING_CHANGED,    /* a day: the answers before this one were replaced then */
-    EARNING_NAMED       /* an inherited field: the version has named it */
+    EARNING_NAMED,      /* an inherited field: the version has named it */
+    /* 0: it came for a walk-in, so it is no first record and has no gifts. Needs RULES_TABLES. */
+    EARNING_WALK_IN = 48
 };
 void earning_stamp_put(struct buf *stamp, enum earning_answer answer, uint32_t id);
 bool earning_stamp_has(struct bytes stamp, enum earning_answer answer, uint32_t id);

@@ -277,6 +277,7 @@ struct profile_view {
     size_t n_cards;
     struct profile_grant *grants;
     size_t n_grants;
+    bool is_walk_in; /* it has only receipts, and shows no counters and no level */
 };
 
 struct named_refusal {

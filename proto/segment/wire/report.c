@@ -109,6 +109,7 @@ enum error_code report_round_pack(const struct report *r, const struct report_ro
                                 .of = binary_of_bytes(round->events.of),
                                 .during = binary_of_bytes(round->events.during),
                                 .where = binary_of_bytes(round->events.where),
+                                .walk_ins = round->events.has_walk_ins,
                                 .wants_totals = round->wants_totals,
                                 .groups = &groups,
                                 .n_searches = round->n_searches * SEARCH_NUMBERS,
@@ -149,12 +150,12 @@ enum error_code report_round_unpack(struct bytes in, const struct expr_scope *sc
         generated_unpack(&oneid__v1__report_round__descriptor, in, arena, err);
     if (!m)
         return err->code;
-    *out = (struct report_round){
-        .by = bytes_of_binary(m->by),
-        .measures = bytes_of_binary(m->measures),
-        .events = {bytes_of_binary(m->of), bytes_of_binary(m->during), bytes_of_binary(m->where)},
-        .wants_totals = m->wants_totals,
-        .buckets = m->buckets};
+    *out = (struct report_round){.by = bytes_of_binary(m->by),
+                                 .measures = bytes_of_binary(m->measures),
+                                 .events = {bytes_of_binary(m->of), bytes_of_binary(m->during),
+                                            bytes_of_binary(m->where), m->walk_ins},
+                                 .wants_totals = m->wants_totals,
+                                 .buckets = m->buckets};
     enum error_code rc =
         report_parse_of(&out->events, out->by, out->measures, scope, arena, r, err);
     if (rc == ERR_OK)

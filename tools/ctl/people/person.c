@@ -95,6 +95,8 @@ void person_show(FILE *out, const struct oneid_profile *p)
     show_channels(out, p);
     show_metrics(out, p);
     consent_show_states(out, p->consents, p->n_consents);
+    if (p->is_walk_in)
+        (void)fprintf(out, "%-10s no member has claimed it\n", "walk-in");
     if (p->level && p->level_until)
         (void)fprintf(out, "%-10s %s until %s\n", "level", p->level, p->level_until);
     else if (p->level)

@@ -54,7 +54,8 @@ static int run_report(const struct options *o)
                                        .sort = o->sort,
                                        .of = o->of,
                                        .during = o->during,
-                                       .where = o->where};
+                                       .where = o->where,
+                                       .walk_ins = o->walk_ins};
     int rc = table_choose_form(o, &form);
     if (rc == EXIT_OK)
         rc = open_for(&s, o);
@@ -213,6 +214,9 @@ static const struct command_option REPORT_OPTIONS[] = {
                 "with --of: such as 30d or last_month (default: all kept days)"),
     OPTION_ONCE("where", "COND", where,
                 "with --of: only such events, as in 'shop = a and amount > 100'"),
+    OPTION_FLAG("walk-ins", walk_ins,
+                "with --of and the EXPR true: add the events of walk-ins; the key\n"
+                "walk_in tells them from the members'"),
     OPTION_ONCE("sort", "COLUMN", sort, "as it is written, or its number; the greatest come first"),
     OPTION_FLAG("ascending", ascending, "the least come first"),
     OPTION_LIMIT("at most N rows (default: all)"),

@@ -244,6 +244,8 @@ void profile_emit(struct emit *e, const struct oneid_profile *p, const struct na
 {
     if (p->one_id)
         emit_one_id(e, "one_id", p->one_id);
+    if (p->is_walk_in)
+        emit_bool(e, "walk_in", true);
     emit_identities(e, p, fields);
     emit_current(e, p, fields);
     emit_values(e, "traits", p->traits, p->n_traits, fields);

@@ -12,7 +12,7 @@ from ._computed import ComputedTrait, computed_traits_of
 from ._consents import Consents, consents_of, parts_of, states_of, time_text
 from ._coupon_kinds import CouponKind, CouponKindCalls
 from ._coupons import holders_of
-from ._ffi import ARRAYS, CODES, HAS_0_5, HAS_COUPONS, HAS_PROGRAMME, STATES, ffi, lib
+from ._ffi import ARRAYS, CODES, HAS_0_5, HAS_COUPONS, HAS_PROGRAMME, HAS_TABLES, STATES, ffi, lib
 from ._imports import Import, UndoPreview, imports_of, preview_of
 from ._reports import Activity, SegmentSize, Table, activity_of, joined, sizes_of, table_of
 from ._sidebar import Sidebar, sidebar_of
@@ -201,6 +201,7 @@ def _profile(p):
         "level": _name(p.level),
         **({"level_until": _name(p.level_until)} if HAS_0_5 and p.level_until else {}),
         **({"consents": states_of(p, "consents")} if HAS_PROGRAMME and p.n_consents else {}),
+        **({"walk_in": True} if HAS_TABLES and p.is_walk_in else {}),
         **_given_up(p),
         **_cards_and_grants(p),
     }
@@ -632,14 +633,16 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
     def report(self, expression: str, by: str | Iterable[str] | None = None,
                measure: str | Iterable[str] | None = None, *, sort: str | None = None, ascending: bool = False,
                limit: int = 0, of: str | None = None, during: str | None = None, where: str | None = None,
-               deadline_ms: int = 0) -> Table:
+               walk_ins: bool = False, deadline_ms: int = 0) -> Table:
         """Groups members and computes measures (docs/reference/reports.md). A partial answer raises UNAVAILABLE.
 
         With `of`, such as "order", it groups their events: those in the window `during` that match `where`.
+        `walk_ins` adds the events of walk-ins, and needs the expression "true".
         """
         a = _Arguments()
         query = a.sized("report_query", by=a.name(joined(by)), measures=a.name(joined(measure)), sort=a.name(sort),
-                        ascending=ascending, limit=limit, of=a.name(of), during=a.name(during), where=a.name(where))
+                        ascending=ascending, limit=limit, of=a.name(of), during=a.name(during), where=a.name(where),
+                        walk_ins=walk_ins)
         return self._table("oneid_report", a.name(expression), query, deadline_ms)
 
     def top(self, expression: str, sort: str, *, ascending: bool = False, limit: int = 100,

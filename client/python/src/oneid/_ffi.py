@@ -29,6 +29,7 @@ lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_li
 HAS_PROGRAMME = hasattr(lib, "oneid_get_consents")  # otherwise its structs end before the fields that came with it
 HAS_0_5 = [int(n) for n in ffi.string(lib.oneid_version()).split(b".")[:2]] >= [0, 5]  # likewise; it added no function
 HAS_COUPONS = hasattr(lib, "oneid_coupon_use")  # likewise, also for grants
+HAS_TABLES = hasattr(lib, "oneid_table_put")  # likewise, also for walk-ins
 ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
           for name in ("str", "identity", "value", "line", "options", "event", "history_query", "watch_options",
                        "report_query", "top_query", "consent", "coupon_change", "table_row", "table_row *", "client *")}

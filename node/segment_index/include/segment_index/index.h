@@ -101,6 +101,8 @@ enum index_op_kind {
     /* From rules 19. name: a searched namespace or event; number: index_search_number; on: adds one
      * such pair, else removes one. */
     INDEX_SEARCH,
+    /* From rules 25. on: it is a walk-in, which only a report over events may see. */
+    INDEX_WALK_IN,
 };
 
 enum index_cause {

@@ -91,6 +91,9 @@ struct schema_namespace {
     const struct schema_hash *hash; /* cluster/hashed.h; NULL: its values are no hashes */
     bool is_searched;               /* by its last four digits */
     bool is_walk_in; /* a receipt: a profile with only such identities is no member */
+    /* Receipts are never displaced. With `over_limit: newest`, a profile shows only so many, and
+     * `limit` is the greatest possible. 0: it shows all. */
+    uint32_t shown;
 };
 
 enum trait_type { TRAIT_ENUM, TRAIT_STRING, TRAIT_DATE, TRAIT_NUMBER, TRAIT_COUNTER, TRAIT_SET };

@@ -35,10 +35,12 @@ enum measure_kind {
     /* The first operand whose entry of `conditions` holds; a NULL entry is `else`. No value if none
      * holds, or if the operand is NULL. */
     MEASURE_CASE,
-    MEASURE_TOTAL,    /* only in a report: the result of its total `number` (segment/report.h) */
-    MEASURE_IDS,      /* only in a watch: a digest of the identities of `ns` */
-    MEASURE_OF_EVENT, /* only in a report over events: each one's `events.field`; NULL: its day */
-    MEASURE_JOIN,     /* what `join` gives for the key operands[0] */
+    MEASURE_TOTAL, /* only in a report: the result of its total `number` (segment/report.h) */
+    MEASURE_IDS,   /* only in a watch: a digest of the identities of `ns` */
+    /* Only in a report over events: each one's `events.field`. If that is NULL: its day, or with
+     * AS_TRUTH whether it is a walk-in's. */
+    MEASURE_OF_EVENT,
+    MEASURE_JOIN, /* what `join` gives for the key operands[0] */
     /* The key of the row of `join.table` that passes `events.wheres` and is closest to the latitude
      * and longitude in the two operands, within `number` metres unless that is 0. */
     MEASURE_NEAREST,

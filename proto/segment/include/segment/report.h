@@ -75,11 +75,13 @@ struct report {
      */
     const struct measure *of;
     bool shows_people; /* else a shard may stop counting them at REPORT_ANONYMOUS_MEMBERS */
+    bool has_walk_ins; /* their events count too; they are no people, and have no measures */
 };
 
 /* The texts that choose a report's events. All are empty in a report of members. */
 struct report_events {
     struct bytes of, during, where;
+    bool has_walk_ins;
 };
 
 /* Both texts are lists with commas. An empty `by` makes one group; empty `measures` mean "count".

@@ -47,6 +47,7 @@ struct saga_ingest {
     const one_id *hints;      /* from the identity cache, one per id; 0: unknown. NULL: no hints */
     size_t n_ids;             /* 1 … EVENT_IDENTITIES_MAX; 0 with `profile` or `within` */
     size_t n_bridging;        /* ids[n_bridging …] never cause a merge (the primary may be one) */
+    size_t n_receipts;        /* except for so many at the end, which may merge a walk-in */
     const struct skip *skips; /* identities that were left out before (blocked, bad value) */
     size_t n_skips;
     const uint8_t *origins; /* as in struct command, with hashes behind values; NULL: none */

@@ -17,7 +17,7 @@ struct query {
     const char *statement, *counter;
     struct names segments; /* not split at commas */
     uint32_t limit, days;  /* 1 to QUERY_LIMIT_MAX */
-    bool raw, counts, excel, bom, ascending, lines, progress, booked;
+    bool raw, counts, excel, bom, ascending, lines, progress, booked, walk_ins;
     const char *text, *action, *other, *to, *ref, *token, *reason, *ticket;
     struct names leaves; /* not split at commas */
     bool force, forever, dry_run, leave_out;

@@ -1,5 +1,16 @@
 /** The effects of a change of the schema, and the refusals of schemas and mappings, by code. */
 export const SCHEMA = {
+  walk_ins_need_true: '包含散客时，人群必须是全部会员：请改用事件条件筛选，或按会员的字段分组',
+  walk_ins_scoped: '散客不属于任何数据范围，限定了范围的账号不能统计散客',
+  walk_ins_need_event: '散客不是会员，只能统计其事件：请选择事件，例如订单',
+  key_needs_walk_ins: '第 $1 列：walk_in 只能用于包含散客的事件报表',
+  receipt_kept_apart: '这张小票已与该会员分开：请手动关联两者，或只用小票发送订单',
+  receipt_taken: '这张小票已属于另一位会员，订单只计入该会员：请先解除小票与该会员的关联',
+  receipts_at_limit: '该会员的小票数已达上限：请在数据模型中为该身份标识设置 over_limit: newest',
+  walk_in_no_member: '散客不是会员，不能使用积分，也不能获得优惠券、等级或调整：请在小票之外同时提供会员标识',
+  walk_in_fixed: '身份标识 $1：不能修改 walk_in，因为它决定谁是会员。请另建一个身份标识。',
+  walk_in_hashed: '应为未设置 walk_in 的身份标识',
+  walk_in_alone: '不能同时设置 bridges: false 或 search：小票用于关联会员，且只能按完整号码查询',
   word_searched: '可用于搜索客户，已有的值也能搜到',
   word_not_searched: '不再用于搜索',
   word_upper: '大写',

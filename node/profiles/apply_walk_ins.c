@@ -1,0 +1,60 @@
+/* What an event may not do with a receipt (identity/walk_ins.h). */
+#include "apply_internal.h"
+#include "coupons_apply.h"
+#include "walk_ins.h"
+
+#include <base/coded.h>
+
+static bool refuse(struct applying *a, const char *why)
+{
+    *a->out = (struct reply){.status = REPLY_REFUSED,
+                             .profile = a->p.id,
+                             .error = ERR_CONFLICT,
+                             .text = bytes_of_str(why)};
+    return true;
+}
+
+bool apply_refuses_walk_in(struct applying *a)
+{
+    const struct command *c = a->c;
+    bool needs_member = c->gifts.len > 0 || c->is_adjustment || coupons_is_message(a->m, a->record);
+    struct booking b;
+    for (struct reader r = reader_of(c->bookings); booking_next(&r, &b);)
+        needs_member = needs_member || b.is_spend || b.is_paid;
+    return needs_member &&
+           refuse(a, CODED(walk_in_no_member,
+                           "a walk-in is no member, so it spends nothing and gets no coupon, level "
+                           "or adjustment: name the member beside the receipt"));
+}
+
+/* A receipt that is not valid, or whose person was erased, has no order anywhere else. */
+static bool is_elsewhere(const struct applying *a, const struct skip *s)
+{
+    return s->reason != REFUSAL_BLOCKED && s->reason != REFUSAL_BAD_VALUE &&
+           s->reason != REFUSAL_ERASED && s->reason != REFUSAL_TAG_LIMIT &&
+           s->reason != REFUSAL_VALUE_LIMIT && walk_ins_is_receipt(a->m, s->id) &&
+           record_find(&a->p.rec, s->id) < 0;
+}
+
+bool apply_refuses_for_receipt(struct applying *a)
+{
+    const struct skip *found = NULL;
+    for (size_t i = 0; i < a->c->n_skips + a->n_refused && !found; i++) {
+        const struct skip *s =
+            i < a->c->n_skips ? &a->c->skips[i] : &a->refused[i - a->c->n_skips].skip;
+        found = is_elsewhere(a, s) ? s : NULL;
+    }
+    if (!found || (!a->record && !a->has_behaviour))
+        return false;
+    if (found->reason == REFUSAL_LIMIT)
+        return refuse(a, CODED(receipts_at_limit,
+                               "the member has as many receipts as their limit allows: give that "
+                               "identity 'over_limit: newest' in the schema"));
+    if (found->reason == REFUSAL_NON_BRIDGING)
+        return refuse(a, CODED(receipt_taken,
+                               "another member has this receipt, and its order counts only for "
+                               "her: unlink the receipt from her first"));
+    return refuse(a, CODED(receipt_kept_apart,
+                           "this receipt is kept apart from the member: link the two by hand, or "
+                           "send the order with the receipt alone"));
+}

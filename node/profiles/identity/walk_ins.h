@@ -1,0 +1,22 @@
+/* Walk-ins: profiles that have only receipts, and are no members (docs/internals/tables.md). */
+#ifndef PROFILES_WALK_INS_H
+#define PROFILES_WALK_INS_H
+
+#include "machine_internal.h"
+
+bool walk_ins_is_receipt(const struct machine *m, struct identity id);
+/* Judges a record with content by its present identities, also those in its table. */
+bool walk_ins_is_one(const struct machine *m, const struct record *r);
+/* Before a changed record is written: updates its flag, the number of members and the index. */
+void walk_ins_note(struct machine *m, struct profile *p);
+/* Would a merge of `w` and `l`, for the identities `a` and `b`, join two members by a receipt? */
+bool walk_ins_would_join(const struct machine *m, const struct record *w, const struct record *l,
+                         struct identity a, struct identity b);
+/* The handle that owns a version of the command's record: that of its first receipt, if `r` holds
+ * one, and else `primary`. So an unlinked receipt takes its order along. */
+uint64_t walk_ins_owner(const struct machine *m, const struct record *r, const struct command *c,
+                        uint64_t primary);
+/* Deletes a loaded walk-in if none of its events is left. */
+void walk_ins_expire(struct machine *m, struct profile *p);
+
+#endif
