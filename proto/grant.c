@@ -411,6 +411,13 @@ bool grant_reads_table(const struct grant *g, const struct schema_table *t)
     return false;
 }
 
+bool grant_sees_bound(const struct grant *g, struct bytes word)
+{
+    const uint8_t *dot = memchr(word.data, '.', word.len);
+    return dot ? grant_may_see(g, DATUM_EVENT, bytes_of(word.data, (size_t)(dot - word.data)))
+               : grant_may_see(g, DATUM_TRAIT, word);
+}
+
 bool grant_may_watch(const struct grant *g, struct bytes segment)
 {
     while (g && is_listed(&g->lists[GRANT_WATCH], DECLARED, segment))

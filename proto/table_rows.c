@@ -27,8 +27,7 @@ bool table_cell_is_valid(const Oneid__V1__TableCell *c)
     }
 }
 
-/* A row may still have the values of as many columns again, which have left the schema. */
-enum { CELLS_MAX = 2 * TABLE_COLUMNS_MAX + 1 };
+enum { CELLS_MAX = TABLE_COLUMNS_MAX + 1 };
 
 static bool is_change(const Oneid__V1__TableRow *r)
 {

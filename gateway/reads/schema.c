@@ -26,6 +26,12 @@ static const char *const TRAIT_TYPES[] = {
 static const char *const FIELD_TYPES[] = {
     [FIELD_NUMBER] = "number", [FIELD_ENUM] = "enum", [FIELD_TEXT] = "text"};
 
+static void emit_table_of(struct emit *e, const struct schema_table *t)
+{
+    if (t)
+        emit_string(e, "table", t->name);
+}
+
 static void emit_identities(struct emit *e, const struct schema *s, const struct grant *g)
 {
     emit_array(e, "identities");
@@ -70,6 +76,7 @@ static void emit_traits(struct emit *e, const struct schema *s, const struct gra
             emit_unsigned(e, "pending_days", t->pending_days);
         if (t->waits_from_earned)
             emit_string(e, "pending_from", "earned");
+        emit_table_of(e, t->table);
         emit_end(e);
     }
     emit_end(e);
@@ -88,6 +95,7 @@ static void emit_fields(struct emit *e, const char *key, const struct schema_eve
         emit_bool(e, "summed", f->summed);
         if (f->is_charge)
             emit_bool(e, "charge", true);
+        emit_table_of(e, f->table);
         emit_end(e);
     }
     emit_end(e);
@@ -229,6 +237,46 @@ static void emit_consents(struct emit *e, const struct schema *s, const struct g
     emit_end(e);
 }
 
+static void emit_table(struct emit *e, const struct schema_table *t, const struct grant *g)
+{
+    emit_object(e, NULL);
+    emit_string(e, "name", t->name);
+    emit_array(e, "for");
+    for (size_t i = 0; i < t->n_bound; i++) {
+        if (grant_sees_bound(g, t->bound[i]))
+            emit_text(e, NULL, t->bound[i]);
+    }
+    emit_end(e);
+    emit_array(e, "columns");
+    for (const struct schema_column *c = t->columns + 1; c < t->columns + t->n_columns; c++) {
+        if (!grant_reads_column(g, c))
+            continue;
+        emit_object(e, NULL);
+        emit_string(e, "name", c->name);
+        emit_string(e, "type", cell_type_name(c->type));
+        emit_end(e);
+    }
+    emit_end(e);
+    if (t->lat && grant_reads_column(g, t->lat) && grant_reads_column(g, t->lon)) {
+        emit_array(e, "place");
+        emit_string(e, NULL, t->lat->name);
+        emit_string(e, NULL, t->lon->name);
+        emit_end(e);
+    }
+    emit_bool(e, "copied", t->is_copied);
+    emit_end(e);
+}
+
+static void emit_tables(struct emit *e, const struct schema *s, const struct grant *g)
+{
+    emit_array(e, "tables");
+    for (size_t i = 0; i < s->n_tables; i++) {
+        if (grant_reads_table(g, &s->tables[i]))
+            emit_table(e, &s->tables[i], g);
+    }
+    emit_end(e);
+}
+
 static void emit_functions(struct emit *e)
 {
     emit_array(e, "functions");
@@ -262,6 +310,8 @@ static void write_schema(struct emit *e, const struct oneid_result *r, const str
     emit_levels(e, s, g);
     if (s->n_consents > 0)
         emit_consents(e, s, g);
+    if (s->n_tables > 0)
+        emit_tables(e, s, g);
     emit_functions(e);
     emit_end(e);
 }

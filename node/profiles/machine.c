@@ -128,6 +128,7 @@ static enum error_code load(struct machine *m, struct error *err)
     rc = map_row_load(m, err);
     if (rc != ERR_OK)
         return rc;
+    tables_load_summary(m);
     watch_rows_load(m);
     followed_load(m);
     tombstones_load(m);

@@ -36,6 +36,12 @@ struct foreign_share {
     int64_t profiles, identities, tombstones;
 };
 
+/* What the shell reads of the head of shard 0's look-up tables (profiles/tables.h). */
+struct table_summary {
+    uint64_t version, oldest, bytes;
+    msec_t expiry_ms, due_ms; /* of the first change after `oldest`; of any other upkeep */
+};
+
 struct machine {
     struct machine_options o; /* a mirror has its parent's `shard` */
     shard_id number;          /* its own */
@@ -61,6 +67,7 @@ struct machine {
     int32_t today;     /* never goes back; 0: none yet */
     uint64_t tables_version;
     const struct lookup *tables;
+    struct table_summary table_summary;
     struct machine_watches watches;
     struct followed followed;
     struct cluster_map *map; /* shard 0: its epoch is 0 before there is one. NULL at the others */

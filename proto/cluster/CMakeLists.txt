@@ -25,7 +25,7 @@ oneid_layer(cluster
             schema_change_earn.c schema_key.c config_wecom.c
             schema_addition.c schema_version.c slot.c source_key.c split.c subnet.c terms.c walk_in.c webhook_state.c
             adjustment.c column_options.c zone.c config_coupons.c schema_change_coupon.c
-            config_tables.c tables.c
+            config_tables.c schema_change_tables.c tables.c
     USES oneid_base
     OWNS PkgConfig::YAML PkgConfig::SODIUM)
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

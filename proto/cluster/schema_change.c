@@ -659,6 +659,7 @@ void schema_compare(const struct cluster_config *was, const struct cluster_confi
     compare_events(&c, &was->schema, &now->schema);
     compare_derived(&c, &was->schema, &now->schema);
     compare_consents(&c, &was->schema, &now->schema);
+    schema_compare_tables(&c, &was->schema, &now->schema);
     compare_money(&c, &was->schema, &now->schema);
     schema_compare_levels(&c, &was->schema, &now->schema);
     compare_number(&c, "tags.max_per_profile", was->schema.tags_max, now->schema.tags_max);

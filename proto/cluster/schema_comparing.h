@@ -44,6 +44,8 @@ void schema_compare_coupon(const struct comparing *c, const struct schema_trait 
                            const struct schema_trait *now);
 void schema_compare_levels(const struct comparing *c, const struct schema *was,
                            const struct schema *now);
+void schema_compare_tables(const struct comparing *c, const struct schema *was,
+                           const struct schema *now);
 void schema_compare_earning(const struct comparing *c, const struct schema_event *was,
                             const struct schema_event *now);
 

@@ -1,6 +1,7 @@
 #include "duties.h"
 
 #include <cluster/placement.h>
+#include <profiles/tables.h>
 
 enum { AGAIN_MS = 200, SPLIT_AGAIN_MS = 1000, PROPOSALS_MAX = 32 };
 enum { IMPORT_STEP_PEOPLE = 128, IMPORT_SLOW_MS = 20 };
@@ -131,6 +132,15 @@ static void propose_import_step(struct duties *d, const struct machine *m)
     turn_due_at_tick(t, d->import_ms);
 }
 
+/* A copy of a step that is still in flight does the next step, or nothing. */
+static void propose_table_upkeep(struct writes *w, const struct machine *m)
+{
+    const struct board *b = w->group->turn->board;
+    if (machine_tables_due(m) <= writes_time_ms(w) && !b->disk_full && !b->disk_hang_ms &&
+        !writes_await_checkpoint(w))
+        (void)writes_propose(w, &(struct command){.type = COMMAND_TABLE_UPKEEP}, 1);
+}
+
 static void propose_time(struct writes *w)
 {
     struct turn *t = w->group->turn;
@@ -161,6 +171,7 @@ void duties_step(struct duties *d, const struct state *s)
     if (t->now >= d->again_ms) {
         d->again_ms = t->now + AGAIN_MS;
         propose_for_cluster(d, map);
+        propose_table_upkeep(w, s->machine);
     }
     turn_due_at_tick(t, d->again_ms);
 }

@@ -1,6 +1,6 @@
 /* The commands that a leader proposes unasked: each new day, each minute that a watch reads, the
- * steps of expiry, and at shard 0 the first schema, the first map and the end of each move. Every
- * replica of shard 0 also passes new maps to the front. */
+ * steps of expiry, and at shard 0 the first schema, the first map, the end of each move and the
+ * upkeep of look-up tables. Every replica of shard 0 also passes new maps to the front. */
 #ifndef SHARD_DUTIES_H
 #define SHARD_DUTIES_H
 

@@ -4,6 +4,7 @@
  * Row 's': u8 version, varint number, the text (cluster/schema_version.h). The second
  * version has the names of the built-in events before the text, as `bytes`. */
 #include "machine_internal.h"
+#include "tables.h"
 #include "records.h"
 
 #include <cluster/former_steps.h>
@@ -173,6 +174,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
         rc = schema_check_change(was->config, next->config, c->convert, err);
     if (rc == ERR_OK && was && rules >= RULES_ACCOUNT)
         rc = schema_history_check(m, &next->config->schema, err);
+    if (rc == ERR_OK && was)
+        rc = tables_check_schema(m, &next->config->schema, err);
     if (rc == ERR_OK)
         rc = catalogue_take_schema(m->catalogue, next, out, err);
     if (rc == ERR_OK && was) {

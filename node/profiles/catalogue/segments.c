@@ -3,6 +3,7 @@
  *
  * Shard 0 is the authority: it checks and numbers changes. Other shards accept only whole, newer
  * catalogues, so any router may send them, repeatedly and in any order. */
+#include "tables.h"
 #include "import_list.h"
 
 #include <cluster/former_steps.h>
@@ -70,6 +71,8 @@ void segments_adopt(struct machine *m, struct catalogue *next, const struct comm
 {
     struct catalogue *was = m->catalogue;
     sizes_adopt(m, next);
+    if (m->map && was->schema && next->schema != was->schema)
+        tables_take_schema(m, schema_version_schema(next->schema));
     put_rows(m, next, false);
     put_rows(m, next, true);
     m->catalogue = next;

@@ -4,6 +4,14 @@
 
 #include "machine_internal.h"
 
+#include <cluster/tables.h>
+
+void tables_load_summary(struct machine *m);
+/* Both fill the reply if they fail. */
+bool tables_are_served(const struct machine *m, struct reply *out);
+const struct schema_table *tables_find(const struct machine *m, struct bytes name,
+                                       struct reply *out);
+
 void tables_write(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);
 void tables_upkeep(struct machine *m, const struct command *c, struct arena *arena,
@@ -17,7 +25,7 @@ void tables_read_changes(struct machine *m, msec_t now_ms, const struct command 
 /* ERR_CONFLICT: the stored rows do not allow this change of the schema. */
 enum error_code tables_check_schema(struct machine *m, const struct schema *next,
                                     struct error *err);
-/* Call when shard 0 takes a schema that has passed the check. */
+/* Call before the machine takes another schema. */
 void tables_take_schema(struct machine *m, const struct schema *next);
 
 #endif

@@ -72,6 +72,8 @@ bool grant_reads_column(const struct grant *g, const struct schema_column *c);
 bool grant_writes_column(const struct grant *g, const struct schema_column *c);
 /* True if it reads any column. It then sees the keys too. */
 bool grant_reads_table(const struct grant *g, const struct schema_table *t);
+/* `word` is one of a table's `for`. */
+bool grant_sees_bound(const struct grant *g, struct bytes word);
 bool grant_may_watch(const struct grant *g, struct bytes segment);
 
 /* Calls `cb` for everything that the key sees, such as ("id:", "phone") or ("level", ""). */
