@@ -26,7 +26,7 @@ def mismatches(declarations):
                          f" typeof(((struct py_{name} *)0)->{field}))")
     headers = "".join(f"#include <oneid/{name}.h>\n"
                       for name in ("sidebar", "report", "segments", "imports", "consent", "automations", "people",
-                                   "coupons", "coupon_kinds"))
+                                   "coupons", "coupon_kinds", "tables"))
     source = headers + text + "".join(f'_Static_assert({f}, "{f}");\n' for f in facts)
     include = pathlib.Path(__file__).resolve().parents[2] / "include"
     return subprocess.run(["gcc", "-fsyntax-only", f"-I{include}", "-xc", "-"], input=source, text=True,

@@ -141,6 +141,12 @@ def setting_for(r, state, route, ahead=0):
                  "moves": True, "sample": {"event": "order", "day": "2027-01-08", "fields": {"amount": 9.5},
                                            "lines": [], "level": "gold", "first": True}}]),
             "PUT /v1/schema": {**addition, "replaces": state.schema_version + ahead},
+            "POST /v1/tables/{table}/rows": {"rows": [
+                {"key": "N1", "name": "奶粉", "price": 12.5, "items": [["D1", 0.8], "N2"], "updated": "2020-01-01"},
+                {"key": "N2", **r.choice([{"delete": True}, {"price": None}, {"if_version": 0}])}]},
+            "POST /v1/tables/{table}/read": {"keys": ["N1", "N2"], "columns": ["price"]},
+            "GET /v1/tables/{table}/rows": {"q": "N", "limit": 1}, "GET /v1/tables/{table}/export": {"excel": "true"},
+            "POST /v1/names": {"field": "guide", **r.choice([{"keys": ["N1"]}, {"q": "奶"}])},
             "PUT /v1/labels": {"labels": {"city": {"en": "Town", "zh": "城市"}, "city.a": None}},
             "PUT /v1/reports/{name}": {"kind": "report", "expr": 'city = "a"', "options": {"by": "city"}}}.get(route)
 
@@ -303,7 +309,8 @@ def run(seconds, seed):
                 schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0, ledger: true")
                 .replace("traits:", "traits:\n  - {name: guide, type: enum}")
                 .replace("traits:", "traits:\n  - {name: mug, type: counter, min: 0, coupon: {price: {points: 1}}}")
-                .replace("category: enum", "category: enum, guide: enum"),
+                .replace("category: enum", "category: enum, guide: enum")
+                .replace("traits:", "tables: {products: {for: [guide], columns: {price: number, items: list}}}\ntraits:"),
                 sections=f"accounts: ./accounts.yml\nwebhook_targets: {targets}",
                 gateway_options="console: true, access_log: false, limits: {request_seconds: 2, idle_seconds: 2}")
     try:

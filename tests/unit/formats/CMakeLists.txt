@@ -8,6 +8,7 @@ oneid_test(NAME test_sdk SOURCES test_sdk.c USES oneid_formats)
 oneid_test(NAME test_sdk_money SOURCES test_sdk_money.c USES oneid_formats)
 oneid_test(NAME test_clause SOURCES test_clause.c USES oneid_codes)
 oneid_test(NAME test_query SOURCES test_query.c USES oneid_formats)
+oneid_test(NAME test_table_json SOURCES test_table_json.c USES oneid_formats)
 
 oneid_test(NAME test_csv SOURCES test_csv.c USES oneid_formats)
 oneid_test(NAME test_csv_guess SOURCES test_csv_guess.c USES oneid_formats)
