@@ -120,6 +120,7 @@ static enum error_code read_report(struct oneid_result *out, const struct respon
                                             .n_rows = n,
                                             .n_all = m->groups};
     out->query.n_small_groups = r->n_rows;
+    out->query.n_keys_without_row = m->keys_without_row;
     read_totals(out, r);
     return ERR_OK;
 }
@@ -245,6 +246,11 @@ const struct oneid_table *oneid_result_table(const struct oneid_result *r)
 const char *const *oneid_result_heads(const struct oneid_result *r)
 {
     return result_has(r, PART_TABLE) ? r->query.heads : NULL;
+}
+
+size_t oneid_result_keys_without_row(const struct oneid_result *r)
+{
+    return result_has(r, PART_TABLE) ? r->query.n_keys_without_row : 0;
 }
 
 size_t oneid_result_small_groups(const struct oneid_result *r)

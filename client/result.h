@@ -110,7 +110,7 @@ struct oneid_result {
                 struct {
                     struct oneid_table table;
                     const char *const *heads; /* NULL: the table's names */
-                    size_t n_small_groups;
+                    size_t n_small_groups, n_keys_without_row;
                 };
             };
         } query;

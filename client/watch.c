@@ -34,9 +34,9 @@ struct lookup {
 const char *oneid_cause_name(enum oneid_cause cause)
 {
     static const char *const NAMES[] = {
-        [ONEID_CAUSE_MERGE] = "merge", [ONEID_CAUSE_UNLINK] = "unlink",
-        [ONEID_CAUSE_FREE] = "free",   [ONEID_CAUSE_ERASE] = "erase",
-        [ONEID_CAUSE_OTHER] = "other", [ONEID_CAUSE_UNDO] = "undo"};
+        [ONEID_CAUSE_MERGE] = "merge", [ONEID_CAUSE_UNLINK] = "unlink", [ONEID_CAUSE_FREE] = "free",
+        [ONEID_CAUSE_ERASE] = "erase", [ONEID_CAUSE_OTHER] = "other",   [ONEID_CAUSE_UNDO] = "undo",
+        [ONEID_CAUSE_TABLE] = "table"};
     return (unsigned)cause < sizeof NAMES / sizeof *NAMES ? NAMES[cause] : "other";
 }
 
@@ -47,6 +47,7 @@ static enum oneid_cause cause_of(Oneid__V1__Cause cause)
            : cause == ONEID__V1__CAUSE__CAUSE_FREE   ? ONEID_CAUSE_FREE
            : cause == ONEID__V1__CAUSE__CAUSE_ERASE  ? ONEID_CAUSE_ERASE
            : cause == ONEID__V1__CAUSE__CAUSE_UNDO   ? ONEID_CAUSE_UNDO
+           : cause == ONEID__V1__CAUSE__CAUSE_TABLE  ? ONEID_CAUSE_TABLE
                                                      : ONEID_CAUSE_OTHER;
 }
 

@@ -11,7 +11,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             data/dict_packed.c data/digest.c
             data/expiry.c data/facets.c data/gate.c data/ids.c data/mem.c data/memory.c data/metric.c
             data/metric_saved.c data/metric_totals.c data/metric_unused.c data/narrow.c data/recency.c data/refill.c
-            data/pairs.c data/set.c
+            data/joined.c data/pairs.c data/set.c
             file/changes_file.c file/checkpoint.c file/draft.c file/fileio.c file/load.c file/recency_file.c
             file/row_files.c file/save.c file/spill.c
             measure/aggregate.c measure/fold.c measure/fold_compile.c measure/fold_keys.c measure/formula.c
@@ -24,9 +24,10 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             report/grouping.c report/memberships.c report/report.c report/report_columns.c
             report/report_folds.c report/top.c
             report/event_groups.c report/event_keys.c report/event_people.c report/event_report.c
-            report/event_sums.c report/memo.c
+            report/event_sums.c report/memo.c report/rowless.c
             watch/journal.c watch/journals_file.c watch/watch.c watch/watch_causes.c watch/watch_compare.c
             watch/watch_fields.c watch/watch_file.c watch/watch_keep.c watch/watch_program.c watch/watch_read.c
+            watch/watch_tables.c
             ${index_x86}
     USES oneid_base oneid_cluster oneid_lookup oneid_segment Threads::Threads)
 
@@ -34,7 +35,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
 set(index_fast "$<$<CONFIG:Release,RelWithDebInfo>:-O3>")
 set_source_files_properties(query/kernels.c measure/formula_kernels.c measure/formula_chunk.c
     measure/formula_lanes.c measure/formula_piece.c measure/aggregate.c measure/fold.c measure/fold_keys.c
-    measure/fold_top.c measure/scan.c report/event_groups.c report/event_people.c report/event_sums.c
+    data/joined.c measure/fold_top.c measure/scan.c report/event_groups.c report/event_people.c report/event_sums.c
     PROPERTIES COMPILE_OPTIONS "${index_fast}")
 if(index_x86)
     target_compile_definitions(oneid_segment_index PRIVATE INDEX_KERNELS_X86)

@@ -1,6 +1,7 @@
 /* The rounds of a report, and its groups. */
 #include "join_internal.h"
 
+#include <base/order.h>
 #include <oneid/v1/report.pb-c.h>
 #include <proto/generated.h>
 #include <segment_wire/report.h>
@@ -130,6 +131,23 @@ static enum error_code find_group(struct report_join *j, const struct report_lab
     return ERR_OK;
 }
 
+/* Shards share keys, so their numbers cannot be added. False: no memory. */
+static bool take_rowless(struct report_join *j, const struct report_share *share)
+{
+    if (share->n_rowless > 0 && !j->rowless &&
+        !(j->rowless = arena_alloc(&j->arena, REPORT_ROWLESS_MAX * sizeof *j->rowless)))
+        return false;
+    for (size_t i = 0; i < share->n_rowless && j->n_rowless < REPORT_ROWLESS_MAX; i++) {
+        if (bsearch(&share->rowless[i], j->rowless, j->n_rowless, sizeof *j->rowless, order_u64))
+            continue;
+        uint32_t at = j->n_rowless++;
+        for (; at > 0 && j->rowless[at - 1] > share->rowless[i]; at--)
+            j->rowless[at] = j->rowless[at - 1];
+        j->rowless[at] = share->rowless[i];
+    }
+    return true;
+}
+
 enum error_code report_join_take(struct report_join *j, struct bytes packed, struct error *err)
 {
     const struct report *r = &j->report;
@@ -138,6 +156,8 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
     arena_reset(&j->scratch);
     enum error_code rc = report_share_unpack(r, &j->round, packed, &j->scratch, &share, err);
     if (rc == ERR_OK && j->room == 0 && !grow(j, share.n_groups))
+        return report_refuse_memory(err);
+    if (rc == ERR_OK && !take_rowless(j, &share))
         return report_refuse_memory(err);
     j->n_taken += share.n_groups;
     j->repeats += share.repeats;

@@ -30,9 +30,11 @@ struct report_join {
     uint32_t *slots; /* a hash table of the groups, twice as large as `room` */
     uint32_t *rows;  /* the groups that may be shown; NULL in the first round */
     uint32_t n_rows;
-    uint64_t n_taken; /* groups, in all shares */
-    uint64_t repeats; /* of all shares */
-    uint64_t members; /* likewise */
+    uint64_t n_taken;  /* groups, in all shares */
+    uint64_t repeats;  /* of all shares */
+    uint64_t members;  /* likewise */
+    uint64_t *rowless; /* the distinct ones of all shares, sorted; up to REPORT_ROWLESS_MAX */
+    uint32_t n_rowless;
 
     unsigned n_rounds; /* begun */
     struct report_round round;

@@ -144,7 +144,8 @@ static bool pack_table(struct report_join *j, struct bytes *out)
     Oneid__V1__ReportColumn columns[COLUMNS_MAX], *pointers[COLUMNS_MAX];
     Oneid__V1__ReportTable table = {
         GENERATED(report_table), .n_columns = j->report.n_keys + j->report.n_columns,
-        .columns = pointers, .n_keys = (uint32_t)j->report.n_keys, .groups = j->n_groups};
+        .columns = pointers,     .n_keys = (uint32_t)j->report.n_keys,
+        .groups = j->n_groups,   .keys_without_row = j->n_rowless};
     arena_reset(&j->scratch);
     for (size_t i = 0; i < table.n_columns; i++) {
         pointers[i] = &columns[i];

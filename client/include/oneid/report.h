@@ -80,6 +80,10 @@ ONEID_API const struct oneid_table *oneid_result_table(const struct oneid_result
 ONEID_API const char *const *oneid_result_heads(const struct oneid_result *r);
 /* The rows of a report that stand for one to four members, and so tell about single people. */
 ONEID_API size_t oneid_result_small_groups(const struct oneid_result *r);
+/* Of a report by a table's column: the different keys that are under no value because they have no
+ * row. It stops counting at ONEID_KEYS_WITHOUT_ROW_MAX. */
+#define ONEID_KEYS_WITHOUT_ROW_MAX 1000
+ONEID_API size_t oneid_result_keys_without_row(const struct oneid_result *r);
 
 #ifdef __cplusplus
 }

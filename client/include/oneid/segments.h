@@ -185,9 +185,10 @@ enum oneid_cause {
     ONEID_CAUSE_FREE,
     ONEID_CAUSE_ERASE,
     ONEID_CAUSE_OTHER, /* one that this library does not know */
-    ONEID_CAUSE_UNDO   /* of an import */
+    ONEID_CAUSE_UNDO,  /* of an import */
+    ONEID_CAUSE_TABLE  /* a row of a look-up table has changed */
 };
-/* "merge", "unlink", "free", "erase", "undo" or "other". NULL for ONEID_CAUSE_NONE. */
+/* "merge", "unlink", "free", "erase", "undo", "table" or "other". NULL for ONEID_CAUSE_NONE. */
 ONEID_API const char *oneid_cause_name(enum oneid_cause cause);
 
 /* The value of a watched field such as "id(phone)". */

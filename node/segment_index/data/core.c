@@ -286,6 +286,9 @@ void core_advance_tables(struct core *c)
     if (c->next_tables.len == 0)
         return;
     c->tables = take_next_tables(c);
+    struct table_change change = {.was = was, .now = c->tables};
+    kept_tables_changed(c, &change);
+    watches_tables_changed(c, &change);
     lookup_release(was);
 }
 

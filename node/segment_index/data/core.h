@@ -5,6 +5,7 @@
 #include "column.h"
 #include "dict.h"
 #include "ids.h"
+#include "joined.h"
 #include "kept.h"
 #include "metric.h"
 #include "pairs.h"
@@ -116,6 +117,10 @@ void core_clean_chunk(struct core *c, uint32_t chunk);
 /* See index_scrub. */
 enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force);
 
+static inline struct table_versions core_tables(const struct core *c, const struct index_query *q)
+{
+    return (struct table_versions){q->tables ? q->tables : c->tables, c->tables};
+}
 static inline bool core_keeps_singles(const struct core *c, const struct schema_event *e)
 {
     return c->has_measures && e->history_days > 0;

@@ -3,6 +3,7 @@
 #include <base/hash.h>
 #include <cluster/schema.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 static uint32_t hash_of(struct bytes text)
@@ -122,6 +123,7 @@ static void close_gap(struct dict *d, uint32_t i)
 
 void dict_drop(struct mem *m, struct dict *d, uint32_t id)
 {
+    dict_forget_place(d, id);
     struct dict_value *v = &d->values[id];
     close_gap(d, find_slot(d, dict_text(d, id), v->hash));
     set_close(m, &v->set);
@@ -134,6 +136,7 @@ void dict_drop(struct mem *m, struct dict *d, uint32_t id)
 
 void dict_close(struct mem *m, struct dict *d)
 {
+    free(d->places);
     if (d->packed) {
         dict_packed_close(m, d);
         return;

@@ -18,7 +18,17 @@ struct dict_value {
     uint32_t hash;
 };
 
+/* Where the values of a bound field or trait are in their table. Readers fill it (joined.c). */
+enum { DICT_PLACE_NONE = 1, DICT_PLACE_FIRST = 2 };
+struct dict_places {
+    uint64_t numbering; /* of the table */
+    uint32_t n_places;  /* that it had */
+    uint32_t n;
+    uint32_t at[]; /* by value: DICT_PLACE_FIRST + its place; 0: not looked up. Atomic */
+};
+
 struct dict {
+    struct dict_places *places; /* NULL: no join has read it */
     struct dict_value *values;
     struct dict_packed *packed; /* in place of `values` and `slots` */
     uint32_t n, cap;            /* numbers allocated so far, including free ones */
@@ -38,6 +48,12 @@ uint32_t dict_find_or_add(struct mem *m, struct dict *d, struct bytes text);
 /* Forgets a value; its set must be empty. */
 void dict_drop(struct mem *m, struct dict *d, uint32_t id);
 void dict_close(struct mem *m, struct dict *d);
+/* Whoever frees a number calls this. */
+static inline void dict_forget_place(struct dict *d, uint32_t id)
+{
+    if (d->places && id < d->places->n)
+        d->places->at[id] = 0;
+}
 /* False: this number below `n` is free. */
 static inline bool dict_has(const struct dict *d, uint32_t id)
 {

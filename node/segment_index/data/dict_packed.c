@@ -187,6 +187,7 @@ static void drop(struct dict *d, uint32_t id)
 {
     struct dict_packed *p = d->packed;
     const size_t len = dict_packed_text(p, id).len;
+    dict_forget_place(d, id);
     remove_slot(p, id);
     memset(p->texts + (p->spans[id] >> DICT_PACKED_LEN_BITS), 0, len);
     p->dropped += len;

@@ -8,7 +8,9 @@ void index_freeze(struct index *ix, bool is_whole)
 {
     struct saved *s = &ix->saved;
     bool has_gap = !ix->is_recording || s->frozen.list.bytes.len > 0;
-    s->is_continued = s->is_continued && !is_whole && !has_gap;
+    s->is_continued =
+        s->is_continued && !is_whole && !has_gap && !ix->core.watches.has_changed_joins;
+    ix->core.watches.has_changed_joins = false;
     buf_free(&s->frozen.list.bytes);
     s->frozen = ix->recent;
     s->frozen.work = changes_take_work(&ix->core, ix->recent.work);

@@ -12,6 +12,7 @@ static const struct scan_window NO_DAYS = {INT32_MAX, INT32_MIN};
  * then takes the later events out of it. */
 struct aggregate {
     const struct core *core;
+    struct table_versions tables;
     struct fold fold;
     bool has_fold;
     bool is_own;       /* PERIOD_OWN: the span has all kept days */
@@ -33,11 +34,12 @@ static enum error_code unknown(struct error *err, const char *what)
     return error_set(err, ERR_UNKNOWN_NAME, "the index has no such %s", what);
 }
 
-static struct aggregate *aggregate_new(const struct core *c, struct arena *arena)
+static struct aggregate *aggregate_new(const struct core *c, struct table_versions tables,
+                                       struct arena *arena)
 {
     struct aggregate *a = arena_alloc(arena, sizeof *a);
     if (a)
-        *a = (struct aggregate){.core = c, .has_fold = true, .until = INT64_MAX};
+        *a = (struct aggregate){.core = c, .tables = tables, .has_fold = true, .until = INT64_MAX};
     return a;
 }
 
@@ -49,7 +51,7 @@ static enum error_code compile_fold(struct aggregate *a, const struct measure_ev
         return unknown(err, "event");
     if (refill_check(a->core, NULL, e->event, err) != ERR_OK)
         return ERR_BUSY;
-    enum error_code code = fold_compile(&a->event->metric, e, arena, &a->fold);
+    enum error_code code = fold_compile(&a->event->metric, a->tables, e, arena, &a->fold);
     if (code != ERR_OK)
         return code == ERR_NOMEM ? nomem(err) : unknown(err, "field");
     return a->fold.rows.needs_singles || fold_is_ranked(e->fold)
@@ -89,7 +91,7 @@ static enum error_code compile_events(struct aggregate *a, const struct measure 
         return error_set(err, ERR_INVALID, "column %u: within 'at', last() is a day and not a time",
                          m->column);
     a->is_own = e->period.kind == PERIOD_OWN;
-    a->kept = a->has_fold && !a->is_own ? kept_find(a->core, e, &a->fold) : NULL;
+    a->kept = a->has_fold && !a->is_own ? kept_find(a->core, a->tables.read, e, &a->fold) : NULL;
     return ERR_OK;
 }
 
@@ -107,11 +109,11 @@ static enum error_code compile_expiring(struct aggregate *a, const struct expr *
     return refill_check(a->core, e->trait, NULL, err);
 }
 
-enum error_code aggregate_compile(const struct core *c, const struct measure *m,
-                                  const struct moment *moment, struct arena *arena,
-                                  struct aggregate **out, struct error *err)
+enum error_code aggregate_compile(const struct core *c, struct table_versions tables,
+                                  const struct measure *m, const struct moment *moment,
+                                  struct arena *arena, struct aggregate **out, struct error *err)
 {
-    struct aggregate *a = *out = aggregate_new(c, arena);
+    struct aggregate *a = *out = aggregate_new(c, tables, arena);
     if (!a)
         return nomem(err);
     if (m->kind == MEASURE_EXPIRING)
@@ -119,11 +121,11 @@ enum error_code aggregate_compile(const struct core *c, const struct measure *m,
     return compile_events(a, m, moment, arena, err);
 }
 
-enum error_code aggregate_compile_term(const struct core *c, const struct expr *e, int32_t today,
-                                       struct arena *arena, struct aggregate **out,
-                                       struct error *err)
+enum error_code aggregate_compile_term(const struct core *c, struct table_versions tables,
+                                       const struct expr *e, int32_t today, struct arena *arena,
+                                       struct aggregate **out, struct error *err)
 {
-    struct aggregate *a = *out = aggregate_new(c, arena);
+    struct aggregate *a = *out = aggregate_new(c, tables, arena);
     if (!a)
         return nomem(err);
     if (e->kind == EXPR_EXPIRING)
@@ -136,7 +138,7 @@ enum error_code aggregate_compile_term(const struct core *c, const struct expr *
         a->fold.rows.span.day_from = (int64_t)today - e->window_days + 1;
         a->fold.rows.span.day_to = today;
     }
-    a->kept = kept_find(c, &events, &a->fold);
+    a->kept = kept_find(c, tables.read, &events, &a->fold);
     return ERR_OK;
 }
 
@@ -190,9 +192,9 @@ uint64_t aggregate_rows(const struct aggregate *a)
     return rows;
 }
 
-const struct dict *aggregate_texts(const struct aggregate *a)
+const struct joined *aggregate_texts(const struct aggregate *a)
 {
-    return fold_gives_text(&a->fold) ? &a->fold.rows.metric->values[a->fold.place] : NULL;
+    return fold_gives_text(&a->fold) ? &a->fold.values : NULL;
 }
 
 struct filter *aggregate_filter(const struct aggregate *a)

@@ -14,13 +14,13 @@ struct aggregate;
 
 /* It lives in `arena`, and is valid while the query is inside the gate. The errors of
  * period_resolve and refill_check; ERR_UNKNOWN_NAME, ERR_NOMEM. */
-enum error_code aggregate_compile(const struct core *c, const struct measure *m,
-                                  const struct moment *moment, struct arena *arena,
-                                  struct aggregate **out, struct error *err);
+enum error_code aggregate_compile(const struct core *c, struct table_versions tables,
+                                  const struct measure *m, const struct moment *moment,
+                                  struct arena *arena, struct aggregate **out, struct error *err);
 /* The same for the left side of an EXPR_COUNT, EXPR_SUM or EXPR_EXPIRING. */
-enum error_code aggregate_compile_term(const struct core *c, const struct expr *e, int32_t today,
-                                       struct arena *arena, struct aggregate **out,
-                                       struct error *err);
+enum error_code aggregate_compile_term(const struct core *c, struct table_versions tables,
+                                       const struct expr *e, int32_t today, struct arena *arena,
+                                       struct aggregate **out, struct error *err);
 /* Do both always give the same numbers? */
 bool aggregate_equal(const struct aggregate *a, const struct aggregate *b);
 /* Do members without rows have the value 0? Else they have none. */
@@ -49,7 +49,7 @@ bool aggregate_column(struct run *r, struct aggregate *a, uint32_t chunk,
                       struct aggregate_column *out);
 /* Its value for one member, who may be away. False: no value. */
 bool aggregate_member(struct aggregate *a, uint32_t ordinal, int64_t *out, uint64_t *rows_read);
-const struct dict *aggregate_texts(const struct aggregate *a);
+const struct joined *aggregate_texts(const struct aggregate *a);
 /* NULL: it has no condition on an enum. */
 struct filter *aggregate_filter(const struct aggregate *a);
 

@@ -7,6 +7,25 @@
 
 enum { MASK_VALUES = 64 }; /* up to this many values of an enum, a word says which ones occur */
 
+const uint32_t *fold_scan_values(const struct fold *f, struct scan *s)
+{
+    (void)scan_values(s, f->place);
+    joined_translate(&f->values, s->values, s->n);
+    return s->values;
+}
+
+/* The filter has left only rows with a number, unless a file is damaged. */
+const int64_t *fold_scan_numbers(const struct fold *f, struct scan *s)
+{
+    if (!fold_joins_numbers(f))
+        return scan_numbers(s, f->sum);
+    const uint32_t *keys = scan_values(s, f->place);
+    for (size_t i = 0, n = s->n; i < n; i++)
+        (void)joined_at(&f->values, keys[i] ? joined_place(&f->values, keys[i] - 1) : LOOKUP_NONE,
+                        &s->numbers[i]);
+    return s->numbers;
+}
+
 wide_t fold_total(const struct fold *f, const struct scan_scope *scope)
 {
     struct scan s;
@@ -71,8 +90,8 @@ static void keep_extremes(const struct fold *f, struct scan *s, uint64_t *at, ui
             at[s->lows[i]] = at[s->lows[i]] > day ? at[s->lows[i]] : day;
         return;
     }
-    assert((f->kind == FOLD_MIN || f->kind == FOLD_MAX) && f->sum >= 0);
-    const int64_t *numbers = scan_numbers(s, f->sum);
+    assert((f->kind == FOLD_MIN || f->kind == FOLD_MAX) && (f->sum >= 0 || fold_joins_numbers(f)));
+    const int64_t *numbers = fold_scan_numbers(f, s);
     for (size_t i = 0, n = s->n; i < n; i++) {
         uint64_t key = (uint64_t)numbers[i] ^ flip, *best = &at[s->lows[i]];
         if (__builtin_expect(key == 0, false))
@@ -93,7 +112,7 @@ static void count_days(const struct scan *s, uint64_t *at)
 
 static void mark_values(const struct fold *f, struct scan *s, uint64_t *at)
 {
-    const uint32_t *values = scan_values(s, f->place);
+    const uint32_t *values = fold_scan_values(f, s);
     for (size_t i = 0, n = s->n; i < n; i++)
         at[s->lows[i]] |= (uint64_t)(values[i] != 0) << (values[i] - 1) % MASK_VALUES;
 }
@@ -136,7 +155,7 @@ void fold_chunk(struct fold *f, const struct scan_scope *scope, struct values *o
     const uint64_t *among = scope->among;
     assert(among);
     if (f->kind == FOLD_TOP || fold_is_ranked(f->kind) ||
-        (f->kind == FOLD_DISTINCT && f->rows.metric->values[f->place].n > MASK_VALUES)) {
+        (f->kind == FOLD_DISTINCT && joined_n(&f->values) > MASK_VALUES)) {
         memset(out->present, 0, sizeof out->present);
         fold_keys_chunk(f, scope, among, out);
         return;

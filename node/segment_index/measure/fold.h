@@ -12,9 +12,10 @@
 struct fold {
     enum events_fold kind;
     struct selection rows;
-    int sum;            /* the sum column of a number field, or of TOP's `by`; -1: the count */
-    uint8_t place;      /* of an enum field in a tuple */
-    int64_t timed_from; /* FIRST_VALUE, LAST_VALUE: period_timed_from */
+    int sum;              /* the sum column of a number field, or of TOP's `by`; -1: the count */
+    uint8_t place;        /* of an enum field in a tuple */
+    struct joined values; /* of that field; `keys` is NULL without one */
+    int64_t timed_from;   /* FIRST_VALUE, LAST_VALUE: period_timed_from */
     /* Out: some day or number of a member was corrected more often than it came. */
     bool has_debts;
     struct leaders *leaders; /* out, for TOP: by position; NULL: they are not wanted */
@@ -74,6 +75,11 @@ static inline bool fold_seeks_least(enum events_fold kind)
     return kind == FOLD_MIN || kind == FOLD_FIRST;
 }
 
+static inline bool fold_joins_numbers(const struct fold *f)
+{
+    return joined_has_join(&f->values) && !fold_is_by_value(f->kind);
+}
+
 /* Of the weights in struct leaders. */
 static inline int64_t fold_weight_unit(const struct fold *f)
 {
@@ -87,8 +93,8 @@ static inline bool fold_is_needed(const struct measure_events *e, const struct m
 }
 
 /* The fold of all days. It lives in `arena`. ERR_NOMEM, or ERR_UNKNOWN_NAME for a field. */
-enum error_code fold_compile(const struct metric *x, const struct measure_events *e,
-                             struct arena *arena, struct fold *out);
+enum error_code fold_compile(const struct metric *x, struct table_versions tables,
+                             const struct measure_events *e, struct arena *arena, struct fold *out);
 /* The errors of period_resolve. For PERIOD_EVER, a count or sum gets the days after the moment, and
  * a last day the kept ones up to it. */
 enum error_code fold_set_period(struct fold *f, const struct measure_events *e,
@@ -96,6 +102,11 @@ enum error_code fold_set_period(struct fold *f, const struct measure_events *e,
 /* The left side of an EXPR_COUNT or EXPR_SUM. */
 struct measure_events fold_events_of_term(const struct expr *e);
 bool fold_equal(const struct fold *a, const struct fold *b);
+
+/* As scan_values, with the numbers of `f->values`. */
+const uint32_t *fold_scan_values(const struct fold *f, struct scan *s);
+/* As scan_numbers, of the field or of the joined column. It may overwrite the scan's values. */
+const int64_t *fold_scan_numbers(const struct fold *f, struct scan *s);
 
 /* Fills `out` for the positions in `scope->among`; no other one is present. */
 void fold_chunk(struct fold *f, const struct scan_scope *scope, struct values *out);

@@ -19,11 +19,28 @@ static bool add_condition(struct selection *s, const struct expr_where *w)
     return column >= 0;
 }
 
-static enum error_code compile_conditions(const struct measure_events *e, struct arena *arena,
+/* A fold of a joined number takes only the rows that have one. */
+static enum error_code compile_filter(const struct measure_events *e, struct table_versions tables,
+                                      struct arena *arena, struct selection *s)
+{
+    if (!e->join.table || fold_is_by_value(e->fold))
+        return filter_new(s->metric, tables, e->wheres, e->n_wheres, arena, &s->filter);
+    struct expr_where *wheres = arena_alloc(arena, (e->n_wheres + 1) * sizeof *wheres);
+    if (!wheres)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < e->n_wheres; i++)
+        wheres[i] = e->wheres[i];
+    wheres[e->n_wheres] =
+        (struct expr_where){.field = e->field, .test = WHERE_EXISTS, .join = e->join};
+    return filter_new(s->metric, tables, wheres, e->n_wheres + 1, arena, &s->filter);
+}
+
+static enum error_code compile_conditions(const struct measure_events *e,
+                                          struct table_versions tables, struct arena *arena,
                                           struct selection *s)
 {
     const struct expr_where has_field = {.field = e->field, .lo = INT64_MIN, .hi = INT64_MAX};
-    bool has_enums = false, is_known = true;
+    bool has_enums = e->join.table && !fold_is_by_value(e->fold), is_known = true;
     s->numbers = arena_alloc(arena, (e->n_wheres + 1) * sizeof *s->numbers);
     if (!s->numbers)
         return ERR_NOMEM;
@@ -38,11 +55,11 @@ static enum error_code compile_conditions(const struct measure_events *e, struct
     assert(s->n_numbers <= e->n_wheres + 1);
     if (!is_known)
         return ERR_UNKNOWN_NAME;
-    return has_enums ? filter_new(s->metric, e->wheres, e->n_wheres, arena, &s->filter) : ERR_OK;
+    return has_enums ? compile_filter(e, tables, arena, s) : ERR_OK;
 }
 
-enum error_code fold_compile(const struct metric *x, const struct measure_events *e,
-                             struct arena *arena, struct fold *out)
+enum error_code fold_compile(const struct metric *x, struct table_versions tables,
+                             const struct measure_events *e, struct arena *arena, struct fold *out)
 {
     const bool by_number = e->fold == FOLD_SUM || measure_picks_number(e);
     const struct schema_field *number = by_number ? e->field : e->fold == FOLD_TOP ? e->by : NULL;
@@ -54,7 +71,9 @@ enum error_code fold_compile(const struct metric *x, const struct measure_events
                          .place = (uint8_t)place};
     if (place < 0 || (number && out->sum < 0))
         return ERR_UNKNOWN_NAME;
-    enum error_code code = compile_conditions(e, arena, s);
+    if (e->field && !by_number)
+        out->values = joined_open(tables, &x->values[place], e->join);
+    enum error_code code = compile_conditions(e, tables, arena, s);
     s->needs_singles = s->n_numbers > 0 || e->period.kind == PERIOD_SECONDS;
     s->takes_totals = fold_is_additive(e->fold) && !s->filter && !s->needs_singles &&
                       e->period.kind != PERIOD_OWN;
@@ -106,6 +125,7 @@ bool fold_equal(const struct fold *a, const struct fold *b)
 {
     const struct selection *x = &a->rows, *y = &b->rows;
     return a->kind == b->kind && a->sum == b->sum && a->place == b->place &&
-           x->metric == y->metric && memcmp(&x->span, &y->span, sizeof x->span) == 0 &&
-           numbers_equal(x, y) && filter_equal(x->filter, y->filter);
+           joined_equal(&a->values, &b->values) && x->metric == y->metric &&
+           memcmp(&x->span, &y->span, sizeof x->span) == 0 && numbers_equal(x, y) &&
+           filter_equal(x->filter, y->filter);
 }

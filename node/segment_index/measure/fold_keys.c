@@ -90,7 +90,7 @@ static void decode_ranked(const struct fold *f, struct scan *s)
         for (size_t i = 0, n = s->n; i < n; i++)
             s->numbers[i] = (int64_t)values[i] - 1;
     } else {
-        (void)scan_numbers(s, f->sum);
+        (void)fold_scan_numbers(f, s);
     }
     (void)scan_counts(s);
     const uint32_t *times = scan_times(s);
@@ -105,10 +105,10 @@ static void decode(const struct fold *f, struct scan *s)
         decode_ranked(f, s);
         return;
     }
-    (void)(is_by_number(f) ? scan_numbers(s, f->sum) : scan_sums(s, f->sum));
+    (void)(is_by_number(f) ? fold_scan_numbers(f, s) : scan_sums(s, f->sum));
     (void)scan_counts(s);
     if (fold_is_by_value(f->kind))
-        (void)scan_values(s, f->place);
+        (void)fold_scan_values(f, s);
     for (size_t i = 0, n = fold_is_by_value(f->kind) ? 0 : s->n; i < n; i++)
         s->values[i] = (uint32_t)s->day;
 }
@@ -151,8 +151,8 @@ static const uint32_t *add_up(struct ledger *l, const struct entry *entries, siz
 
 static bool is_lesser_text(const struct fold *f, int64_t a, int64_t b)
 {
-    const struct dict *d = &f->rows.metric->values[f->place];
-    return bytes_compare(dict_text(d, (uint32_t)a), dict_text(d, (uint32_t)b)) < 0;
+    const struct joined *j = &f->values;
+    return bytes_compare(joined_text(j, (uint32_t)a), joined_text(j, (uint32_t)b)) < 0;
 }
 
 static bool is_better(const struct fold *f, const struct slot *a, const struct slot *b)

@@ -47,7 +47,7 @@ struct top_table {
 bool fold_top_pays(const struct fold *f, uint64_t members)
 {
     return f->kind == FOLD_TOP && !f->leaders &&
-           f->rows.metric->values[f->place].n <= (members < VALUES_MAX ? members : VALUES_MAX);
+           joined_n(&f->values) <= (members < VALUES_MAX ? members : VALUES_MAX);
 }
 
 static int by_falling_text(const void *a, const void *b)
@@ -55,13 +55,13 @@ static int by_falling_text(const void *a, const void *b)
     return bytes_compare(((const struct top_value *)b)->text, ((const struct top_value *)a)->text);
 }
 
-static void rank_values(struct top_table *t, const struct dict *d)
+static void rank_values(struct top_table *t, const struct joined *j)
 {
-    assert(d->n <= VALUES_MAX);
+    assert(joined_n(j) <= VALUES_MAX);
     t->n_ranks = 1;
-    for (uint32_t id = 0; id < d->n; id++) {
-        if (dict_has(d, id))
-            t->by_rank[t->n_ranks++] = (struct top_value){dict_text(d, id), id};
+    for (uint32_t id = 0; id < joined_n(j); id++) {
+        if (joined_has(j, id))
+            t->by_rank[t->n_ranks++] = (struct top_value){joined_text(j, id), id};
     }
     qsort(t->by_rank + 1, t->n_ranks - 1, sizeof *t->by_rank, by_falling_text);
     for (uint32_t rank = 1; rank < t->n_ranks; rank++)
@@ -104,7 +104,7 @@ static void gather(struct top_table *t, const struct fold *f, struct scan *s, ui
     int32_t room[SCAN_PIECE];
     const int32_t *counts = scan_counts(s);
     const loose_i32 *weights = f->sum < 0 ? counts : weights_of(s, f->sum, room, doubtful);
-    const uint32_t *values = scan_values(s, f->place);
+    const uint32_t *values = fold_scan_values(f, s);
     for (size_t i = 0; s->block->count_width > 1 && i < s->n; i++) {
         if (counts[i] < INT8_MIN || counts[i] > INT8_MAX)
             bit_set(doubtful, s->lows[i]);
@@ -168,7 +168,7 @@ void fold_top(struct fold *f, const struct scan_scope *scope, uint64_t rows, str
     struct top_table t = {0};
     struct scan s;
     assert(f->kind == FOLD_TOP && scope->is_exact);
-    rank_values(&t, &f->rows.metric->values[f->place]);
+    rank_values(&t, &f->values);
     const size_t cell_bytes = sizeof *t.cells * t.n_ranks * GROUP_SIZE;
     t.cells = mem_resize_zero(&t.mem, NULL, 0, cell_bytes);
     resize_pages(&t, rows / PAGE_ROWS + GROUPS + 1);

@@ -103,7 +103,7 @@ static void add_text_ranges(struct measure_test *t)
     for (size_t i = 0; i < t->test.n_others; i++) {
         add_range(t, t->others[i]->number, t->others[i]->number);
         for (size_t d = 0; d < t->all->n_dicts; d++) {
-            uint32_t id = dict_find(t->all->dicts[d], t->others[i]->value.text);
+            uint32_t id = joined_find(&t->all->dicts[d], t->others[i]->value.text);
             int64_t code = (int64_t)(d + 1) << 32 | id;
             if (id != DICT_NONE)
                 add_range(t, code, code);
@@ -117,14 +117,18 @@ static bool plan_ranges(struct compiler *k, struct measure_test *t)
     bool is_possible = !t->subject->has_below;
     for (size_t i = 0; i < t->test.n_others; i++)
         is_possible = is_possible && !t->others[i]->is_wide && t->others[i]->value.is_present;
+    for (size_t d = 0; is_text && d < t->all->n_dicts; d++)
+        is_possible = is_possible && !joined_repeats(&t->all->dicts[d]);
     if (!is_possible)
         return true;
     size_t most = t->test.n_others * (is_text ? 1 + t->all->n_dicts : 1);
     if (!(t->ranges = arena_alloc(k->arena, most * sizeof *t->ranges)))
         return false;
     t->way = BY_RANGES;
-    for (size_t d = 0; is_text && d < t->all->n_dicts; d++)
-        compiler_note_dict(k, t->all->dicts[d]);
+    for (size_t d = 0; is_text && d < t->all->n_dicts; d++) {
+        if (t->all->dicts[d].keys)
+            compiler_note_dict(k, t->all->dicts[d].keys);
+    }
     (is_text ? add_text_ranges : add_number_ranges)(t);
     return true;
 }
@@ -192,6 +196,23 @@ static enum error_code lower_texts(struct compiler *k, const struct measure_test
         texts[i] = t->others[i]->value.text;
     return compile_texts(k, trait, texts, t->test.n_others, trait->schema->type == TRAIT_ENUM,
                          t->test.negate, out);
+}
+
+static bool key_passes(const void *ctx, uint32_t key)
+{
+    const struct measure_test *t = ctx;
+    const struct measure_value v = joined_value(t->subject->joined, key);
+    return v.is_present && value_passes(&t->test, &v, t->arguments);
+}
+
+/* `store.region = east` is the union of the matching shops' sets. That would not pay for many keys,
+ * or in a watch, which mostly asks for single members. */
+static bool is_union_of_keys(const struct compiler *k, const struct measure_test *t)
+{
+    enum { KEYS_MAX = 8192 };
+    const struct step *s = t->subject;
+    return !k->inputs && s->kind == STEP_JOIN && s->operands[0]->text_trait &&
+           s->joined->keys->n <= KEYS_MAX && are_constants(t->others, t->test.n_others);
 }
 
 /* An aggregate that reads rows stays a step, because other terms may share it, unless the range
@@ -286,6 +307,8 @@ enum error_code compile_comparison(struct compiler *k, const struct expr *e, str
         .test = {.test = e->test, .negate = e->negate, .n_others = e->n_others}};
     *out = NULL;
     enum error_code code = compile_sides(k, e, t);
+    if (code == ERR_OK && is_union_of_keys(k, t))
+        return compile_chosen(k, t->subject->operands[0]->text_trait, key_passes, t, out);
     if (code == ERR_OK && are_constants(t->others, e->n_others) && !plan_against_constants(k, t))
         code = compiler_nomem(k);
     if (code == ERR_OK && t->way == BY_RANGES)

@@ -61,16 +61,18 @@ static bool find_label(struct compiler *k, struct bytes text, int64_t *code)
     return true;
 }
 
-static bool find_dict(struct compiler *k, const struct dict *d, int64_t *first_code)
+bool compile_codes(struct compiler *k, const struct joined *texts, int64_t *first_code)
 {
+    const struct joined d = {.keys = joined_has_join(texts) ? NULL : texts->keys,
+                             .reader = texts->reader};
     struct steps *all = k->steps;
     size_t at = 0;
-    while (at < all->n_dicts && all->dicts[at] != d)
+    while (at < all->n_dicts && !joined_equal(&all->dicts[at], &d))
         at++;
     *first_code = (int64_t)(at + 1) << 32;
     if (at < all->n_dicts)
         return true;
-    if (!(all->dicts = grown(k, all->dicts, all->n_dicts, sizeof(struct dict *))))
+    if (!(all->dicts = grown(k, all->dicts, all->n_dicts, sizeof *all->dicts)))
         return false;
     all->dicts[all->n_dicts++] = d;
     return true;
@@ -117,7 +119,8 @@ static enum error_code compile_trait(struct compiler *k, const struct measure *m
     if (refill_check(k->core, m->trait, NULL, k->err) != ERR_OK)
         return ERR_BUSY;
     struct step *s = *out = step_new(k, STEP_COLUMN, m->type, 0);
-    if (!s || (m->type == AS_TEXT && !find_dict(k, &t->dict, &s->number)))
+    if (!s ||
+        (m->type == AS_TEXT && !compile_codes(k, &(struct joined){.keys = &t->dict}, &s->number)))
         return compiler_nomem(k);
     s->column = &t->column;
     s->is_zero_if_absent = t->schema->type == TRAIT_COUNTER;
@@ -182,7 +185,7 @@ static enum error_code count_kept(struct compiler *k)
 
 static void take_operands(struct compiler *k, struct step *s, uint32_t first, uint32_t last);
 
-static enum error_code compile_ends(struct compiler *k, const struct measure *m, struct step *s)
+static enum error_code compile_operands(struct compiler *k, const struct measure *m, struct step *s)
 {
     const int64_t unit = s->unit;
     for (size_t i = 0; i < m->n_operands; i++) {
@@ -206,17 +209,33 @@ static enum error_code compile_aggregate(struct compiler *k, const struct measur
         return compiler_nomem(k);
     enum error_code code = count_kept(k);
     if (code == ERR_OK && m->n_operands > 0)
-        code = compile_ends(k, m, s);
+        code = compile_operands(k, m, s);
     if (code == ERR_OK)
-        code = aggregate_compile(k->core, m, &k->moment, k->arena, &s->aggregate, k->err);
+        code =
+            aggregate_compile(k->core, k->tables, m, &k->moment, k->arena, &s->aggregate, k->err);
     if (code != ERR_OK)
         return code;
-    if (m->type == AS_TEXT && !find_dict(k, aggregate_texts(s->aggregate), &s->number))
+    if (m->type == AS_TEXT && !compile_codes(k, aggregate_texts(s->aggregate), &s->number))
         return compiler_nomem(k);
     compiler_note_aggregate(k, s->aggregate);
     s->cost = aggregate_cost(s->aggregate);
     s->is_zero_if_absent = aggregate_is_total(s->aggregate);
     return add_known(k, m, true, s);
+}
+
+static enum error_code compile_join(struct compiler *k, const struct measure *m, struct step **out)
+{
+    struct step *s = *out = step_new(k, STEP_JOIN, m->type, 1);
+    struct joined *j = arena_alloc(k->arena, sizeof *j);
+    enum error_code code = s && j ? compile_operands(k, m, s) : compiler_nomem(k);
+    if (code != ERR_OK || !s || !j)
+        return code;
+    const struct step *key = s->operands[0];
+    const bool is_leaf = key->kind == STEP_COLUMN || key->kind == STEP_AGGREGATE;
+    *j = joined_open(k->tables, is_leaf ? k->steps->dicts[(key->number >> 32) - 1].keys : NULL,
+                     m->join);
+    s->joined = j;
+    return m->type != AS_TEXT || compile_codes(k, j, &s->number) ? ERR_OK : compiler_nomem(k);
 }
 
 static enum error_code compile_computed(struct compiler *k, const struct measure *definition,
@@ -465,9 +484,10 @@ static enum error_code compile_kind(struct compiler *k, const struct measure *m,
         return compile_at(k, m, out);
     case MEASURE_CASE:
         return compile_case(k, m, out);
+    case MEASURE_JOIN:
+        return compile_join(k, m, out);
     case MEASURE_TOTAL:
     case MEASURE_OF_EVENT:
-    case MEASURE_JOIN:
     case MEASURE_NEAREST:
         break;
     case MEASURE_ADD:

@@ -21,6 +21,7 @@ enum step_kind {
     STEP_COLUMN,
     STEP_AGGREGATE, /* the ends of a person's own window are its operands */
     STEP_BUCKET,
+    STEP_JOIN,  /* from the key that is its operand */
     STEP_CASE,  /* also the level, and the truth of a condition */
     STEP_APPLY, /* value_apply */
 };
@@ -39,16 +40,18 @@ struct step {
     struct step **operands;
     size_t n_operands;
 
-    int64_t number; /* CONSTANT: above. COLUMN, AGGREGATE: the code of text 0. BUCKET: the salt */
+    int64_t
+        number; /* CONSTANT: above. COLUMN, AGGREGATE, JOIN: the code of text 0. BUCKET: the salt */
     const struct column *column;
     bool is_zero_if_absent;
     const struct trait_index *text_trait; /* COLUMN, if it has texts */
     struct aggregate *aggregate;
-    struct node **conditions;   /* CASE: one for each operand; NULL is `else` */
-    size_t n_arms_used;         /* CASE: the later arms matter to nobody */
-    uint32_t first_bitmap;      /* CASE: the evaluated positions; then those of each arm */
-    enum measure_kind function; /* APPLY */
-    bool is_of_birthday;        /* APPLY: as in its measure */
+    const struct joined *joined; /* JOIN; its keys are those of an operand that is a leaf */
+    struct node **conditions;    /* CASE: one for each operand; NULL is `else` */
+    size_t n_arms_used;          /* CASE: the later arms matter to nobody */
+    uint32_t first_bitmap;       /* CASE: the evaluated positions; then those of each arm */
+    enum measure_kind function;  /* APPLY */
+    bool is_of_birthday;         /* APPLY: as in its measure */
     int32_t today;
     struct calendar calendar;  /* of a function of a date */
     const struct rings *rings; /* of a distance that is only compared with constants, or NULL */
@@ -77,24 +80,34 @@ struct steps {
     /* The code of a text is its place among the labels, or (1 + its dictionary's place) << 32 | its
      * number. */
     struct bytes *labels;
-    const struct dict **dicts;
+    struct joined *dicts;
     size_t n_labels, n_dicts;
 };
 
 static inline struct bytes steps_text(const struct steps *all, int64_t code)
 {
-    return code >> 32 ? dict_text(all->dicts[(code >> 32) - 1], (uint32_t)code) : all->labels[code];
+    return code >> 32 ? joined_text(&all->dicts[(code >> 32) - 1], (uint32_t)code)
+                      : all->labels[code];
 }
 
 static inline bool steps_are_same_text(const struct steps *all, int64_t a, int64_t b)
 {
-    if (a >> 32 == b >> 32)
+    if (a == b || (a >> 32 == b >> 32 && !(a >> 32 && joined_repeats(&all->dicts[(a >> 32) - 1]))))
         return a == b;
-    if (a >> 32 && b >> 32 &&
-        all->dicts[(a >> 32) - 1]->values[(uint32_t)a].hash !=
-            all->dicts[(b >> 32) - 1]->values[(uint32_t)b].hash)
-        return false;
     return bytes_equal(steps_text(all, a), steps_text(all, b));
+}
+
+/* What a STEP_JOIN gives for the code of a key, less its own `number`. False: no value. */
+static inline bool step_join(const struct steps *all, const struct step *s, int64_t code,
+                             int64_t *out)
+{
+    const struct joined *j = s->joined, *from = code >> 32 ? &all->dicts[(code >> 32) - 1] : NULL;
+    uint32_t place = (uint32_t)code; /* if it is the key of a row */
+    if (j->keys)
+        place = joined_place(j, (uint32_t)code);
+    else if (!from || from->reader.join.column || from->reader.join.table != j->reader.join.table)
+        place = lookup_place(j->reader.table, steps_text(all, code));
+    return joined_at(j, place, out);
 }
 
 struct range {

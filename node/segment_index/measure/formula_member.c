@@ -65,6 +65,15 @@ static struct measure_value apply(struct step *s, const struct member *m)
     return value_apply(s->function, s->arguments, s->n_operands, s->today);
 }
 
+static struct measure_value join(struct step *s, const struct member *m)
+{
+    const struct measure_value *key = step_value(s->operands[0], m);
+    int64_t n = 0;
+    return key->is_present && key->text.len > 0 && step_join(m->all, s, (int64_t)key->above, &n)
+               ? value_of_stored(s, m, n)
+               : NO_VALUE;
+}
+
 static struct measure_value compute(struct step *s, const struct member *m)
 {
     int64_t n = 0;
@@ -80,6 +89,8 @@ static struct measure_value compute(struct step *s, const struct member *m)
     case STEP_BUCKET:
         return value_of_whole(
             value_bucket((uint64_t)s->number, ids_member(&m->all->core->ids, m->ordinal)));
+    case STEP_JOIN:
+        return join(s, m);
     case STEP_CASE:
         for (size_t i = 0; i < s->n_arms_used; i++) {
             if (takes_arm(s, i, m))

@@ -64,6 +64,21 @@ static void load_buckets(struct piece *p, const struct step *s, struct mask amon
     set_whole(v, (struct numbers){.at = v->room[0], .most = VALUE_BUCKETS}, among);
 }
 
+static void join(struct piece *p, const struct step *s, struct mask among, struct vector *v)
+{
+    int64_t *out = v->room[1];
+    struct mask found = NO_LANES;
+    evaluate(p, s->operands[0], among, v);
+    const struct mask keyed = mask_but(v->present, p->lanes.hard);
+    memset(out, 0, PIECE * sizeof *out);
+    MASK_EACH (keyed, i) {
+        const bool has = step_join(p->scratch->all, s, numbers_get(v->above, i), &out[i]);
+        out[i] = has ? out[i] + s->number : 0;
+        found.words[i / 64] |= (uint64_t)has << i % 64;
+    }
+    set_whole(v, lanes_copy(&p->lanes, numbers_at(out), v->room[0]), found);
+}
+
 /* --- arithmetic --- */
 
 static void scale_above(struct piece *p, struct vector *v, struct numbers factor)
@@ -347,6 +362,9 @@ void piece_compute(struct piece *p, const struct step *s, struct mask among, str
         break;
     case STEP_BUCKET:
         load_buckets(p, s, among, v);
+        break;
+    case STEP_JOIN:
+        join(p, s, among, v);
         break;
     case STEP_CASE:
         choose_arms(p, s, among, v);

@@ -285,7 +285,7 @@ void kept_set(struct core *c, struct kept_list *wanted)
         const struct event_index *e = core_event(c, k->events.event->id);
         (void)pthread_mutex_init(&k->lock, NULL);
         k->event = e ? place_of(c, e) : UINT32_MAX;
-        if (!e || !kept_bind(wanted, k, &e->metric))
+        if (!e || !kept_bind(wanted, k, &e->metric, c->tables))
             k->fold.rows.metric = NULL;
         set_days(c, k);
         if (old && k->is_usable)
@@ -380,6 +380,34 @@ void kept_expire(struct core *c, const struct event_index *e, int32_t from)
     }
 }
 
+/* --- look-up tables --- */
+
+static bool is_affected(const struct kept *k, struct table_change *change)
+{
+    const struct joined *values = &k->fold.values;
+    bool is =
+        joined_has_join(values) && table_change_affects(change, values->reader.join, values->keys);
+    for (const struct kept_labels *c = k->labels; !is && c < k->labels + k->n_labels; c++)
+        is = c->where && c->where->join.table &&
+             table_change_affects(change, c->where->join, &k->fold.rows.metric->values[c->place]);
+    return is;
+}
+
+/* The rows of a backlog have known keys, so either version judges them alike. */
+void kept_tables_changed(struct core *c, struct table_change *change)
+{
+    struct kept_list *l = c->kept;
+    for (uint32_t i = 0; l && i < l->n; i++) {
+        struct kept *k = &l->items[i];
+        if (!k->fold.rows.metric)
+            continue;
+        kept_use_tables(k, c->tables);
+        for (uint32_t chunk = is_affected(k, change) ? 0 : l->n_chunks; chunk < l->n_chunks;
+             chunk++)
+            drop(l, slot_of(l, k, chunk));
+    }
+}
+
 /* --- rows that go --- */
 
 void kept_clear(struct core *c, const struct event_index *e)
@@ -415,10 +443,22 @@ static int64_t first_day_of(const struct selection *s)
     return s->span.day_from > s->metric->kept_from ? s->span.day_from : s->metric->kept_from;
 }
 
-struct kept *kept_find(const struct core *c, const struct measure_events *e, const struct fold *f)
+static bool has_same_rows(const struct core *c, const struct lookup *tables,
+                          const struct measure_events *e)
+{
+    struct table_change change = {.was = tables, .now = c->tables};
+    bool same = !e->join.table || !table_change_affects(&change, e->join, NULL);
+    for (size_t i = 0; same && i < e->n_wheres; i++)
+        same = !e->wheres[i].join.table || !table_change_affects(&change, e->wheres[i].join, NULL);
+    return same;
+}
+
+struct kept *kept_find(const struct core *c, const struct lookup *tables,
+                       const struct measure_events *e, const struct fold *f)
 {
     const struct kept_list *l = c->kept;
-    if (!l || e->period.kind == PERIOD_SECONDS)
+    if (!l || e->period.kind == PERIOD_SECONDS ||
+        (tables != c->tables && !has_same_rows(c, tables, e)))
         return NULL;
     const uint64_t hash = kept_hash(e);
     for (struct kept *k = l->items, *end = k + l->n; k < end; k++) {

@@ -13,8 +13,10 @@ struct fold;
 struct kept;
 struct kept_chunk;
 struct kept_list;
+struct lookup;
 struct metric_row;
 struct scan_scope;
+struct table_change;
 
 /* --- the writer --- */
 
@@ -25,6 +27,8 @@ struct kept_list *kept_copy(const struct core *c);
 /* Call these after the core has got a new day, and a new chunk. */
 void kept_day_changed(struct core *c);
 void kept_chunk_added(struct core *c);
+/* The core has got another version of the look-up tables. */
+void kept_tables_changed(struct core *c, struct table_change *change);
 /* Call it for each row added to an event's metric. */
 void kept_add(struct core *c, const struct event_index *e, uint32_t chunk, int32_t day,
               const struct metric_row *row);
@@ -42,8 +46,9 @@ size_t kept_bytes(const struct core *c);
 
 /* --- the writer, and queries inside the gate --- */
 
-/* `f` is compiled from `e`. NULL: it is not kept for these days. */
-struct kept *kept_find(const struct core *c, const struct measure_events *e, const struct fold *f);
+/* `f` is compiled from `e` and `tables`. NULL: it is not kept for these days and rows. */
+struct kept *kept_find(const struct core *c, const struct lookup *tables,
+                       const struct measure_events *e, const struct fold *f);
 /* Will most chunks be read from memory? */
 bool kept_is_cheap(const struct core *c, const struct kept *k);
 /* The values of `scope->chunk`, which stay as they are until the writer's next change. `f` is that

@@ -219,7 +219,7 @@ static void take_weight(struct kept_chunk *c, const struct fold *f, uint32_t low
 {
     struct leaders *l = &c->leaders[low];
     const uint32_t favourite = l->n > 0 ? l->values[0] : UINT32_MAX;
-    if (!leaders_add(l, value - 1, weight, fold_weight_unit(f), &f->rows.metric->values[f->place]))
+    if (!leaders_add(l, value - 1, weight, fold_weight_unit(f), &f->values))
         make_stale(c, low);
     else if (l->values[0] != favourite)
         put(c, low, l->values[0]);
@@ -234,9 +234,13 @@ void kept_chunk_take(struct kept_chunk *c, const struct fold *f, int32_t day,
     const uint32_t low = row->low;
     uint32_t value = 1;
     uint64_t was = 0;
-    if (fold_is_by_value(f->kind))
+    int64_t key = day;
+    if (f->values.keys)
         value = metric_value_of(x, row->combos, f->place);
-    if (value == 0)
+    if (fold_is_by_value(f->kind))
+        joined_translate(&f->values, &value, 1);
+    if (value == 0 || (fold_joins_numbers(f) &&
+                       !joined_at(&f->values, joined_place(&f->values, value - 1), &key)))
         return;
     if (keeps_days(f)) {
         was = *days_at(c, low);
@@ -247,7 +251,7 @@ void kept_chunk_take(struct kept_chunk *c, const struct fold *f, int32_t day,
     if (fold_is_additive(f->kind))
         take_number(c, low, sum);
     else if (fold_is_extreme(f->kind))
-        take_extreme(c, f, low, f->sum < 0 ? day : row_number(row, (uint32_t)f->sum), count);
+        take_extreme(c, f, low, f->sum < 0 ? key : row_number(row, (uint32_t)f->sum), count);
     else if (count > 0 && c->leaders && !c->leaders[low].is_unfit)
         take_weight(c, f, low, value, sum);
     else if (count > 0)

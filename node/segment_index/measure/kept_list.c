@@ -34,26 +34,14 @@ static name_id id_of(const struct schema_field *f)
     return f ? f->id : 0;
 }
 
-static bool wheres_equal(const struct expr_where *a, const struct expr_where *b)
-{
-    if (a->field->id != b->field->id || a->negate != b->negate)
-        return false;
-    if (a->field->type == FIELD_NUMBER)
-        return a->lo == b->lo && a->hi == b->hi;
-    bool same = a->n_values == b->n_values;
-    for (size_t i = 0; same && i < a->n_values; i++)
-        same = bytes_equal(a->values[i], b->values[i]);
-    return same;
-}
-
 bool kept_is_like(const struct kept *k, const struct measure_events *e)
 {
     const struct measure_events *own = &k->events;
     bool same = own->fold == e->fold && own->event->id == e->event->id &&
                 id_of(own->field) == id_of(e->field) && id_of(own->by) == id_of(e->by) &&
-                own->n_wheres == e->n_wheres;
+                own->n_wheres == e->n_wheres && filter_joins_equal(own->join, e->join);
     for (size_t i = 0; same && i < e->n_wheres; i++)
-        same = wheres_equal(&own->wheres[i], &e->wheres[i]);
+        same = filter_wheres_equal(&own->wheres[i], &e->wheres[i]);
     return same;
 }
 
@@ -181,7 +169,8 @@ void kept_list_add_measure(struct kept_list *l, const struct measure *m)
 static bool bind_labels(struct arena *arena, const struct expr_where *w, uint8_t place,
                         struct kept_labels *out)
 {
-    *out = (struct kept_labels){.place = place, .negate = w->negate};
+    *out = (struct kept_labels){
+        .place = place, .negate = w->negate, .where = where_is_plain(w) ? NULL : w};
     out->texts = arena_alloc(arena, (2 * w->n_values + 1) * sizeof *out->texts);
     if (!out->texts)
         return false;
@@ -195,11 +184,22 @@ static bool bind_labels(struct arena *arena, const struct expr_where *w, uint8_t
     return true;
 }
 
-bool kept_bind(struct kept_list *l, struct kept *k, const struct metric *x)
+/* The writer opens no places of keys, so each row's key is looked up. */
+void kept_use_tables(struct kept *k, const struct lookup *tables)
+{
+    k->tables = tables;
+    k->fold.values =
+        joined_open((struct table_versions){.read = tables}, k->fold.values.keys, k->events.join);
+}
+
+bool kept_bind(struct kept_list *l, struct kept *k, const struct metric *x,
+               const struct lookup *tables)
 {
     const struct measure_events *e = &k->events;
     k->labels = arena_alloc(&l->arena, (e->n_wheres + 1) * sizeof *k->labels);
-    bool is_bound = k->labels && fold_compile(x, e, &l->arena, &k->fold) == ERR_OK;
+    k->tables = tables;
+    bool is_bound = k->labels && fold_compile(x, (struct table_versions){.read = tables}, e,
+                                              &l->arena, &k->fold) == ERR_OK;
     for (const struct expr_where *w = e->wheres; is_bound && w < e->wheres + e->n_wheres; w++) {
         if (w->field->type == FIELD_NUMBER)
             continue;
@@ -230,7 +230,9 @@ bool kept_takes_combo(const struct kept *k, const struct metric_row *row)
         if (value == 0)
             return false;
         struct bytes text = dict_text(&x->values[c->place], value - 1);
-        if ((bsearch(&text, c->texts, c->n, sizeof text, order_bytes) != NULL) == c->negate)
+        if (c->where
+                ? !where_passes_text(c->where, k->tables, text)
+                : (bsearch(&text, c->texts, c->n, sizeof text, order_bytes) != NULL) == c->negate)
             return false;
     }
     return true;

@@ -12,6 +12,7 @@ struct kept_labels {
     size_t n;
     uint8_t place; /* of the field in a tuple */
     bool negate;
+    const struct expr_where *where; /* in place of `texts`, if it is not where_is_plain */
 };
 
 struct kept {
@@ -20,6 +21,7 @@ struct kept {
     bool is_usable;   /* today, its period is valid and it reads rows */
     struct kept_labels *labels;
     size_t n_labels;
+    const struct lookup *tables; /* the core's */
     struct measure_events events;
     uint64_t hash; /* kept_hash of `events` */
     struct period_day at;
@@ -66,7 +68,10 @@ bool kept_is_like(const struct kept *k, const struct measure_events *e);
 /* Equal for aggregates that are alike, and seldom for those that ask for other texts. */
 uint64_t kept_hash(const struct measure_events *e);
 /* Resolves the fields in the event's metric. False: it has no such fields. */
-bool kept_bind(struct kept_list *l, struct kept *k, const struct metric *x);
+bool kept_bind(struct kept_list *l, struct kept *k, const struct metric *x,
+               const struct lookup *tables);
+/* Has a bound one read this version from now on. */
+void kept_use_tables(struct kept *k, const struct lookup *tables);
 /* Does a row meet the conditions on enums, and the others? */
 bool kept_takes_combo(const struct kept *k, const struct metric_row *row);
 bool kept_takes_numbers(const struct kept *k, const struct metric_row *row);

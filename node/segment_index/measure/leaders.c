@@ -90,7 +90,7 @@ void leaders_name_favourite(struct leaders *l, uint32_t value)
 }
 
 /* Only the value at `i` has gained, so only it can displace the favourite. */
-static bool decide(struct leaders *l, uint32_t i, const struct dict *texts)
+static bool decide(struct leaders *l, uint32_t i, const struct joined *texts)
 {
     if (i == 0 || surely_outweighs(l, 0, i))
         return true;
@@ -98,7 +98,7 @@ static bool decide(struct leaders *l, uint32_t i, const struct dict *texts)
         if (is_doubtful(l, 0) || is_doubtful(l, i))
             return false;
         assert(l->weights[0] == l->weights[i]);
-        if (bytes_compare(dict_text(texts, l->values[0]), dict_text(texts, l->values[i])) < 0)
+        if (bytes_compare(joined_text(texts, l->values[0]), joined_text(texts, l->values[i])) < 0)
             return true;
     }
     make_favourite(l, i);
@@ -106,7 +106,7 @@ static bool decide(struct leaders *l, uint32_t i, const struct dict *texts)
 }
 
 bool leaders_add(struct leaders *l, uint32_t value, wide_t weight, int64_t unit,
-                 const struct dict *texts)
+                 const struct joined *texts)
 {
     uint32_t units;
     if (!l->is_unfit && in_units(weight, unit, &units)) {

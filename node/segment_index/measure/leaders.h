@@ -6,14 +6,14 @@
 #ifndef SEGMENT_INDEX_LEADERS_H
 #define SEGMENT_INDEX_LEADERS_H
 
-#include "dict.h"
+#include "joined.h"
 
 #include <base/wide.h>
 
 enum { LEADERS_MAX = 7 }; /* fills a cache line */
 
 struct leaders {
-    uint32_t values[LEADERS_MAX];  /* numbers in the dictionary; the favourite first */
+    uint32_t values[LEADERS_MAX];  /* numbers of texts; the favourite first */
     uint32_t weights[LEADERS_MAX]; /* upper bounds */
     uint32_t rest;                 /* never falls */
     uint16_t n;
@@ -28,6 +28,6 @@ void leaders_name_favourite(struct leaders *l, uint32_t value);
 /* Adds the weight of new events. True: values[0] is the favourite. False: only the member's rows
  * can tell, and the summary is unfit. */
 bool leaders_add(struct leaders *l, uint32_t value, wide_t weight, int64_t unit,
-                 const struct dict *texts);
+                 const struct joined *texts);
 
 #endif

@@ -326,6 +326,22 @@ enum error_code compile_texts(struct compiler *k, const struct trait_index *t,
     return code == ERR_OK ? make_pair(k, exists, others, out) : code;
 }
 
+enum error_code compile_chosen(struct compiler *k, const struct trait_index *t,
+                               bool (*passes)(const void *ctx, uint32_t value), const void *ctx,
+                               struct node **out)
+{
+    const struct set **sets = arena_alloc(k->arena, (t->dict.used + 1) * sizeof(struct set *));
+    size_t n = 0;
+    if (!sets)
+        return compiler_nomem(k);
+    compiler_note_dict(k, &t->dict);
+    for (uint32_t id = 0; id < t->dict.n; id++) {
+        if (t->dict.values[id].text && passes(ctx, id))
+            sets[n++] = &t->dict.values[id].set;
+    }
+    return make_sets(k, sets, n, out);
+}
+
 static enum error_code compile_values(struct compiler *k, const struct expr *e, struct node **out)
 {
     if (!e->trait)
@@ -415,7 +431,7 @@ static enum error_code compile_total(struct compiler *k, const struct expr *e, s
 {
     struct aggregate *a;
     enum error_code code =
-        aggregate_compile_term(k->core, e, k->query->today, k->arena, &a, k->err);
+        aggregate_compile_term(k->core, k->tables, e, k->query->today, k->arena, &a, k->err);
     if (code != ERR_OK)
         return code;
     compiler_note_aggregate(k, a);
@@ -619,8 +635,12 @@ enum error_code compile_condition(struct compiler *k, const struct expr *e, stru
 struct compiler compiler_of(const struct core *c, const struct index_query *q, struct arena *arena,
                             struct error *err)
 {
-    return (struct compiler){
-        .core = c, .query = q, .moment = moment_of(q->today, q->now), .arena = arena, .err = err};
+    return (struct compiler){.core = c,
+                             .query = q,
+                             .moment = moment_of(q->today, q->now),
+                             .tables = core_tables(c, q),
+                             .arena = arena,
+                             .err = err};
 }
 
 enum error_code program_compile(const struct core *c, const struct index_query *q,

@@ -25,6 +25,7 @@ struct compiler {
     const struct core *core;
     const struct index_query *query;
     struct moment moment; /* `at` moves it for its operand */
+    struct table_versions tables;
     struct arena *arena;
     struct error *err;
     struct compiler_inputs *inputs; /* NULL: they are not wanted */
@@ -65,6 +66,13 @@ enum error_code compile_texts(struct compiler *k, const struct trait_index *t,
                               const struct bytes *texts, size_t n, bool are_labels, bool negate,
                               struct node **out);
 
+/* The members whose value of a text trait is one of those that `passes` takes. */
+enum error_code compile_chosen(struct compiler *k, const struct trait_index *t,
+                               bool (*passes)(const void *ctx, uint32_t value), const void *ctx,
+                               struct node **out);
+
+/* Gives the numbered texts their codes. False: no memory. */
+bool compile_codes(struct compiler *k, const struct joined *texts, int64_t *first_code);
 /* The step of a measure. Call step_is_read unless only some arms of a case matter. */
 enum error_code compile_measure(struct compiler *k, const struct measure *m, struct step **out);
 static inline void step_is_read(struct step *s)

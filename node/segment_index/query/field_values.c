@@ -1,5 +1,6 @@
 #include "field_values.h"
 #include "refill.h"
+#include "rowless.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,8 +11,10 @@ static enum error_code nomem(struct error *err)
 }
 
 enum error_code field_values_init(struct field_values *v, const struct core *c,
-                                  const struct expr_field *field, int32_t today, struct error *err)
+                                  const struct expr_field *field, const struct index_query *q,
+                                  struct error *err)
 {
+    const int32_t today = q->today;
     const struct event_index *e = core_event(c, field->event->id);
     int place = e ? metric_field_place(&e->metric, field->field) : -1;
     if (place < 0 || e->metric.enum_of[place] < 0)
@@ -27,7 +30,8 @@ enum error_code field_values_init(struct field_values *v, const struct core *c,
         v->day_from = today;
     if (field->event->reversal == REVERSAL_EXPIRED)
         v->day_to = (int64_t)today - 1;
-    size_t n_values = (size_t)e->metric.values[v->place].n + 1;
+    v->values = joined_open(core_tables(c, q), &e->metric.values[v->place], field->join);
+    size_t n_values = (size_t)joined_n(&v->values) + 1;
     v->heads = calloc(CHUNK_SIZE, sizeof *v->heads);
     v->counts = calloc(n_values, sizeof *v->counts);
     v->found = calloc(n_values, sizeof *v->found);
@@ -65,6 +69,10 @@ static void link_rows(struct field_values *v, const struct metric_block *b, cons
         if (!bit_get(members, low) || metric_is_gone(b, low))
             continue;
         uint32_t value = combos_value(&x->combos[side], metric_combo_at(b, side, i), v->place);
+        const uint32_t key = value;
+        joined_translate(&v->values, &value, 1);
+        if (value == 0 && key != 0 && v->rowless)
+            rowless_note_number(v->rowless, &v->values, key - 1, metric_count_at(b, i));
         if (value == 0)
             continue;
         v->links[v->n_links] = (struct field_link){v->heads[low], value - 1, metric_count_at(b, i)};

@@ -8,13 +8,19 @@ enum {
     TABLES_BYTES_MAX = 32 << 20, /* half of a query's arena. Further filters get no table */
 };
 
-static enum error_code resolve(const struct metric *x, const struct expr_where *w,
-                               struct arena *arena, struct filter_condition *out)
+static enum error_code resolve(const struct metric *x, struct table_versions tables,
+                               const struct expr_where *w, struct arena *arena,
+                               struct filter_condition *out)
 {
     int field = metric_field_place(x, w->field);
     if (field < 0 || x->enum_of[field] < 0)
         return ERR_UNKNOWN_NAME;
     *out = (struct filter_condition){.place = (uint8_t)x->enum_of[field], .negate = w->negate};
+    if (!where_is_plain(w)) {
+        out->where = w;
+        out->joined = joined_open(tables, &x->values[out->place], w->join);
+        return ERR_OK;
+    }
     out->values = arena_alloc(arena, 2 * w->n_values * sizeof *out->values);
     if (!out->values)
         return ERR_NOMEM;
@@ -39,8 +45,9 @@ void filter_restart(struct filter *f, struct arena *arena)
     }
 }
 
-enum error_code filter_new(const struct metric *x, const struct expr_where *wheres, size_t n,
-                           struct arena *arena, struct filter **out)
+enum error_code filter_new(const struct metric *x, struct table_versions tables,
+                           const struct expr_where *wheres, size_t n, struct arena *arena,
+                           struct filter **out)
 {
     struct filter *f = arena_alloc(arena, sizeof *f);
     struct filter_condition *conditions = arena_alloc(arena, n * sizeof *conditions);
@@ -51,11 +58,36 @@ enum error_code filter_new(const struct metric *x, const struct expr_where *wher
     enum error_code code = ERR_OK;
     for (size_t i = 0; i < n && code == ERR_OK; i++) {
         if (wheres[i].field->type != FIELD_NUMBER)
-            code = resolve(x, &wheres[i], arena, &conditions[f->n_conditions++]);
+            code = resolve(x, tables, &wheres[i], arena, &conditions[f->n_conditions++]);
     }
     if (code == ERR_OK)
         filter_restart(f, arena);
     return code;
+}
+
+bool filter_joins_equal(struct expr_join a, struct expr_join b)
+{
+    return (a.table ? a.table->id : 0) == (b.table ? b.table->id : 0) &&
+           (a.column ? a.column->id : 0) == (b.column ? b.column->id : 0);
+}
+
+bool filter_wheres_equal(const struct expr_where *a, const struct expr_where *b)
+{
+    bool same = a->field->id == b->field->id && a->negate == b->negate && a->test == b->test &&
+                filter_joins_equal(a->join, b->join) && a->n_values == b->n_values &&
+                (a->n_values > 0 || (a->lo == b->lo && a->hi == b->hi));
+    for (size_t i = 0; same && i < a->n_values; i++)
+        same = bytes_equal(a->values[i], b->values[i]);
+    return same;
+}
+
+static bool conditions_equal(const struct filter_condition *x, const struct filter_condition *y)
+{
+    if (x->where || y->where)
+        return x->where && y->where && joined_equal(&x->joined, &y->joined) &&
+               filter_wheres_equal(x->where, y->where);
+    return x->place == y->place && x->negate == y->negate && x->n_values == y->n_values &&
+           memcmp(x->values, y->values, x->n_values * sizeof *x->values) == 0;
 }
 
 bool filter_equal(const struct filter *a, const struct filter *b)
@@ -63,12 +95,18 @@ bool filter_equal(const struct filter *a, const struct filter *b)
     if (!a || !b)
         return a == b;
     bool same = a->metric == b->metric && a->n_conditions == b->n_conditions;
-    for (size_t i = 0; same && i < a->n_conditions; i++) {
-        const struct filter_condition *x = &a->conditions[i], *y = &b->conditions[i];
-        same = x->place == y->place && x->negate == y->negate && x->n_values == y->n_values &&
-               memcmp(x->values, y->values, x->n_values * sizeof *x->values) == 0;
-    }
+    for (size_t i = 0; same && i < a->n_conditions; i++)
+        same = conditions_equal(&a->conditions[i], &b->conditions[i]);
     return same;
+}
+
+/* `key` is a number of the field's dictionary. */
+static bool key_passes(const struct filter_condition *c, uint32_t key)
+{
+    const struct measure_value v = joined_has_join(&c->joined)
+                                       ? joined_value(&c->joined, key)
+                                       : value_of_text(dict_text(c->joined.keys, key));
+    return where_passes(c->where, &v);
 }
 
 /* --- the table --- */
@@ -81,13 +119,52 @@ static uint64_t *new_bitmap(struct arena *arena, uint32_t last, bool value)
     return words ? memset(words, value ? 0xFF : 0, bytes) : NULL;
 }
 
+/* Many keys share a value of an enum column, so each value is tested once. NULL: it has no such
+ * column, or that would not pay. */
+static const uint64_t *test_column(struct arena *arena, const struct filter_condition *c)
+{
+    const struct schema_column *column = c->where->join.column;
+    const uint32_t n = joined_n(&c->joined);
+    const bool pays = column && column->type == CELL_ENUM && n < c->joined.keys->n;
+    uint64_t *passes = pays ? new_bitmap(arena, n, false) : NULL;
+    for (uint32_t value = 0; passes && value <= n; value++) {
+        const struct measure_value v =
+            value ? value_of_text(joined_text(&c->joined, value - 1)) : (struct measure_value){0};
+        if (where_passes(c->where, &v))
+            bit_set(passes, value);
+    }
+    return passes;
+}
+
+static void test_keys(struct arena *arena, const struct filter_condition *c, uint64_t *wanted)
+{
+    enum { BATCH = 256 };
+    const struct joined keys = {.keys = c->joined.keys};
+    const uint64_t *passes = test_column(arena, c);
+    for (uint32_t from = 0; from < joined_n(&keys); from += BATCH) {
+        const uint32_t n = joined_n(&keys) - from < BATCH ? joined_n(&keys) - from : BATCH;
+        uint32_t values[BATCH];
+        for (uint32_t i = 0; i < n; i++)
+            values[i] = joined_has(&keys, from + i) ? from + i + 1 : 0;
+        if (passes)
+            joined_translate(&c->joined, values, n);
+        for (uint32_t i = 0, at = from + 1; i < n; i++, at++) {
+            const bool is =
+                passes ? bit_get(passes, values[i]) : values[i] && key_passes(c, at - 1);
+            wanted[at / 64] |= (uint64_t)is << at % 64;
+        }
+    }
+}
+
 static bool apply_to_table(const struct filter *f, const struct filter_condition *c,
                            uint64_t *table)
 {
-    uint64_t *wanted = new_bitmap(f->arena, f->metric->values[c->place].n, c->negate);
+    uint64_t *wanted = new_bitmap(f->arena, f->metric->values[c->place].n, c->negate && !c->where);
     if (!wanted)
         return false;
     bit_clear(wanted, 0);
+    if (c->where)
+        test_keys(f->arena, c, wanted);
     for (size_t i = 0; i < c->n_values; i++)
         (c->negate ? bit_clear : bit_set)(wanted, c->values[i]);
     const enum metric_side side = metric_side_of(f->metric, c->place);
@@ -134,6 +211,12 @@ static bool is_listed(const struct filter_condition *c, uint32_t value)
     return c->n_values > 0 && *at == value;
 }
 
+/* `value` is as in a tuple. */
+static bool value_is_wanted(const struct filter_condition *c, uint32_t value)
+{
+    return value != 0 && (c->where ? key_passes(c, value - 1) : is_listed(c, value) != c->negate);
+}
+
 bool filter_test(struct filter *f, enum metric_side side, uint32_t combo)
 {
     if (f->sides[side].tests_left > 0 && --f->sides[side].tests_left == 0)
@@ -143,7 +226,7 @@ bool filter_test(struct filter *f, enum metric_side side, uint32_t combo)
         if (metric_side_of(f->metric, c->place) != side)
             continue;
         const uint32_t value = combos_value(&f->metric->combos[side], combo, c->place);
-        if (value == 0 || is_listed(c, value) == c->negate)
+        if (!value_is_wanted(c, value))
             return false;
     }
     return true;

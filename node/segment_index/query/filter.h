@@ -6,6 +6,7 @@
 #ifndef SEGMENT_INDEX_FILTER_H
 #define SEGMENT_INDEX_FILTER_H
 
+#include "joined.h"
 #include "metric.h"
 
 #include <segment/expr.h>
@@ -15,6 +16,8 @@ struct filter_condition {
     size_t n_values;
     uint8_t place; /* of the field in a tuple */
     bool negate;
+    const struct expr_where *where; /* in place of `values`, if it is not where_is_plain */
+    struct joined joined;           /* of that */
 };
 
 /* For one of a row's two combinations. The row must pass both. */
@@ -33,10 +36,14 @@ struct filter {
     struct filter_side sides[METRIC_SIDES];
 };
 
-/* It lives in `arena`, and so will its table. Conditions on numbers are left out. ERR_NOMEM, or
- * ERR_UNKNOWN_NAME for a field. */
-enum error_code filter_new(const struct metric *x, const struct expr_where *wheres, size_t n,
-                           struct arena *arena, struct filter **out);
+/* It borrows `wheres`. It lives in `arena`, and so will its table. Conditions on numbers are left
+ * out. ERR_NOMEM, or ERR_UNKNOWN_NAME for a field. */
+enum error_code filter_new(const struct metric *x, struct table_versions tables,
+                           const struct expr_where *wheres, size_t n, struct arena *arena,
+                           struct filter **out);
+/* Are both written alike? They may be of different copies of a schema. */
+bool filter_wheres_equal(const struct expr_where *a, const struct expr_where *b);
+bool filter_joins_equal(struct expr_join a, struct expr_join b);
 /* Drops the table, because the combinations may have changed. The next one lives in `arena`. */
 void filter_restart(struct filter *f, struct arena *arena);
 /* Do both take the same rows? NULL takes all. */

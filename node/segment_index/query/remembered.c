@@ -109,6 +109,13 @@ static bool add_segment(void *ctx, const struct expr *e)
     return e->kind != EXPR_SEGMENT || add_condition(x, q->segment(q->segment_ctx, e->name));
 }
 
+static bool add_stamp(void *ctx, struct expr_join join)
+{
+    struct keying *x = ctx;
+    buf_put_u64(&x->text, join_stamp(x->compiler->tables.read, join));
+    return true;
+}
+
 /* False: it cannot be remembered. It has compiled, so its segments exist and form no cycle. */
 static bool add_condition(struct keying *x, const struct expr *e)
 {
@@ -117,6 +124,8 @@ static bool add_condition(struct keying *x, const struct expr *e)
         return false;
     x->text.len = 0;
     expr_format_full(e, &x->text);
+    if (k->core->schema->has_copied_tables)
+        (void)expr_joins(e, add_stamp, x);
     k->key_bytes += KEY_BYTES_LEAST + x->text.len;
     for (size_t i = 0; i < 2; i++)
         x->key.hashes[i] = hash64_seed(buf_bytes(&x->text), hash_u64(x->key.hashes[i]));

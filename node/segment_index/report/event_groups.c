@@ -131,6 +131,8 @@ static const uint32_t *classify(struct event_groups *g, struct event_part *p, st
         return out;
     }
     const uint32_t *values = scan_values(s, input.place);
+    if (input.column)
+        joined_translate(input.column, s->values, s->n);
     uint32_t *classes = p->by_input;
     for (size_t i = 0, n = s->n; classes && i < n; i++) {
         if (__builtin_expect(!classes[values[i]], 0))
@@ -246,6 +248,46 @@ enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct
                : ERR_OK;
 }
 
+/* --- keys without a row --- */
+
+bool event_groups_lacks_join(const struct event_groups *g, uint32_t group)
+{
+    for (size_t k = 0; k < g->keys.report->n_keys; k++) {
+        if (g->keys.joins[k].join.table && event_groups_labels(g, group)[k].is_absent)
+            return true;
+    }
+    return false;
+}
+
+static void note_rowless(const struct event_groups *g, size_t k, struct scan *s, size_t i,
+                         struct rowless *out)
+{
+    const struct event_keys *keys = &g->keys;
+    const struct event_row row = row_of(s, i);
+    if (keys->join_keys[k]) {
+        const struct measure_value key = event_keys_evaluate(keys, keys->join_keys[k], row);
+        if (key.is_present)
+            rowless_note(out, &keys->joins[k], key.text, s->counts[i]);
+        return;
+    }
+    const uint32_t key = metric_value_of(keys->metric, row.combos, keys->terms[k]->input.place);
+    if (key)
+        rowless_note_number(out, keys->terms[k]->joined, key - 1, s->counts[i]);
+}
+
+void event_groups_note_rowless(const struct event_groups *g, struct scan *s, struct rowless *out)
+{
+    for (size_t k = 0; k < g->keys.report->n_keys; k++) {
+        if (!g->keys.joins[k].join.table)
+            continue;
+        (void)scan_counts(s);
+        for (size_t i = 0, n = s->n; i < n; i++) {
+            if (event_groups_labels(g, g->of_rows[i])[k].is_absent)
+                note_rowless(g, k, s, i, out);
+        }
+    }
+}
+
 /* --- chunks --- */
 
 static void fill_members(struct event_groups *g, struct event_part *p, const uint64_t *members)
@@ -317,8 +359,10 @@ static bool add_parts(struct event_groups *g, const struct event_term *t,
         p->by_input = allocate(g, NEAR + 1);
     if (kind == EVENT_INPUT_FIELD)
         g->sides |= 1U << metric_side_of(g->keys.metric, t->input.place);
-    if (kind == EVENT_INPUT_FIELD && t->n_operands > 0) /* else each value is a class */
-        p->by_input = allocate(g, (size_t)g->keys.metric->values[t->input.place].n + 1);
+    if (kind != EVENT_INPUT_FIELD || (t->n_operands == 0 && t->joined == t->input.column))
+        return true; /* each value of a field or of an enum column is a class */
+    const struct joined field = {.keys = &g->keys.metric->values[t->input.place]};
+    p->by_input = allocate(g, (size_t)joined_n(t->input.column ? t->input.column : &field) + 1);
     return true;
 }
 

@@ -9,6 +9,7 @@
 
 #include "event_keys.h"
 #include "memo.h"
+#include "rowless.h"
 #include "scan.h"
 
 struct event_part {
@@ -54,6 +55,11 @@ void event_groups_begin_piece(struct event_groups *g, const struct scan *s);
 uint32_t *event_groups_by_combo(struct event_groups *g);
 /* Fills `of_rows`. ERR_TOO_LARGE, and the errors of run_check. */
 enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct error *err);
+
+/* After event_groups_find: notes the keys of the piece that have no row in their table. */
+void event_groups_note_rowless(const struct event_groups *g, struct scan *s, struct rowless *out);
+/* Has a key that is a table's column no value in this group? */
+bool event_groups_lacks_join(const struct event_groups *g, uint32_t group);
 
 /* Whose combinations that table has. */
 static inline enum metric_side event_groups_side(const struct event_groups *g)

@@ -1,5 +1,6 @@
 #include "event_keys.h"
 
+#include "rowless.h"
 #include "slice.h"
 
 #include <assert.h>
@@ -18,7 +19,10 @@ static struct event_input joined(struct event_input a, struct event_input b)
 {
     if (a.kind == EVENT_INPUT_NONE)
         return b;
-    if (b.kind == EVENT_INPUT_NONE || (a.kind == b.kind && a.place == b.place && a.day == b.day))
+    const bool is_same_column =
+        a.column && b.column ? joined_equal(a.column, b.column) : a.column == b.column;
+    if (b.kind == EVENT_INPUT_NONE ||
+        (a.kind == b.kind && a.place == b.place && a.day == b.day && is_same_column))
         return a;
     return (struct event_input){.kind = EVENT_INPUT_SEVERAL};
 }
@@ -40,7 +44,7 @@ static struct event_input input_of_operands(const struct event_term *t)
         if (is_by_gap && is_whole_of(t->operands[i], EVENT_INPUT_DAY) &&
             is_whole_of(t->operands[1 - i], EVENT_INPUT_MEMBER))
             return (struct event_input){EVENT_INPUT_GAP, t->operands[1 - i]->input.place,
-                                        t->operands[i]};
+                                        t->operands[i], NULL};
         all = joined(all, t->operands[i]->input);
     }
     assert(all.kind != EVENT_INPUT_MEMBER); /* such a term is compiled as a whole */
@@ -124,6 +128,24 @@ static const struct event_term *term_of_event(struct event_keys *k, const struct
 
 static const struct event_term *term_of_measure(struct event_keys *k, const struct measure *m);
 
+static const struct event_term *term_of_join(struct event_keys *k, const struct measure *m)
+{
+    const struct event_term *key = term_of_measure(k, m->operands[0]);
+    struct event_term *t = key ? new_term(k, m, 1) : NULL;
+    struct joined *j = arena_alloc(k->arena, sizeof *j);
+    if (!t || !j)
+        return NULL;
+    const bool is_field = m->operands[0]->kind == MEASURE_OF_EVENT;
+    *j = joined_open(k->tables, is_field ? &k->metric->values[key->input.place] : NULL, m->join);
+    t->joined = j;
+    t->input = key->input;
+    if (!is_field)
+        (void)add_operand(t, key);
+    else if (m->join.column && m->join.column->type == CELL_ENUM)
+        t->input.column = j;
+    return t;
+}
+
 static const struct event_term *term_of_condition(struct event_keys *k, const struct expr *e)
 {
     static const struct measure ELSE = {.kind = MEASURE_CONSTANT, .type = AS_TRUTH, .number = 1};
@@ -160,6 +182,8 @@ static const struct event_term *term_of_measure(struct event_keys *k, const stru
         return term_of_condition(k, m->condition);
     if (measure_walk(m, &NOT_OF_EVENT) && !measure_walk(m, &CONSTANT))
         return term_of_member(k, m);
+    if (m->kind == MEASURE_JOIN)
+        return term_of_join(k, m);
     assert(m->kind == MEASURE_CASE || is_constant(NULL, m)); /* the audit refuses the rest */
     struct event_term *t = new_term(k, m, 2 * m->n_operands);
     bool ok = t != NULL;
@@ -172,14 +196,28 @@ static const struct event_term *term_of_measure(struct event_keys *k, const stru
     return t;
 }
 
+static bool compile_key(struct event_keys *k, size_t i)
+{
+    const struct report_key *key = &k->report->keys[i];
+    const struct event_term *t = k->terms[i] = term_of_measure(k, key->measure);
+    if (!t || !rowless_operand(key))
+        return t != NULL;
+    k->joins[i] = join_open(k->tables.read, key->measure->join);
+    if (t->joined && t->joined->keys)
+        return true;
+    k->join_keys[i] = t->joined ? t->operands[0] : term_of_measure(k, rowless_operand(key));
+    return k->join_keys[i] != NULL;
+}
+
 enum error_code event_keys_compile(struct event_keys *k, const struct core *c,
                                    const struct index_query *q, struct error *err)
 {
+    k->tables = core_tables(c, q);
     for (size_t i = 0; i < k->report->n_keys; i++) {
-        k->terms[i] = term_of_measure(k, k->report->keys[i].measure);
+        const bool is_compiled = compile_key(k, i);
         if (k->lacks_field)
             return error_set(err, ERR_UNKNOWN_NAME, "by: the index does not know this field");
-        if (!k->terms[i])
+        if (!is_compiled)
             return k->n_measures > EVENT_PARTS_MAX ? event_keys_refuse_parts(err)
                                                    : report_refuse_memory(err);
     }
@@ -221,6 +259,8 @@ static struct measure_value value_of_leaf(const struct event_keys *k, const stru
         return value_of_whole(row.day);
     if (t->input.kind == EVENT_INPUT_FIELD) {
         uint32_t value = metric_value_of(x, row.combos, t->input.place);
+        if (value && t->joined)
+            return joined_value(t->joined, value - 1);
         return value ? value_of_text(dict_text(&x->values[place], value - 1)) : none;
     }
     if (t->input.kind == EVENT_INPUT_MEMBER) {
@@ -260,6 +300,8 @@ struct measure_value event_keys_evaluate(const struct event_keys *k, const struc
     }
     for (size_t i = 0; i < t->n_operands; i++)
         t->values[i] = event_keys_evaluate(k, t->operands[i], row);
+    if (t->joined)
+        return t->values->is_present ? join_value(&t->joined->reader, t->values->text) : *t->values;
     if (!m)
         return value_of_whole(holds(t->condition, t->values));
     return m->is_of_birthday ? value_of_birthday(m->kind, t->values, k->today)

@@ -25,6 +25,8 @@ struct event_input {
     enum event_input_kind kind;
     uint8_t place;
     const struct event_term *day; /* with EVENT_INPUT_DAY */
+    /* With EVENT_INPUT_FIELD: the value is translated to that of this enum column. May be NULL. */
+    const struct joined *column;
 };
 
 /* A measure, or else a condition, or else no value. One without operands is its input. */
@@ -32,6 +34,7 @@ struct event_term {
     const struct measure *measure;
     const struct expr *condition;
     struct event_input input;
+    const struct joined *joined; /* of a MEASURE_JOIN. If it has `keys`, it needs no operand */
     const struct event_term **operands; /* of a case: condition and result in turn */
     struct measure_value *values;       /* scratch, one for each operand */
     size_t n_operands;
@@ -44,6 +47,10 @@ struct event_keys {
     int32_t today;
     struct arena *arena;
     const struct event_term *terms[REPORT_KEYS_MAX];
+    /* For the terms that are a table's columns: the key that is joined, unless it is a field. */
+    const struct event_term *join_keys[REPORT_KEYS_MAX];
+    struct join_reader joins[REPORT_KEYS_MAX]; /* zeroed for the other terms */
+    struct table_versions tables;
     const struct event_term *day; /* EVENT.day, which all its uses share */
     uint32_t n_terms;             /* in all keys */
     bool lacks_field;             /* the index has another schema than the report */

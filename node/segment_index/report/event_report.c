@@ -30,6 +30,7 @@ struct pass {
     struct event_sums sums;
     struct event_total totals[REPORT_TOTALS_MAX]; /* the first has only the fold of all rows */
     struct report_searches searches;
+    struct rowless rowless;
     uint32_t chunk;
     uint64_t n_members;
 };
@@ -49,7 +50,8 @@ static enum error_code compile_fold(struct pass *p, const struct event_index *ev
     e.field = total->measure ? total->measure->events.field : NULL;
     e.fold = total->fold == TOTAL_PERCENTILE ? FOLD_MAX : e.field ? FOLD_SUM : FOLD_COUNT;
     e.needs_history |= e.fold == FOLD_MAX;
-    enum error_code code = fold_compile(&event->metric, &e, p->arena, fold);
+    enum error_code code =
+        fold_compile(&event->metric, core_tables(&p->s.ix->core, q), &e, p->arena, fold);
     if (code != ERR_OK)
         return code == ERR_NOMEM ? report_refuse_memory(p->err)
                                  : error_set(p->err, code, "the index does not know this field");
@@ -124,13 +126,15 @@ static void add_numbers(const uint32_t *groups, struct scan *s, const struct eve
     report_fold_events(numbers, scan_counts(s), groups, s->n, t->ranges, t->scales);
 }
 
-/* A group with enough people needs no more sampling, so later rows take the short way. */
+/* A group with enough people needs no more sampling, so later rows take the short way. That
+ * would not see the keys without a row. */
 static void note_large_groups(const struct pass *p, const struct scan *s, uint32_t *by_combo)
 {
     const enum metric_side side = event_groups_side(&p->groups);
     for (uint32_t i = 0; i < s->n; i++) {
         const uint32_t group = p->groups.of_rows[i];
-        if (p->people->counts[group] < REPORT_ANONYMOUS_MEMBERS)
+        if (p->people->counts[group] < REPORT_ANONYMOUS_MEMBERS ||
+            event_groups_lacks_join(&p->groups, group))
             continue;
         const uint32_t combo = metric_combo_at(s->block, side, s->from + s->rows[i]);
         by_combo[combo < p->groups.keys.metric->combos[side].n ? combo : 0] = group;
@@ -152,6 +156,8 @@ static enum error_code take_piece(struct pass *p, const struct event_total *tota
         add_group(p);
     if (uses & USE_SUMS)
         event_sums_add(&p->sums, s, groups, event_groups_are_by_day(&p->groups));
+    if (uses & USE_SUMS)
+        event_groups_note_rowless(&p->groups, s, &p->rowless);
     if (uses & USE_MARKING)
         event_people_mark(p->people, s, groups);
     if (uses & USE_SAMPLING)
@@ -308,7 +314,8 @@ enum error_code index_report_events(struct index *ix, const struct index_query *
                                     struct arena *arena, struct report_share *out,
                                     uint64_t *population, struct error *err)
 {
-    struct pass p = {.report = r, .round = round, .arena = arena, .err = err};
+    struct pass p = {
+        .report = r, .round = round, .arena = arena, .err = err, .rowless = {.arena = arena}};
     struct node *root = NULL;
     *out = (struct report_share){0};
     enum error_code code = session_open(&p.s, ix, q, &root, err);
@@ -319,8 +326,9 @@ enum error_code index_report_events(struct index *ix, const struct index_query *
         if (code == ERR_OK && r->has_walk_ins)
             code = take_walk_ins(&p);
     }
-    if (code == ERR_OK && !(report_searches_share(&p.searches, arena, out) &&
-                            (!round->wants_totals || share_totals(&p, out))))
+    if (code == ERR_OK &&
+        !(report_searches_share(&p.searches, arena, out) && rowless_share(&p.rowless, out) &&
+          (!round->wants_totals || share_totals(&p, out))))
         code = report_refuse_memory(err);
     *population = p.s.population;
     session_close(&p.s);

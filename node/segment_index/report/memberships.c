@@ -11,8 +11,8 @@
 enum { NO_TEXT = 0 }; /* any other code is 1 + a number of the key's dictionary */
 
 struct set_key {
-    size_t key; /* in the report */
-    const struct dict *texts;
+    size_t key;                  /* in the report */
+    const struct dict *texts;    /* unless it is a field */
     const struct column *column; /* of a set trait: who has an element */
     struct reg *part;            /* unless it is a field */
     struct field_values field;
@@ -25,7 +25,7 @@ struct memberships {
     struct run *run;
     struct set_key sets[REPORT_KEYS_MAX]; /* those with bitmaps, and then the fields */
     size_t n_split, n_sets;
-    const struct dict *texts[REPORT_KEYS_MAX]; /* by key of the report */
+    struct joined texts[REPORT_KEYS_MAX]; /* by key of the report */
     uint32_t chunk;
     memberships_cb take;
     void *ctx;
@@ -61,14 +61,11 @@ struct memberships *memberships_new(const struct report *r, struct run *run, boo
     return m;
 }
 
-static enum error_code find_key(const struct core *c, const struct report_key *key, int32_t today,
-                                struct set_key *out, struct error *err)
+static enum error_code find_key(const struct core *c, const struct report_key *key,
+                                const struct index_query *q, struct set_key *out, struct error *err)
 {
-    if (key->by == REPORT_BY_FIELD) {
-        enum error_code code = field_values_init(&out->field, c, &key->field, today, err);
-        out->texts = code == ERR_OK ? &out->field.metric->values[out->field.place] : NULL;
-        return code;
-    }
+    if (key->by == REPORT_BY_FIELD)
+        return field_values_init(&out->field, c, &key->field, q, err);
     if (key->by != REPORT_BY_SET) {
         out->texts = key->by == REPORT_BY_TAGS ? &c->tags : &c->channels;
         return ERR_OK;
@@ -81,12 +78,14 @@ static enum error_code find_key(const struct core *c, const struct report_key *k
     return refill_check(c, key->trait, NULL, err);
 }
 
-enum error_code memberships_find_keys(struct memberships *m, int32_t today, struct error *err)
+enum error_code memberships_find_keys(struct memberships *m, const struct index_query *q,
+                                      struct rowless *rowless, struct error *err)
 {
     enum error_code code = ERR_OK;
     for (struct set_key *s = m->sets; s < m->sets + m->n_sets && code == ERR_OK; s++) {
-        code = find_key(m->run->core, &m->report->keys[s->key], today, s, err);
-        m->texts[s->key] = s->texts;
+        code = find_key(m->run->core, &m->report->keys[s->key], q, s, err);
+        m->texts[s->key] = s->texts ? (struct joined){.keys = s->texts} : s->field.values;
+        s->field.rowless = rowless;
     }
     return code;
 }
@@ -104,10 +103,10 @@ bool memberships_has_sets(const struct memberships *m)
 
 struct report_label memberships_label(const struct memberships *m, size_t key, int64_t code)
 {
-    assert(m->texts[key]);
+    assert(m->texts[key].keys);
     if (code == NO_TEXT)
         return (struct report_label){.is_absent = true};
-    return (struct report_label){.text = dict_text(m->texts[key], (uint32_t)code - 1)};
+    return (struct report_label){.text = joined_text(&m->texts[key], (uint32_t)code - 1)};
 }
 
 /* --- listing --- */

@@ -25,13 +25,16 @@ struct membership_slice {
 typedef enum error_code (*memberships_cb)(void *ctx, const struct membership_slice *s);
 
 struct memberships;
+struct rowless;
 
 /* It lives in the arena, and borrows the report and the run. Without `needs_positions`, slices may
  * be counted. NULL: no memory. */
 struct memberships *memberships_new(const struct report *r, struct run *run, bool needs_positions,
                                     struct arena *arena);
-/* Call it once, before the rest. ERR_UNKNOWN_NAME, ERR_NOMEM, or ERR_BUSY during a refill. */
-enum error_code memberships_find_keys(struct memberships *m, int32_t today, struct error *err);
+/* Call it once, before the rest. `rowless` may be NULL. ERR_UNKNOWN_NAME, ERR_NOMEM, or ERR_BUSY
+ * during a refill. */
+enum error_code memberships_find_keys(struct memberships *m, const struct index_query *q,
+                                      struct rowless *rowless, struct error *err);
 /* Accepts NULL. */
 void memberships_close(struct memberships *m);
 

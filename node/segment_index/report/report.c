@@ -4,11 +4,12 @@
 #include "memberships.h"
 #include "report_columns.h"
 #include "report_folds.h"
+#include "rowless.h"
 #include "session.h"
 
 #include <segment_index/report.h>
 
-enum { MEASURES_MAX = REPORT_KEYS_MAX + REPORT_TOTALS_MAX };
+enum { MEASURES_MAX = 2 * REPORT_KEYS_MAX + REPORT_TOTALS_MAX };
 /* The most combinations of arms for which bitmaps are faster, with counts alone and with values. */
 enum { ARMS_COUNTED_MAX = 256, ARMS_FOLDED_MAX = 6 };
 /* Fewer members of a chunk are faster as memberships than by slices, and than by columns. */
@@ -43,6 +44,11 @@ struct pass {
     struct tracked totals[REPORT_TOTALS_MAX];
     uint32_t n_groups, room;
     struct report_searches searches;
+    struct rowless rowless;
+    /* Of the keys that are a table's columns. Their operands are the formulas from `n_values` on.
+     */
+    struct join_reader joins[REPORT_KEYS_MAX];
+    size_t n_joins;
 };
 
 static enum error_code no_room(struct pass *p)
@@ -109,11 +115,30 @@ static bool has_few_arms(const struct pass *p)
            combinations <= (p->n_values > n_keys ? ARMS_FOLDED_MAX : ARMS_COUNTED_MAX);
 }
 
+/* A breakdown has no columns, and its answer has no place for the keys without a row. */
+static bool wants_rowless(const struct pass *p)
+{
+    return p->round->wants_totals && p->report->n_columns > 0;
+}
+
+static void list_joins(struct pass *p, const struct index_query *q)
+{
+    const struct report *r = p->report;
+    for (const struct report_key *key = r->keys; key < r->keys + r->n_keys; key++) {
+        if (!wants_rowless(p) || !rowless_operand(key))
+            continue;
+        p->measures[p->n_values + p->n_joins] = rowless_operand(key);
+        p->joins[p->n_joins++] = join_open(core_tables(&p->s.ix->core, q).read, key->measure->join);
+    }
+}
+
 static enum error_code prepare(struct pass *p, const struct index_query *q)
 {
     if (!prepare_searches(p))
         return no_room(p);
-    size_t n = p->n_values = list_measures(p, p->measures);
+    p->n_values = list_measures(p, p->measures);
+    list_joins(p, q);
+    const size_t n = p->n_values + p->n_joins;
     for (size_t i = 0; i < n; i++) {
         if (!(p->values[i] = values_in_arena(p->arena)))
             return no_room(p);
@@ -127,7 +152,7 @@ static enum error_code prepare(struct pass *p, const struct index_query *q)
     p->memberships = memberships_new(p->report, &p->s.run, n > 0, p->arena);
     if (!p->gathered || !p->memberships)
         return no_room(p);
-    code = memberships_find_keys(p->memberships, q->today, p->err);
+    code = memberships_find_keys(p->memberships, q, wants_rowless(p) ? &p->rowless : NULL, p->err);
     p->is_by_arms = code == ERR_OK && !memberships_has_sets(p->memberships) && has_few_arms(p);
     return code;
 }
@@ -435,6 +460,27 @@ static uint32_t listed_max(const struct pass *p, bool has_columns)
     return has_columns ? LISTED_FEW : LISTED_MAX;
 }
 
+/* Few keys have many members, so it remembers the last ones that it has looked up. */
+static void note_rowless(struct pass *p, size_t join, uint32_t chunk)
+{
+    enum { SEEN = 4096 };
+    struct run *run = &p->s.run;
+    const size_t formula = p->n_values + join;
+    struct values *keys = p->values[formula];
+    int64_t seen[SEEN] = {0};
+    reg_spread(run->result);
+    formulas_chunk_of(run, p->formulas, formula, chunk, run->result->words, keys);
+    for (uint32_t low = 0; low < CHUNK_SIZE; low++) {
+        if (!bit_get(keys->present, low))
+            continue;
+        const int64_t code = keys->at[low];
+        if (seen[code % SEEN] != code)
+            rowless_note(&p->rowless, &p->joins[join], formulas_text(p->formulas, formula, code),
+                         1);
+        seen[code % SEEN] = code;
+    }
+}
+
 static enum error_code take_chunk(struct pass *p, const struct node *root, uint32_t chunk)
 {
     struct run *run = &p->s.run;
@@ -442,6 +488,8 @@ static enum error_code take_chunk(struct pass *p, const struct node *root, uint3
         return run_check(run, p->err);
     uint32_t n_members = reg_count(run->result, run->kernels);
     p->n_members += n_members;
+    for (size_t i = 0; i < p->n_joins; i++)
+        note_rowless(p, i, chunk);
     struct formula_column columns[MEASURES_MAX];
     if (memberships_has_sets(p->memberships))
         return take_chunk_by_memberships(p, chunk, n_members);
@@ -453,8 +501,8 @@ static enum error_code take_chunk(struct pass *p, const struct node *root, uint3
         return take_chunk_by_arms(p, chunk);
     if (has_columns)
         return take_chunk_by_columns(p, columns);
-    if (p->formulas)
-        formulas_chunk(run, p->formulas, chunk, run->result->words, p->values);
+    for (size_t i = 0; i < p->n_values; i++)
+        formulas_chunk_of(run, p->formulas, i, chunk, run->result->words, p->values[i]);
     enum error_code code = run_check(run, p->err);
     for (size_t w = 0; w < CHUNK_WORDS && code == ERR_OK; w += SLICE_WORDS)
         code = take_slice(p, w);
@@ -523,7 +571,8 @@ enum error_code index_report(struct index *ix, const struct index_query *q, cons
                      .round = round,
                      .arena = arena,
                      .err = err,
-                     .grouping = {.report = r, .arena = arena}};
+                     .grouping = {.report = r, .arena = arena},
+                     .rowless = {.arena = arena}};
     struct node *root = NULL;
     *out = (struct report_share){0};
     enum error_code code = session_open(&p.s, ix, q, &root, err);
@@ -532,8 +581,8 @@ enum error_code index_report(struct index *ix, const struct index_query *q, cons
     code = prepare(&p, q);
     for (uint32_t chunk = 0; chunk < ix->core.ids.n_chunks && code == ERR_OK; chunk++)
         code = take_chunk(&p, root, chunk);
-    if (code == ERR_OK &&
-        !(share_buckets(&p, out) && (!round->wants_totals || share_totals(&p, out))))
+    if (code == ERR_OK && !(share_buckets(&p, out) && rowless_share(&p.rowless, out) &&
+                            (!round->wants_totals || share_totals(&p, out))))
         code = no_room(&p);
     *population = p.s.population;
     memberships_close(p.memberships);

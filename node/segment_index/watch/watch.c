@@ -75,6 +75,7 @@ static void parse_segment(const struct core *c, struct watch *w)
     w->facets = facets_of_expr(w->expr, c->schema);
     w->timed = expr_is_timed(w->expr);
     w->by_minute = expr_reads_minute(w->expr);
+    w->reads_tables = expr_reads_tables(w->expr);
 }
 
 static void parse_fields(const struct core *c, struct watch *w)
@@ -94,6 +95,7 @@ static void parse_fields(const struct core *c, struct watch *w)
         w->facets |= FACET_LIFE | facets_of_measure(m, c->schema);
         w->timed = w->timed || measure_is_timed(m);
         w->by_minute = w->by_minute || measure_reads_minute(m);
+        w->reads_tables = w->reads_tables || measure_reads_tables(m);
     }
 }
 
@@ -110,7 +112,7 @@ static void set_text(struct core *c, struct watch *w, struct bytes name, struct 
     arena_reset(&w->arena);
     w->expr = NULL;
     w->n_fields = w->facets = 0;
-    w->timed = w->by_minute = false;
+    w->timed = w->by_minute = w->reads_tables = false;
     (index_watch_is_of_fields(w->name) ? parse_fields : parse_segment)(c, w);
     c->watches.facets |= w->facets;
 }
@@ -129,6 +131,7 @@ static void drop(struct core *c, uint32_t slot)
     struct watch *w = c->watches.slots[slot];
     c->watches.slots[slot] = NULL;
     c->watches.n--;
+    c->watches.has_changed_joins |= w->reads_tables;
     c->watches.n_transitions -= w->journal.n;
     journal_close(&c->mem, &w->journal);
     forget_members(c, w);
@@ -183,7 +186,9 @@ static void set_one(struct core *c, const struct index_watch *to)
     if (w) {
         w->fresh = w->fresh || !watch_is_parsed(w);
         w->due = true;
+        c->watches.has_changed_joins |= w->reads_tables;
         set_text(c, w, to->name, to->text);
+        c->watches.has_changed_joins |= w->reads_tables;
         return;
     }
     while (slot < INDEX_WATCHES_MAX && c->watches.slots[slot])
@@ -191,6 +196,7 @@ static void set_one(struct core *c, const struct index_watch *to)
     if (slot < INDEX_WATCHES_MAX) {
         w = watch_new(c, slot, to->name, to->text);
         w->fresh = w->due = true;
+        c->watches.has_changed_joins |= w->reads_tables;
     }
 }
 

@@ -8,6 +8,7 @@
 #include <segment_index/watch.h>
 
 struct core;
+struct table_change;
 struct watch_program;
 
 struct watch {
@@ -16,12 +17,14 @@ struct watch {
     struct arena arena; /* holds expr or fields */
     struct expr *expr;  /* of a segment; NULL: it does not parse */
     const struct measure *fields[INDEX_WATCH_FIELDS_MAX];
-    size_t n_fields; /* 0: it is of a segment, or they do not parse */
-    uint64_t facets; /* the facets that its terms read; see watch_dirty */
-    bool timed;      /* a new day alone may change its members */
-    bool by_minute;  /* so may a new minute */
-    bool fresh;      /* not evaluated yet: the journal starts when the entry ends */
-    bool due;        /* needs a comparison of all members */
+    size_t n_fields;   /* 0: it is of a segment, or they do not parse */
+    uint64_t facets;   /* the facets that its terms read; see watch_dirty */
+    bool timed;        /* a new day alone may change its members */
+    bool by_minute;    /* so may a new minute */
+    bool fresh;        /* not evaluated yet: the journal starts when the entry ends */
+    bool due;          /* needs a comparison of all members */
+    bool has_new_rows; /* likewise, because this entry has changed a table */
+    bool reads_tables;
     /* Why it does not compile on this day. Meanwhile it only loses removed members. */
     struct error failure;
     uint64_t *digests; /* of the fields' values, by ordinal; 0: unknown */
@@ -67,6 +70,9 @@ struct watches {
     bool is_changed;      /* a member, in this entry; also while nothing is watched */
     msec_t changed_ms;    /* the time of the last such entry */
     struct arena scratch; /* for the tables of one comparison's filters */
+    /* Since the last checkpoint, the joins of a watch or their values have changed. A start could
+     * not apply the saved changes with one version, so the next checkpoint saves whole. */
+    bool has_changed_joins;
     uint64_t transitions_max;
     uint64_t n_transitions; /* in all journals */
     uint64_t pushed;
@@ -94,6 +100,8 @@ void watches_switch_schema(struct core *c);
 void watches_set_transitions_max(struct core *c, uint64_t n);
 /* Call it when the reference day changes. */
 void watches_day_changed(struct core *c);
+/* Call it when the core has got another version of the look-up tables. */
+void watches_tables_changed(struct core *c, struct table_change *change);
 void watches_set_now(struct core *c, int64_t now);
 /* True: a watch reads a trait or an event that is being refilled, or may come to. */
 bool watches_need_refill(struct core *c);

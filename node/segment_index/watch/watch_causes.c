@@ -82,6 +82,17 @@ static void explain(const struct watch_verdict *v, const struct watch_cause *c)
         set_why(e, c, c->other, c->cause == INDEX_CAUSE_MERGE || is_member(v, c->other));
 }
 
+/* A member whose own data has changed too gets no cause, because a replica that did not need to
+ * compare all members could not tell. */
+void watch_causes_name_table(const struct watch_verdict *v)
+{
+    for (struct journal_transition *e = v->found; e < v->found + v->n_found; e++) {
+        const struct watch_dirty *d = v->core->watches.n_dirty ? find_dirty(v, e->member) : NULL;
+        if (!d || !(d->facets & v->watch->facets))
+            set_why(e, &(struct watch_cause){.cause = INDEX_CAUSE_TABLE}, 0, false);
+    }
+}
+
 void watch_causes_explain(const struct watch_verdict *v)
 {
     struct watches *ws = &v->core->watches;

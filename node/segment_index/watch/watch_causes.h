@@ -15,6 +15,8 @@ struct watch_verdict {
     size_t n_found;
 };
 
+/* For a watch that only a table has made due. Call it first. */
+void watch_causes_name_table(const struct watch_verdict *v);
 void watch_causes_explain(const struct watch_verdict *v);
 
 #endif

@@ -53,8 +53,11 @@ static void sort_found(struct comparison *k)
 static void push_transitions(struct comparison *k)
 {
     sort_found(k);
-    watch_causes_explain(&(struct watch_verdict){k->core, k->watch, k->slot_bit, k->root,
-                                                 &k->run.rows_read, k->found, k->n_found});
+    const struct watch_verdict verdict = {k->core,           k->watch, k->slot_bit, k->root,
+                                          &k->run.rows_read, k->found, k->n_found};
+    if (k->is_for_table)
+        watch_causes_name_table(&verdict);
+    watch_causes_explain(&verdict);
     for (size_t i = 0; i < k->n_found && k->log_index > k->watch->known_until; i++)
         watch_push(k->core, k->watch, &k->found[i]);
     (void)mem_resize(&k->core->mem, k->found, k->cap_found * sizeof *k->found, 0);
@@ -339,7 +342,10 @@ static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t 
                            .watch = w,
                            .slot_bit = UINT64_C(1) << slot,
                            .log_index = log_index,
-                           .time_ms = time_ms};
+                           .time_ms = time_ms,
+                           .is_for_table = w->has_new_rows && !w->due && !watch_has_failed(w)};
+    w->due |= w->has_new_rows;
+    w->has_new_rows = false;
     if (!w->fresh)
         put_back_removed(&k);
     bool is_ready = prepare(&k);
@@ -359,8 +365,8 @@ static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t 
 /* A cause alone may be a transition of a watch on fields. */
 static bool is_concerned(const struct watches *ws, const struct watch *w, uint64_t facets)
 {
-    return watch_is_parsed(w) &&
-           (w->due || (w->facets & facets) || (w->n_fields > 0 && ws->n_causes > 0));
+    return watch_is_parsed(w) && (w->due || w->has_new_rows || (w->facets & facets) ||
+                                  (w->n_fields > 0 && ws->n_causes > 0));
 }
 
 void watches_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)

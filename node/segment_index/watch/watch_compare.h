@@ -10,6 +10,7 @@ struct comparison {
     uint64_t slot_bit;
     uint64_t log_index;
     msec_t time_ms;
+    bool is_for_table;                /* nothing else has made the watch due */
     struct node *root;                /* of a segment */
     struct formulas *formulas;        /* of fields */
     struct run run;                   /* has a result only if the comparison goes by chunk */

@@ -21,7 +21,8 @@ _Static_assert((int)ONEID__V1__CAUSE__CAUSE_MERGE == (int)INDEX_CAUSE_MERGE &&
                    (int)ONEID__V1__CAUSE__CAUSE_UNLINK == (int)INDEX_CAUSE_UNLINK &&
                    (int)ONEID__V1__CAUSE__CAUSE_FREE == (int)INDEX_CAUSE_FREE &&
                    (int)ONEID__V1__CAUSE__CAUSE_ERASE == (int)INDEX_CAUSE_ERASE &&
-                   (int)ONEID__V1__CAUSE__CAUSE_UNDO == (int)INDEX_CAUSE_UNDO,
+                   (int)ONEID__V1__CAUSE__CAUSE_UNDO == (int)INDEX_CAUSE_UNDO &&
+                   (int)ONEID__V1__CAUSE__CAUSE_TABLE == (int)INDEX_CAUSE_TABLE,
                "so does a cause");
 
 struct reading {

@@ -190,6 +190,8 @@ enum error_code report_share_pack(const struct report *r, const struct report_sh
         .groups = &groups,
         .repeats = share->repeats,
         .members = share->members,
+        .n_rowless = share->n_rowless,
+        .rowless = share->rowless,
         .n_totals = n_cells * CELL_NUMBERS,
         .totals = array_of(arena, n_cells, CELL_NUMBERS * sizeof(int64_t)),
         .n_buckets = share->n_buckets * BUCKET_NUMBERS,
@@ -246,5 +248,7 @@ enum error_code report_share_unpack(const struct report *r, const struct report_
         members += out->totals[i].members;
     out->repeats = m->repeats;
     out->members = m->members;
+    out->rowless = m->rowless;
+    out->n_rowless = m->n_rowless;
     return m->repeats <= members && take_buckets(round, m->buckets, out) ? ERR_OK : malformed(err);
 }

@@ -472,9 +472,11 @@ static struct measure_value events_of(const struct scene *s, const struct measur
     struct aggregate *a = NULL;
     struct measure_value v = NO_VALUE;
     int64_t n;
-    assert_int_equal(aggregate_compile(&r->ix->core, x, &s->moment, &r->arena, &a, NULL), ERR_OK);
+    assert_int_equal(aggregate_compile(&r->ix->core, (struct table_versions){0}, x, &s->moment,
+                                       &r->arena, &a, NULL),
+                     ERR_OK);
     if (aggregate_member(a, s->person->ordinal, &n, &(uint64_t){0}))
-        v = x->type == AS_TEXT ? value_of_text(dict_text(aggregate_texts(a), (uint32_t)n))
+        v = x->type == AS_TEXT ? value_of_text(joined_text(aggregate_texts(a), (uint32_t)n))
                                : typed(x->type, n);
     arena_rewind(&r->arena, mark);
     return v;

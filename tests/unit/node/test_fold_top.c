@@ -29,8 +29,9 @@ static void compare(struct rig *r, const char *text, uint32_t step, bool is_dens
     const struct measure_events *e = &rig_parse(r, text)->subject->events;
     uint64_t rows = 0;
     struct fold all;
-    assert_int_equal(
-        fold_compile(&core_event(&r->ix->core, e->event->id)->metric, e, &r->arena, &all), ERR_OK);
+    assert_int_equal(fold_compile(&core_event(&r->ix->core, e->event->id)->metric,
+                                  (struct table_versions){0}, e, &r->arena, &all),
+                     ERR_OK);
     struct fold each = all;
     for (uint32_t low = 0; low < CHUNK_SIZE; low += step)
         bit_set(among, low);

@@ -409,7 +409,7 @@ static void assert_value(struct world *w, const struct question *q, const struct
         return;
     w->n_present[q->m.events.fold] += value != 0;
     if (aggregate_texts(a))
-        assert_true(bytes_equal(dict_text(aggregate_texts(a), (uint32_t)value),
+        assert_true(bytes_equal(joined_text(aggregate_texts(a), (uint32_t)value),
                                 bytes_of_str(w->texts[wanted])));
     else
         assert_int_equal(value, wanted);
@@ -445,11 +445,14 @@ static void check_question(struct world *w, struct question *q)
     const struct core *c = &w->rig->ix->core;
     const struct moment moment = moment_in(w, q);
     struct aggregate *a, *again;
-    enum error_code code = aggregate_compile(c, &q->m, &moment, &w->rig->arena, &a, NULL);
+    enum error_code code =
+        aggregate_compile(c, (struct table_versions){0}, &q->m, &moment, &w->rig->arena, &a, NULL);
     if (code == ERR_INVALID && !(q->m.events.period.from.is_relative && q->at.day.is_relative))
         return; /* its dates have expired */
     assert_int_equal(code, ERR_OK);
-    assert_int_equal(aggregate_compile(c, &q->m, &moment, &w->rig->arena, &again, NULL), ERR_OK);
+    assert_int_equal(aggregate_compile(c, (struct table_versions){0}, &q->m, &moment,
+                                       &w->rig->arena, &again, NULL),
+                     ERR_OK);
     assert_true(aggregate_equal(a, again));
     if (w->keeps_all && q->m.events.period.kind != PERIOD_SECONDS &&
         !fold_is_ranked(q->m.events.fold))

@@ -67,7 +67,8 @@ static bool add(struct member *m, uint32_t value, int64_t weight)
 {
     m->has[value] = true;
     m->weights[value] += weight;
-    bool is_decided = leaders_add(&m->leaders, value, weight, UNIT, &m->texts);
+    bool is_decided =
+        leaders_add(&m->leaders, value, weight, UNIT, &(struct joined){.keys = &m->texts});
     if (!is_decided)
         fold_again(m);
     assert_true(m->leaders.is_unfit || m->leaders.values[0] == favourite_of(m));

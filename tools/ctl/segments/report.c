@@ -36,6 +36,12 @@ static int conclude(const struct options *o, const struct table_form *form, stru
     if (uncertain && form->format != TABLE_JSON)
         complain("people merged meanwhile: at most %" PRIu64 " of them are missing or twice",
                  uncertain);
+    const size_t keys = oneid_result_keys_without_row(r);
+    if (keys && form->format != TABLE_JSON)
+        complain("%zu%s no row in the table, and so no value", keys,
+                 keys == 1                           ? " key has"
+                 : keys < ONEID_KEYS_WITHOUT_ROW_MAX ? " keys have"
+                                                     : " or more keys have");
     int rc = result_check(r);
     if (rc == EXIT_OK && result_totals(r).count == 0)
         other_case_tell(o, s->client);

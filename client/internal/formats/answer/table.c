@@ -75,6 +75,8 @@ void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_
     value_names_emit(e, names);
     if (!t->has_one_ids)
         emit_unsigned(e, "groups", t->n_all);
+    if (oneid_result_keys_without_row(r) > 0)
+        emit_unsigned(e, "keys_without_row", oneid_result_keys_without_row(r));
     segments_emit_count(e, r);
     emit_end(e);
 }

@@ -10,6 +10,7 @@ Cell = int | Decimal | str | list[str] | None
 
 class _Heads(TypedDict, total=False):
     heads: list[str]  # to show in place of the columns, if one of those hides a sum: "sum(aov)" for "aov"
+    keys_without_row: int  # under no value of a table's column, up to 1,000; missing if there are none
 
 
 class Table(_Heads):
@@ -67,6 +68,8 @@ def table_of(result: Any) -> Table:
                     "in_flight_merges": totals.in_flight_merges}
     if hasattr(lib, "oneid_result_heads") and (heads := lib.oneid_result_heads(result)):
         found["heads"] = [str(ffi.string(heads[k]), errors="replace") for k in range(table.n_columns)]
+    if hasattr(lib, "oneid_result_keys_without_row") and (keys := lib.oneid_result_keys_without_row(result)):
+        found["keys_without_row"] = int(keys)
     return found
 
 

@@ -13,6 +13,7 @@ enum {
     REPORT_BUCKETS_MAX = 8192,
     REPORT_BYTES_MAX = 8 << 20,   /* of a shard's share, and of the answer */
     REPORT_ANONYMOUS_MEMBERS = 5, /* a smaller group tells about single people */
+    REPORT_ROWLESS_MAX = 1000,    /* keys without a row that are counted */
     TOP_LIMIT_MAX = 10000,
 };
 
@@ -90,6 +91,9 @@ struct report_share {
     uint64_t members;              /* only over events: of the segment */
     struct report_bucket *buckets; /* those that have members */
     size_t n_buckets;
+    uint64_t
+        *rowless; /* a hash of each key that has no row in its table, up to REPORT_ROWLESS_MAX */
+    size_t n_rowless;
 };
 
 /* The buckets of each of so many searches, at most REPORT_SEARCHES_MAX. */

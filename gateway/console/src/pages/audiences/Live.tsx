@@ -40,6 +40,7 @@ const causes = texts({
   free: ['freed identity', '解绑'],
   erase: ['erased', '删除'],
   undo: ['undone import', '撤销导入'],
+  table: ['changed table', '资料表变更'],
 });
 
 interface Seen {
