@@ -24,6 +24,7 @@ static struct oneid_sidebar_value value_of(struct builder *b, const Oneid__V1__S
     } else if (from->type == ONEID__V1__SIDEBAR_TYPE__SIDEBAR_TEXT) {
         to.value.type = ONEID_TEXT;
         to.value.text = builder_str(b, bytes_of_binary(from->text));
+        to.row_name = from->row_name.len ? text_of(b, from->row_name) : NULL;
     }
     return to;
 }

@@ -30,7 +30,7 @@ static enum error_code check_assign(const char *lines, const struct schema *sche
 static enum error_code check_inside(const char *assign, const struct grant *grant,
                                     const struct schema *schema, struct error *err)
 {
-    if (!assign || !*assign || within_accepts(grant_within(grant), schema, assigned, assign))
+    if (!assign || !*assign || within_accepts(grant_within(grant), schema, assigned, NULL, assign))
         return ERR_OK;
     return error_set(err, ERR_INVALID,
                      "assign: expected values that satisfy the scope, or enrolled people would be "

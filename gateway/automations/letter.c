@@ -20,15 +20,19 @@ size_t letter_add_fields(const struct automation_step *s, const char **fields, s
 /* --- values, as a customer reads them --- */
 
 /* The label is that of the measure's first name: `order.shop` in last(order.shop, 30d). */
-static const char *label_of(const json_t *labels, const char *measure, const char *value)
+static const char *label_of(const json_t *labels, const char *measure,
+                            const struct oneid_sidebar_value *v)
 {
+    const char *value = v->value.text.data;
     char key[TEXT_SIZE];
     size_t len;
     while (measure[len = strcspn(measure, "(), ")] == '(')
         measure += len + 1;
     (void)snprintf(key, sizeof key, "%.*s.%s", (int)len, measure, value);
     const char *label = json_string_value(json_object_get(json_object_get(labels, key), "zh"));
-    return label ? label : strcmp(key, "level.none") == 0 ? "普通会员" : value;
+    if (label || v->row_name)
+        return label ? label : v->row_name;
+    return strcmp(key, "level.none") == 0 ? "普通会员" : value;
 }
 
 /* Also of a birthday, such as lunar:--08-15. False: the text is no date. */
@@ -60,9 +64,9 @@ static const char *text_of(const struct oneid_sidebar *s, const struct automatio
     if (v->is_boolean)
         return v->value.integer ? "是" : "否";
     if (v->value.type == ONEID_TEXT)
-        return write_date(v->value.text.data, room)
+        return !v->row_name && write_date(v->value.text.data, room)
                    ? room
-                   : label_of(labels, p->measure, v->value.text.data);
+                   : label_of(labels, p->measure, v);
     if (v->value.type == ONEID_INTEGER) {
         (void)snprintf(room, TEXT_SIZE, "%" PRId64, v->value.integer);
         return room;

@@ -10,6 +10,7 @@
 #include <people/people.h>
 #include <proto/grant.h>
 #include <proto/reason.h>
+#include <segment/measure.h>
 #include <segment/within.h>
 
 #define GUIDE "guide"
@@ -41,6 +42,16 @@ static struct bytes trait_after(const void *claim, const struct schema_trait *t)
     const struct claim *c = claim;
     struct bytes own = trait_of(c->person, t->name);
     return own.len > 0 ? own : text_among(c->traits, c->n_traits, t->name);
+}
+
+/* A within_row_cb. A gateway has no tables, so it trusts only the key that an admin has assigned.
+ */
+static bool is_assigned(const void *claim, const struct expr *term, struct bytes key)
+{
+    const struct claim *c = claim;
+    const char *trait = term->subject->operands[0]->trait->name;
+    return bytes_equal(schema_trimmed(key),
+                       schema_trimmed(text_among(c->traits, c->n_traits, trait)));
 }
 
 static struct oneid_client *unscoped_client(struct job *j)
@@ -108,7 +119,7 @@ static void on_found(struct job *j, const struct oneid_result *r)
     struct bytes scope = grant_within(exchange_limits(j->x)->grant);
     c->person = oneid_result_profile(r);
     if (c->person && trait_of(c->person, GUIDE).len == 0 &&
-        within_accepts(scope, job_schema(j), trait_after, c))
+        within_accepts(scope, job_schema(j), trait_after, is_assigned, c))
         send_claim(j, c);
     else
         read_outcome(j, r);

@@ -34,6 +34,7 @@ struct lookup_draft *lookup_draft_open(const struct lookup *base)
         struct lookup_table *t = &v->tables[i];
         words_share(&t->keys);
         pages_share(&t->is_row);
+        near_trees_retain(t->trees);
         t->columns = copy_of(t->columns, t->n_columns * sizeof *t->columns);
         for (size_t k = 0; k < t->n_columns; k++) {
             pages_share(&t->columns[k].cells);
@@ -97,6 +98,8 @@ static void set_cell(struct lookup_table *t, struct lookup_column *c, uint32_t r
 static void set_row(struct lookup_table *t, uint32_t row, bool is_row,
                     const struct lookup_put *values, size_t n)
 {
+    near_trees_release(t->trees);
+    t->trees = NULL;
     if (lookup_has_row(t, row) != is_row) {
         *(uint8_t *)pages_write(&t->is_row, row) = is_row;
         t->n_rows = is_row ? t->n_rows + 1 : t->n_rows - 1;
@@ -165,6 +168,9 @@ const struct lookup *lookup_draft_seal(struct lookup_draft *d, uint64_t version)
 {
     struct lookup *v = d->next;
     v->version = version;
+    for (size_t i = 0; i < v->n_tables; i++)
+        if (!v->tables[i].trees)
+            v->tables[i].trees = near_trees_new();
     free(d);
     return v;
 }

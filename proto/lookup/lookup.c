@@ -29,6 +29,7 @@ void lookup_table_close(struct lookup_table *t)
     free(t->columns);
     words_close(&t->keys);
     pages_close(&t->is_row);
+    near_trees_release(t->trees);
 }
 
 void lookup_release(const struct lookup *v)

@@ -27,6 +27,7 @@ struct lookup_table {
     struct pages is_row; /* a byte for each key */
     struct lookup_column *columns;
     size_t n_columns;
+    struct near_trees *trees; /* shared while the table is unchanged; NULL only in a draft */
 };
 
 struct lookup {
@@ -43,5 +44,10 @@ static inline bool is_numeric(enum cell_type type)
 
 uint64_t lookup_table_bytes(const struct lookup_table *t);
 void lookup_table_close(struct lookup_table *t);
+
+/* near.c */
+struct near_trees *near_trees_new(void);
+void near_trees_retain(struct near_trees *all);
+void near_trees_release(struct near_trees *all);
 
 #endif

@@ -202,6 +202,8 @@ static enum error_code parse_factor(struct parser *p, struct operand *out)
     enum error_code rc = is_negative ? parser_advance(p) : ERR_OK;
     if (!rc)
         rc = parse_primary(p, out);
+    if (!rc)
+        rc = parse_joined_key(p, out);
     while (!rc && token_is_word(&p->token, "at"))
         rc = parse_at(p, out);
     return rc || !is_negative ? rc : negate(p, column, out);

@@ -221,6 +221,8 @@ static void add_label(struct labels *l, struct bytes label)
 static bool each_label(const struct schema *s, const struct measure *m, struct labels *l,
                        void (*add)(struct labels *, struct bytes))
 {
+    if (m->join.table)
+        return false;
     l->has_case = l->has_case || m->kind == MEASURE_CASE || m->kind == MEASURE_LEVEL;
     if (m->kind == MEASURE_CONSTANT)
         add(l, m->text);
@@ -302,6 +304,17 @@ static enum error_code check_label(const struct place *at, const struct measure 
 
 /* --- nodes --- */
 
+/* Refuses a measure that can give the value of a text column. It has been visited. */
+static enum error_code check_usable(const struct place *at, const struct measure *m)
+{
+    if (m->kind == MEASURE_JOIN)
+        return check_not_shown_only(at->p, m->join, at->column);
+    enum error_code rc = ERR_OK;
+    for (size_t i = 0; !rc && m->type == AS_TEXT && i < m->n_operands; i++)
+        rc = m->operands[i] ? check_usable(at, m->operands[i]) : ERR_OK;
+    return rc;
+}
+
 static enum error_code visit_comparison(const struct place *at, const struct expr *e)
 {
     if (e->subject->type == AS_TIME && at->is_in_at)
@@ -312,9 +325,16 @@ static enum error_code visit_comparison(const struct place *at, const struct exp
     enum error_code rc = visit_measure(*at, e->subject);
     for (size_t i = 0; !rc && i < e->n_others; i++) {
         rc = visit_measure(*at, e->others[i]);
-        if (!rc && e->subject->type == AS_TEXT)
+        if (!rc && e->subject->type == AS_TEXT && e->test != TEST_LIKE)
             rc = check_label(at, e->subject, e->others[i]);
     }
+    /* `x = x` asks only whether there is a value. */
+    if (rc || e->subject->type != AS_TEXT || at->p->schema->n_tables == 0 ||
+        (e->n_others == 1 && measure_equal(e->subject, e->others[0])))
+        return rc;
+    rc = check_usable(at, e->subject);
+    for (size_t i = 0; !rc && i < e->n_others; i++)
+        rc = check_usable(at, e->others[i]);
     return rc;
 }
 
@@ -361,10 +381,9 @@ static enum error_code check_measure(const struct place *at, const struct measur
         (m->kind == MEASURE_TRAIT || m->kind == MEASURE_LEVEL || m->kind == MEASURE_EXPIRING))
         return has_no_past(at, CODED(word_pastless_trait, "a trait, whose past is not kept"));
     enum error_code rc = m->kind == MEASURE_COMPUTED ? ERR_OK : count_texts(at, &m->text, 1);
-    if (rc || m->kind != MEASURE_EVENTS)
-        return rc;
-    rc = count_wheres(at, m->events.wheres, m->events.n_wheres);
-    return rc ? rc : visit_events(at, &m->events);
+    if (!rc)
+        rc = count_wheres(at, m->events.wheres, m->events.n_wheres);
+    return rc || m->kind != MEASURE_EVENTS ? rc : visit_events(at, &m->events);
 }
 
 static enum error_code refuse_time(struct parser *p, uint32_t column)
@@ -414,4 +433,10 @@ enum error_code audit_measure(struct parser *p, struct audit *a, const struct me
     if (m->type == AS_TIME)
         return refuse_time(p, m->column);
     return visit_measure((struct place){.p = p, .audit = a, .day = {.is_relative = true}}, m);
+}
+
+enum error_code audit_key(struct parser *p, struct audit *a, const struct measure *m)
+{
+    enum error_code rc = audit_measure(p, a, m);
+    return rc ? rc : check_usable(&(struct place){.p = p, .column = m->column}, m);
 }

@@ -2,6 +2,7 @@
 #include "parser.h"
 
 #include <cluster/levels.h>
+#include <segment/joined.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +16,7 @@ static void suggest(struct suggestion *s, const char *name)
     suggestion_add(s, bytes_of_str(name));
 }
 
-static bool is_safe_to_echo(const struct token *name)
+bool check_may_echo(const struct token *name)
 {
     if (name->kind != TOKEN_WORD || name->text.len > NAME_MAX_LEN)
         return false;
@@ -33,7 +34,7 @@ enum error_code check_unknown_name(struct parser *p, const struct token *name, c
     if (s->best.len)
         snprintf(hint, sizeof hint, CODED(did_you_mean, "; did you mean '%.*s'?"), (int)s->best.len,
                  (const char *)s->best.data);
-    if (is_safe_to_echo(name))
+    if (check_may_echo(name))
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          CODED_AROUND(unknown_name, (2), "column %u: unknown %s '%.*s'") "%s",
                          name->column, what, (int)name->text.len, (const char *)name->text.data,
@@ -138,7 +139,7 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
     for (size_t i = 0; i < schema_n_indexed(event); i++)
         suggest(&s, event->fields[i].name);
     snprintf(what, sizeof what, CODED(word_field_of_event, "field of event '%s':"), event->name);
-    if (!is_safe_to_echo(name))
+    if (!check_may_echo(name))
         what[strlen(what) - 1] = '\0';
     return check_unknown_name(p, name, what, &s);
 }
@@ -430,12 +431,32 @@ enum error_code check_wrong_order(struct parser *p, uint32_t column)
         p, column, CODED(range_reversed, "expected the lower end first, found the upper one"));
 }
 
+enum error_code check_refuse_like(struct parser *p, const struct comparison *cmp,
+                                  enum measure_type found)
+{
+    return error_set(
+        p->err, ERR_INVALID,
+        CODED_AROUND(like_needs_text, (2), "column %u: expected a text before 'like', found %s"),
+        cmp->op.column, type_text(found));
+}
+
 enum error_code check_where(struct parser *p, const struct comparison *cmp, struct expr_where *out)
 {
     const struct operand *values = cmp->values.items;
     struct amount first = {0}, last = {0};
+    const enum measure_type type = out->join.table                  ? join_type(out->join)
+                                   : out->field->type == FIELD_ENUM ? AS_TEXT
+                                                                    : AS_DECIMAL;
+    const enum unit unit = type == AS_DATE ? UNIT_DAY : UNIT_MILLIONTH;
     out->negate = comparison_is_negative(cmp);
-    if (out->field->type == FIELD_ENUM)
+    out->test = cmp->kind == COMPARE_LIKE ? WHERE_LIKE : WHERE_IS;
+    if (cmp->kind == COMPARE_LIKE && type != AS_TEXT)
+        return check_refuse_like(p, cmp, type);
+    if (type == AS_TEXT && out->join.table)
+        return text_values(p, cmp, CODED(word_enum_column, "enum column"),
+                           out->join.column ? out->join.column->name : "key", &out->values,
+                           &out->n_values);
+    if (type == AS_TEXT)
         return text_values(p, cmp, CODED(word_enum_field, "enum field"), out->field->name,
                            &out->values, &out->n_values);
     if (cmp->kind == COMPARE_IN && cmp->values.n > 1)
@@ -443,9 +464,9 @@ enum error_code check_where(struct parser *p, const struct comparison *cmp, stru
             p, cmp->op.column,
             CODED(list_after_number,
                   "expected a sign or 'between' after a number field, found a list"));
-    enum error_code rc = check_amount(p, UNIT_MILLIONTH, &values[0], &first);
+    enum error_code rc = check_amount(p, unit, &values[0], &first);
     if (!rc)
-        rc = check_amount(p, UNIT_MILLIONTH, &values[cmp->values.n - 1], &last);
+        rc = check_amount(p, unit, &values[cmp->values.n - 1], &last);
     if (rc)
         return rc;
     struct bounds b = cmp->kind == COMPARE_SIGN ? bounds_of_comparison(cmp->op.kind, first)

@@ -4,6 +4,8 @@
 
 #include <segment/value.h>
 
+enum { PATTERN_MAX = 256 };
+
 /* --- grammar --- */
 
 /* `subject` is NULL after a field, which takes only literals. */
@@ -60,6 +62,22 @@ static enum error_code parse_between(struct parser *p, const struct measure *sub
     return rc ? rc : parse_value(p, subject, cmp);
 }
 
+static enum error_code parse_like(struct parser *p, struct comparison *cmp)
+{
+    cmp->kind = COMPARE_LIKE;
+    enum error_code rc = parser_advance(p);
+    const struct token *t = &p->token;
+    if (rc)
+        return rc;
+    if (t->kind != TOKEN_STRING || !memchr(t->text.data, '*', t->text.len))
+        return parser_invalid(p, t->column,
+                              CODED(bad_pattern,
+                                    "expected a pattern in quotes, with * for any text: "
+                                    "\"start*\", \"*end\" or \"*part*\""));
+    rc = check_text(p, t, CODED(word_a_pattern, "a pattern"), PATTERN_MAX);
+    return rc ? rc : parse_value(p, NULL, cmp);
+}
+
 static enum error_code parse_comparison(struct parser *p, const struct measure *subject,
                                         struct comparison *cmp)
 {
@@ -79,6 +97,8 @@ static enum error_code parse_comparison(struct parser *p, const struct measure *
         return parse_in(p, subject, cmp);
     if (parser_at(p, KEYWORD_BETWEEN))
         return parse_between(p, subject, cmp);
+    if (token_is_word(&p->token, "like"))
+        return parse_like(p, cmp);
     return parser_expected(
         p, &p->token,
         cmp->negate ? CODED(word_in_or_between, "'in' or 'between'")
@@ -262,6 +282,8 @@ static enum expr_test test_of(const struct comparison *cmp)
                                            TEST_AT_MOST, TEST_GREATER, TEST_AT_LEAST};
     if (cmp->kind == COMPARE_SIGN)
         return signs[cmp->op.kind - TOKEN_EQ];
+    if (cmp->kind == COMPARE_LIKE)
+        return TEST_LIKE;
     return cmp->kind == COMPARE_IN ? TEST_IN : TEST_BETWEEN;
 }
 
@@ -404,6 +426,9 @@ static enum error_code check_comparison(struct parser *p, struct measure *subjec
                                         const struct comparison *cmp, struct expr **out)
 {
     struct expr term;
+    if (cmp->kind == COMPARE_LIKE)
+        return subject->type == AS_TEXT ? compare_measures(p, subject, cmp, out)
+                                        : check_refuse_like(p, cmp, subject->type);
     enum error_code rc = subject->type == AS_TEXT ? ERR_OK : read_names(p, &cmp->values);
     if (rc)
         return rc;
@@ -424,7 +449,8 @@ static bool is_compared(const struct parser *p, const struct operand *o)
         return true;
     if (o->condition)
         return parser_at(p, KEYWORD_NOT) && lexer_peek(&p->lexer, 1).keyword == KEYWORD_IN;
-    return kind >= TOKEN_LT || parser_at(p, KEYWORD_NOT) || parser_at(p, KEYWORD_BETWEEN);
+    return kind >= TOKEN_LT || parser_at(p, KEYWORD_NOT) || parser_at(p, KEYWORD_BETWEEN) ||
+           token_is_word(&p->token, "like");
 }
 
 enum error_code parse_compared(struct parser *p, struct operand *o)

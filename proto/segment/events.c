@@ -1,6 +1,8 @@
 /* The functions of events: EVENT[.field] [by field] [where ...] [, WINDOW]. */
 #include "parser.h"
 
+#include <segment/joined.h>
+
 static enum error_code parse_event(struct parser *p, bool before_field, struct measure_events *e)
 {
     struct token name;
@@ -20,8 +22,9 @@ enum error_code parse_event_field(struct parser *p, struct measure_events *e, st
     return rc ? rc : check_field(p, e->event, name, &e->field);
 }
 
-/* After the event of first() or last(). */
-static enum error_code parse_end_field(struct parser *p, struct measure_events *e)
+/* After the event of first() or last(). A column is that of the one key that the function picks. */
+static enum error_code parse_end_field(struct parser *p, struct measure_events *e,
+                                       struct expr_join *join)
 {
     struct token name;
     e->fold = e->fold == FOLD_FIRST ? FOLD_FIRST_VALUE : FOLD_LAST_VALUE;
@@ -30,6 +33,8 @@ static enum error_code parse_end_field(struct parser *p, struct measure_events *
         rc = parser_take_field(p, e->event, "a field", &name);
     if (!rc)
         rc = check_field(p, e->event, &name, &e->field);
+    if (!rc && p->token.kind == TOKEN_DOT)
+        return parse_join(p, e->field->table, join);
     return rc || e->field->type == FIELD_ENUM ? rc : check_summed(p, e->event, e->field, &name);
 }
 
@@ -51,6 +56,8 @@ static enum error_code parse_subject(struct parser *p, struct measure_events *e)
     enum error_code rc = parse_event_field(p, e, &field);
     if (rc)
         return rc;
+    if (p->token.kind == TOKEN_DOT)
+        return takes_enum ? parse_enum_join(p, e) : parse_number_join(p, e);
     return takes_enum ? check_enum_field(p, e->field, &field)
                       : check_summed(p, e->event, e->field, &field);
 }
@@ -65,45 +72,93 @@ static enum error_code parse_by(struct parser *p, struct measure_events *e)
         rc = parser_take_field(p, e->event, CODED(word_a_number_field, "a number field"), &name);
     if (!rc)
         rc = check_field(p, e->event, &name, &e->by);
+    if (!rc && e->by->table && p->token.kind == TOKEN_DOT)
+        return refuse_column_total(p);
     return rc ? rc : check_summed(p, e->event, e->by, &name);
 }
 
-/* One condition after "where". */
-static enum error_code parse_condition(struct parser *p, struct measure_events *e, size_t *cap)
+/* What a condition tests: a field of the event and perhaps its column, or else one of `table`. */
+static enum error_code parse_tested(struct parser *p, const struct schema_table *table,
+                                    struct measure_events *e, struct expr_where *w)
 {
     struct token name;
-    struct comparison cmp;
-    const struct schema_field *field = NULL;
+    if (table)
+        return parse_column_name(p, table, &w->join);
     enum error_code rc = parser_take_field(p, e->event, "a field", &name);
     if (!rc)
-        rc = check_field(p, e->event, &name, &field);
-    if (!rc && field->type == FIELD_NUMBER) {
-        e->needs_history = true;
-        rc = check_summed(p, e->event, field, &name);
-    }
+        rc = check_field(p, e->event, &name, &w->field);
+    if (!rc && p->token.kind == TOKEN_DOT)
+        return parse_join(p, w->field->table, &w->join);
+    if (rc || w->field->type != FIELD_NUMBER)
+        return rc;
+    e->needs_history = true;
+    return check_summed(p, e->event, w->field, &name);
+}
+
+/* A field may be called `not` or `exists`, but no "(" would follow it. */
+static bool is_at_exists(const struct parser *p)
+{
+    const bool has_not = parser_at(p, KEYWORD_NOT);
+    return p->schema->n_tables > 0 &&
+           (has_not ? lexer_peek(&p->lexer, 1) : p->token).keyword == KEYWORD_EXISTS &&
+           lexer_peek(&p->lexer, 1 + has_not).kind == TOKEN_OPEN;
+}
+
+static enum error_code parse_exists(struct parser *p, const struct schema_table *table,
+                                    struct measure_events *e, struct expr_where *w)
+{
+    enum error_code rc = ERR_OK;
+    w->test = WHERE_EXISTS;
+    w->negate = parser_at(p, KEYWORD_NOT);
+    for (int words = 2 + w->negate; !rc && words > 0; words--)
+        rc = parser_advance(p);
     if (!rc)
-        rc = parse_field_comparison(p, &cmp);
+        rc = parse_tested(p, table, e, w);
+    if (!rc && !w->join.table)
+        return parser_expected(
+            p, &p->token, CODED(word_dot_and_column, "'.' and a column, as in exists(sku.key)"));
+    return rc ? rc : parser_take(p, TOKEN_CLOSE, "')'");
+}
+
+/* One condition after "where". */
+static enum error_code parse_condition(struct parser *p, const struct schema_table *table,
+                                       struct measure_events *e, size_t *cap)
+{
+    const uint32_t column = p->token.column;
+    struct comparison cmp;
     void *items = e->wheres;
-    if (!rc)
-        rc = parser_grow(p, &items, e->n_wheres, cap, sizeof *e->wheres);
+    enum error_code rc = parser_grow(p, &items, e->n_wheres, cap, sizeof *e->wheres);
     if (rc)
         return rc;
     e->wheres = items;
     struct expr_where *where = &e->wheres[e->n_wheres++];
-    *where = (struct expr_where){.field = field};
-    return check_where(p, &cmp, where);
+    *where = (struct expr_where){0};
+    if (is_at_exists(p))
+        return parse_exists(p, table, e, where);
+    rc = parse_tested(p, table, e, where);
+    if (!rc)
+        rc = check_not_shown_only(p, where->join, column);
+    if (!rc)
+        rc = parse_field_comparison(p, &cmp);
+    return rc ? rc : check_where(p, &cmp, where);
+}
+
+enum error_code parse_row_conditions(struct parser *p, const struct schema_table *table,
+                                     struct measure_events *e)
+{
+    size_t cap = 0;
+    enum error_code rc = parse_condition(p, table, e, &cap);
+    while (!rc && parser_at(p, KEYWORD_AND)) {
+        rc = parser_advance(p);
+        if (!rc)
+            rc = parse_condition(p, table, e, &cap);
+    }
+    return rc;
 }
 
 enum error_code parse_conditions(struct parser *p, struct measure_events *e)
 {
-    size_t cap = 0;
-    enum error_code rc = parse_condition(p, e, &cap);
-    while (!rc && parser_at(p, KEYWORD_AND)) {
-        rc = parser_advance(p);
-        if (!rc)
-            rc = parse_condition(p, e, &cap);
-    }
-    return rc;
+    return parse_row_conditions(p, NULL, e);
 }
 
 enum error_code parse_any_conditions(struct parser *p, struct measure_events *e)
@@ -206,6 +261,8 @@ static enum measure_type type_of_events(const struct measure_events *e)
 {
     if (!e->field || e->fold == FOLD_DISTINCT)
         return fold_is_day(e->fold) ? AS_DATE : AS_WHOLE;
+    if (e->join.table)
+        return join_type(e->join);
     return e->field->type == FIELD_NUMBER ? AS_DECIMAL : AS_TEXT;
 }
 
@@ -215,10 +272,11 @@ enum error_code parse_events(struct parser *p, enum events_fold fold, struct ope
     struct measure m = {.kind = MEASURE_EVENTS, .column = out->token.column, .operands = ends};
     struct measure_events *e = &m.events;
     struct token name = p->token;
+    struct expr_join of_end = {0};
     e->fold = fold;
     enum error_code rc = parse_subject(p, e);
     if (!rc && fold_is_day(fold) && p->token.kind == TOKEN_DOT)
-        rc = parse_end_field(p, e);
+        rc = parse_end_field(p, e, &of_end);
     m.type = type_of_events(e);
     e->needs_history = measure_picks_number(e);
     if (!rc && fold == FOLD_TOP && token_is_word(&p->token, "by"))
@@ -235,7 +293,9 @@ enum error_code parse_events(struct parser *p, enum events_fold fold, struct ope
         rc = check_ever(p, e, m.column);
     if (!rc && needs_counts(e))
         rc = check_counted(p, e, &name);
-    return rc ? rc : parser_new_measure(p, &m, &out->measure);
+    if (!rc)
+        rc = parser_new_measure(p, &m, &out->measure);
+    return rc || !of_end.table ? rc : join_wrap(p, of_end, &out->measure);
 }
 
 enum error_code parse_average(struct parser *p, struct operand *out)

@@ -4,7 +4,7 @@
 #include <base/decimal.h>
 #include <base/iso_time.h>
 #include <cluster/levels.h>
-#include <segment/expr.h>
+#include <segment/joined.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -99,16 +99,44 @@ static void put_values(struct buf *out, const struct bytes *values, size_t n, bo
     put(out, ")");
 }
 
+static void put_column(struct buf *out, struct expr_join join)
+{
+    format_name(out, bytes_of_str(join.column ? join.column->name : "key"));
+}
+
+void format_join(struct buf *out, struct expr_join join)
+{
+    if (!join.table)
+        return;
+    put(out, ".");
+    put_column(out, join);
+}
+
+static void put_where(struct buf *out, const struct expr_where *w)
+{
+    if (w->test == WHERE_EXISTS)
+        put(out, w->negate ? "not exists(" : "exists(");
+    if (w->field)
+        format_name(out, bytes_of_str(w->field->name));
+    (w->field ? format_join : put_column)(out, w->join);
+    if (w->test == WHERE_EXISTS) {
+        put(out, ")");
+    } else if (w->test == WHERE_LIKE) {
+        put(out, w->negate ? " not like " : " like ");
+        format_text(out, w->values[0]);
+    } else if (w->n_values > 0) {
+        put_values(out, w->values, w->n_values, w->negate, format_text);
+    } else {
+        put_range(out, (struct bounds){w->lo, w->hi}, w->negate,
+                  join_type(w->join) == AS_DATE ? UNIT_DAY : UNIT_MILLIONTH);
+    }
+}
+
 void format_wheres(struct buf *out, const struct expr_where *wheres, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        const struct expr_where *w = &wheres[i];
         put(out, i ? " and " : " where ");
-        format_name(out, bytes_of_str(w->field->name));
-        if (w->field->type == FIELD_ENUM)
-            put_values(out, w->values, w->n_values, w->negate, format_text);
-        else
-            put_range(out, (struct bounds){w->lo, w->hi}, w->negate, UNIT_MILLIONTH);
+        put_where(out, &wheres[i]);
     }
 }
 

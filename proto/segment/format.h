@@ -19,6 +19,8 @@ void format_amount(struct buf *out, enum unit unit, int64_t v);
 /* `field` may be NULL. */
 void format_event(struct buf *out, const struct schema_event *event,
                   const struct schema_field *field);
+/* "." and the column, if there is a join. */
+void format_join(struct buf *out, struct expr_join join);
 void format_wheres(struct buf *out, const struct expr_where *wheres, size_t n);
 /* The call alone, without its bounds. */
 /* `function` is card or card_until. */

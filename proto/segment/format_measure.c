@@ -2,6 +2,8 @@
 #include "format.h"
 #include "words.h"
 
+#include <cluster/tables.h>
+
 /* The place of a measure decides whether it needs parentheses. */
 enum slot {
     SLOT_WHOLE,    /* the whole text */
@@ -13,6 +15,7 @@ enum slot {
     SLOT_FACTOR,   /* right of + and -, left of * and / */
     SLOT_PRIMARY,  /* right of * and / */
     SLOT_MOVED,    /* before `at` */
+    SLOT_KEY,      /* before "." and a column */
 };
 
 static void put_measure(struct buf *out, const struct measure *m, enum slot slot, bool in_full);
@@ -91,6 +94,7 @@ static void put_events(struct buf *out, const struct measure *m, bool in_full)
     put(out, fold_word(e->fold));
     put(out, "(");
     format_event(out, e->event, e->field);
+    format_join(out, e->join);
     if (e->by) {
         put(out, " by ");
         format_name(out, bytes_of_str(e->by->name));
@@ -181,6 +185,22 @@ static void put_applied(struct buf *out, const struct measure *m, bool in_full)
     put_measure(out, m->operands[1], is_sum ? SLOT_FACTOR : SLOT_PRIMARY, in_full);
 }
 
+static void put_nearest(struct buf *out, const struct measure *m, bool in_full)
+{
+    put(out, "nearest(");
+    format_name(out, bytes_of_str(m->join.table->name));
+    format_wheres(out, m->events.wheres, m->events.n_wheres);
+    for (size_t i = 0; i < m->n_operands; i++) {
+        put(out, ", ");
+        put_measure(out, m->operands[i], SLOT_ARGUMENT, in_full);
+    }
+    if (m->number) {
+        put(out, ", ");
+        format_amount(out, UNIT_MILLIONTH, m->number * 1000);
+    }
+    put(out, ")");
+}
+
 static void put_plain(struct buf *out, const struct measure *m, bool in_full)
 {
     switch ((int)m->kind) {
@@ -239,6 +259,13 @@ static void put_plain(struct buf *out, const struct measure *m, bool in_full)
         format_event(out, m->events.event, m->events.field);
         put(out, m->events.field ? "" : ".day");
         break;
+    case MEASURE_JOIN:
+        put_measure(out, m->operands[0], SLOT_KEY, in_full);
+        format_join(out, m->join);
+        break;
+    case MEASURE_NEAREST:
+        put_nearest(out, m, in_full);
+        break;
     case MEASURE_TOTAL: /* only for people: a report's formulas are not parsed again */
         put(out, "#");
         format_amount(out, UNIT_WHOLE, m->number);
@@ -269,6 +296,9 @@ static bool needs_parentheses(const struct measure *m, enum slot slot)
     case MEASURE_TRAIT:
     case MEASURE_COMPUTED:
         return slot == SLOT_RESULT || (slot == SLOT_VALUE && m->type == AS_TEXT);
+    case MEASURE_AT:
+    case MEASURE_JOIN:
+        return slot == SLOT_KEY;
     case MEASURE_CONDITION:
     case MEASURE_CASE:
         return slot != SLOT_WHOLE;
@@ -305,9 +335,13 @@ static const struct schema_trait *card_held(const struct expr *e, bool in_full)
 void format_comparison(struct buf *out, const struct expr *e, bool in_full)
 {
     static const char *const signs[][2] = {
-        [TEST_IN] = {" = ", " != "}, [TEST_BETWEEN] = {" between ", " not between "},
-        [TEST_LESS] = {" < "},       [TEST_AT_MOST] = {" <= "},
-        [TEST_GREATER] = {" > "},    [TEST_AT_LEAST] = {" >= "},
+        [TEST_IN] = {" = ", " != "},
+        [TEST_BETWEEN] = {" between ", " not between "},
+        [TEST_LESS] = {" < "},
+        [TEST_AT_MOST] = {" <= "},
+        [TEST_GREATER] = {" > "},
+        [TEST_AT_LEAST] = {" >= "},
+        [TEST_LIKE] = {" like ", " not like "},
     };
     if (card_held(e, in_full)) {
         format_card(out, "card", card_held(e, in_full));

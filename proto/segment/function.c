@@ -66,12 +66,18 @@ static enum error_code parse_trait(struct parser *p, struct operand *out)
     return rc ? rc : parser_take(p, TOKEN_CLOSE, "')'");
 }
 
-static enum error_code parse_exists_computed(struct parser *p, struct operand *out)
+/* Of a computed trait, or of a column after a trait. */
+static enum error_code parse_exists_measure(struct parser *p, struct operand *out)
 {
-    enum error_code rc = parse_trait(p, out);
-    struct measure *m = out->measure;
-    out->measure = NULL;
-    return rc ? rc : comparison_of_presence(p, m, &out->condition);
+    struct operand o = {.token = p->token};
+    enum error_code rc = parser_advance(p);
+    if (!rc)
+        rc = measure_of_name(p, &o.token, &o.measure);
+    if (!rc)
+        rc = parse_joined_key(p, &o);
+    if (!rc)
+        rc = parser_take(p, TOKEN_CLOSE, "')'");
+    return rc ? rc : comparison_of_presence(p, o.measure, &out->condition);
 }
 
 static enum error_code parse_bucket(struct parser *p, struct operand *out)
@@ -167,7 +173,7 @@ static enum error_code read_choices(struct parser *p, const struct value_functio
 }
 
 /* Maps often give the longitude first. */
-static enum error_code check_degrees(struct parser *p, const struct measure *m, bool is_latitude)
+enum error_code check_degrees(struct parser *p, const struct measure *m, bool is_latitude)
 {
     int64_t max = (is_latitude ? 90 : 180) * (int64_t)(m->type == AS_DECIMAL ? DECIMAL_ONE : 1);
     if (m->kind != MEASURE_CONSTANT || (m->number >= -max && m->number <= max))
@@ -238,6 +244,7 @@ static const struct {
               {"card_until", parse_card},
               {"avg", parse_average},
               {"bucket", parse_bucket},
+              {"nearest", parse_nearest},
               {"trait", parse_trait}};
 enum { N_OTHERS = sizeof OTHERS / sizeof *OTHERS };
 
@@ -290,11 +297,12 @@ enum error_code parse_function(struct parser *p, struct operand *out)
     if (rc)
         return rc;
     if (name->keyword == KEYWORD_EXISTS && token_is_name(&p->token) &&
-        parser_computed(p, p->token.text))
-        return parse_exists_computed(p, out);
+        (parser_computed(p, p->token.text) || parser_at_joined_trait(p)))
+        return parse_exists_measure(p, out);
     if (name->keyword >= KEYWORD_TAG && name->keyword <= KEYWORD_SEGMENT)
         return parse_membership(p, name->keyword, name->column, &out->condition);
-    if (token_is_word(name, "median") && lexer_peek(&p->lexer, 1).kind == TOKEN_DOT)
+    if (token_is_word(name, "median") && lexer_peek(&p->lexer, 1).kind == TOKEN_DOT &&
+        !parser_at_joined_trait(p))
         return parse_events(p, FOLD_MEDIAN, out);
     if (parser_at_total(p, name))
         return parse_total(p, out);

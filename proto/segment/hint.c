@@ -23,11 +23,19 @@ static const struct {
 
 static const char CASE_FORM[] =
     CODED(hint_case, "write case CONDITION: RESULT, CONDITION: RESULT, else RESULT");
+static const char LIKE_FORM[] =
+    CODED(hint_like, "for a part of a text, write name like \"start*\", \"*end\" or \"*part*\"");
 static const struct {
     const char *word, *hint;
 } SQL_WORDS[] = {
     {"when", CASE_FORM},
     {"then", CASE_FORM},
+    {"contains", LIKE_FORM},
+    {"starts", LIKE_FORM},
+    {"starts_with", LIKE_FORM},
+    {"ends", LIKE_FORM},
+    {"ends_with", LIKE_FORM},
+    {"包含", LIKE_FORM},
     {"is",
      CODED(hint_is,
            "write = for 'is', not exists(TRAIT) for 'is null', exists(TRAIT) for 'is not null'")},

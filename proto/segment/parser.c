@@ -172,7 +172,8 @@ enum error_code parse_field_to_end(struct parser *p, struct expr_field *out)
     uint32_t days = 0;
     enum error_code rc = parse_event_field(p, &e, &field);
     if (!rc)
-        rc = check_enum_field(p, e.field, &field);
+        rc = p->token.kind == TOKEN_DOT ? parse_enum_join(p, &e)
+                                        : check_enum_field(p, e.field, &field);
     if (!rc && p->token.kind == TOKEN_OPEN)
         rc = check_coupon_window(p, e.event);
     if (!rc && p->token.kind == TOKEN_OPEN)

@@ -54,14 +54,14 @@ struct operand_list {
     size_t n, cap;
 };
 
-enum comparison_kind { COMPARE_SIGN, COMPARE_IN, COMPARE_BETWEEN };
+enum comparison_kind { COMPARE_SIGN, COMPARE_IN, COMPARE_BETWEEN, COMPARE_LIKE };
 
 /* The comparison after a measure or a field. */
 struct comparison {
     enum comparison_kind kind;
     struct token op;            /* the operator's first token; errors point here */
-    bool negate;                /* "not in", "not between" */
-    struct operand_list values; /* COMPARE_SIGN: 1, COMPARE_BETWEEN: 2, COMPARE_IN: any number */
+    bool negate;                /* "not in", "not between", "not like" */
+    struct operand_list values; /* COMPARE_BETWEEN: 2, COMPARE_IN: any number; else 1 */
 };
 
 static inline bool operand_is_literal(const struct operand *o)
@@ -192,6 +192,30 @@ enum error_code parse_case(struct parser *p, struct operand *out);
 /* function.c */
 /* After the function's name, which is `out->token`. */
 enum error_code parse_function(struct parser *p, struct operand *out);
+/* Refuses a constant that is no latitude, or no longitude. */
+enum error_code check_degrees(struct parser *p, const struct measure *m, bool is_latitude);
+
+/* columns.c */
+enum error_code parse_column_name(struct parser *p, const struct schema_table *table,
+                                  struct expr_join *out);
+/* At the "." after a key of `table`, which is NULL if the value is none. */
+enum error_code parse_join(struct parser *p, const struct schema_table *table,
+                           struct expr_join *out);
+/* The same after the field of `e`, for an enum column, and for a number or date column. */
+enum error_code parse_enum_join(struct parser *p, struct measure_events *e);
+enum error_code parse_number_join(struct parser *p, struct measure_events *e);
+/* At the "." after a bound field whose events are added up. */
+enum error_code refuse_column_total(struct parser *p);
+/* Refuses a text column. */
+enum error_code check_not_shown_only(struct parser *p, struct expr_join join, uint32_t column);
+/* Puts a MEASURE_JOIN around `*m`. */
+enum error_code join_wrap(struct parser *p, struct expr_join join, struct measure **m);
+/* Is the token a trait that "." follows? An event of the same name wins. */
+bool parser_at_joined_trait(const struct parser *p);
+/* Takes "." and a column after a primary, if they are there. */
+enum error_code parse_joined_key(struct parser *p, struct operand *o);
+/* After the "(". */
+enum error_code parse_nearest(struct parser *p, struct operand *out);
 
 /* events.c */
 /* After the "(" of a function of events. */
@@ -199,7 +223,10 @@ enum error_code parse_events(struct parser *p, enum events_fold fold, struct ope
 enum error_code parse_average(struct parser *p, struct operand *out);
 /* Those after "where", from the first field on. */
 enum error_code parse_conditions(struct parser *p, struct measure_events *e);
-/* The same with the word "where", if that is the next token. */
+/* The same for the columns of a table's own rows. */
+enum error_code parse_row_conditions(struct parser *p, const struct schema_table *table,
+                                     struct measure_events *e);
+/* parse_conditions with the word "where", if that is the next token. */
 enum error_code parse_any_conditions(struct parser *p, struct measure_events *e);
 /* event "." field; `name` gets the token of the latter. */
 enum error_code parse_event_field(struct parser *p, struct measure_events *e, struct token *name);
@@ -241,6 +268,8 @@ struct audit {
 };
 enum error_code audit_condition(struct parser *p, struct audit *a, const struct expr *e);
 enum error_code audit_measure(struct parser *p, struct audit *a, const struct measure *m);
+/* The same for a report's key, which is more than shown. */
+enum error_code audit_key(struct parser *p, struct audit *a, const struct measure *m);
 
 /* hint.c */
 /* Appends to the error what was probably meant, if the text near its column tells that. */
@@ -283,6 +312,7 @@ enum error_code birthday_wrap(struct parser *p, enum measure_kind function,
 enum error_code birthday_to_solar(struct parser *p, const struct measure **m);
 
 /* check.c. `name` is the token that has the name. */
+bool check_may_echo(const struct token *name);
 enum error_code check_unknown_name(struct parser *p, const struct token *name, const char *what,
                                    const struct suggestion *s);
 /* The trait or computed trait whose name is most like this one. */
@@ -308,6 +338,8 @@ enum error_code check_window(struct parser *p, const struct token *window,
                              const struct schema_event *event, uint32_t *out);
 enum error_code check_amount(struct parser *p, enum unit unit, const struct operand *literal,
                              struct amount *out);
+enum error_code check_refuse_like(struct parser *p, const struct comparison *cmp,
+                                  enum measure_type found);
 enum error_code check_wrong_order(struct parser *p, uint32_t column);
 enum error_code check_where(struct parser *p, const struct comparison *cmp, struct expr_where *out);
 /* A comparison with literals: of a trait; of the level; of the count, sum or last day that `term`

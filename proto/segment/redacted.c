@@ -26,7 +26,7 @@ static void allow_wheres(struct buf *words, const struct expr_where *wheres, siz
 {
     for (size_t i = 0; i < n; i++) {
         allow_field(words, wheres[i].field);
-        if (wheres[i].field->type == FIELD_ENUM)
+        if (wheres[i].n_values > 0)
             allow(words, wheres[i].values, wheres[i].n_values);
     }
 }

@@ -31,7 +31,7 @@ bool parser_at_total(const struct parser *p, const struct token *function)
     if (!is_count && function->keyword != KEYWORD_SUM && !token_is_word(function, "avg") &&
         !token_is_word(function, "min") && !token_is_word(function, "max"))
         return is_percentile(function);
-    if (!token_is_name(&p->token))
+    if (!token_is_name(&p->token) || parser_at_joined_trait(p))
         return true;
     struct token next = lexer_peek(&p->lexer, 1);
     bool is_event = schema_event_by_name(p->schema, p->token.text) != NULL;
@@ -407,7 +407,7 @@ static enum error_code parse_key(struct report_reading *r, struct bytes text, co
                                                    "with --of, a key has one value for each event; "
                                                    "group by a condition such as tag(vip)"))
                             : ERR_OK;
-    if (next == TOKEN_DOT && !is_of_events) {
+    if (next == TOKEN_DOT && !is_of_events && !parser_at_joined_trait(p)) {
         key->by = REPORT_BY_FIELD;
         return r->report ? report_events_parse_field(p, &key->field)
                          : parse_field_to_end(p, &key->field);
@@ -423,7 +423,7 @@ static enum error_code parse_key(struct report_reading *r, struct bytes text, co
     if (rc)
         return rc;
     key->type = key->measure->type;
-    return audit_measure(p, &r->audit, key->measure);
+    return audit_key(p, &r->audit, key->measure);
 }
 
 static enum error_code read_name(struct parser *p, struct report_key *key)

@@ -145,6 +145,8 @@ static enum error_code parse_arguments(struct parser *p, const struct token *fun
         rc = parse_subject(p, has_field ? &name : NULL);
     if (!rc && has_field)
         rc = check_field(p, of, &name, &e->field);
+    if (!rc && has_field && e->field->table && p->token.kind == TOKEN_DOT)
+        return refuse_column_total(p);
     if (!rc && has_field)
         rc = check_summed(p, of, e->field, &name);
     if (!rc && token_is_word(function, "percentile"))
@@ -195,7 +197,8 @@ static enum error_code parse_own(struct parser *p, struct operand *out)
 {
     if (is_at_walk_in(p))
         return parse_walk_in(p, out);
-    if (token_is_name(&p->token) && lexer_peek(&p->lexer, 1).kind == TOKEN_DOT)
+    if (token_is_name(&p->token) && lexer_peek(&p->lexer, 1).kind == TOKEN_DOT &&
+        !parser_at_joined_trait(p))
         return p->takes_totals ? report_events_refuse_column(reading_of(p), p->token.column)
                                : parse_part(p, out);
     if (!p->takes_totals)
@@ -296,7 +299,8 @@ static enum error_code parse_during(struct parser *p, struct measure_events *e)
 static enum error_code parse_where(struct parser *p, struct measure_events *e)
 {
     const struct schema_field *of_order = find_order_field(p, e->event, p->token.text);
-    if (lexer_peek(&p->lexer, 1).kind == TOKEN_DOT)
+    if (lexer_peek(&p->lexer, 1).kind == TOKEN_DOT && !of_order &&
+        !schema_indexed_field_by_name(e->event, p->token.text))
         return parser_invalid(p, p->token.column,
                               CODED(needs_bare_field, "expected a field's name without its event"));
     if (token_is_word(&p->token, "day") && !schema_indexed_field_by_name(e->event, p->token.text))

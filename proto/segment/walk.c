@@ -119,5 +119,5 @@ static bool is_measure_before_tables(void *ctx, const struct measure *m)
 const char *measure_tables_feature(const struct expr *e, const struct measure *m)
 {
     const struct measure_walk w = {is_term_before_tables, is_measure_before_tables, NULL, false};
-    return (e ? expr_walk(e, &w) : measure_walk(m, &w)) ? NULL : "like";
+    return (e ? expr_walk(e, &w) : measure_walk(m, &w)) ? NULL : "'like'";
 }

@@ -116,7 +116,8 @@ static bool is_own_end(const struct parser *p, int n)
     if (!token_is_name(&t))
         return false;
     /* A name that is like a trait's gets its suggestion from the parser of measures. */
-    return (n > 0 || next.kind == TOKEN_DOTS || token_is_word(&next, "at")) &&
+    return (n > 0 || next.kind == TOKEN_DOTS || next.kind == TOKEN_DOT ||
+            token_is_word(&next, "at")) &&
            (parser_knows(p, t.text, NULL) || check_similar_trait(p, t.text).best.len > 0);
 }
 

@@ -1,12 +1,25 @@
 #include <segment/within.h>
 
 #include <base/hash.h>
+#include <cluster/tables.h>
+#include <segment/measure.h>
+
+/* The trait of a term such as `store.region in (a, b)`. NULL: the term is another. */
+static const struct schema_trait *joined_trait(const struct expr *e)
+{
+    const struct measure *m = e->subject;
+    bool fits = e->kind == EXPR_COMPARE && e->test == TEST_IN && m->kind == MEASURE_JOIN &&
+                m->join.column && m->join.column->type == CELL_ENUM;
+    for (size_t i = 0; fits && i < e->n_others; i++)
+        fits = e->others[i]->kind == MEASURE_CONSTANT;
+    return fits ? m->operands[0]->trait : NULL;
+}
 
 /* NULL: all terms may stand in a scope. */
 static const struct expr *first_unfit(const struct expr *e)
 {
     if (e->kind != EXPR_AND && e->kind != EXPR_OR)
-        return e->kind == EXPR_VALUES && e->trait && !e->negate ? NULL : e;
+        return ((e->kind == EXPR_VALUES && e->trait) || joined_trait(e)) && !e->negate ? NULL : e;
     const struct expr *unfit = NULL;
     for (size_t i = 0; i < e->n_children && !unfit; i++)
         unfit = first_unfit(e->children[i]);
@@ -22,11 +35,16 @@ enum error_code within_parse(struct bytes text, const struct schema *schema, str
         return rc;
     const struct expr *unfit = first_unfit(e);
     if (unfit)
-        return error_set(err, ERR_INVALID,
-                         CODED(bad_scope_expression,
-                               "column %u: expected '=' or 'in' on a stored enum, string "
-                               "or set trait, joined by 'and' or 'or'"),
-                         unfit->column);
+        return error_set(
+            err, ERR_INVALID,
+            unfit->subject && unfit->subject->kind == MEASURE_JOIN
+                ? CODED(
+                      bad_scope_join,
+                      "column %u: expected '=' or 'in' on an enum column of a stored trait's table")
+                : CODED(bad_scope_expression,
+                        "column %u: expected '=' or 'in' on a stored enum, string "
+                        "or set trait, joined by 'and' or 'or'"),
+            unfit->column);
     *out = e;
     return ERR_OK;
 }
@@ -37,14 +55,27 @@ bool within_reads(const struct expr *within, const struct schema_trait *trait)
         if (within_reads(within->children[i], trait))
             return true;
     }
-    return trait && within->trait == trait;
+    return trait && (within->trait == trait || joined_trait(within) == trait);
 }
 
-static bool holds(const struct expr *e, within_value_cb value_of, const void *ctx)
+bool within_wants(const struct expr *term, struct bytes value)
+{
+    bool wants = false;
+    for (size_t i = 0; value.len > 0 && i < term->n_others; i++)
+        wants |= bytes_equal(term->others[i]->text, value);
+    return wants;
+}
+
+static bool holds(const struct expr *e, within_value_cb value_of, within_row_cb row_passes,
+                  const void *ctx)
 {
     size_t n = 0;
+    if (e->kind == EXPR_COMPARE) {
+        const struct bytes key = value_of(ctx, joined_trait(e));
+        return key.len > 0 && (!row_passes || row_passes(ctx, e, key));
+    }
     for (size_t i = 0; i < e->n_children; i++)
-        n += holds(e->children[i], value_of, ctx);
+        n += holds(e->children[i], value_of, row_passes, ctx);
     for (size_t i = 0; i < e->n_values; i++) {
         struct bytes wanted = e->values[i];
         if (e->trait->type != TRAIT_STRING)
@@ -55,7 +86,7 @@ static bool holds(const struct expr *e, within_value_cb value_of, const void *ct
 }
 
 bool within_accepts(struct bytes text, const struct schema *schema, within_value_cb value_of,
-                    const void *ctx)
+                    within_row_cb row_passes, const void *ctx)
 {
     struct arena scratch = {0};
     const struct expr *within = NULL;
@@ -63,7 +94,7 @@ bool within_accepts(struct bytes text, const struct schema *schema, within_value
     if (text.len == 0)
         return true;
     (void)within_parse(text, schema, &scratch, &within, &err);
-    bool accepts = within && holds(within, value_of, ctx);
+    bool accepts = within && holds(within, value_of, row_passes, ctx);
     arena_close(&scratch);
     return accepts;
 }

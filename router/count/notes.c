@@ -1,5 +1,7 @@
 #include "notes.h"
 
+#include <cluster/tables.h>
+
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -40,12 +42,26 @@ static void note_kept_days(struct gather *g, const struct schema_event *e,
          is_derived ? "" : CODED(note_or_ever, ", or 'ever' for a count, sum or avg of all time"));
 }
 
+static void note_stars(struct gather *g, const struct bytes *values, size_t n)
+{
+    for (const struct bytes *v = values; v && v < values + n; v++) {
+        if (v->len > 1 && (v->data[0] == '*' || v->data[v->len - 1] == '*'))
+            note(g, CODED(note_exact_star, "'=' and 'in' take a * as it is; for the start, the "
+                                           "end or a part of a text, write 'like'"));
+    }
+}
+
 /* The catalogue has checked that references end, and that they expand to a bounded size. */
 static bool on_term(void *ctx, const struct expr *e)
 {
     struct gather *g = ctx;
     if ((e->kind == EXPR_COUNT || e->kind == EXPR_SUM) && e->window_days == 0)
         note_kept_days(g, e->event, e->field);
+    note_stars(g, e->values, e->n_values);
+    for (size_t i = 0; i < e->n_wheres; i++) {
+        if (e->wheres[i].test == WHERE_IS)
+            note_stars(g, e->wheres[i].values, e->wheres[i].n_values);
+    }
     const struct expr *saved = e->kind == EXPR_SEGMENT && g->catalogue && !g->grant
                                    ? catalogue_expr(g->catalogue, e->name)
                                    : NULL;
@@ -179,7 +195,9 @@ void notes_take_report(struct gather *g, const struct report *r)
                  CODED(note_groups_members,
                        "this report groups members, each with all of its figures under every '%s' "
                        "that it has; add --of %s to group the events"),
-                 r->keys[k].field.field->name, r->keys[k].field.event->name);
+                 r->keys[k].field.join.column ? r->keys[k].field.join.column->name
+                                              : r->keys[k].field.field->name,
+                 r->keys[k].field.event->name);
     }
     for (size_t i = 0; i < r->n_columns; i++) {
         if (r->columns[i].head.len)

@@ -53,6 +53,8 @@ static enum error_code take_events(struct texts *t, const struct measure *of)
 {
     enum error_code rc =
         texts_require(t, RULES_SALES, CODED(word_event_report, "a report over events"));
+    if (rc == ERR_OK)
+        rc = texts_require_programme(t, NULL, of);
     if (rc == ERR_OK && permit_measure(&t->view, of, &t->g->err) != ERR_OK)
         return error_wrap(&t->g->err, CODED(word_of, "of"));
     return rc;

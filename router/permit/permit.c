@@ -4,6 +4,7 @@
 
 #include <cluster/levels.h>
 #include <cluster/schema_version.h>
+#include <segment/joined.h>
 #include <segment/suggestion.h>
 
 enum { PARSE_ARENA_MAX = 16 << 20, LISTING_BITS = 40 };
@@ -344,6 +345,13 @@ static bool sees_part(struct permit_view *v, const struct measure *m)
     return false;
 }
 
+/* A row's name, and whether there is a row, go with the field that has its key. */
+static bool sees_join(void *grant, struct expr_join join)
+{
+    return !join.column || join.column == &join.table->columns[TABLE_NAME_COLUMN] ||
+           grant_reads_column(*(const struct grant **)grant, join.column);
+}
+
 struct search {
     struct permit_view *view;
     uint32_t column; /* of the node that was looked at last */
@@ -353,14 +361,14 @@ static bool visit_term(void *ctx, const struct expr *e)
 {
     struct search *s = ctx;
     s->column = e->column;
-    return sees_term(s->view, e);
+    return sees_term(s->view, e) && expr_own_joins(e, sees_join, (void *)&s->view->grant);
 }
 
 static bool visit_part(void *ctx, const struct measure *m)
 {
     struct search *s = ctx;
     s->column = m->column;
-    return sees_part(s->view, m);
+    return sees_part(s->view, m) && measure_own_joins(m, sees_join, (void *)&s->view->grant);
 }
 
 /* Of `e`, or of `m` if that is NULL. */
@@ -459,7 +467,7 @@ static bool sees_event_field(const struct grant *g, const struct schema *schema,
     struct expr_field field;
     arena_init(&scratch, PARSE_ARENA_MAX);
     bool is_visible = expr_parse_field(text, schema, &scratch, &field, NULL) == ERR_OK &&
-                      sees(g, DATUM_EVENT, field.event->name);
+                      sees(g, DATUM_EVENT, field.event->name) && sees_join((void *)&g, field.join);
     arena_close(&scratch);
     return is_visible;
 }

@@ -2,6 +2,7 @@
 
 #include <cluster/rules.h>
 #include <proto/facts.h>
+#include <segment/joined.h>
 #include <segment/within.h>
 
 /* True if the time alone decides against other writes. Sources that are not listed rank last. */
@@ -60,9 +61,21 @@ bool prepare_negate_times(struct bytes *facts, struct arena *arena)
     return ok;
 }
 
-static struct bytes text_of(const void *facts, const struct schema_trait *trait)
+struct enrolled {
+    struct bytes facts;
+    const struct lookup *rows;
+};
+
+static struct bytes text_of(const void *ctx, const struct schema_trait *trait)
 {
-    return facts_trait(*(const struct bytes *)facts, trait).text;
+    const struct enrolled *e = ctx;
+    return facts_trait(e->facts, trait).text;
+}
+
+static bool row_passes(const void *ctx, const struct expr *term, struct bytes key)
+{
+    const struct enrolled *e = ctx;
+    return within_wants(term, lookup_read(e->rows, term->subject->join.column, key).text);
 }
 
 enum error_code prepare_enrolment(const struct event_message *e, const struct prepare_rules *rules,
@@ -91,7 +104,8 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
         return rc;
     if (left_out.code != ERR_OK)
         return error_set(err, ERR_INVALID, "%s", left_out.msg);
-    if (!within_accepts(within, rules->schema, text_of, &out->facts))
+    if (!within_accepts(within, rules->schema, text_of, row_passes,
+                        &(struct enrolled){out->facts, NULL}))
         return error_set(
             err, ERR_INVALID,
             CODED(enrolled_outside_scope,

@@ -62,6 +62,8 @@ bool sidebar_visible_schema(const struct grant *g, const struct schema *schema, 
         out->level_by = schema->level_by;
         out->level_rules = schema->level_rules;
         out->levels = schema->levels;
+        out->tables = schema->tables;
+        out->n_tables = schema->n_tables;
         out->n_levels = schema->n_levels;
     }
     return true;

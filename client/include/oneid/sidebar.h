@@ -14,6 +14,8 @@ struct oneid_sidebar_value {
     /* Its name is the field. ONEID_NULL: the person has no value. A date is a text. */
     struct oneid_value value;
     bool is_boolean; /* the integer is 1 or 0 */
+    /* If the text is the key of a look-up table's row: that row's name. NULL: there is none. */
+    const char *row_name;
 };
 
 struct oneid_sidebar_history {

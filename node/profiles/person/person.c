@@ -2,6 +2,9 @@
 #include "person_internal.h"
 
 #include <cluster/levels.h>
+#include <segment/nearest.h>
+
+#include <stdlib.h>
 
 /* The steps for a term or a measure, and the operands that need no allocation. */
 enum { NODE_STEPS = 8, FEW_OPERANDS = 4 };
@@ -167,7 +170,7 @@ static const struct measure *definition_of(const struct measure *m)
 static bool is_enum_among_constants(const struct expr *e)
 {
     const struct measure *m = definition_of(e->subject);
-    bool is = m->kind == MEASURE_TRAIT && m->trait->type == TRAIT_ENUM;
+    bool is = e->test == TEST_IN && m->kind == MEASURE_TRAIT && m->trait->type == TRAIT_ENUM;
     for (size_t i = 0; is && i < e->n_others; i++)
         is = definition_of(e->others[i])->kind == MEASURE_CONSTANT;
     return is;
@@ -298,6 +301,29 @@ static struct measure_value operation(struct person *p, const struct measure *m,
                              : value_apply(m->kind, operands, m->n_operands, at->today);
 }
 
+static struct measure_value joined(struct person *p, const struct measure *m,
+                                   const struct moment *at)
+{
+    const struct measure_value key = value_of(p, m->operands[0], at);
+    const struct join_reader r = join_open(machine_tables(p->m), m->join);
+    return key.is_present ? join_value(&r, key.text) : NO_VALUE;
+}
+
+static struct measure_value nearest_key(struct person *p, const struct measure *m,
+                                        const struct moment *at)
+{
+    struct measure_value few[FEW_OPERANDS];
+    struct nearest n;
+    const struct measure_value *place = values_of(p, m->operands, 2, at, few);
+    if (!place[0].is_present || !place[1].is_present)
+        return NO_VALUE;
+    if (!nearest_open(m, machine_tables(p->m), &p->arena, &n))
+        abort(); /* as arena_must does: replicas must not differ */
+    const uint32_t row =
+        nearest_row(&n, value_shown(&place[0], AS_DECIMAL), value_shown(&place[1], AS_DECIMAL));
+    return row == LOOKUP_NONE ? NO_VALUE : value_of_text(lookup_key(n.table, row));
+}
+
 static struct measure_value value_of(struct person *p, const struct measure *m,
                                      const struct moment *at)
 {
@@ -328,6 +354,10 @@ static struct measure_value value_of(struct person *p, const struct measure *m,
         return earlier(p, m, at);
     case MEASURE_CASE:
         return first_case(p, m, at);
+    case MEASURE_JOIN:
+        return joined(p, m, at);
+    case MEASURE_NEAREST:
+        return nearest_key(p, m, at);
     case MEASURE_TOTAL: /* only reports have these two */
     case MEASURE_OF_EVENT:
     case MEASURE_IDS: /* only watches */

@@ -1,6 +1,8 @@
 /* Folds one person's events, as segment/measure.h defines it. */
 #include "person_internal.h"
 
+#include <segment/joined.h>
+
 #include <stdlib.h>
 
 /* The steps for an event that is sorted. */
@@ -14,6 +16,7 @@ struct choice {
     struct period_span span;
     struct labels *labels; /* by condition */
     struct person_rows rows;
+    const struct lookup *tables;
 };
 
 static size_t place_of(const struct measure_events *e, const struct schema_field *f)
@@ -39,6 +42,8 @@ static bool passes(const struct choice *c, size_t condition, const struct person
     size_t place = place_of(c->e, w->field);
     if (!has_field(row, place))
         return false;
+    if (!where_is_plain(w))
+        return where_passes_text(w, c->tables, row->fields[place].text);
     if (w->field->type != FIELD_NUMBER)
         return labels_have(c->labels[condition], row->fields[place].text) != w->negate;
     int64_t number = number_of(row, place);
@@ -63,7 +68,8 @@ static bool takes(const struct choice *c, const struct person_row *row)
 static struct choice choose(struct person *p, const struct measure_events *e,
                             struct period_span span)
 {
-    struct choice c = {.e = e, .span = span, .rows = person_rows_of(p, e->event)};
+    struct choice c = {
+        .e = e, .span = span, .rows = person_rows_of(p, e->event), .tables = machine_tables(p->m)};
     if (c.rows.n == 0 || !person_spend(p, c.rows.n * (1 + e->n_wheres)))
         return (struct choice){.e = e};
     if (e->n_wheres > 0)
@@ -135,6 +141,16 @@ static int by_key(const void *a, const void *b)
     return bytes_compare(x->text, y->text);
 }
 
+/* Puts the column's value in place of the key. False: there is none. */
+static bool join_group(const struct person *p, struct expr_join join, struct group *g)
+{
+    const struct join_reader r = join_open(machine_tables(p->m), join);
+    const struct measure_value v = join_value(&r, g->text);
+    g->text = v.text;
+    g->number = (int64_t)v.above;
+    return v.is_present;
+}
+
 /* False: the row lacks the field. */
 static bool group_of(const struct person *p, const struct measure_events *e,
                      const struct person_row *row, struct group *out)
@@ -158,7 +174,7 @@ static bool group_of(const struct person *p, const struct measure_events *e,
     }
     if (e->by)
         out->weight = row->fields[place_of(e, e->by)].sum;
-    return true;
+    return !e->join.table || join_group(p, e->join, out);
 }
 
 /* Leaves the groups that occur, sorted, and returns their number. */
@@ -200,10 +216,11 @@ static struct measure_value value_of_groups(const struct measure_events *e,
         return value_of_whole((int64_t)n);
     if (n == 0)
         return NO_VALUE;
-    if (fold == FOLD_MEDIAN)
-        return value_of_millionths(median_of(groups, n));
-    if (measure_picks_number(e))
-        return value_of_millionths(groups[fold == FOLD_MAX ? n - 1 : 0].number);
+    if (measure_picks_number(e) || join_type(e->join) != AS_TEXT) {
+        const int64_t number = fold == FOLD_MEDIAN ? median_of(groups, n)
+                                                   : groups[fold == FOLD_MAX ? n - 1 : 0].number;
+        return join_type(e->join) == AS_DATE ? value_of_whole(number) : value_of_millionths(number);
+    }
     if (fold_is_end_value(fold))
         return value_of_text(groups->text);
     if (fold != FOLD_TOP)
@@ -230,7 +247,7 @@ static struct measure_value fold_rows(struct person *p, const struct measure_eve
 static struct measure_value fold_once(struct person *p, const struct measure_events *e,
                                       struct period_span span)
 {
-    if (e->n_wheres > 0 || e->by || e->period.kind == PERIOD_SECONDS)
+    if (e->n_wheres > 0 || e->by || e->join.table || e->period.kind == PERIOD_SECONDS)
         return fold_rows(p, e, span);
     struct person_key key = {e->event, e->field, e->fold, span.day_from, span.day_to};
     const struct measure_value *known = person_recall(p, &key);

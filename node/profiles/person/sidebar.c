@@ -9,6 +9,7 @@
 
 #include <base/iso_time.h>
 #include <proto/sidebar.h>
+#include <segment/joined.h>
 
 /* A read runs on the shard's loop. Once its batch has taken long, only small ones are answered. */
 static const struct person_bounds WIDE = {.event_bytes = 4 << 20, .steps = 4000000};
@@ -57,7 +58,12 @@ static void set_value(struct answering *a, const struct measure *m, const struct
     int64_t number = value_shown(v, type);
     if (type == AS_TEXT) {
         out->type = ONEID__V1__SIDEBAR_TYPE__SIDEBAR_TEXT;
+        const struct schema_table *table = measure_table(m);
         out->text = copy_of(a, v->text);
+        if (table)
+            out->row_name = copy_of(
+                a, lookup_read(machine_tables(a->m), &table->columns[TABLE_NAME_COLUMN], v->text)
+                       .text);
     } else if (type != AS_DATE) {
         out->type = type == AS_DECIMAL ? ONEID__V1__SIDEBAR_TYPE__SIDEBAR_DECIMAL
                     : type == AS_TRUTH ? ONEID__V1__SIDEBAR_TYPE__SIDEBAR_TRUTH
