@@ -14,7 +14,7 @@ struct place {
     size_t depth;
     uint32_t column;       /* of the node; within a computed trait, of its name */
     bool is_in_definition; /* its own columns belong to another text */
-    bool is_in_at, is_in_window;
+    bool is_in_at, is_in_window, is_in_nearest;
     struct period_day day; /* "today" here */
 };
 
@@ -371,6 +371,11 @@ static enum error_code check_measure(const struct place *at, const struct measur
                               CODED(window_uses_report_event,
                                     "a window's ends are dates of the member, such as "
                                     "first(order), and no part of the report's event"));
+    if (m->kind == MEASURE_OF_EVENT && at->is_in_nearest)
+        return parser_invalid(at->p, at->column,
+                              CODED(nearest_uses_report_event,
+                                    "nearest() takes a place of the member, and no part of the "
+                                    "report's event"));
     if (m->kind == MEASURE_TRAIT && m->trait->type == TRAIT_SET)
         return error_set(at->p->err, ERR_INVALID,
                          CODED(set_is_no_measure,
@@ -407,6 +412,7 @@ static enum error_code visit_measure(struct place at, const struct measure *m)
         rc = visit_condition(at, m->condition);
     at.is_in_definition = at.is_in_definition || m->kind == MEASURE_COMPUTED;
     at.is_in_window = at.is_in_window || m->kind == MEASURE_EVENTS;
+    at.is_in_nearest = at.is_in_nearest || m->kind == MEASURE_NEAREST;
     if (m->kind == MEASURE_AT) {
         at.is_in_at = true;
         at.day = m->day.is_relative

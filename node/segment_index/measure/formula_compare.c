@@ -114,7 +114,7 @@ static void add_text_ranges(struct measure_test *t)
 static bool plan_ranges(struct compiler *k, struct measure_test *t)
 {
     bool is_text = t->subject->type == AS_TEXT;
-    bool is_possible = !t->subject->has_below;
+    bool is_possible = !t->subject->has_below && t->test.test != TEST_LIKE;
     for (size_t i = 0; i < t->test.n_others; i++)
         is_possible = is_possible && !t->others[i]->is_wide && t->others[i]->value.is_present;
     for (size_t d = 0; is_text && d < t->all->n_dicts; d++)
@@ -201,18 +201,27 @@ static enum error_code lower_texts(struct compiler *k, const struct measure_test
 static bool key_passes(const void *ctx, uint32_t key)
 {
     const struct measure_test *t = ctx;
-    const struct measure_value v = joined_value(t->subject->joined, key);
+    const struct step *s = t->subject;
+    const struct measure_value v = s->text_trait
+                                       ? value_of_text(dict_text(&s->text_trait->dict, key))
+                                       : joined_value(s->joined, key);
     return v.is_present && value_passes(&t->test, &v, t->arguments);
 }
 
-/* `store.region = east` is the union of the matching shops' sets. That would not pay for many keys,
- * or in a watch, which mostly asks for single members. */
-static bool is_union_of_keys(const struct compiler *k, const struct measure_test *t)
+/* `store.region = east` and `city like "a*"` are unions of the sets of the trait's matching values.
+ * That would not pay for many values, or in a watch, which mostly asks for single members. */
+static const struct trait_index *trait_of_union(const struct compiler *k,
+                                                const struct measure_test *t)
 {
     enum { KEYS_MAX = 8192 };
     const struct step *s = t->subject;
-    return !k->inputs && s->kind == STEP_JOIN && s->operands[0]->text_trait &&
-           s->joined->keys->n <= KEYS_MAX && are_constants(t->others, t->test.n_others);
+    const struct trait_index *trait = s->kind == STEP_JOIN        ? s->operands[0]->text_trait
+                                      : t->test.test == TEST_LIKE ? s->text_trait
+                                                                  : NULL;
+    return trait && !k->inputs && trait->dict.n <= KEYS_MAX &&
+                   are_constants(t->others, t->test.n_others)
+               ? trait
+               : NULL;
 }
 
 /* An aggregate that reads rows stays a step, because other terms may share it, unless the range
@@ -291,7 +300,7 @@ static enum error_code compile_sides(struct compiler *k, const struct expr *e,
     if (code != ERR_OK)
         return code;
     t->all = k->steps;
-    if (t->subject->kind == STEP_CONSTANT && e->n_others == 1)
+    if (t->subject->kind == STEP_CONSTANT && e->n_others == 1 && e->test != TEST_LIKE)
         turn_around(t);
     for (size_t i = 0; i < e->n_others; i++)
         t->arguments[i] = t->others[i]->value;
@@ -307,8 +316,9 @@ enum error_code compile_comparison(struct compiler *k, const struct expr *e, str
         .test = {.test = e->test, .negate = e->negate, .n_others = e->n_others}};
     *out = NULL;
     enum error_code code = compile_sides(k, e, t);
-    if (code == ERR_OK && is_union_of_keys(k, t))
-        return compile_chosen(k, t->subject->operands[0]->text_trait, key_passes, t, out);
+    const struct trait_index *trait = code == ERR_OK ? trait_of_union(k, t) : NULL;
+    if (trait)
+        return compile_chosen(k, trait, key_passes, t, out);
     if (code == ERR_OK && are_constants(t->others, e->n_others) && !plan_against_constants(k, t))
         code = compiler_nomem(k);
     if (code == ERR_OK && t->way == BY_RANGES)

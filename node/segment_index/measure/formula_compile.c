@@ -238,6 +238,27 @@ static enum error_code compile_join(struct compiler *k, const struct measure *m,
     return m->type != AS_TEXT || compile_codes(k, j, &s->number) ? ERR_OK : compiler_nomem(k);
 }
 
+/* A text's number is that of its row. As with compiler_check_cost, only a query is refused. */
+static enum error_code compile_nearest(struct compiler *k, const struct measure *m,
+                                       struct step **out)
+{
+    enum { SEARCH_STEPS = 64 };
+    struct step *s = *out = step_new(k, STEP_NEAREST, m->type, 2);
+    struct nearest *n = arena_alloc(k->arena, sizeof *n);
+    enum error_code code = s && n ? compile_operands(k, m, s) : compiler_nomem(k);
+    if (code == ERR_OK && (k->query->cancelled || k->query->deadline_mono_ms))
+        code = nearest_check(m, k->tables.read, k->err);
+    if (code != ERR_OK || !s || !n)
+        return code;
+    const struct joined keys = joined_open(k->tables, NULL, m->join);
+    s->nearest = n;
+    s->size += SEARCH_STEPS;
+    k->n_steps += SEARCH_STEPS;
+    return nearest_open(m, k->tables.read, k->arena, n) && compile_codes(k, &keys, &s->number)
+               ? ERR_OK
+               : compiler_nomem(k);
+}
+
 static enum error_code compile_computed(struct compiler *k, const struct measure *definition,
                                         struct step **out)
 {
@@ -248,7 +269,7 @@ static enum error_code compile_computed(struct compiler *k, const struct measure
         k->computed_depth--;
         return code == ERR_OK ? add_known(k, definition, false, *out) : code;
     }
-    if (s->is_shared || (s->kind != STEP_APPLY && s->kind != STEP_CASE))
+    if (s->is_shared || (s->kind != STEP_APPLY && s->kind != STEP_CASE && s->kind != STEP_NEAREST))
         return ERR_OK;
     s->is_shared = true;
     return count_kept(k);
@@ -484,11 +505,12 @@ static enum error_code compile_kind(struct compiler *k, const struct measure *m,
         return compile_at(k, m, out);
     case MEASURE_CASE:
         return compile_case(k, m, out);
+    case MEASURE_NEAREST:
+        return compile_nearest(k, m, out);
     case MEASURE_JOIN:
         return compile_join(k, m, out);
     case MEASURE_TOTAL:
     case MEASURE_OF_EVENT:
-    case MEASURE_NEAREST:
         break;
     case MEASURE_ADD:
     case MEASURE_SUBTRACT:

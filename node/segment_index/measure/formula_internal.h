@@ -6,7 +6,7 @@
 #include "aggregate.h"
 #include "formula_kernels.h"
 
-#include <segment/value.h>
+#include <segment/nearest.h>
 
 /* Limits of one program. They bound its scratch space, and depend only on its text. */
 enum {
@@ -21,9 +21,10 @@ enum step_kind {
     STEP_COLUMN,
     STEP_AGGREGATE, /* the ends of a person's own window are its operands */
     STEP_BUCKET,
-    STEP_JOIN,  /* from the key that is its operand */
-    STEP_CASE,  /* also the level, and the truth of a condition */
-    STEP_APPLY, /* value_apply */
+    STEP_JOIN,    /* from the key that is its operand */
+    STEP_NEAREST, /* to the latitude and longitude that are its operands */
+    STEP_CASE,    /* also the level, and the truth of a condition */
+    STEP_APPLY,   /* value_apply */
 };
 
 /* A member's value is above / (unit * below). A text's `above` is its code. */
@@ -40,18 +41,18 @@ struct step {
     struct step **operands;
     size_t n_operands;
 
-    int64_t
-        number; /* CONSTANT: above. COLUMN, AGGREGATE, JOIN: the code of text 0. BUCKET: the salt */
+    int64_t number; /* CONSTANT: above. BUCKET: the salt. Else the code of text 0 */
     const struct column *column;
     bool is_zero_if_absent;
     const struct trait_index *text_trait; /* COLUMN, if it has texts */
     struct aggregate *aggregate;
     const struct joined *joined; /* JOIN; its keys are those of an operand that is a leaf */
-    struct node **conditions;    /* CASE: one for each operand; NULL is `else` */
-    size_t n_arms_used;          /* CASE: the later arms matter to nobody */
-    uint32_t first_bitmap;       /* CASE: the evaluated positions; then those of each arm */
-    enum measure_kind function;  /* APPLY */
-    bool is_of_birthday;         /* APPLY: as in its measure */
+    const struct nearest *nearest;
+    struct node **conditions;   /* CASE: one for each operand; NULL is `else` */
+    size_t n_arms_used;         /* CASE: the later arms matter to nobody */
+    uint32_t first_bitmap;      /* CASE: the evaluated positions; then those of each arm */
+    enum measure_kind function; /* APPLY */
+    bool is_of_birthday;        /* APPLY: as in its measure */
     int32_t today;
     struct calendar calendar;  /* of a function of a date */
     const struct rings *rings; /* of a distance that is only compared with constants, or NULL */

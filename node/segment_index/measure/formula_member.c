@@ -74,6 +74,19 @@ static struct measure_value join(struct step *s, const struct member *m)
                : NO_VALUE;
 }
 
+static struct measure_value nearest(struct step *s, const struct member *m)
+{
+    int64_t degrees[2];
+    for (size_t i = 0; i < 2; i++) {
+        const struct measure_value *v = step_value(s->operands[i], m);
+        if (!v->is_present)
+            return NO_VALUE;
+        degrees[i] = value_shown(v, AS_DECIMAL);
+    }
+    const uint32_t row = nearest_row(s->nearest, degrees[0], degrees[1]);
+    return row == LOOKUP_NONE ? NO_VALUE : value_of_stored(s, m, row);
+}
+
 static struct measure_value compute(struct step *s, const struct member *m)
 {
     int64_t n = 0;
@@ -91,6 +104,8 @@ static struct measure_value compute(struct step *s, const struct member *m)
             value_bucket((uint64_t)s->number, ids_member(&m->all->core->ids, m->ordinal)));
     case STEP_JOIN:
         return join(s, m);
+    case STEP_NEAREST:
+        return nearest(s, m);
     case STEP_CASE:
         for (size_t i = 0; i < s->n_arms_used; i++) {
             if (takes_arm(s, i, m))

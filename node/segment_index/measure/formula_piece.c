@@ -305,6 +305,23 @@ static void distance(struct piece *p, const struct step *s, struct mask among, s
     set_whole(v, lanes_copy(&p->lanes, metres, v->room[0]), among);
 }
 
+static void nearest(struct piece *p, const struct step *s, struct mask among, struct vector *v)
+{
+    int64_t *out = v->room[1];
+    struct mask found = NO_LANES;
+    evaluate_millionths(p, s->operands[0], among, v);
+    const int64_t *lats = lanes_spread(&p->lanes, v->above, v->room[0]);
+    evaluate_millionths(p, s->operands[1], v->present, v + 1);
+    const struct mask placed = mask_but(v[1].present, p->lanes.hard);
+    memset(out, 0, PIECE * sizeof *out);
+    MASK_EACH (placed, i) {
+        const uint32_t row = nearest_row(s->nearest, lats[i], numbers_get(v[1].above, i));
+        out[i] = row == LOOKUP_NONE ? 0 : s->number + row;
+        found.words[i / 64] |= (uint64_t)(row != LOOKUP_NONE) << i % 64;
+    }
+    set_whole(v, lanes_copy(&p->lanes, numbers_at(out), v->room[0]), found);
+}
+
 /* --- steps --- */
 
 static void apply(struct piece *p, const struct step *s, struct mask among, struct vector *v)
@@ -366,6 +383,9 @@ void piece_compute(struct piece *p, const struct step *s, struct mask among, str
     case STEP_JOIN:
         join(p, s, among, v);
         break;
+    case STEP_NEAREST:
+        nearest(p, s, among, v);
+        break;
     case STEP_CASE:
         choose_arms(p, s, among, v);
         break;
@@ -409,12 +429,26 @@ static struct mask equal_texts(const struct piece *p, struct numbers a, const st
     return equal;
 }
 
+static struct mask like_texts(const struct piece *p, struct numbers texts, struct mask among,
+                              struct bytes pattern)
+{
+    const struct mask easy = mask_but(among, p->lanes.hard);
+    struct mask like = NO_LANES;
+    MASK_EACH (easy, i) {
+        const struct bytes text = steps_text(p->scratch->all, numbers_get(texts, i));
+        like.words[i / 64] |= (uint64_t)value_is_like(text, pattern) << i % 64;
+    }
+    return like;
+}
+
 /* The lanes in which the subject passes against the other one of place `i`, in the next vector. */
 static struct mask pass_one(struct piece *p, const struct measure_test *t, size_t i,
                             struct vector *v)
 {
     enum expr_test test = t->test.test;
     struct mask among = v[1].present;
+    if (test == TEST_LIKE)
+        return like_texts(p, v->above, among, t->others[i]->value.text);
     if (t->subject->type == AS_TEXT)
         return equal_texts(p, v->above, v + 1);
     struct sides sides = sides_of(p, v, t->subject->unit, v + 1, t->others[i]->unit, among);

@@ -335,6 +335,7 @@ export const EXPRESSIONS = {
   join_without_table: '这个值没有对应的表；请在 cluster.yml 中把它的字段或属性列入某张表的“for”',
   like_needs_text: '第 $1 个字符：“like”之前应为文本，实际为$2',
   list_in_query: '第 $1 个字符：表“$3”的“$2”是列表，不能用于查询；请按编码读取该行',
+  nearest_uses_report_event: 'nearest() 的位置应来自会员，不能来自报表的事件',
   needs_enum_column: '应为枚举列',
   needs_number_column: '应为数值列或日期列',
   note_exact_star: '“=”和“in”把 * 当作普通字符；要匹配文本的开头、结尾或一部分，请用“like”',
