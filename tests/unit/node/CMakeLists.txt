@@ -67,7 +67,7 @@ oneid_test(NAME test_index_threads SOURCES test_index_threads.c index_rig.c
 oneid_test(NAME test_index_watch SOURCES test_index_watch.c index_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster Threads::Threads THREADS)
 target_include_directories(test_index_watch PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
-foreach(name test_watch_program test_fold_top)
+foreach(name test_watch_program test_fold_top test_index_joins)
     oneid_test(NAME ${name} SOURCES ${name}.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
     target_include_directories(${name} PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 endforeach()
