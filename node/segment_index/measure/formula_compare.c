@@ -103,7 +103,9 @@ static void add_text_ranges(struct measure_test *t)
     for (size_t i = 0; i < t->test.n_others; i++) {
         add_range(t, t->others[i]->number, t->others[i]->number);
         for (size_t d = 0; d < t->all->n_dicts; d++) {
-            uint32_t id = joined_find(&t->all->dicts[d], t->others[i]->value.text);
+            const struct joined *texts = &t->all->dicts[d];
+            uint32_t id =
+                joined_repeats(texts) ? DICT_NONE : joined_find(texts, t->others[i]->value.text);
             int64_t code = (int64_t)(d + 1) << 32 | id;
             if (id != DICT_NONE)
                 add_range(t, code, code);
@@ -117,7 +119,7 @@ static bool plan_ranges(struct compiler *k, struct measure_test *t)
     bool is_possible = !t->subject->has_below && t->test.test != TEST_LIKE;
     for (size_t i = 0; i < t->test.n_others; i++)
         is_possible = is_possible && !t->others[i]->is_wide && t->others[i]->value.is_present;
-    for (size_t d = 0; is_text && d < t->all->n_dicts; d++)
+    for (size_t d = 0; is_text && !t->subject->text_trait && d < t->all->n_dicts; d++)
         is_possible = is_possible && !joined_repeats(&t->all->dicts[d]);
     if (!is_possible)
         return true;

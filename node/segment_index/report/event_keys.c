@@ -200,12 +200,13 @@ static bool compile_key(struct event_keys *k, size_t i)
 {
     const struct report_key *key = &k->report->keys[i];
     const struct event_term *t = k->terms[i] = term_of_measure(k, key->measure);
-    if (!t || !rowless_operand(key))
+    const struct measure *m = rowless_join(key);
+    if (!t || !m)
         return t != NULL;
-    k->joins[i] = join_open(k->tables.read, key->measure->join);
+    k->joins[i] = join_open(k->tables.read, m->join);
     if (t->joined && t->joined->keys)
         return true;
-    k->join_keys[i] = t->joined ? t->operands[0] : term_of_measure(k, rowless_operand(key));
+    k->join_keys[i] = t->joined ? t->operands[0] : term_of_measure(k, m->operands[0]);
     return k->join_keys[i] != NULL;
 }
 

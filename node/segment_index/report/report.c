@@ -125,10 +125,11 @@ static void list_joins(struct pass *p, const struct index_query *q)
 {
     const struct report *r = p->report;
     for (const struct report_key *key = r->keys; key < r->keys + r->n_keys; key++) {
-        if (!wants_rowless(p) || !rowless_operand(key))
+        const struct measure *m = wants_rowless(p) ? rowless_join(key) : NULL;
+        if (!m)
             continue;
-        p->measures[p->n_values + p->n_joins] = rowless_operand(key);
-        p->joins[p->n_joins++] = join_open(core_tables(&p->s.ix->core, q).read, key->measure->join);
+        p->measures[p->n_values + p->n_joins] = m->operands[0];
+        p->joins[p->n_joins++] = join_open(core_tables(&p->s.ix->core, q).read, m->join);
     }
 }
 

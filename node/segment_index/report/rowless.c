@@ -5,9 +5,12 @@
 /* Far more than are sent, because corrections may cancel some. The memo forgets none of so many. */
 enum { KEYS_MAX = 1 << 16 };
 
-const struct measure *rowless_operand(const struct report_key *key)
+const struct measure *rowless_join(const struct report_key *key)
 {
-    return key->measure && key->measure->kind == MEASURE_JOIN ? key->measure->operands[0] : NULL;
+    const struct measure *m = key->measure;
+    while (m && m->kind == MEASURE_COMPUTED)
+        m = m->operands[0];
+    return m && m->kind == MEASURE_JOIN ? m : NULL;
 }
 
 void rowless_note(struct rowless *r, const struct join_reader *reader, struct bytes key,

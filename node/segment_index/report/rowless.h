@@ -20,8 +20,8 @@ struct rowless {
     bool is_out_of_memory;
 };
 
-/* The measure whose keys a report's key joins. NULL: it is not a table's column. */
-const struct measure *rowless_operand(const struct report_key *key);
+/* The MEASURE_JOIN that a report's key is, maybe as a computed trait. NULL: it is none. */
+const struct measure *rowless_join(const struct report_key *key);
 /* Counts the events or members of a key, unless it has a row. A correction's count is negative. */
 void rowless_note(struct rowless *r, const struct join_reader *reader, struct bytes key,
                   int64_t count);
