@@ -3,6 +3,9 @@
 #include <base/coded.h>
 #include <cluster/schema.h>
 #include <proto/earn_rules.h>
+#include <proto/judged_rows.h>
+
+#include <stdio.h>
 
 bool coupon_kind_is_name(struct bytes name)
 {
@@ -68,6 +71,34 @@ static const struct schema_field *shop_of(const struct schema_event *order)
     return f ? f : label_of(order, "store");
 }
 
+/* NULL: the field has no table with such an enum. */
+static const struct schema_column *column_of(const struct schema_field *f, const char *name)
+{
+    const struct schema_column *c =
+        f && f->table ? schema_column_by_name(f->table, bytes_of_str(name)) : NULL;
+    return c && c->type == CELL_ENUM ? c : NULL;
+}
+
+/* What a key of `products` names in one kind of order. A field that lines lack is the order's. */
+struct tested {
+    const struct schema_field *field; /* NULL: nothing */
+    const struct schema_column *column;
+    bool is_of_line;
+};
+
+static struct tested tested_by(const char *path, const struct schema_event *order,
+                               const struct schema_event *lines)
+{
+    char name[NAME_MAX_LEN + 1];
+    const char *dot = strchr(path, '.');
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(path, "."), path);
+    struct tested t = {.field = label_of(lines, name)};
+    t.is_of_line = t.field != NULL;
+    t.field = t.field ? t.field : label_of(order, name);
+    t.column = dot ? column_of(t.field, dot + 1) : NULL;
+    return dot && !t.column ? (struct tested){0} : t;
+}
+
 static bool is_listed(char *const *sorted, size_t n, struct bytes value)
 {
     size_t low = 0;
@@ -90,21 +121,39 @@ static struct record_value value_of(struct record_values values, const struct sc
     return v ? *v : (struct record_value){0};
 }
 
-bool coupon_kind_has_shop(const Oneid__V1__CouponKind *k, struct bytes shop)
+static bool has_shop(const Oneid__V1__CouponKind *k, const struct schema_field *field,
+                     struct judged_rows *rows, struct bytes shop)
 {
+    for (size_t i = 0; i < k->n_shop_columns; i++) {
+        const Oneid__V1__CouponProducts *p = k->shop_columns[i];
+        const struct schema_column *c = column_of(field, p->field);
+        if (!c || !is_listed(p->values, p->n_values, judged_rows_read(rows, c, shop).text))
+            return false;
+    }
     return k->n_shops == 0 ? !k->lost_lists : is_listed(k->shops, k->n_shops, shop);
 }
 
-/* `lines` NULL: the order stands for its only line. A field that lines lack is the order's. */
+bool coupon_kind_has_shop(const Oneid__V1__CouponKind *k, const struct schema *s,
+                          struct judged_rows *rows, struct bytes shop)
+{
+    for (size_t i = 0; k->n_shop_columns > 0 && i < s->n_events; i++) {
+        if (s->events[i].key && has_shop(k, shop_of(&s->events[i]), rows, shop))
+            return true;
+    }
+    return has_shop(k, NULL, rows, shop);
+}
+
+/* `lines` NULL: the order stands for its only line. */
 static bool is_product(const Oneid__V1__CouponKind *k, const struct schema_event *order,
-                       struct record_values fields, const struct schema_event *lines,
+                       const struct earn_values *all, const struct schema_event *lines,
                        struct record_values line)
 {
     for (size_t i = 0; i < k->n_products; i++) {
         const Oneid__V1__CouponProducts *p = k->products[i];
-        const struct schema_field *f = label_of(lines, p->field);
-        struct record_value v = f ? value_of(line, f) : value_of(fields, label_of(order, p->field));
-        if (!is_listed(p->values, p->n_values, v.text))
+        const struct tested t = tested_by(p->field, order, lines);
+        struct bytes v = value_of(t.is_of_line ? line : all->fields, t.field).text;
+        v = t.column ? judged_rows_read(all->rows, t.column, v).text : v;
+        if (!is_listed(p->values, p->n_values, v))
             return false;
     }
     return true;
@@ -125,12 +174,12 @@ enum coupon_misfit coupon_kind_judge(const Oneid__V1__CouponKind *k,
                                      decimal_t all_off)
 {
     const struct schema_field *price = field_of(lines, "amount");
-    bool has_product = v->n_lines == 0 && is_product(k, order, v->fields, NULL, v->fields);
+    bool has_product = v->n_lines == 0 && is_product(k, order, v, NULL, v->fields);
     bool has_prices = false;
     decimal_t spent = 0;
     if (k->lost_lists)
         return COUPON_LISTS_LOST;
-    if (!coupon_kind_has_shop(k, value_of(v->fields, shop_of(order)).text))
+    if (!has_shop(k, shop_of(order), v->rows, value_of(v->fields, shop_of(order)).text))
         return COUPON_OTHER_SHOP;
     for (size_t i = 0; i < v->n_lines; i++) {
         if (value_of(v->lines[i], price).number < 0) { /* a discount, and no product */
@@ -138,7 +187,7 @@ enum coupon_misfit coupon_kind_judge(const Oneid__V1__CouponKind *k,
             continue;
         }
         has_prices |= price && record_values_find(v->lines[i], price->id);
-        if (is_product(k, order, v->fields, lines, v->lines[i])) {
+        if (is_product(k, order, v, lines, v->lines[i])) {
             has_product = true;
             spent = int64_add_saturating(spent, value_of(v->lines[i], price).number);
         }
@@ -155,27 +204,60 @@ enum coupon_misfit coupon_kind_judge(const Oneid__V1__CouponKind *k,
 
 /* --- names --- */
 
-/* Does an event with a key, or its lines, have this enum or text? */
-static bool some_order_has(const struct schema *s, const char *field)
+void coupon_kind_columns(const Oneid__V1__CouponKind *k, const struct schema *s,
+                         void (*visit)(void *ctx, const struct schema_column *c), void *ctx)
 {
-    for (size_t i = 0; i < s->n_events; i++) {
-        const struct schema_event *e = &s->events[i];
-        if (e->key && (label_of(e, field) || label_of(schema_event_by_id(s, e->lines), field)))
+    for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
+        const struct schema_column *c;
+        for (size_t i = 0; e->key && i < k->n_products; i++) {
+            if ((c = tested_by(k->products[i]->field, e, schema_event_by_id(s, e->lines)).column))
+                visit(ctx, c);
+        }
+        for (size_t i = 0; e->key && i < k->n_shop_columns; i++) {
+            if ((c = column_of(shop_of(e), k->shop_columns[i]->field)))
+                visit(ctx, c);
+        }
+    }
+}
+
+/* Does an event with a key have what this key of `products`, or else of `shops`, names? */
+static bool some_order_has(const struct schema *s, const char *name, bool is_of_shop)
+{
+    for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
+        if (e->key &&
+            (is_of_shop ? column_of(shop_of(e), name) != NULL
+                        : tested_by(name, e, schema_event_by_id(s, e->lines)).field != NULL))
             return true;
     }
     return false;
 }
 
+static enum error_code refuse_column(const char *key, const char *name, struct error *err)
+{
+    return error_set(err, ERR_INVALID,
+                     CODED(coupon_kind_column,
+                           "%s: expected an enum column of a table whose 'for' has that field of "
+                           "an order, found '%s'"),
+                     key, name);
+}
+
 enum error_code coupon_kind_check_names(const Oneid__V1__CouponKind *k, const struct schema *s,
                                         struct error *err)
 {
+    for (size_t i = 0; i < k->n_shop_columns; i++) {
+        if (!some_order_has(s, k->shop_columns[i]->field, true))
+            return refuse_column("shops", k->shop_columns[i]->field, err);
+    }
     for (size_t i = 0; i < k->n_products; i++) {
-        if (!some_order_has(s, k->products[i]->field))
-            return error_set(err, ERR_INVALID,
-                             CODED(coupon_kind_field,
-                                   "products: expected an enum or a text of an order or its lines, "
-                                   "found '%s'"),
-                             k->products[i]->field);
+        if (some_order_has(s, k->products[i]->field, false))
+            continue;
+        if (strchr(k->products[i]->field, '.'))
+            return refuse_column("products", k->products[i]->field, err);
+        return error_set(err, ERR_INVALID,
+                         CODED(coupon_kind_field,
+                               "products: expected an enum or a text of an order or its lines, "
+                               "found '%s'"),
+                         k->products[i]->field);
     }
     if (!k->claim || k->claim->price == 0)
         return ERR_OK;

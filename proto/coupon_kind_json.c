@@ -38,17 +38,23 @@ void coupon_kind_emit_value(struct emit *e, const Oneid__V1__CouponKind *k)
     put_decimal(e, "min_spend", k->min_spend);
 }
 
+static void put_tests(struct emit *e, const char *key, Oneid__V1__CouponProducts *const *tests,
+                      size_t n)
+{
+    if (n == 0)
+        return;
+    emit_object(e, key);
+    for (size_t i = 0; i < n; i++)
+        emit_strings(e, tests[i]->field, (const char *const *)tests[i]->values, tests[i]->n_values);
+    emit_end(e);
+}
+
 void coupon_kind_emit_terms(struct emit *e, const Oneid__V1__CouponKind *k)
 {
     coupon_kind_emit_value(e, k);
     put_text(e, "text", k->text);
-    if (k->n_products > 0) {
-        emit_object(e, "products");
-        for (size_t i = 0; i < k->n_products; i++)
-            emit_strings(e, k->products[i]->field, (const char *const *)k->products[i]->values,
-                         k->products[i]->n_values);
-        emit_end(e);
-    }
+    put_tests(e, "products", k->products, k->n_products);
+    put_tests(e, "shops", k->shop_columns, k->n_shop_columns);
     if (k->n_shops > 0)
         emit_strings(e, "shops", (const char *const *)k->shops, k->n_shops);
 }

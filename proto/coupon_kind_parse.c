@@ -81,18 +81,33 @@ static char **read_values(struct config_node list, size_t *n_out)
     return values;
 }
 
-static void read_products(struct config_node n, Oneid__V1__CouponKind *k)
+/* A name, or two with a dot between them. */
+static bool is_path(const char *text)
+{
+    const char *dot = strchr(text, '.');
+    return coupon_kind_is_name(bytes_of(text, dot ? (size_t)(dot - text) : strlen(text))) &&
+           (!dot || coupon_kind_is_name(bytes_of_str(dot + 1)));
+}
+
+static const char *read_path(struct config_node n)
+{
+    const char *text = config_text(n, 2 * NAME_MAX_LEN + 1);
+    return is_path(text) ? text : config_name(n);
+}
+
+static Oneid__V1__CouponProducts **read_tests(struct config_node n, size_t *n_out)
 {
     if (!config_free_map(n, "field", 1, FIELDS_MAX))
-        return;
+        return NULL;
     Oneid__V1__CouponProducts *all = config_doc_alloc(n.doc, config_count(n), sizeof *all);
-    k->products = config_doc_alloc(n.doc, config_count(n), sizeof *k->products);
-    for (size_t i = 0; all && k->products && i < config_count(n); i++) {
+    Oneid__V1__CouponProducts **list = config_doc_alloc(n.doc, config_count(n), sizeof *list);
+    for (size_t i = 0; all && list && i < config_count(n); i++) {
         all[i] = (Oneid__V1__CouponProducts){GENERATED(coupon_products),
-                                             .field = own(config_name(config_pair_key(n, i)))};
+                                             .field = own(read_path(config_pair_key(n, i)))};
         all[i].values = read_values(config_pair_value(n, i), &all[i].n_values);
-        k->products[k->n_products++] = &all[i];
+        list[(*n_out)++] = &all[i];
     }
+    return list;
 }
 
 static void read_value(struct config_node n, Oneid__V1__CouponKind *k)
@@ -153,8 +168,12 @@ static void read_kind(struct config_node n, Oneid__V1__CouponKind *k)
     k->title = own(config_text(config_get(n, "title"), TITLE_MAX));
     k->text = own(config_text_or_empty(config_get(n, "text"), TEXT_MAX));
     read_value(n, k);
-    read_products(config_get(n, "products"), k);
-    k->shops = read_values(config_get(n, "shops"), &k->n_shops);
+    k->products = read_tests(config_get(n, "products"), &k->n_products);
+    struct config_node shops = config_get(n, "shops");
+    if (!config_is_list(shops) && config_count(shops) > 0)
+        k->shop_columns = read_tests(shops, &k->n_shop_columns);
+    else
+        k->shops = read_values(shops, &k->n_shops);
     read_valid(config_get(n, "valid"), k);
     read_claim(config_get(n, "claim"), k);
 }
@@ -216,20 +235,26 @@ static bool is_whole_claim(const Oneid__V1__CouponClaim *c)
            c->base.n_unknown_fields == 0;
 }
 
+static bool are_whole_tests(Oneid__V1__CouponProducts *const *tests, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!is_path(tests[i]->field) || !are_sorted(tests[i]->values, tests[i]->n_values))
+            return false;
+    }
+    return n <= FIELDS_MAX;
+}
+
 static bool is_whole(const Oneid__V1__CouponKind *k)
 {
     const decimal_t most = (decimal_t)MONEY_MAX * DECIMAL_ONE;
-    for (size_t i = 0; i < k->n_products; i++) {
-        if (!coupon_kind_is_name(bytes_of_str(k->products[i]->field)) ||
-            !are_sorted(k->products[i]->values, k->products[i]->n_values))
-            return false;
-    }
     return coupon_kind_is_name(bytes_of_str(k->name)) && k->title[0] &&
            strlen(k->title) <= TITLE_MAX && strlen(k->gift) <= TITLE_MAX &&
            strlen(k->text) <= TEXT_MAX && is_within(k->off, most) &&
            is_within(k->percent, (decimal_t)100 * DECIMAL_ONE) && is_within(k->min_spend, most) &&
            (k->off > 0) + (k->percent > 0) + (k->gift[0] != 0) == 1 &&
-           k->n_products <= FIELDS_MAX && are_sorted(k->shops, k->n_shops) &&
+           are_whole_tests(k->products, k->n_products) &&
+           are_whole_tests(k->shop_columns, k->n_shop_columns) &&
+           (k->n_shops == 0 || k->n_shop_columns == 0) && are_sorted(k->shops, k->n_shops) &&
            k->days <= COUPON_DAYS_MAX && is_day(k->last_day) &&
            is_within(k->first_day, k->last_day) && (k->days > 0) != (k->last_day > 0) &&
            (!k->claim || is_whole_claim(k->claim)) && k->base.n_unknown_fields == 0;

@@ -96,6 +96,11 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
              "the person keeps a better level that this source gave to another of her identities"),
          "If it should end, send the row with that identity, such as her old phone, or end the "
          "grant at a desk"},
+    [DOUBT_UNKNOWN_ROW] =
+        {"unknown_row",
+         CODED(doubt_unknown_row,
+               "a rule or a coupon has tested a product or a shop whose table lacks that value"),
+         "Add the value to the table. Then import the orders again with --earn-again"},
     [DOUBT_NO_KEY] =
         {"no_key",
          CODED(doubt_keyless_counted,

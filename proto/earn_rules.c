@@ -2,6 +2,7 @@
 
 #include <base/hash.h>
 #include <cluster/earn_where.h>
+#include <proto/judged_rows.h>
 
 #include <assert.h>
 
@@ -15,21 +16,43 @@ static bool passes(const struct earn_test *t, const struct record_value *v, deci
                             v->is_money ? record_share(v->number, rate, DECIMAL_ONE) : v->number);
 }
 
+static bool row_passes(const struct earn_test *t, const struct record_value *key,
+                       struct judged_rows *rows)
+{
+    const struct lookup_cell cell =
+        judged_rows_read(rows, t->column, key ? key->text : t->fallback);
+    if (!cell.has_value)
+        return t->passes_missing;
+    return t->column->type == CELL_ENUM ? earn_test_text(t, cell.text)
+                                        : earn_test_number(t, cell.number);
+}
+
 static bool passes_all(const struct schema_earn *rule, bool is_line, struct record_values values,
-                       decimal_t rate)
+                       const struct earn_values *all)
 {
     for (size_t i = 0; i < rule->n_where; i++) {
         const struct earn_test *t = &rule->where[i];
-        if (t->field && t->is_of_line == is_line &&
-            !passes(t, record_values_find(values, t->field->id), rate))
+        if (!t->field || t->is_of_line != is_line)
+            continue;
+        const struct record_value *v = record_values_find(values, t->field->id);
+        if (!(t->column ? row_passes(t, v, all->rows) : passes(t, v, all->rate)))
             return false;
     }
     return true;
 }
 
+bool earn_rule_joins(const struct schema_earn *rule)
+{
+    for (size_t i = 0; i < rule->n_where; i++) {
+        if (rule->where[i].column)
+            return true;
+    }
+    return false;
+}
+
 bool earn_rule_holds(const struct schema_earn *rule, const struct earn_values *v)
 {
-    return passes_all(rule, false, v->fields, v->rate);
+    return passes_all(rule, false, v->fields, v);
 }
 
 uint32_t earn_rule_condition(const struct schema_earn *rule)
@@ -107,7 +130,7 @@ static size_t match_lines(const struct schema_earn *rule, const struct earn_valu
     size_t n = 0;
     assert(v->n_lines <= EVENT_LINES_MAX);
     for (size_t i = 0; i < v->n_lines; i++) {
-        bool matches = passes_all(rule, true, v->lines[i], v->rate);
+        bool matches = passes_all(rule, true, v->lines[i], v);
         bits[i / 8] = (uint8_t)((i % 8 ? bits[i / 8] : 0) | matches << i % 8);
         n += matches;
     }

@@ -6,13 +6,15 @@
 #include <cluster/levels.h>
 #include <cluster/schema_addition.h>
 #include <importer/preview.h>
+#include <lookup/draft.h>
 #include <proto/earning.h>
+#include <proto/judged_rows.h>
 
 #include <stdlib.h>
 
-static const struct config_key KEYS[] = {{"event", true},  {"day", false},   {"fields", false},
-                                         {"lines", false}, {"level", false}, {"birthday", false},
-                                         {"first", false}, {"if", false},    {"card", false}};
+static const struct config_key KEYS[] = {
+    {"event", true},     {"day", false},   {"fields", false}, {"lines", false}, {"level", false},
+    {"birthday", false}, {"first", false}, {"if", false},     {"card", false},  {"rows", false}};
 
 static void require(bool fits, struct config_node n)
 {
@@ -46,6 +48,49 @@ static struct oneid_line read_fields(struct config_node n, const struct schema_e
                                       .text = {text, strlen(text)}};
     }
     return (struct oneid_line){all, config_count(n)};
+}
+
+static void read_row(struct config_node n, const struct schema_table *t, struct bytes key,
+                     struct lookup_draft *draft)
+{
+    struct lookup_put values[TABLE_COLUMNS_MAX];
+    size_t n_values = config_free_map(n, "column", 0, TABLE_COLUMNS_MAX) ? config_count(n) : 0;
+    for (size_t i = 0; i < n_values; i++) {
+        const struct schema_column *c =
+            schema_column_by_name(t, bytes_of_str(config_name(config_pair_key(n, i))));
+        const char *text = config_text(config_pair_value(n, i), TABLE_KEY_MAX);
+        int32_t day = 0;
+        require(c && c->type != CELL_LIST, config_pair_key(n, i));
+        if (!c || !config_doc_ok(n.doc))
+            return;
+        values[i] = (struct lookup_put){c->id, c->type, bytes_of_str(text), 0};
+        require(c->type != CELL_DATE || clock_parse_date(text, &day) == 0, config_pair_value(n, i));
+        values[i].number = day;
+        require(c->type != CELL_NUMBER || decimal_parse(values[i].text, &values[i].number),
+                config_pair_value(n, i));
+    }
+    if (config_doc_ok(n.doc))
+        lookup_draft_put(draft, t->id, key, values, n_values);
+}
+
+/* The sample brings its own rows, as {"products": {"N1": {"category": "milk"}}}, because the schema
+ * that it tries may have columns that the cluster lacks. */
+static const struct lookup *read_rows(struct config_node n, const struct schema *s)
+{
+    struct lookup_draft *draft = lookup_draft_open(NULL);
+    for (size_t i = 0; config_free_map(n, "table", 0, SCHEMA_TABLES_MAX) && i < config_count(n);
+         i++) {
+        const struct schema_table *t =
+            schema_table_by_name(s, bytes_of_str(config_name(config_pair_key(n, i))));
+        struct config_node rows = config_pair_value(n, i);
+        require(t != NULL, config_pair_key(n, i));
+        size_t n_rows =
+            t && config_free_map(rows, "key", 0, EVENT_LINES_MAX) ? config_count(rows) : 0;
+        for (size_t k = 0; k < n_rows; k++)
+            read_row(config_pair_value(rows, k), t,
+                     bytes_of_str(config_text(config_pair_key(rows, k), TABLE_KEY_MAX)), draft);
+    }
+    return lookup_draft_seal(draft, 1);
 }
 
 /* Gives the answers that a shard would find in the buyer's profile. */
@@ -143,15 +188,18 @@ static void rate(struct config_node n, const struct schema *s, const struct sche
     for (size_t i = 0; lines && i < n_lines; i++)
         lines[i] = read_fields(config_item(list, i), schema_event_by_id(s, event->lines));
     read_stamp(n, s, event, &stamp);
+    struct judged_rows rows = {.copy = read_rows(config_get(n, "rows"), s)};
     if (lines && room && config_doc_ok(n.doc)) {
         struct oneid_event order = {
             .fields = own.fields, .n_fields = own.n_fields, .lines = lines, .n_lines = n_lines};
         struct earn_values v = preview_earn_values(s, event, &order, room);
+        v.rows = &rows;
         emit_earned(e, event, &v, day, buf_bytes(&stamp));
         for (size_t i = 0; i < n_lines; i++)
             free(room[i].items);
         free(v.fields.items);
     }
+    judged_rows_close(&rows);
     buf_free(&stamp);
 }
 

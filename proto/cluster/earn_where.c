@@ -1,6 +1,7 @@
 /* where = test { "and" test }
  * test  = field ( "=" | "!=" | "<" | "<=" | ">" | ">=" ) value
  *       | field [ "not" ] "in" "(" value { "," value } ")"
+ * field = name [ "." column ]
  * if    = part { ( "and" | "or" ) part }
  * part  = [ "not" ] ( "tag" "(" value ")" | test ), with a trait in place of the field */
 #include <cluster/earn_where.h>
@@ -88,10 +89,25 @@ static bool take_word(struct where_reading *r, const char *word)
     return bytes_equal(next_word(r), bytes_of_str(word)) && take_sign(r, word);
 }
 
+static bool read_column(struct where_reading *r, struct earn_test *t)
+{
+    if (!t->field->table)
+        return expected(r, CODED(word_bound_field, "a field that a table names in its 'for'"));
+    r->at += strlen(t->field->name) + 1;
+    t->column = schema_column_by_name(t->field->table, next_word(r));
+    if (!t->column || t->column->type == CELL_TEXT || t->column->type == CELL_LIST)
+        return expected(r,
+                        CODED(word_tested_column, "an enum, number or date column of the table"));
+    skip(r, next_word(r).len);
+    return true;
+}
+
 static bool read_field(struct where_reading *r, struct earn_test *t)
 {
     bool names_line = r->lines && take_sign(r, EARN_LINE_PREFIX);
     struct bytes name = next_word(r);
+    const uint8_t *dot = memchr(name.data, '.', name.len);
+    name.len = dot ? (size_t)(dot - name.data) : name.len;
     t->field = r->lines ? schema_any_field_by_name(r->lines, name) : NULL;
     t->is_of_line = t->field != NULL;
     if (!t->field && !names_line)
@@ -103,6 +119,8 @@ static bool read_field(struct where_reading *r, struct earn_test *t)
                                : "a field of the event");
     if (!t->is_of_line && t->field->id == r->event->key)
         return expected(r, "another field than the record's number");
+    if (dot)
+        return read_column(r, t);
     skip(r, name.len);
     return true;
 }
@@ -178,7 +196,7 @@ static bool read_number_test(struct where_reading *r, struct earn_test *t)
         t->accepts = take_sign(r, SIGNS[i].sign) ? SIGNS[i].accepts : 0;
     if (!t->accepts)
         return expected(r, "=, !=, <, <=, > or >=");
-    if (t->trait && t->trait->type == TRAIT_DATE)
+    if ((t->trait && t->trait->type == TRAIT_DATE) || (t->column && t->column->type == CELL_DATE))
         return read_date(r, t);
     if (!decimal_parse(next_word(r), &t->number))
         return expected(r, CODED(word_a_number, "a number"));
@@ -186,14 +204,24 @@ static bool read_number_test(struct where_reading *r, struct earn_test *t)
     return true;
 }
 
-/* A missing part of the key has its default. Another missing field differs from every value. */
-static bool passes_missing(const struct schema_event *e, const struct earn_test *t)
+static bool read_test(struct where_reading *r, struct earn_test *t)
 {
+    if (!read_field(r, t))
+        return false;
+    bool is_number = t->column ? t->column->type != CELL_ENUM : t->field->type == FIELD_NUMBER;
+    return is_number ? read_number_test(r, t) : read_text_test(r, t);
+}
+
+/* A missing part of the key has its default. Another missing field differs from every value. */
+static void judge_missing(const struct schema_event *e, struct earn_test *t)
+{
+    t->passes_missing = t->accepts == EARN_OTHER;
     for (size_t i = 0; i < e->n_scopes; i++) {
-        if (e->scopes[i].field == t->field)
-            return earn_test_text(t, e->scopes[i].fallback);
+        if (e->scopes[i].field != t->field)
+            continue;
+        t->fallback = e->scopes[i].fallback;
+        t->passes_missing = t->column ? t->passes_missing : earn_test_text(t, t->fallback);
     }
-    return t->accepts == EARN_OTHER;
 }
 
 void config_read_where(struct config_node n, const struct schema_event *e, struct schema_earn *rule)
@@ -222,10 +250,9 @@ void config_read_where(struct config_node n, const struct schema_event *e, struc
             return;
         }
         struct earn_test *t = &tests[rule->n_where++];
-        if (!read_field(&r, t) ||
-            !(t->field->type == FIELD_NUMBER ? read_number_test : read_text_test)(&r, t))
+        if (!read_test(&r, t))
             return;
-        t->passes_missing = passes_missing(e, t);
+        judge_missing(e, t);
     } while (take_word(&r, "and"));
     if (*r.at)
         (void)expected(&r,
@@ -240,6 +267,8 @@ static bool read_person_test(struct where_reading *r, const struct schema *s, st
         t->texts = r->texts++;
         return ok && (take_sign(r, ")") || expected(r, "')'"));
     }
+    if (s->n_tables > 0 && memchr(r->at, '.', next_word(r).len))
+        return expected(r, CODED(word_own_trait, "a trait of the person ('if' reads no table)"));
     t->trait = schema_trait_by_name(s, next_word(r));
     if (!t->trait || t->trait->type == TRAIT_COUNTER || t->trait->is_birthday)
         return expected(r,

@@ -11,8 +11,9 @@ static bool is_same_test(const struct earn_test *a, const struct earn_test *b)
 {
     if (!a->field || !b->field) /* the texts of `if` are compared */
         return a->field == b->field;
-    return a->field->id == b->field->id && a->is_of_line == b->is_of_line &&
-           a->accepts == b->accepts && a->number == b->number &&
+    return a->field->id == b->field->id &&
+           (a->column ? a->column->id : 0) == (b->column ? b->column->id : 0) &&
+           a->is_of_line == b->is_of_line && a->accepts == b->accepts && a->number == b->number &&
            is_same_list(a->texts, a->n_texts, b->texts, b->n_texts);
 }
 

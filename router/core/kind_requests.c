@@ -59,7 +59,7 @@ static size_t add_kind(struct kind_request *r, const Oneid__V1__CouponKindQuery 
     *shown = *k;
     shown->salt = 0;
     if (q->brief)
-        shown->n_products = shown->n_shops = 0;
+        shown->n_products = shown->n_shops = shown->n_shop_columns = 0;
     page->kinds[page->n_kinds++] = shown;
     return protobuf_c_message_get_packed_size(&shown->base);
 }

@@ -1,24 +1,17 @@
 #include "kind_sync.h"
 
-#include <base/alloc.h>
 #include <base/coded.h>
 #include <cluster/rules.h>
 
 #include <assert.h>
-#include <stdlib.h>
 
 enum { ROUND_MS = 1000, ROUND_DEADLINE_MS = 10000, CATALOGUE_MS = 5, RETRY_MS = 50 };
 enum { NAMES_MAX = 128 }; /* to fix in one round, and to shrink */
 
-struct kind_waiter {
-    TAILQ_ENTRY(kind_waiter) entry;
-    struct kind_sync *sync;
-    struct task *task;
-    const struct task_kind *kind; /* and `owner`: as they were */
-    void *owner;
-    struct buf request;
-    uint64_t round;
-};
+static void mark_fresh(struct task *t)
+{
+    t->has_fresh_kinds = true;
+}
 
 void kind_sync_init(struct kind_sync *s, struct catalogue_sync *catalogue_sync)
 {
@@ -26,12 +19,15 @@ void kind_sync_init(struct kind_sync *s, struct catalogue_sync *catalogue_sync)
     *s = (struct kind_sync){.gathers = g,
                             .catalogue_sync = catalogue_sync,
                             .asks = {.turn = g->turn, .shards = g->shards}};
-    TAILQ_INIT(&s->waiters);
+    waiters_init(&s->waiters, g->tasks,
+                 CODED(coupon_kinds_timed_out,
+                       "shard 0, which has the kinds of coupon, has not answered in time"),
+                 mark_fresh);
 }
 
 void kind_sync_close(struct kind_sync *s)
 {
-    assert(TAILQ_EMPTY(&s->waiters));
+    assert(!waiters_any(&s->waiters));
     coupon_kinds_close(&s->kinds);
     asks_close(&s->asks);
     buf_free(&s->content);
@@ -39,57 +35,9 @@ void kind_sync_close(struct kind_sync *s)
 
 /* --- waiting requests --- */
 
-static void on_wait(void *owner, struct task *t, const struct request *q)
-{
-    struct kind_waiter *w = t->state = owner;
-    (void)q;
-    TAILQ_INSERT_TAIL(&w->sync->waiters, w, entry);
-    tasks_wake_at(w->sync->gathers->tasks, t, t->deadline_ms);
-}
-
-/* It belongs to a command that the task has sent before it began to wait. */
-static void on_late_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
-                          const struct reply *reply)
-{
-    (void)owner, (void)t, (void)shard, (void)call, (void)reply;
-}
-
-static void on_wait_deadline(void *owner, struct task *t)
-{
-    const struct kind_waiter *w = owner;
-    tasks_fail(w->sync->gathers->tasks, t, ERR_TIMEOUT,
-               CODED(coupon_kinds_timed_out,
-                     "shard 0, which has the kinds of coupon, has not answered in time"));
-}
-
-static void on_wait_cancel(void *owner, struct task *t)
-{
-    const struct kind_waiter *w = owner;
-    tasks_end_cancelled(w->sync->gathers->tasks, t);
-}
-
-static void on_wait_free(void *state)
-{
-    struct kind_waiter *w = state;
-    TAILQ_REMOVE(&w->sync->waiters, w, entry);
-    buf_free(&w->request);
-    free(w);
-}
-
 void kind_sync_await(struct kind_sync *s, struct task *t, const struct request *q)
 {
-    static const struct task_kind WAITING = {
-        .start = on_wait, .reply = on_late_reply, .tick = on_wait_deadline, .free = on_wait_free};
-    static const struct task_kind CANCELLABLE = {.start = on_wait,
-                                                 .reply = on_late_reply,
-                                                 .tick = on_wait_deadline,
-                                                 .cancel = on_wait_cancel,
-                                                 .free = on_wait_free};
-    struct kind_waiter *w = alloc_or_abort(sizeof *w);
-    *w = (struct kind_waiter){
-        .sync = s, .task = t, .kind = t->kind, .owner = t->owner, .round = s->n_rounds + 1};
-    request_encode(q, &w->request);
-    tasks_hand_over(t, t->kind->cancel ? &CANCELLABLE : &WAITING, w, NULL);
+    waiters_add(&s->waiters, t, q, s->n_rounds + 1);
 }
 
 void kind_sync_begin(struct kind_sync *s, const struct task *t)
@@ -113,29 +61,6 @@ bool kind_sync_defer(struct kind_sync *s, struct task *t, const struct request *
     if (s->kinds.must_wait)
         kind_sync_await(s, t, q);
     return s->kinds.must_wait;
-}
-
-/* A request that must wait again needs a later round, so the loop ends. */
-static void start_waiters(struct kind_sync *s)
-{
-    struct arena arena = {0};
-    struct kind_waiter *w;
-    while ((w = TAILQ_FIRST(&s->waiters)) && w->round <= s->n_rounds) {
-        struct buf request = w->request;
-        struct request *q;
-        struct error err;
-        size_t n;
-        w->request = (struct buf){0};
-        w->task->has_fresh_kinds = true;
-        tasks_wake_at(s->gathers->tasks, w->task, TIMERS_NEVER);
-        if (request_decode(buf_bytes(&request), 1, &arena, &q, &n, &err) == ERR_OK)
-            tasks_hand_over(w->task, w->kind, w->owner, q);
-        else
-            tasks_fail(s->gathers->tasks, w->task, err.code, err.msg);
-        buf_free(&request);
-        arena_reset(&arena);
-    }
-    arena_close(&arena);
 }
 
 /* --- rounds --- */
@@ -227,10 +152,10 @@ static void end_round(struct kind_sync *s, struct task *t, bool is_whole)
 {
     s->round_ms = s->gathers->turn->now + (is_whole ? ROUND_MS : RETRY_MS);
     s->has_failed = !is_whole;
-    s->wants_grants = s->wants_grants && !TAILQ_EMPTY(&s->waiters);
+    s->wants_grants = s->wants_grants && waiters_any(&s->waiters);
     tasks_release(s->gathers->tasks, t);
     if (is_whole)
-        start_waiters(s);
+        waiters_start(&s->waiters, s->n_rounds);
 }
 
 static void go_on(void *owner, struct task *t)
@@ -271,7 +196,7 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
 
 msec_t kind_sync_wake_ms(const struct kind_sync *s)
 {
-    bool is_awaited = !TAILQ_EMPTY(&s->waiters);
+    bool is_awaited = waiters_any(&s->waiters);
     bool has_kinds = s->kinds.n > 0 || schemas_current(s->gathers->schemas)->coupons;
     if ((!is_awaited && !has_kinds) || !s->gathers->map_cache->has_map ||
         tasks_find(s->gathers->tasks, s->task))

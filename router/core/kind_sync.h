@@ -10,6 +10,7 @@
 
 #include "asks.h"
 #include "catalogue_sync.h"
+#include "waiters.h"
 
 #include <proto/coupon_kinds.h>
 
@@ -18,16 +19,16 @@ struct kind_sync {
     struct catalogue_sync *catalogue_sync;
     struct coupon_kinds kinds;
     uint32_t generation;
-    uint64_t after;                    /* the copy has so many changes of that generation */
-    TAILQ_HEAD(, kind_waiter) waiters; /* by the round that they need */
-    uint64_t n_rounds;                 /* that have begun */
-    struct ref task;                   /* of the last round */
-    struct asks asks;                  /* its command */
-    struct buf content;                /* of that command */
-    msec_t round_ms;                   /* when a round is due without a waiting request */
-    bool has_failed;                   /* the last round, so waiting requests keep to `round_ms` */
-    bool wants_grants;                 /* the next round gives the schema the event of grants */
-    int32_t shrunk_day;                /* on this day, no kind was left to shrink */
+    uint64_t after; /* the copy has so many changes of that generation */
+    struct waiters waiters;
+    uint64_t n_rounds;  /* that have begun */
+    struct ref task;    /* of the last round */
+    struct asks asks;   /* its command */
+    struct buf content; /* of that command */
+    msec_t round_ms;    /* when a round is due without a waiting request */
+    bool has_failed;    /* the last round, so waiting requests keep to `round_ms` */
+    bool wants_grants;  /* the next round gives the schema the event of grants */
+    int32_t shrunk_day; /* on this day, no kind was left to shrink */
 };
 
 void kind_sync_init(struct kind_sync *s, struct catalogue_sync *catalogue_sync);

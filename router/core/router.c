@@ -44,6 +44,7 @@ struct router {
     struct status_polls status_polls;
     struct catalogue_sync catalogue_sync;
     struct kind_sync kind_sync;
+    struct table_sync table_sync;
     struct sagas sagas;
     struct undo_job undo_job;
     struct sweeps sweeps;
@@ -268,7 +269,7 @@ static msec_t wake_ms(const struct router *r)
     at = min_i64(at, min_i64(map_cache_wake_ms(&r->map_cache), sweeps_wake_ms(&r->sweeps)));
     at = min_i64(at, callers_wake_ms(&r->gate.callers));
     at = min_i64(at, listing_wake_ms(&r->listing));
-    at = min_i64(at, kind_sync_wake_ms(&r->kind_sync));
+    at = min_i64(at, min_i64(kind_sync_wake_ms(&r->kind_sync), table_sync_wake_ms(&r->table_sync)));
     if (ready_ms(r) > r->turn.now)
         at = min_i64(at, ready_ms(r));
     return min_i64(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
@@ -286,6 +287,7 @@ msec_t router_end_turn(struct router *r)
     listing_tick(&r->listing);
     intake_serve(&r->intake);
     kind_sync_tick(&r->kind_sync);
+    table_sync_tick(&r->table_sync);
     uint32_t n_used = r->tasks.n_used;
     sagas_start_prepared(&r->sagas);
     shards_flush(r->shards);
@@ -367,6 +369,7 @@ static void wire_kinds(struct router *r)
                               .schemas = &r->schemas,
                               .catalogue_sync = &r->catalogue_sync,
                               .kind_sync = &r->kind_sync,
+                              .table_sync = &r->table_sync,
                               .listing = &r->listing};
 }
 
@@ -391,6 +394,7 @@ static bool init_modules(struct router *r)
     r->tasks.nodes = &r->nodes;
     r->catalogue_sync.gathers = &r->gathers;
     kind_sync_init(&r->kind_sync, &r->catalogue_sync);
+    table_sync_init(&r->table_sync, &r->kind_sync);
     r->sweeps.sagas = r->undo_job.relinks.sagas = &r->sagas;
     r->sweeps.undo_job = &r->undo_job;
     return sagas_init(&r->sagas);
@@ -424,6 +428,7 @@ void router_close(struct router *r)
     undo_job_close(&r->undo_job);
     sagas_close(&r->sagas);
     kind_sync_close(&r->kind_sync);
+    table_sync_close(&r->table_sync);
     watch_batches_close(&r->watch_batches);
     cross_checks_close(&r->cross_checks);
     listing_close(&r->listing);

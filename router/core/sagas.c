@@ -24,7 +24,8 @@ bool sagas_init(struct sagas *s)
                                 .schemas = s->schemas,
                                 .gate = s->tasks->gate,
                                 .cache = s->cache,
-                                .kinds = &s->kind_sync->kinds};
+                                .kinds = &s->kind_sync->kinds,
+                                .rows = &s->table_sync->rows};
     arena_init(&s->starts.scratch, SCRATCH_MAX);
     return s->places && s->cache && firsts_init(&s->firsts, limits->tasks, limits->first_sets);
 }
@@ -224,7 +225,8 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     if (resp.code != ERR_OK && request_has_event(t->type) &&
         (resp.code != ERR_NOT_FOUND || !p->is_by_one_id))
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
-    resp.doubts = a->doubts;
+    resp.doubts = a->doubts |
+                  doubt_if(p->lacks_row && resp.code == ERR_OK && !a->duplicate, DOUBT_UNKNOWN_ROW);
     if (resp.code == ERR_OK && has_dropped_tag(a))
         tell_dropped_tag(s, p, &resp);
     if (resp.doubts)
@@ -422,7 +424,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     p->n_ignored = 0;
     p->open_call = 0;
     p->has_lost_copy = false;
-    p->is_claim = false;
+    p->is_claim = p->lacks_row = false;
     p->sidebar = NULL;
     p->record_key = p->automation = p->step = bytes_of(NULL, 0);
     p->outcome = NULL;
@@ -457,10 +459,11 @@ static void on_start(void *owner, struct task *t, const struct request *q)
     if (!begin(s, t, w))
         return;
     kind_sync_begin(s->kind_sync, t);
+    table_sync_begin(s->table_sync, t, q);
     enum error_code rc = starts_prepare(&s->starts, w, q, &err);
     if (rc == ERR_OK && request_has_event(q->type) && w->start.in.ingest.lacks_grants)
         rc = kind_sync_want_grants(s->kind_sync, &err);
-    if (kind_sync_defer(s->kind_sync, t, q)) {
+    if (kind_sync_defer(s->kind_sync, t, q) || table_sync_defer(s->table_sync, t, q)) {
         buf_free(&w->place->ignored);
         return;
     }

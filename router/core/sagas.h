@@ -8,6 +8,7 @@
 #include "kind_sync.h"
 #include "listing.h"
 #include "starts.h"
+#include "table_sync.h"
 
 enum { STARTS_AHEAD = 8 }; /* sagas between the prefetch of a cache lookup and the lookup */
 
@@ -19,6 +20,7 @@ struct sagas {
     struct schemas *schemas;
     struct catalogue_sync *catalogue_sync;
     struct kind_sync *kind_sync;
+    struct table_sync *table_sync;
     struct listing *listing;
 
     struct saga_place *places; /* by the task's number */

@@ -8,6 +8,7 @@
 #include <permit/permit.h>
 #include <prepare/enrolment.h>
 #include <proto/coupon_kinds.h>
+#include <proto/judged_rows.h>
 #include <proto/reason.h>
 #include <prepare/hashes.h>
 #include <prepare/history.h>
@@ -107,6 +108,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     const struct prepare_rules rules = {.schema = &logged->schema,
                                         .active_rules = s->schemas->catalogue->rules,
                                         .kinds = s->kinds,
+                                        .rows = s->rows,
                                         .hashers = hash_keys_get(&s->keys, s->schemas),
                                         .is_strict = logged->is_strict,
                                         .bars_coupons = bars_coupons,
@@ -125,6 +127,9 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         rc = prepare(s, w, q, &rules, err);
     if (s->kinds->must_wait) /* it starts again, so the audit log must not see it yet */
         return error_set(err, ERR_BUSY, "the router lacks a kind of coupon");
+    if (s->rows->is_unsure)
+        return error_set(err, ERR_BUSY, "the router has no copy of a table yet");
+    w->place->lacks_row = s->rows->lacks_value;
     if (rc != ERR_OK)
         return rc;
     if (in->import && catalogue_has_undone(s->schemas->catalogue, in->import))

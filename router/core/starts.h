@@ -36,6 +36,7 @@ struct saga_place {
     uint32_t open_call; /* the APPLY or UPDATE whose first copy has no reply; 0: none */
     bool has_lost_copy; /* of such a call, which may have counted */
     bool is_claim;
+    bool lacks_row;    /* its event has tested a value that a table lacks */
     bool is_by_one_id; /* of an event */
 };
 
@@ -55,6 +56,7 @@ struct starts {
     struct gate *gate;
     struct idcache *cache;
     struct coupon_kinds *kinds;
+    struct judged_rows *rows;
     struct arena scratch; /* of one event */
     int64_t receipt_us;   /* of the last event */
     struct hash_keys keys;

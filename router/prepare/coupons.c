@@ -19,8 +19,9 @@ static bool is_valid(const struct preparing *r, const struct coupon *c,
     if (!c || !c->event[0])
         return true;
     return v && strcmp(c->event, r->declared->name) == 0 &&
-           earn_rule_holds(&c->condition,
-                           &(struct earn_values){.fields = v->fields, .rate = v->rate});
+           earn_rule_holds(
+               &c->condition,
+               &(struct earn_values){.fields = v->fields, .rate = v->rate, .rows = r->rules->rows});
 }
 
 void prepare_judge_coupons(struct preparing *r, const struct event_values *values)

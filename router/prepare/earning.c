@@ -16,9 +16,9 @@ static bool is_named(const struct event_message *e, const struct schema_trait *c
     return false;
 }
 
-static struct earn_values earn_values_of(const struct event_values *v)
+static struct earn_values earn_values_of(const struct preparing *r, const struct event_values *v)
 {
-    return (struct earn_values){v->fields, v->lines, v->n_lines, v->rate};
+    return (struct earn_values){v->fields, v->lines, v->n_lines, v->rate, r->rules->rows};
 }
 
 /* Rules and counters are both sorted by id, so a counter keeps its place when the next is added. */
@@ -28,7 +28,7 @@ enum error_code prepare_terms(struct preparing *r, const struct event_values *va
     const struct schema_event *e = r->declared;
     const struct version *v = &r->version->v;
     const struct schema_earn *added = NULL;
-    struct earn_values given = earn_values_of(values);
+    struct earn_values given = earn_values_of(r, values);
     bool knows_day = r->is_whole && (v->flags & VERSION_IS_DATED);
     size_t place = 0, n_gifts = 0;
     if (r->event->is_public || (v->flags & VERSION_IS_VOID) || !(r->is_whole || v->is_exchange))
@@ -72,7 +72,7 @@ static bool convert(struct earn_values *v, struct arena *arena)
         memcpy(all[i].items, sent.items, sent.n * sizeof *sent.items);
         record_values_convert(all[i], v->rate, DECIMAL_ONE);
     }
-    *v = (struct earn_values){all[0], all + 1, v->n_lines, DECIMAL_ONE};
+    *v = (struct earn_values){all[0], all + 1, v->n_lines, DECIMAL_ONE, v->rows};
     return true;
 }
 
@@ -103,7 +103,7 @@ static enum error_code leave_out_personal_rules(struct preparing *r, const struc
 enum error_code prepare_earned(struct preparing *r, const struct event_values *values)
 {
     const struct schema_event *e = r->declared;
-    struct earn_values given = earn_values_of(values);
+    struct earn_values given = earn_values_of(r, values);
     if (r->event->is_public)
         return ERR_OK;
     if (given.rate != DECIMAL_ONE && !convert(&given, r->arena))

@@ -303,7 +303,8 @@ enum error_code issued_check_order(struct preparing *r)
 void issued_put_uses(struct preparing *r, const struct event_values *values, struct buf *out)
 {
     const struct event_message *e = r->event;
-    const struct earn_values order = {values->fields, values->lines, values->n_lines, values->rate};
+    const struct earn_values order = {values->fields, values->lines, values->n_lines, values->rate,
+                                      r->rules->rows};
     const Oneid__V1__CouponKind *kinds[ISSUED_IN_ORDER_MAX];
     const decimal_t whole = (decimal_t)100 * DECIMAL_ONE;
     decimal_t all_off = 0, rest = whole;
@@ -366,7 +367,7 @@ static enum error_code begin_use(struct preparing *r)
         return error_set(r->err, ERR_INVALID,
                          CODED(coupon_shop_form, "shop: expected a text of 1 to %d bytes of UTF-8"),
                          RECORD_KEY_MAX);
-    if (k && !coupon_kind_has_shop(k, c.use.shop))
+    if (k && !coupon_kind_has_shop(k, r->schema, r->rules->rows, c.use.shop))
         return error_set(r->err, ERR_NOT_VALID,
                          CODED(coupon_other_shop, "the coupon is not valid in this shop"));
     return keep_coupon(r, &c);

@@ -94,6 +94,16 @@ static int32_t day_of(struct oneid_str time)
     return clock_day_of_ms(ms);
 }
 
+/* A preview has no rows of tables, so it cannot tell what such a counter gets. */
+static bool needs_rows(const struct schema_event *e, const struct schema_trait *counter)
+{
+    for (size_t i = 0; i < e->n_earn; i++) {
+        if (e->earn[i].counter == counter && earn_rule_joins(&e->earn[i]))
+            return true;
+    }
+    return false;
+}
+
 size_t table_foresees_points(const struct table *t, const struct csv_event *e,
                              struct oneid_value out[EARN_RULES_MAX])
 {
@@ -108,7 +118,7 @@ size_t table_foresees_points(const struct table *t, const struct csv_event *e,
     size_t n = 0;
     for (size_t i = 0; i < declared->n_earn && declared->earn[i].counter; i++) {
         const struct schema_trait *c = declared->earn[i].counter;
-        if ((i > 0 && declared->earn[i - 1].counter == c) ||
+        if ((i > 0 && declared->earn[i - 1].counter == c) || needs_rows(declared, c) ||
             oneid_find_value(sent->counters, sent->n_counters, c->name))
             continue;
         out[n++] = (struct oneid_value){

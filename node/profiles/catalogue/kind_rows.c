@@ -385,9 +385,9 @@ static void shrink(struct machine *m, const Oneid__V1__CouponKind *old)
 {
     Oneid__V1__CouponKind k = *old;
     k.shrunk = true;
-    k.lost_lists = k.n_products + k.n_shops > 0;
+    k.lost_lists = k.n_products + k.n_shops + k.n_shop_columns > 0;
     k.text = NULL;
-    k.n_products = k.n_shops = 0;
+    k.n_products = k.n_shops = k.n_shop_columns = 0;
     k.claim = NULL;
     if (coupon_kind_is_due_to_shrink(old, m->today))
         put_kind(m, old, &k);

@@ -21,7 +21,9 @@ enum {
 };
 
 struct earn_values;
+struct judged_rows;
 struct schema;
+struct schema_column;
 struct schema_event;
 
 /* Is it a valid name of a kind? */
@@ -32,7 +34,7 @@ Oneid__V1__CouponKind *coupon_kind_parse(const char *name, const char *path, str
                                          struct arena *arena, struct error *err);
 /* Checks a definition from the network: its name, its size, and all that the parser ensures. */
 enum error_code coupon_kind_check(const Oneid__V1__CouponKind *k, struct error *err);
-/* ERR_INVALID: the schema lacks its counter, or a field of its products. */
+/* ERR_INVALID: the schema lacks its counter, a field of its products, or a column. */
 enum error_code coupon_kind_check_names(const Oneid__V1__CouponKind *k, const struct schema *s,
                                         struct error *err);
 
@@ -56,8 +58,13 @@ enum coupon_misfit {
     COUPON_LISTS_LOST
 };
 
-/* A kind without `shops` has every shop, also an empty one, unless it has lost its lists. */
-bool coupon_kind_has_shop(const Oneid__V1__CouponKind *k, struct bytes shop);
+/* For a use without an order. A kind without `shops` has every shop, also an empty one, unless it
+ * has lost its lists. */
+bool coupon_kind_has_shop(const Oneid__V1__CouponKind *k, const struct schema *s,
+                          struct judged_rows *rows, struct bytes shop);
+/* Calls `visit` for each column of a table that the kind tests in any of the schema's orders. */
+void coupon_kind_columns(const Oneid__V1__CouponKind *k, const struct schema *s,
+                         void (*visit)(void *ctx, const struct schema_column *c), void *ctx);
 /* Tests an order as it was sent. `lines` is the event of its lines, or NULL. `all_off` is the sum
  * of `off` over the order's coupons, this one included. */
 enum coupon_misfit coupon_kind_judge(const Oneid__V1__CouponKind *k,

@@ -24,6 +24,8 @@ void coupon_kinds_close(struct coupon_kinds *c);
  * number, or one of them belongs to another kind. Aborts when memory runs out. */
 bool coupon_kinds_put(struct coupon_kinds *c, const Oneid__V1__CouponKind *k);
 
+/* For a walk through all serial numbers. A miss is not noted. */
+const Oneid__V1__CouponKind *coupon_kinds_at(const struct coupon_kinds *c, uint32_t serial);
 /* The look-ups accept NULL for an empty copy. They return NULL for an unknown kind. */
 const Oneid__V1__CouponKind *coupon_kinds_by_name(struct coupon_kinds *c, struct bytes name);
 const Oneid__V1__CouponKind *coupon_kinds_by_serial(struct coupon_kinds *c, uint32_t serial);

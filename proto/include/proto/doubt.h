@@ -26,6 +26,7 @@ enum doubt {
     DOUBT_BAD_COUPON,
     DOUBT_UNMATCHED,
     DOUBT_BETTER_LEVEL,
+    DOUBT_UNKNOWN_ROW, /* the router finds it */
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,

@@ -5,11 +5,14 @@
 #include <cluster/gift.h>
 #include <proto/earning.h>
 
+struct judged_rows; /* proto/judged_rows.h */
+
 struct earn_values {
     struct record_values fields;
     const struct record_values *lines;
-    size_t n_lines; /* at most EVENT_LINES_MAX */
-    decimal_t rate; /* converts their money to the schema's currency */
+    size_t n_lines;           /* at most EVENT_LINES_MAX */
+    decimal_t rate;           /* converts their money to the schema's currency */
+    struct judged_rows *rows; /* for the tests of columns; NULL: no key has a row */
 };
 
 static inline bool earn_rule_covers(const struct schema_earn *rule, int32_t day)
@@ -31,6 +34,8 @@ uint32_t earn_rule_once(const struct schema_earn *rule);
 bool earn_rule_admits(const struct schema_earn *rule, struct bytes view);
 /* The time at which a trait or tag of its `if` was last written. INT64_MIN: `facts` have none. */
 msec_t earn_rule_last_write(const struct schema_earn *rule, struct bytes facts);
+/* Does the rule's `where` test a column of a table? */
+bool earn_rule_joins(const struct schema_earn *rule);
 /* Does the rule's `where` hold, apart from its tests on lines? */
 bool earn_rule_holds(const struct schema_earn *rule, const struct earn_values *v);
 /* Appends the rule's term (proto/earning.h) for the counter or gift at that place. Appends

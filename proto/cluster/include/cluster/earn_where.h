@@ -3,7 +3,7 @@
 #ifndef CLUSTER_EARN_WHERE_H
 #define CLUSTER_EARN_WHERE_H
 
-#include <cluster/schema.h>
+#include <cluster/tables.h>
 
 enum { EARN_TESTS_MAX = 8, EARN_WHERE_MAX = 8192 };
 /* `once: year` keeps bonuses further apart than this. A lunar birthday moves by weeks. */
@@ -13,7 +13,9 @@ enum { EARN_ONCE_DAYS = 300 };
 enum { EARN_BELOW = 1, EARN_SAME = 2, EARN_ABOVE = 4, EARN_OTHER = EARN_BELOW | EARN_ABOVE };
 
 struct earn_test {
-    const struct schema_field *field; /* NULL: the test belongs to `if` */
+    const struct schema_field *field;   /* NULL: the test belongs to `if` */
+    const struct schema_column *column; /* of the field's row, which is tested in its place */
+    struct bytes fallback;              /* the row's key in a message without the field */
     bool is_of_line;
     bool passes_missing;       /* it holds for a message without the field */
     unsigned accepts;          /* the outcomes with which it holds */

@@ -136,6 +136,7 @@ export const REQUESTS = {
   doubt_spent_before_opening: '早于客户期初余额的订单使用了积分',
   doubt_refund_alone: '退款对应的订单不在该客户名下',
   doubt_closed_month: '更正或迟到的消息改变了已结月份的流水',
+  doubt_unknown_row: '积分规则或优惠券用到了某个商品或门店的属性，但资料表中没有这个值',
   doubt_better_level: '该来源曾给客户的另一个身份更好的等级，该等级仍然有效',
   doubt_bad_coupon: '订单已计入，但所用的优惠券已使用、已过期或不可用',
   doubt_tag_limit: '客户的标签数已达上限，有标签未能添加',

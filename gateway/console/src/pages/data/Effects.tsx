@@ -104,6 +104,12 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'If it should end, end the grant on her page.',
     (n: string) => `${n} 行的客户仍保有该来源给其另一个身份的更好等级。如需终止，请在客户页面操作。`,
   ],
+  unknown_row: [
+    (n: string) =>
+      `Orders with a product or a shop whose table lacks a value that a rule or a coupon tests: ${n}. ` +
+      'Their points may be wrong. Complete the table, and then correct the import.',
+    (n: string) => `${n} 笔订单中的商品或门店缺少积分规则或优惠券所需的资料，积分可能不正确。请补全资料表，然后更正这次导入。`,
+  ],
   no_key: [
     (n: string) =>
       `Rows without a number that have counted: ${n}. ` +
