@@ -54,7 +54,7 @@ void coupon_kind_emit_terms(struct emit *e, const Oneid__V1__CouponKind *k)
     coupon_kind_emit_value(e, k);
     put_text(e, "text", k->text);
     put_tests(e, "products", k->products, k->n_products);
-    put_tests(e, "shops", k->shop_columns, k->n_shop_columns);
+    put_tests(e, "shop_columns", k->shop_columns, k->n_shop_columns);
     if (k->n_shops > 0)
         emit_strings(e, "shops", (const char *const *)k->shops, k->n_shops);
 }

@@ -13,9 +13,9 @@ enum { MONEY_MAX = 1000000000 };
 #define MAP(n, keys) config_map(n, keys, sizeof(keys) / sizeof *(keys))
 
 static const struct config_key KIND_KEYS[] = {
-    {"title", true}, {"text", false},      {"off", false},      {"percent", false},
-    {"gift", false}, {"min_spend", false}, {"products", false}, {"shops", false},
-    {"valid", true}, {"claim", false}};
+    {"title", true}, {"text", false},      {"off", false},         {"percent", false},
+    {"gift", false}, {"min_spend", false}, {"products", false},    {"shops", false},
+    {"valid", true}, {"claim", false},     {"shop_columns", false}};
 static const struct config_key VALID_KEYS[] = {{"days", false}, {"from", false}, {"until", false}};
 static const struct config_key CLAIM_KEYS[] = {{"points", false}, {"counter", false},
                                                {"stock", false},  {"each", false},
@@ -110,6 +110,20 @@ static Oneid__V1__CouponProducts **read_tests(struct config_node n, size_t *n_ou
     return list;
 }
 
+/* A mapping under `shops` means `shop_columns`. Answers use that key, so that each has one type. */
+static void read_shops(struct config_node shops, struct config_node columns,
+                       Oneid__V1__CouponKind *k)
+{
+    if (config_exists(shops) && config_exists(columns))
+        config_fail(columns,
+                    CODED(coupon_kind_shops, "expected 'shops' or 'shop_columns', not both"));
+    else if (config_is_list(shops) || config_count(shops) == 0)
+        k->shops = read_values(shops, &k->n_shops);
+    else
+        columns = shops;
+    k->shop_columns = read_tests(columns, &k->n_shop_columns);
+}
+
 static void read_value(struct config_node n, Oneid__V1__CouponKind *k)
 {
     k->off = read_number(config_get(n, "off"), MONEY_MAX);
@@ -169,11 +183,7 @@ static void read_kind(struct config_node n, Oneid__V1__CouponKind *k)
     k->text = own(config_text_or_empty(config_get(n, "text"), TEXT_MAX));
     read_value(n, k);
     k->products = read_tests(config_get(n, "products"), &k->n_products);
-    struct config_node shops = config_get(n, "shops");
-    if (!config_is_list(shops) && config_count(shops) > 0)
-        k->shop_columns = read_tests(shops, &k->n_shop_columns);
-    else
-        k->shops = read_values(shops, &k->n_shops);
+    read_shops(config_get(n, "shops"), config_get(n, "shop_columns"), k);
     read_valid(config_get(n, "valid"), k);
     read_claim(config_get(n, "claim"), k);
 }

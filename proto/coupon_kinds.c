@@ -23,7 +23,7 @@ void coupon_kinds_close(struct coupon_kinds *c)
     *c = (struct coupon_kinds){0};
 }
 
-static Oneid__V1__CouponKind *coupon_kinds_at(const struct coupon_kinds *c, uint32_t serial)
+static Oneid__V1__CouponKind *at_serial(const struct coupon_kinds *c, uint32_t serial)
 {
     return serial > 0 && serial <= c->last_serial ? c->by_serial[serial].kind : NULL;
 }
@@ -76,7 +76,7 @@ static Oneid__V1__CouponKind *copy_of(const Oneid__V1__CouponKind *k)
 bool coupon_kinds_put(struct coupon_kinds *c, const Oneid__V1__CouponKind *k)
 {
     uint32_t at;
-    Oneid__V1__CouponKind *old = coupon_kinds_at(c, k->serial);
+    Oneid__V1__CouponKind *old = at_serial(c, k->serial);
     if (k->serial == 0 || k->serial > COUPON_SERIAL_MAX ||
         !coupon_kind_is_name(bytes_of_str(k->name)) ||
         at_name(c, bytes_of_str(k->name), &at) != old)
@@ -99,6 +99,11 @@ static const Oneid__V1__CouponKind *note_miss(struct coupon_kinds *c,
     return found;
 }
 
+const Oneid__V1__CouponKind *coupon_kinds_at(const struct coupon_kinds *c, uint32_t serial)
+{
+    return at_serial(c, serial);
+}
+
 const Oneid__V1__CouponKind *coupon_kinds_by_name(struct coupon_kinds *c, struct bytes name)
 {
     uint32_t at;
@@ -107,7 +112,7 @@ const Oneid__V1__CouponKind *coupon_kinds_by_name(struct coupon_kinds *c, struct
 
 const Oneid__V1__CouponKind *coupon_kinds_by_serial(struct coupon_kinds *c, uint32_t serial)
 {
-    return c ? note_miss(c, coupon_kinds_at(c, serial)) : NULL;
+    return c ? note_miss(c, at_serial(c, serial)) : NULL;
 }
 
 const Oneid__V1__CouponKind *coupon_kinds_to_give(struct coupon_kinds *c, struct bytes name)
