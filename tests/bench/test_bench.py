@@ -328,6 +328,13 @@ class RunTest(unittest.TestCase):
                     "a scan among 1,000 coupons, p99", "a use among 1,000 coupons, p99", "a coupon on disk")
 
     @long_only
+    def test_goods_gives_rows(self):
+        self.expect(self.run_bench("--only", "goods"), "importing 2,000 products, until queries see them",
+                    "the copy, with six columns", "1,200 lines by brand", "the 100 best sellers", "a name search",
+                    "nearest of 50 shops, for 300 members", "an SKU in a shard", "a walk-in order on disk",
+                    "rewriting 2,000 lists of 30 keys")
+
+    @long_only
     def test_grouped_gives_rows(self):
         self.expect(self.run_bench("--only", "grouped"), "first import with --group", "  CPU of the node")
 
