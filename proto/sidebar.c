@@ -46,8 +46,8 @@ struct sidebar_section sidebar_section_of(struct bytes field)
 
 bool sidebar_is_measure(struct bytes field)
 {
-    static const char *const SIGNS[] = {"(",  ")",  "<",  ">",    "=",        " +",
-                                        " -", " *", " /", " at ", " between "};
+    static const char *const SIGNS[] = {"(",  ")",  "<",  ">",    "=",         " +",
+                                        " -", " *", " /", " at ", " between ", " like \""};
     for (size_t at = 0; at < field.len; at++) {
         for (size_t i = 0; i < sizeof SIGNS / sizeof *SIGNS; i++) {
             if (text_begins_with(bytes_of(field.data + at, field.len - at), SIGNS[i]))

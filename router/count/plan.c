@@ -55,7 +55,8 @@ static bool is_unknown_word(const struct gather *g, struct bytes text)
                                         CODE(wrong_character),
                                         CODE(character_needs_quotes),
                                         NULL};
-    return g->err.code != ERR_DENIED && !expr_is_measure(text) &&
+    const bool may_join = g->schema->n_tables > 0 && memchr(text.data, '.', text.len);
+    return g->err.code != ERR_DENIED && !expr_is_measure(text) && !may_join &&
            !memchr(text.data, ' ', text.len) &&
            !clause_find_any(bytes_of_str(g->err.msg), HINTS, NULL);
 }

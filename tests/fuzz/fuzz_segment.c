@@ -162,16 +162,19 @@ static void check_text(struct bytes text, const struct expr_scope *scope)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct cluster_config *retail, *lines;
-    static struct measures_scope plain, awkward;
+    static struct measures_scope plain, awkward, tables;
     struct bytes text = bytes_of(data, size);
     struct error err;
     if (!plain.config)
         REQUIRE(!measures_open(&plain, MEASURES_YAML, &err) &&
-                !measures_open(&awkward, AWKWARD_YAML, &err));
+                !measures_open(&awkward, AWKWARD_YAML, &err) &&
+                !measures_open(&tables, MEASURES_YAML_WITH("", MEASURES_TABLES), &err) &&
+                !measures_define(&tables, "near", "nearest(shops, lat, lon)", &err));
     check_text(text, &(struct expr_scope){.schema = schema_of(RETAIL_YAML, &retail)});
     check_text(text, &(struct expr_scope){.schema = schema_of(LINES_YAML, &lines)});
     check_text(text, &plain.scope);
     check_text(text, &awkward.scope);
+    check_text(text, &tables.scope);
     check_catalogue(text, &retail->schema);
     return 0;
 }

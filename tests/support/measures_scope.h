@@ -40,6 +40,14 @@ static const char AWKWARD_YAML[] = MEASURES_YAML_WITH(
     "         keep_days: 90}\n"
     "  days: {metrics: [count], keep_days: 90}\n");
 
+/* It may follow either schema. */
+#define MEASURES_TABLES                                                                            \
+    "tables:\n"                                                                                    \
+    "  products: {for: [order.line.sku], columns: {brand: enum, price: number, since: date,\n"     \
+    "             count: enum, fits: list}}\n"                                                     \
+    "  shops: {for: [order.shop, city], place: [lat, lon],\n"                                      \
+    "          columns: {region: enum, address: text, opened: date, lat: number, lon: number}}\n"
+
 static const char *const MEASURES_COMPUTED[][2] = {
     {"net", "sum(order.amount, 365d) - sum(refund.amount, 365d)"},
     {"tier", "case net >= 5000: gold, net >= 1000: silver, else none"},

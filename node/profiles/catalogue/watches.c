@@ -133,6 +133,8 @@ static enum error_code try_fields(const struct machine *m, struct bytes fields, 
 
 static bool is_name(const struct measure *m)
 {
+    if (m->kind == MEASURE_JOIN)
+        return is_name(m->operands[0]);
     if (m->condition)
         return m->kind == MEASURE_EXPIRING ? m->condition->is_pending
                                            : m->condition->kind == EXPR_CONSENT;

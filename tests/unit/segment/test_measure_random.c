@@ -2,6 +2,7 @@
  * out in full it is the text with definitions in place of names. The seed of a failure is printed.
  */
 #include <base/rng.h>
+#include <cluster/tables.h>
 #include <effort.h>
 #include <measures_scope.h>
 
@@ -25,25 +26,34 @@ static const char *const RULES[128] = {
              "|$n not in ($n, $n)|$d $s $d + 0|$d + 0d in ($d, $d)|$t = ($t)"
              "|~coalesce(city, $t) not in (a, \"b\", ($t))|($c) != ($c)|(!$c) at $a"
              "|@loyal = true|~last(view) $s $m|~@seen_too between $m and last(view)"
-             "|~count(view, 3h) = 0"),
+             "|~count(view, 3h) = 0|$t like \"a*\"|($t) not like \"*\\\"*\"|~exists(city.address)"
+             "|count(order.line where $j and $j, $w) > 1|~city.region in (a, city.key)"),
+    ['j'] = ("sku.brand = a|sku.count not in (a, b)|sku.price $s 2.5|sku.since $s 2026-01-31"
+             "|exists(sku.name)|not exists(sku.key)|sku like \"*a\"|sku.brand not like \"a*\""),
+    ['k'] = ("top(order.shop, $w)|~city|last(order.shop$h)|(!$k) at $a|coalesce($k, \"s1\")"
+             "|nearest(shops, $n * 1, $n + 0)|($k).key"
+             "|nearest(shops where region = a and not exists(opened), 31.23, 121, 0.5)"),
     ['s'] = "=|!=|<|<=|>|>=",
     ['i'] = ("2|-7|0|~points|~\"growth\" * 1|~expiring(points, 3d)|count($e$h, $w)"
              "|count(order, ever)|days($e$h)|distinct(order.shop, $w)|bucket(\"s\\\\\")|$i -3"
              "|$i * $i|($i - $i)|-($i + 1)|-abs($i)|floor($n)|($d - ($d))|anniversary($d)"
              "|since_anniversary($d)|~minute_of(last(order))"
-             "|age($d)|year($d)|month($d)|day($d)|@five|(($c) + 0)"),
+             "|age($d)|year($d)|month($d)|day($d)|distinct(order.line.sku.brand)|@five|(($c) + 0)"),
     ['n'] = ("1.5|-0.000001|$i|$i|~score|sum($e.amount$h, $w)|avg($e.amount$h)"
              "|min($e.amount, $w)|max($e.amount$h)|$n + $n|$n-$n|$n * $n|$n / $n|($n)|abs($n)"
              "|least($n, $n)|greatest($n, $n, $n)|coalesce(($n), 0)"
              "|~distance(lat, $n + 0, 31.23, 121.47)|~(case ($c): ($n), $c: none, else $n + 1)"
              "|(case ($c): 1, else $n)|(!$n) at $a|@net|@消费"
-             "|median($e.amount$h, $w)|first($e.amount$h)|last($e.amount, $w)"),
+             "|median($e.amount$h, $w)|first($e.amount$h)|last($e.amount, $w)"
+             "|($k).lat|max(order.line.sku.price where $j)|last(order.line.sku.price)"),
     ['d'] = ("2026-01-31|30d ago|yesterday|~birth|first($e$h, $w)|last($e where amount > 1)"
              "|$d + 7d|$d - ($i)|least($d, \"2026-01-31\")|(case ($c): ($d))|(!$d) at $a"
-             "|solar($d)|~coalesce(birth, $d)|week_of($d)|month_of($d)|quarter_of($d)"),
+             "|solar($d)|~coalesce(birth, $d)|week_of($d)|month_of($d)|quarter_of($d)"
+             "|($k).opened|median(order.line.sku.since, $w)"),
     ['t'] = ("(\"a b\")|~city|~level|top(order.line.sku by amount, $w)|top(view.page)"
              "|coalesce($t, \"city\")|(case ($c): x, $c: ($t), else none)|(!$t) at $a|@stage"
-             "|~@owner|@east|first(order.shop$h)|last(order.line.sku, $w)"),
+             "|~@owner|@east|first(order.shop$h)|last(order.line.sku, $w)|$k|($k).region"
+             "|top(order.line.sku.brand by amount where $j, $w)"),
     ['m'] = "first(order)|3h ago|90min ago|@seen",
     ['e'] = "order|order.line",
     ['h'] = "| where amount $s 2.5| where amount not between -1 and 1 and amount != 7",
@@ -92,7 +102,7 @@ static size_t write_computed(struct writer *w, const char *name)
 static void write_rule(struct writer *w, char rule, int depth, bool is_in_at)
 {
     const char *c = RULES[(int)rule];
-    if (depth > 0 || !strchr("cindt", rule)) {
+    if (depth > 0 || !strchr("cindtk", rule)) {
         do
             c = choose(w, RULES[(int)rule]);
         while (is_in_at && *c == '~');
@@ -142,7 +152,8 @@ static void dump_texts(struct dump *d, const struct bytes *texts, size_t n)
 static void dump_wheres(struct dump *d, const struct expr_where *w, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        DUMP(d, ID(w[i].field), w[i].negate, w[i].lo, w[i].hi);
+        DUMP(d, ID(w[i].field), w[i].negate, w[i].lo, w[i].hi, w[i].test, ID(w[i].join.table),
+             ID(w[i].join.column));
         dump_texts(d, w[i].values, w[i].n_values);
     }
 }
@@ -167,7 +178,7 @@ static bool dump_measure(void *ctx, const struct measure *m)
     DUMP(d, m->kind, m->type, (int64_t)m->n_operands, m->number, ID(m->trait), m->day.is_relative,
          m->day.day, e->fold, ID(e->event), ID(e->field), ID(e->by), e->needs_history, p->kind,
          p->from.is_relative, p->from.day, p->to.is_relative, p->to.day, p->back, p->back_to,
-         m->is_of_birthday);
+         m->is_of_birthday, ID(m->join.table), ID(m->join.column), ID(e->join.column));
     for (size_t i = 0; m->conditions && i < m->n_operands; i++)
         DUMP(d, m->conditions[i] != NULL, m->operands[i] != NULL);
     dump_texts(d, &m->text, 1);
@@ -224,7 +235,9 @@ static void check_texts(const char *yaml, uint64_t first_seed)
     struct error err;
     uint64_t kinds = 0;
     size_t n_refused = 0;
-    assert_int_equal(measures_open(&s, yaml, &err), ERR_OK);
+    char with_tables[sizeof AWKWARD_YAML + sizeof MEASURES_TABLES];
+    (void)snprintf(with_tables, sizeof with_tables, "%s%s", yaml, MEASURES_TABLES);
+    assert_int_equal(measures_open(&s, with_tables, &err), ERR_OK);
     const struct expr_scope bare = {.schema = s.scope.schema};
     for (uint64_t seed = first_seed; seed < first_seed + effort(N_TEXTS); seed++) {
         struct measure *m = NULL;
