@@ -140,7 +140,7 @@ enum error_code parse_joined_key(struct parser *p, struct operand *o)
 static enum error_code parse_placed_table(struct parser *p, const struct schema_table **out)
 {
     struct token name;
-    enum error_code rc = parser_take_name(p, CODED(word_a_table, "a table"), &name);
+    enum error_code rc = parser_take_name(p, CODED(word_a_table, "a look-up table"), &name);
     if (rc)
         return rc;
     *out = schema_table_by_name(p->schema, name.text);

@@ -2,7 +2,8 @@
 
 #include <cluster/rules.h>
 #include <proto/facts.h>
-#include <segment/joined.h>
+#include <proto/judged_rows.h>
+#include <segment/measure.h>
 #include <segment/within.h>
 
 /* True if the time alone decides against other writes. Sources that are not listed rank last. */
@@ -63,7 +64,7 @@ bool prepare_negate_times(struct bytes *facts, struct arena *arena)
 
 struct enrolled {
     struct bytes facts;
-    const struct lookup *rows;
+    struct judged_rows *rows;
 };
 
 static struct bytes text_of(const void *ctx, const struct schema_trait *trait)
@@ -75,7 +76,7 @@ static struct bytes text_of(const void *ctx, const struct schema_trait *trait)
 static bool row_passes(const void *ctx, const struct expr *term, struct bytes key)
 {
     const struct enrolled *e = ctx;
-    return within_wants(term, lookup_read(e->rows, term->subject->join.column, key).text);
+    return within_wants(term, judged_rows_read(e->rows, term->subject->join.column, key).text);
 }
 
 enum error_code prepare_enrolment(const struct event_message *e, const struct prepare_rules *rules,
@@ -105,7 +106,7 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
     if (left_out.code != ERR_OK)
         return error_set(err, ERR_INVALID, "%s", left_out.msg);
     if (!within_accepts(within, rules->schema, text_of, row_passes,
-                        &(struct enrolled){out->facts, NULL}))
+                        &(struct enrolled){out->facts, rules->rows}))
         return error_set(
             err, ERR_INVALID,
             CODED(enrolled_outside_scope,
