@@ -364,4 +364,8 @@ void config_read_events(struct config_node n, struct cluster_config *c)
             add_reversal(n.doc, s, e, REVERSAL_ENTRY);
         config_read_paid(own, &r.fields, s, e);
     }
+    for (size_t i = 0; s->events && i < s->n_events; i++) {
+        if (schema_n_indexed(&s->events[i]) > EVENT_FIELDS_FORMER_MAX)
+            s->tables_key = "an event with more than 8 numbers and enums";
+    }
 }

@@ -335,6 +335,10 @@ enum error_code version_begin(struct preparing *r)
         r->version->v.seq = 0;
     }
     r->version->v.is_extended = r->key.len > 0 && r->rules->active_rules >= RULES_PROGRAMME;
+    r->version->v.is_wide =
+        r->version->v.is_extended &&
+        (r->declared->n_fields > EVENT_FIELDS_FORMER_MAX ||
+         (r->declared->lines && r->declared[1].n_fields > EVENT_FIELDS_FORMER_MAX));
     return rc;
 }
 

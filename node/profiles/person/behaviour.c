@@ -55,6 +55,15 @@ bool behaviour_iter_init(struct behaviour_iter *it, struct bytes row)
     return reader_u8(&it->r) == BEHAVIOUR_VERSION;
 }
 
+/* Its arrays are large, and are read only up to `n_fields`. */
+static void clear_cell(struct behaviour_cell *cell)
+{
+    cell->event = 0;
+    cell->day = 0;
+    cell->count = 0;
+    cell->n_fields = 0;
+}
+
 static bool take_key(struct bytes key, struct behaviour_cell *out)
 {
     struct reader r = reader_of(key);
@@ -65,6 +74,7 @@ static bool take_key(struct bytes key, struct behaviour_cell *out)
         return false;
     out->day = (int32_t)day;
     for (uint64_t i = 0; i < n; i++) {
+        out->sums[out->n_fields] = 0;
         struct behaviour_field *f = &out->fields[out->n_fields++];
         *f = (struct behaviour_field){.id = reader_u32(&r), .type = FIELD_ENUM};
         f->text = reader_bytes(&r);
@@ -90,7 +100,7 @@ static bool take_value(struct bytes value, struct behaviour_cell *out)
 
 bool behaviour_next(struct behaviour_iter *it, struct behaviour_cell *out)
 {
-    *out = (struct behaviour_cell){0};
+    clear_cell(out);
     if (!it->r.ok || reader_left(&it->r) == 0)
         return false;
     struct bytes key = reader_bytes(&it->r), value = reader_bytes(&it->r);
@@ -232,13 +242,13 @@ struct cell_sum {
     wide_t sum;
 };
 
-/* Adds the sums of a cell and of an event, both sorted by field. The result has at most
- * EVENT_FIELDS_MAX sums; more can occur only if the schema changed within the bucket. */
-static size_t merge_sums(const struct behaviour_cell *cell, const struct behaviour *b,
+/* Adds the sums of a cell and of an event, both sorted by field. The result has at most `most`
+ * sums; more can occur only if the schema changed within the bucket. */
+static size_t merge_sums(const struct behaviour_cell *cell, const struct behaviour *b, size_t most,
                          struct cell_sum *out)
 {
     size_t n = 0, i = 0, j = 0;
-    while (n < EVENT_FIELDS_MAX) {
+    while (n < most) {
         while (i < cell->n_fields && cell->fields[i].type != FIELD_NUMBER)
             i++;
         while (j < b->n_fields && b->fields[j].type != FIELD_NUMBER)
@@ -260,10 +270,10 @@ static size_t merge_sums(const struct behaviour_cell *cell, const struct behavio
 }
 
 static void put_cell_value(struct buf *out, const struct behaviour_cell *cell,
-                           const struct behaviour *b)
+                           const struct behaviour *b, size_t most)
 {
     struct cell_sum sums[EVENT_FIELDS_MAX];
-    size_t n = merge_sums(cell, b, sums);
+    size_t n = merge_sums(cell, b, most, sums);
     buf_put_zigzag(out, int64_add_saturating(cell->count, b->count));
     buf_put_varint(out, n);
     for (size_t i = 0; i < n; i++) {
@@ -295,14 +305,16 @@ static void put_row(struct machine *m, struct bytes row, const struct behaviour 
 {
     struct buf *out = &m->row;
     struct bytes before = row, value = {0}, behind = {0};
-    struct behaviour_cell cell = {0};
+    struct behaviour_cell cell;
+    clear_cell(&cell);
     buf_reset(&m->join);
     put_cell_key(&m->join, b);
     size_t key_len = m->join.len;
     if (row.len && find_cell(row, buf_bytes(&m->join), &before, &value, &behind) &&
         !take_value(value, &cell))
         machine_damaged(m, "behaviour");
-    put_cell_value(&m->join, &cell, b);
+    put_cell_value(&m->join, &cell, b,
+                   machine_rules(m) >= RULES_TABLES ? EVENT_FIELDS_MAX : EVENT_FIELDS_FORMER_MAX);
     buf_reset(out);
     if (before.len == 0)
         buf_put_u8(out, BEHAVIOUR_VERSION);

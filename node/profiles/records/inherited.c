@@ -7,17 +7,25 @@
 
 #include <assert.h>
 
+static bool has_wide(const struct sheet_group *g)
+{
+    bool has = false;
+    for (size_t i = 0; i < g->n; i++)
+        has |= g->versions[i].v.is_wide;
+    return has;
+}
+
 /* A field keeps the first value that is not empty. */
-static void add_value(struct record_inherited *all, struct record_value v)
+static void add_value(struct record_inherited *all, size_t most, struct record_value v)
 {
     struct record_value *known = record_values_find(all->values, v.id);
     if (known && known->text.len == 0)
         *known = v;
-    else if (!known && all->values.n < EVENT_FIELDS_MAX)
+    else if (!known && all->values.n < most)
         (void)record_values_insert(&all->values, v);
 }
 
-static void add_version(struct record_inherited *all, const struct version *v)
+static void add_version(struct record_inherited *all, size_t most, const struct version *v)
 {
     struct record_value room[RECORD_VALUES_MAX];
     struct record_inherited own;
@@ -25,20 +33,21 @@ static void add_version(struct record_inherited *all, const struct version *v)
         return;
     all->from = own.from < all->from ? own.from : all->from;
     for (size_t i = 0; i < own.values.n; i++)
-        add_value(all, own.values.items[i]);
+        add_value(all, most, own.values.items[i]);
 }
 
 /* After a merge, the versions may have found different buyers. */
-static void add_group(struct record_inherited *all, const struct sheet_group *g)
+static void add_group(struct record_inherited *all, size_t most, const struct sheet_group *g)
 {
-    add_version(all, &g->best->v);
+    add_version(all, most, &g->best->v);
     for (size_t i = g->n; i-- > 0;) {
         if (&g->versions[i] != g->best)
-            add_version(all, &g->versions[i].v);
+            add_version(all, most, &g->versions[i].v);
     }
 }
 
-static void add_buyer(struct record_inherited *all, const struct inherit *rule, struct bytes view)
+static void add_buyer(struct record_inherited *all, size_t most, const struct inherit *rule,
+                      struct bytes view)
 {
     all->from = rule->from < all->from ? rule->from : all->from;
     for (const struct inherit_pair *p = rule->pairs; p < rule->pairs + rule->n; p++) {
@@ -48,7 +57,7 @@ static void add_buyer(struct record_inherited *all, const struct inherit *rule, 
         struct record_value v = {.id = p->field->id, .type = FIELD_ENUM};
         if (f.type == FACT_TEXT && f.text.len <= STRING_VALUE_MAX)
             v.text = f.text;
-        add_value(all, v);
+        add_value(all, most, v);
     }
 }
 
@@ -79,10 +88,11 @@ struct bytes inherited_make(struct machine *m, const struct sheet *sent, const s
     if (!v->is_extended || (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)))
         return bytes_of(NULL, 0);
     bool is_known = was && sheet_find_group(was, v, &g);
+    const size_t most = version_fields_max(v->is_wide || (is_known && has_wide(&g)));
     if (is_known)
-        add_group(&all, &g);
+        add_group(&all, most, &g);
     if (e && e->inherit && v->day >= e->inherit->from)
-        add_buyer(&all, e->inherit, facts.len > 0 ? facts_joined(m, view, facts) : view);
+        add_buyer(&all, most, e->inherit, facts.len > 0 ? facts_joined(m, view, facts) : view);
     if (all.values.n == 0)
         return bytes_of(NULL, 0);
     if (is_known) /* it may be older than the rule */
@@ -99,11 +109,13 @@ const struct sheet_version *inherited_fill(const struct sheet_group *g,
 {
     struct record_value room[EVENT_FIELDS_MAX];
     struct record_inherited all = {INT32_MAX, {room, 0}};
-    add_group(&all, g);
+    const bool is_wide = has_wide(g);
+    add_group(&all, version_fields_max(is_wide), g);
     if (day < all.from)
         return best;
     struct sheet_version *whole = arena_must(arena, sizeof *whole);
     *whole = *best;
+    whole->v.is_wide = is_wide;
     keeps_add_enums(&whole->v, all.values, arena);
     return whole;
 }

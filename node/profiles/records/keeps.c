@@ -194,12 +194,13 @@ static uint32_t with_bit(uint32_t bits, size_t at, bool is_set)
 }
 
 /* Two versions may be of different schemas, and have too many fields together. */
-static bool has_room(struct record_values fields)
+static bool has_room(const struct version *v, struct record_values fields)
 {
+    const size_t most = version_fields_max(v->is_wide);
     size_t indexed = 0;
     for (size_t i = 0; i < fields.n; i++)
         indexed += fields.items[i].type != FIELD_TEXT;
-    return indexed < EVENT_FIELDS_MAX && fields.n < RECORD_VALUES_MAX;
+    return indexed < most && fields.n < most + EVENT_TEXTS_MAX;
 }
 
 /* The amount and the enums of the greatest line come with the lines, unless `v` has its own. */
@@ -214,7 +215,7 @@ static void take_fields(struct version *v, const struct version *from, struct ar
     if (!bytes_equal(v->currency, from->currency))
         record_values_convert(given, from->rate, v->rate);
     bool lacks_amount = !record_values_find(own, amount);
-    for (size_t i = 0; i < given.n && has_room(own); i++) {
+    for (size_t i = 0; i < given.n && has_room(v, own); i++) {
         const struct record_value *f = &given.items[i];
         bool is_derived = from->from_lines >> i & 1, is_charge = from->charges >> i & 1;
         if (!(is_derived || (lacks_amount && (is_charge || f->id == amount))) ||
@@ -240,6 +241,7 @@ static void take_lines(struct version *v, const struct sheet_group *g, size_t n,
         return;
     v->lines = bytes_equal(v->currency, from->currency) ? from->lines
                                                         : converted_lines(from, v->rate, arena);
+    v->is_wide |= from->is_wide;
     take_fields(v, from, arena);
     buf_put(&terms, v->terms.data, v->terms.len);
     put_terms(&terms, from, v->counters, v->gifts, true);
@@ -257,7 +259,7 @@ void keeps_add_enums(struct version *v, struct record_values enums, struct arena
     struct reader r = reader_of(v->fields);
     struct record_values own = values_of(&r, room);
     struct buf out = {0};
-    for (size_t i = 0; i < enums.n && has_room(own); i++) {
+    for (size_t i = 0; i < enums.n && has_room(v, own); i++) {
         if (enums.items[i].text.len == 0 || record_values_find(own, enums.items[i].id))
             continue;
         size_t at = record_values_insert(&own, enums.items[i]);

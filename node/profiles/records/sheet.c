@@ -166,6 +166,7 @@ static int copy_compare(const struct version *a, const struct version *b)
     c = c ? c : COMPARE(a->charges, b->charges);
     c = c ? c : COMPARE(a->from_lines, b->from_lines);
     c = c ? c : COMPARE(a->rate, b->rate);
+    c = c ? c : COMPARE(a->is_wide, b->is_wide);
     return c ? c : bytes_compare(a->inherited, b->inherited);
 }
 

@@ -451,8 +451,17 @@ void standing_add_total(struct facts_builder *out, name_id event, name_id field,
     facts_builder_add(out, &f);
 }
 
+/* The lines of an exchange may be of another schema than the order's. */
+static size_t totals_max(const struct standing *s)
+{
+    bool is_wide = s->best && s->best->v.is_wide;
+    for (size_t i = 0; i < s->n_refunds; i++)
+        is_wide |= s->refunds[i].version->is_wide;
+    return version_fields_max(is_wide);
+}
+
 static void add_totals(struct facts_builder *out, name_id event, const struct record_values *all,
-                       size_t n, int sign)
+                       size_t n, size_t most, int sign)
 {
     struct {
         name_id field;
@@ -464,7 +473,7 @@ static void add_totals(struct facts_builder *out, name_id event, const struct re
             size_t at = 0;
             while (v->type == FIELD_NUMBER && at < n_sums && sums[at].field != v->id)
                 at++;
-            if (v->type != FIELD_NUMBER || at == EVENT_FIELDS_MAX)
+            if (v->type != FIELD_NUMBER || at == most)
                 continue;
             if (at == n_sums)
                 sums[n_sums++].sum = 0;
@@ -511,9 +520,9 @@ void standing_add_sums(const struct standing *s, int sign, struct facts_builder 
     if (coupons_is_standing(s)) /* only the index counts coupons */
         return;
     grants_add_sums(s, sign, out);
-    add_totals(out, s->event, &s->fields, 1, sign);
+    add_totals(out, s->event, &s->fields, 1, EVENT_FIELDS_MAX, sign);
     if (s->n_lines > 0)
-        add_totals(out, s->line_event, s->lines, s->n_lines, sign);
+        add_totals(out, s->line_event, s->lines, s->n_lines, totals_max(s), sign);
 }
 
 void standing_add_span(struct facts_builder *out, name_id event, msec_t ts, int32_t day)
@@ -555,5 +564,5 @@ void standing_add_lines(const struct standing *s, struct facts_builder *out)
     if (s->n_lines == 0)
         return;
     standing_add_span(out, s->line_event, s->ts, s->day);
-    add_totals(out, s->line_event, s->lines, s->n_lines, 1);
+    add_totals(out, s->line_event, s->lines, s->n_lines, totals_max(s), 1);
 }

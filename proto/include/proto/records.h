@@ -136,7 +136,16 @@ struct version {
     /* The rest needs RULES_ACCOUNT. */
     struct bytes gifts; /* of its earning rules (cluster/gift.h); the terms give their numbers */
     struct bytes uses;  /* the coupons that it names */
+    /* Its event or the lines declare more than EVENT_FIELDS_FORMER_MAX fields (RULES_TABLES). */
+    bool is_wide;
 };
+
+/* How many numbers and enums a version may have once it has taken those of others. Versions of
+ * different schemas may have too many together, and a stored record must keep its meaning. */
+static inline size_t version_fields_max(bool is_wide)
+{
+    return is_wide ? EVENT_FIELDS_MAX : EVENT_FIELDS_FORMER_MAX;
+}
 
 void version_put(struct buf *out, const struct version *v);
 /* Borrows. It checks only the form of the outer parts. */

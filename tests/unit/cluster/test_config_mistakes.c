@@ -373,8 +373,9 @@ static void test_config_refuses_mistakes_in_tags_and_events(void **state)
         {"events: {o: {fields: {k: enum, k: enum}, metrics: [count], keep_days: 1}}\n",
          "t.yml:11:32: key 'k' is there twice, expected it once"},
         {"events: {o: {fields: {a: enum, b: enum, c: enum, d: enum, e: enum, f: enum, g: enum, h: "
-         "enum, i: enum}, metrics: [count], keep_days: 1}}\n",
-         "t.yml:11:95: expected at most 8 fields that are numbers or enums, and 8 texts"},
+         "enum, i: enum, j: enum, k: enum, l: enum, m: enum, n: enum, o: enum, p: enum, q: enum}, "
+         "metrics: [count], keep_days: 1}}\n",
+         "t.yml:11:167: expected at most 16 fields that are numbers or enums, and 8 texts"},
         {"events: {o: {key: k, metrics: [count], keep_days: 1}}\n",
          "t.yml:11:19: expected a field of type text: add 'k: text' to the fields"},
         {"events: {o: {fields: {k: text}, metrics: [count], keep_days: 1}}\n",
