@@ -24,7 +24,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             report/grouping.c report/memberships.c report/report.c report/report_columns.c
             report/report_folds.c report/top.c
             report/event_groups.c report/event_keys.c report/event_people.c report/event_report.c
-            report/event_sums.c report/memo.c report/rowless.c
+            report/event_best.c report/event_sums.c report/memo.c report/rowless.c
             watch/journal.c watch/journals_file.c watch/watch.c watch/watch_causes.c watch/watch_compare.c
             watch/watch_fields.c watch/watch_file.c watch/watch_keep.c watch/watch_program.c watch/watch_read.c
             watch/watch_tables.c

@@ -40,6 +40,12 @@ void report_cell_merge(enum report_fold fold, struct report_cell *to,
     }
 }
 
+bool report_is_by_field(const struct report *r)
+{
+    return r->of && r->n_keys == 1 && r->keys->measure->kind == MEASURE_OF_EVENT &&
+           r->keys->measure->events.field;
+}
+
 size_t report_groups_max(const struct report *r)
 {
     size_t most = REPORT_CELLS_MAX / (r->n_keys + r->n_totals);

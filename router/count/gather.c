@@ -431,7 +431,9 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
         return;
     bool had_figures = g->activity != NULL;
     enum error_code rc = fold_reply(g, shard, r);
-    if (rc != ERR_OK)
+    if (rc == ERR_TOO_LARGE && tables_narrow(g))
+        ask_shards(g, now, fx);
+    else if (rc != ERR_OK)
         sending_fail(g, rc, fx);
     else if (g->activity)
         name_channels(g, !had_figures, now, fx);
@@ -533,6 +535,8 @@ void gather_reply(struct gather *g, shard_id shard, uint32_t call, const struct 
     bool looks_on = reply->status == REPLY_BUSY && g->type == REQUEST_CHECK;
     if (reply->status == REPLY_OK || stale_here || looks_on)
         dispatch(g, shard, reply, now, fx);
+    else if (reply->status == REPLY_ERROR && reply->error == ERR_TOO_LARGE && tables_narrow(g))
+        ask_shards(g, now, fx);
     else
         fail_as_reply(g, reply, fx);
 }
@@ -592,9 +596,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         return;
     }
     if (g->table.is_later_round) {
-        sending_fail_with(
-            g, ERR_TIMEOUT,
-            CODED(percentiles_timed_out, "the percentiles were not found within the deadline"), fx);
+        sending_fail_with(g, ERR_TIMEOUT, tables_timeout_text(g), fx);
         return;
     }
     g->answer.partial = true;

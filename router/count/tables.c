@@ -155,7 +155,24 @@ uint64_t gather_join_cost_us(const struct gather *g)
 
 bool tables_have_rounds(const struct gather *g)
 {
-    return g->table.join && report_join_has_percentiles(g->table.join);
+    return g->table.join &&
+           (report_join_has_percentiles(g->table.join) || report_join_is_narrow(g->table.join));
+}
+
+bool tables_narrow(struct gather *g)
+{
+    if (g->phase != PHASE_ASKING || !g->table.join || !g->catalogue ||
+        g->catalogue->rules < RULES_TABLES || !report_join_narrow(g->table.join))
+        return false;
+    g->err = (struct error){0};
+    return report_join_next_round(g->table.join, &g->command.content, &g->err) == ERR_OK;
+}
+
+const char *tables_timeout_text(const struct gather *g)
+{
+    return report_join_is_narrow(g->table.join)
+               ? CODED(best_timed_out, "the best values were not found within the deadline")
+               : CODED(percentiles_timed_out, "the percentiles were not found within the deadline");
 }
 
 enum error_code tables_take(struct gather *g, const struct reply *r)

@@ -16,6 +16,11 @@ enum error_code tables_plan(struct texts *t);
 /* True: more rounds will probably follow the first. */
 bool tables_have_rounds(const struct gather *g);
 enum error_code tables_take(struct gather *g, const struct reply *r);
+/* For a first round that was too large. True: the command is now the first of a search for best
+ * sellers, which all shards must get. */
+bool tables_narrow(struct gather *g);
+/* The text for a later round that has timed out. */
+const char *tables_timeout_text(const struct gather *g);
 /* Writes the next round into the command, or else the table into the answer. */
 enum error_code tables_end_round(struct gather *g, bool *is_last);
 void tables_close(struct gather *g);

@@ -106,9 +106,8 @@ static bool grow(struct report_join *j, size_t least)
     return true;
 }
 
-/* Adds the group if it is new. */
-static enum error_code find_group(struct report_join *j, const struct report_label *labels,
-                                  uint64_t hash, uint32_t *out, struct error *err)
+enum error_code join_find_group(struct report_join *j, const struct report_label *labels,
+                                uint64_t hash, uint32_t *out, struct error *err)
 {
     if (j->n_groups == j->room && !grow(j, 0))
         return report_refuse_memory(err);
@@ -166,7 +165,9 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
         uint32_t group = 0;
         if (i % BATCH == 0)
             prefetch_groups(j, &share.labels[i * r->n_keys], share.n_groups - i, hashes);
-        rc = find_group(j, &share.labels[i * r->n_keys], hashes[i % BATCH], &group, err);
+        rc = join_find_group(j, &share.labels[i * r->n_keys], hashes[i % BATCH], &group, err);
+        if (rc == ERR_OK && j->round.n_next > 0)
+            j->best.is_sent[group] = true;
         for (size_t t = 0; rc == ERR_OK && t < r->n_totals; t++)
             report_cell_merge(r->totals[t].fold, &cells_of(j, group)[t],
                               &share.totals[i * r->n_totals + t]);
@@ -174,19 +175,24 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
     for (size_t i = 0; rc == ERR_OK && i < share.n_buckets; i++)
         report_cell_merge(TOTAL_PERCENTILE, &j->buckets[share.buckets[i].number],
                           &share.buckets[i].cell);
-    return rc;
+    return rc == ERR_OK && j->round.n_next > 0 ? best_take(j, &share, err) : rc;
 }
 
 /* --- rounds --- */
 
+static bool list_all_groups(struct report_join *j)
+{
+    j->rows = arena_alloc(&j->arena, (j->n_groups + 1) * sizeof *j->rows);
+    for (; j->rows && j->n_rows < j->n_groups; j->n_rows++)
+        j->rows[j->n_rows] = j->n_rows;
+    return j->rows != NULL;
+}
+
 /* Rows beyond the limit need no percentiles, unless those decide the order. */
 static enum error_code end_first_round(struct report_join *j, struct error *err)
 {
-    j->rows = arena_alloc(&j->arena, (j->n_groups + 1) * sizeof *j->rows);
-    if (!j->rows)
+    if (!j->round.is_narrow && !list_all_groups(j))
         return report_refuse_memory(err);
-    for (; j->n_rows < j->n_groups; j->n_rows++)
-        j->rows[j->n_rows] = j->n_rows;
     if (!report_join_has_percentiles(j))
         return ERR_OK;
     if ((!order_needs_percentiles(j) && !order_for_table(j)) || !order_by_labels(j))
@@ -196,10 +202,16 @@ static enum error_code end_first_round(struct report_join *j, struct error *err)
 
 enum error_code report_join_next_round(struct report_join *j, struct bytes *out, struct error *err)
 {
-    enum error_code rc = j->n_rounds == 1 ? end_first_round(j, err) : ERR_OK;
+    enum error_code rc = ERR_OK;
+    *out = bytes_of(NULL, 0);
+    if (j->round.is_narrow && j->n_rounds <= 1)
+        rc = j->n_rounds == 0 ? best_begin(j, err) : best_end_round(j, err);
+    if (j->round.n_next > 0) /* the first round is repeated until the best sellers are proved */
+        j->n_rounds = 0;
+    if (rc == ERR_OK && j->n_rounds == 1)
+        rc = end_first_round(j, err);
     if (j->n_rounds > 1)
         percentiles_narrow(j);
-    *out = bytes_of(NULL, 0);
     j->round.wants_totals = j->n_rounds++ == 0;
     if (rc != ERR_OK || (!j->round.wants_totals && j->n_open == 0))
         return rc;
@@ -207,6 +219,20 @@ enum error_code report_join_next_round(struct report_join *j, struct bytes *out,
     if (!(j->round.wants_totals ? percentiles_begin(j) : percentiles_ask(j)))
         return report_refuse_memory(err);
     return report_round_pack(&j->report, &j->round, &j->asking, out, err);
+}
+
+bool report_join_narrow(struct report_join *j)
+{
+    if (j->round.is_narrow || j->rows || best_total_of(j) == 0)
+        return false;
+    j->round.is_narrow = true;
+    j->n_rounds = j->n_groups = j->room = 0;
+    return true;
+}
+
+bool report_join_is_narrow(const struct report_join *j)
+{
+    return j->round.is_narrow;
 }
 
 enum error_code report_join_new(const struct report_query *q, uint32_t limit,
@@ -232,7 +258,7 @@ enum error_code report_join_new(const struct report_query *q, uint32_t limit,
     if (rc == ERR_OK)
         rc = order_find_column(j, q->sort, err);
     if (rc == ERR_OK && j->report.n_keys == 0)
-        rc = find_group(j, none, report_labels_hash(none, 0), &only, err);
+        rc = join_find_group(j, none, report_labels_hash(none, 0), &only, err);
     if (rc == ERR_OK)
         *out = j;
     else

@@ -12,6 +12,15 @@ struct percentile {
     uint32_t search; /* of this round */
 };
 
+/* What the shares of one round say about best sellers. */
+struct best {
+    bool *is_sent; /* by group: a shard has it */
+    size_t n_shares;
+    bool has_bound;    /* a shard has values that are no candidates */
+    wide_t bound;      /* none of those has a greater total */
+    struct bytes text; /* nor an equal total and a lesser text than this */
+};
+
 struct report_join {
     struct arena arena;   /* of the report, the labels' texts and the table */
     struct arena asking;  /* of one round */
@@ -41,6 +50,7 @@ struct report_join {
     struct report_cell *buckets; /* of the round's searches */
     struct percentile *open;     /* by rising labels */
     size_t n_open;
+    struct best best; /* while the round has `n_next` */
 };
 
 static inline struct report_label *labels_of(const struct report_join *j, uint32_t group)
@@ -52,10 +62,28 @@ static inline struct report_cell *cells_of(const struct report_join *j, uint32_t
     return &j->cells[group * j->report.n_totals];
 }
 
+/* --- join.c --- */
+/* Adds the group if it is new. ERR_TOO_LARGE. */
+enum error_code join_find_group(struct report_join *j, const struct report_label *labels,
+                                uint64_t hash, uint32_t *out, struct error *err);
+
+/* --- best.c; all errors are ERR_TOO_LARGE --- */
+/* The total that chooses the best sellers. 0: the report does not ask for such. */
+uint32_t best_total_of(const struct report_join *j);
+/* Prepares the first round. */
+enum error_code best_begin(struct report_join *j, struct error *err);
+/* After the share's groups. */
+enum error_code best_take(struct report_join *j, const struct report_share *share,
+                          struct error *err);
+/* Prepares the next round, or else clears `n_next` and leaves the table's `rows`. */
+enum error_code best_end_round(struct report_join *j, struct error *err);
+
 /* --- order.c --- */
 /* Sets `sort`. ERR_INVALID. */
 enum error_code order_find_column(struct report_join *j, struct bytes sort, struct error *err);
 bool order_needs_percentiles(const struct report_join *j);
+/* With one key: the report's column whose greatest values come first. Negative: there is none. */
+int order_falling_column(const struct report_join *j);
 /* These sort `rows`. The first also cuts them at the limit. False: no memory. */
 bool order_for_table(struct report_join *j);
 bool order_by_labels(struct report_join *j);

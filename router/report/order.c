@@ -76,6 +76,11 @@ static int deciding_column(const struct report_join *j)
     return j->sort >= n_keys ? j->sort - n_keys : NO_SORT;
 }
 
+int order_falling_column(const struct report_join *j)
+{
+    return j->is_ascending ? NO_SORT : deciding_column(j);
+}
+
 static bool has_percentile(const struct report *r, const struct measure *formula)
 {
     bool has =

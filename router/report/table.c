@@ -142,10 +142,12 @@ static bool pack_table(struct report_join *j, struct bytes *out)
 {
     enum { COLUMNS_MAX = REPORT_KEYS_MAX + REPORT_COLUMNS_MAX };
     Oneid__V1__ReportColumn columns[COLUMNS_MAX], *pointers[COLUMNS_MAX];
-    Oneid__V1__ReportTable table = {
-        GENERATED(report_table), .n_columns = j->report.n_keys + j->report.n_columns,
-        .columns = pointers,     .n_keys = (uint32_t)j->report.n_keys,
-        .groups = j->n_groups,   .keys_without_row = j->n_rowless};
+    Oneid__V1__ReportTable table = {GENERATED(report_table),
+                                    .n_columns = j->report.n_keys + j->report.n_columns,
+                                    .columns = pointers,
+                                    .n_keys = (uint32_t)j->report.n_keys,
+                                    .groups = j->round.is_narrow ? 0 : j->n_groups,
+                                    .keys_without_row = j->n_rowless};
     arena_reset(&j->scratch);
     for (size_t i = 0; i < table.n_columns; i++) {
         pointers[i] = &columns[i];

@@ -20,7 +20,7 @@ struct oneid_table {
     size_t n_keys; /* the first columns, which a report is grouped by */
     const struct oneid_row *const *rows;
     size_t n_rows;
-    uint64_t n_all;   /* the groups or members before the limit */
+    uint64_t n_all;   /* the groups or members before the limit; 0 beside rows: too many to count */
     bool has_one_ids; /* the rows are members */
 };
 

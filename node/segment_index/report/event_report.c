@@ -1,4 +1,5 @@
 /* One round of a report over events: for each chunk, scans of the rows of the query's members. */
+#include "event_best.h"
 #include "event_groups.h"
 #include "event_people.h"
 #include "event_sums.h"
@@ -31,6 +32,7 @@ struct pass {
     struct event_total totals[REPORT_TOTALS_MAX]; /* the first has only the fold of all rows */
     struct report_searches searches;
     struct rowless rowless;
+    struct event_best best; /* of a narrow round */
     uint32_t chunk;
     uint64_t n_members;
 };
@@ -97,6 +99,10 @@ static enum error_code prepare(struct pass *p, const struct index_query *q)
         .report = p->report, .metric = &event->metric, .today = q->today, .arena = p->arena};
     if (code == ERR_OK)
         code = event_groups_init(&p->groups, core, q, p->err);
+    if (code == ERR_OK && p->round->is_narrow &&
+        !event_best_init(&p->best, &event->metric, p->groups.keys.terms[0]->input.place,
+                         p->totals[p->round->deciding].fold.sum, p->round))
+        return report_refuse_memory(p->err);
     return code != ERR_OK || allocate_totals(p) ? code : report_refuse_memory(p->err);
 }
 
@@ -145,6 +151,10 @@ static enum error_code take_piece(struct pass *p, const struct event_total *tota
                                   unsigned uses)
 {
     const uint32_t *groups = p->groups.of_rows;
+    if (p->round->is_narrow)
+        event_best_narrow(&p->best, s, uses & USE_SUMS);
+    if (s->n == 0)
+        return ERR_OK;
     event_groups_begin_piece(&p->groups, s);
     uint32_t *by_combo = uses & USE_SAMPLING ? event_groups_by_combo(&p->groups) : NULL;
     const bool has_short_way =
@@ -328,9 +338,10 @@ enum error_code index_report_events(struct index *ix, const struct index_query *
     }
     if (code == ERR_OK &&
         !(report_searches_share(&p.searches, arena, out) && rowless_share(&p.rowless, out) &&
-          (!round->wants_totals || share_totals(&p, out))))
+          event_best_share(&p.best, arena, out) && (!round->wants_totals || share_totals(&p, out))))
         code = report_refuse_memory(err);
     *population = p.s.population;
+    event_best_close(&p.best);
     session_close(&p.s);
     return code;
 }

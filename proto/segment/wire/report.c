@@ -114,6 +114,9 @@ enum error_code report_round_pack(const struct report *r, const struct report_ro
                                 .groups = &groups,
                                 .n_searches = round->n_searches * SEARCH_NUMBERS,
                                 .searches = numbers,
+                                .is_narrow = round->is_narrow,
+                                .n_next = round->n_next,
+                                .deciding = round->deciding,
                                 .buckets = round->buckets};
     return pack(&m.base, arena, out, err);
 }
@@ -142,6 +145,12 @@ static enum error_code take_searches(const struct report *r, const Oneid__V1__Re
     return ERR_OK;
 }
 
+static bool may_be_narrow(const struct report *r, const struct report_round *round)
+{
+    return report_is_by_field(r) && round->n_next <= REPORT_GROUPS_MAX &&
+           round->deciding < r->n_totals && r->totals[round->deciding].fold == TOTAL_SUM;
+}
+
 enum error_code report_round_unpack(struct bytes in, const struct expr_scope *scope,
                                     struct arena *arena, struct report *r, struct report_round *out,
                                     struct error *err)
@@ -155,9 +164,14 @@ enum error_code report_round_unpack(struct bytes in, const struct expr_scope *sc
                                  .events = {bytes_of_binary(m->of), bytes_of_binary(m->during),
                                             bytes_of_binary(m->where), m->walk_ins},
                                  .wants_totals = m->wants_totals,
+                                 .is_narrow = m->is_narrow,
+                                 .n_next = m->n_next,
+                                 .deciding = m->deciding,
                                  .buckets = m->buckets};
     enum error_code rc =
         report_parse_of(&out->events, out->by, out->measures, scope, arena, r, err);
+    if (rc == ERR_OK && out->is_narrow && !may_be_narrow(r, out))
+        return malformed(err);
     if (rc == ERR_OK)
         rc = take_groups(r, m->groups, arena, &out->labels, &out->n_groups, err);
     return rc == ERR_OK ? take_searches(r, m, arena, out, err) : rc;
@@ -180,6 +194,37 @@ static struct report_cell cell_of(enum report_fold fold, const int64_t *in)
     return c;
 }
 
+static bool put_next(const struct report_share *share, struct arena *arena,
+                     Oneid__V1__ReportShare *m)
+{
+    m->n_next = share->n_next;
+    m->next = array_of(arena, m->n_next, sizeof *m->next);
+    m->n_bound = CELL_NUMBERS;
+    m->bound = array_of(arena, m->n_bound, sizeof *m->bound);
+    if (!m->next || !m->bound)
+        return false;
+    for (size_t i = 0; i < share->n_next; i++)
+        m->next[i] = binary_of_bytes(share->next[i].text);
+    put_cell(TOTAL_SUM, &(struct report_cell){.sum = share->bound}, m->bound);
+    return true;
+}
+
+static enum error_code take_next(const struct report_round *round, const Oneid__V1__ReportShare *m,
+                                 struct arena *arena, struct report_share *out, struct error *err)
+{
+    out->n_next = m->n_next;
+    if (m->n_next == 0)
+        return ERR_OK;
+    if (m->n_next > round->n_next || m->n_bound != CELL_NUMBERS)
+        return malformed(err);
+    if (!(out->next = array_of(arena, m->n_next, sizeof *out->next)))
+        return too_large(err);
+    for (size_t i = 0; i < m->n_next; i++)
+        out->next[i] = (struct report_label){.text = bytes_of_binary(m->next[i])};
+    out->bound = cell_of(TOTAL_SUM, m->bound).sum;
+    return ERR_OK;
+}
+
 enum error_code report_share_pack(const struct report *r, const struct report_share *share,
                                   struct arena *arena, struct bytes *out, struct error *err)
 {
@@ -196,7 +241,8 @@ enum error_code report_share_pack(const struct report *r, const struct report_sh
         .totals = array_of(arena, n_cells, CELL_NUMBERS * sizeof(int64_t)),
         .n_buckets = share->n_buckets * BUCKET_NUMBERS,
         .buckets = array_of(arena, share->n_buckets, BUCKET_NUMBERS * sizeof(int64_t))};
-    if (!m.totals || !m.buckets || !put_groups(r, share->labels, share->n_groups, arena, &groups))
+    if (!m.totals || !m.buckets || !put_groups(r, share->labels, share->n_groups, arena, &groups) ||
+        (share->n_next > 0 && !put_next(share, arena, &m)))
         return too_large(err);
     for (size_t i = 0; i < n_cells; i++)
         put_cell(r->totals[i % r->n_totals].fold, &share->totals[i], &m.totals[i * CELL_NUMBERS]);
@@ -231,6 +277,8 @@ enum error_code report_share_unpack(const struct report *r, const struct report_
     if (!m)
         return err->code;
     enum error_code rc = take_groups(r, m->groups, arena, &out->labels, &out->n_groups, err);
+    if (rc == ERR_OK)
+        rc = take_next(round, m, arena, out, err);
     if (rc != ERR_OK)
         return rc;
     size_t n_cells = out->n_groups * r->n_totals;

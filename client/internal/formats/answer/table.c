@@ -73,7 +73,7 @@ void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_
     if (heads)
         emit_strings(e, "heads", heads, t->n_columns);
     value_names_emit(e, names);
-    if (!t->has_one_ids)
+    if (!t->has_one_ids && t->n_all >= t->n_rows)
         emit_unsigned(e, "groups", t->n_all);
     if (oneid_result_keys_without_row(r) > 0)
         emit_unsigned(e, "keys_without_row", oneid_result_keys_without_row(r));

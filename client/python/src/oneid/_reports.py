@@ -18,7 +18,7 @@ class Table(_Heads):
 
     columns: list[str]
     rows: list[list[Cell]]
-    groups: int  # the rows before the limit
+    groups: int | None  # the rows before the limit; None: too many to count
     count: int  # the members that match
     in_flight_merges: int
 
@@ -64,8 +64,8 @@ def table_of(result: Any) -> Table:
     if table.has_one_ids:
         columns = ["one_id", *columns]
         rows = [[table.rows[i].one_id, *row] for i, row in enumerate(rows)]
-    found: Table = {"columns": columns, "rows": rows, "groups": table.n_all, "count": totals.count,
-                    "in_flight_merges": totals.in_flight_merges}
+    found: Table = {"columns": columns, "rows": rows, "groups": table.n_all if table.n_all >= len(rows) else None,
+                    "count": totals.count, "in_flight_merges": totals.in_flight_merges}
     if hasattr(lib, "oneid_result_heads") and (heads := lib.oneid_result_heads(result)):
         found["heads"] = [str(ffi.string(heads[k]), errors="replace") for k in range(table.n_columns)]
     if hasattr(lib, "oneid_result_keys_without_row") and (keys := lib.oneid_result_keys_without_row(result)):

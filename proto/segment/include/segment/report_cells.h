@@ -51,6 +51,8 @@ static inline struct report_cell report_cell_empty(enum report_fold fold)
 void report_cell_merge(enum report_fold fold, struct report_cell *to,
                        const struct report_cell *from);
 
+/* Is it over events, and its one key just a field of theirs? */
+bool report_is_by_field(const struct report *r);
 size_t report_groups_max(const struct report *r);
 /* These set ERR_TOO_LARGE, and say what to do. */
 enum error_code report_refuse_memory(struct error *err);
@@ -75,6 +77,10 @@ struct report_round {
     struct report_search *searches; /* by rising group */
     size_t n_searches;
     uint32_t buckets; /* of each search */
+    /* For best sellers. Without searches, the labels may have any order. */
+    bool is_narrow;    /* only these labels, and the absent one, form groups */
+    uint32_t n_next;   /* a shard names so many of its best other values */
+    uint32_t deciding; /* the total by which they are best */
 };
 
 struct report_bucket {
@@ -94,6 +100,9 @@ struct report_share {
     uint64_t
         *rowless; /* a hash of each key that has no row in its table, up to REPORT_ROWLESS_MAX */
     size_t n_rowless;
+    struct report_label *next; /* for the round's `n_next`; by falling total, then by their texts */
+    size_t n_next;
+    wide_t bound; /* the deciding total of the first of those */
 };
 
 /* The buckets of each of so many searches, at most REPORT_SEARCHES_MAX. */

@@ -1,7 +1,8 @@
 /* Joins the shards' shares of a report into its table (docs/internals/reports.md). A core.
  *
  * The first round gets all totals. Further rounds narrow down percentiles, and must go to the
- * shards that have answered the first. After an error, it takes no more rounds or shares. */
+ * shards that have answered the first. After an error, it takes no more rounds or shares, unless
+ * report_join_narrow succeeds. */
 #ifndef REPORT_JOIN_H
 #define REPORT_JOIN_H
 
@@ -36,6 +37,10 @@ uint64_t report_join_cost_us(const struct report_join *j);
 enum error_code report_join_next_round(struct report_join *j, struct bytes *out, struct error *err);
 /* One shard's ReportShare for that round. ERR_TOO_LARGE, ERR_MALFORMED. */
 enum error_code report_join_take(struct report_join *j, struct bytes share, struct error *err);
+/* For a first round that was too large, at a shard or here. If the report asks for best sellers, it
+ * begins again in a way that needs RULES_TABLES, and more rounds. False: it cannot. */
+bool report_join_narrow(struct report_join *j);
+bool report_join_is_narrow(const struct report_join *j);
 
 struct report_table {
     struct bytes packed; /* a ReportTable; it lives as long as the join */

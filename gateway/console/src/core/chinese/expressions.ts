@@ -306,6 +306,7 @@ export const EXPRESSIONS = {
   event_key_has_many: '统计事件时，每个事件只能属于一个分组；请按条件分组，如 tag(vip)',
   too_many_measures: '第 $1 个字符：指标不能超过 $2 个',
   report_too_large: '报表过大，请减少分组或指标',
+  best_too_even: '各值相差太小，超过 $1 个值都可能排在前 $2 名，请减少行数，或缩小日期和条件的范围',
   too_many_groups: '分组超过 $1 个，$2',
   narrow_events: '请缩小时间或条件的范围，或改用更少、更粗的分组',
   narrow_segment: '请缩小人群范围，或用 ranges(...) 分段',

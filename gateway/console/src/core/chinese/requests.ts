@@ -220,6 +220,7 @@ export const REQUESTS = {
   schema_unavailable: '保存数据模型和人群的分片 0 无响应',
   no_shard_answered: '所有分片均超时未响应',
   listing_needs_all_shards: '有分片未响应，无法列出名单',
+  best_timed_out: '查找排名靠前的值超时',
   percentiles_timed_out: '计算百分位数超时',
   cursor_of_other_query: '查询或其引用的定义已改变，请重新开始',
   may_not_write_names: '$1：其中有您无权修改的项',

@@ -31,6 +31,7 @@ export interface Query {
 export interface Figures extends Pick<Table, 'columns' | 'heads' | 'count' | 'partial' | 'notes' | 'notes_parts'> {
   query: Query;
   rows: Cell[][];
+  /** Infinity: too many to count. */
   groups: NonNullable<Table['groups']>;
 }
 
@@ -41,7 +42,12 @@ const bodyOf = (query: Query): Query => ({
 });
 
 export async function readFigures(query: Query, limit?: number, signal?: AbortSignal): Promise<Figures> {
-  return { ...(await post<Figures>('/v1/segments/report', { ...bodyOf(query), limit }, signal)), query };
+  const answer = await post<Omit<Figures, 'groups'> & Pick<Table, 'groups'>>(
+    '/v1/segments/report',
+    { ...bodyOf(query), limit },
+    signal,
+  );
+  return { ...answer, groups: answer.groups ?? Infinity, query };
 }
 
 /** All rows, also those beyond the page's limit. */

@@ -1,6 +1,8 @@
 /** Sales by group and by step of time. The cluster computes "others" and each total, because buyers do not add up. */
+import { ApiError } from '../../core/api';
 import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
+import { hasCode } from '../../core/parts';
 import { columnsOf, entryFigures, lineFigures, orderFigures, salesWords, valuesOf } from '../../core/sales';
 import type { SalesFigure } from '../../core/sales';
 import type { EventField, SchemaEvent } from '../../core/schema';
@@ -170,6 +172,11 @@ const basesOf = (days: Days, range: string, since: string): (Days | undefined)[]
 const placeOf = (key: string, named: Cell[]): string =>
   `(case ${named.map((value, i) => `${among(key, [value])}: ${i}`).join(', ')}, else ${named.length})`;
 
+function unlessTooMany(error: unknown): undefined {
+  if (error instanceof ApiError && hasCode(error.parts, 'too_many_groups')) return undefined;
+  throw error;
+}
+
 export async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[], reader: Reader): Promise<Grouped> {
   const [figures, time, key] = [figuresOf(q), timeOf(q), keyOf(q)];
   const steps = q.unit ? stepsOf(q.days, q.unit) : [];
@@ -177,30 +184,34 @@ export async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[],
   const sorted = { ...queryOf(q, key), sort: String(q.figure + 2) };
   const readBases = (by: typeof keyOf) =>
     Promise.all(bases.map(async (days) => days && read({ ...q, days }, by({ ...q, days }))));
-  const [total, top, topBases, across] = await Promise.all([
+  const [total, top, allBases, across] = await Promise.all([
     read(q),
     !key ? { rows: [], groups: 0 } : q.most ? reader.figures(sorted, q.most) : reader.series(sorted),
-    key ? readBases(keyOf) : [],
+    key ? readBases(keyOf).catch(unlessTooMany) : [],
     q.second && readGrouped({ ...q, by: q.second, second: undefined, most: undefined }, [], reader),
   ]);
   // A shop that has closed is only in a base.
-  const all = new Set([top.rows, ...topBases].flatMap((rows = []) => rows.map(([value = null]) => value)));
+  const all = new Set([top.rows, ...(allBases ?? [])].flatMap((rows = []) => rows.map(([value = null]) => value)));
   const named = q.by?.kind === 'newness' ? [1, 0] : [...all].slice(0, q.most);
   const isNamed = key && Math.max(top.groups, all.size) > named.length ? among(key, named) : undefined;
   const isFolded = across?.groups.some((group) => group.key === 'others');
   const part = across ? (isFolded ? placeOf(across.by?.text ?? '', across.named) : keyOf(across)) : time;
   const parts = isFolded ? across?.groups.map((_, i) => i) : across?.named;
-  const place = key && isNamed && time && placeOf(key, named);
-  const [totalParts, topParts, rest, restBases, restParts] = await Promise.all([
+  const place = key && isNamed && (time || top.groups === Infinity) ? placeOf(key, named) : undefined;
+  const [placedBases, totalParts, topParts, rest, restBases, restParts] = await Promise.all([
+    key && !allBases ? readBases(() => placeOf(key, named)) : [],
     part ? read(q, part) : [],
     key && part ? read(q, place ?? keyOf(q, time), part) : [],
     isNamed ? read(q, isNamed) : [],
     isNamed ? readBases(() => isNamed) : [],
     isNamed && part ? read(q, isNamed, part) : [],
   ]);
+  const unplaced = ([i, ...values]: Cell[]): Cell[][] =>
+    Number(i) < named.length ? [[named[Number(i)] ?? null, ...values]] : [];
+  const topBases = allBases ?? placedBases.map((rows) => rows?.flatMap(unplaced));
   const at = (rows: Cell[][], value?: Cell): Values =>
     valuesOf(figures, (value === undefined ? rows : startingWith(rows, value))[0]);
-  const groupOf = (rows: Cell[][], earlier: typeof topBases, split: Cell[][], value?: Cell) => ({
+  const groupOf = (rows: Cell[][], earlier: typeof restBases, split: Cell[][], value?: Cell) => ({
     values: at(rows, value),
     bases: earlier.map((base) => base && at(base, value)),
     parts: (parts ?? steps.map(({ start }) => start)).map((one) => at(split, one)),
