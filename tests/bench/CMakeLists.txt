@@ -9,7 +9,8 @@ target_include_directories(oneid_bench_common PUBLIC clients)
 target_link_libraries(oneid_bench_common PRIVATE oneid_warnings)
 
 add_executable(lines_bench lines_bench.c)
-target_link_libraries(lines_bench PRIVATE oneid_warnings oneid_bench_common oneid_test_support oneid_segment_index oneid_segment oneid_cluster)
+target_link_libraries(lines_bench PRIVATE oneid_warnings oneid_bench_common oneid_test_support oneid_segment_index oneid_segment oneid_cluster
+    oneid_report oneid_segment_wire)
 
 add_executable(aggregates_bench aggregates_bench.c)
 target_link_libraries(aggregates_bench PRIVATE oneid_warnings oneid_bench_common oneid_test_support oneid_segment_index oneid_segment oneid_cluster)

@@ -5,8 +5,12 @@
 
 #include <base/rng.h>
 #include <cluster/config.h>
+#include <cluster/rules.h>
 #include <lines_yaml.h>
+#include <report/join.h>
+#include <segment_index/report.h>
 #include <segment_index/watch.h>
+#include <segment_wire/report.h>
 #include <tempdir.h>
 
 #include <stdio.h>
@@ -14,6 +18,7 @@
 #include <time.h>
 
 enum { TODAY = 20000, DAYS = 400, CATEGORIES = 50, LINES_A_SKU = 4, LINES_A_MEMBER = 20 };
+enum { SHOPS = 2000, GUIDES = 10000 };
 enum { REPEATS = 5, ENTRIES = 200, MANY_TERMS = 100, MANY_SKUS = 1000, FEW_CHANGES = 1000 };
 
 struct line {
@@ -58,14 +63,21 @@ static uint32_t below(struct bench *b, uint32_t n)
 
 static void apply_line(struct bench *b, struct line l, int32_t count)
 {
-    char sku[16], category[16];
+    char sku[16], category[16], shop[16], guide[16];
     struct index_event e = {.day = TODAY - (int32_t)l.age, .count = count};
     e.fields[0].text = bytes_of(sku, (size_t)snprintf(sku, sizeof sku, "SKU%09u", l.sku));
     e.fields[1].text =
         bytes_of(category, (size_t)snprintf(category, sizeof category, "c%u", l.category));
     e.fields[2].sum = (int64_t)count * DECIMAL_ONE;
     e.fields[3].sum = (int64_t)count * 99 * DECIMAL_ONE;
-    for (size_t i = 0; i < 4; i++)
+    const size_t n = schema_n_indexed(&b->config->schema.events[1]);
+    if (n > 4) {
+        const uint32_t seller = l.member % GUIDES;
+        e.fields[4].text =
+            bytes_of(shop, (size_t)snprintf(shop, sizeof shop, "s%u", seller % SHOPS));
+        e.fields[5].text = bytes_of(guide, (size_t)snprintf(guide, sizeof guide, "g%u", seller));
+    }
+    for (size_t i = 0; i < n; i++)
         e.fields[i].present = true;
     index_apply(b->ix, &(struct index_op){.kind = INDEX_EVENT,
                                           .member = l.member,
@@ -177,6 +189,46 @@ static void ask_all(struct bench *b)
     buf_free(&terms);
 }
 
+/* The shard's share for one round of a router. */
+static enum error_code take_round(struct bench *b, struct report_join *j, struct bytes packed)
+{
+    const struct expr_scope scope = {.schema = &b->config->schema};
+    struct report report;
+    struct report_round round;
+    struct report_share share;
+    struct expr *all;
+    uint64_t population;
+    arena_reset(&b->arena);
+    expect(expr_parse(bytes_of_str("true"), scope.schema, &b->arena, &all, &err));
+    expect(report_round_unpack(packed, &scope, &b->arena, &report, &round, &err));
+    if (index_report_events(b->ix, &(struct index_query){.expr = all, .today = TODAY}, &report,
+                            &round, &b->arena, &share, &population, &err) != ERR_OK)
+        return err.code;
+    expect(report_share_pack(&report, &share, &b->arena, &packed, &err));
+    return report_join_take(j, packed, &err);
+}
+
+static void ask_best_sellers(struct bench *b)
+{
+    const struct report_query q = {.by = bytes_of_str("order.line.sku"),
+                                   .measures = bytes_of_str("sum(order.line.amount), people"),
+                                   .events.of = bytes_of_str("order.line")};
+    struct report_join *j;
+    struct report_table table;
+    struct bytes round;
+    double begin = cpu_ms();
+    expect(report_join_new(&q, 100, &(struct expr_scope){.schema = &b->config->schema}, TODAY, &j,
+                           &err));
+    for (expect(report_join_next_round(j, &round, &err)); round.len > 0;
+         expect(report_join_next_round(j, &round, &err))) {
+        enum error_code code = take_round(b, j, round);
+        expect(code == ERR_TOO_LARGE && report_join_narrow(j) ? ERR_OK : code);
+    }
+    expect(report_join_table(j, &table, &err));
+    put("the 100 best sellers, with people", "ms", cpu_ms() - begin);
+    report_join_free(j);
+}
+
 static void watch_entries(struct bench *b, const char *name, uint32_t orders)
 {
     double begin = cpu_ms();
@@ -257,6 +309,30 @@ static void expire(struct bench *b)
     put("the longest pause after 32 days have expired", "ms", slowest);
 }
 
+/* The same lines again, each of one of 10,000 guides in 2,000 shops. */
+static void carry(struct bench *b, const char *name, uint32_t rules)
+{
+    static const char YAML[] =
+        "cluster: carry\ndata: ./data\nshards: 1\nreplicas: 1\nsecurity: none\ntimezone: UTC\n"
+        "nodes: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}]\n"
+        "routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}]\n"
+        "identities: [{name: member, limit: 1}]\n"
+        "events: {order: {key: no, fields: {no: text, shop: enum, guide: enum},\n"
+        "  lines: {sku: enum, category: enum, qty: number, amount: number},\n"
+        "  carry: [shop, guide], metrics: [count], keep_days: 400}}\n";
+    index_free(b->ix);
+    cluster_config_close(b->config);
+    expect(cluster_config_parse("carry.yml", bytes_of_str(YAML), &b->config, &err));
+    b->ix = need(index_new(&b->config->schema));
+    (void)index_switch_rules(b->ix, rules);
+    for (one_id m = 1; m <= b->members; m++)
+        index_apply(b->ix, &(struct index_op){.kind = INDEX_ADD, .member = m});
+    for (uint32_t i = 0; i < b->n_lines; i++)
+        apply_line(b, b->lines[i], 1);
+    end_entry(b);
+    put_memory(b, name);
+}
+
 int main(int argc, char **argv)
 {
     struct bench b = {.rng = rng_of_seed(1)};
@@ -272,9 +348,12 @@ int main(int argc, char **argv)
     insert(&b);
     save_and_load(&b, tempdir_path(dir, "index"));
     ask_all(&b);
+    ask_best_sellers(&b);
     watch(&b);
     scrub(&b);
     expire(&b);
+    carry(&b, "memory with shop and guide, in one combination", RULES_TABLES - 1);
+    carry(&b, "memory with shop and guide", RULES_TABLES);
     index_free(b.ix);
     tempdir_remove(dir);
     arena_close(&b.arena);

@@ -213,6 +213,9 @@ foreach(name test_consent test_consent_follows test_consent_random)
 endforeach()
 oneid_test(NAME test_index_programme SOURCES test_index_programme.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
+oneid_test(NAME test_index_wide SOURCES test_index_wide.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_wide PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_search SOURCES test_index_search.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_standing SOURCES test_standing.c imports_rig.c machine_rig.c records_rig.c saga_rig.c

@@ -59,5 +59,8 @@ target_include_directories(test_permit_consent PRIVATE $<TARGET_PROPERTY:test_pe
 oneid_test(NAME test_event_reports SOURCES test_event_reports.c report_rig.c ../node/index_rig.c
     USES oneid_count oneid_node_shell)
 target_include_directories(test_event_reports PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+oneid_test(NAME test_best_sellers SOURCES test_best_sellers.c report_rig.c ../node/index_rig.c
+    USES oneid_count oneid_node_shell)
+target_include_directories(test_best_sellers PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 oneid_test(NAME test_prepare_orders SOURCES test_prepare_orders.c USES oneid_prepare)
 oneid_test(NAME test_prepare_consent SOURCES test_prepare_consent.c USES oneid_prepare)

@@ -111,6 +111,13 @@ static void run_query(struct world *w, shard_id shard, const struct command *c, 
     }
 }
 
+static void refuse_groups(struct world *w, struct reply *out)
+{
+    w->n_too_large--;
+    *out = (struct reply){
+        .status = REPLY_ERROR, .error = ERR_TOO_LARGE, .text = bytes_of_str("too many groups")};
+}
+
 /* False: there is no reply. */
 static bool answer(struct world *w, shard_id shard, const struct command *c, struct reply *out)
 {
@@ -132,6 +139,8 @@ static bool answer(struct world *w, shard_id shard, const struct command *c, str
             return false;
         if (c->catalogue && c->catalogue != (*own)->version)
             out->status = REPLY_STALE;
+        else if (shard == 0 && w->n_too_large > 0)
+            refuse_groups(w, out);
         else
             run_query(w, shard, c, out);
     }

@@ -26,6 +26,7 @@ struct world {
     /* May change the world before a shard gets its n-th query, from 1. False: it stays silent. */
     bool (*before_query)(struct world *w, shard_id shard, unsigned n);
     unsigned n_queries[SHARDS];
+    unsigned n_too_large; /* shard 0 refuses so many queries, as if they had too many groups */
     size_t split_at; /* the last shard joins the gather after so many commands; 0: it is there */
     struct crossings crossings; /* of shard 0 */
     struct grant *grant;        /* of the key that asks */

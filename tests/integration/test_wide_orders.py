@@ -1,0 +1,175 @@
+"""Orders with 16 numbers or 16 enums, and the best sellers of more SKUs than a report has groups."""
+import csv
+import io
+import pathlib
+import unittest
+
+import browser
+from harness import PATIENT, ClusterTest
+from marks import heavy, long_form, optimised, unsanitized
+from test_console_sales import OTHERS, TABLE, TOTAL
+from test_upgrade import MixedCluster, active_rules
+
+NUMBERS, ENUMS = ["amount", *(f"n{i}" for i in range(1, 16))], [f"e{i}" for i in range(16)]
+
+
+def declared(names, kind):
+    return ", ".join(f"{name}: {kind}" for name in names)
+
+
+WIDE = f"""
+identities: [{{name: member, limit: 2}}]
+traits: [{{name: guide, type: enum}}]
+events:
+  order:
+    key: order_no
+    fields: {{order_no: text, {declared(NUMBERS, "number")}}}
+    lines: {{sku: enum, {declared(NUMBERS[:15], "number")}}}
+    metrics: [count, {", ".join(f"sum({name})" for name in NUMBERS)}]
+    keep_days: 400
+  booking:
+    key: order_no
+    fields: {{order_no: text, {declared(ENUMS, "enum")}}}
+    lines: {{sku: enum, qty: number}}
+    carry: [{", ".join(ENUMS[2:])}]
+    inherit: {{from: 2020-01-01, fields: {{e15: guide}}}}
+    metrics: [count]
+    keep_days: 400
+  visit:
+    fields: {{{declared(NUMBERS, "number")}}}
+    metrics: [count, sum(n15)]
+    keep_days: 90
+"""
+LINES = """
+identities: [{name: member, limit: 1}]
+events:
+  order:
+    key: order_no
+    fields: {order_no: text, amount: number, shop: enum}
+    lines: {sku: enum, qty: number, amount: number}
+    carry: [shop]
+    metrics: [count, sum(amount)]
+    keep_days: 400
+"""
+
+
+def message(member, name, **fields):
+    return {"ids": {"member": member}, "event": {"name": name, **fields}}
+
+
+def numbers(times, n=16):
+    return {name: times * (i + 1) for i, name in enumerate(NUMBERS[:n])}
+
+
+def rows(cluster, of, by, measure, *more):
+    return cluster.json("report", "true", "--of", of, "--by", by, "--measure", measure, *more, *PATIENT)["rows"]
+
+
+class WideTest(ClusterTest):
+    options = {"nodes": 1, "shards": 2, "schema": WIDE}
+
+    def test_16_fields_outlive_refunds_a_merge_and_restarts(self):
+        c, enums = self.cluster, {name: name.upper() for name in ENUMS}
+        lines = [{"sku": "tea", **numbers(6, 15)}, {"sku": "cup", **numbers(4, 15)}]
+        c.events([message("a", "order", order_no="A", **numbers(10), lines=lines),
+                  message("b", "order", order_no="B", **numbers(100, 15)),
+                  message("a", "booking", order_no="A", **enums, lines=[{"sku": "tea", "qty": 2}]),
+                  {**message("b", "booking", order_no="B", **dict(list(enums.items())[:15]),
+                             lines=[{"sku": "tea", "qty": 3}]), "traits": {"guide": "li"}},
+                  *(message(member, "visit", **numbers(1)) for member in "aab")])
+        c.events([message("a", "order", order_no="A", refund="R", amount=4, n15=60, lines=[{"sku": "cup"}]),
+                  message("a", "booking", order_no="A", refund="R", lines=[{"sku": "tea", "qty": 1}])])
+        c.ctl("link", "member:a", "member:b", "--yes", *PATIENT)
+        self.check()
+        c.terminate("node-1")
+        c.start_node(1)
+        c.wait_serving()
+        self.assertNotIn("index_rebuild", c.log("node-1"))
+        self.check()
+        c.kill("node-1")
+        for path in pathlib.Path(c.folder).glob("data/node-1/shard-*/index"):
+            path.unlink()
+        c.start_node(1)
+        c.wait_serving()
+        self.check()
+
+    def check(self):
+        c = self.cluster
+        self.assertEqual(rows(c, "order", "1", "sum(order.amount), sum(order.n15), min(order.n15), people"),
+                         [[1, 106, 100, 100, 1]])
+        self.assertEqual(rows(c, "order.line", "order.line.sku", "sum(order.line.n14)"), [["tea", 90]])
+        self.assertEqual(rows(c, "booking.line", "booking.line.sku, booking.line.e15", "sum(booking.line.qty)",
+                              "--where", "e2 = E2 and sku = tea"), [["tea", "li", 3], ["tea", "E15", 1]])
+        self.assertEqual(rows(c, "booking.refund", "booking.refund.e15", "count"), [["E15", 1]])
+        for condition in ("sum(order.n15, ever) = 100", "count(order where n15 < 999) = 1", "sum(visit.n15, 7d) = 48",
+                          "distinct(booking.e15) = 2", "count(booking where e0 = E0 and e14 = E14) = 2"):
+            read, = c.json("get", "member:a", "--fields", f"({condition})")["measures"].values()
+            self.assertEqual((condition, c.count(condition), read), (condition, 1, 1))
+        for event, field, values in (("order", "n15", ["", "100"]), ("booking", "e15", ["E15", "li"])):
+            table = c.ctl("export", "true", "--history", event, "--lines", "--format", "csv").stdout
+            self.assertEqual(sorted({row[field] for row in csv.DictReader(io.StringIO(table))}), values)
+
+
+def sell(cluster, skus=100_500):
+    """Each SKU sells once, and the i-th of the first 30 another i times, each to a further buyer."""
+    cluster.events(message(f"m{first}", "order", order_no=f"T{first}", shop="north",
+                           lines=[{"sku": f"k{i}", "qty": 1, "amount": 2} for i in range(first, first + 500)])
+                   for first in range(0, skus, 500))
+    cluster.events(message(f"fan{n}", "order", order_no=f"F{n}", shop="south",
+                           lines=[{"sku": f"k{i}", "qty": 1, "amount": 3} for i in range(n + 1, 30)])
+                   for n in range(29))
+
+
+@optimised
+class BestSellersTest(browser.ConsoleTest):
+    options = {"schema": LINES}
+
+    def test_the_best_of_100500_skus(self):
+        c = self.cluster
+        sell(c)
+        answer = c.json("report", "true", "--of", "order.line", "--by", "order.line.sku", "--limit", "20", *PATIENT)
+        self.assertEqual(answer["rows"], [[f"k{i}", i + 1] for i in range(29, 9, -1)])
+        self.assertEqual((answer["count"], "groups" in answer), (230, False))
+        self.assertEqual(rows(c, "order.line", "order.line.sku", "people, sum(order.line.amount), "
+                              "median(order.line.amount)", "--sort", "3", "--limit", "2"),
+                         [["k29", 30, 89, 3], ["k28", 29, 86, 3]])
+        refusal = c.ctl("report", "true", "--of", "order.line", "--by", "order.line.sku", *PATIENT, check=False)
+        self.assertRegex(refusal.stderr, "100,?000 groups")
+        b = self.browser("analyst", language="zh")
+        b.open("reports")
+        b.click("销售报表")
+        b.choose("分组维度", "商品编码")
+        b.click("明细显示同比、环比")
+        script = TABLE + "return rows.map((row) => row.cells[0].innerText.trim())"
+        b.wait(lambda: (names := b.script(script, "明细"))[:2] + names[-2:] == ["k29", "k28", OTHERS, TOTAL],
+               "the table has the best sellers")
+
+
+@unsanitized
+@heavy
+@long_form
+class SwitchLongTest(unittest.TestCase):
+    def test_carried_lines_and_wide_events_wait_for_the_switch(self):
+        c = MixedCluster("0.5", schema=LINES)
+        self.addCleanup(c.stop)
+        c.start()
+        sell(c, 1000)
+        question = "order.line", "order.line.shop", "count, sum(order.line.amount)", "--where", "sku in (k2, k600)"
+        for is_old in (False, True, False):
+            for key in c.keys:
+                c.replace(key, is_old)
+            self.assertEqual(rows(c, *question), [["north", 2, 4], ["south", 2, 6]])
+        self.assertNotIn("index_rebuild", c.log("node-1"))
+        file = pathlib.Path(c.file)
+        visit = f"  visit: {{fields: {{{declared(ENUMS[:9], 'enum')}}}, metrics: [count], keep_days: 9}}\n"
+        file.write_text(file.read_text("utf-8").replace("events:\n", "events:\n" + visit), "utf-8")
+        self.assertIn("more than 8 numbers and enums", c.ctl("schema", "apply", "--yes", check=False).stderr)
+        c.ctl("upgrade", "--yes")
+        c.wait(lambda: min(rules or 0 for rules in active_rules(c)) >= 25, "all replicas have switched")
+        self.assertIn("the rules changed", c.log("node-1"))
+        self.assertEqual(rows(c, *question), [["north", 2, 4], ["south", 2, 6]])
+        c.ctl("schema", "apply", "--yes")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
