@@ -104,6 +104,8 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .memtable_limit = r->memtable_limit,
                                   .disk_bytes = r->disk_bytes,
                                   .saved_bytes = r->saved_bytes,
+                                  .table_bytes = r->table_bytes,
+                                  .tables_lag_ms = r->tables_lag_ms,
                                   .index_bytes = r->index_bytes,
                                   .index_members = r->index_members,
                                   .catalogue = r->catalogue,

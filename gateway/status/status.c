@@ -4,6 +4,7 @@
 #include <base/alloc.h>
 #include <health/health.h>
 #include <health/status.h>
+#include <health/table_look.h>
 #include <oneid/admin.h>
 #include <status/status.h>
 #include <base/coded.h>
@@ -15,6 +16,8 @@ enum {
     RELATED_MS = 5000,    /* an older look confirms no finding */
     LIST_FRESH_MS = 5000, /* the list of ignored input is not read again within this time */
     LIST_DEADLINE_MS = 500,
+    TABLES_FRESH_MS = 60000, /* likewise the look at the tables, which counts a month's lines */
+    TABLES_DEADLINE_MS = 5000,
     IDLE_MS = 60000 /* without a look; then the connections are closed */
 };
 
@@ -41,6 +44,8 @@ struct looks {
     unsigned n_unclear;          /* looks in a row whose findings the one before did not have */
     struct findings listed;      /* only the warnings from the list of ignored input */
     msec_t list_due_ms;
+    struct table_look tables, next_tables; /* the last whole one, and the one under way */
+    msec_t tables_due_ms;
     struct answer status, check, feeds;
 };
 
@@ -73,6 +78,30 @@ static void write_check(const struct findings *f, struct buf *out)
     emit_end(&e);
 }
 
+/* No answer waits for this look. `r` is NULL at its start. */
+static void look_at_tables(void *ctx, const struct oneid_result *r)
+{
+    struct looks *s = ctx;
+    struct oneid_call *call = NULL;
+    if (s->probes) /* else the gateway is stopping */
+        call = table_look_next(&s->next_tables, s->g->client, r, TABLES_DEADLINE_MS);
+    if (call && oneid_then(call, look_at_tables, s) == ONEID_OK)
+        return;
+    table_look_close(&s->tables);
+    s->tables = s->next_tables;
+    memset(&s->next_tables, 0, sizeof s->next_tables);
+    s->tables_due_ms = loop_now(s->g->loop) + TABLES_FRESH_MS;
+}
+
+static void warn_of_tables(struct looks *s, struct findings *f)
+{
+    if (!f->has_table_rows)
+        return;
+    table_look_warn(&s->tables, f);
+    if (!s->next_tables.has_begun && loop_now(s->g->loop) >= s->tables_due_ms)
+        look_at_tables(s, NULL);
+}
+
 /* A finding counts once two looks in a row have it, as in `oneidctl check`. */
 static void judge(struct looks *s, const struct cluster_status *v)
 {
@@ -84,6 +113,7 @@ static void judge(struct looks *s, const struct cluster_status *v)
     if (is_clear || s->n_unclear >= HEALTH_LOOKS_MAX) {
         warnings_copy(&confirmed, &s->listed);
         warnings_note(v, &confirmed);
+        warn_of_tables(s, &confirmed);
         write_check(&confirmed, &s->check.json);
     }
     s->seen = is_clear ? now : confirmed;
@@ -277,6 +307,8 @@ static void close_looks(void *state)
     cluster_config_close(s->config);
     cluster_config_close(s->reloaded);
     findings_close(&s->listed);
+    table_look_close(&s->tables);
+    table_look_close(&s->next_tables);
     buf_free(&s->status.json);
     buf_free(&s->check.json);
     buf_free(&s->feeds.json);

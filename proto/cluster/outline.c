@@ -48,6 +48,8 @@ static const struct {
     {"/consents", NULL},
     {"/levels", " by keep "},
     {"/levels/given", " level until "},
+    {"/tables/*", " for place "},
+    {"/tables/*/columns", NULL},
     {"/limits", NULL},
 };
 
@@ -74,7 +76,7 @@ static bool has_shown_keys(const char *path)
         if (fnmatch(SHOWN[i].path, path, FNM_PATHNAME) == 0)
             return true;
     }
-    return strcmp(path, "/events") == 0;
+    return strcmp(path, "/events") == 0 || strcmp(path, "/tables") == 0;
 }
 
 static bool consists_of(struct bytes text, const char *characters)

@@ -2,8 +2,6 @@
 
 #include "config_internal.h"
 
-#include <cluster/tables.h>
-
 static bool is_map(struct config_node n)
 {
     struct bytes text;
@@ -74,7 +72,7 @@ static void put_joined(struct config_node base, struct config_node more, struct 
 
 /* The other sections are for admins only: the `block` of an identity may be personal data. */
 static const struct config_key SECTIONS[] = {
-    {"traits", false}, {"events", false}, {"levels", false}, {"tables", false}};
+    {"traits", false}, {"events", false}, {"levels", false}};
 enum { N_SECTIONS = sizeof SECTIONS / sizeof *SECTIONS };
 
 static bool is_word(struct config_node n, const char *word)
@@ -186,19 +184,11 @@ static void put_events(struct config_node old, struct config_node given, struct 
         put_entries(old, given, put_event, out);
 }
 
-static void put_tables(struct config_node old, struct config_node given, struct buf *out)
-{
-    if (config_free_map(given, "table", 0, SCHEMA_TABLES_MAX))
-        put_entries(old, given, put_whole, out);
-}
-
 static put_cb writer_of_section(struct config_node key)
 {
     const char *name = config_text(key, NAME_MAX_LEN);
     if (strcmp(name, "traits") == 0)
         return put_traits;
-    if (strcmp(name, "tables") == 0)
-        return put_tables;
     return strcmp(name, "events") == 0 ? put_events : put_whole;
 }
 

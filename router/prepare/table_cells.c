@@ -25,7 +25,7 @@ enum error_code prepare_table(struct table_access *a, struct bytes name, struct 
     if ((a->table = schema_table_by_name(a->schema, name)))
         return ERR_OK;
     return error_set(
-        err, ERR_UNKNOWN_NAME,
+        err, ERR_NOT_FOUND,
         CODED(table_unknown, "unknown table '%s': declare it under 'tables' in the schema"),
         prepare_show(name).text);
 }

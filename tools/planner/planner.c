@@ -92,6 +92,7 @@ static void open_plan(const struct planner_cluster *c, struct planner_plan *plan
                                                 .slots = s->slots,
                                                 .disk_bytes = s->disk_bytes,
                                                 .index_bytes = s->index_bytes,
+                                                .table_bytes = s->table_bytes,
                                                 .copy_bytes = s->disk_bytes,
                                                 .copy_index_bytes = s->index_bytes};
     }
@@ -106,7 +107,7 @@ static void halve(struct planner_plan *plan, shard_id shard)
     *child = (struct planner_part){
         .step = {.shard = plan->n_shards++, .parent = shard, .border = border},
         .slots = {border, n},
-        .disk_bytes = parent->disk_bytes * n / parent->slots.n,
+        .disk_bytes = (parent->disk_bytes - parent->table_bytes) * n / parent->slots.n,
         .index_bytes = parent->index_bytes * n / parent->slots.n,
         .copy_bytes = parent->disk_bytes,
         .copy_index_bytes = parent->index_bytes};
@@ -122,7 +123,7 @@ static shard_id largest(const struct planner_cluster *c, const struct planner_pl
     shard_id best = 0;
     double most = 0;
     for (shard_id i = 0; i < plan->n_shards; i++) {
-        double size = planner_size(c, &plan->shards[i]);
+        double size = planner_size(c, &plan->shards[i]) - (double)plan->shards[i].table_bytes;
         if (plan->shards[i].slots.n > 1 && size > most) {
             best = i;
             most = size;

@@ -185,6 +185,8 @@ struct oneid_replica {
     uint64_t applied_before; /* what it had applied 10 s or more before this report */
     bool is_checking;        /* it checks its files or rows, or waits for its turn */
     uint64_t saved_bytes;    /* by packed rows: a copy has about that much more than disk_bytes */
+    uint64_t table_bytes;    /* of the look-up tables' rows, which only shard 0 has */
+    int64_t tables_lag_ms;   /* for how long its node has known of newer tables than it reads */
 };
 
 /* A copy of a state that is on its way to a replica. */

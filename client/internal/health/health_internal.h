@@ -76,6 +76,9 @@ void health_warn_of_messages(const struct cluster_status *v, struct findings *f)
 /* --- health_layout.c --- */
 void health_warn_of_layout(const struct cluster_status *v, struct findings *f);
 
+/* --- health_tables.c --- */
+void health_warn_of_tables(const struct cluster_status *v, struct findings *f);
+
 /* --- health_feeds.c --- */
 void health_check_feeds(struct look *l);
 void health_warn_of_feeds(const struct cluster_status *v, struct findings *f);

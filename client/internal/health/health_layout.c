@@ -22,6 +22,7 @@ static const char *why_large(const struct oneid_node *n, const struct oneid_repl
     uint64_t plain = r->disk_bytes + r->saved_bytes;
     if (n->state_bytes_max && plain > n->state_bytes_max / 2)
         return CODED(shard_over_map, "over half of map_gb)");
+    plain -= r->table_bytes < plain ? r->table_bytes : plain; /* a split leaves them in place */
     if (n->disk_total && plain > n->disk_total / DISK_SHARE && plain > SMALL_BYTES)
         return CODED(shard_over_disk, "over a fifth of a disk)");
     if (n->memory_bytes && r->index_bytes > n->memory_bytes / 2)

@@ -251,6 +251,24 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
           CODED(hold_deletes, "add `hold` or `keep_deleted` to the mapping; then import an export "
                               "of its orders with "
                               "--correct")},
+     [WARNING_TABLES_LAG] =
+         {"tables_lag",
+          CODED(shards_read_old_tables,
+                "these shards have not read the tables' last changes for over a minute: "),
+          CODED(check_table_copies, "a majority of a shard's nodes must fetch and store the "
+                                    "changes: see that they run and have room on their disks")},
+     [WARNING_TABLE_NEARLY_FULL] =
+         {"table_nearly_full",
+          CODED(table_limits_near, "the look-up tables have reached 80 per cent of these limits: "),
+          CODED(shrink_tables, "delete rows or columns that nobody needs; oneidctl table list "
+                               "shows the sizes")},
+     [WARNING_TABLE_LACKS_ROWS] =
+         {"table_lacks_rows",
+          CODED(lines_lack_rows,
+                "over 1 per cent of the lines of the last 30 days have a key without a row: "),
+          CODED(import_missing_rows, "import their rows; oneidctl report true --of order.line "
+                                     "--where 'not exists(sku.key)' --by order.line.sku lists "
+                                     "such keys")},
      [WARNING_SHARD_LARGE] = {"shard_large",
                               CODED(shards_large,
                                     "these shards have grown large enough to split: "),
@@ -326,6 +344,7 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
     health_warn_of_pauses(v, f);
     health_warn_of_messages(v, f);
     health_warn_of_layout(v, f);
+    health_warn_of_tables(v, f);
     health_warn_of_feeds(v, f);
 }
 

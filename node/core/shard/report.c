@@ -2,6 +2,7 @@
 
 #include "archives.h"
 
+#include <profiles/tables.h>
 #include <cluster/split.h>
 #include <segment/catalogue.h>
 #include <store/packing.h>
@@ -70,6 +71,7 @@ static void describe_state(struct report *r, struct state *s)
     out->catalogue = s->catalogue->version;
     out->rules = machine_rules(s->machine);
     out->merging = machine_in_flight(s->machine);
+    out->table_bytes = machine_table_bytes(s->machine);
     out->erasures = machine_erasures(s->machine);
     struct machine_archive newest = archives_newest(r->group, s);
     out->restorable_ms = newest.restorable_ms;

@@ -6,7 +6,7 @@
 #include <cluster/rules.h>
 #include <profiles/tables.h>
 
-enum { ROW_VERSION = 1, ANSWERS_KEPT = 1024, CHANGE_OVERHEAD = 24 };
+enum { ROW_VERSION = 1, ANSWERS_KEPT = 1024, CHANGE_OVERHEAD = 24, ROW_OVERHEAD = 64 };
 enum { BY_KEY = 'k', BY_PLACE = 'p', BY_NUMBER = 'v', BY_NONCE = 'w' };
 
 static struct buf *begin_key(struct machine *m, uint8_t letter, name_id table)
@@ -124,7 +124,7 @@ static void summarize(struct machine *m, const struct tables_head *h)
     for (size_t i = 0; i < h->n_files; i++)
         s->due_ms = earlier(s->due_ms, h->files[i].heard_ms + TABLE_HOLD_MS);
     for (size_t i = 0; i < h->n_tables; i++) {
-        s->bytes += h->tables[i].bytes;
+        s->bytes += h->tables[i].bytes + h->tables[i].rows * ROW_OVERHEAD;
         s->due_ms = h->tables[i].rows > 0 && h->tables[i].unswept > 0 ? 0 : s->due_ms;
     }
 }

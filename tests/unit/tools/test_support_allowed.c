@@ -205,6 +205,7 @@ static bool is_shown_somewhere(const char *key)
                                             {"events: {order: {", "}}"},
                                             {"events: {order: {earn: [{", "}]}}"},
                                             {"events: {order: {earn: [{birthday: {", "}}]}}"},
+                                            {"tables: {goods: {", "}}"},
                                             {"levels: {", "}"},
                                             {"levels: {given: {", "}}"}};
     struct buf out = {0};
@@ -254,7 +255,7 @@ static void test_each_key_of_the_cluster_file_is_shown_or_withheld(void **state)
         /* mappings, whose own keys are judged */
         "events expires gateways hash identities levels limits lines nodes routers tags tls "
         "traits webhooks consents earn cap feeds webhook_targets coupon given inherit wecom grant "
-        "rated "
+        "rated columns "
         /* only in the directory */
         "new_secret origin restart version "
         /* in a mapping that is shown whole */

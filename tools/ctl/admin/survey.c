@@ -92,6 +92,8 @@ static void read_shard(struct survey *v, const struct oneid_placement *p)
     const struct oneid_replica *r = survey_replica(v, p->shard);
     struct planner_shard *to = &v->cluster.shards[p->shard];
     to->disk_bytes = r ? r->disk_bytes + r->saved_bytes + r->memtable_bytes : 0;
+    if (r)
+        to->table_bytes = r->table_bytes < to->disk_bytes ? r->table_bytes : to->disk_bytes;
     to->index_bytes = r ? r->index_bytes : 0;
     for (size_t i = 0; i < to->n_nodes; i++) {
         struct planner_node *n = planner_cluster_node(&v->cluster, to->nodes[i]);

@@ -9,11 +9,13 @@
 #include "session.h"
 #include "show.h"
 
+#include <health/table_look.h>
+
 #include <stdio.h>
 #include <time.h>
 
 enum { LOOK_SPARE_MS = 300 }; /* a second look may be so much slower than the first */
-enum { IMPORTS_MS = 1000 };
+enum { IMPORTS_MS = 1000, TABLES_MS = 5000 };
 
 static void wait_ms(long ms)
 {
@@ -115,6 +117,20 @@ static bool has_hanging_disk(const struct findings *f)
     return false;
 }
 
+static void look_at_tables(struct session *s, const struct time_budget *b, struct findings *f)
+{
+    struct table_look l = {0};
+    struct oneid_result *r = NULL;
+    for (struct oneid_call *call;
+         (call = table_look_next(&l, s->client, r, budget_request_ms(b, TABLES_MS)));) {
+        oneid_result_free(r);
+        r = oneid_wait(call);
+    }
+    oneid_result_free(r);
+    table_look_warn(&l, f);
+    table_look_close(&l);
+}
+
 /* Without an answer there is no warning: the findings say why. */
 static void look_at_lists(const struct options *o, const struct time_budget *b, struct findings *f)
 {
@@ -128,6 +144,8 @@ static void look_at_lists(const struct options *o, const struct time_budget *b, 
         r = oneid_wait(ignored);
         warnings_note_ignored(oneid_result_ignored(r), clock_wall_ms(), f);
         oneid_result_free(r);
+        if (f->n == 0 && f->has_table_rows)
+            look_at_tables(&s, b, f);
         if (f->n == 0 && !b->has_end) {
             offers_check(&s);
             kinds_check_rules(&s, NULL);

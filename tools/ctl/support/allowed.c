@@ -49,7 +49,8 @@ static const char STRINGS[] =
 static const char WHOLE_WARNINGS[] =
     " backup_began_anew backup_deletion_fails backup_stale certificate_ends certificate_invalid "
     "keys_differ no_backup rehearsal restore_held "
-    "shard_large single_replica task_behind undo_unfinished "
+    "shard_large single_replica table_lacks_rows table_nearly_full tables_lag task_behind "
+    "undo_unfinished "
     "zone_shared ";
 
 /* Findings whose text is about files, disks, nodes and releases. */

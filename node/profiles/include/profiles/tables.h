@@ -15,7 +15,7 @@ bool machine_table_changes(struct machine *m, const Oneid__V1__TableSync *q, str
 /* The log's time from which a TABLE_UPKEEP has work to do; INT64_MAX: none until the state changes.
  */
 msec_t machine_tables_due(const struct machine *m);
-/* The bytes of all rows, which no split moves. */
+/* An estimate of the bytes of all rows in the store. No split moves them. */
 uint64_t machine_table_bytes(const struct machine *m);
 
 #endif

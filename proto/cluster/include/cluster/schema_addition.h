@@ -10,11 +10,11 @@
  * invalid. ERR_NOMEM. */
 enum error_code schema_addition_apply(const struct schema_version *base, struct bytes addition,
                                       struct schema_version **out, struct error *err);
-/* The same for `traits`, `events`, `levels` and `tables`, but it overwrites: a whole trait, one key
- * of an event, the levels, or a whole table. Null removes the last three. */
+/* The same for `traits`, `events` and `levels`, but it overwrites: a whole trait, one key of an
+ * event, or the levels. Null removes the last two. */
 enum error_code schema_addition_set(const struct schema_version *base, struct bytes sections,
                                     struct schema_version **out, struct error *err);
-/* Adds these four sections to an open object. ERR_NOMEM. */
+/* Adds these three sections to an open object. ERR_NOMEM. */
 enum error_code schema_addition_emit(const struct schema_version *v, struct emit *e,
                                      struct error *err);
 /* Takes the position from an ERR_CONFIG, for a caller who has never seen the parsed text. */

@@ -16,8 +16,8 @@ struct table_access {
     msec_t now_ms;
 };
 
-/* The next three give ERR_INVALID, ERR_UNKNOWN_NAME, ERR_TOO_LARGE or ERR_DENIED. No text has a
- * value. */
+/* The next three give ERR_INVALID, ERR_NOT_FOUND, ERR_UNKNOWN_NAME, ERR_TOO_LARGE or ERR_DENIED. No
+ * text has a value. */
 enum error_code prepare_table(struct table_access *a, struct bytes name, struct error *err);
 enum error_code prepare_table_write(const struct table_access *a, Oneid__V1__TableWrite *w,
                                     struct error *err);

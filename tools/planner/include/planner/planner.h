@@ -32,6 +32,7 @@ struct planner_shard {
     uint8_t n_nodes;
     node_id nodes[CLUSTER_REPLICAS_MAX]; /* the wanted ones, leader first */
     uint64_t disk_bytes, index_bytes;    /* of one replica */
+    uint64_t table_bytes;                /* the part of `disk_bytes` that no split moves */
     double rate;                         /* events a second */
 };
 
@@ -66,7 +67,7 @@ struct planner_part {
     bool changes;
     bool is_crowded; /* two of its replicas share a zone */
     struct slot_range slots;
-    uint64_t disk_bytes, index_bytes;
+    uint64_t disk_bytes, index_bytes, table_bytes;
     uint64_t copy_bytes, copy_index_bytes; /* of a new replica: a child begins as its parent */
 };
 

@@ -130,6 +130,9 @@ enum warning_kind {
     WARNING_FEED_SNAPSHOT_IS_NEWS,
     WARNING_FEED_REFUSES,
     WARNING_FEED_NOT_REWOUND,
+    WARNING_TABLES_LAG,
+    WARNING_TABLE_NEARLY_FULL,
+    WARNING_TABLE_LACKS_ROWS,
     WARNING_OF_FEEDS, /* the first of enum feed_warning */
     WARNING_KINDS = WARNING_OF_FEEDS + FEED_WARNINGS
 };
@@ -146,6 +149,7 @@ struct findings {
     char warned[WARNING_KINDS][1024];
     struct buf unlisted[WARNING_KINDS]; /* the names that do not fit there, each with a NUL */
     char advised[WARNING_KINDS][64];    /* a command in place of the usual remedy; "": none */
+    bool has_table_rows;                /* so a table_look may find more (table_look.h) */
 };
 void findings_close(struct findings *f);
 
