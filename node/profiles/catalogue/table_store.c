@@ -64,8 +64,8 @@ static struct table_state read_state(struct reader *r)
     t.bytes = reader_varint(r);
     t.places = reader_varint(r);
     t.free = reader_varint(r);
-    t.unswept = reader_varint(r);
-    t.swept = reader_varint(r);
+    t.unadapted = reader_varint(r);
+    t.adapted = reader_varint(r);
     t.is_numbered = reader_u8(r);
     t.is_joining = reader_u8(r);
     return t;
@@ -78,8 +78,8 @@ static void put_state(struct buf *out, const struct table_state *t)
     buf_put_varint(out, t->bytes);
     buf_put_varint(out, t->places);
     buf_put_varint(out, t->free);
-    buf_put_varint(out, t->unswept);
-    buf_put_varint(out, t->swept);
+    buf_put_varint(out, t->unadapted);
+    buf_put_varint(out, t->adapted);
     buf_put_u8(out, t->is_numbered);
     buf_put_u8(out, t->is_joining);
 }
@@ -125,7 +125,7 @@ static void summarize(struct machine *m, const struct tables_head *h)
         s->due_ms = earlier(s->due_ms, h->files[i].heard_ms + TABLE_HOLD_MS);
     for (size_t i = 0; i < h->n_tables; i++) {
         s->bytes += h->tables[i].bytes + h->tables[i].rows * ROW_OVERHEAD;
-        s->due_ms = h->tables[i].rows > 0 && h->tables[i].unswept > 0 ? 0 : s->due_ms;
+        s->due_ms = h->tables[i].rows > 0 && h->tables[i].unadapted > 0 ? 0 : s->due_ms;
     }
 }
 

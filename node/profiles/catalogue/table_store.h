@@ -19,12 +19,12 @@ enum { TABLE_FILES_MAX = 16, TABLE_HOLD_MS = 10 * 60 * 1000, TABLE_KEPT_MS = 7 *
 struct table_state {
     name_id id;
     uint64_t rows, bytes;
-    uint64_t places;  /* they count from 1 */
-    uint64_t free;    /* the first free place; 0: none */
-    uint64_t unswept; /* the places up to this one may have rows from before a schema change */
-    uint64_t swept;   /* the last change of that sweep */
-    bool is_numbered; /* its changes are. It has been a copied table since it was empty */
-    bool is_joining;  /* the sweep numbers its rows */
+    uint64_t places;    /* they count from 1 */
+    uint64_t free;      /* the first free place; 0: none */
+    uint64_t unadapted; /* the places up to this one may have rows from before a schema change */
+    uint64_t adapted;   /* the last change that adapted such a row */
+    bool is_numbered;   /* its changes are. It has been a copied table since it was empty */
+    bool is_joining;    /* the upkeep is numbering its rows */
 };
 
 struct tables_head {

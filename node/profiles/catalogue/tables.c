@@ -388,15 +388,15 @@ void tables_write(struct machine *m, const struct command *c, struct arena *aren
 /* --- upkeep --- */
 
 /* Rewrites rows without their dropped columns, and numbers those of a newly copied table. */
-static void sweep(struct machine *m, struct tables_head *h, struct table_state *t)
+static void adapt_rows(struct machine *m, struct tables_head *h, struct table_state *t)
 {
     const struct schema_table *table = schema_table_by_id(machine_schema(m), t->id);
     size_t bytes = 0;
     if (!table)
-        t->unswept = 0;
-    for (size_t n = 0; table && t->unswept > 0 && n < UPKEEP_ROWS && bytes < UPKEEP_BYTES; n++) {
+        t->unadapted = 0;
+    for (size_t n = 0; table && t->unadapted > 0 && n < UPKEEP_ROWS && bytes < UPKEEP_BYTES; n++) {
         struct bytes values[TABLE_COLUMNS_MAX + 1];
-        struct edit e = {.key = table_key_at(m, t->id, t->unswept--), .exists = true};
+        struct edit e = {.key = table_key_at(m, t->id, t->unadapted--), .exists = true};
         if (e.key.len == 0)
             continue;
         e.old = table_row_get(m, t->id, e.key);
@@ -410,8 +410,8 @@ static void sweep(struct machine *m, struct tables_head *h, struct table_state *
         bytes += e.old.cells.len;
         (void)store_edit(m, h, t, &e);
     }
-    t->is_joining &= t->unswept > 0;
-    t->swept = t->is_numbered ? h->last : 0;
+    t->is_joining &= t->unadapted > 0;
+    t->adapted = t->is_numbered ? h->last : 0;
 }
 
 /* A replica of shard 0 must be able to rebuild the version that its own log names. */
@@ -449,10 +449,10 @@ void tables_upkeep(struct machine *m, const struct command *c, struct arena *are
         return;
     table_head_get(m, &h);
     size_t i = 0;
-    while (i < h.n_tables && h.tables[i].unswept == 0)
+    while (i < h.n_tables && h.tables[i].unadapted == 0)
         i++;
     if (i < h.n_tables)
-        sweep(m, &h, &h.tables[i]);
+        adapt_rows(m, &h, &h.tables[i]);
     raise_version(m, &h);
     expire(m, &h);
     assert(h.oldest <= h.version && h.version <= h.last);
@@ -475,7 +475,7 @@ static enum error_code check_columns(const struct tables_head *h, const struct t
                                    "with its new type, and import the values"),
                              t->name, c->name);
         /* It might be a dropped one, whose values would come back. */
-        if (!old && (state->unswept > 0 || state->swept > h->version))
+        if (!old && (state->unadapted > 0 || state->adapted > h->version))
             return error_set(err, ERR_CONFLICT,
                              CODED(table_still_changing,
                                    "the rows of the table '%s' are still being adapted to the last "
@@ -528,13 +528,13 @@ void tables_take_schema(struct machine *m, const struct schema *next)
                                   *t = schema_table_by_id(next, state->id);
         if (!old || !t)
             continue;
-        bool needs_sweep = t->is_copied && !state->is_numbered;
-        state->is_joining |= needs_sweep;
-        state->is_numbered |= needs_sweep;
+        bool must_adapt = t->is_copied && !state->is_numbered;
+        state->is_joining |= must_adapt;
+        state->is_numbered |= must_adapt;
         for (size_t i = 0; i < old->n_columns; i++)
-            needs_sweep |= !schema_column_by_id(t, old->columns[i].id);
-        if (needs_sweep)
-            state->unswept = state->places;
+            must_adapt |= !schema_column_by_id(t, old->columns[i].id);
+        if (must_adapt)
+            state->unadapted = state->places;
     }
     if (h.n_tables > 0)
         table_head_put(m, &h);

@@ -16,4 +16,5 @@ oneid_test(NAME test_placement_random SOURCES test_placement_random.c USES oneid
 oneid_test(NAME test_schema_change SOURCES test_schema_change.c USES oneid_cluster)
 oneid_test(NAME test_accounts SOURCES test_accounts.c USES oneid_cluster)
 oneid_test(NAME test_schema_programme SOURCES test_schema_programme.c USES oneid_cluster)
+oneid_test(NAME test_schema_tables SOURCES test_schema_tables.c USES oneid_cluster)
 oneid_test(NAME test_config_feeds SOURCES test_config_feeds.c USES oneid_cluster)

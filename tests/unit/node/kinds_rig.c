@@ -6,6 +6,7 @@
 #include <cluster/placement.h>
 #include <oneid/v1/allowances.pb-c.h>
 #include <oneid/v1/sizes.pb-c.h>
+#include <oneid/v1/tables.pb-c.h>
 #include <proto/activity.h>
 #include <proto/directory.h>
 #include <proto/ignored.h>
@@ -183,13 +184,14 @@ static void add_schema(struct world *w)
     static const char TRAITS[] = "\ntraits:\n";
     static const char MUG[] =
         "{name: mug, type: counter, min: 0, coupon: {price: {points: 1}, stock: 9}}";
-    char own[4096], with_coupon[sizeof own + 128];
+    char own[4096], with_coupon[sizeof own + 128], with_table[sizeof own + 256];
     struct bytes text = w->config->schema_text;
     (void)snprintf(own, sizeof own, "%.*s", (int)text.len, (const char *)text.data);
     const char *traits = strstr(own, TRAITS) + strlen(TRAITS);
     (void)snprintf(with_coupon, sizeof with_coupon, "%.*s%.*s- %s\n%s", (int)(traits - own), own,
                    (int)strspn(traits, " "), traits, MUG, traits);
-    const char *const texts[] = {with_coupon, own, SCHEMA};
+    (void)snprintf(with_table, sizeof with_table, "%stables: {goods: {}}\n", with_coupon);
+    const char *const texts[] = {with_table, with_coupon, own, SCHEMA};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         (void)RUN(0, .type = COMMAND_SCHEMA, .content = bytes_of_str(texts[i]),
                   .rules = records_rules);
@@ -236,6 +238,14 @@ static void add_sizes(struct world *w)
         (void)RUN(0, .type = COMMAND_SIZES_ADD, .content = pack(w, &list.base));
 }
 
+static void add_table_row(struct world *w)
+{
+    Oneid__V1__TableRow row = {GENERATED(table_row), .key = "N1"}, *rows = &row;
+    const Oneid__V1__TableWrite write = {GENERATED(table_write), .rows = &rows, .n_rows = 1};
+    (void)RUN(0, .type = COMMAND_TABLE_WRITE, .name = bytes_of_str("goods"), .other = 1,
+              .content = pack(w, &write.base));
+}
+
 static void add_rows_of_shard_0(struct world *w)
 {
     Oneid__V1__DirectoryChange account = {GENERATED(directory_change), .kind = DIRECTORY_ACCOUNT,
@@ -253,6 +263,7 @@ static void add_rows_of_shard_0(struct world *w)
     reserve(w, COUPON_STOCKS, "mug");
     add_router_report(w);
     add_sizes(w);
+    add_table_row(w);
     import_sync(w);
 }
 

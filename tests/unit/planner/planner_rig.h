@@ -14,6 +14,7 @@ static struct {
     struct planner_node nodes[CLUSTER_NODES_MAX + 1]; /* by id */
     uint64_t slot_bytes[SLOT_COUNT];                  /* an eighth of that is index */
     double slot_rate[SLOT_COUNT];
+    uint64_t table_bytes; /* among those of shard 0 */
 } facts;
 static struct planner_cluster cluster;
 static struct planner_plan plan;
@@ -65,6 +66,7 @@ static inline void survey(node_id joiner)
         s->index_bytes += facts.slot_bytes[slot] / 8;
         s->rate += facts.slot_rate[slot];
     }
+    cluster.shards[0].table_bytes = facts.table_bytes;
 }
 
 static inline void make(struct planner_aim aim)

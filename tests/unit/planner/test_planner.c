@@ -71,6 +71,17 @@ static void test_the_largest_shard_splits_first(void **state)
     assert_int_equal(cluster_map_range(&m, 2).n, 5461);
 }
 
+static void test_the_rows_of_tables_make_no_shard_split(void **state)
+{
+    (void)state;
+    found(3, 3, 1);
+    set_shard(0, 6 * GIB, 0);
+    set_shard(1, 3 * GIB, 0);
+    facts.table_bytes = 4 * GIB;
+    run(reshape(0, 4));
+    assert_int_equal(m.shards[3].origin.parent, 1);
+}
+
 static void test_a_single_split_moves_nothing_else(void **state)
 {
     (void)state;
@@ -291,6 +302,7 @@ int main(void)
         cmocka_unit_test(test_the_last_replica_is_not_on_a_silent_node),
         cmocka_unit_test(test_one_shard_on_one_node_grows_evenly),
         cmocka_unit_test(test_the_largest_shard_splits_first),
+        cmocka_unit_test(test_the_rows_of_tables_make_no_shard_split),
         cmocka_unit_test(test_a_single_split_moves_nothing_else),
         cmocka_unit_test(test_aims_out_of_reach_say_what_to_do),
         cmocka_unit_test(test_nodes_carry_by_their_weights),

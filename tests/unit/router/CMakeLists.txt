@@ -10,6 +10,7 @@ target_include_directories(test_activity_table PRIVATE $<TARGET_PROPERTY:oneid_c
 oneid_test(NAME test_permit SOURCES test_permit.c USES oneid_permit oneid_count)
 oneid_test(NAME test_scopes SOURCES test_scopes.c USES oneid_permit oneid_count oneid_merge)
 oneid_test(NAME test_sidebar_request SOURCES test_sidebar_request.c USES oneid_prepare oneid_permit oneid_net)
+oneid_test(NAME test_table_cells SOURCES test_table_cells.c USES oneid_prepare oneid_permit oneid_net)
 oneid_test(NAME test_history_request SOURCES test_history_request.c USES oneid_prepare oneid_permit oneid_net)
 oneid_test(NAME test_audit_file SOURCES test_audit_file.c USES oneid_router_shell Threads::Threads THREADS)
 target_include_directories(test_audit_file PRIVATE $<TARGET_PROPERTY:oneid_router_shell,SOURCE_DIR>)

@@ -353,6 +353,15 @@ static void test_a_shared_zone_counts_if_another_is_free(void **state)
     warns(w, WARNING_ZONE_SHARED, "", "");
 }
 
+static void test_a_shard_that_reads_old_tables_is_named(void **state)
+{
+    struct world *w = ((struct growth *)*state)->w;
+    w->replicas[1][1].tables_lag_ms = 59000;
+    warns(w, WARNING_TABLES_LAG, "", "");
+    w->replicas[1][1].tables_lag_ms = 60000;
+    warns(w, WARNING_TABLES_LAG, "1", "");
+}
+
 #define T(test) cmocka_unit_test_setup_teardown(test, begin, end)
 
 int main(void)
@@ -365,6 +374,7 @@ int main(void)
         T(test_a_planned_split_waits_for_its_node),
         T(test_a_task_that_cannot_catch_up_is_a_warning),
         T(test_large_shards_are_named_with_the_bound),
+        T(test_a_shard_that_reads_old_tables_is_named),
         T(test_a_shared_zone_counts_if_another_is_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,8 +5,9 @@ import { HEALTH } from './health';
 import { IMPORTS } from './imports';
 import { REQUESTS } from './requests';
 import { SCHEMA } from './schema';
+import { TABLE_ROWS } from './table-rows';
 
-const TABLES: Record<string, string>[] = [EXPRESSIONS, GATEWAY, HEALTH, IMPORTS, REQUESTS, SCHEMA];
+const TABLES: Record<string, string>[] = [EXPRESSIONS, GATEWAY, HEALTH, IMPORTS, REQUESTS, SCHEMA, TABLE_ROWS];
 export const CHINESE = TABLES.flatMap((table) => Object.entries(table));
 const BY_CODE = new Map(CHINESE);
 
