@@ -191,6 +191,20 @@ uint32_t lookup_value(const struct lookup_column *c, uint32_t row)
     return c && c->type == CELL_ENUM ? pages_u32(&c->cells, row) - 1 : LOOKUP_NONE;
 }
 
+void lookup_values(const struct lookup_column *c, uint32_t *rows, size_t n)
+{
+    enum { BATCH = 256 };
+    const struct pages pages = c && c->type == CELL_ENUM ? c->cells : (struct pages){0};
+    const uint32_t *cells[BATCH];
+    for (size_t from = 0; from < n; from += BATCH) {
+        const size_t size = n - from < BATCH ? n - from : BATCH;
+        for (size_t i = 0; i < size; i++)
+            cells[i] = pages_read(&pages, (uint64_t)rows[from + i] * sizeof(uint32_t));
+        for (size_t i = 0; i < size; i++)
+            rows[from + i] = *cells[i] - 1;
+    }
+}
+
 uint32_t lookup_n_values(const struct lookup_column *c)
 {
     return c ? c->values.n : 0;

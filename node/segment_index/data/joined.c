@@ -110,16 +110,34 @@ bool joined_at(const struct joined *j, uint32_t place, int64_t *out)
     return join_row_value(&j->reader, place).is_present;
 }
 
-/* In two loops, so that the rows' misses of the cache overlap. */
+/* The loop that misses the cache is kept short, so that many of its misses overlap. */
+static void find_places(const struct joined *j, uint32_t *values, size_t n)
+{
+    enum { BATCH = 256 };
+    const struct dict_places *p = j->own ? j->keys->places : NULL;
+    const uint32_t n_known = p ? p->n : 0;
+    uint32_t known[BATCH];
+    for (uint32_t *at = values; at < values + n; at += BATCH) {
+        const size_t size = values + n - at < BATCH ? (size_t)(values + n - at) : BATCH;
+        for (size_t i = 0; i < size; i++)
+            known[i] =
+                at[i] - 1 < n_known ? __atomic_load_n(&p->at[at[i] - 1], __ATOMIC_RELAXED) : 0;
+        for (size_t i = 0; i < size; i++)
+            at[i] = known[i] ? known[i] - DICT_PLACE_FIRST
+                    : at[i]  ? joined_look_up(j, at[i] - 1)
+                             : LOOKUP_NONE;
+    }
+}
+
 void joined_translate(const struct joined *j, uint32_t *values, size_t n)
 {
     if (!joined_has_join(j))
         return;
-    for (size_t i = 0; i < n; i++)
-        values[i] = values[i] ? joined_place(j, values[i] - 1) : LOOKUP_NONE;
+    find_places(j, values, n);
     if (is_of_type(j, CELL_ENUM)) {
+        lookup_values(j->reader.column, values, n);
         for (size_t i = 0; i < n; i++)
-            values[i] = lookup_value(j->reader.column, values[i]) + 1;
+            values[i]++;
         return;
     }
     assert(join_type(j->reader.join) == AS_TEXT);
@@ -169,27 +187,43 @@ uint32_t joined_find(const struct joined *j, struct bytes text)
 struct search {
     const struct dict *keys;
     uint32_t n_changed;
+    struct buf *found; /* NULL: the first known key ends it */
 };
 
 static bool is_known(void *ctx, struct bytes key)
 {
     struct search *s = ctx;
-    return ++s->n_changed > CHANGED_KEYS_MAX || dict_find(s->keys, key) != DICT_NONE;
+    const uint32_t value = dict_find(s->keys, key) + 1;
+    if (value && s->found)
+        buf_put(s->found, &value, sizeof value);
+    return ++s->n_changed > CHANGED_KEYS_MAX || (value && !s->found);
+}
+
+static bool is_comparable(const struct table_change *t, struct expr_join join)
+{
+    return join.column && lookup_numbering(lookup_table(t->was, join.table->id)) ==
+                              lookup_numbering(lookup_table(t->now, join.table->id));
+}
+
+bool table_change_list(const struct table_change *t, struct expr_join join, const struct dict *keys,
+                       struct buf *out)
+{
+    return is_comparable(t, join) && !lookup_any_change(t->was, t->now, join.column, is_known,
+                                                        &(struct search){keys, 0, out});
 }
 
 bool table_change_affects(struct table_change *t, struct expr_join join, const struct dict *keys)
 {
-    const struct join_reader was = join_open(t->was, join), now = join_open(t->now, join);
     if (join_stamp(t->was, join) == join_stamp(t->now, join))
         return false;
-    if (!keys || !join.column || lookup_numbering(was.table) != lookup_numbering(now.table))
+    if (!keys || !is_comparable(t, join))
         return true;
     for (size_t i = 0; i < t->n_verdicts; i++) {
         if (t->verdicts[i].column == join.column && t->verdicts[i].keys == keys)
             return t->verdicts[i].differs;
     }
     const bool differs =
-        lookup_any_change(t->was, t->now, join.column, is_known, &(struct search){keys, 0});
+        lookup_any_change(t->was, t->now, join.column, is_known, &(struct search){keys, 0, NULL});
     if (t->n_verdicts < sizeof t->verdicts / sizeof *t->verdicts) {
         t->verdicts[t->n_verdicts].column = join.column;
         t->verdicts[t->n_verdicts].keys = keys;

@@ -74,5 +74,8 @@ struct table_change {
 /* False: the join gives each of `keys` the value that it gave before, under the same number. NULL
  * stands for all keys. True may be wrong, where finding out would take long. */
 bool table_change_affects(struct table_change *t, struct expr_join join, const struct dict *keys);
+/* Appends the keys that it affects, as numbers in a tuple. False: they may be all. */
+bool table_change_list(const struct table_change *t, struct expr_join join, const struct dict *keys,
+                       struct buf *out);
 
 #endif

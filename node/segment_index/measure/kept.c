@@ -4,6 +4,7 @@
 #include "kept_chunk.h"
 #include "kept_list.h"
 
+#include <base/order.h>
 #include <stdlib.h>
 
 enum {
@@ -382,29 +383,67 @@ void kept_expire(struct core *c, const struct event_index *e, int32_t from)
 
 /* --- look-up tables --- */
 
-static bool is_affected(const struct kept *k, struct table_change *change)
+/* The backlog comes first, because a correction in it may have cancelled a row that was taken. */
+static void doubt_members(struct core *c, const struct kept *k, uint32_t chunk,
+                          struct filter *changed)
 {
-    const struct joined *values = &k->fold.values;
-    bool is =
-        joined_has_join(values) && table_change_affects(change, values->reader.join, values->keys);
-    for (const struct kept_labels *c = k->labels; !is && c < k->labels + k->n_labels; c++)
-        is = c->where && c->where->join.table &&
-             table_change_affects(change, c->where->join, &k->fold.rows.metric->values[c->place]);
-    return is;
+    struct kept_chunk **slot = slot_of(c->kept, k, chunk), *values = *slot;
+    const size_t before = values->mem.bytes;
+    _Alignas(64) uint64_t taken[CHUNK_WORDS];
+    struct selection rows = {.metric = k->fold.rows.metric, .span = SPAN_OPEN, .filter = changed};
+    rows.span.day_from = values->from;
+    rows.span.day_to = values->to;
+    for (uint32_t w = 0; w < CHUNK_WORDS; w++)
+        taken[w] = ids_taken(&c->ids.chunks[chunk], w);
+    values->fresh_at = 0;
+    take_backlog(k, values, backlog_of(c->kept, k->event, chunk));
+    if (values->is_built)
+        kept_chunk_doubt(
+            values, &k->fold, &rows,
+            &(struct scan_scope){
+                .chunk = chunk, .among = taken, .is_exact = true, .rows_read = &(uint64_t){0}});
+    settle(c, slot, before);
 }
 
-/* The rows of a backlog have known keys, so either version judges them alike. */
+/* Only the members who have an event with a changed key are folded again. */
+static void follow_join(struct core *c, const struct kept *k, struct table_change *change,
+                        struct expr_join join, uint8_t place)
+{
+    const struct metric *x = k->fold.rows.metric;
+    if (!join.table || !table_change_affects(change, join, &x->values[place]))
+        return;
+    struct buf keys = {0};
+    struct arena arena = {0};
+    const bool are_listed = table_change_list(change, join, &x->values[place], &keys);
+    struct filter_condition one_of = {.values = (uint32_t *)(void *)keys.data,
+                                      .n_values = keys.len / sizeof(uint32_t),
+                                      .place = place};
+    struct filter changed = {.metric = x, .conditions = &one_of, .n_conditions = 1};
+    if (one_of.n_values > 1)
+        qsort(one_of.values, one_of.n_values, sizeof *one_of.values, order_u32);
+    filter_restart(&changed, &arena);
+    for (uint32_t chunk = 0; chunk < c->kept->n_chunks; chunk++) {
+        if (!are_listed)
+            drop(c->kept, slot_of(c->kept, k, chunk));
+        else if (*slot_of(c->kept, k, chunk))
+            doubt_members(c, k, chunk, &changed);
+    }
+    arena_close(&arena);
+    buf_free(&keys);
+}
+
 void kept_tables_changed(struct core *c, struct table_change *change)
 {
-    struct kept_list *l = c->kept;
-    for (uint32_t i = 0; l && i < l->n; i++) {
-        struct kept *k = &l->items[i];
+    for (uint32_t i = 0; c->kept && i < c->kept->n; i++) {
+        struct kept *k = &c->kept->items[i];
         if (!k->fold.rows.metric)
             continue;
+        follow_join(c, k, change, k->events.join, k->fold.place);
+        for (const struct kept_labels *l = k->labels; l < k->labels + k->n_labels; l++) {
+            if (l->where)
+                follow_join(c, k, change, l->where->join, l->place);
+        }
         kept_use_tables(k, c->tables);
-        for (uint32_t chunk = is_affected(k, change) ? 0 : l->n_chunks; chunk < l->n_chunks;
-             chunk++)
-            drop(l, slot_of(l, k, chunk));
     }
 }
 

@@ -177,6 +177,19 @@ static void make_stale(struct kept_chunk *c, uint32_t low)
     c->has_stale = true;
 }
 
+void kept_chunk_doubt(struct kept_chunk *c, const struct fold *f, const struct selection *rows,
+                      const struct scan_scope *scope)
+{
+    struct scan s;
+    for (scan_begin(&s, rows, scope); scan_next(&s);) {
+        for (uint32_t i = 0; i < s.n; i++) {
+            make_stale(c, s.lows[i]);
+            if (keeps_days(f))
+                *days_at(c, s.lows[i]) |= scan_day_bits(s.day);
+        }
+    }
+}
+
 /* A total at the end of the range may have been clamped. */
 static void take_number(struct kept_chunk *c, uint32_t low, wide_t number)
 {

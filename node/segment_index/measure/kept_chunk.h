@@ -40,6 +40,9 @@ void kept_chunk_refresh(struct kept_chunk *c, struct fold *f, const struct scan_
 /* Adds a row that meets the conditions (`sign` 1), or takes it back (-1). Likewise. */
 void kept_chunk_take(struct kept_chunk *c, const struct fold *f, int32_t day,
                      const struct metric_row *row, int sign);
+/* Makes the members stale who have one of these rows, which need not meet the conditions. */
+void kept_chunk_doubt(struct kept_chunk *c, const struct fold *f, const struct selection *rows,
+                      const struct scan_scope *scope);
 /* Wipes the positions in `gone`. */
 void kept_chunk_clean(struct kept_chunk *c, const uint64_t *gone);
 

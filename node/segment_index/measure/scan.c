@@ -136,6 +136,12 @@ const uint32_t *scan_values(struct scan *s, uint8_t place)
     return s->values;
 }
 
+const uint32_t *scan_combos(struct scan *s, enum metric_side side)
+{
+    decode_combos(s, side);
+    return s->values;
+}
+
 /* --- conditions --- */
 
 /* Leaves the rows `i` of the piece for which `test` holds. */

@@ -105,6 +105,8 @@ const int64_t *scan_sums(struct scan *s, int column);
 const int64_t *scan_numbers(struct scan *s, int column);
 /* Of the enum field at `place` in a tuple: a value's number + 1, or 0 for none. */
 const uint32_t *scan_values(struct scan *s, uint8_t place);
+/* A damaged file may give any number. It shares its array with scan_values. */
+const uint32_t *scan_combos(struct scan *s, enum metric_side side);
 /* Numbers that rise with the second, within the piece's day; 0 for bulk. It shares its array with
  * scan_values. */
 const uint32_t *scan_times(struct scan *s);

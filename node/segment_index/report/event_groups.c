@@ -9,6 +9,8 @@ static_assert(SLOTS > 2 * REPORT_GROUPS_MAX, "the table of groups stays half emp
 /* Gaps of up to 89 years have an entry in a table, and one more is for a side without a value. So
  * do the member's values below this. */
 enum { NEAR = 1 << 16 };
+enum { COMBOS_A_JOINED_ROW = 16 };
+enum { JOINED_ARENA_MAX = 64 << 20 }; /* half of a query thread's */
 
 static struct event_row row_of(const struct scan *s, size_t i)
 {
@@ -116,6 +118,39 @@ static void classify_gaps(struct event_groups *g, struct event_part *p, const st
     }
 }
 
+/* NULL: there is no room. */
+static uint32_t *join_combos(struct arena *arena, const struct combos *c, struct event_input input)
+{
+    const size_t bytes = ((size_t)c->n + 1) * sizeof(uint32_t);
+    uint32_t *values = arena->used + bytes <= JOINED_ARENA_MAX ? arena_alloc(arena, bytes) : NULL;
+    for (uint32_t i = 0; values && i <= c->n; i++)
+        values[i] = i < c->n && c->marks[i] != COMBO_FREE ? combos_value(c, i, input.place) : 0;
+    if (values)
+        joined_translate(input.column, values, c->n);
+    return values;
+}
+
+/* In a large table, a row misses the cache for its key, the key's place and the value. With a table
+ * of the combinations, it does so once. */
+static const uint32_t *join_rows(struct event_groups *g, struct event_part *p, struct scan *s)
+{
+    const struct event_input input = p->term->input;
+    const enum metric_side side = metric_side_of(g->keys.metric, input.place);
+    const struct combos *c = &g->keys.metric->combos[side];
+    const uint32_t enough = c->n / COMBOS_A_JOINED_ROW, end = c->n;
+    if (p->n_joined <= enough && (p->n_joined += s->n) > enough)
+        p->of_combos = join_combos(g->keys.arena, c, input);
+    if (!p->of_combos) {
+        (void)scan_values(s, input.place);
+        joined_translate(input.column, s->values, s->n);
+        return s->values;
+    }
+    const uint32_t *combos = scan_combos(s, side), *known = p->of_combos;
+    for (size_t i = 0, n = s->n; i < n; i++)
+        s->values[i] = known[combos[i] < end ? combos[i] : end];
+    return s->values;
+}
+
 /* The class of each row. It may use `out` for them. */
 static const uint32_t *classify(struct event_groups *g, struct event_part *p, struct scan *s,
                                 uint32_t *restrict out)
@@ -130,9 +165,7 @@ static const uint32_t *classify(struct event_groups *g, struct event_part *p, st
             out[i] = p->by_member[s->lows[i]];
         return out;
     }
-    const uint32_t *values = scan_values(s, input.place);
-    if (input.column)
-        joined_translate(input.column, s->values, s->n);
+    const uint32_t *values = input.column ? join_rows(g, p, s) : scan_values(s, input.place);
     uint32_t *classes = p->by_input;
     for (size_t i = 0, n = s->n; classes && i < n; i++) {
         if (__builtin_expect(!classes[values[i]], 0))

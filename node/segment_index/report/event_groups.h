@@ -21,6 +21,8 @@ struct event_part {
     uint32_t *by_member;     /* that of each member of the chunk */
     struct memo_pairs pairs; /* of the pair so far and the class */
     uint32_t n_pairs;
+    uint64_t n_joined;   /* rows whose value in an enum column was looked up */
+    uint32_t *of_combos; /* that value for each combination, once there were many; or NULL */
 };
 
 /* Set `keys` as it says, and zero the rest. */

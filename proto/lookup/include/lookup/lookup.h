@@ -62,6 +62,8 @@ struct bytes lookup_text(const struct lookup_column *c, uint32_t row);
 bool lookup_number(const struct lookup_column *c, uint32_t row, int64_t *out);
 /* An enum numbers its values from 0. A number may no longer be used by any row. */
 uint32_t lookup_value(const struct lookup_column *c, uint32_t row);
+/* Replaces each row by its lookup_value. Far faster than one by one, in a large table. */
+void lookup_values(const struct lookup_column *c, uint32_t *rows, size_t n);
 uint32_t lookup_n_values(const struct lookup_column *c);
 struct bytes lookup_value_text(const struct lookup_column *c, uint32_t value);
 uint32_t lookup_value_find(const struct lookup_column *c, struct bytes text);
