@@ -6,6 +6,7 @@
 #include "person.h"
 #include "records.h"
 #include "take_back.h"
+#include "walk_ins.h"
 
 static void *keep(struct machine *m, const void *part, size_t size)
 {
@@ -141,6 +142,8 @@ static bool shape_preview(struct machine *m, const struct profile *p, const stru
     } else if (c->aspect == ASPECT_UNLINK) {
         *stays = side_of(m, p, plan.leaves, false);
         *leaves = side_of(m, p, plan.leaves, true);
+        stays->rec.is_walk_in = walk_ins_is_one(m, &stays->rec);
+        leaves->rec.is_walk_in = walk_ins_is_one(m, &leaves->rec);
         const struct take_back_test *causes = take_back_before_repair(m, p);
         take_back_foresee(m, stays, causes, &g->lost_gifts, &g->regained_gifts);
         take_back_foresee(m, leaves, causes, &g->lost_gifts, &g->regained_gifts);

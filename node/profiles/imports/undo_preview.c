@@ -89,15 +89,15 @@ static void add_coupons(struct machine *t, uint64_t book, int sign, struct facts
     standing_add_total(out, schema_reversal_id(e->id, REVERSAL_USE), 0, used);
 }
 
-/* Adds the view's totals and balances, and the book's coupons, `sign` times. */
-static void add_sums(struct previewing *v, struct bytes view, uint64_t book, int sign)
+/* Adds the view's totals, a member's balances, and the book's coupons, `sign` times. */
+static void add_sums(struct previewing *v, struct bytes view, const struct record *r, int sign)
 {
     struct machine *t = &v->trial;
     const struct schema *schema = t->o.schema;
     struct facts_builder b;
     struct fact f;
     facts_builder_init(&b, &t->scratch);
-    add_coupons(t, book, sign, &b);
+    add_coupons(t, r->book, sign, &b);
     for (struct facts_iter it = facts_iter_of(view); facts_next(&it, &f);) {
         f.sum *= sign;
         f.number = wide_bounded(f.sum);
@@ -106,7 +106,7 @@ static void add_sums(struct previewing *v, struct bytes view, uint64_t book, int
     }
     for (const struct schema_trait *c = schema->traits; c < schema->traits + schema->n_traits;
          c++) {
-        if (c->type == TRAIT_COUNTER)
+        if (c->type == TRAIT_COUNTER && !r->is_walk_in)
             facts_builder_add(&b,
                               &(struct fact){.kind = FACT_SUM,
                                              .name = c->id,
@@ -221,13 +221,13 @@ static void count_mismatched_coupons(struct previewing *v, uint64_t book)
     buf_free(&after);
 }
 
-static void count_outcome(struct previewing *v, struct bytes before, const struct undo_outcome *o)
+static void count_outcome(struct previewing *v, struct bytes before, bool was_member,
+                          const struct undo_outcome *o)
 {
     Oneid__V1__UndoFigures *f = &v->figures;
     uint64_t lost = consents_in(&v->trial, before, CONSENT_WITHDRAWN);
     struct profile q;
-    f->people_gone += o->n_people == 0;
-    f->people_parted += o->n_people > 1 ? o->n_people - 1 : 0;
+    size_t members = o->n_people;
     f->identities += o->identities;
     f->links += o->links;
     f->copies += o->spares.n;
@@ -237,13 +237,17 @@ static void count_outcome(struct previewing *v, struct bytes before, const struc
     }
     for (size_t i = 0; i < o->n_people && profile_load(&v->trial, o->people[i].id, &q); i++) {
         profile_load_view(&v->trial, &q);
-        add_sums(v, q.view, q.rec.book, -1);
+        add_sums(v, q.view, &q.rec, -1);
+        members -= q.rec.is_walk_in;
         gifts_count(&v->gifts, &v->trial, &q, v->trial.imports.tried, f);
         count_mismatched_coupons(v, q.rec.book);
         f->overdrawn += is_overdrawn(&v->trial, before, q.view);
-        f->people_changed += o->n_people == 1 && has_other_traits(&v->trial, before, q.view);
+        f->people_changed +=
+            o->n_people == 1 && !q.rec.is_walk_in && has_other_traits(&v->trial, before, q.view);
         lost &= ~consents_in(&v->trial, q.view, CONSENT_WITHDRAWN);
     }
+    f->people_gone += was_member && members == 0;
+    f->people_parted += members > 1 ? members - 1 : 0;
     f->lost_withdrawals += lost != 0;
 }
 
@@ -255,7 +259,8 @@ static void try_person(struct previewing *v, one_id id)
     struct profile p;
     if (!profile_load(v->m, id, &p) || !marks_has_import(&p.rec, t->imports.tried))
         return;
-    v->figures.people++;
+    const bool was_member = !p.rec.is_walk_in;
+    v->figures.people += was_member;
     count_decisions(&v->figures, marks_decisions(&p.rec, t->imports.tried));
     content_encode(v->m, &p, &packed);
     v->bytes += packed.len;
@@ -265,12 +270,12 @@ static void try_person(struct previewing *v, one_id id)
         struct undo_outcome outcome = {0};
         buf_reset(&v->clashes);
         const bool is_loaded = profile_load(t, id, &p);
-        add_sums(v, before, is_loaded ? p.rec.book : 0, 1);
+        add_sums(v, before, is_loaded ? &p.rec : &(struct record){0}, 1);
         if (is_loaded) {
             coupons_list_clashes(t, p.rec.book, &v->clashes);
             outcome = undo_settle(t, &p, &release);
         }
-        count_outcome(v, before, &outcome);
+        count_outcome(v, before, was_member, &outcome);
     } else {
         machine_damaged(t, "profile");
     }

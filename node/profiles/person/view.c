@@ -264,33 +264,37 @@ const char *view_namespace(const struct machine *m, name_id id)
     return ns ? ns->name : id == NAMESPACE_FORMER ? NAMESPACE_FORMER_NAME : "?";
 }
 
-/* Leaves out the receipts that were linked first. */
-static void hide_old_receipts(struct profile_view *v, const struct schema_namespace *ns, size_t n)
+/* Marks the receipts beyond those that a profile shows. Handles rise with the time. */
+static bool *find_old_receipts(struct machine *m, const struct record *r)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < v->n_ids; i++) {
-        if (n > ns->shown && bytes_equal(v->ids[i].ns, bytes_of_str(ns->name)))
-            n--;
-        else
-            v->ids[kept++] = v->ids[i];
+    const struct schema *schema = m->o.schema;
+    bool *is_old = memset(arena_must(&m->scratch, r->n_ids), 0, r->n_ids);
+    for (size_t k = 0; k < schema->n_namespaces; k++) {
+        const struct schema_namespace *ns = &schema->namespaces[k];
+        if (ns->shown == 0 || r->n_ids <= ns->shown)
+            continue;
+        struct number_set handles = number_set_new(&m->scratch, r->n_ids);
+        for (size_t i = 0; i < r->n_ids; i++) {
+            if (r->ids[i].id.ns == ns->id)
+                handles.items[handles.n++] = r->ids[i].handle;
+        }
+        number_set_seal(&handles);
+        for (size_t i = 0; handles.n > ns->shown && i < r->n_ids; i++)
+            is_old[i] |= r->ids[i].id.ns == ns->id &&
+                         r->ids[i].handle < handles.items[handles.n - ns->shown];
     }
-    v->n_ids = kept;
+    return is_old;
 }
 
 static void shape_ids(struct shaping *s, const struct record *r)
 {
+    const bool *is_old = s->m->o.schema->has_walk_ins ? find_old_receipts(s->m, r) : NULL;
     s->v->ids = take(s, r->n_ids, sizeof *s->v->ids);
     for (size_t i = 0; i < r->n_ids && !s->failed; i++) {
         struct identity id = r->ids[i].id;
-        if (id.ns != NAMESPACE_FORMER)
+        if (id.ns != NAMESPACE_FORMER && !(is_old && is_old[i]))
             s->v->ids[s->v->n_ids++] =
                 (struct profile_identity){bytes_of_str(view_namespace(s->m, id.ns)), id.value};
-    }
-    const struct schema *schema = s->m->o.schema;
-    for (size_t i = 0; schema->has_walk_ins && i < schema->n_namespaces; i++) {
-        const struct schema_namespace *ns = &schema->namespaces[i];
-        if (ns->shown)
-            hide_old_receipts(s->v, ns, record_count(r, ns->id));
     }
 }
 

@@ -114,7 +114,9 @@ static struct bytes moved_record(struct resharding *g, one_id id)
             (void)take_handle(g, whole.rec.ids[i].handle, use);
         whole.rec.stored_imports = bytes_of(NULL, 0);
         marks_enqueue(g->to, &whole);
-        counters->profiles++;
+        counters->profiles += !p.rec.is_walk_in;
+        if (p.rec.is_walk_in)
+            forgetting_expect_walk_in(g->to, FORGETTING_NEVER);
         counters->identities += whole.rec.n_ids;
     }
     for (size_t i = 0; i < p.rec.n_ids; i++)

@@ -119,6 +119,8 @@ foreach(name test_import_list test_import_queue test_undo_copies test_undo_data 
     oneid_test(NAME ${name} SOURCES ${name}.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
         USES oneid_profiles oneid_prepare)
 endforeach()
+oneid_test(NAME test_walk_ins SOURCES test_walk_ins.c imports_rig.c machine_rig.c records_rig.c saga_rig.c saga_race.c
+    USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_undo_split SOURCES test_undo_split.c imports_rig.c machine_rig.c records_rig.c saga_rig.c split_rig.c
     USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_kinds SOURCES test_kinds.c kinds_rig.c imports_rig.c machine_rig.c records_rig.c saga_rig.c split_rig.c

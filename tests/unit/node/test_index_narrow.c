@@ -180,6 +180,46 @@ static void test_the_fork_is_in_the_changes_and_in_the_file(void **state)
     tempdir_remove(dir);
 }
 
+static void set_walk_in(struct rig *r, one_id member, bool on)
+{
+    index_apply(r->ix, &(struct index_op){.kind = INDEX_WALK_IN, .member = member, .on = on});
+}
+
+static void test_walk_ins_stay_hidden_through_merges_forks_and_files(void **state)
+{
+    struct rig *r = *state;
+    char *dir = tempdir_make(), path[512];
+    (void)snprintf(path, sizeof path, "%s/index", dir);
+    fill(r);
+    set_walk_in(r, 1, true);
+    set_walk_in(r, 9001, true);
+    apply(r, INDEX_AWAY, 1);
+    end(r, 1);
+    check_events(r, from_all(), "+2 +9002");
+    index_freeze(r->ix, true);
+    assert_int_equal(index_save_frozen(r->ix, path, CLUSTER, SHARD, NULL, NULL), ERR_OK);
+    apply(r, INDEX_BACK, 1);
+    set_walk_in(r, 2, true);
+    fork_parent(r);
+    end(r, 2);
+    const uint64_t digest = index_digest(r->ix);
+    for (int is_whole = 0; is_whole < 2; is_whole++) {
+        index_freeze(r->ix, is_whole);
+        assert_int_equal(index_save_frozen(r->ix, path, CLUSTER, SHARD, NULL, NULL), ERR_OK);
+        rig_renew(r);
+        assert_int_equal(index_load(r->ix, path, CLUSTER, SHARD, 0, NULL), ERR_OK);
+        assert_int_equal(index_digest(r->ix), digest);
+        assert_int_equal(rig_count(r, "true"), 1);
+    }
+    set_walk_in(r, 1, false);
+    set_walk_in(r, 9001, false); /* it is the child's */
+    rig_remove(r, 2);
+    end(r, 3);
+    check_events(r, after(1), "-2 +1");
+    assert_int_equal(rig_count(r, "true"), 2);
+    tempdir_remove(dir);
+}
+
 static void test_a_running_query_keeps_its_range(void **state)
 {
     struct rig *r = *state;
@@ -247,6 +287,7 @@ int main(void)
         TEST(test_a_hidden_member_may_come_as_a_guest),
         TEST(test_a_child_without_its_journal_says_so),
         TEST(test_the_fork_is_in_the_changes_and_in_the_file),
+        TEST(test_walk_ins_stay_hidden_through_merges_forks_and_files),
         TEST(test_a_running_query_keeps_its_range),
         TEST(test_all_slots_over_several_chunks),
         TEST(test_listings_are_in_use_until_their_last_page),

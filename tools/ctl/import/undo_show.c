@@ -181,7 +181,7 @@ static void show_exceptions(FILE *out, const struct oneid_undo_preview *p)
 
 void undo_show_preview(FILE *out, const struct oneid_undo_preview *p)
 {
-    if (p->people == 0) {
+    if (p->people == 0 && p->identities + p->n_amounts == 0) { /* walk-ins are no people */
         (void)fputs("Nobody has anything of it.\n", out);
         return;
     }

@@ -124,7 +124,7 @@ export function UndoPreview({ preview, imports, stepEvent }: Props): JSX.Element
   return (
     <>
       <p role="status">
-        {preview.people > 0 ? t.people(format.number(preview.people)) : t.nobody}{' '}
+        {preview.people > 0 || !isSame ? t.people(format.number(preview.people)) : t.nobody}{' '}
         {preview.people_parted > 0 && t.become(format.number(after))}
         {preview.people > 0 && isSame && !lost && t.same}
       </p>

@@ -1,0 +1,339 @@
+/* Walk-ins, through real sagas, machines and indexes. The words a1, a2... are receipts, and
+ * neighbours lie on different shards. */
+#include "effort.h"
+#include "imports_rig.h"
+#include "saga_race.h"
+
+#include <base/rng.h>
+#include <cluster/rules.h>
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#define YAML(receipt, order)                                                                       \
+    "{cluster: tills, data: ./data, shards: 6, security: none, replicas: 1, timezone: UTC,\n"      \
+    " nodes: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}],\n"                                       \
+    " routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}],\n"                                     \
+    " identities: [{name: order, walk_in: true, " receipt "}, {name: member, limit: 2},\n"         \
+    "   {name: device, limit: 9, bridges: false}],\n"                                              \
+    " traits: [{name: points, type: counter, min: 0, ledger: true},\n"                             \
+    "   {name: growth, type: counter, ledger: true}, {name: city, type: enum}],\n"                 \
+    " levels: {by: growth, steps: {gold: 1000}},\n"                                                \
+    " events: {cart: {keep_days: 30, metrics: [count]},\n"                                         \
+    "   order: {key: order_no, history_days: 40, keep_days: 40, " order "\n"                       \
+    "     metrics: [count, sum(amount)], fields: {order_no: text, amount: number}, earn: [\n"      \
+    "     {counter: points, of: amount, rate: 1, from: 2020-01-01},\n"                             \
+    "     {counter: points, of: amount, rate: 1, from: 2020-01-01, level: [gold]},\n"              \
+    "     {counter: growth, gives: 7, from: 2020-01-01, first: true}]}}}\n"
+#define NEWEST "limit: 3, over_limit: newest"
+
+static int setup(void **state)
+{
+    return records_setup_from(state, YAML(NEWEST, ""), RULES_NEWEST);
+}
+
+static int setup_refusing(void **state)
+{
+    return records_setup_from(state, YAML("limit: 1", ""), RULES_NEWEST);
+}
+
+static int setup_rated(void **state)
+{
+    return records_setup_from(state, YAML(NEWEST, "rated: {from: 2020-01-01},"), RULES_NEWEST);
+}
+
+static const struct profile_view *view(struct world *w, const char *word)
+{
+    return world_view(w, 0, named(w, word));
+}
+
+static int64_t points(struct world *w, const char *word)
+{
+    return view_counter(view(w, word), "points");
+}
+
+static int64_t orders(struct world *w, const char *word)
+{
+    const struct profile_view *v = view(w, word);
+    return v && v->n_events > 0 ? v->events[0].count : 0;
+}
+
+static void assert_members(struct world *w, uint64_t n)
+{
+    uint64_t profiles = 0;
+    for (unsigned i = 0; i < WORLD_SHARDS; i++)
+        profiles += world_stats(w, i)->profiles;
+    assert_int_equal(profiles, n);
+    assert_int_equal(count(w, "true"), n);
+    world_check(w);
+}
+
+static void assert_conflict(struct saga_answer a)
+{
+    assert_int_equal(a.code, ERR_CONFLICT);
+    assert_true(a.text.len > 0);
+}
+
+static void test_a_walk_in_is_no_member_and_shows_no_points(void **state)
+{
+    struct world *w = *state;
+    FIRM("a1 | order_no=R1 amount=120");
+    assert_true(import_event(w, 0, "a1 | order_no=R1 amount=120").duplicate);
+    assert_members(w, 0);
+    assert_true(view(w, "a1")->is_walk_in);
+    assert_int_equal(view(w, "a1")->n_counters, 0);
+    assert_int_equal(statement(w, 1).n_entries, 0);
+    assert_int_equal(orders(w, "a1"), 1);
+    assert_conflict(import_event(w, 0, "a1 spend=1"));
+    assert_conflict(import_event(w, 0, "a2 spend=1"));
+    assert_null(view(w, "a2"));
+    world_replay(w);
+}
+
+/* The bits of `k` choose the shards, who is older, and whether the claim brings the order. */
+static void test_a_claim_brings_the_order_and_its_points_once(void **state)
+{
+    struct world *w = *state;
+    for (unsigned k = 0; k < 12; k++) {
+        char member[8], receipt[8];
+        (void)snprintf(member, sizeof member, "m%u", 3 * k + k % 2);
+        (void)snprintf(receipt, sizeof receipt, "a%u", 3 * k);
+        if (k / 4 == 0)
+            FIRM("%s city=a", member);
+        FIRM("%s | order_no=R%u amount=120", receipt, k);
+        if (k / 4 == 1)
+            FIRM("%s city=a", member);
+        if (k & 2)
+            FIRM("%s %s | order_no=R%u amount=120", receipt, member, k);
+        else
+            FIRM("%s %s", receipt, member);
+        FIRM("%s | order_no=R%u refund=F amount=20", receipt, k);
+        assert_int_equal(points(w, member), 100);
+        assert_int_equal(view_counter(view(w, member), "growth"), 0);
+        assert_false(view(w, receipt)->is_walk_in);
+        assert_members(w, k + 1);
+    }
+    for (unsigned i = 0; i < WORLD_SHARDS; i++)
+        assert_int_equal(world_stats(w, i)->merges, 0);
+    world_replay(w);
+}
+
+static void test_a_claim_may_come_first_and_by_a_shared_key(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a2");
+    FIRM("a2 | order_no=R2 amount=50");
+    assert_int_equal(points(w, "m1"), 50);
+    assert_int_equal(view_counter(view(w, "m1"), "growth"), 7);
+    FIRM("m1 d1");
+    FIRM("a3 | order_no=R3 amount=30");
+    FIRM("a3 d1");
+    assert_int_equal(points(w, "m1"), 80);
+    assert_members(w, 1);
+}
+
+static void test_a_receipt_joins_no_two_members(void **state)
+{
+    struct world *w = *state;
+    FIRM("m2 city=b");
+    FIRM("a3 | order_no=R1 amount=107");
+    FIRM("m3 a3");
+    FIRM("m6 city=b");
+    for (unsigned other = 1; other <= 9; other += other == 2 ? 4 : 1) {
+        struct saga_answer a = import_event(w, 0, "m%u a3", other);
+        assert_int_equal(a.n_refused, 1);
+        assert_int_equal(a.refused[0].reason, REFUSAL_NON_BRIDGING);
+        assert_conflict(import_event(w, 0, "m%u a3 | order_no=R1 amount=107", other));
+    }
+    assert_int_equal(count(w, "points >= 1"), 1);
+    assert_int_equal(points(w, "m3"), 107);
+    assert_members(w, 7);
+}
+
+static void test_racing_claims_count_the_order_once(void **state)
+{
+    struct world *w = *state;
+    for (unsigned seed = 0; seed < effort(60); seed++) {
+        struct saga_start starts[4];
+        struct saga_answer answers[4];
+        char text[80], word[8];
+        struct rng r = rng_of_seed(seed);
+        for (unsigned i = 0; i < 4; i++) { /* each may be known already, in any order */
+            const unsigned who = (i + seed) % 4;
+            if (rng_below(&r, 2) && who == 3)
+                FIRM("a%u | order_no=R%u amount=10", seed, seed);
+            else if (rng_below(&r, 2) && who < 3)
+                FIRM("m%u city=a", 4 * seed + who);
+        }
+        for (unsigned i = 0; i < 4; i++) {
+            (void)snprintf(word, sizeof word, "m%u", 4 * seed + i);
+            (void)snprintf(text, sizeof text, "%s a%u | order_no=R%u amount=10", i < 3 ? word : "",
+                           seed, seed);
+            starts[i] = import_start(w, 0, text);
+        }
+        race_sagas(w, seed, starts, 4, answers);
+        unsigned winners = 0, all = 0;
+        for (unsigned i = 0; i < 3; i++) {
+            (void)snprintf(word, sizeof word, "m%u", 4 * seed + i);
+            winners += answers[i].code == ERR_OK;
+            all += (unsigned)orders(w, word);
+            assert_int_equal(points(w, word), answers[i].code == ERR_OK ? 10 : 0);
+        }
+        assert_int_equal(winners, 1);
+        assert_int_equal(all, 1);
+    }
+    assert_members(w, 3 * (uint64_t)effort(60));
+}
+
+static void test_receipts_beyond_the_limit_still_lead_to_the_member(void **state)
+{
+    struct world *w = *state;
+    for (unsigned i = 1; i <= 40; i++)
+        FIRM("m1 a%u | order_no=R%u amount=10", i, i);
+    assert_int_equal(view(w, "m1")->n_ids, 4);
+    unsigned newest = 0;
+    for (size_t i = 0; i < 4; i++) {
+        const struct bytes value = view(w, "m1")->ids[i].value;
+        for (unsigned k = 38; k <= 40; k++)
+            newest += bytes_equal(value, id_of(w, k).value);
+    }
+    assert_int_equal(newest, 3);
+    assert_true(import_event(w, 0, "a1 | order_no=R1 amount=10").duplicate);
+    FIRM("a20 | order_no=R20 refund=F amount=4");
+    assert_conflict(import_event(w, 0, "m2 a3 | order_no=R3 amount=10"));
+    assert_int_equal(orders(w, "m1"), 40);
+    assert_int_equal(points(w, "m1"), 396);
+    assert_members(w, 2);
+}
+
+static void test_a_refused_receipt_refuses_its_order(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a1 | order_no=R1 amount=10");
+    FIRM("a2 | order_no=R2 amount=20");
+    assert_conflict(import_event(w, 0, "m1 a2 | order_no=R2 amount=20"));
+    assert_int_equal(points(w, "m1"), 10);
+}
+
+static void test_an_unlinked_receipt_takes_its_order_along(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a2 city=a | order_no=R2 amount=20");
+    FIRM("m1 a3 | order_no=R3 amount=30");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a2").code, ERR_OK);
+    assert_true(view(w, "a2")->is_walk_in);
+    assert_int_equal(view(w, "a2")->n_traits, 0);
+    assert_int_equal(orders(w, "a2"), 1);
+    assert_int_equal(points(w, "m1"), 30);
+    assert_conflict(import_event(w, 0, "m1 a2 | order_no=R2 amount=25"));
+    assert_members(w, 1);
+    FIRM("m2 a2");
+    assert_int_equal(points(w, "m2"), 20);
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "a3 m1").code, ERR_OK);
+    assert_true(view(w, "a3")->is_walk_in);
+    assert_members(w, 2);
+    world_replay(w);
+}
+
+static void test_an_undo_removes_walk_ins_and_claims(void **state)
+{
+    struct world *w = *state;
+    FIRM("a1 | order_no=R1 amount=10");
+    uint32_t import = import_begin(w, 7);
+    IMPORT(import, "a2 | order_no=R2 amount=20");
+    IMPORT(import, "m2 a1");
+    IMPORT(import, "m3 m4");
+    FIRM("m3 a5 | order_no=R5 amount=50");
+    FIRM("m4 a5");
+    assert_members(w, 2);
+    import_undo(w, import);
+    assert_int_equal(owner(w, "a2"), 0);
+    assert_true(view(w, "a1")->is_walk_in);
+    assert_int_equal(orders(w, "a1"), 1);
+    assert_int_not_equal(owner(w, "m3"), owner(w, "m4"));
+    assert_int_equal(points(w, "m3"), 50);
+    assert_members(w, 2);
+}
+
+static void test_an_erase_takes_the_receipts(void **state)
+{
+    struct world *w = *state;
+    FIRM("a2 | order_no=R2 amount=20");
+    FIRM("m1 a2");
+    assert_int_equal(change_person(w, COMMAND_ERASE, "m1").code, ERR_OK);
+    assert_false(is_stored(w, "a2"));
+    assert_int_equal(import_event(w, 0, "a2 | order_no=R2 amount=20").code, ERR_ERASED);
+    assert_members(w, 0);
+}
+
+static void test_a_rated_order_gets_the_level_but_is_never_the_first(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 ago=9 growth=1000");
+    FIRM("a2 ago=2 | order_no=R2 amount=20");
+    FIRM("m1 a2");
+    FIRM("m1 a2 ago=2 | order_no=R2 amount=30");
+    assert_int_equal(points(w, "m1"), 60);
+    assert_int_equal(view_counter(view(w, "m1"), "growth"), 1000);
+    assert_members(w, 1);
+}
+
+static void test_expiry_leaves_nothing_of_a_walk_in(void **state)
+{
+    struct world *w = *state;
+    FIRM("a1 | order_no=R1 amount=10");
+    FIRM("a2 event=cart | ");
+    FIRM("a3 city=a");
+    pass_days(w, 25);
+    assert_int_equal(owner(w, "a3"), 0);
+    assert_int_not_equal(owner(w, "a2"), 0);
+    pass_days(w, 14);
+    world_reopen(w);
+    assert_int_equal(orders(w, "a1"), 1);
+    pass_days(w, 30);
+    for (const char *kind = "PFI"; *kind; kind++)
+        assert_int_equal(count_rows(w, *kind), 0);
+    assert_members(w, 0);
+    world_replay(w);
+}
+
+static void test_expiry_spares_members_and_frees_an_unlinked_receipt(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a2 | order_no=R2 amount=20");
+    FIRM("a3 | order_no=R3 amount=30");
+    FIRM("m1 a3");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a2").code, ERR_OK);
+    pass_days(w, 70);
+    import_settle(w);
+    assert_int_equal(owner(w, "a2"), 0);
+    assert_int_equal(points(w, "a3"), 30);
+    FIRM("m2 a2 | order_no=R9 amount=5");
+    assert_members(w, 2);
+}
+
+#define TEST(name, setup) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_walk_in_is_no_member_and_shows_no_points, setup),
+        TEST(test_a_claim_brings_the_order_and_its_points_once, setup),
+        TEST(test_a_claim_may_come_first_and_by_a_shared_key, setup),
+        TEST(test_a_receipt_joins_no_two_members, setup),
+        TEST(test_racing_claims_count_the_order_once, setup),
+        TEST(test_receipts_beyond_the_limit_still_lead_to_the_member, setup),
+        TEST(test_a_refused_receipt_refuses_its_order, setup_refusing),
+        TEST(test_an_unlinked_receipt_takes_its_order_along, setup),
+        TEST(test_an_undo_removes_walk_ins_and_claims, setup),
+        TEST(test_an_erase_takes_the_receipts, setup),
+        TEST(test_a_rated_order_gets_the_level_but_is_never_the_first, setup_rated),
+        TEST(test_expiry_leaves_nothing_of_a_walk_in, setup),
+        TEST(test_expiry_spares_members_and_frees_an_unlinked_receipt, setup),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
