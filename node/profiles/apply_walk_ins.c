@@ -9,7 +9,7 @@ static bool refuse(struct applying *a, const char *why)
 {
     *a->out = (struct reply){.status = REPLY_REFUSED,
                              .profile = a->p.id,
-                             .error = ERR_CONFLICT,
+                             .error = ERR_INVALID,
                              .text = bytes_of_str(why)};
     return true;
 }
@@ -46,11 +46,12 @@ bool apply_refuses_for_receipt(struct applying *a)
     }
     if (!found || (!a->record && !a->has_behaviour))
         return false;
-    if (found->reason == REFUSAL_LIMIT)
+    if (found->reason == REFUSAL_LIMIT && limits_room(a->m, &a->p.rec, found->id.ns) == 0)
         return refuse(a, CODED(receipts_at_limit,
                                "the member has as many receipts as their limit allows: give that "
                                "identity 'over_limit: newest' in the schema"));
-    if (found->reason == REFUSAL_NON_BRIDGING)
+    /* Two members usually break a limit, such as that of their numbers, before ABSORB is asked. */
+    if (found->reason == REFUSAL_NON_BRIDGING || found->reason == REFUSAL_LIMIT)
         return refuse(a, CODED(receipt_taken,
                                "another member has this receipt, and its order counts only for "
                                "her: unlink the receipt from her first"));

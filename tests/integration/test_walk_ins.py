@@ -14,7 +14,7 @@ identities:
   - {name: receipt, limit: 1000, over_limit: newest, walk_in: true}
 traits:
   - {name: points, type: counter, min: 0, ledger: true}
-  - {name: growth, type: counter, expires: {months: 12}}
+  - {name: growth, type: counter, expires: {months: 12, at: month_end}}
   - {name: city, type: enum}
 levels: {by: growth, steps: {gold: 1000}, keep: rolling, cards: [plus]}
 events:
@@ -66,14 +66,16 @@ class WalkInTest(ClusterTest):
 
     def test_the_order_counts_once_and_only_members_are_people(self):
         c = self.cluster
-        c.events(MEMBERS)
         c.ctl("segment", "define", "all", "true")
+        self.assertEqual((self.news("all"), self.news("--fields", "points")), ([], []))
+        c.events(MEMBERS)
         self.assertEqual((len(self.news("all")), len(self.news("--fields", "points"))), (2, 2))
         c.events([R1, R1])
         self.assertEqual(sales(c), [[0, 480, 2], [1, 120, 0]])
         self.assertEqual(sales(c, "order.shop, city", "count, median(order.amount)"),
                          [["s1", "sh", 1, 300], ["s1", None, 1, 120], ["s3", None, 1, 180]])
-        self.assertEqual(sales(c, "case walk_in: 'no', else 'yes'", "max(order.amount)"), [["no", 120], ["yes", 300]])
+        self.assertEqual(sales(c, 'case walk_in: "no", else "yes"', "max(order.amount)"), [["no", 120], ["yes", 300]])
+        self.assertEqual(sales(c, "not walk_in, walk_in or city = sh", "count"), [[0, 1, 1], [1, 0, 1], [1, 1, 1]])
         self.assertEqual(c.json("report", "true", "--of", "order", "--measure", "sum(order.amount)")["rows"], [[480]])
         self.assertEqual((c.count("true"), c.count("not city = sh"), c.stats()["profiles"]), (2, 1, 2))
         self.assertEqual(len(c.ctl("export", "true").stdout.splitlines()), 2)
@@ -87,13 +89,14 @@ class WalkInTest(ClusterTest):
         self.assertEqual((li["counters"]["points"], "walk_in" in li, "cards" in li), (420, False, False))
         second = c.events([R1 | message("member:wang receipt:R1")], check=False)
         self.assertIn("another member has this receipt", second.stdout + second.stderr)
+        self.assertIn("rejected 1", second.stdout + second.stderr)
         self.assertEqual((sales(c), self.news("all")), ([[0, 600, 2]], []))
 
         c.ctl("unlink", "member:li", "receipt:R1", "--yes")
         self.assertEqual(sales(c), [[0, 480, 2], [1, 120, 0]])
-        self.assertEqual([row["one_id"] for row in self.news("--fields", "points")], [li["one_id"]])
+        self.assertEqual({row["one_id"] for row in self.news("--fields", "points")}, {li["one_id"]})
         c.events([message("member:new receipt:R1")])
-        entered = [row for row in self.news("all") if row["op"] == "enter" and not row.get("handover")]
+        entered = [row for row in self.news("all") if row["event"] == "enter" and not row.get("handover")]
         self.assertEqual((len(entered), c.count("true")), (1, 3))
         c.wait(lambda: [sum(row[i] for row in c.json("activity", "--days", "1")["rows"]) for i in (3, 4)] == [3, 0],
                "three new members, and no merge")
@@ -102,8 +105,8 @@ class WalkInTest(ClusterTest):
         c = self.cluster
         c.events([*MEMBERS, R1])
         body = {"expr": "true", "of": "order", "walk_ins": True, "by": ["walk_in"], "measure": ["sum(order.amount)"]}
-        self.assertEqual(sorted(c.http("POST", "/v1/report", body).json["rows"]), [[0, 480], [1, 120]])
-        self.assertEqual(c.http("POST", "/v1/report", body, "key-of-shop").status, 403)
+        self.assertEqual(c.http("POST", "/v1/segments/report", body).json["rows"], [[0, 480], [1, 120]])
+        self.assertEqual(c.http("POST", "/v1/segments/report", body, "key-of-shop").status, 403)
         self.assertIn("must be 'true'", self.refusal("report", "city = sh", "--of", "order", "--walk-ins"))
         self.assertIn("add --of", self.refusal("report", "true", "--walk-ins"))
         self.assertIn("needs --of and --walk-ins", self.refusal("report", "true", "--of", "order", "--by", "walk_in"))

@@ -47,7 +47,9 @@ static struct event_input input_of_operands(const struct event_term *t)
                                         t->operands[i], NULL};
         all = joined(all, t->operands[i]->input);
     }
-    assert(all.kind != EVENT_INPUT_MEMBER); /* such a term is compiled as a whole */
+    /* Only with the key `walk_in`: any other such term is compiled as a whole. */
+    if (all.kind == EVENT_INPUT_MEMBER)
+        return (struct event_input){.kind = EVENT_INPUT_SEVERAL};
     return all;
 }
 

@@ -72,9 +72,9 @@ static void assert_members(struct world *w, uint64_t n)
     world_check(w);
 }
 
-static void assert_conflict(struct saga_answer a)
+static void assert_refused(struct saga_answer a)
 {
-    assert_int_equal(a.code, ERR_CONFLICT);
+    assert_int_equal(a.code, ERR_INVALID);
     assert_true(a.text.len > 0);
 }
 
@@ -88,8 +88,8 @@ static void test_a_walk_in_is_no_member_and_shows_no_points(void **state)
     assert_int_equal(view(w, "a1")->n_counters, 0);
     assert_int_equal(statement(w, 1).n_entries, 0);
     assert_int_equal(orders(w, "a1"), 1);
-    assert_conflict(import_event(w, 0, "a1 spend=1"));
-    assert_conflict(import_event(w, 0, "a2 spend=1"));
+    assert_refused(import_event(w, 0, "a1 spend=1"));
+    assert_refused(import_event(w, 0, "a2 spend=1"));
     assert_null(view(w, "a2"));
     world_replay(w);
 }
@@ -147,7 +147,7 @@ static void test_a_receipt_joins_no_two_members(void **state)
         struct saga_answer a = import_event(w, 0, "m%u a3", other);
         assert_int_equal(a.n_refused, 1);
         assert_int_equal(a.refused[0].reason, REFUSAL_NON_BRIDGING);
-        assert_conflict(import_event(w, 0, "m%u a3 | order_no=R1 amount=107", other));
+        assert_refused(import_event(w, 0, "m%u a3 | order_no=R1 amount=107", other));
     }
     assert_int_equal(count(w, "points >= 1"), 1);
     assert_int_equal(points(w, "m3"), 107);
@@ -204,7 +204,7 @@ static void test_receipts_beyond_the_limit_still_lead_to_the_member(void **state
     assert_int_equal(newest, 3);
     assert_true(import_event(w, 0, "a1 | order_no=R1 amount=10").duplicate);
     FIRM("a20 | order_no=R20 refund=F amount=4");
-    assert_conflict(import_event(w, 0, "m2 a3 | order_no=R3 amount=10"));
+    assert_refused(import_event(w, 0, "m2 a3 | order_no=R3 amount=10"));
     assert_int_equal(orders(w, "m1"), 40);
     assert_int_equal(points(w, "m1"), 396);
     assert_members(w, 2);
@@ -215,7 +215,7 @@ static void test_a_refused_receipt_refuses_its_order(void **state)
     struct world *w = *state;
     FIRM("m1 a1 | order_no=R1 amount=10");
     FIRM("a2 | order_no=R2 amount=20");
-    assert_conflict(import_event(w, 0, "m1 a2 | order_no=R2 amount=20"));
+    assert_refused(import_event(w, 0, "m1 a2 | order_no=R2 amount=20"));
     assert_int_equal(points(w, "m1"), 10);
 }
 
@@ -229,7 +229,7 @@ static void test_an_unlinked_receipt_takes_its_order_along(void **state)
     assert_int_equal(view(w, "a2")->n_traits, 0);
     assert_int_equal(orders(w, "a2"), 1);
     assert_int_equal(points(w, "m1"), 30);
-    assert_conflict(import_event(w, 0, "m1 a2 | order_no=R2 amount=25"));
+    assert_refused(import_event(w, 0, "m1 a2 | order_no=R2 amount=25"));
     assert_members(w, 1);
     FIRM("m2 a2");
     assert_int_equal(points(w, "m2"), 20);
