@@ -3,6 +3,7 @@ import json
 import unittest
 from pathlib import Path
 
+from browser import add_account, session_headers
 from harness import ALL_RIGHTS, KEY, PATIENT, Cluster
 
 SCHEMA = """identities:
@@ -25,6 +26,7 @@ events:
   visit:
     fields: {shop: enum}
     metrics: [count]
+    keep_days: 400
     earn:
       - {counter: stamps, gives: 1, where: "shop.area >= 100 and shop.opened < 2026-01-01", from: 2020-01-01}
 tables:
@@ -59,11 +61,15 @@ def send(c, event):
 
 
 def balance(c, member, counter="points"):
-    return c.json("get", f"member:{member}")["traits"].get(counter, 0)
+    return c.json("get", f"member:{member}")["counters"].get(counter, 0)
 
 
-def start(**options):
-    c = Cluster(gateways=1, schema=SCHEMA, sources={"all": (KEY, ALL_RIGHTS + ", redeem")}, **options).start()
+def start(add_cleanup, **options):
+    c = Cluster(gateways=1, schema=SCHEMA, sources={"all": (KEY, ALL_RIGHTS + ", redeem")},
+                gateway_options="console: true", sections="accounts: ./accounts.yml", **options)
+    add_cleanup(c.stop)
+    add_account(c, "admin", "admin")
+    c.start()
     put(c, "products", N1={"category": "奶粉", "brand": "A"}, N2={"category": "奶粉", "brand": "B"},
         D1={"category": "尿裤", "brand": "A"})
     put(c, "shops", s1={"region": "华东", "area": 100, "opened": "2025-12-31"},
@@ -77,8 +83,7 @@ class EarningTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = start(nodes=1, shards=2)
-        cls.addClassCleanup(cls.cluster.stop)
+        cls.cluster = start(cls.addClassCleanup, nodes=1, shards=2)
 
     def test_a_missing_row_acts_as_a_missing_field_and_raises_a_doubt(self):
         c = self.cluster
@@ -120,7 +125,7 @@ class EarningTest(unittest.TestCase):
     def test_a_coupon_for_a_brand_in_a_region(self):
         c = self.cluster
         number = self.coupon("sun", "east_a", min_spend=100, products={"sku.brand": ["A"]}, shops={"region": ["华东"]})
-        self.assertEqual(c.json("coupon", "show", "east_a")["shop_columns"], {"region": ["华东"]})
+        self.assertEqual(c.json("coupon", "show", "east_a")["definition"]["shop_columns"], {"region": ["华东"]})
         for shop, lines in (("s3", {"N1": 200}), ("s9", {"N1": 200}), ("s1", {"N2": 200}), ("s1", {"N1": 99, "N2": 9})):
             self.assertEqual(send(c, order("sun", "S1", shop, [number], **lines))["refused"], 1, (shop, lines))
         self.assertEqual(send(c, order("sun", "S1", "s2", [number], N1=60, D1=40))["accepted"], 1)
@@ -141,14 +146,14 @@ class EarningTest(unittest.TestCase):
     def test_the_sample_of_a_rule_brings_its_rows(self):
         sample = {"event": "order", "lines": [{"sku": "a", "amount": 5}, {"sku": "b", "amount": 7}],
                   "rows": {"products": {"a": {"category": "奶粉"}, "b": {"category": "烟草"}}}}
-        answer = self.cluster.http("POST", "/v1/schema/preview", {"set": {}, "sample": sample}).json
+        answer = self.cluster.http("POST", "/v1/schema/preview", {"set": {}, "sample": sample}, None,
+                                   session_headers(self.cluster, "admin")).json
         self.assertEqual({row["counter"]: row["points"] for row in answer["sample"]}, {"points": 5, "beans": 5})
 
 
 class OutageTest(unittest.TestCase):
     def test_known_members_earn_while_shard_0_is_down(self):
-        c = start(nodes=2, shards=2)
-        self.addCleanup(c.stop)
+        c = start(self.addCleanup, nodes=2, shards=2)
         members = [f"m{i}" for i in range(12)]
         c.events([order(m, f"{m}-1", N1=1) for m in members])
         spared = next(m for m in members if slot_of(c.json("get", f"member:{m}")["one_id"]) >= SLOTS // 2)
