@@ -1,4 +1,4 @@
-foreach(part store log restored segment_index profiles raft state core shell)
+foreach(part store table_copy log restored segment_index profiles raft state core shell)
     add_subdirectory(${part})
 endforeach()
 

@@ -16,6 +16,7 @@ void front_init(struct front *f, struct loop *loop, const struct members *member
     f->loop = loop;
     f->turn = &loop->turn;
     peers_init(&f->peers, f->turn, members);
+    f->follower = (struct follower){.loop = loop, .peers = &f->peers};
 }
 
 void front_close(struct front *f)
@@ -273,6 +274,9 @@ static void take_request(struct front *f, struct mail *m)
     } else if (type == MESSAGE_RECORD_RULES) {
         if (admit(f, m, QUEUE_NODE))
             peers_record_rules(&f->peers, m);
+    } else if (type == MESSAGE_TABLES && m->node) {
+        if (admit(f, m, QUEUE_NODE))
+            follower_serve(&f->follower, m);
     } else {
         take_shard_request(f, m);
     }
@@ -287,8 +291,12 @@ static void take_reply(struct front *f, struct mail *m)
         peers_hear(&f->peers, m);
     } else if (e->type == MESSAGE_MAP_REPLY) {
         take_map(f, e->body);
-    } else if (e->type == MESSAGE_SHARD_REPLY && is_foreign(f, e->epoch)) {
+    } else if ((e->type == MESSAGE_SHARD_REPLY || e->type == MESSAGE_TABLES_REPLY) &&
+               is_foreign(f, e->epoch)) {
         f->turn->board->refused++;
+    } else if (e->type == MESSAGE_TABLES_REPLY) {
+        follower_hear(&f->follower, m);
+        return;
     } else if ((e->type == MESSAGE_SHARD_REPLY || e->type == MESSAGE_ERROR) && has_shard(f, m)) {
         give_to_shard(f, MAIL_SHARD_REPLY, m);
         return;
@@ -327,6 +335,8 @@ void front_take(struct front *f, struct mail *m)
     } else if (m->kind == MAIL_SAVE_MEMBERS) {
         peers_saved(&f->peers, m);
         mail_free(m);
+    } else if (m->kind == MAIL_TABLES) {
+        follower_done(&f->follower, m);
     } else {
         loop_take(f->loop, m);
     }
@@ -379,6 +389,7 @@ msec_t front_step(struct front *f)
     t->due = f->ended.first ? f->ended.first->received_ms + LOST_MS : TURN_NEVER;
     if (!f->is_ready && peers_are_formed(&f->peers))
         get_ready(f);
+    follower_step(&f->follower);
     turn_due(t, peers_step(&f->peers));
     return t->due;
 }

@@ -3,8 +3,7 @@
 #ifndef CORE_FRONT_H
 #define CORE_FRONT_H
 
-#include "loop.h"
-#include "peers.h"
+#include "follower.h"
 
 enum { FRONT_SUBSCRIBERS_MAX = 256 };
 
@@ -22,6 +21,7 @@ struct front {
     bool is_ready;      /* see node_is_ready */
     struct mails ended; /* LINK_ENDED that the shards have yet to hear of */
     struct peers peers;
+    struct follower follower;
     struct subscriber subscribers[FRONT_SUBSCRIBERS_MAX];
 };
 

@@ -131,6 +131,10 @@ msec_t loop_step(struct loop *l)
         add_shards(l);
         make_all_due(l);
     }
+    if (l->tables_news != t->board->tables_news) {
+        l->tables_news = t->board->tables_news;
+        make_all_due(l);
+    }
     if (t->now >= l->beat_ms)
         beat(l);
     msec_t next = l->beat_ms;
@@ -140,6 +144,11 @@ msec_t loop_step(struct loop *l)
         next = min_i64(next, l->due[i]);
     }
     return min_i64(next, turn_end(t));
+}
+
+const struct state *loop_state_of_shard_0(const struct loop *l)
+{
+    return shard_state(l->shards[0]);
 }
 
 bool loop_is_drained(const struct loop *l)

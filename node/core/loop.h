@@ -14,6 +14,7 @@ struct loop {
     size_t first;   /* the shard that is stepped first: the one behind the last long page */
     msec_t beat_ms; /* the next beat */
     uint64_t epoch, saved_epoch; /* that all shards have seen */
+    uint64_t tables_news;        /* likewise */
 };
 
 void loop_init(struct loop *l, struct board *board, uint16_t number, uint16_t n_loops,
@@ -23,6 +24,8 @@ void loop_close(struct loop *l);
 void loop_take(struct loop *l, struct mail *m);
 /* Steps the shards and ends the turn. Returns when the next one is due. */
 msec_t loop_step(struct loop *l);
+/* Only for loop 0. NULL: the node has none, or the loop does not have it now. */
+const struct state *loop_state_of_shard_0(const struct loop *l);
 bool loop_is_drained(const struct loop *l);
 
 #endif

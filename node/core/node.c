@@ -57,7 +57,10 @@ struct node *node_open(const struct node_options *o)
     b->n_loops = o->n_loops;
     b->budget.ration = o->limits.ration;
     b->queue_bytes = o->limits.queue;
+    b->tables = o->tables;
     board_init(b);
+    struct copy_range tables = table_copy_range(o->tables);
+    board_hear_of_tables(b, tables.oldest, tables.newest);
     if (o->map) {
         board_put_map(b, o->map);
         b->saved_epoch = o->map->epoch;
@@ -117,7 +120,7 @@ bool node_claim(struct bytes message, node_id *node)
     else if (e.type == MESSAGE_HELLO)
         *node = hello_sender(e.body);
     return e.type == MESSAGE_PEER || e.type == MESSAGE_HELLO || e.type == MESSAGE_FETCH ||
-           e.type == MESSAGE_PULL || e.type == MESSAGE_RELAY;
+           e.type == MESSAGE_PULL || e.type == MESSAGE_RELAY || e.type == MESSAGE_TABLES;
 }
 
 struct board *node_board(struct node *n)

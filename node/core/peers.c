@@ -110,6 +110,8 @@ static struct buf hello_message(const struct peers *p)
     g.split = board_split_end(p->turn->board);
     if (!p->turn->map || g.split.id != p->turn->map->splits.id)
         g.split = (struct split_end){0};
+    g.tables_oldest = members_self(&p->members)->tables_oldest;
+    g.tables_newest = members_self(&p->members)->tables_newest;
     (void)envelope_begin(&message);
     hello_encode(&g, &message);
     buf_free(&hello);
@@ -195,9 +197,15 @@ static void learn(struct peers *p, const struct mail *m, const struct hello *g)
     sender->newest_rules = newest_rules_of(m, g);
     sender->has_map = g->epoch > 0;
     sender->heard_ms = t->now;
+    bool has_tables_news = sender->tables_newest != g->tables_newest;
+    sender->tables_oldest = g->tables_oldest;
+    sender->tables_newest = g->tables_newest;
     p->newest_epoch = g->epoch > p->newest_epoch ? g->epoch : p->newest_epoch;
     members_raise_rules(&p->members, g->rules);
     board_put_members(t->board, &p->members);
+    board_hear_of_tables(t->board, g->tables_oldest, g->tables_newest);
+    if (has_tables_news)
+        t->board->tables_news++;
     if (m->envelope.type == MESSAGE_HELLO_REPLY && m->envelope.request_id <= (uint64_t)t->now)
         clocks_hear(&p->clocks, from, g->wall_ms, (msec_t)m->envelope.request_id, t->now);
     if (!p->clocks.is_agreed)

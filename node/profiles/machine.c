@@ -494,8 +494,8 @@ static void on_segments(struct machine *m, msec_t now_ms, const struct command *
 static void on_ping(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                     struct reply *out)
 {
-    (void)m, (void)now_ms, (void)c, (void)arena;
-    *out = (struct reply){.status = REPLY_OK};
+    (void)now_ms, (void)c, (void)arena;
+    *out = (struct reply){.status = REPLY_OK, .tables = m->tables_version};
 }
 
 static void (*const READS[COMMAND_TYPE_END])(struct machine *, msec_t, const struct command *,

@@ -296,6 +296,10 @@ static void show_node(struct process *p, msec_t now, struct buf *out)
                p->memory_bytes);
     show_gauge(out, "oneid_node_memtable_bytes", "Active and frozen memtables of all shards",
                p->board->budget.total);
+    show_gauge(out, "oneid_node_tables_version", "Newest version in its copy of the look-up tables",
+               table_copy_range(p->tables).newest);
+    show_gauge(out, "oneid_node_tables_bytes", "Memory of that version",
+               table_copy_bytes(p->tables));
     show_counter(out, "oneid_node_refused_messages_total", "Malformed or foreign messages",
                  metric_read(&p->board->refused));
     show_counter(out, "oneid_node_queries_failed_total", "Failed segment queries",

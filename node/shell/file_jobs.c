@@ -14,7 +14,7 @@ static void open_replica(const struct shard_folder *f, struct shared_log *log, s
     struct error err;
     state_slot_empty(&p->states[f->shard]);
     enum error_code rc = opening_run(f, log, m->opening, &m->state, &err);
-    if (rc == ERR_NOT_FOUND && m->opening->origin.split) {
+    if ((rc == ERR_NOT_FOUND && m->opening->origin.split) || m->opening->lacks_tables) {
         m->code = rc;
         return;
     }
@@ -35,7 +35,8 @@ static void open_replica(const struct shard_folder *f, struct shared_log *log, s
 static void install_state(const struct shard_folder *f, struct mail *m)
 {
     struct error err;
-    if (install_replace(f, &m->state, &err) != ERR_OK)
+    m->code = install_replace(f, &m->state, &err);
+    if (m->code != ERR_OK && m->code != ERR_UNAVAILABLE)
         damage_found(f->process, "install_failed", m->shard, &err);
 }
 
@@ -82,6 +83,7 @@ void file_jobs_run(struct process *p, struct shared_log *log, struct mail *m)
 {
     struct file_job j = {shard_folder_of(p, m->shard), log, m};
     struct thread nice = {0};
+    j.folder.opening = m->opening;
     if (!atomic_load(&p->is_ready) ||
         thread_start(&nice, "install", run_nicely, &j, NULL) != ERR_OK)
         run(&j);

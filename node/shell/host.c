@@ -123,11 +123,13 @@ static enum error_code open_core(struct host *h, struct error *err)
         return error_set(err, ERR_NOMEM, "cluster map");
     enum error_code rc = recover(h, map, &members, err);
     if (rc == ERR_OK) {
+        p->tables = table_copy_open(copy_disk_in_folder(p->folder), members_self(&members)->folder);
         struct node_options o = {.config = p->config,
                                  .slots = p->slots,
                                  .members = &members,
                                  .map = map->epoch > 0 ? map : NULL,
                                  .log = p->log,
+                                 .tables = p->tables,
                                  .n_loops = p->n_loops,
                                  .limits = node_limits_of(p->config, p->memory_bytes)};
         h->node = node_open(&o);

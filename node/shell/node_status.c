@@ -102,6 +102,8 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
                                   .checkpoint_seconds = p->config->checkpoint_seconds,
                                   .memory_bytes = p->memory_bytes,
                                   .state_bytes_max = (uint64_t)p->config->map_gb << 30,
+                                  .tables = table_copy_range(p->tables).newest,
+                                  .tables_bytes = table_copy_bytes(p->tables),
                                   .setup = net_setup(p->net, p->config, &arena),
                                   .replicas = replicas};
     describe_forming(p->board, &arena, &node);

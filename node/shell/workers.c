@@ -7,6 +7,8 @@
 
 #include "threads/thread.h"
 
+#include <core/node.h>
+
 #include <assert.h>
 
 enum {
@@ -26,6 +28,12 @@ static void write_checkpoint(struct workers *w, struct mail *m)
     process_post(w->process, m);
 }
 
+static void work_on_tables(struct process *p, struct mail *m)
+{
+    node_run_tables_job(p->board, m);
+    process_post(p, m);
+}
+
 static void run(void *workers, struct mail *m)
 {
     struct workers *w = workers;
@@ -43,6 +51,8 @@ static void run(void *workers, struct mail *m)
         state_jobs_find_foreign(w->process, m);
     else if (m->kind == MAIL_CHECK)
         check_job_run(w->process, m);
+    else if (m->kind == MAIL_TABLES)
+        work_on_tables(w->process, m);
     else if (m->kind == MAIL_STATUS)
         node_status_answer(w->process, w->log, m);
     else
@@ -54,6 +64,8 @@ static struct pool *pool_of(const struct workers *w, const struct mail *m)
     enum mail_kind kind = m->kind;
     if (kind == MAIL_APPLY)
         return m->flag ? w->replay : w->apply;
+    if (kind == MAIL_TABLES)
+        return w->replay;
     if (kind == MAIL_CHECKPOINT || kind == MAIL_FIND_COPIES)
         return w->checkpoint;
     if (kind == MAIL_FOLD || kind == MAIL_RETIRE || kind == MAIL_FIND_FOREIGN)

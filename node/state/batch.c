@@ -82,7 +82,9 @@ static enum error_code decode(struct arena *arena, const struct envelope *e,
             : command_decode(body, e->items, arena, &q->commands, &q->n, err);
     for (size_t i = 0; rc == ERR_OK && i < q->n; i++) {
         enum command_type type = q->commands[i].type;
-        if (e->type == MESSAGE_SHARD_READ ? !command_is_read(type) : !command_is_write(type))
+        /* A version of the tables that no node has would stop the shard for good. */
+        if ((e->type == MESSAGE_SHARD_READ ? !command_is_read(type) : !command_is_write(type)) ||
+            (type == COMMAND_TABLES_VERSION && !q->is_own))
             rc =
                 error_set(err, ERR_MALFORMED, "command %zu is not allowed in this message type", i);
     }
@@ -105,10 +107,10 @@ enum error_code batch_add(struct batch *b, const struct peer *from, const struct
     struct batch_request *q = arena_zalloc(&b->arena, sizeof *q);
     if (!q)
         return error_set(err, ERR_NOMEM, "request");
+    q->is_own = !from;
     enum error_code rc = decode(&b->arena, e, q, err);
     if (rc != ERR_OK)
         return rc;
-    q->is_own = !from;
     if (from)
         q->peer = *from;
     q->envelope = *e;

@@ -5,6 +5,7 @@
 #include <profiles/split.h>
 #include <segment_index/watch.h>
 #include <segment/catalogue.h>
+#include <state/tables.h>
 
 #include <stdlib.h>
 #include <time.h>
@@ -174,6 +175,8 @@ static enum error_code new_index(struct state *s, struct error *err)
         return error_set(err, ERR_NOMEM, "index");
     (void)index_switch_rules(s->index, machine_rules(s->machine));
     index_set_transitions_max(s->index, s->options.watch_transitions);
+    if (s->tables)
+        index_set_tables(s->index, s->tables);
     keep_aggregates(s); /* the watches use them while the saved changes are applied */
     (void)index_publish(s->index);
     return ERR_OK;
@@ -219,6 +222,17 @@ static enum error_code open_index(struct state *s, const char *path, struct erro
     return store_error(s->store, err);
 }
 
+static enum error_code open_tables(struct state *s, struct error *err)
+{
+    enum error_code rc = state_tables_get_own(s, err);
+    if (rc != ERR_OK || !s->lacks_tables)
+        return rc;
+    if (s->options.lacks_tables)
+        *s->options.lacks_tables = s->lacks_tables;
+    return error_set(err, ERR_UNAVAILABLE, "the node has yet to get version %llu of the tables",
+                     (unsigned long long)s->lacks_tables);
+}
+
 enum error_code state_open(const struct state_options *o, struct store *store,
                            const char *index_path, struct state **out, struct error *err)
 {
@@ -238,9 +252,12 @@ enum error_code state_open(const struct state_options *o, struct store *store,
         s->catalogue = catalogue_keep(machine_catalogue(s->machine));
         s->merging = machine_in_flight(s->machine);
         notify_schema(s, s->catalogue->schema);
-        rc = open_index(s, index_path, err);
+        rc = open_tables(s, err);
     }
+    if (rc == ERR_OK)
+        rc = open_index(s, index_path, err);
     s->options.journals_path = NULL;
+    s->options.lacks_tables = NULL;
     *out = rc == ERR_OK ? s : NULL;
     if (rc != ERR_OK)
         state_close(s);
@@ -252,6 +269,7 @@ void state_close(struct state *s)
     if (!s)
         return;
     index_free(s->index); /* it borrows the machine's schema */
+    state_tables_close(s);
     if (s->catalogue)
         catalogue_drop(s->catalogue);
     if (s->machine)
@@ -288,6 +306,8 @@ static void apply_request(struct state *s, msec_t time_ms, struct batch_request 
             prefetch(s, &q->commands[i + HINT_NEAR], STORE_HINT_SECOND, INDEX_HINT_SECOND);
         machine_apply(s->machine, time_ms, &q->commands[i], arena, &reply);
         sync_catalogue(s);
+        if (s->named_tables)
+            state_tables_switch(s);
         if (!q->is_own)
             batch_put_reply(q, &reply);
     }
@@ -367,11 +387,20 @@ enum error_code state_apply(struct state *s, struct committed *e, struct arena *
 {
     struct entry_reader r = {.time_ms = 0};
     uint64_t erasures = machine_erasures(s->machine);
+    if (s->lacks_tables)
+        return ERR_OK;
     if (e->len > 0) {
+        struct bytes entry = bytes_of(e->data, e->len);
+        bool has_header = entry_open(entry, &r), is_slow = has_header && r.is_slow;
         arena_reset(scratch);
-        if (!entry_open(bytes_of(e->data, e->len), &r) || !apply_entry(s, &r, e, scratch))
+        enum error_code rc = is_slow ? state_tables_get_named(s, entry, scratch, err) : ERR_OK;
+        if (rc != ERR_OK || s->lacks_tables)
+            return rc;
+        if (!has_header || !apply_entry(s, &r, e, scratch))
             return error_set(err, ERR_MALFORMED, "log entry %llu does not decode",
                              (unsigned long long)e->index);
+        if (is_slow)
+            state_tables_end_entry(s);
     }
     s->applied = e->index;
     mark(s);

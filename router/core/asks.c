@@ -57,8 +57,12 @@ msec_t asks_flush(struct asks *a)
         if (k->send_ms <= a->turn->now) {
             k->send_ms = a->turn->now + ((msec_t)RESEND_MS << k->doublings);
             k->doublings += k->doublings < a->turn->o.limits.doublings;
-            shards_send(a->shards, i, command_is_write(k->command.type) ? LANE_WRITE : LANE_READ,
-                        &k->command, task_ref(a->task, k->call));
+            struct ref ref = task_ref(a->task, k->call);
+            enum lane lane = command_is_write(k->command.type) ? LANE_WRITE : LANE_READ;
+            if (command_is_query(k->command.type))
+                shards_send_query(a->shards, i, LANE_QUERY, &k->command, ref, 0);
+            else
+                shards_send(a->shards, i, lane, &k->command, ref);
         }
         wake_ms = min_i64(wake_ms, k->send_ms);
     }

@@ -7,10 +7,15 @@
 #include <base/coded.h>
 #include <cluster/rules.h>
 #include <prepare/table_cells.h>
+#include <proto/table_rows.h>
 
 #include <stdlib.h>
 
 enum { CATALOGUE_MS = 20, EMPTY_PAGES_MAX = 64 };
+/* Shard 0 searches a small table itself, and so finds a row as soon as it is written. A larger one
+ * is searched in the copy of its node, and the rows are then read by their keys. Such a page has at
+ * most FOUND_MAX rows, which fit into one read. */
+enum { SCANNED_ROWS_MAX = 20000, FOUND_MAX = 100 };
 
 struct table_request {
     struct gathers *g;
@@ -22,6 +27,7 @@ struct table_request {
     bool has_new_schema;     /* it has asked shard 0 for a newer one */
     Oneid__V1__TableQuery *query;
     unsigned n_empty_pages;
+    const Oneid__V1__TablePage *found; /* by a search of the copy */
 };
 
 static void go_on(void *owner, struct task *t)
@@ -45,6 +51,13 @@ static void ask(struct table_request *r, struct command c, const ProtobufCMessag
     c.content = buf_bytes(&r->content);
     asks_add(&r->asks, 0, c, 0);
     go_on(r->g, r->task);
+}
+
+static void ask_copy(struct table_request *r)
+{
+    if (r->query->limit == 0 || r->query->limit > FOUND_MAX)
+        r->query->limit = FOUND_MAX;
+    ask(r, (struct command){.type = COMMAND_TABLE_SEARCH}, &r->query->base);
 }
 
 static void ask_for_schema(struct table_request *r, msec_t delay_ms)
@@ -106,7 +119,11 @@ static enum error_code start_read(struct table_request *r, const struct table_ac
                                 &r->arena, err);
     if (!r->query || prepare_table_query(a, r->query, err) != ERR_OK)
         return err->code;
-    ask(r, (struct command){.type = COMMAND_TABLE_READ}, &r->query->base);
+    if (r->query->cursor.len > TABLE_SEARCH_CURSOR_HEAD && r->query->search[0] &&
+        a->table->is_copied)
+        ask_copy(r);
+    else
+        ask(r, (struct command){.type = COMMAND_TABLE_READ}, &r->query->base);
     return ERR_OK;
 }
 
@@ -147,13 +164,37 @@ static enum error_code take_page(struct table_request *r, struct bytes rows, str
         generated_unpack(&oneid__v1__table_page__descriptor, rows, &r->arena, err);
     if (!page || prepare_table(&a, buf_bytes(&r->name), err) != ERR_OK)
         return err->code;
-    if (page->n_rows == 0 && page->next.len > 0 && ++r->n_empty_pages < EMPTY_PAGES_MAX) {
+    if (r->found) {
+        page->next = r->found->next;
+    } else if (r->query->search[0] && r->query->cursor.len == 0 && page->next.len > 0 &&
+               page->total > SCANNED_ROWS_MAX && a.table->is_copied) {
+        ask_copy(r);
+        return ERR_OK;
+    } else if (page->n_rows == 0 && page->next.len > 0 && ++r->n_empty_pages < EMPTY_PAGES_MAX) {
         r->query->cursor = page->next;
         ask(r, (struct command){.type = COMMAND_TABLE_READ}, &r->query->base);
         return ERR_OK;
     }
     prepare_table_page(&a, page);
     answer(r, &page->base);
+    return ERR_OK;
+}
+
+static enum error_code take_found(struct table_request *r, struct bytes rows, struct error *err)
+{
+    char *keys[FOUND_MAX];
+    r->found = generated_unpack(&oneid__v1__table_page__descriptor, rows, &r->arena, err);
+    if (!r->found)
+        return err->code;
+    Oneid__V1__TableQuery read = {GENERATED(table_query), .keys = keys,
+                                  .n_keys = min_u64(r->found->n_rows, FOUND_MAX),
+                                  .columns = r->query->columns, .n_columns = r->query->n_columns};
+    for (size_t i = 0; i < read.n_keys; i++)
+        keys[i] = r->found->rows[i]->key;
+    if (read.n_keys == 0)
+        answer(r, &r->found->base);
+    else
+        ask(r, (struct command){.type = COMMAND_TABLE_READ}, &read.base);
     return ERR_OK;
 }
 
@@ -186,7 +227,9 @@ static void take_reply(struct table_request *r, enum command_type asked, const s
         tasks_fail(g->tasks, r->task, ERR_INTERNAL, NULL);
     } else if (asked == COMMAND_TABLE_WRITE) {
         tasks_end(g->tasks, r->task, &(struct response){.rows = reply->rows});
-    } else if ((asked == COMMAND_TABLES ? take_sizes : take_page)(r, reply->rows, &err) != ERR_OK) {
+    } else if ((asked == COMMAND_TABLES         ? take_sizes
+                : asked == COMMAND_TABLE_SEARCH ? take_found
+                                                : take_page)(r, reply->rows, &err) != ERR_OK) {
         fail(r, &err);
     }
 }

@@ -2,6 +2,7 @@
 #include "sending.h"
 #include "tables.h"
 
+#include <base/order.h>
 #include <cluster/generation.h>
 #include <segment/within.h>
 
@@ -25,9 +26,25 @@ static void fetch(struct gather *g, msec_t now, struct gather_effects *fx)
         sending_ask(g, g->fetch_from, PART_ASKED, now, fx);
 }
 
+/* Each shard is asked which version of the look-up tables it has logged. */
+static void pin(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    enum { TIME_SHARE = 4 };
+    sending_rest_all(g);
+    g->phase = PHASE_PINNING;
+    g->pin_until_ms = now + min_i64(GATHER_PIN_MS, (g->deadline_ms - now) / TIME_SHARE);
+    g->ping = (struct command){.type = COMMAND_PING};
+    sending_ask_all(g, now, fx);
+}
+
 static void ask_shards(struct gather *g, msec_t now, struct gather_effects *fx)
 {
+    if (g->reads_tables && g->tables == 0) {
+        pin(g, now, fx);
+        return;
+    }
     sending_rest_all(g);
+    g->command.tables = g->hold.tables = g->tables;
     fold_reset(g);
     g->begun_later = 0;
     g->phase = PHASE_ASKING;
@@ -374,6 +391,8 @@ void gather_follow_layout(struct gather *g, shard_id n_shards, msec_t now,
         g->began_ms = now;
     if (is_of_all)
         ask_shards(g, now, fx);
+    else if (g->phase == PHASE_PINNING)
+        pin(g, now, fx);
     else if (g->phase == PHASE_CARRYING)
         change_carry(g, now, fx);
 }
@@ -473,6 +492,15 @@ static void reply_asking(struct gather *g, shard_id shard, const struct reply *r
         sending_ask(g, shard, PART_ASKED, now, fx);
 }
 
+static void take_version(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
+                         struct gather_effects *fx)
+{
+    g->parts[shard].state = PART_ANSWERED;
+    g->tables = g->tables ? min_u64(g->tables, r->tables + 1) : r->tables + 1;
+    if (++g->n_answered == g->n_shards)
+        ask_shards(g, now, fx);
+}
+
 static void fail_as_reply(struct gather *g, const struct reply *r, struct gather_effects *fx)
 {
     char text[sizeof g->err.msg];
@@ -488,6 +516,9 @@ static void dispatch(struct gather *g, shard_id shard, const struct reply *r, ms
     switch (g->phase) {
     case PHASE_ASKING:
         reply_asking(g, shard, r, now, fx);
+        break;
+    case PHASE_PINNING:
+        take_version(g, shard, r, now, fx);
         break;
     case PHASE_SETTLING:
         g->parts[shard].state = PART_ANSWERED;
@@ -565,6 +596,10 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         sending_finish(g, fx);
         return;
     }
+    if (g->phase == PHASE_PINNING && g->n_answered > 0) {
+        ask_shards(g, now, fx);
+        return;
+    }
     if (g->phase == PHASE_SETTLING) { /* the error bound never exceeds the total */
         settled(g, g->answer.population + g->held, now, fx);
         return;
@@ -576,7 +611,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         sending_fail(g, is_checking_word(g) ? g->err.code : ERR_TIMEOUT, fx);
         return;
     }
-    if (g->phase != PHASE_ASKING) {
+    if (g->phase != PHASE_ASKING && g->phase != PHASE_PINNING) {
         sending_fail_with(g, ERR_TIMEOUT,
                           CODED(schema_unavailable,
                                 "shard 0, which keeps schema and saved segments, does not answer"),
@@ -625,6 +660,8 @@ static msec_t end_ms(const struct gather *g)
         return g->began_ms + (end - g->began_ms) / 2;
     if (is_checking_word(g) && g->began_ms + GATHER_WORD_MS < end)
         return g->began_ms + GATHER_WORD_MS;
+    if (g->phase == PHASE_PINNING && g->n_answered > 0)
+        return min_i64(end, g->pin_until_ms);
     if (g->phase == PHASE_CARRYING && g->carry_until_ms < end)
         return g->carry_until_ms;
     return g->phase == PHASE_SETTLING && g->settle_until_ms < end ? g->settle_until_ms : end;

@@ -12,7 +12,14 @@
 enum { LIST_DEFAULT = 100, LIST_MAX = 10000, GROUPS_MAX = 200000 };
 enum { DAYS_DEFAULT = 30, SIZES_ROWS_MAX = 50000 };
 
-enum phase { PHASE_ASKING, PHASE_SETTLING, PHASE_FETCHING, PHASE_CHANGING, PHASE_CARRYING };
+enum phase {
+    PHASE_ASKING,
+    PHASE_PINNING,
+    PHASE_SETTLING,
+    PHASE_FETCHING,
+    PHASE_CHANGING,
+    PHASE_CARRYING
+};
 
 enum part_state {
     PART_IDLE,
@@ -54,7 +61,7 @@ struct gather {
     msec_t resend_ms;  /* no part is due before */
     uint32_t asked_ms; /* CHECK: as the request says */
     uint64_t created;  /* AUTOMATION_BEGIN: likewise */
-    msec_t deadline_ms, carry_until_ms, settle_until_ms;
+    msec_t deadline_ms, carry_until_ms, settle_until_ms, pin_until_ms;
     struct crossings crossings; /* of all shards, as they were read */
     int64_t now;                /* for the commands, from RULES_MEASURES */
     msec_t time_ms;             /* the cluster's, at the start */
@@ -66,11 +73,13 @@ struct gather {
     uint64_t begun_later;       /* SETTLING: merges ever begun at the shards that have answered */
     enum phase phase;
     unsigned rounds; /* through FETCHING and CHANGING */
-    struct command command, fetch, change, sync, settle, hold, keep;
+    struct command command, fetch, change, sync, settle, hold, keep, ping;
     struct buf sync_content;
     bool query, done;
     bool names_segments;   /* the catalogue matters */
     bool has_unknown_word; /* a text has a word that is no trait and no known computed trait */
+    bool reads_tables;     /* look-up tables, so all shards must read one version of them */
+    uint64_t tables;       /* that version, plus one; 0: it has not been chosen */
     bool wanted_there;     /* a drop: the definition existed at the first lookup */
     struct bytes name;
     shard_id at; /* paged: the shard whose turn it is; LEAD: the only one */

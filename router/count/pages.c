@@ -1,6 +1,7 @@
 /* A cursor is numbers in hex, joined by "-". Until a cluster's first split it is
  * "2-<shard>-<position>-<listing>-<check>", and a restored cluster appends "-<generation>". Then it
- * is "3-<slot>-<generation>-<listing>-<check>", and "-<end>-<position>" for each span. */
+ * is "3-<slot>-<generation>-<listing>-<check>", and "-<end>-<position>" for each span. If the
+ * query reads look-up tables, "t" and the gather's `tables` follow. */
 #include "gather_internal.h"
 
 #include <base/hash.h>
@@ -94,7 +95,7 @@ static uint32_t check_of(const struct gather *g, const struct numbers *c)
     h = hash_u64(hash_u64(h ^ c->at[AT_POSITION]) ^ c->at[AT_LISTING]);
     if (c->at[AT_VERSION] == VERSION_SPLIT)
         h = hash64_seed(bytes_of(c->at + HEAD, (c->n - HEAD) * sizeof *c->at), h);
-    return (uint32_t)h;
+    return (uint32_t)(g->tables ? hash_u64(h ^ g->tables) : h);
 }
 
 static struct numbers numbers_of(const struct gather *g)
@@ -121,10 +122,12 @@ struct bytes pages_cursor(struct gather *g)
     for (size_t i = 0; i < c.n; i++)
         len += (size_t)snprintf(text + len, PAGES_CURSOR_MAX - len, "%s%0*" PRIx64, i ? "-" : "",
                                 i == AT_CHECK ? 8 : 1, c.at[i]);
+    if (g->tables)
+        len += (size_t)snprintf(text + len, PAGES_CURSOR_MAX - len, "t%" PRIx64, g->tables);
     return bytes_of(text, len);
 }
 
-static bool parse(struct bytes text, struct numbers *out)
+static bool parse_numbers(struct bytes text, struct numbers *out)
 {
     size_t digits = 0;
     *out = (struct numbers){.n = 1};
@@ -140,7 +143,17 @@ static bool parse(struct bytes text, struct numbers *out)
             return false;
         }
     }
-    if (digits == 0 || out->n < HEAD)
+    return digits > 0;
+}
+
+static bool parse(struct bytes text, struct numbers *out, uint64_t *tables)
+{
+    const uint8_t *mark = memchr(text.data, 't', text.len);
+    size_t len = mark ? (size_t)(mark - text.data) : text.len;
+    if (mark && (!parse_numbers(bytes_of(mark + 1, text.len - len - 1), out) || out->n != 1))
+        return false;
+    *tables = mark ? out->at[0] : 0;
+    if (!parse_numbers(bytes_of(text.data, len), out) || out->n < HEAD)
         return false;
     return out->at[AT_VERSION] == VERSION_FOUNDED
                ? out->n <= HEAD + 1
@@ -194,7 +207,7 @@ static enum error_code refuse(struct gather *g)
 enum error_code pages_resume(struct gather *g, struct bytes cursor)
 {
     struct numbers c;
-    if (!parse(cursor, &c) || (c.at[AT_LISTING] && !gather_has_listings(g)))
+    if (!parse(cursor, &c, &g->tables) || (c.at[AT_LISTING] && !gather_has_listings(g)))
         return refuse(g);
     bool is_founded = c.at[AT_VERSION] == VERSION_FOUNDED;
     uint64_t generation = c.at[is_founded ? HEAD : AT_GENERATION];

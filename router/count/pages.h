@@ -9,7 +9,7 @@
 #include <base/error.h>
 #include <cluster/slot.h>
 
-enum { PAGES_SPANS_MAX = 16, PAGES_CURSOR_MAX = 48 + PAGES_SPANS_MAX * 22 };
+enum { PAGES_SPANS_MAX = 16, PAGES_CURSOR_MAX = 65 + PAGES_SPANS_MAX * 22 };
 
 struct pages {
     uint32_t slot; /* all before it are done */

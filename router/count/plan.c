@@ -174,6 +174,7 @@ enum error_code plan_check(struct gather *g)
         rc = search_plan(g);
     if (rc == ERR_OK && gather_is_of_table(g))
         rc = tables_plan(&texts);
+    texts_take_unnamed(&texts);
     texts_close(&texts);
     if (g->given_cursor.len > 0) /* the first page had them */
         g->answer.n_notes = 0;

@@ -62,6 +62,8 @@ static struct command *command_of(struct gather *g, shard_id shard, enum gather_
         return &g->sync;
     if (g->phase == PHASE_FETCHING)
         return &g->fetch;
+    if (g->phase == PHASE_PINNING)
+        return &g->ping;
     if (g->phase == PHASE_SETTLING)
         return &g->settle;
     if (g->phase == PHASE_CHANGING)
@@ -86,8 +88,9 @@ void sending_send(struct gather *g, shard_id shard, msec_t now, struct gather_ef
     struct gather_effect *e = sending_add_effect(fx);
     e->kind = GATHER_SEND;
     /* Alternates between any replica and the leader: either may be down. */
-    e->stale = g->stale_ok && !g->listing && g->query && g->phase == PHASE_ASKING &&
-               p->state == PART_ASKED && p->sends % 2 == 0;
+    e->stale = g->stale_ok && !g->listing && g->query &&
+               (g->phase == PHASE_ASKING || g->phase == PHASE_PINNING) && p->state == PART_ASKED &&
+               p->sends % 2 == 0;
     p->sends++;
     e->shard = shard;
     e->call = p->call;

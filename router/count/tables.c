@@ -2,6 +2,8 @@
 
 #include "notes.h"
 
+#include <segment/joined.h>
+
 /* --- planning --- */
 
 static enum error_code take_measure(struct texts *t, const struct measure *m, const char *part)
@@ -45,6 +47,7 @@ enum error_code tables_take_key(struct texts *t, const struct report_key *key)
         rc = permit_key(t, key);
     if (rc == ERR_OK && key->by == REPORT_BY_FIELD)
         notes_take_field(t->g, &key->field);
+    t->g->reads_tables |= key->by == REPORT_BY_FIELD && key->field.join.table;
     return rc;
 }
 
@@ -86,6 +89,7 @@ static enum error_code plan_report(struct texts *t)
     if (rc != ERR_OK)
         return rc;
     const struct report *r = report_join_report(g->table.join);
+    g->reads_tables |= g->schema->has_copied_tables && report_reads_tables(r);
     if (r->of)
         rc = take_events(t, r->of);
     if (rc == ERR_OK && r->has_walk_ins)

@@ -18,6 +18,9 @@ struct texts {
 void texts_open(struct texts *t, struct gather *g);
 void texts_close(struct texts *t);
 
+/* Notes whether the query reads look-up tables outside its texts: in the key's scope, or in the
+ * saved segments of a REFRESH. */
+void texts_take_unnamed(struct texts *t);
 enum error_code texts_take_expr(struct texts *t, struct bytes text);
 /* Passes on the code of a parse in `scope`, unless that has met a hidden computed trait. */
 enum error_code texts_parsed(struct texts *t, enum error_code code);

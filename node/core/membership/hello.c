@@ -1,7 +1,8 @@
 #include <core/membership/hello.h>
 
 /* varint rules | varint length, members | varint epoch | zigzag wall_ms | varint n | n × (varint
- * shard, varint changed) | perhaps varint split, varint index | what a later release adds */
+ * shard, varint changed) | perhaps varint split, varint index | perhaps varint oldest and varint
+ * newest version of the tables | what a later release adds */
 
 void hello_encode(const struct hello *g, struct buf *out)
 {
@@ -15,9 +16,13 @@ void hello_encode(const struct hello *g, struct buf *out)
         buf_put_varint(out, g->settled[i].shard);
         buf_put_varint(out, g->settled[i].changed);
     }
-    if (g->split.id) {
+    if (g->split.id || g->tables_newest) {
         buf_put_varint(out, g->split.id);
         buf_put_varint(out, g->split.index);
+    }
+    if (g->tables_newest) {
+        buf_put_varint(out, g->tables_oldest);
+        buf_put_varint(out, g->tables_newest);
     }
 }
 
@@ -42,5 +47,9 @@ enum error_code hello_decode(struct bytes b, struct hello *out, struct error *er
     out->split.index = reader_varint(&r);
     if (!r.ok)
         out->split = (struct split_end){0};
+    out->tables_oldest = reader_varint(&r);
+    out->tables_newest = reader_varint(&r);
+    if (out->tables_oldest > out->tables_newest)
+        out->tables_oldest = out->tables_newest = 0;
     return ok ? ERR_OK : error_set(err, ERR_MALFORMED, "not a hello of a node");
 }

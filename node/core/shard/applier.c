@@ -74,6 +74,7 @@ static struct committed *take_backlog(struct applier *a)
     a->backlog = NULL;
     a->backlog_bytes = 0;
     a->is_slow = false;
+    a->lacks_tables = 0;
     return list;
 }
 
@@ -159,6 +160,15 @@ static bool is_resting(const struct applier *a)
     return a->group->turn->now_us < a->rested_us && pace_of(a) < YIELD_FULL;
 }
 
+/* The replica goes on storing entries and voting. A step follows whenever the copy changes. */
+static bool awaits_tables(struct applier *a)
+{
+    if (a->lacks_tables &&
+        table_copy_ask(a->group->turn->board->tables, a->lacks_tables) != COPY_AWAITS)
+        a->lacks_tables = 0;
+    return a->lacks_tables != 0;
+}
+
 static bool is_heavy(const struct applier *a)
 {
     const struct state *s = a->backlog ? applier_state(a) : NULL;
@@ -237,6 +247,7 @@ static struct mail *start_job(struct applier *a, struct committed *list)
 {
     struct mail *m = applier_lend(a, MAIL_APPLY);
     m->committed = list;
+    a->state->options.is_alone = group_is_alone(a->group);
     a->state->is_refill_resting = is_resting(a);
     m->yields = state_is_refilling(a->state) && !is_resting(a);
     m->error = zalloc_or_abort(sizeof *m->error);
@@ -290,9 +301,10 @@ void applier_plan(struct applier *a)
     struct turn *t = a->group->turn;
     if (!applier_state(a))
         return;
-    if (a->backlog && is_yielding(a))
+    bool has_work = a->backlog && !awaits_tables(a);
+    if (has_work && is_yielding(a))
         start_yielding(a);
-    else if (is_heavy(a) && (!t->stopping_ms || a->group->role.leader))
+    else if (!a->lacks_tables && is_heavy(a) && (!t->stopping_ms || a->group->role.leader))
         start_applying(a);
     else if (is_piled(a) && t->now >= a->publish_ms)
         start_job(a, NULL);
@@ -300,8 +312,31 @@ void applier_plan(struct applier *a)
         turn_due(t, a->publish_ms);
     else if (state_is_refilling(a->state) && !t->stopping_ms && !a->is_abandoned)
         start_refill(a);
-    else if (a->backlog)
+    else if (has_work)
         turn_due_at_tick(t, t->now);
+}
+
+/* Moves the entries that the job has not applied to the front of the backlog. */
+static void take_back(struct applier *a, struct committed **list)
+{
+    while (*list && (*list)->index <= a->state->applied)
+        list = &(*list)->next;
+    struct committed *first = *list, *last = first;
+    *list = NULL;
+    a->lacks_tables = a->state->lacks_tables;
+    a->state->lacks_tables = 0;
+    for (struct committed *e = first; e; e = e->next) {
+        a->backlog_bytes += e->len;
+        last = e;
+    }
+    last->next = a->backlog;
+    if (!a->backlog)
+        a->newest = last;
+    a->backlog = first;
+    a->is_slow = true;
+    board_hear_of_tables(a->group->turn->board, 0, a->lacks_tables);
+    if (a->is_abandoned)
+        applier_abandon(a);
 }
 
 void applier_applied(struct applier *a, struct mail *apply)
@@ -312,6 +347,8 @@ void applier_applied(struct applier *a, struct mail *apply)
     a->is_lent = false;
     a->piled_bytes = a->state->is_published ? 0 : SIZE_MAX;
     a->publish_ms = a->group->turn->now + 1;
+    if (apply->code == ERR_OK && a->state->lacks_tables)
+        take_back(a, &apply->committed);
     finish(a, apply->committed, apply->code, apply->error);
 }
 

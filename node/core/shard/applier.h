@@ -23,13 +23,14 @@ struct applier {
     msec_t publish_ms;  /* monotonic: the next attempt */
     struct committed *backlog, *newest;
     size_t backlog_bytes;
-    bool is_slow;       /* an entry of the backlog is */
-    bool has_replayed;  /* the state has had a long backlog */
-    uint64_t news;      /* transitions that the shell was told of */
-    msec_t dirty_since; /* monotonic: the oldest change that no checkpoint has; 0: none */
-    uint64_t log_bytes; /* of the entries since then */
-    usec_t commit_us;   /* the last wait of requests for their entry */
-    usec_t rested_us;   /* monotonic: the end of the rest */
+    bool is_slow;          /* an entry of the backlog is */
+    bool has_replayed;     /* the state has had a long backlog */
+    uint64_t lacks_tables; /* the backlog waits for this version of the look-up tables; 0: not */
+    uint64_t news;         /* transitions that the shell was told of */
+    msec_t dirty_since;    /* monotonic: the oldest change that no checkpoint has; 0: none */
+    uint64_t log_bytes;    /* of the entries since then */
+    usec_t commit_us;      /* the last wait of requests for their entry */
+    usec_t rested_us;      /* monotonic: the end of the rest */
     /* Of the state when the loop last had it: */
     uint64_t applied;
     msec_t time_ms;

@@ -166,6 +166,8 @@ static void describe_work(struct report *r)
     r->status.behind_ms = yield_behind_ms(&r->parent->background->chase, t->now);
     r->status.holds_copy = background_is_holding(r->parent->background);
     r->status.is_checking = r->check->phase != CHECK_NONE;
+    r->status.tables = r->tables->version;
+    r->status.tables_lag_ms = r->tables->behind_ms ? t->now - r->tables->behind_ms + 1 : 0;
     r->status.scrubbed = r->scrub->scrubbed;
     r->status.is_scrub_late = scrub_is_late(r->scrub);
     for (const struct mail *m = r->group->held.first; m; m = m->next)
@@ -216,7 +218,8 @@ static bool has_backup_news(const struct report *r, const struct state *s)
  * after an upgrade or a backup. */
 static bool has_news(const struct report *r, const struct state *s)
 {
-    return r->reported_ms == 0 || r->status.leader != group_leader(r->group) ||
+    return r->reported_ms == 0 || r->status.tables != r->tables->version ||
+           r->status.leader != group_leader(r->group) ||
            (s && (r->status.erasures != machine_erasures(s->machine) ||
                   (r->status.n_slots != machine_split(s->machine)->range.n &&
                    !r->applier->mirror.is_on) ||

@@ -7,8 +7,9 @@
 #include "check.h"
 #include "parent.h"
 #include "scrub.h"
+#include "tables.h"
 
-/* Zero it, and set the first seven. Times are monotonic. */
+/* Zero it, and set the first eight. Times are monotonic. */
 struct report {
     const struct group *group;
     const struct applier *applier;
@@ -17,6 +18,7 @@ struct report {
     const struct scrub *scrub;
     const struct parent *parent;
     const struct check *check;
+    const struct shard_tables *tables;
     struct advance advance;
     msec_t reported_ms;
     msec_t swept_ms; /* for stuck merges */

@@ -6,6 +6,7 @@
 #include "check.h"
 #include "child.h"
 #include "duties.h"
+#include "founding.h"
 #include "parent.h"
 #include "prune.h"
 #include "pulls.h"
@@ -13,6 +14,7 @@
 #include "relay.h"
 #include "report.h"
 #include "scans.h"
+#include "tables.h"
 
 #include <base/alloc.h>
 #include <base/hash.h>
@@ -43,6 +45,7 @@ struct shard {
     struct pulls pulls;
     struct archives archives;
     struct duties duties;
+    struct shard_tables tables;
     struct checkpoint checkpoint;
     struct fold fold;
     struct install install;
@@ -53,12 +56,13 @@ struct shard {
     struct background background;
     struct report report;
     struct check check;
-    bool keeps_files;     /* DROPPING: only the replica in memory goes */
-    bool may_have_files;  /* also while it is absent */
-    bool is_unfounded;    /* the sole replica of a new cluster was opened without a first entry */
-    uint32_t since;       /* as in the map that it was opened by */
-    uint64_t held_bytes;  /* as the node's budget knows them */
-    msec_t open_again_ms; /* monotonic; after a full disk */
+    bool keeps_files;      /* DROPPING: only the replica in memory goes */
+    bool may_have_files;   /* also while it is absent */
+    bool is_unfounded;     /* the sole replica of a new cluster was opened without a first entry */
+    uint32_t since;        /* as in the map that it was opened by */
+    uint64_t held_bytes;   /* as the node's budget knows them */
+    msec_t open_again_ms;  /* monotonic; after a full disk */
+    uint64_t lacks_tables; /* it opens once the node's copy has this version; 0: any time */
 };
 
 static void init(struct shard *s, struct turn *t, shard_id id)
@@ -81,6 +85,7 @@ static void init(struct shard *s, struct turn *t, shard_id id)
         .pulls = {.writes = w, .checkpoint = c},
         .archives = {.group = g},
         .duties = {.writes = w},
+        .tables = {.writes = w, .checkpoint = c},
         .checkpoint = {.applier = a},
         .fold = {.checkpoint = c},
         .install = {.group = g},
@@ -95,6 +100,7 @@ static void init(struct shard *s, struct turn *t, shard_id id)
                    .checkpoint = c,
                    .scrub = &s->scrub,
                    .parent = &s->parent,
+                   .tables = &s->tables,
                    .check = &s->check},
         /* An earlier replica's walk may still come back. */
         .check = {.checkpoint = c, .fold = &s->fold, .peers.group = g, .walk = s->check.walk}};
@@ -159,39 +165,6 @@ static bool is_running(const struct shard *s)
 
 /* --- coming --- */
 
-/* Nobody else can begin this shard's log, also if a later map has begun to move it. */
-static bool is_sole_first_replica(const struct shard *s)
-{
-    const struct map_shard *p = group_place(&s->group);
-    for (size_t i = 0; i < p->n_holders; i++) {
-        if ((p->holders[i].settled > 0) != (p->holders[i].node == s->turn->board->node))
-            return false;
-    }
-    return s->since == 0;
-}
-
-/* The first entry of a new cluster's shard names the founders as voters. A split's child has one
- * founder. */
-static void put_first_entry(const struct shard *s, struct buf *out)
-{
-    struct board *b = s->turn->board;
-    const struct map_shard *p = group_place(&s->group);
-    bool is_founder = board_founder_of(b, b->node) != 0;
-    bool is_founding = is_founder && epoch_number(s->turn->epoch) == 1;
-    uint64_t voters[CLUSTER_REPLICAS_MAX];
-    size_t n = 0;
-    if (child_to_found(&s->group).split || (is_founder && !is_founding && is_sole_first_replica(s)))
-        voters[n++] = s->group.id;
-    for (; is_founding && n < p->n_replicas; n++)
-        voters[n] = replica_id_of(board_founder_of(b, p->holders[n].node), p->holders[n].node, 0);
-    if (n == 0)
-        return;
-    struct error err = {.code = replica_bootstrap(voters, n, out),
-                        .msg = "the first configuration"};
-    if (err.code != ERR_OK)
-        turn_fatal(s->turn, s->id, "shard_open_failed", &err, false);
-}
-
 static size_t entry_cache_bytes(const struct turn *t)
 {
     size_t share = t->limits.entry_caches / t->map->n_shards;
@@ -218,9 +191,11 @@ static void begin_open(struct shard *s)
         .lag_bytes = t->limits.turn / 2,
         .cache_bytes = entry_cache_bytes(t),
         .may_have_promised = true};
-    put_first_entry(s, &o->first_entry);
-    s->is_unfounded = is_sole_first_replica(s) && o->first_entry.len == 0;
+    founding_put_first_entry(&s->group, s->since, &o->first_entry);
+    s->is_unfounded =
+        founding_is_sole_first_replica(&s->group, s->since) && o->first_entry.len == 0;
     turn_job(t, MAIL_OPEN, s->id)->opening = o;
+    s->lacks_tables = 0;
     move(s, SHARD_OPENING);
 }
 
@@ -249,6 +224,10 @@ static void on_opened(struct shard *s, struct mail *job)
     } else if (job->code == ERR_NOT_FOUND) {
         s->child.ask_ms = s->child.source ? s->turn->now + OPEN_AGAIN_MS : 0;
         move(s, SHARD_SEEDING);
+    } else if (job->code == ERR_UNAVAILABLE) {
+        s->lacks_tables = o->lacks_tables;
+        board_hear_of_tables(s->turn->board, 0, s->lacks_tables);
+        move(s, SHARD_ABSENT);
     } else if (job->code != ERR_OK) {
         s->open_again_ms = s->turn->now + OPEN_AGAIN_MS;
         move(s, SHARD_ABSENT);
@@ -258,6 +237,7 @@ static void on_opened(struct shard *s, struct mail *job)
         s->scrub.scrubbed = o->scrubbed;
         s->report.reported_ms = 0;
         applier_set_state(&s->applier, job->state);
+        shard_tables_begin(&s->tables, job->state);
         move(s, SHARD_RUNNING);
         group_start(&s->group, o->replica);
         o->replica = NULL;
@@ -352,10 +332,10 @@ static void follow_map(struct shard *s)
     } else if (s->phase == SHARD_ABSENT && here) {
         s->may_have_files = true;
         s->since = here->since;
-        if (t->now >= s->open_again_ms)
-            begin_open(s);
-        else
+        if (t->now < s->open_again_ms)
             turn_due(t, s->open_again_ms);
+        else if (table_copy_ask(t->board->tables, s->lacks_tables) != COPY_AWAITS)
+            begin_open(s);
     }
 }
 
@@ -408,8 +388,13 @@ static void on_installed(struct shard *s, struct state *state)
 {
     struct group *g = &s->group;
     struct replica_effects effects;
-    applier_set_state(&s->applier, state);
     s->install.phase = INSTALL_NONE;
+    if (!state) { /* it is in place, but must wait for its version of the tables */
+        reopen(s);
+        return;
+    }
+    applier_set_state(&s->applier, state);
+    shard_tables_begin(&s->tables, state);
     g->state_from = 0;
     (void)replica_installed(g->replica, group_wake(g), state->applied, &effects);
     group_perform(g, &effects);
@@ -539,7 +524,8 @@ static void refuse(struct shard *s, struct mail *m)
         mail_free(m);
     else if (s->phase == SHARD_LOST && group_is_alone(&s->group))
         turn_refuse(t, m, ERR_UNAVAILABLE, "the shard's state is damaged, see oneidctl check");
-    else if (s->phase == SHARD_LOST || s->phase == SHARD_OPENING)
+    else if (s->phase == SHARD_LOST || s->phase == SHARD_OPENING ||
+             (s->phase == SHARD_ABSENT && s->lacks_tables))
         turn_redirect(t, m, 0);
     else if (m->envelope.epoch != t->epoch)
         turn_refuse(t, m, ERR_STALE_EPOCH, "the map has changed: the shard is not on this node");
@@ -712,6 +698,7 @@ static void step_with_state(struct shard *s)
     prune_advance(&s->prune);
     pulls_step(&s->pulls, s->applier.state);
     duties_step(&s->duties, s->applier.state);
+    shard_tables_step(&s->tables, s->applier.state);
     scrub_step(&s->scrub, is_installing || s->turn->stopping_ms);
     fold_advance(&s->fold, is_installing || s->turn->stopping_ms);
     if (!is_installing && !lead_is_transferring(&s->lead))
@@ -791,6 +778,11 @@ msec_t shard_step(struct shard *s)
         step_stopping(s);
     tell_budget(s);
     return t->due;
+}
+
+const struct state *shard_state(const struct shard *s)
+{
+    return is_running(s) ? applier_state(&s->applier) : NULL;
 }
 
 bool shard_is_drained(const struct shard *s)

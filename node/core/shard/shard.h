@@ -35,6 +35,8 @@ bool shard_beat(struct shard *s);
 
 /* Does all that the events, the map and the time ask for. Returns when the next step is due. */
 msec_t shard_step(struct shard *s);
+/* NULL: the loop does not have it now. */
+const struct state *shard_state(const struct shard *s);
 /* True: the node stops, and this shard is done. */
 bool shard_is_drained(const struct shard *s);
 

@@ -1,6 +1,7 @@
 #include <core/turn/board.h>
 
 #include <base/alloc.h>
+#include <base/order.h>
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -129,6 +130,25 @@ msec_t board_heard_ms(struct board *b, node_id node)
     msec_t heard_ms = m ? m->heard_ms : 0;
     unlock(b);
     return heard_ms;
+}
+
+uint64_t board_tables_of(struct board *b, node_id node)
+{
+    lock(b);
+    const struct member *m = members_find(&b->members, node);
+    uint64_t newest = m ? m->tables_newest : 0;
+    unlock(b);
+    return newest;
+}
+
+void board_hear_of_tables(struct board *b, uint64_t oldest, uint64_t newest)
+{
+    if (oldest <= b->tables_oldest && newest <= b->tables_newest)
+        return;
+    lock(b);
+    b->tables_oldest = max_u64(b->tables_oldest, oldest);
+    b->tables_newest = max_u64(b->tables_newest, newest);
+    unlock(b);
 }
 
 void board_put_split_end(struct board *b, struct split_end end)

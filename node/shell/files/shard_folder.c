@@ -58,6 +58,9 @@ enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_fe
                               .founding_shards = p->board->founding_shards,
                               .watch_transitions = p->config->watch_transitions,
                               .log = p->log,
+                              .copy = p->tables,
+                              .is_alone = f->opening && f->opening->is_alone,
+                              .lacks_tables = f->opening ? &f->opening->lacks_tables : NULL,
                               .on_schema = process_note_schema,
                               .ctx = p};
     return state_open(&o, store, is_fetched ? NULL : index.text, out, err);

@@ -8,6 +8,7 @@ struct shard_folder {
     struct process *process;
     shard_id shard;
     char path[600];
+    struct opening *opening; /* under way; may be NULL */
 };
 
 struct shard_path {

@@ -9,6 +9,7 @@
 #include <segment/within.h>
 #include <proto/rows.h>
 #include <segment_index/channels.h>
+#include <state/tables.h>
 
 enum { LIST_MAX = 100000, ROWS_BYTES_MAX = 8 << 20 };
 
@@ -350,6 +351,8 @@ static enum error_code take_scope(struct query_run *r, struct reply *out)
 bool query_is_other_version(const struct query_run *r, struct reply *out)
 {
     const struct schema_version *schema = r->catalogue->schema;
+    if (r->command->type == COMMAND_TABLE_SEARCH) /* it depends on no definition */
+        return false;
     if (r->command->version == (schema ? schema->number : 0) &&
         (r->command->catalogue == 0 || r->command->catalogue == r->catalogue->version))
         return false;
@@ -387,7 +390,10 @@ enum error_code query_run(struct query_run *r, struct reply *out)
     if (rc == ERR_OK && c->within.len > 0)
         rc = take_scope(r, out);
     if (rc == ERR_OK)
+        rc = state_tables_of_query(r->state, c, &r->query.tables, &r->err);
+    if (rc == ERR_OK)
         rc = HANDLERS[c->type](r, out);
+    lookup_release(r->query.tables);
     if (rc == ERR_OK && r->query.listing && c->type != COMMAND_HOLD && out->cursor == 0)
         index_finish_listing(r->state->index, r->query.listing);
     return rc;

@@ -49,7 +49,8 @@ static struct mail *answer(struct process *p, const struct mail *m, struct arena
     struct command *c;
     size_t n;
     if (command_decode(m->envelope.body, 1, arena, &c, &n, &r.err) != ERR_OK || n != 1 ||
-        c->type != COMMAND_COUNT || c->explain || c->within.len > 0 || has_comparison(c->expr))
+        c->type != COMMAND_COUNT || c->explain || c->within.len > 0 || c->tables ||
+        has_comparison(c->expr))
         return NULL;
     r.state = process_hold_state(p, m->envelope.shard, &r.err);
     if (!r.state)

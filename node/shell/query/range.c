@@ -17,7 +17,7 @@ static bool is_same(const struct state *s, uint32_t named, uint32_t narrowed)
 
 bool range_is_known(const struct state *s, const struct command *c)
 {
-    return is_same(s, c->slots, index_slots(s->index));
+    return !command_is(c->type, COMMAND_IS_WHOLE) || is_same(s, c->slots, index_slots(s->index));
 }
 
 bool range_fits(struct state *s, const struct command *c, struct reply *out)

@@ -40,6 +40,7 @@ void process_close(struct process *p)
     for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++)
         state_slot_close(&p->states[i]);
     free(p->states);
+    table_copy_close(p->tables);
     net_close(p->net);
     (void)pthread_mutex_destroy(&p->schema_lock);
 }

@@ -24,11 +24,12 @@ struct process {
     const struct cluster_map *slots; /* cluster_map_init of `config`, or the restore's first map */
     node_id node;
     uint16_t n_loops;
-    uint64_t memory_bytes; /* the node's budget */
-    struct log *log;       /* may be NULL */
-    bool is_restarted;     /* by itself, after a fault: no file is trusted */
-    char folder[512];      /* <data>/node-<id> */
-    struct board *board;   /* may be set after process_open */
+    uint64_t memory_bytes;     /* the node's budget */
+    struct log *log;           /* may be NULL */
+    bool is_restarted;         /* by itself, after a fault: no file is trusted */
+    char folder[512];          /* <data>/node-<id> */
+    struct board *board;       /* may be set after process_open */
+    struct table_copy *tables; /* likewise; process_close closes it */
 
     struct net *net;
     struct mailbox loops[CLUSTER_LOOPS_MAX];

@@ -523,7 +523,7 @@ struct reply {
     struct crossings crossings; /* queries: as of the moment of the read */
     uint64_t nanos;             /* queries: time it took */
     uint64_t within;            /* the digest of the scope that was applied; 0: none was */
-    uint64_t tables;            /* queries: the version that it read, plus one; 0: it read none */
+    uint64_t tables;            /* PING: the version that the shard's log has named */
 };
 
 /* Does it have enough ids, and the profile and name that its row requires? */

@@ -63,8 +63,8 @@ enum message_type {
     MESSAGE_PULL,         /* archiver → node: a Pull (oneid/v1/cluster.proto) */
     MESSAGE_PULL_REPLY,   /* the answer: a Pulled. A Pull with a mark gets a SHARD_REPLY */
     MESSAGE_RELAY,        /* node → node: u16 sender, a Relay. No answer */
-    MESSAGE_TABLES,       /* node → node: a TableSync (oneid/v1/tables.proto) */
-    MESSAGE_TABLES_REPLY, /* the answer: u64 clock, a TableChanges */
+    MESSAGE_TABLES,       /* node → node: asks for changes of the look-up tables */
+    MESSAGE_TABLES_REPLY, /* the answer: a page of them (table_copy/copy.h) */
     MESSAGE_TYPE_END
 };
 

@@ -7,7 +7,7 @@
 
 /* --- memory --- */
 
-static uint32_t *slot_of(const struct lookup *c, uint64_t number)
+static uint32_t *slot_of(const struct numbered *c, uint64_t number)
 {
     size_t mask = 2 * c->cap - 1, i = (size_t)hash_u64(number) & mask;
     while (c->slots[i] && c->items[c->slots[i] - 1].number != number)
@@ -15,34 +15,34 @@ static uint32_t *slot_of(const struct lookup *c, uint64_t number)
     return &c->slots[i];
 }
 
-void *lookup_find(const struct lookup *c, uint64_t number)
+void *numbered_find(const struct numbered *c, uint64_t number)
 {
     uint32_t slot = c->n ? *slot_of(c, number) : 0;
     return slot ? c->items[slot - 1].value : NULL;
 }
 
-static void append(struct lookup *c, struct lookup_item item)
+static void append(struct numbered *c, struct numbered_item item)
 {
     uint32_t *slot = slot_of(c, item.number);
     c->items[c->n++] = item;
     *slot = (uint32_t)c->n;
 }
 
-void *lookup_take(struct lookup *c, struct arena *arena, uint64_t number, size_t size)
+void *numbered_take(struct numbered *c, struct arena *arena, uint64_t number, size_t size)
 {
-    void *value = lookup_find(c, number);
+    void *value = numbered_find(c, number);
     if (value)
         return value;
     if (c->n == c->cap) {
-        struct lookup old = *c;
-        *c = (struct lookup){.cap = old.cap ? 2 * old.cap : 4};
+        struct numbered old = *c;
+        *c = (struct numbered){.cap = old.cap ? 2 * old.cap : 4};
         c->items = arena_must_zero(arena, c->cap * sizeof *c->items);
         c->slots = arena_must_zero(arena, 2 * c->cap * sizeof *c->slots);
         for (size_t i = 0; i < old.n; i++)
             append(c, old.items[i]);
     }
     value = arena_must_zero(arena, size);
-    append(c, (struct lookup_item){number, value});
+    append(c, (struct numbered_item){number, value});
     return value;
 }
 
@@ -72,7 +72,7 @@ one_id erased_person(const struct erased *e, size_t i)
 
 void erased_add(struct erased *e, one_id id, msec_t at_ms, bool forever)
 {
-    struct person *p = id ? lookup_take(&e->people, &e->arena, id, sizeof *p) : NULL;
+    struct person *p = id ? numbered_take(&e->people, &e->arena, id, sizeof *p) : NULL;
     if (!p || p->witness > WITNESS_AUDIT)
         return;
     p->id = id;
@@ -123,7 +123,7 @@ bool trail_leaves(struct trail *t, const struct lineage_record *r)
 static bool is_confirmed(const struct trail *t, const struct forebear *end)
 {
     return !forebear_is_complete(end) || t->freed_ms || lineage_find_id(&end->record, t->digest) ||
-           lookup_find(&end->bars, t->digest);
+           numbered_find(&end->bars, t->digest);
 }
 
 /* A record may have dropped an identity's earlier move. A gap in its versions shows that move,
@@ -134,7 +134,7 @@ static void note_lost_move(struct trail *t, const struct generation *g, const st
     if (!move || move->version <= t->version)
         return;
     for (size_t hops = 0; f && !f->is_end && hops < TRAIL_HOPS_MAX; hops++)
-        f = lookup_find(&g->forebears, f->next);
+        f = numbered_find(&g->forebears, f->next);
     if (f && f->is_end)
         t->unsure = f;
 }
@@ -142,7 +142,7 @@ static void note_lost_move(struct trail *t, const struct generation *g, const st
 struct forebear *trail_follow(struct trail *t, const struct generation *g, bool is_sure)
 {
     for (size_t hops = 0; hops < TRAIL_HOPS_MAX; hops++) {
-        struct forebear *f = lookup_find(&g->forebears, t->at);
+        struct forebear *f = numbered_find(&g->forebears, t->at);
         if (!f)
             return NULL;
         note_lost_move(t, g, f);

@@ -15,18 +15,18 @@ static const char OPERATOR[] = "restore";
 /* An erase that the cut lacks. */
 struct duty {
     const struct person *person;
-    struct lookup bars;    /* by digest */
-    struct lookup holders; /* the profiles that were reported as ERASED_HELD */
-    struct lookup doubts;  /* by digest: trails in the cut to data that may be the person's */
-    bool has_record;       /* a later state has shown the person's identities */
-    bool has_profile;      /* in the cut */
+    struct numbered bars;    /* by digest */
+    struct numbered holders; /* the profiles that were reported as ERASED_HELD */
+    struct numbered doubts;  /* by digest: trails in the cut to data that may be the person's */
+    bool has_record;         /* a later state has shown the person's identities */
+    bool has_profile;        /* in the cut */
 };
 
 /* A profile of the cut with data to erase. */
 struct victim {
     struct lineage_record record;
-    struct lookup doomed; /* the digests to erase */
-    struct lookup duties; /* by One-ID: pointers to those whose data it has */
+    struct numbered doomed; /* the digests to erase */
+    struct numbered duties; /* by One-ID: pointers to those whose data it has */
 };
 
 struct applying {
@@ -36,11 +36,11 @@ struct applying {
     void *ctx;
     struct error *err;
     struct arena arena;
-    struct arena scratch;  /* of one command */
-    struct lookup duties;  /* by One-ID */
-    struct lookup victims; /* by One-ID */
-    struct lookup records; /* of the cut, by One-ID; loaded anew after the erases */
-    struct lookup trails;  /* by the digest of a bar: from its index entry; `at` 0: no holder */
+    struct arena scratch;    /* of one command */
+    struct numbered duties;  /* by One-ID */
+    struct numbered victims; /* by One-ID */
+    struct numbered records; /* of the cut, by One-ID; loaded anew after the erases */
+    struct numbered trails;  /* by the digest of a bar: from its index entry; `at` 0: no holder */
 };
 
 static void report(const struct applying *a, const struct duty *d, enum erased_outcome outcome,
@@ -56,7 +56,7 @@ static void report(const struct applying *a, const struct duty *d, enum erased_o
 
 static const struct lineage_record *record_of(struct applying *a, one_id id)
 {
-    struct lineage_record *r = lookup_take(&a->records, &a->arena, id, sizeof *r);
+    struct lineage_record *r = numbered_take(&a->records, &a->arena, id, sizeof *r);
     if (r->id == 0)
         lineage_load(machine_of_one_id(a->cut, id), id, &a->arena, r);
     return r;
@@ -86,14 +86,14 @@ static void list_duties(struct applying *a)
         const struct lineage_record *r = record_of(a, p->id);
         if (r->state == PROFILE_ERASED && !r->is_undone)
             continue;
-        struct duty *d = lookup_take(&a->duties, &a->arena, p->id, sizeof *d);
+        struct duty *d = numbered_take(&a->duties, &a->arena, p->id, sizeof *d);
         d->person = p;
     }
 }
 
 static void take_bar(struct applying *a, struct duty *d, struct bar bar)
 {
-    struct bar *to = lookup_take(&d->bars, &a->arena, bar.key.digest, sizeof *to);
+    struct bar *to = numbered_take(&d->bars, &a->arena, bar.key.digest, sizeof *to);
     if (!to->person)
         *to = bar;
 }
@@ -101,7 +101,7 @@ static void take_bar(struct applying *a, struct duty *d, struct bar bar)
 static void choose_end(struct applying *a, const struct generation *g, struct forebear *f)
 {
     const struct person *p = f->person;
-    struct duty *d = p ? lookup_find(&a->duties, p->id) : NULL;
+    struct duty *d = p ? numbered_find(&a->duties, p->id) : NULL;
     f->is_end = d && (f->witness > WITNESS_AUDIT || (p->home == g && p->witness < WITNESS_RECEIPT));
     if (!f->is_end)
         return;
@@ -113,8 +113,8 @@ static void choose_end(struct applying *a, const struct generation *g, struct fo
 static struct victim *take_victim(struct applying *a, const struct lineage_record *r,
                                   struct duty *d)
 {
-    struct victim *v = lookup_take(&a->victims, &a->arena, r->id, sizeof *v);
-    struct duty **of = lookup_take(&v->duties, &a->arena, d->person->id, sizeof(struct duty *));
+    struct victim *v = numbered_take(&a->victims, &a->arena, r->id, sizeof *v);
+    struct duty **of = numbered_take(&v->duties, &a->arena, d->person->id, sizeof(struct duty *));
     v->record = *r;
     *of = d;
     d->has_profile = true;
@@ -129,7 +129,7 @@ static void doom(struct applying *a, struct duty *d, struct trail in_cut, struct
     if (!r)
         return;
     const struct lineage_id *id = lineage_find_id(r, in_cut.digest);
-    (void)lookup_take(&take_victim(a, r, d)->doomed, &a->arena, in_cut.digest, 0);
+    (void)numbered_take(&take_victim(a, r, d)->doomed, &a->arena, in_cut.digest, 0);
     if (id->has_key && later.digest)
         take_bar(a, d,
                  (struct bar){id->key, d->person,
@@ -139,8 +139,9 @@ static void doom(struct applying *a, struct duty *d, struct trail in_cut, struct
 
 /* Identities that a record of the cut got from its losers, by digest. */
 struct gains {
-    struct lookup strangers; /* the merge did not happen like this, so their trails begin before */
-    struct lookup doubtful;  /* the later state cannot tell whether it did */
+    struct numbered
+        strangers;            /* the merge did not happen like this, so their trails begin before */
+    struct numbered doubtful; /* the later state cannot tell whether it did */
 };
 
 /* Settling may have finished a merge that was refused in fact, and a later generation lacks the
@@ -151,14 +152,14 @@ static void list_gains(struct applying *a, const struct generation *g, const str
     const struct lineage_record *r = record_of(a, f->record.id);
     for (size_t i = 0; i < r->n_absorbed && forebear_is_complete(f); i++) {
         const struct lineage_record *loser = record_of(a, r->absorbed[i]);
-        const struct forebear *later = lookup_find(&g->forebears, r->absorbed[i]);
+        const struct forebear *later = numbered_find(&g->forebears, r->absorbed[i]);
         bool has_come = later && lineage_has_absorbed(&f->record, r->absorbed[i]);
         bool has_tombstone = has_come && later->record.state == PROFILE_REDIRECT;
         if (has_come && later->record.state != 0 && later->record.epoch == loser->epoch)
             continue;
-        struct lookup *list = !has_come || has_tombstone ? &out->strangers : &out->doubtful;
+        struct numbered *list = !has_come || has_tombstone ? &out->strangers : &out->doubtful;
         for (size_t k = 0; k < loser->n_ids; k++)
-            (void)lookup_take(list, &a->arena, loser->ids[k].key.digest, 0);
+            (void)numbered_take(list, &a->arena, loser->ids[k].key.digest, 0);
     }
 }
 
@@ -174,7 +175,7 @@ static bool is_start(const struct lineage_record *r, const struct forebear *f)
 
 static void doubt(struct applying *a, struct duty *d, struct trail in_cut)
 {
-    *(struct trail *)lookup_take(&d->doubts, &a->arena, in_cut.digest, sizeof in_cut) = in_cut;
+    *(struct trail *)numbered_take(&d->doubts, &a->arena, in_cut.digest, sizeof in_cut) = in_cut;
 }
 
 /* A merge undoes its people first, so settling may have parted the record. Such a part is as new as
@@ -191,13 +192,13 @@ static void follow(struct applying *a, const struct generation *g, const struct 
                    struct trail start)
 {
     struct trail t = start;
-    if (lookup_find(&gains->strangers, t.digest))
+    if (numbered_find(&gains->strangers, t.digest))
         return;
-    const struct forebear *end = trail_follow(&t, g, !lookup_find(&gains->doubtful, t.digest));
+    const struct forebear *end = trail_follow(&t, g, !numbered_find(&gains->doubtful, t.digest));
     if (end)
-        doom(a, lookup_find(&a->duties, end->person->id), start, t);
+        doom(a, numbered_find(&a->duties, end->person->id), start, t);
     else if (t.unsure)
-        doubt(a, lookup_find(&a->duties, t.unsure->person->id), start);
+        doubt(a, numbered_find(&a->duties, t.unsure->person->id), start);
 }
 
 static void follow_from(struct applying *a, const struct generation *g, const struct forebear *f)
@@ -300,12 +301,12 @@ static const struct duty *duty_at(const struct victim *v, size_t i)
 static enum error_code erase_victim(struct applying *a, const struct victim *v)
 {
     const struct lineage_record *r = &v->record;
-    const struct duty *own = lookup_find(&a->duties, r->id);
+    const struct duty *own = numbered_find(&a->duties, r->id);
     Oneid__V1__Reerasure in = {GENERATED(reerasure), .spares_one_id = !own,
                                .spared = arena_must_zero(&a->arena, r->n_ids * sizeof(uint64_t))};
     one_id rest;
     for (size_t i = 0; i < r->n_ids; i++) {
-        if (!lookup_find(&v->doomed, r->ids[i].key.digest))
+        if (!numbered_find(&v->doomed, r->ids[i].key.digest))
             in.spared[in.n_spared++] = r->ids[i].key.digest;
     }
     enum error_code rc = reerase(a, r->id, (own ? own : duty_at(v, 0))->person, in, &rest);
@@ -322,7 +323,7 @@ static enum error_code erase_all(struct applying *a)
     for (size_t i = 0; i < a->duties.n && rc == ERR_OK; i++) {
         const struct duty *d = a->duties.items[i].value;
         one_id id = d->person->id, rest;
-        if (!lookup_find(&a->victims, id))
+        if (!numbered_find(&a->victims, id))
             rc = reerase(a, id, d->person, (Oneid__V1__Reerasure){GENERATED(reerasure)}, &rest);
         if (rc == ERR_OK && !d->has_profile)
             report(a, d, ERASED_BARRED, 0, 0);
@@ -333,11 +334,11 @@ static enum error_code erase_all(struct applying *a)
 /* After the erases, which may have given the data a new One-ID. */
 static void report_doubts(struct applying *a, const struct duty *d)
 {
-    struct lookup told = {0};
+    struct numbered told = {0};
     for (size_t i = 0; i < d->doubts.n; i++) {
         const struct lineage_record *r = find_holder(a, d->doubts.items[i].value);
-        if (r && !lookup_find(&told, r->id)) {
-            (void)lookup_take(&told, &a->arena, r->id, 0);
+        if (r && !numbered_find(&told, r->id)) {
+            (void)numbered_take(&told, &a->arena, r->id, 0);
             report(a, d, ERASED_UNSURE, r->id, 0);
         }
     }
@@ -348,7 +349,7 @@ static void report_doubts(struct applying *a, const struct duty *d)
 static void on_entry(void *ctx, struct lineage_key key, one_id profile, uint32_t version)
 {
     const struct applying *a = ctx;
-    struct trail *t = lookup_find(&a->trails, key.digest);
+    struct trail *t = numbered_find(&a->trails, key.digest);
     if (t)
         *t = (struct trail){.at = profile, .digest = key.digest, .version = version};
 }
@@ -364,17 +365,17 @@ static bool may_be_at(const struct applying *a, shard_id shard, struct lineage_k
  * released all of the identities. */
 static void find_holders(struct applying *a, struct bar *const *bars, size_t n)
 {
-    struct lookup released = {0};
+    struct numbered released = {0};
     bool *is_due = arena_must_zero(&a->arena, a->cut->n_shards * sizeof *is_due);
     for (size_t i = 0; i < a->victims.n; i++) {
         const struct victim *v = a->victims.items[i].value;
         for (size_t k = 0; k < v->doomed.n; k++)
-            (void)lookup_take(&released, &a->arena, v->doomed.items[k].number, 0);
+            (void)numbered_take(&released, &a->arena, v->doomed.items[k].number, 0);
     }
     for (size_t i = 0; i < n; i++) {
         struct lineage_key key = bars[i]->key;
-        (void)lookup_take(&a->trails, &a->arena, key.digest, sizeof(struct trail));
-        for (shard_id k = 0; k < a->cut->n_shards && !lookup_find(&released, key.digest); k++)
+        (void)numbered_take(&a->trails, &a->arena, key.digest, sizeof(struct trail));
+        for (shard_id k = 0; k < a->cut->n_shards && !numbered_find(&released, key.digest); k++)
             is_due[k] = is_due[k] || may_be_at(a, k, key);
     }
     for (size_t i = 0; i < a->cut->n_shards; i++) {
@@ -385,11 +386,11 @@ static void find_holders(struct applying *a, struct bar *const *bars, size_t n)
 
 static bool is_held(struct applying *a, const struct bar *bar)
 {
-    struct trail t = *(const struct trail *)lookup_find(&a->trails, bar->key.digest);
-    struct duty *d = lookup_find(&a->duties, bar->person->id);
+    struct trail t = *(const struct trail *)numbered_find(&a->trails, bar->key.digest);
+    struct duty *d = numbered_find(&a->duties, bar->person->id);
     const struct lineage_record *r = find_holder(a, &t);
-    if (r && !lookup_find(&d->holders, r->id)) {
-        (void)lookup_take(&d->holders, &a->arena, r->id, 0);
+    if (r && !numbered_find(&d->holders, r->id)) {
+        (void)numbered_take(&d->holders, &a->arena, r->id, 0);
         report(a, d, ERASED_HELD, r->id, 0);
     }
     return r != NULL;
@@ -409,7 +410,7 @@ static enum error_code send_messages(struct applying *a, shard_id shard, const s
     Oneid__V1__Barring in = {GENERATED(barring), .person = bar->person->id,
                              .messages = bar->messages};
     enum error_code rc = ERR_OK;
-    for (const struct messages *m = lookup_find(&a->e->messages, bar->messages); m; m = m->next) {
+    for (const struct messages *m = numbered_find(&a->e->messages, bar->messages); m; m = m->next) {
         for (size_t at = 0; at < m->entries.len && rc == ERR_OK; at += most) {
             size_t left = m->entries.len - at;
             in.entries = binary_of_bytes(bytes_of(m->entries.data + at, left < most ? left : most));
@@ -534,7 +535,7 @@ enum error_code erased_apply(struct erased *e, struct offline *cut, erased_repor
     list_duties(&a);
     find_victims(&a);
     rc = erase_all(&a);
-    a.records = (struct lookup){0};
+    a.records = (struct numbered){0};
     for (size_t i = 0; i < a.duties.n && rc == ERR_OK; i++)
         report_doubts(&a, a.duties.items[i].value);
     if (rc == ERR_OK)

@@ -14,11 +14,11 @@ struct collecting {
     struct offline *later;
     msec_t after_ms;
     struct generation *g;
-    struct machine *m;    /* that is scanned */
-    size_t n_loaded;      /* of the forebears */
-    struct arena arena;   /* of this call */
-    struct lookup times;  /* of the erases that earlier generations showed */
-    struct lookup sought; /* by digest */
+    struct machine *m;      /* that is scanned */
+    size_t n_loaded;        /* of the forebears */
+    struct arena arena;     /* of this call */
+    struct numbered times;  /* of the erases that earlier generations showed */
+    struct numbered sought; /* by digest */
 };
 
 static struct forebear *forebear_at(const struct collecting *c, size_t i)
@@ -28,7 +28,7 @@ static struct forebear *forebear_at(const struct collecting *c, size_t i)
 
 static struct forebear *take_forebear(struct collecting *c, one_id id)
 {
-    struct forebear *f = lookup_take(&c->g->forebears, &c->e->arena, id, sizeof *f);
+    struct forebear *f = numbered_take(&c->g->forebears, &c->e->arena, id, sizeof *f);
     f->record.id = id;
     return f;
 }
@@ -46,7 +46,7 @@ static bool next_shard(struct collecting *c, size_t *i)
 static struct person *take_person(struct collecting *c, one_id id, enum witness witness)
 {
     struct forebear *f = take_forebear(c, id);
-    f->person = lookup_take(&c->e->people, &c->e->arena, id, sizeof *f->person);
+    f->person = numbered_take(&c->e->people, &c->e->arena, id, sizeof *f->person);
     f->person->id = id;
     f->witness = witness;
     f->is_end = true;
@@ -59,7 +59,7 @@ static void on_receipt(void *ctx, one_id id)
 {
     struct collecting *c = ctx;
     const Oneid__V1__Receipt *r = lineage_receipt(c->m, id, &c->arena);
-    if (!r || r->at <= c->after_ms || lookup_find(&c->times, (uint64_t)r->at))
+    if (!r || r->at <= c->after_ms || numbered_find(&c->times, (uint64_t)r->at))
         return;
     struct person *p = take_person(c, id, WITNESS_RECEIPT);
     p->witness = WITNESS_RECEIPT;
@@ -82,8 +82,8 @@ static void on_lone_barrier(void *ctx, const struct lineage_barrier *b)
     if (!b->erased || (has_time && b->until <= c->after_ms) ||
         (own && lineage_receipt(own, b->erased, &c->arena)))
         return;
-    struct person *p = lookup_find(&c->e->people, b->erased);
-    if (p && p->witness > WITNESS_AUDIT && !lookup_find(&c->g->forebears, b->erased))
+    struct person *p = numbered_find(&c->e->people, b->erased);
+    if (p && p->witness > WITNESS_AUDIT && !numbered_find(&c->g->forebears, b->erased))
         return;
     p = take_person(c, b->erased, WITNESS_BARRIER);
     if (p->witness == WITNESS_NONE)
@@ -96,11 +96,11 @@ static void on_lone_barrier(void *ctx, const struct lineage_barrier *b)
 
 static void find_people(struct collecting *c)
 {
-    const struct lookup *people = &c->e->people;
+    const struct numbered *people = &c->e->people;
     for (size_t i = 0; i < people->n; i++) {
         const struct person *p = people->items[i].value;
         if (p->witness > WITNESS_AUDIT)
-            (void)lookup_take(&c->times, &c->arena, (uint64_t)p->receipt.at, 0);
+            (void)numbered_take(&c->times, &c->arena, (uint64_t)p->receipt.at, 0);
     }
     for (size_t i = 0; next_shard(c, &i);)
         lineage_each_receipt(c->m, on_receipt, c);
@@ -137,7 +137,7 @@ static void load_forebears(struct collecting *c)
 static void on_pointer(void *ctx, one_id from, one_id to, bool is_unlink)
 {
     struct collecting *c = ctx;
-    if ((!is_unlink || time_of_one_id(to) > c->after_ms) && lookup_find(&c->g->forebears, to))
+    if ((!is_unlink || time_of_one_id(to) > c->after_ms) && numbered_find(&c->g->forebears, to))
         (void)take_forebear(c, from);
 }
 
@@ -154,7 +154,7 @@ static void find_forebears(struct collecting *c)
 
 static struct sought *seek(struct collecting *c, uint64_t digest)
 {
-    return lookup_take(&c->sought, &c->arena, digest, sizeof(struct sought));
+    return numbered_take(&c->sought, &c->arena, digest, sizeof(struct sought));
 }
 
 static bool is_later_free(const struct collecting *c, const struct lineage_move *move)
@@ -178,7 +178,7 @@ static void seek_identities(struct collecting *c, const struct forebear *f)
 
 static struct forebear *erased_by(const struct collecting *c, const struct lineage_barrier *b)
 {
-    struct forebear *f = lookup_find(&c->g->forebears, b->erased);
+    struct forebear *f = numbered_find(&c->g->forebears, b->erased);
     return f && f->person && b->until > c->after_ms ? f : NULL;
 }
 
@@ -204,7 +204,7 @@ static bool is_newer(const struct collecting *c, const struct lineage_barrier *a
 static void on_barrier(void *ctx, const struct lineage_barrier *b)
 {
     struct collecting *c = ctx;
-    if (!lookup_find(&c->sought, b->key.digest))
+    if (!numbered_find(&c->sought, b->key.digest))
         return;
     struct sought *s = seek(c, b->key.digest);
     const struct lineage_barrier *was = &s->barrier;
@@ -223,7 +223,7 @@ static void on_erased_barrier(void *ctx, const struct lineage_barrier *b)
 static void on_entry(void *ctx, struct lineage_key key, one_id profile, uint32_t version)
 {
     const struct collecting *c = ctx;
-    struct sought *s = lookup_find(&c->sought, key.digest);
+    struct sought *s = numbered_find(&c->sought, key.digest);
     (void)profile;
     (void)version;
     if (s && !s->has_key)
@@ -279,7 +279,7 @@ static void find_formers(struct collecting *c, struct lineage_record *r)
 static void keep_messages(struct collecting *c, one_id number)
 {
     struct erased *e = c->e;
-    struct messages *head = lookup_take(&e->messages, &e->arena, number, sizeof *head);
+    struct messages *head = numbered_take(&e->messages, &e->arena, number, sizeof *head);
     for (size_t i = 0; next_shard(c, &i);) {
         struct arena_mark mark = arena_mark(&e->arena);
         struct bytes entries = lineage_messages(c->m, number, &e->arena);
@@ -299,7 +299,7 @@ static void keep_messages(struct collecting *c, one_id number)
 /* The first bar of an identity stays, except that a later free has all that an earlier one had. */
 static void add_bar(struct collecting *c, struct forebear *f, struct bar bar)
 {
-    struct bar *to = lookup_take(&f->bars, &c->e->arena, bar.key.digest, sizeof *to);
+    struct bar *to = numbered_take(&f->bars, &c->e->arena, bar.key.digest, sizeof *to);
     if (to->person && !(to->is_former && bar.until > to->until))
         return;
     *to = bar;

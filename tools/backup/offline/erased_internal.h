@@ -11,8 +11,8 @@
 #include <profiles/lineage.h>
 
 /* Pointers by number, in the order of their arrival. It lives in an arena. Zero it at first. */
-struct lookup {
-    struct lookup_item {
+struct numbered {
+    struct numbered_item {
         uint64_t number;
         void *value;
     } * items;
@@ -20,9 +20,9 @@ struct lookup {
     size_t n, cap;
 };
 /* NULL: there is none. */
-void *lookup_find(const struct lookup *c, uint64_t number);
+void *numbered_find(const struct numbered *c, uint64_t number);
 /* Adds a zeroed value of `size` bytes if there is none. */
-void *lookup_take(struct lookup *c, struct arena *arena, uint64_t number, size_t size);
+void *numbered_take(struct numbered *c, struct arena *arena, uint64_t number, size_t size);
 
 /* How an erase is known; later ones are better. */
 enum witness { WITNESS_NONE, WITNESS_AUDIT, WITNESS_BARRIER, WITNESS_RECEIPT };
@@ -51,13 +51,13 @@ struct forebear {
     struct person *person; /* it was erased itself */
     enum witness witness;  /* of that, in this generation */
     bool is_end;           /* trails end here */
-    struct lookup bars;    /* of the person, by digest */
+    struct numbered bars;  /* of the person, by digest */
 };
 /* False: the shard is missing or behind, or the tombstone was dropped. */
 bool forebear_is_complete(const struct forebear *f);
 
 struct generation {
-    struct lookup forebears; /* by One-ID */
+    struct numbered forebears; /* by One-ID */
     struct generation *next;
 };
 
@@ -69,8 +69,8 @@ struct messages {
 
 struct erased {
     struct arena arena;
-    struct lookup people;   /* by One-ID */
-    struct lookup messages; /* by number: the head of a list of struct messages */
+    struct numbered people;   /* by One-ID */
+    struct numbered messages; /* by number: the head of a list of struct messages */
     struct generation *first, *last;
 };
 

@@ -1,5 +1,7 @@
 #include <offline/offline.h>
 
+#include "tables.h"
+
 #include <base/alloc.h>
 #include <profiles/split.h>
 #include <state/batch.h>
@@ -26,6 +28,14 @@ void offline_free(struct offline *o)
     free(o);
 }
 
+static enum error_code shard_error(const struct offline_shard *s, struct error *err)
+{
+    if (s->tables_error.code != ERR_OK)
+        return error_set(err, s->tables_error.code, "%s", s->tables_error.msg);
+    enum error_code rc = store_error(s->store, err);
+    return rc != ERR_OK ? rc : machine_error(s->machine, err);
+}
+
 enum error_code offline_open(struct offline *o, shard_id shard, struct store *store,
                              struct error *err)
 {
@@ -38,7 +48,11 @@ enum error_code offline_open_as(struct offline *o, shard_id shard, shard_id numb
     struct machine_options options = {
         .store = store, .map = o->map, .shard = number, .is_offline = true};
     o->shards[shard].store = store;
-    return machine_open(&options, &o->shards[shard].machine, err);
+    enum error_code rc = machine_open(&options, &o->shards[shard].machine, err);
+    if (rc != ERR_OK)
+        return rc;
+    offline_tables_give(o, &o->shards[shard]);
+    return shard_error(&o->shards[shard], err);
 }
 
 void offline_close(struct offline *o, shard_id shard)
@@ -51,14 +65,9 @@ void offline_close(struct offline *o, shard_id shard)
     s->store = NULL;
 }
 
-static enum error_code shard_error(const struct offline_shard *s, struct error *err)
-{
-    enum error_code rc = store_error(s->store, err);
-    return rc != ERR_OK ? rc : machine_error(s->machine, err);
-}
-
 /* `answer` gets the encoded replies, and may be NULL. False: the entry is damaged. */
-static bool apply_requests(struct offline_shard *s, struct bytes entry, struct buf *answer)
+static bool apply_requests(struct offline *o, struct offline_shard *s, struct bytes entry,
+                           struct buf *answer)
 {
     struct entry_reader r;
     struct bytes body;
@@ -74,23 +83,28 @@ static bool apply_requests(struct offline_shard *s, struct bytes entry, struct b
         for (size_t i = 0; i < n; i++) {
             struct reply reply;
             machine_apply(s->machine, r.time_ms, &commands[i], &s->scratch, &reply);
+            /* The one of a restore is its last command that could read rows. */
+            if (commands[i].type == COMMAND_TABLES_VERSION && !commands[i].forever)
+                offline_tables_give(o, s);
             if (answer)
                 reply_encode(&reply, answer);
         }
     }
     machine_end_entry(s->machine);
+    if (r.is_slow)
+        offline_tables_fill(o, s);
     return r.r.ok;
 }
 
-static bool apply_mirrored(struct offline_shard *s, struct bytes entry)
+static bool apply_mirrored(struct offline *o, struct offline_shard *s, struct bytes entry)
 {
-    bool ok = entry.len == 0 || apply_requests(s, entry, NULL);
+    bool ok = entry.len == 0 || apply_requests(o, s, entry, NULL);
     machine_mirror_applied(s->machine, machine_mirror(s->machine)->applied + 1);
     return ok;
 }
 
 /* As in state_apply. Only a salvage has the log of a mirror. */
-static bool apply_to_mirror(struct offline_shard *s, struct bytes entry)
+static bool apply_to_mirror(struct offline *o, struct offline_shard *s, struct bytes entry)
 {
     const struct machine_mirror *mirror = machine_mirror(s->machine);
     struct arena arena = {0};
@@ -100,7 +114,7 @@ static bool apply_to_mirror(struct offline_shard *s, struct bytes entry)
     for (uint64_t i = 0; ok && list.ok && reader_left(&list) > 0 && mirror->is_on; i++) {
         struct bytes inner = reader_bytes(&list);
         if (c->cursor + i == mirror->applied + 1)
-            ok = apply_mirrored(s, inner);
+            ok = apply_mirrored(o, s, inner);
     }
     arena_close(&arena);
     return ok && list.ok;
@@ -119,15 +133,15 @@ enum error_code offline_apply(struct offline *o, shard_id shard, struct bytes en
 {
     struct offline_shard *s = &o->shards[shard];
     bool ok =
-        entry.len == 0 || (machine_mirror(s->machine)->is_on ? apply_to_mirror(s, entry)
-                                                             : apply_requests(s, entry, NULL));
+        entry.len == 0 || (machine_mirror(s->machine)->is_on ? apply_to_mirror(o, s, entry)
+                                                             : apply_requests(o, s, entry, NULL));
     return result_of(o, shard, ok, err);
 }
 
 enum error_code offline_apply_mirrored(struct offline *o, shard_id shard, struct bytes entry,
                                        struct error *err)
 {
-    return result_of(o, shard, apply_mirrored(&o->shards[shard], entry), err);
+    return result_of(o, shard, apply_mirrored(o, &o->shards[shard], entry), err);
 }
 
 bool offline_is_past(struct bytes entry, msec_t at_ms)
@@ -143,7 +157,7 @@ static void ask_write(struct offline *o, struct offline_shard *s, const struct c
     struct batch *spare = NULL, *b = batch_take(&spare);
     batch_begin_entry(b, o->now_ms);
     batch_add_own(b, c);
-    if (b->first && apply_requests(s, buf_bytes(&b->entry), answer))
+    if (b->first && apply_requests(o, s, buf_bytes(&b->entry), answer))
         buf_put_bytes(&s->written, buf_bytes(&b->entry));
     batch_free(b);
 }

@@ -9,6 +9,7 @@
 #include <proto/bookmark.h>
 #include <proto/generated.h>
 #include <segment/catalogue.h>
+#include <state/tables.h>
 
 static enum error_code demand(struct offline *o, shard_id shard, const struct command *c,
                               struct error *err)
@@ -125,6 +126,20 @@ static enum error_code hold_automations(struct offline *o, struct error *err)
     return rc == ERR_TOO_LARGE ? ERR_OK : rc;
 }
 
+/* The nodes begin without copies, and get only the versions that shard 0 has. */
+static enum error_code align_tables(struct offline *o, struct error *err)
+{
+    struct command c = {.type = COMMAND_TABLES_VERSION,
+                        .tables = state_tables_of_rows(o->shards[0].machine).newest,
+                        .forever = true};
+    enum error_code rc = ERR_OK;
+    for (shard_id i = 0; i < o->n_shards && rc == ERR_OK; i++) {
+        if (machine_tables_version(o->shards[i].machine) != c.tables)
+            rc = demand(o, i, &c, err);
+    }
+    return rc;
+}
+
 static uint32_t rules_for(const struct cluster_map *map)
 {
     if (epoch_is_rehearsal(map->epoch))
@@ -145,6 +160,8 @@ enum error_code offline_refound(struct offline *o, const struct refounding *r, s
         rc = erased_apply(r->erased, o, r->on_erased, r->ctx, err);
     if (rc == ERR_OK && offline_holds(o, r->map))
         rc = hold_automations(o, err);
+    if (rc == ERR_OK)
+        rc = align_tables(o, err);
     if (rc == ERR_OK)
         rc = offline_put_map(o, r->map, err);
     return rc == ERR_OK ? offline_error(o, err) : rc;

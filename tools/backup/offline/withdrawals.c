@@ -17,11 +17,11 @@ struct withdrawals {
     struct arena arena;
     bool has_read_cut;
     msec_t posts_since_ms;
-    struct lookup posts;  /* as `later` */
-    struct lookup in_cut; /* the digests of its withdrawals */
-    struct lookup later;  /* by digest: struct withdrawn */
-    struct lookup freed;  /* the digests of those whose identity was freed after the cut */
-    struct lookup spread; /* the digests of copies that a no by One-ID would make again */
+    struct numbered posts;  /* as `later` */
+    struct numbered in_cut; /* the digests of its withdrawals */
+    struct numbered later;  /* by digest: struct withdrawn */
+    struct numbered freed;  /* the digests of those whose identity was freed after the cut */
+    struct numbered spread; /* the digests of copies that a no by One-ID would make again */
 };
 
 struct withdrawals *withdrawals_new(struct offline *cut, msec_t whole_ms)
@@ -56,16 +56,16 @@ static const char *keep_name(struct withdrawals *w, const char *name)
 static void on_earlier(void *ctx, const struct withdrawn *no)
 {
     struct withdrawals *w = ctx;
-    (void)lookup_take(&w->in_cut, &w->arena, no->digest, 0);
+    (void)numbered_take(&w->in_cut, &w->arena, no->digest, 0);
 }
 
 static void on_later(void *ctx, const struct withdrawn *no)
 {
     struct withdrawals *w = ctx;
-    if (lookup_find(&w->in_cut, no->digest))
+    if (numbered_find(&w->in_cut, no->digest))
         return;
     struct withdrawn *kept =
-        lookup_take(no->consent ? &w->later : &w->posts, &w->arena, no->digest, sizeof *kept);
+        numbered_take(no->consent ? &w->later : &w->posts, &w->arena, no->digest, sizeof *kept);
     *kept = *no;
     kept->id.value = keep(w, no->id.value);
     kept->ns = keep_name(w, no->ns);
@@ -100,7 +100,7 @@ static void note_frees(struct withdrawals *w, const struct offline *later, size_
         struct machine *m = machine_of(later, no->id);
         if (m && withdrawn_tenure_of(m, no->id) >
                      withdrawn_tenure_of(machine_of(w->cut, no->id), no->id))
-            (void)lookup_take(&w->freed, &w->arena, no->digest, 0);
+            (void)numbered_take(&w->freed, &w->arena, no->digest, 0);
     }
 }
 
@@ -133,17 +133,17 @@ static bool is_same_person(struct withdrawals *w, struct offline *later, const s
 /* An event for each copy would keep an import's identities through its undo. */
 static void note_spread(struct withdrawals *w, struct offline *later, size_t first)
 {
-    struct lookup copies = {0};
+    struct numbered copies = {0};
     for (size_t i = first; i < w->later.n; i++) {
         size_t *n =
-            lookup_take(&copies, &w->arena, statement_of(w->later.items[i].value), sizeof *n);
+            numbered_take(&copies, &w->arena, statement_of(w->later.items[i].value), sizeof *n);
         ++*n;
     }
     for (size_t i = first; i < w->later.n; i++) {
         const struct withdrawn *no = w->later.items[i].value;
-        const size_t *n = lookup_find(&copies, statement_of(no));
+        const size_t *n = numbered_find(&copies, statement_of(no));
         if (*n > 1 && is_same_person(w, later, no))
-            (void)lookup_take(&w->spread, &w->arena, no->digest, 0);
+            (void)numbered_take(&w->spread, &w->arena, no->digest, 0);
     }
 }
 
@@ -206,22 +206,22 @@ static enum withdrawn_target target_in_cut(const struct offline *cut, const stru
  */
 uint64_t withdrawals_put(struct withdrawals *w, struct buf *out)
 {
-    struct lookup by_one_id = {0}; /* the statements that have such a line */
+    struct numbered by_one_id = {0}; /* the statements that have such a line */
     uint64_t n = 0;
     for (size_t i = 0; i < w->later.n; i++) {
         const struct withdrawn *no = w->later.items[i].value;
         enum withdrawn_target target = target_in_cut(w->cut, no);
         uint8_t state = state_in_cut(w, no->person);
-        bool is_spread = state == PROFILE_LIVE && lookup_find(&w->spread, no->digest);
+        bool is_spread = state == PROFILE_LIVE && numbered_find(&w->spread, no->digest);
         if (!is_spread && no->ns && target != WITHDRAWN_ERASED) {
             put_line(no, false, out);
             n++;
         }
-        bool may_miss = target == WITHDRAWN_KNOWN ? lookup_find(&w->freed, no->digest) != NULL
+        bool may_miss = target == WITHDRAWN_KNOWN ? numbered_find(&w->freed, no->digest) != NULL
                                                   : state != 0 || !no->ns;
         if ((is_spread || may_miss) && state != PROFILE_ERASED &&
-            !lookup_find(&by_one_id, statement_of(no))) {
-            (void)lookup_take(&by_one_id, &w->arena, statement_of(no), 0);
+            !numbered_find(&by_one_id, statement_of(no))) {
+            (void)numbered_take(&by_one_id, &w->arena, statement_of(no), 0);
             put_line(no, true, out);
             n++;
         }

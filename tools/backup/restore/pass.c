@@ -238,6 +238,7 @@ static enum error_code compare(const struct pass *p, shard_id shard, const struc
                                struct error *err)
 {
     if (at->index != p->of[shard].index || at->digest == 0 ||
+        p->offline->shards[shard].has_other_tables ||
         at->digest == machine_digest(p->offline->shards[shard].machine))
         return ERR_OK;
     return error_set(err, ERR_MISMATCH,
@@ -341,6 +342,7 @@ enum error_code pass_run(struct pass *p, struct error *err)
     enum error_code rc = ERR_OK;
     p->memtable_max = share > MEMTABLE_MAX ? MEMTABLE_MAX : share + MEMTABLE_MIN;
     p->offline = offline_new(&p->replay->slots);
+    p->offline->tables = &p->replay->tables;
     if (p->base.id)
         rc = replay_read_base(p->work, p->order->generation, p->base.id, &p->base, &p->reach, err);
     if (rc != ERR_OK)

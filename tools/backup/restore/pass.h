@@ -8,7 +8,7 @@
 struct pass {
     struct work *work;
     const struct replay_order *order;
-    const struct replay *replay;
+    struct replay *replay;
     struct archive_base base; /* id 0: its shards begin empty */
     struct archive_reach reach;
     struct offline *offline;

@@ -99,6 +99,7 @@ static enum error_code gather(struct replaying *g, struct error *err)
     struct replay *r = g->replay;
     layout_shrink(&r->slots, count_shards(g));
     r->offline = offline_new(&r->slots);
+    r->offline->tables = &r->tables;
     enum error_code rc = inherit_states(g, err);
     for (shard_id i = 0; rc == ERR_OK && i < r->slots.n_shards; i++) {
         struct pass *p = g->pass_of[i];
@@ -115,25 +116,66 @@ static enum error_code gather(struct replaying *g, struct error *err)
     return rc;
 }
 
-enum error_code replay_run(struct work *w, const struct replay_order *order, struct replay **out,
-                           struct error *err)
+/* Without `gathers`, it keeps nothing but the copy of the tables. */
+static enum error_code run_passes(struct work *w, const struct replay_order *order,
+                                  struct replay *r, bool gathers, struct error *err)
 {
     struct replaying *g = zalloc_or_abort(sizeof *g);
-    struct replay *r = g->replay = zalloc_or_abort(sizeof *r);
     enum error_code rc = ERR_OK;
     g->work = w;
     g->order = order;
-    r->folder = work_path("%s/%s", w->folder.text, order->name);
-    r->slots = order->layout;
+    g->replay = r;
     for (shard_id i = 0; i < r->slots.n_shards && rc == ERR_OK; i++) {
         if (order->sources[i].is_wanted && !g->pass_of[i])
             rc = run_pass(g, order->sources[i].base, err);
     }
-    if (rc == ERR_OK)
+    if (rc == ERR_OK && gathers)
         rc = gather(g, err);
     while (g->n_passes > 0)
         pass_free(g->passes[--g->n_passes]);
     free(g);
+    for (shard_id i = 0; (rc != ERR_OK || !gathers) && i < r->slots.n_shards; i++)
+        work_remove(replay_shard_folder(r, i).text);
+    return rc;
+}
+
+/* The copy does not outlive the process. */
+static int skip_sync(void *ctx, enum copy_file f)
+{
+    (void)ctx, (void)f;
+    return 0;
+}
+
+static enum error_code replay_shard_0(struct work *w, const struct replay_order *order,
+                                      struct replay *r, struct error *err)
+{
+    struct replay_order *own = alloc_or_abort(sizeof *own);
+    *own = *order;
+    for (size_t i = 0; i < r->slots.n_shards; i++)
+        own->sources[i].is_wanted = i == 0;
+    enum error_code rc = run_passes(w, own, r, false, err);
+    free(own);
+    r->tables.is_whole = true;
+    return rc;
+}
+
+/* Nothing tells beforehand whether the logs name look-up tables. As a rule the first copy shows it,
+ * and then the replay begins again. */
+enum error_code replay_run(struct work *w, const struct replay_order *order, struct replay **out,
+                           struct error *err)
+{
+    struct replay *r = zalloc_or_abort(sizeof *r);
+    r->folder = work_path("%s/%s", w->folder.text, order->name);
+    r->slots = order->layout;
+    struct copy_disk disk = copy_disk_in_folder(r->folder.text);
+    disk.sync = skip_sync;
+    r->tables.copy = table_copy_open(disk, 0);
+    enum error_code rc = run_passes(w, order, r, true, err);
+    if (rc != ERR_OK && r->tables.is_missed && !r->offline) {
+        rc = replay_shard_0(w, order, r, err);
+        if (rc == ERR_OK)
+            rc = run_passes(w, order, r, true, err);
+    }
     *out = rc == ERR_OK ? r : NULL;
     if (rc != ERR_OK)
         replay_free(r);
@@ -145,6 +187,7 @@ void replay_free(struct replay *r)
     if (!r)
         return;
     offline_free(r->offline);
+    table_copy_close(r->tables.copy);
     work_remove(r->folder.text);
     free(r);
 }

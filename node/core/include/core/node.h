@@ -18,6 +18,7 @@ struct node_options {
     const struct members *members;
     const struct cluster_map *map; /* copied: of the last SAVE_MAP; NULL: none */
     struct log *log;               /* kept; may be NULL */
+    struct table_copy *tables;     /* kept, and opened with the folder's number; may be NULL */
     uint16_t n_loops;              /* from 1 */
     struct node_limits limits;     /* node_limits_of gives those of production */
 };
@@ -49,6 +50,9 @@ msec_t node_step(struct node *n, uint16_t loop, struct mails *events, struct nod
  * that, the shell sets mail.node of the REQUEST to it, or to NODE_ANY in place of 0. */
 enum { NODE_ANY = UINT16_MAX };
 bool node_claim(struct bytes message, node_id *node);
+
+/* Performs a MAIL_TABLES, on a worker. */
+void node_run_tables_job(struct board *b, struct mail *m);
 
 /* Any thread. */
 struct board *node_board(struct node *n);

@@ -12,10 +12,12 @@
 #include <proto/status.h>
 #include <state/batch.h>
 #include <store/store.h>
+#include <table_copy/copy.h>
 
 #include <pthread.h>
 #include <stdatomic.h>
 
+struct named_tables;
 struct schema_version;
 
 struct state_options {
@@ -25,6 +27,9 @@ struct state_options {
     uint32_t watch_transitions; /* cluster/config.h */
     const char *journals_path;  /* of the watches, read for a rebuild in state_open; may be NULL */
     struct log *log;            /* kept; may be NULL */
+    struct table_copy *copy;    /* kept: the node's; may be NULL */
+    bool is_alone;              /* no other node has the shard; the owner keeps it up to date */
+    uint64_t *lacks_tables;     /* gets the version for which state_open fails; may be NULL */
     /* Called with the first and each later schema, before the state uses it. May be NULL. */
     void (*on_schema)(void *ctx, const struct schema_version *v);
     void *ctx;
@@ -50,7 +55,13 @@ struct state {
     int32_t index_today;       /* the day last given to the index; 0: none */
     uint64_t watch_generation; /* of the watches last given to the index; 0: none */
     pthread_mutex_t catalogue_lock;
-    struct catalogue *catalogue; /* the owner changes the pointer, under the lock */
+    struct catalogue *catalogue;       /* the owner changes the pointer, under the lock */
+    const struct lookup *tables;       /* likewise; it borrows from the machine */
+    struct named_tables *named_tables; /* the versions that the present entry names */
+    struct copy_range table_rows;      /* state_tables_of_rows */
+    /* Not 0: the next entry names this version of the look-up tables, which the copy lacks. No
+     * entry is applied until the owner clears it. */
+    uint64_t lacks_tables;
 
     _Atomic uint64_t merging;                /* machine_in_flight, for queries */
     _Atomic uint64_t watches_catalogue;      /* the version that the index's watches have reached */
@@ -77,15 +88,16 @@ void committed_free(struct committed *e);
 
 /* Takes the store, also on failure. Loads the segment index from `index_path`, or rebuilds it if
  * the file is missing, old or damaged. Without a path it builds one, and does not warn. May take
- * long. ERR_CORRUPT, ERR_MISMATCH, ERR_NOMEM. */
+ * long. ERR_CORRUPT, ERR_MISMATCH, ERR_NOMEM. ERR_UNAVAILABLE: the copy has yet to get the state's
+ * version of the look-up tables. */
 enum error_code state_open(const struct state_options *o, struct store *store,
                            const char *index_path, struct state **out, struct error *err);
 /* No other thread may use it any more. Accepts NULL. */
 void state_close(struct state *s);
 
-/* Applies the next entry, and fills the answers of its batch. Resets `scratch`. A slow entry
- * (entry_reader) may wait for running queries. After an error nothing may be answered.
- * ERR_MALFORMED: the entry is damaged. ERR_CORRUPT: the state is damaged. */
+/* Applies the next entry, and fills the answers of its batch; but see `lacks_tables`. Resets
+ * `scratch`. A slow entry (entry_reader) may wait for running queries. After an error nothing may
+ * be answered. ERR_MALFORMED: the entry is damaged. ERR_CORRUPT: the state is damaged. */
 enum error_code state_apply(struct state *s, struct committed *e, struct arena *scratch,
                             struct error *err);
 /* For workers: applies a list, which may be empty, does a step of a refill, and tries index_publish

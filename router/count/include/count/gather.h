@@ -24,6 +24,10 @@
  * So an answer never mixes two meanings of a name. It is also fetched before a name is called
  * unknown; for the name of a trait, the wait is short.
  *
+ * A query that reads look-up tables names one version of them: the newest that all shards have
+ * logged. So it first asks them for theirs, which is the phase PINNING before ASKING. A shard that
+ * misses this round reads that version too, once its node has it. Cursors carry the version.
+ *
  *   FETCHING ──> ASKING ──> done         (queries that need no catalogue start at ASKING)
  *       │          │  └───> SETTLING ──> done   (counts with a merge in between)
  *       │  ^───────┘ a shard is ahead
@@ -48,6 +52,7 @@ enum {
     GATHER_WORD_MS = 500,    /* how long shard 0 is asked for a trait that the router lacks */
     GATHER_CARRY_MS = 2000,  /* then a definition is acknowledged, with its pending shards */
     GATHER_SETTLE_MS = 1000, /* timeout for the merge counters */
+    GATHER_PIN_MS = 1000,    /* and for the versions of the tables, once one is known */
     GATHER_HOLD_MS = 1000    /* how long HOLD is retried while merges overlap it */
 };
 

@@ -17,7 +17,8 @@ struct hello {
     msec_t wall_ms;       /* its clock */
     size_t n_settled;
     struct hello_settled settled[CLUSTER_SHARDS_MAX];
-    struct split_end split; /* if the sender's map lacks it */
+    struct split_end split;                /* if the sender's map lacks it */
+    uint64_t tables_oldest, tables_newest; /* versions in its copy of the look-up tables */
 };
 
 /* Appended. */

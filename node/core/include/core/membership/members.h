@@ -65,7 +65,8 @@ struct member {
     bool is_late;          /* FORMING: is forming too, although it has heard a joiner */
     bool has_map;          /* by its last hello; set by the caller of members_hear */
     msec_t heard_ms;       /* of that hello, monotonic; likewise */
-    bool differs;          /* FORMING: has another first map, so another cluster file */
+    uint64_t tables_oldest, tables_newest; /* versions in its copy of the tables; likewise */
+    bool differs;                /* FORMING: has another first map, so another cluster file */
     enum member_foreign foreign; /* by its last hello */
 };
 

@@ -77,6 +77,8 @@ struct board_shard {
     /* For the shard's replies: no entry that a read can see has a later time. It never falls. 0:
      * the shard's rules have no such clock. */
     _Atomic msec_t clock_ms;
+    /* The versions of the look-up tables that its state and its last checkpoint name. */
+    _Atomic uint64_t tables, tables_durable;
     uint64_t heeded_losses; /* the board's `losses` that its replica was told of */
     struct shard_metrics metrics;
     msec_t reported_ms; /* under the board's lock, like `report`; monotonic; 0: never */
@@ -94,6 +96,7 @@ struct board {
     uint16_t n_loops;
     struct board_shard *shards; /* by id, CLUSTER_SHARDS_MAX of them */
     struct queues *queues;
+    struct table_copy *tables; /* may be NULL */
 
     struct memory_budget budget;
     /* Set by the shell: the log has waited for the disk for so long. 0: it does not hang. */
@@ -116,6 +119,11 @@ struct board {
     _Atomic msec_t time_ahead;        /* the cluster's time minus the monotonic clock */
 
     _Atomic bool is_map_confirmed; /* since the start, the other nodes could tell of a newer one */
+
+    /* Of the look-up tables, as far as the node has heard: the oldest version that shard 0 keeps,
+     * and the newest. 0: the cluster has no copied rows. */
+    _Atomic uint64_t tables_oldest, tables_newest;
+    _Atomic uint64_t tables_news; /* rises when a node's copy may have changed */
 
     _Atomic unsigned yield_pace;     /* of `yield` */
     _Atomic msec_t folds_hurried_ms; /* monotonic: until then no fold yields, as one cannot wait */
@@ -157,6 +165,11 @@ folder_id board_founder_of(struct board *b, node_id node);
 
 /* When the node was last heard; monotonic. 0: never. */
 msec_t board_heard_ms(struct board *b, node_id node);
+
+/* The newest version in the node's copy of the look-up tables, by its last hello. */
+uint64_t board_tables_of(struct board *b, node_id node);
+/* Raises `tables_oldest` and `tables_newest`. */
+void board_hear_of_tables(struct board *b, uint64_t oldest, uint64_t newest);
 
 /* The outcome of the latest split that the node knows of. */
 void board_put_split_end(struct board *b, struct split_end end);

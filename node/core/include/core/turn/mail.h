@@ -46,7 +46,8 @@ enum mail_kind {
     MAIL_SCRUB_LOG,    /* replaces all segments, then records `number` erasures → code */
     MAIL_OPEN,         /* opening → code, state, opening */
     MAIL_INSTALL, /* The log drops all entries and begins after write.snapshot. Then the fetched
-                     state, which is at index `number`, replaces the old one → state */
+                     state, which is at index `number`, replaces the old one →
+                     state, or code UNAVAILABLE as in an opening */
     MAIL_REMOVE,  /* the log forgets the shard; then the state is closed and its files deleted */
 
     /* effects.work: jobs, in any order. */
@@ -64,8 +65,9 @@ enum mail_kind {
                           closed meanwhile; place → code: any but CORRUPT; place, bytes, flag: its
                           result */
     MAIL_READ_AHEAD,   /* a request, which comes back unchanged when its rows are in memory */
-    MAIL_FETCH, /* a state of shard `source` that holds index `number`, from `node`, which may
-                   be this one, into the folder of `shard`; rate_kb → code, number: its index */
+    MAIL_FETCH,  /* a state of shard `source` that holds index `number`, from `node`, which may
+                    be this one, into the folder of `shard`; rate_kb → code, number: its index */
+    MAIL_TABLES, /* node_run_tables_job */
 
     /* effects.work that does not come back. The last five have peer, bytes and envelope of a
      * request, which the shell answers. */
@@ -88,7 +90,8 @@ enum { DAMAGE_BYTES = 200 };
  * fetched state takes the place of one that is damaged, or older than the log. A state of the
  * shard that is still open is closed before.
  * code OK: `state` and `replica` are open. CORRUPT: the state is lost, see `damage` and `at_least`.
- * DISK_FULL: nothing is open. NOT_FOUND: nor is it, because a founder lacks its parent's state. */
+ * DISK_FULL: nothing is open. NOT_FOUND: nor is it, because a founder lacks its parent's state.
+ * UNAVAILABLE: nor is it, because the node's copy lacks the state's version of the tables. */
 struct opening {
     uint32_t since; /* as in the map */
     bool is_alone;  /* no other node has the shard: a state that was noted as damaged is tried */
@@ -104,6 +107,7 @@ struct opening {
     struct replica *replica; /* restored, and not started */
     uint64_t scrubbed;       /* erasures that the last SCRUB_LOG recorded */
     uint64_t at_least;       /* the log index that another state must hold */
+    uint64_t lacks_tables;   /* that version */
     char damage[DAMAGE_BYTES];
 };
 

@@ -7,17 +7,33 @@
 #define OFFLINE_OFFLINE_H
 
 #include <profiles/machine.h>
+#include <table_copy/copy.h>
+
+#include <stdatomic.h>
+
+/* The look-up tables that the logs name. Shard 0 fills the copy from its rows as it is replayed, so
+ * it must be replayed once before any other shard that names a version. */
+struct offline_tables {
+    struct table_copy *copy;
+    bool is_whole;         /* shard 0 has been replayed */
+    atomic_bool is_missed; /* another shard came too early, and has failed */
+};
 
 struct offline_shard {
     struct store *store;
     struct machine *machine; /* NULL: not open */
     struct buf written;      /* the entries of offline_ask: varint length, data */
     struct arena scratch;
+    struct error tables_error; /* sticky */
+    /* The backups lack a version of the tables that it has named, and it has read the nearest. So
+     * its digest may differ from the archived one. */
+    bool has_other_tables;
 };
 
 struct offline {
     const struct cluster_map *map; /* kept; only its slots and origins count */
     msec_t now_ms;                 /* of the entries that offline_ask writes */
+    struct offline_tables *tables; /* kept; NULL: the machines read no rows */
     size_t n_shards;
     struct offline_shard shards[];
 };

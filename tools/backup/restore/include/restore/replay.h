@@ -30,6 +30,7 @@ struct replay_order {
 struct replay {
     struct offline *offline; /* has the wanted shards */
     struct work_path folder;
+    struct offline_tables tables;          /* its copy is in the folder */
     struct cluster_map slots;              /* the layout */
     uint64_t index[CLUSTER_SHARDS_MAX];    /* the last entry that each shard has applied */
     uint32_t steps_up[CLUSTER_SHARDS_MAX]; /* as in struct replay_source */
