@@ -578,7 +578,7 @@ static bool check_table_write(struct checker *c, const struct request *r)
 
 static bool check_table_read(struct checker *c, const struct request *r)
 {
-    return check_table_name(c, r) &&
+    return (r->name.len == 0 || check_table_name(c, r)) && /* its query may name a field */
            (r->change.len <= (size_t)(TABLE_READ_MAX + 64) * (TABLE_KEY_MAX + 4) ||
             fail(c, ERR_TOO_LARGE, "a read of a table has at most 1000 keys of 256 bytes"));
 }

@@ -3,6 +3,7 @@
 #include <base/alloc.h>
 #include <base/coded.h>
 #include <base/hash.h>
+#include <formats/labels.h>
 
 #include <fnmatch.h>
 #include <inttypes.h>
@@ -19,16 +20,13 @@ size_t letter_add_fields(const struct automation_step *s, const char **fields, s
 
 /* --- values, as a customer reads them --- */
 
-/* The label is that of the measure's first name: `order.shop` in last(order.shop, 30d). */
 static const char *label_of(const json_t *labels, const char *measure,
                             const struct oneid_sidebar_value *v)
 {
     const char *value = v->value.text.data;
     char key[TEXT_SIZE];
-    size_t len;
-    while (measure[len = strcspn(measure, "(), ")] == '(')
-        measure += len + 1;
-    (void)snprintf(key, sizeof key, "%.*s.%s", (int)len, measure, value);
+    struct bytes field = labels_field_of(measure);
+    (void)snprintf(key, sizeof key, "%.*s.%s", (int)field.len, (const char *)field.data, value);
     const char *label = json_string_value(json_object_get(json_object_get(labels, key), "zh"));
     if (label || v->row_name)
         return label ? label : v->row_name;

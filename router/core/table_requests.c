@@ -6,12 +6,15 @@
 #include <base/alloc.h>
 #include <base/coded.h>
 #include <cluster/rules.h>
+#include <permit/permit.h>
 #include <prepare/table_cells.h>
 #include <proto/table_rows.h>
+#include <segment/joined.h>
+#include <segment/report.h>
 
 #include <stdlib.h>
 
-enum { CATALOGUE_MS = 20, EMPTY_PAGES_MAX = 64 };
+enum { CATALOGUE_MS = 20, EMPTY_PAGES_MAX = 64, PARSE_ARENA_MAX = 16 << 20 };
 /* Shard 0 searches a small table itself, and so finds a row as soon as it is written. A larger one
  * is searched in the copy of its node, and the rows are then read by their keys. Such a page has at
  * most FOUND_MAX rows, which fit into one read. */
@@ -25,6 +28,7 @@ struct table_request {
     struct buf name, change; /* of the request */
     struct buf content;      /* of the command */
     bool has_new_schema;     /* it has asked shard 0 for a newer one */
+    bool is_by_field;        /* it reads only names, which need no right to the table */
     Oneid__V1__TableQuery *query;
     unsigned n_empty_pages;
     const Oneid__V1__TablePage *found; /* by a search of the copy */
@@ -85,13 +89,22 @@ static void answer(struct table_request *r, const ProtobufCMessage *rows)
 /* The schema and the grant may change between the steps. */
 static struct table_access access_of(struct table_request *r)
 {
-    return (struct table_access){.schema = schemas_current(r->g->schemas),
-                                 .grant = gate_grant(r->g->tasks->gate, r->task->caller),
-                                 .arena = &r->arena,
-                                 .now_ms = turn_cluster_ms(r->g->turn)};
+    return (struct table_access){
+        .schema = schemas_current(r->g->schemas),
+        .grant = r->is_by_field ? NULL : gate_grant(r->g->tasks->gate, r->task->caller),
+        .arena = &r->arena,
+        .now_ms = turn_cluster_ms(r->g->turn)};
 }
 
 /* --- requests --- */
+
+static void ask_rows(struct table_request *r, const struct schema_table *t)
+{
+    if (r->query->cursor.len > TABLE_SEARCH_CURSOR_HEAD && r->query->search[0] && t->is_copied)
+        ask_copy(r);
+    else
+        ask(r, (struct command){.type = COMMAND_TABLE_READ}, &r->query->base);
+}
 
 /* These two end the step, unless they fail. */
 static enum error_code start_write(struct table_request *r, const struct table_access *a,
@@ -119,11 +132,55 @@ static enum error_code start_read(struct table_request *r, const struct table_ac
                                 &r->arena, err);
     if (!r->query || prepare_table_query(a, r->query, err) != ERR_OK)
         return err->code;
-    if (r->query->cursor.len > TABLE_SEARCH_CURSOR_HEAD && r->query->search[0] &&
-        a->table->is_copied)
-        ask_copy(r);
-    else
-        ask(r, (struct command){.type = COMMAND_TABLE_READ}, &r->query->base);
+    ask_rows(r, a->table);
+    return ERR_OK;
+}
+
+/* `a->table` stays NULL if the field's values are no keys of a table. */
+static enum error_code find_table_of(struct table_request *r, struct table_access *a,
+                                     struct bytes field, struct error *err)
+{
+    struct permit_view view = {.grant = a->grant, .catalogue = r->g->schemas->catalogue};
+    const struct expr_scope scope = permit_scope(&view, a->schema);
+    struct report_key key = {0};
+    struct arena scratch;
+    arena_init(&scratch, PARSE_ARENA_MAX);
+    enum error_code rc =
+        permit_parsed(&view, report_parse_key(field, &scope, &scratch, &key, err), err);
+    if (rc == ERR_OK && (a->table = report_key_table(&key)) != NULL)
+        rc = key.measure ? permit_measure(&view, key.measure, err)
+                         : permit_column(a->grant, a->schema, field, err);
+    arena_close(&scratch);
+    if (rc == ERR_OK)
+        return ERR_OK;
+    err->code = rc == ERR_DENIED ? rc : ERR_SYNTAX;
+    return error_wrap(err, "field");
+}
+
+/* A read without a table asks for the names of a field's values. */
+static enum error_code start_names(struct table_request *r, struct table_access *a,
+                                   struct error *err)
+{
+    char *name = "name";
+    Oneid__V1__TableQuery *q = r->query = generated_unpack(&oneid__v1__table_query__descriptor,
+                                                           buf_bytes(&r->change), &r->arena, err);
+    if (q && !q->field[0])
+        return error_set(err, ERR_INVALID, "missing name of a table");
+    if (!q || find_table_of(r, a, bytes_of_str(q->field), err) != ERR_OK)
+        return err->code;
+    if (!a->table) {
+        answer(r, &(Oneid__V1__TablePage){GENERATED(table_page)}.base);
+        return ERR_OK;
+    }
+    a->grant = NULL;
+    q->field = "";
+    q->columns = &name; /* prepare_table_query replaces the array */
+    q->n_columns = 1;
+    if (prepare_table_query(a, q, err) != ERR_OK)
+        return err->code;
+    r->is_by_field = true;
+    buf_put(&r->name, a->table->name, strlen(a->table->name));
+    ask_rows(r, a->table);
     return ERR_OK;
 }
 
@@ -132,8 +189,11 @@ static enum error_code start_with_table(struct table_request *r, struct error *e
     const struct catalogue *c = r->g->schemas->catalogue;
     struct table_access a = access_of(r);
     if (rules_require(c ? c->rules : RULES_OLDEST, RULES_TABLES,
-                      CODED(word_a_table, "a look-up table"), err) != ERR_OK ||
-        prepare_table(&a, buf_bytes(&r->name), err) != ERR_OK)
+                      CODED(word_a_table, "a look-up table"), err) != ERR_OK)
+        return err->code;
+    if (r->name.len == 0 && r->task->type == REQUEST_TABLE_READ)
+        return start_names(r, &a, err);
+    if (prepare_table(&a, buf_bytes(&r->name), err) != ERR_OK)
         return err->code;
     return r->task->type == REQUEST_TABLE_WRITE ? start_write(r, &a, err) : start_read(r, &a, err);
 }

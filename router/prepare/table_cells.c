@@ -290,7 +290,7 @@ static void describe(const struct table_access *a, const struct schema_table *t,
         const struct schema_column *c = &t->columns[i];
         cells[i] = (Oneid__V1__TableCell){GENERATED(table_cell), .name = string_of(a, c->name),
                                           .type = c->type};
-        if (grant_reads_column(a->grant, c) || grant_writes_column(a->grant, c))
+        if (grant_reads_column(a->grant, c)) /* an export must not show a hidden one as empty */
             out->columns[out->n_columns++] = &cells[i];
     }
     for (size_t i = 0; i < t->n_bound; i++) {

@@ -98,15 +98,15 @@ static int take_list(struct session *s, const struct options *o, struct arena *a
     struct oneid_result *sizes;
     const Oneid__V1__TableSizes__Table *t = find_table(s, o, &sizes);
     int rc = t ? EXIT_OK : EXIT_PROBLEM;
-    for (size_t k = 0; t && k < t->n_columns; k++) {
-        if (t->columns[k]->type != CELL_LIST || strcmp(t->columns[k]->name, cell->name) != 0)
-            continue;
-        if (!table_rows_read_list(bytes_of_str(cell->text), arena, cell)) {
-            complain("table set: expected a list such as '%s=[[\"D1\",0.8],\"N2\"]'", cell->name);
-            rc = EXIT_USAGE;
-        }
-        cell->text = NULL;
+    bool is_list = t != NULL; /* also a column that the key may only write */
+    for (size_t k = 0; t && k < t->n_columns; k++)
+        is_list &= t->columns[k]->type == CELL_LIST || strcmp(t->columns[k]->name, cell->name) != 0;
+    if (is_list && !table_rows_read_list(bytes_of_str(cell->text), arena, cell)) {
+        complain("table set: expected a list such as '%s=[[\"D1\",0.8],\"N2\"]'", cell->name);
+        rc = EXIT_USAGE;
     }
+    if (is_list)
+        cell->text = NULL;
     oneid_result_free(sizes);
     return rc;
 }

@@ -92,7 +92,8 @@ class TableCalls(abc.ABC):
         """
         a = self._table_arguments()
         given = [_row(a, row) for row in rows]
-        with self._call(lib.oneid_table_put, a.name(table), a.array("table_row *", given), len(given), deadline_ms) as r:
+        pointers = a.array("table_row *", given)
+        with self._call(lib.oneid_table_put, a.name(table), pointers, len(given), deadline_ms) as r:
             return _written_of(r)
 
     def table_delete(self, table: str, keys: str | Iterable[str], *, deadline_ms: int = 0) -> TableWritten:
@@ -109,7 +110,8 @@ class TableCalls(abc.ABC):
         for start in range(0, len(wanted), KEYS_OF_A_READ):
             a = self._table_arguments()
             given = [_key(a, key) for key in wanted[start:start + KEYS_OF_A_READ]]
-            with self._call(lib.oneid_table_read, a.name(table), a.array("char *", given), len(given), deadline_ms) as r:
+            pointers = a.array("char *", given)
+            with self._call(lib.oneid_table_read, a.name(table), pointers, len(given), deadline_ms) as r:
                 rows += _rows_of(lib.oneid_result_table_rows(r))
         return {row["key"]: row for row in rows}
 
