@@ -39,12 +39,12 @@ tables:
 EAST = "scope: 'store.region = 华东'"
 SOURCES = {
     "all": (KEY, ALL_RIGHTS),
-    "east": ("east", ALL_RIGHTS, None, EAST),
+    "east": ("east", "read, write", None, EAST),
     "g1": ("g1", "read, enrol, adjust", None, EAST + ", assign: {guide: g1, store: s1}, daily: {claim: 9}"),
     "g3": ("g3", "read, enrol", None, EAST + ", assign: {guide: g3, store: s4}"),
-    "masked": ("masked", ALL_RIGHTS, None, "mask: [name, 'table:products.price', 'table:shops.lat']"),
-    "own": ("own", ALL_RIGHTS, None, "fields: [store, order]"),
-    "rows": ("rows", ALL_RIGHTS, None, "fields: [name, 'table:shops']"),
+    "masked": ("masked", "read", None, "mask: [name, 'table:products.price', 'table:shops.lat']"),
+    "own": ("own", "read", None, "fields: [store, order]"),
+    "rows": ("rows", "read", None, "fields: [name, 'table:shops']"),
 }
 PRODUCTS = {"N1": {"category": "奶粉", "brand": "A", "price": 200, "since": "2026-01-01"},
             "N2": {"category": "奶粉", "brand": "B", "price": 100, "since": "2026-02-01"},
@@ -58,7 +58,8 @@ NEAR = "nearest(shops where status = open, lat, lon)"
 
 def order(member, traits, **lines):
     return {"ids": {"member": member}, "traits": traits,
-            "event": {"name": "order", "order_no": f"{member}-1", "shop": traits["store"], "amount": sum(lines.values()),
+            "event": {"name": "order", "order_no": f"{member}-1", "shop": traits["store"],
+                      "amount": sum(lines.values()),
                       "lines": [{"sku": sku, "amount": amount} for sku, amount in lines.items()]}}
 
 
@@ -184,7 +185,8 @@ class ReadingTest(unittest.TestCase):
     def test_a_message_shows_a_label_else_a_name_else_a_key(self):
         c = self.cluster
         labels = {"labels": {"store.s3": {"zh": "北京旗舰店"}}}
-        self.assertEqual(c.http("PUT", "/v1/labels", labels, None, confirmed(c, session_headers(c, "boss"))).status, 200)
+        admin = confirmed(c, session_headers(c, "boss"))
+        self.assertEqual(c.http("PUT", "/v1/labels", labels, None, admin).status, 200)
         params = {"shop": "store", "address": "store.address", "other": "nearest(shops, 30, 120)"}
         c.define("visit", "store.region in (华东, 华北)", [{"name": "send", "post": "own", "params": params}])
         c.wait(lambda: len(c.receiver.posts) == 2, "both have their message")
@@ -233,7 +235,8 @@ class ChangingTest(unittest.TestCase):
         fields = "near", "near.address", NEAR.replace("lon)", "lon, 50)"), NEAR.replace("lon)", "lon, 100)")
         self.assertEqual(c.person("li", *fields), ["s1", "南京路 1 号", None, "s1"])
         self.assertEqual(c.person("wang", *fields), [None] * 4)
-        self.assertEqual([c.count(e) for e in ("near = s1", "near = (store)", "near.region = 华东", "exists(near)")], [1] * 4)
+        for expr in "near = s1", "near = (store)", "near.region = 华东", "exists(near)":
+            self.assertEqual(c.count(expr), 1, expr)
         self.assertEqual([key for key in self.changes("near", "--from", "start") if key], ["s1"])
         self.assertCountEqual(self.changes("store.status", "--from", "start"), ["open"])
 

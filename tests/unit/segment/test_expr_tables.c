@@ -210,7 +210,7 @@ static void test_a_scope_tests_only_enum_columns_of_stored_traits(void **state)
     static const char *const unfit[] = {
         "city.region != a",        "city.lat = 1",          "city.key = a",
         "city.region like \"a*\"", "exists(city.region)",   "top(order.shop).region = a",
-        "city.key.region = a",     "home_city like \"a*\"", "city.region = (home_city)"};
+        "(city.key).region = a",   "home_city like \"a*\"", "city.region = (home_city)"};
     const struct schema *schema = s.scope.schema;
     const struct expr *e;
     assert_int_equal(within_parse(bytes_of_str("city.region in (a, b) or home_city = a"), schema,
