@@ -81,15 +81,20 @@ static enum error_code take_flag(const char *name, struct bytes value, bool *to,
 static enum error_code read_form(struct errand *a, struct error *err)
 {
     struct bytes sheet = {0}, encoding = {0}, correct = {0}, undo = {0}, as_of = {0};
-    struct bytes backfill = {0}, add_balances = {0}, expect = {0};
+    struct bytes backfill = {0}, add_balances = {0}, expect = {0}, replace = {0};
     const struct multipart_field fields[] = {
         {"file", &a->file, &a->file_name}, {"mapping", &a->mapping, NULL},
         {"sheet", &sheet, NULL},           {"encoding", &encoding, NULL},
         {"correct", &correct, NULL},       {"undo", &undo, NULL},
         {"backfill", &backfill, NULL},     {"add_balances", &add_balances, NULL},
         {"expect", &expect, NULL},         {"as_of", &as_of, NULL}};
+    const struct multipart_field of_table[] = {
+        fields[0], fields[1], fields[2], fields[3], {"replace", &replace, NULL}};
     a->keeps_undo = true;
-    if (multipart_read(a->type, a->body, fields, sizeof fields / sizeof *fields, err) ||
+    if (multipart_read(
+            a->type, a->body, a->into ? of_table : fields,
+            a->into ? sizeof of_table / sizeof *of_table : sizeof fields / sizeof *fields, err) ||
+        take_flag("replace", replace, &a->replaces, err) ||
         take_text("sheet", sheet, a->sheet, sizeof a->sheet, err) ||
         take_text("encoding", encoding, a->encoding, sizeof a->encoding, err) ||
         take_text("as_of", as_of, a->as_of, sizeof a->as_of, err) ||
@@ -146,6 +151,11 @@ enum error_code errand_reopen(struct errand *a)
     a->table.expected = a->expected;
     a->table.is_restricted = a->grant != NULL;
     a->table.as_of = a->as_of[0] ? a->as_of : NULL;
+    a->table.into = schema_table_by_name(schema_version_schema(a->version), bytes_of_str(a->into));
+    if (a->into && !a->table.into)
+        return error_set(&a->err, ERR_NOT_FOUND,
+                         CODED(mapping_unknown_table,
+                               "the schema has no such table; declare it under 'tables'"));
     enum error_code rc = open_input(a, &a->err);
     if (rc == ERR_OK)
         rc = table_open(&a->table, a->unpack, a->encoding[0] != '\0', a->version, &a->err);
@@ -176,6 +186,8 @@ static bool may_write(const struct grant *g, const struct column *c)
 {
     if (c->ns)
         return grant_may_write_ids(g, c->ns);
+    if (c->cell) /* names that are not written lose no order */
+        return c->role == COLUMN_NAME_OF || grant_writes_column(g, c->cell);
     if (c->trait)
         return grant_may_write(g, DATUM_TRAIT, bytes_of_str(c->target));
     if (column_role_is_of_consent(c->role))
@@ -190,7 +202,7 @@ static enum error_code check_rights(const struct grant *g, const struct column_m
         if (!may_write(g, c))
             return error_set(err, ERR_DENIED,
                              CODED(column_not_writable, "you may not write '%s'; skip its column"),
-                             c->target);
+                             c->cell ? c->cell->name : c->target);
         if (g && c->role == COLUMN_SPEND)
             return error_set(err, ERR_DENIED,
                              CODED(spend_column_restricted,
@@ -250,7 +262,10 @@ void errand_close(struct errand *a)
     while (*at != a)
         at = &(*at)->next;
     *at = a->next;
-    a->kind->close(a);
+    if (a->kind->close)
+        a->kind->close(a);
+    lookup_readers_close(&a->readers);
+    lookup_load_close(&a->load);
     if (a->done_fd >= 0) {
         loop_unwatch(exchange_gateway(a->x)->loop, a->done_fd);
         (void)close(a->done_fd);
@@ -273,6 +288,8 @@ void errand_fail(struct errand *a)
         exchange_fail(a->x, 413, "too_large", "%s", a->err.msg);
     else if (a->err.code == ERR_DENIED)
         exchange_fail(a->x, 403, "forbidden", "%s", a->err.msg);
+    else if (a->err.code == ERR_NOT_FOUND && a->into)
+        exchange_fail(a->x, 404, "not_found", "%s", a->err.msg);
     else if (a->err.code == ERR_NOMEM)
         exchange_fail(a->x, 503, "overloaded", "%s", a->err.msg);
     else
@@ -329,7 +346,7 @@ static void on_schema(void *errand, const struct oneid_result *r)
     }
     a->schema = oneid_result_copy(r);
     a->rules = oneid_result_schema(r)->rules;
-    if (!oneid_result_schema(r)->step_event[0] ||
+    if (a->into || !oneid_result_schema(r)->step_event[0] ||
         oneid_then(oneid_automations(exchange_gateway(a->x)->client, NULL, AUTOMATIONS_DEADLINE_MS),
                    on_automations, a) != ONEID_OK)
         start_preparing(a);
@@ -338,6 +355,8 @@ static void on_schema(void *errand, const struct oneid_result *r)
 static void on_gone(void *errand)
 {
     struct errand *a = errand;
+    if (a->outlasts_client)
+        return;
     a->is_cancelled = true;
     if (a->kind->on_gone)
         a->kind->on_gone(a);
@@ -352,6 +371,7 @@ void errand_start(struct errand *a, struct exchange *x, const struct errand_kind
     a->next = *a->list;
     *a->list = a;
     a->body = exchange_body(x);
+    a->into = exchange_param(x, "table");
     a->type = exchange_header(x, "Content-Type");
     a->grant = grant_keep(exchange_limits(x)->grant);
     const struct oneid_directory_entry *e = mirror_find(g->mirror, ONEID_ENTRY_LABELS, "labels");

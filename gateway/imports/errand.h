@@ -4,6 +4,7 @@
 #define IMPORTS_ERRAND_H
 
 #include <base/emit.h>
+#include <importer/lookup_readers.h>
 #include <importer/spellings.h>
 #include <importer/table.h>
 #include <imports/imports.h>
@@ -19,7 +20,7 @@ struct errand_kind {
     void (*begin)(struct errand *a);
     /* May be NULL. The client has gone. */
     void (*on_gone)(struct errand *a);
-    /* Frees what the kind holds. */
+    /* May be NULL. Frees what the kind holds. */
     void (*close)(struct errand *a);
 };
 
@@ -34,13 +35,18 @@ struct errand {
     struct grant *grant;
     uint32_t rules; /* the cluster's active ones */
     struct spellings_lookup spellings;
+    const char *into;     /* the look-up table that the route names; may be NULL */
+    bool outlasts_client; /* it is not cancelled when the client goes */
+    struct lookup_readers readers;
+    void (*on_loaded)(struct errand *a);
 
     /* The step's. */
     struct error err;
     struct bytes file, file_name, mapping;
-    bool corrects, keeps_undo, is_backfill, adds_balances;
+    bool corrects, keeps_undo, is_backfill, adds_balances, replaces;
     struct buf sheets; /* as in struct unpack_plan */
     struct table table;
+    struct lookup_load load;
     uint64_t text_max;                 /* bytes; more is ERR_TOO_LARGE. 0: no bound */
     const struct schema_trait *wanted; /* by the guess; may be NULL */
     struct buf labels;                 /* a copy of the directory's */
@@ -84,6 +90,11 @@ void errand_learn(struct errand *a, void (*then)(struct errand *a));
 /* Likewise looks up the formatted numbers of a first pass, if the source may read them. A preview
  * waits only briefly. `spellings.failure` then tells whether the cluster was away. */
 void errand_look_up(struct errand *a, bool for_preview, void (*then)(struct errand *a));
+/* With `into`, after errand_take_map: the cluster tries all rows. Then it runs `then`, unless the
+ * errand is cancelled and has ended. */
+void errand_try_rows(struct errand *a, void (*then)(struct errand *a));
+/* After a good trial: fills `readers`, as far as the source may know them, and runs `then`. */
+void errand_find_readers(struct errand *a, void (*then)(struct errand *a));
 /* If the cluster has automations: their key, into an object that is open. On any thread. */
 void errand_emit_automations(const struct errand *a, struct emit *e);
 /* Does the source have the right `read`? */

@@ -1,5 +1,7 @@
 #include "options.h"
 
+#include <cluster/tables.h>
+
 static void emit_unless_empty(struct emit *e, const char *key, struct bytes text)
 {
     if (text.len > 0)
@@ -126,6 +128,8 @@ void options_emit(struct emit *e, const struct column_map *m, const struct csv_r
         [DATES_UNKNOWN] = "", [DATES_DMY] = "dmy", [DATES_MDY] = "mdy"};
     emit_object(e, "options");
     emit_unless_empty(e, "event", bytes_of_str(m->event ? m->event->name : ""));
+    emit_unless_empty(e, "into", bytes_of_str(m->into ? m->into->name : ""));
+    emit_unless_empty(e, "walk_ins", bytes_of_str(m->walk_ins ? m->walk_ins->name : ""));
     emit_unless_empty(e, "source", bytes_of_str(m->source));
     emit_unless_empty(e, "currency", bytes_of_str(m->currency));
     emit_unless_empty(e, "dates", bytes_of_str(DATES[m->notation.dates]));

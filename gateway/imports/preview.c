@@ -1,5 +1,6 @@
-/* POST /v1/imports/preview. The whole answer is made on the errand's thread, in three steps: open
- * the file, read it, and sum up. Between them the loop asks the cluster about its values. */
+/* POST /v1/imports/preview, also of a look-up table. The whole answer is made on the errand's
+ * thread, in three steps: open the file, read it, and sum up. Between them the loop asks the
+ * cluster about its values. */
 #include "errand.h"
 #include "options.h"
 
@@ -15,6 +16,7 @@ struct preview {
     struct errand errand;
     struct buf answer; /* empty: the request has failed */
     struct emit e;
+    bool has_problem;
     struct buf guess;
     struct arena arena;
     const char *notes[COLUMNS_MAX];
@@ -178,6 +180,8 @@ static void emit_event(struct preview *p, uint64_t line, const struct csv_event 
     const struct oneid_event *event = &row->event;
     struct emit *e = &p->e;
     emit_ids(p, event);
+    if (row->is_walk_in)
+        emit_bool(e, "walk_in", true);
     emit_values(e, "traits", event->traits, event->n_traits);
     emit_values(e, "balances", row->balances, row->n_balances);
     emit_values(e, "counters", event->counters, event->n_counters);
@@ -252,6 +256,8 @@ static void begin_answer(struct preview *p, const char *problem)
         options_emit(e, &a->table.map, &a->table.head);
     emit_notes(e, buf_bytes(&p->guess), a->table.map.warning);
     errand_emit_automations(a, e);
+    if (a->into)
+        return;
     emit_array(e, "rows");
     struct preview_count n =
         problem ? (struct preview_count){0} : table_preview(&a->table, emit_row, p);
@@ -267,7 +273,7 @@ static void begin_answer(struct preview *p, const char *problem)
 
 static void prepare(struct errand *a)
 {
-    if (a->err.code == ERR_OK && a->mapping.len == 0)
+    if (a->err.code == ERR_OK && a->mapping.len == 0 && !a->into)
         a->wanted = csv_guess_trait(schema_version_schema(a->table.schema));
 }
 
@@ -309,7 +315,8 @@ static void read_file(struct errand *a)
     if (a->table.head.cells || (is_readable && a->err.code == ERR_CONFIG) ||
         (a->sheets.len > 0 && a->err.code == ERR_INVALID))
         begin_answer(p, problem);
-    if (problem)
+    p->has_problem = problem != NULL;
+    if (problem || a->into)
         return;
     if (errand_pass(a) != ERR_OK)
         codes_emit_string(&p->e, "unread", a->err.msg);
@@ -322,6 +329,12 @@ static void end_answer(struct errand *a)
         a->table.reconcile ? reconcile_result(a->table.reconcile) : NULL;
     if (found)
         reconciliation_emit(&p->e, "reconciliation", found);
+    if (a->load.failure != ONEID_OK)
+        codes_emit_string(&p->e, "problem", a->load.why);
+    if (a->load.into)
+        lookup_load_emit(&p->e, &a->load);
+    if (a->readers.table)
+        lookup_readers_emit(&p->e, &a->readers);
     if (p->answer.len > 0)
         emit_end(&p->e);
     if (a->err.code == ERR_NOMEM || (a->table.reconcile && !found)) {
@@ -362,9 +375,20 @@ static void on_looked_up(struct errand *a)
     errand_learn(a, sum_up);
 }
 
+static void on_tried(struct errand *a)
+{
+    if (lookup_load_is_good(&a->load))
+        errand_find_readers(a, sum_up);
+    else
+        sum_up(a);
+}
+
 static void on_read(struct errand *a)
 {
-    errand_look_up(a, true, on_looked_up);
+    if (a->into && !((struct preview *)a)->has_problem)
+        errand_try_rows(a, on_tried);
+    else
+        errand_look_up(a, true, on_looked_up);
 }
 
 static void start_reading(struct errand *a)

@@ -2,6 +2,7 @@
 
 #include "column_options.h"
 #include "column_lines.h"
+#include "column_tables.h"
 #include "column_values.h"
 
 #include <base/character.h>
@@ -16,7 +17,8 @@ static const char *const ROLES[] = {
     "message_id", "source",   "currency",  "line_discount", "updated",       "void",
     "refund",     "refunded", "refund_of", "refund_amount", "line_refunded", "after_refunds",
     "exchange",   "coupons",  "seq",       "last_day",      "consent",       "consent_at",
-    "optout",     "calendar", "grant"};
+    "optout",     "calendar", "grant",     "name_of",       "column",        "key",
+    "name"};
 _Static_assert(sizeof ROLES / sizeof *ROLES == COLUMN_ROLES, "each role has a name");
 
 const char *column_role_name(enum column_role role)
@@ -55,7 +57,8 @@ static bool read_role(struct config_node n, struct column *c)
     c->is_per_line = bytes_equal(bytes_of(text, len), bytes_of_str(LINE_ADD));
     struct bytes word = c->is_per_line ? bytes_of_str(ROLES[COLUMN_ADD]) : bytes_of(text, len);
     for (size_t i = 0; i < COLUMN_ROLES; i++) {
-        bool takes_target = (i >= COLUMN_ID && i <= COLUMN_FIELD) || i >= COLUMN_CONSENT;
+        bool takes_target =
+            (i >= COLUMN_ID && i <= COLUMN_FIELD) || (i >= COLUMN_CONSENT && i <= COLUMN_CELL);
         if (bytes_equal(word, bytes_of_str(ROLES[i])) &&
             (i == COLUMN_VOID || takes_target == (c->target[0] != '\0'))) {
             c->role = (enum column_role)i;
@@ -109,6 +112,11 @@ static const struct schema_field *find_field(const struct column_map *m, const s
             return f;
     }
     return NULL;
+}
+
+const struct schema_field *column_map_field(const struct column_map *m, const struct column *c)
+{
+    return find_field(m, c, false);
 }
 
 bool column_map_has_key(const struct column_map *m)
@@ -175,7 +183,7 @@ uint64_t column_map_hash(const struct column_map *m)
     uint64_t hash =
         hash_text(m->source, hash_text(m->lists, hash64(bytes_of(options, sizeof options))));
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
-        if (c->role != COLUMN_SKIP)
+        if (c->role != COLUMN_SKIP && c->role != COLUMN_NAME_OF)
             hash += hash_column(c);
     }
     for (size_t i = 0; i < m->n_instants; i++)
@@ -321,7 +329,7 @@ static bool adds_and_spends(const struct column *a, const struct column *b)
     return a->role == COLUMN_ADD && b->role == COLUMN_SPEND;
 }
 
-static void check_column(struct config_node n, const struct column_map *m, struct column *c)
+static void check_event_column(struct config_node n, const struct column_map *m, struct column *c)
 {
     if (c->role == COLUMN_ID) {
         c->ns = schema_namespace_by_name(m->schema, bytes_of_str(c->target));
@@ -348,6 +356,12 @@ static void check_column(struct config_node n, const struct column_map *m, struc
     check_grant(n, m, c);
     column_lines_check(n, m, c);
     check_event_key(n, m, c);
+}
+
+static void check_column(struct config_node n, const struct column_map *m, struct column *c)
+{
+    if (column_tables_check(n, m, c))
+        check_event_column(n, m, c);
     for (const struct column *other = m->columns; other < c && !may_repeat(c); other++) {
         if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
             (c->trait && other->trait == c->trait && !adds_and_spends(c, other) &&
@@ -539,7 +553,9 @@ static void read_sections(struct config_node root, struct column_map *m)
     m->implied_key = find_implied_key(m);
     for (size_t i = 0; i < m->n_columns; i++)
         check_column(l.nodes[i], m, &m->columns[i]);
-    if (config_doc_ok(root.doc) && !column_map_find(m, COLUMN_ID))
+    if (config_doc_ok(root.doc))
+        column_tables_check_map(root, m);
+    if (config_doc_ok(root.doc) && !m->into && !m->walk_ins && !column_map_find(m, COLUMN_ID))
         config_fail(
             config_get(root, "columns"),
             CODED(mapping_no_identity, "no column is an identity; map one to 'id NAMESPACE'"));
@@ -608,9 +624,20 @@ static void read_map(struct config_node root, struct column_map *m)
         {"reconcile", false},    {"negative", false},     {"revive_erased", false},
         {"keep_deleted", false}, {"instants", false},     {"keeps", false},
         {"items", false},        {"hold", false},         {"timezone", false},
-        {"current", false},      {"updates", false},      {"first_row", false}};
-    if (!config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS,
-                              N_SECTIONS + 2)) /* and scale and translate */
+        {"current", false},      {"updates", false},      {"first_row", false},
+        {"walk_ins", false}};
+    static const struct config_key INTO_KEYS[] = {
+        {"columns", true},   {"joined", false},   {"constants", false},    {"values", false},
+        {"formats", false},  {"scale", false},    {"into", true},          {"deletes", false},
+        {"dates", false},    {"decimal", false},  {"serial_dates", false}, {"lists", false},
+        {"verbatim", false}, {"instants", false}, {"timezone", false}};
+    /* The sections may come again, and so may `scale` and `translate`. */
+    bool has_good_keys =
+        config_exists(config_get(root, "into"))
+            ? config_map_repeating(root, INTO_KEYS, sizeof INTO_KEYS / sizeof *INTO_KEYS,
+                                   N_SECTIONS)
+            : config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS, N_SECTIONS + 2);
+    if (!has_good_keys || !column_tables_read(root, m))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
     m->event = schema_event_by_name(m->schema, bytes_of_str(config_name(event)));

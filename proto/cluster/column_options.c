@@ -1,6 +1,7 @@
 #include "column_options.h"
 
 #include <base/hash.h>
+#include <cluster/tables.h>
 #include <cluster/zone.h>
 
 #include <strings.h>
@@ -45,6 +46,8 @@ bool column_role_is_money(enum column_role role)
 
 bool column_is_number(const struct column_map *m, const struct column *c)
 {
+    if (c->cell)
+        return c->cell->type == CELL_NUMBER;
     if (c->trait)
         return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
     return column_role_is_money(c->role) || column_number_field(m, c);

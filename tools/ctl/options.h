@@ -95,7 +95,7 @@ struct options {
     const char *of, *during, *where; /* of report */
     bool ascending, names;
     bool walk_ins;
-    bool guess, correct, earn_again, group, no_undo, paid;
+    bool guess, replace, correct, earn_again, group, no_undo, paid;
     const char *from, *cursor_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */
     const char *name, *roles;     /* keygen */

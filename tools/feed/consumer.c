@@ -248,7 +248,7 @@ static void resume_if_due(struct consumer *c, msec_t now)
 {
     struct error err;
     if (c->is_reading || !may_read(c) || c->contact.is_busy || c->window.n > 0 ||
-        now < c->resume_due_ms || (c->is_member && c->n_partitions == 0))
+        c->feeder.n_pending > 0 || now < c->resume_due_ms || (c->is_member && c->n_partitions == 0))
         return;
     if (resume(c, &err) != ERR_OK)
         consumer_note_trouble(c, err.msg);

@@ -165,6 +165,8 @@ void consumer_defer_row(struct consumer *c)
 {
     struct consumer_holds *all = &c->holds;
     const struct holding *h = holding_of(c);
+    if (c->row.is_lookup)
+        return;
     if (!all->follower) {
         bool must_follow =
             c->row.releases || c->row.is_refund || (c->row.event.n_spends > 0 && !c->row.is_record);

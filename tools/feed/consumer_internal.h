@@ -86,7 +86,7 @@ struct consumer {
     struct consumer_counts counts; /* without those of `feeder` */
     bool is_broker_up;
     struct error trouble; /* the last one */
-    msec_t trouble_until_ms, trouble_quiet_ms, refusal_quiet_ms, withheld_quiet_ms;
+    msec_t trouble_until_ms, trouble_quiet_ms, refusal_quiet_ms, withheld_quiet_ms, names_quiet_ms;
     struct doubt_pace doubt_pace;
     struct feed_partition_report reports[OFFSETS_PARTITIONS_MAX];
 

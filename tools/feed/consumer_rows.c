@@ -14,7 +14,8 @@ enum {
     REJECT_TEXT_MAX = 128 * 1024,
     REJECT_REPEAT_MAX = 1024, /* in further rejects of one message, which may have thousands */
     REJECT_KEY_MAX = 4096,
-    LOG_EVERY_MS = 1000
+    LOG_EVERY_MS = 1000,
+    NAMES_AGAIN_MS = 60000
 };
 
 /* --- refusals --- */
@@ -234,6 +235,21 @@ static void read_row(struct consumer *c)
         consumer_defer_row(c);
 }
 
+/* @log feed_names_unwritten: The names of `name_of` are not written, but their rows count. The
+ * feed tries again each minute. Action: See the reason. */
+static void fill_names(struct consumer *c)
+{
+    struct lookup_queue *q = &c->feeder.lookups;
+    msec_t now = loop_now(c->process->loop);
+    if (q->names_problem[0] && now >= c->names_quiet_ms) {
+        c->names_quiet_ms = now + NAMES_AGAIN_MS;
+        log_event(c->process->log, LOG_LEVEL_WARN, "feed_names_unwritten", "reason=\"%s\"",
+                  q->names_problem);
+        lookup_queue_resume_names(q);
+    }
+    lookup_queue_fill_names(&c->feeder, c->row.lookups, c->row.n_lookups);
+}
+
 void consumer_take_row(struct consumer *c, uint64_t line, enum csv_status status,
                        const struct complaint *why)
 {
@@ -248,7 +264,21 @@ void consumer_take_row(struct consumer *c, uint64_t line, enum csv_status status
         c->counts.unpaid++;
     else
         c->has_row = true;
+    if (status == CSV_ROW && !c->row.is_lookup && c->row.n_lookups > 0)
+        fill_names(c);
     c->has_row |= status <= CSV_REFUSED && c->row.sequel.is_opt_out;
+    c->row.is_lookup &= status == CSV_ROW;
+}
+
+static bool send_lookup(struct consumer *c, struct offsets_entry *e)
+{
+    if (!lookup_queue_has_room(&c->feeder.lookups))
+        return false;
+    offsets_add_part(e);
+    if (!lookup_queue_write(&c->feeder, c->row.lookups, c->row_line, e))
+        offsets_end_part(e, false);
+    c->has_row = false;
+    return true;
 }
 
 /* A spend that overtook the points which it needs would be refused for good. So would the link of a
@@ -259,6 +289,8 @@ bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
         return false;
     if (!c->has_row)
         return true;
+    if (c->row.is_lookup)
+        return send_lookup(c, e);
     bool must_follow = c->awaits_release || (c->row.event.n_spends + c->row.event.n_coupons > 0 &&
                                              !c->row.event.is_paid);
     if (!feeder_may_send(&c->feeder, &c->row.event) || (must_follow && c->feeder.n_pending > 0))

@@ -6,7 +6,7 @@ target_link_libraries(oneid_quick PRIVATE oneid_warnings PkgConfig::SIMDJSON)
 # through it.
 oneid_layer(formats
     HEADERS include/formats/csv.h include/formats/csv_code.h include/formats/csv_event.h include/formats/csv_level.h
-            include/formats/csv_look.h include/formats/event_line.h
+            include/formats/csv_look.h include/formats/csv_lookup.h include/formats/event_line.h
             include/formats/export.h include/formats/gzip.h include/formats/history.h include/formats/imports.h
             include/formats/job.h include/formats/multipart.h include/formats/names.h include/formats/overlap.h
             include/formats/people.h include/formats/profile.h include/formats/profile_api.h include/formats/query.h
@@ -34,7 +34,7 @@ oneid_layer(formats
             table/csv_guess_level.c table/csv_level.c
             table/csv_guess_order.c table/csv_guess_outlet.c table/csv_guess_person.c table/csv_guess_programme.c
             table/csv_guess_refund.c table/csv_guess_sample.c table/csv_guess_text.c table/csv_list.c table/csv_look.c
-            table/csv_join.c
+            table/csv_join.c table/csv_lookup.c table/csv_guess_lookup.c table/csv_receipt.c
             table/csv_names.c table/csv_nobody.c table/csv_order.c table/csv_place.c table/csv_reading.c table/csv_sheet.c
             table/csv_scale.c table/csv_update.c table/csv_zone.c table/envelope_labels.c
             table/csv_lines.c

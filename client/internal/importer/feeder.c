@@ -288,12 +288,14 @@ static struct oneid_client *writer_of(void *pending)
 
 bool feeder_has_room(const struct feeder *f)
 {
-    return window_has_room(&f->window) && !f->import.is_waiting;
+    return window_has_room(&f->window) && !f->import.is_waiting &&
+           lookup_queue_has_room(&f->lookups);
 }
 
 bool feeder_may_send(const struct feeder *f, const struct oneid_event *e)
 {
-    return !f->import.is_waiting && window_admits(&f->window, e);
+    return !f->import.is_waiting && lookup_queue_has_room(&f->lookups) &&
+           window_admits(&f->window, e);
 }
 
 static bool send_opt_out(struct feeder *f, struct pending *p, const struct oneid_event *e)
@@ -501,6 +503,8 @@ bool feeder_note_row(struct feeder *f, uint64_t line, const struct table_event *
     f->left_out += e->event.n_ignored;
     for (size_t i = 0; i < e->event.n_ignored; i++)
         f->plan.leave_out(f->plan.ctx, line, &e->left_out[i]);
+    if (e->n_lookups > 0)
+        lookup_queue_fill_names(f, e->lookups, e->n_lookups);
     return true;
 }
 
@@ -536,6 +540,7 @@ void feeder_close(struct feeder *f)
         effects_row_close(&f->pool[i].effects);
     }
     effects_close(&f->effects);
+    lookup_queue_close(&f->lookups);
     balances_close(&f->balances);
     buf_free(&f->import.packed);
     arena_close(&f->import.arena);
@@ -589,6 +594,7 @@ void feeder_emit_counts(struct emit *e, const struct feeder *f, struct feeder_su
     if (f->sequels.balances_opened_before > 0)
         emit_unsigned(e, "balances_opened_before", f->sequels.balances_opened_before);
     balances_emit(e, &f->balances, f->plan.emit_line, f->plan.ctx);
+    lookup_queue_emit(e, &f->lookups);
     if (f->plan.is_backfill)
         emit_bool(e, "backfill", true);
     if (f->uncertain > 0)

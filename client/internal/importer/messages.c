@@ -69,6 +69,7 @@ enum error_code messages_add_table(struct messages *m, const char *table, const 
     t->schema = schema_version_keep(m->schema);
     t->rules = m->rules;
     t->envelope = m->envelope;
+    t->is_of_feed = true;
     t->head = envelope_head(m->envelope);
     enum error_code rc = table_take_map(t, name, mapping, false, err);
     return rc == ERR_OK ? table_begin(t, false, err) : rc;

@@ -10,6 +10,7 @@
 #include <base/hash.h>
 #include <base/iso_time.h>
 #include <cluster/rules.h>
+#include <formats/csv_lookup.h>
 #include <formats/value.h>
 #include <importer/export_holds.h>
 #include <importer/preview.h>
@@ -99,7 +100,7 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
     enum csv_status status = t->joiner ? joiner_next(t, row, why)
                                        : csv_events_next(t->events, t->csv, may_wait, row, why);
     t->was_read = status == CSV_ROW;
-    if (status == CSV_REFUSED && row->is_footer && t->map.reconciles) {
+    if (status == CSV_REFUSED && row->is_footer && (t->map.reconciles || t->into)) {
         static const struct csv_event FOOTER = {
             .is_unpaid = true, .is_left_out = true, .is_footer = true};
         *event = &FOOTER;
@@ -372,7 +373,12 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         .is_refund = e->is_refund,
         .releases = e->releases,
         .has_unsplit = e->has_unsplit,
-        .is_early = is_early};
+        .is_early = is_early,
+        .lookups = e->lookups,
+        .n_lookups = e->n_lookups,
+        .is_lookup = t->map.into != NULL};
+    if (out->is_lookup)
+        return CSV_ROW;
     if (!row->change)
         pause_recall(t, row, out);
     if (e->is_unpaid && !e->is_footer && !is_early)
@@ -501,9 +507,10 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
                              char problem[CSV_PROBLEM_MAX], struct error *err)
 {
     const struct schema *schema = schema_version_schema(t->schema);
-    if (find_head(t, TABLE_SAMPLE, csv_is_familiar, schema, err) != ERR_OK)
+    if (t->into ? find_head(t, TABLE_SAMPLE, csv_lookup_is_familiar, t->into, err)
+                : find_head(t, TABLE_SAMPLE, csv_is_familiar, schema, err))
         return err->code;
-    if (!t->envelope && csv_lacks_head(&t->head, schema)) {
+    if (!t->envelope && !t->into && csv_lacks_head(&t->head, schema)) {
         t->head.cells = NULL;
         return error_set(err, ERR_INVALID,
                          CODED(no_head_line, "no head line; the first row must name the columns"));
@@ -513,7 +520,9 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
         csv_sample_tell(sample, t->labels, t->is_restricted);
     enum error_code rc =
         sample ? draw_sample(t, is_whole, sample, err) : error_set(err, ERR_NOMEM, "out of memory");
-    if (rc == ERR_OK && !csv_guess(sample, schema, t->rules, t->known, text, notes, problem))
+    if (rc == ERR_OK &&
+        !(t->into ? csv_lookup_guess(sample, schema, t->into, text, notes, problem)
+                  : csv_guess(sample, schema, t->rules, t->known, text, notes, problem)))
         rc = error_set(err, ERR_NOMEM, "out of memory");
     csv_sample_close(sample);
     return rc;
@@ -531,11 +540,30 @@ enum error_code table_guess_whole(struct table *t, struct buf *text, const char 
     return guess(t, true, text, notes, problem, err);
 }
 
+/* A feed takes either kind of mapping. */
+static enum error_code check_into(const struct table *t, struct error *err)
+{
+    if (t->into && t->map.into != t->into)
+        return error_set(
+            err, ERR_CONFIG,
+            CODED(mapping_of_other_table, "the mapping is not for this table; it needs 'into: %s'"),
+            t->into->name);
+    if (!t->into && t->map.into && !t->is_of_feed)
+        return error_set(err, ERR_CONFIG,
+                         CODED(mapping_of_lookup_table,
+                               "the mapping fills the table '%s'; use oneidctl table import, or "
+                               "the table's own upload"),
+                         t->map.into->name);
+    return ERR_OK;
+}
+
 enum error_code table_take_map(struct table *t, const char *name, struct bytes text,
                                bool for_preview, struct error *err)
 {
     enum error_code rc =
         column_map_parse(name, text, schema_version_schema(t->schema), &t->map, err);
+    if (rc == ERR_OK)
+        rc = check_into(t, err);
     if (rc == ERR_OK && t->envelope && envelope_take_map(t->envelope, &t->map, err) != ERR_OK)
         return error_wrap(err, "%s", name);
     if (rc != ERR_OK || t->head.cells)

@@ -36,7 +36,7 @@ ROUND_S = 15  # a confirmed password lasts five minutes, and the versions of a R
 NEEDS_MORE = re.compile(r"/v1/people/(unlink|link|free|erase|receipt|reveal)|/wecom")
 FOR_ADMINS = re.compile(r"/v1/(accounts|sources|webhooks|audit|schema|labels)|GET /v1/session")
 WITH_PASSWORD = ("/v1/confirm", "/v1/session/password")
-UPLOADS = ("/v1/imports", "/v1/imports/preview")
+UPLOADS = ("/v1/imports", "/v1/imports/preview", "/v1/tables/{table}/imports", "/v1/tables/{table}/imports/preview")
 FORM = b'--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n%s\r\n'
 # `imports` has an id by method: an import that was undone has no preview. `admin` and `user` are sessions' headers.
 Round = collections.namedtuple("Round", "imports admin user schema_version webhook_version")
@@ -175,7 +175,8 @@ def content_for(r, state, method, pattern):
     if pattern in UPLOADS:
         file = "member,city,birth\np1,上海,1990-01-02\np2,b,\n".encode(r.choice(["utf-8", "gbk", "utf-16"]))
         parts = [(b"file", r.choice([file, gzip.compress(file)])),
-                 (b"mapping", b"columns: {member: id member, city: trait city, birth: trait birth}")]
+                 (b"mapping", b"{into: products, columns: {member: key, city: name}}" if "tables" in pattern else
+                  b"columns: {member: id member, city: trait city, birth: trait birth}")]
         return "", b"".join(FORM % (name, mutate(r, part)) for name, part in parts) + b"--b--\r\n"
     if pattern == "/v1/me/redeem":
         return "", text({"coupon": "mug", "request_id": r.randbytes(2).hex()})

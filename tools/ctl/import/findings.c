@@ -359,6 +359,12 @@ static void put_notes(FILE *out, const char *mark, const char *path, const struc
         }
         (void)fputs("\n", out);
     }
+    if (r->has_walk_ins) {
+        (void)fputs(mark, out);
+        put_label(out, "walk-ins", path);
+        put_orders(out, r->walk_in_money, r->walk_in_orders);
+        (void)fputs(" without a member, which the totals include\n", out);
+    }
     for (const struct reconciled_column *c = r->columns; c < r->columns + r->n_columns; c++) {
         if (c->spending > 0)
             put_spend(out, mark, path, c);

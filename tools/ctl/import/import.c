@@ -188,6 +188,8 @@ static void take_parcel(struct import *m, struct parcel *p)
         grouped_add(&m->grouped, place_of(m, m->line), p);
         if (grouped_is_full(&m->grouped))
             grouped_send(&m->grouped, &m->progress);
+        if (m->feeder.lookups.first) /* names do not wait for the groups */
+            (void)oneid_poll(m->session.client, lookup_queue_has_room(&m->feeder.lookups) ? 0 : -1);
         show_progress(m);
         return;
     }
@@ -368,6 +370,14 @@ static void print_left_out(const struct feeder *f)
                      f->opt_outs);
 }
 
+static void print_names(const struct lookup_queue *q)
+{
+    if (q->has_names)
+        (void)printf("names: %" PRIu64 " filled in\n", q->names_filled);
+    if (q->names_problem[0])
+        (void)printf("  The others were not written, but their rows count: %s\n", q->names_problem);
+}
+
 /* No answer tells whether somebody else has the order, so a correction's new ones are doubtful. */
 static void print_order_notes(const struct import *m)
 {
@@ -421,6 +431,7 @@ static void print_notes(const struct import *m)
     show_effects(&m->feeder.effects, m->options, show_place, m);
     show_effects_unmatched(&m->feeder.unmatched, show_place, m);
     print_left_out(&m->feeder);
+    print_names(&m->feeder.lookups);
     held_summarize(&m->held, show_place, m);
     print_order_notes(m);
     if (m->rejects.left_out > m->rejects.worse_levels)
@@ -605,7 +616,7 @@ static int import_open(struct import *m)
     m->input.ctx = m;
     m->name = undo_name_files(m->options);
     struct options o = *m->options;
-    o.in_flight = o.in_flight ? o.in_flight : WINDOW_MOST;
+    o.in_flight = (o.in_flight ? o.in_flight : WINDOW_MOST) + 1; /* and a write of names */
     int status = session_open(&m->session, &o);
     const struct cluster_config *config = m->session.config;
     struct feeder_plan plan = {.client = m->session.client,

@@ -41,6 +41,8 @@ static void show_ids(const struct table *t, const struct oneid_event *e)
 static void show_event(const struct table *t, const struct csv_event *row)
 {
     const struct oneid_event *e = &row->event;
+    if (row->is_walk_in)
+        (void)printf("  WALK-IN");
     show_ids(t, e);
     show_values("", e->traits, e->n_traits, "=");
     show_values("balance ", row->balances, row->n_balances, "=");

@@ -65,23 +65,28 @@ int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t 
 
 /* --- the mapping --- */
 
+enum error_code table_load_map(const char *path, struct buf *out, struct error *err)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return error_set_sys(err, ERR_IO, errno, "%s", path);
+    bool is_whole = file_read_rest(fd, TABLE_MAP_MAX, out) == 0 && out->len < TABLE_MAP_MAX;
+    (void)close(fd);
+    return is_whole ? ERR_OK : error_set(err, ERR_IO, "%s: not a file of less than 1 MiB", path);
+}
+
 static enum error_code read_map(struct table_setup *s, struct error *err)
 {
     const char *path = s->options->map;
     struct column_map map = {0};
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return error_set_sys(err, ERR_IO, errno, "%s", path);
+    if (table_load_map(path, &s->map, err) != ERR_OK)
+        return err->code;
     enum error_code rc =
-        file_read_rest(fd, TABLE_MAP_MAX, &s->map) != 0 || s->map.len == TABLE_MAP_MAX
-            ? error_set(err, ERR_IO, "%s: not a file of less than 1 MiB", path)
-            : column_map_parse(path, buf_bytes(&s->map), schema_version_schema(s->schema), &map,
-                               err);
+        column_map_parse(path, buf_bytes(&s->map), schema_version_schema(s->schema), &map, err);
     if (rc == ERR_OK && map.warning)
         complain("warning: %s", map.warning);
     s->has_first_pass |= map.reconciles || (!s->options->envelope && table_compares_rows(&map));
     column_map_close(&map);
-    (void)close(fd);
     return rc;
 }
 
@@ -95,6 +100,13 @@ static enum error_code save_map(const char *path, struct bytes text, struct erro
     }
     whole_file_drop(&file);
     return rc;
+}
+
+enum error_code table_save_map(const char *path, struct bytes text, struct error *err)
+{
+    if (access(path, F_OK) == 0)
+        return error_set(err, ERR_IO, "%s exists; use it with --map, or remove it", path);
+    return save_map(path, text, err);
 }
 
 static void tell_unmapped(const struct table *t)
@@ -356,10 +368,8 @@ static enum error_code guess(struct table_setup *s, size_t file, struct pass *p,
     progress_clear(&p->progress);
     if (rc == ERR_OK && !o->json)
         (void)fwrite(text->data, 1, text->len, stdout);
-    if (rc == ERR_OK && o->out && access(o->out, F_OK) == 0)
-        return error_set(err, ERR_IO, "%s exists; use it with --map, or remove it", o->out);
     if (rc == ERR_OK && o->out)
-        rc = save_map(o->out, buf_bytes(text), err);
+        rc = table_save_map(o->out, buf_bytes(text), err);
     return rc == ERR_OK && problem[0] ? refuse_guess(problem, err) : rc;
 }
 

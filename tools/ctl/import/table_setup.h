@@ -64,5 +64,8 @@ void table_setup_emit(const struct table_setup *s, struct emit *e);
 void table_show_preview(struct table *t);
 /* The schema and the rules in force. `rules` may be NULL. */
 int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t *rules);
+/* Reads a mapping's text, and saves one in a file that does not exist yet. ERR_IO. */
+enum error_code table_load_map(const char *path, struct buf *out, struct error *err);
+enum error_code table_save_map(const char *path, struct bytes text, struct error *err);
 
 #endif

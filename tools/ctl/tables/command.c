@@ -2,6 +2,7 @@
 #include "commands.h"
 #include "segments/definitions.h"
 #include "segments/table.h"
+#include "tables/import.h"
 #include "show.h"
 
 #include <base/arena_must.h>
@@ -326,10 +327,11 @@ static int run_table(const struct options *o)
         {"get", 2, 1 + TABLE_READ_MAX, get},
         {"delete", 2, ARGS_MAX, delete_rows},
         {"search", 2, 2, search},
+        {"import", 2, 2, table_import_run},
         {"export", 1, 1, export_rows},
         {NULL, 0, 0, NULL},
     };
-    return definitions_run(o, VERBS, "list, set, get, delete, search or export");
+    return definitions_run(o, VERBS, "list, set, get, delete, search, import or export");
 }
 
 static const char TABLE_ABOUT[] =
@@ -341,11 +343,21 @@ static const char TABLE_ABOUT[] =
     "  table get TABLE KEY...               shows rows\n"
     "  table delete TABLE KEY...            deletes rows; old orders lose their values too\n"
     "  table search TABLE TEXT              shows the rows whose key or name contains the text\n"
+    "  table import TABLE FILE              fills it from CSV, .xlsx or JSON. A bad row stops the\n"
+    "                                       whole file, and an empty cell keeps its value\n"
     "  table export TABLE                   writes all rows as CSV, or with --json as JSON lines";
 static const struct command_option TABLE_COMMAND_OPTIONS[] = {
     OPTION_FLAG("preview", preview, "only count what would change"),
     OPTION_LIMIT("search, export: at most N rows (default: 100 for search)"),
-    OPTION_TEXT("out", "FILE", out, "export: write to FILE, not standard output"), OPTIONS_END};
+    OPTION_TEXT("out", "FILE", out,
+                "export: write to FILE, not standard output; import: save the guess"),
+    OPTION_ONCE("map", "FILE", map, "import: FILE says what the columns mean"),
+    OPTION_FLAG("guess", guess, "import: propose a mapping, check the whole file, and ask"),
+    OPTION_ONCE("sheet", "NAME", sheet, "import: the sheet of a workbook that has several"),
+    OPTION_FLAG("replace", replace,
+                "import: empty cells clear; asks to remove the rows that the file lacks"),
+    OPTION_YES,
+    OPTIONS_END};
 COMMAND(TABLE_COMMAND, "table", "VERB", "Look-up tables: fill and read products, shops and others",
         .run = run_table, .n_args = 1, .takes_more = true, .about = TABLE_ABOUT,
         .options = TABLE_COMMAND_OPTIONS, .shared = TABLE_OPTIONS);

@@ -140,6 +140,19 @@ static void put_text(struct buf *out, const struct export_plan *plan, struct byt
     export_put_value(out, plan, &v);
 }
 
+/* Without the apostrophe, an import would refuse 6.9E+12 as a number that Excel has rounded. */
+static void put_key(struct buf *out, const struct export_plan *plan, const char *key)
+{
+    if (plan->is_raw || !ascii_is_digit((uint8_t)key[0]) ||
+        !schema_is_junk_message_id(bytes_of_str(key))) {
+        put_text(out, plan, bytes_of_str(key));
+        return;
+    }
+    text_put(out, "\"'");
+    text_put(out, key);
+    text_put(out, "\"");
+}
+
 void table_rows_write_head(struct buf *out, const struct export_plan *plan,
                            const Oneid__V1__TableSizes__Table *table)
 {
@@ -161,7 +174,7 @@ void table_rows_write_page(struct buf *out, const struct export_plan *plan,
     size_t start = out->len;
     struct buf text = {0};
     for (size_t i = 0; i < page->n_rows; i++) {
-        put_text(out, plan, bytes_of_str(page->rows[i]->key));
+        put_key(out, plan, page->rows[i]->key);
         for (size_t k = 0; k < table->n_columns; k++) {
             const Oneid__V1__TableCell *c = table_rows_cell(page->rows[i], table->columns[k]->name);
             buf_put_u8(out, ',');

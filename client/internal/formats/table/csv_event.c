@@ -8,7 +8,6 @@
 #include <base/hash.h>
 #include <base/wide.h>
 #include <cluster/levels.h>
-#include <cluster/walk_in.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -57,6 +56,8 @@ void csv_events_close(struct csv_events *e)
     buf_free(&e->ignored);
     buf_free(&e->left_out);
     buf_free(&e->consents);
+    buf_free(&e->names);
+    buf_free(&e->weighted);
     free(e);
 }
 
@@ -229,7 +230,9 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
         return NULL;
     if (is_no_answer(e, c, text))
         return NULL;
-    if (type == TRAIT_DATE)
+    if (c->trait->table)
+        v.text = str_of(csv_lookup_key(e, text));
+    else if (type == TRAIT_DATE)
         why = read_date(e, row, c, text, &v.text);
     else if (type == TRAIT_SET)
         why = split(e, c, text, &v);
@@ -300,7 +303,8 @@ static const char *read_field(struct csv_events *e, const struct csv_row *row,
     if (is_key && schema_is_junk_message_id(text))
         return CODED(identity_cell_rounded,
                      "a spreadsheet has rounded the number; export the column again, as text");
-    const char *why = csv_read_field(e, row, f, is_key ? plain_digits(e, text) : text, &v);
+    const char *why =
+        csv_read_field(e, row, f, is_key || (f && f->table) ? plain_digits(e, text) : text, &v);
     buf_put(&e->fields, &v, sizeof v);
     return why;
 }
@@ -483,6 +487,10 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
     case COLUMN_OPTOUT:
     case COLUMN_CALENDAR:
     case COLUMN_GRANT:
+    case COLUMN_NAME_OF:
+    case COLUMN_CELL:
+    case COLUMN_KEY:
+    case COLUMN_NAME:
     case COLUMN_SKIP:
         break;
     }
@@ -634,26 +642,6 @@ static bool is_nobodys(const struct csv_events *e, const struct csv_row *row)
     return !row->next;
 }
 
-const char *csv_identity_problem(const struct schema *s, const struct oneid_identity *id,
-                                 struct arena *arena, struct bytes *normal)
-{
-    *normal = bytes_of(id->value.data, id->value.len);
-    enum identity_verdict verdict =
-        walk_in_is(*normal) ? IDENTITY_BLOCKED
-                            : schema_normalize(schema_namespace_by_name(s, bytes_of_str(id->ns)),
-                                               *normal, arena, normal);
-    return verdict == IDENTITY_OK ? NULL : identity_verdict_text(verdict);
-}
-
-static bool names_somebody(struct csv_events *e)
-{
-    for (const struct oneid_identity *id = e->ids; id < e->ids + e->out.event.n_ids; id++) {
-        if (!csv_identity_problem(e->map->schema, id, &e->arena, &(struct bytes){0}))
-            return true;
-    }
-    return false;
-}
-
 static const void *items(struct buf *b, size_t size, size_t *n)
 {
     *n = b->len / size;
@@ -738,6 +726,8 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
                                           .ids = e->ids,
                                           .source = oneid_str_of(e->map->source)}};
     *why = (struct complaint){0};
+    if (e->map->into)
+        return csv_lookup_read(e, row, why);
     take_outcome(e, csv_outcome_of(e, row));
     if (e->out.is_left_out)
         return &e->out;
@@ -768,9 +758,13 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
             CODED(exchange_has_points, "an exchange has no points of its own; empty their cells"));
     if (e->behaviour)
         put_order_fields(e, row);
+    if (e->map->walk_ins)
+        csv_receipt_add(e);
+    if (e->first_of[COLUMN_NAME_OF] < e->n_places && !envelope_is_gone(row))
+        csv_lookup_read_names(e, row);
     if (e->out.event.n_ids == 0)
         return csv_refuse_empty(e, row, why);
-    if (!names_somebody(e))
+    if (!csv_names_somebody(e))
         return csv_refuse_nobody(e, row, why);
     finish(e);
     return &e->out;

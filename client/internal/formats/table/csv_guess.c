@@ -215,16 +215,11 @@ bool csv_is_familiar(const void *schema, struct bytes text)
            column_of_name(schema, text, &name).role != COLUMN_SKIP;
 }
 
-static void name_column(struct guess *g, size_t i)
+void guess_check_name(struct guess *g, size_t i)
 {
     struct bytes text = g->head->cells[i];
     struct proposal *p = &g->columns[i];
     bool is_twice = false;
-    const uint8_t *dot = g->has_changes ? memchr(text.data, '.', text.len) : NULL;
-    size_t outer = dot ? (size_t)(dot - text.data) + 1 : 0;
-    p->is_inner = dot != NULL;
-    csv_name_read(dot ? bytes_of(dot + 1, text.len - outer) : text, &p->name);
-    p->column = column_of_name(g->schema, text, &p->name);
     p->is_repeat = text.len == 0 || text.len > COLUMN_NAME_MAX;
     for (size_t k = 0; k < g->head->n_cells; k++) {
         is_twice |= k != i && bytes_equal(text, g->head->cells[k]);
@@ -236,6 +231,21 @@ static void name_column(struct guess *g, size_t i)
         guess_skip(p, CODED(column_in_cents, "in cents; map it, and give it 0.01 under scale"));
     else if (p->is_inner)
         guess_skip(p, CODED(within_json_column, "within a column of JSON"));
+}
+
+/* A receipt's number is its order's key, and `walk_ins` makes the identity of that. */
+static void name_column(struct guess *g, size_t i)
+{
+    struct bytes text = g->head->cells[i];
+    struct proposal *p = &g->columns[i];
+    const uint8_t *dot = g->has_changes ? memchr(text.data, '.', text.len) : NULL;
+    size_t outer = dot ? (size_t)(dot - text.data) + 1 : 0;
+    p->is_inner = dot != NULL;
+    csv_name_read(dot ? bytes_of(dot + 1, text.len - outer) : text, &p->name);
+    p->column = column_of_name(g->schema, text, &p->name);
+    if (p->column.ns && p->column.ns->is_walk_in && !g->is_export)
+        guess_skip(p, NULL);
+    guess_check_name(g, i);
 }
 
 /* The console's export for Excel has display names as its heads. */
@@ -535,6 +545,8 @@ static void propose(struct guess *g)
         guess_order(g);
         guess_outlets(g);
     }
+    for (size_t i = g->key ? g->schema->n_namespaces : 0; i-- > 0;)
+        g->walk_ins = g->schema->namespaces[i].is_walk_in ? &g->schema->namespaces[i] : g->walk_ins;
     if (!g->has_events && !g->number) {
         guess_consents(g);
         take_consent(g, "email consent", is_yes_or_no, "newsletter");
@@ -702,6 +714,8 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     propose(g);
     if (!g->has_events && !g->number)
         guess_levels(g);
+    if (!g->is_export && !g->is_restricted)
+        guess_names(g);
     guess_write(g, out);
     const char *found = find_problem(g);
     (void)snprintf(problem, CSV_PROBLEM_MAX, "%s", found ? found : "");

@@ -69,6 +69,8 @@ struct guess {
     struct proposal columns[COLUMNS_MAX];
     size_t n_columns;
     const struct schema_event *event;
+    const struct schema_table *into;         /* the rows are its rows; may be NULL */
+    const struct schema_namespace *walk_ins; /* may be NULL */
     /* These may be NULL. */
     struct proposal *number;    /* of the order: the rows are orders */
     const struct proposal *key; /* of the event */
@@ -115,6 +117,8 @@ static inline size_t guess_place(const struct guess *g, const struct proposal *p
 /* --- csv_guess.c --- */
 
 void guess_skip(struct proposal *p, const char *note);
+/* Skips column `i` if its name cannot be mapped as it is. */
+void guess_check_name(struct guess *g, size_t i);
 /* `target` NULL: any. */
 const struct column *guess_find_role(const struct guess *g, enum column_role role,
                                      const char *target);
@@ -209,6 +213,13 @@ void guess_levels(struct guess *g);
 
 /* If each row is a change of a counter, proposes that and its time, and returns true. */
 bool guess_ledger(struct guess *g);
+
+/* --- csv_guess_lookup.c --- */
+
+/* Proposes `name_of`, after all other columns. */
+void guess_names(struct guess *g);
+/* Is the field bound to a table, and does the column seem to have that table's keys? */
+bool guess_prefers_code(const struct schema_field *f, const struct proposal *p);
 
 /* --- csv_guess_person.c --- */
 

@@ -20,9 +20,11 @@ static bool may_be_home(const struct proposal *p)
 }
 
 /* 0: it is something else, such as the member's own shop. Reports read better with names than with
- * codes. */
-static int rank_column(const struct guess *g, const struct proposal *p, const char *field)
+ * codes, unless a table names the codes. */
+static int rank_column(const struct guess *g, const struct proposal *p,
+                       const struct schema_field *f)
 {
+    const char *field = f->name;
     bool is_channel = strcmp(field, "channel") == 0;
     bool is_sales_channel = is_channel && csv_name_means(&p->name, "sales channel");
     if (!(proposal_is_free(p) || (is_channel && p->column.role == COLUMN_SOURCE)) || p->name.bare ||
@@ -32,16 +34,19 @@ static int rank_column(const struct guess *g, const struct proposal *p, const ch
     if (csv_name_is(&p->name, field))
         return 8;
     return 1 + 4 * !may_be_home(p) + is_sales_channel +
-           2 * !csv_cell_mentions(p->name.text, "id|no|code|号|码|来源|source|");
+           (guess_prefers_code(f, p)
+                ? 3
+                : 2 * !csv_cell_mentions(p->name.text, "id|no|code|号|码|来源|source|"));
 }
 
-static void take_outlet(struct guess *g, const char *field)
+static void take_outlet(struct guess *g, const struct schema_field *f)
 {
+    const char *field = f->name;
     const struct column column = {.role = COLUMN_FIELD, .target = field};
     struct proposal *best = NULL;
     int best_rank = 0;
     for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
-        int rank = rank_column(g, p, field);
+        int rank = rank_column(g, p, f);
         best = rank > best_rank ? p : best;
         best_rank = rank > best_rank ? rank : best_rank;
     }
@@ -80,7 +85,7 @@ void guess_outlets(struct guess *g)
     for (const struct schema_field *f = e->fields; f < e->fields + e->n_fields; f++) {
         if (guess_is_outlet(e, f) && !guess_find_role(g, COLUMN_FIELD, f->name) &&
             !guess_find_role(g, COLUMN_LINE, f->name))
-            take_outlet(g, f->name);
+            take_outlet(g, f);
     }
 }
 

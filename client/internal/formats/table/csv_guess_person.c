@@ -457,6 +457,7 @@ void guess_person(struct guess *g)
         take_account(g, general,
                      CODED(column_is_account,
                            "an account; if several shops have such, give each a namespace"));
-    leave_out_walk_ins(g);
+    if (!g->walk_ins)
+        leave_out_walk_ins(g);
     g->has_person = has_identity(g, g->n_columns, NULL);
 }

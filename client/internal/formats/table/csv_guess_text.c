@@ -4,6 +4,7 @@
 #include "csv_list.h"
 
 #include <base/coded.h>
+#include <cluster/tables.h>
 #include <formats/csv_level.h>
 
 #include <ctype.h>
@@ -100,8 +101,21 @@ static void survey_identity(struct guess *g, struct survey *s, const struct sche
     }
 }
 
+static bool has_cells(const struct column *c, enum cell_type type)
+{
+    return c->cell && c->cell->type == type;
+}
+
+/* No latitude is 31,230. */
+static void survey_place(struct survey *s, struct bytes cell)
+{
+    vote(&s->decimal, memchr(cell.data, '.', cell.len), memchr(cell.data, ',', cell.len), false);
+}
+
 static bool is_number(const struct guess *g, const struct column *c)
 {
+    if (c->cell)
+        return has_cells(c, CELL_NUMBER);
     if (c->trait)
         return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
     if (c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT)
@@ -135,6 +149,12 @@ static struct survey survey(struct guess *g)
                 survey_time(&s, g->rows[r][i], c->trait || c->role == COLUMN_GRANT);
             else if (c->role == COLUMN_TAGS || (c->trait && c->trait->type == TRAIT_SET))
                 survey_list(&s, g->rows[r][i]);
+            else if (has_cells(c, CELL_DATE))
+                survey_time(&s, g->rows[r][i], true);
+            else if (has_cells(c, CELL_LIST) && !memchr(g->rows[r][i].data, '[', g->rows[r][i].len))
+                survey_list(&s, g->rows[r][i]);
+            else if (c->cell && (c->cell == c->cell->table->lat || c->cell == c->cell->table->lon))
+                survey_place(&s, g->rows[r][i]);
             else if (c->ns)
                 survey_identity(g, &s, c->ns, g->rows[r][i]);
             else if (is_number(g, c))
@@ -262,7 +282,7 @@ static void put_assumed_scopes(const struct guess *g, struct buf *out)
 
 void guess_write(struct guess *g, struct buf *out)
 {
-    put(out, "reconcile: true\n", "columns:", "\n");
+    put(out, g->into ? "into: " : "reconcile: ", g->into ? g->into->name : "true", "\ncolumns:\n");
     for (size_t i = 0; i < g->n_columns; i++) {
         const struct proposal *p = &g->columns[i];
         if (p->is_repeat)
@@ -281,6 +301,8 @@ void guess_write(struct guess *g, struct buf *out)
         put(out, "constants: {calendar ", g->lunar_trait, ": lunar}\n");
     if (g->event)
         put(out, "event: ", g->event->name, "\n");
+    if (g->walk_ins)
+        put(out, "walk_ins: ", g->walk_ins->name, "  # orders without a member come in too\n");
     if (g->event && g->key)
         put_assumed_scopes(g, out);
     if (g->has_spends && g->event && g->key && g->event->lines && !g->is_of_refunds &&

@@ -63,6 +63,8 @@ struct csv_events {
     struct buf consents;                           /* struct oneid_consent */
     struct buf returned;                           /* decimal_t */
     struct csv_refunds refunds;
+    struct buf names;    /* struct csv_lookup */
+    struct buf weighted; /* a table's list, as JSON */
 };
 
 #define CSV_FAILED_FORMULA                                                                         \
@@ -201,6 +203,21 @@ bool csv_has_item(const struct csv_events *e, const struct schema_event *event,
                   const struct csv_row *row);
 void csv_order_close(struct csv_events *e);
 
+/* --- csv_lookup.c --- */
+
+/* As csv_events_read, for a mapping with `into`. */
+struct csv_event *csv_lookup_read(struct csv_events *e, const struct csv_row *row,
+                                  struct complaint *why);
+/* Gives the event the names of `name_of`. */
+void csv_lookup_read_names(struct csv_events *e, const struct csv_row *rows);
+/* A table's key as all files must write it: 690123.0 is 690123. It lives in the row's arena. */
+struct bytes csv_lookup_key(struct csv_events *e, struct bytes text);
+
+/* --- csv_receipt.c --- */
+
+/* Gives the event the identity of `walk_ins`, after its other ones and its traits. */
+void csv_receipt_add(struct csv_events *e);
+
 /* --- csv_scale.c --- */
 
 /* The product lives as long as the made cells. If there is none, the result is no number, so its
@@ -228,7 +245,11 @@ void csv_sheet_settle_item(const struct csv_events *e, const struct csv_row *row
 /* False: a column that is read has a formula without its result. */
 bool csv_sheet_check(const struct csv_events *e, const struct csv_row *rows, struct complaint *why);
 
-/* csv_nobody.c. Each writes the reason into `why`, and returns NULL. */
+/* --- csv_nobody.c --- */
+
+/* Can one of the event's identities be linked? */
+bool csv_names_somebody(struct csv_events *e);
+/* Each of these writes the reason into `why`, and returns NULL. */
 struct csv_event *csv_refuse_row(struct complaint *why, const char *reason);
 struct csv_event *csv_refuse_nobody(const struct csv_events *e, const struct csv_row *rows,
                                     struct complaint *why);

@@ -3,6 +3,8 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
+#include <base/emit.h>
+#include <base/text.h>
 #include <formats/csv_event.h>
 
 #include <jansson.h>
@@ -151,6 +153,57 @@ bool csv_list_split(const struct column_map *m, const struct column *c, struct b
     out->type = ONEID_LIST;
     out->list = l.elements;
     out->n_list = l.n;
+    return true;
+}
+
+/* --- the lists of look-up tables --- */
+
+/* [690, 691] are two keys. */
+static bool is_pair(const json_t *v)
+{
+    const json_t *key = json_array_get(v, 0), *weight = json_array_get(v, 1);
+    return json_array_size(v) == 2 &&
+           (json_is_real(weight) || (json_is_string(key) && json_is_integer(weight)));
+}
+
+/* Returns the length of the array of JSON at the front; 0: there is none. */
+static size_t put_array(struct bytes text, struct emit *out)
+{
+    json_error_t end;
+    json_t *v = json_loadb((const char *)text.data, text.len, JSON_DISABLE_EOF_CHECK, &end);
+    struct bytes array = bytes_of(text.data, v ? (size_t)end.position : 0);
+    if (json_array_size(v) > 0)
+        emit_digits(out, NULL, is_pair(v) ? array : inside(array));
+    json_decref(v);
+    return array.len;
+}
+
+/* Returns the length of the element at the front, with its separator. */
+static size_t put_plain(const struct column_map *m, struct bytes text, struct emit *out)
+{
+    struct buf key = {0};
+    size_t len = 0, gap = 0;
+    for (; len < text.len && !(gap = separator_at(m->lists, text_after(text, len))); len++) {
+        len += text.data[len] == '\\' && len + 1 < text.len;
+        buf_put_u8(&key, text.data[len]);
+    }
+    if (csv_cell_trim(buf_bytes(&key)).len > 0)
+        emit_text(out, NULL, csv_cell_trim(buf_bytes(&key)));
+    buf_free(&key);
+    return len + gap;
+}
+
+bool csv_list_write_json(const struct column_map *m, struct bytes text, struct buf *out)
+{
+    struct emit e;
+    emit_init_buf(&e, out);
+    emit_array(&e, NULL);
+    for (size_t len; (text = csv_cell_trim(text)).len > 0; text = text_after(text, len)) {
+        len = text.data[0] == '[' ? put_array(text, &e) : put_plain(m, text, &e);
+        if (len == 0)
+            return false;
+    }
+    emit_end(&e);
     return true;
 }
 

@@ -12,5 +12,8 @@ bool csv_list_has_other_separator(const struct column_map *m, struct bytes text)
  * separator parts them. False: out of memory. */
 bool csv_list_read_coupons(struct csv_events *e, const struct csv_row *rows,
                            const struct column *c);
+/* Appends a look-up table's list as JSON: [["D1",0.8],"N2"]. The cell is such JSON, or has its
+ * elements between the mapping's separators. False: its JSON is broken. */
+bool csv_list_write_json(const struct column_map *m, struct bytes text, struct buf *out);
 
 #endif

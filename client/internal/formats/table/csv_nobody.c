@@ -1,4 +1,4 @@
-/* The refusals of rows that name no person. */
+/* Finds and refuses the rows that name no person. */
 #include "csv_cell.h"
 #include "csv_internal.h"
 
@@ -6,6 +6,26 @@
 #include <cluster/walk_in.h>
 
 #include <stdio.h>
+
+const char *csv_identity_problem(const struct schema *s, const struct oneid_identity *id,
+                                 struct arena *arena, struct bytes *normal)
+{
+    *normal = bytes_of(id->value.data, id->value.len);
+    enum identity_verdict verdict =
+        walk_in_is(*normal) ? IDENTITY_BLOCKED
+                            : schema_normalize(schema_namespace_by_name(s, bytes_of_str(id->ns)),
+                                               *normal, arena, normal);
+    return verdict == IDENTITY_OK ? NULL : identity_verdict_text(verdict);
+}
+
+bool csv_names_somebody(struct csv_events *e)
+{
+    for (const struct oneid_identity *id = e->ids; id < e->ids + e->out.event.n_ids; id++) {
+        if (!csv_identity_problem(e->map->schema, id, &e->arena, &(struct bytes){0}))
+            return true;
+    }
+    return false;
+}
 
 struct csv_event *csv_refuse_row(struct complaint *why, const char *reason)
 {
@@ -56,6 +76,12 @@ struct csv_event *csv_refuse_empty(const struct csv_events *e, const struct csv_
                                    struct complaint *why)
 {
     size_t i = e->first_of[COLUMN_ID], n = 0;
+    if (e->map->walk_ins) {
+        why->kind = COMPLAINT_NO_IDENTITY;
+        return csv_refuse_row(
+            why, CSV_NO_IDENTITY CODED(walk_in_lacks_key,
+                                       "an order without a member needs its number; fill it in"));
+    }
     for (size_t k = i; k < e->n_places; k++)
         n += csv_role_at(e, k) == COLUMN_ID;
     struct bytes word = csv_cell_trim(rows->cells[i]);

@@ -260,7 +260,7 @@ static bool needs_all_parts(const struct csv_events *e, const struct csv_row *ro
     enum column_role role = csv_role_at(e, i);
     if (role != COLUMN_FIELD)
         return role == COLUMN_ID || role == COLUMN_MESSAGE_ID || role == COLUMN_REFUND ||
-               role == COLUMN_REFUND_OF || role == COLUMN_EXCHANGE;
+               role == COLUMN_REFUND_OF || role == COLUMN_EXCHANGE || role == COLUMN_KEY;
     return i == csv_key_place(e, csv_event_of(e, row));
 }
 
@@ -287,8 +287,8 @@ static struct bytes join(struct csv_events *e, const struct csv_row *row, size_t
     size_t room = 1, len = 0;
     for (size_t k = 0; k < c->n_parts; k++) {
         parts[k] = csv_value(e, row, parts_of(e, i)[k]);
-        bool is_no_refund =
-            c->role >= COLUMN_REFUND && k + 1 == c->n_parts && csv_cell_is_among(parts[k], CSV_NO);
+        bool is_no_refund = c->role >= COLUMN_REFUND && c->role != COLUMN_KEY &&
+                            k + 1 == c->n_parts && csv_cell_is_among(parts[k], CSV_NO);
         if (is_name && (parts[k].len == 0 || is_no_refund))
             return bytes_of("", 0);
         if (is_name && !e->map->is_verbatim)

@@ -72,7 +72,7 @@ void csv_sheet_unwrap(struct csv_sheet *s, struct bytes *cells, size_t n, struct
 /* Its cells add up. A unit price and a person's age do not. */
 static bool is_figure(const struct csv_events *e, const struct column *c)
 {
-    return c && c->role != COLUMN_TRAIT && column_is_number(e->map, c) &&
+    return c && c->role != COLUMN_TRAIT && !c->cell && column_is_number(e->map, c) &&
            !(c->role == COLUMN_LINE && strcmp(c->target, "price") == 0);
 }
 
@@ -93,7 +93,7 @@ static struct bytes choose(const struct csv_events *e, const struct column *c,
                                                                          : cell->plain;
     /* Under a saved mapping, VIP000124 would be a second person or order beside 124. */
     bool is_shown = c->format == COLUMN_FORMAT_SHOWN ||
-                    (c->format == COLUMN_FORMAT_DEFAULT && e->map->reconciles) ||
+                    (c->format == COLUMN_FORMAT_DEFAULT && (e->map->reconciles || e->map->into)) ||
                     cell->marks & SHEET_DURATION;
     return is_shown && !column_is_number(e->map, c) ? cell->shown : cell->plain;
 }

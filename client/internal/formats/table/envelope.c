@@ -419,6 +419,23 @@ static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
     return CSV_ROW;
 }
 
+/* A row of a look-up table that gets another key leaves its old one. */
+static enum csv_status compare_keys(struct envelope *v, const struct csv_row *now,
+                                    struct complaint *why)
+{
+    const struct csv_events *e = v->table->events;
+    struct csv_row old;
+    enum csv_status status = v->frame.old ? read_image(v, true, &old, why) : CSV_END;
+    struct bytes key = status == CSV_ROW ? csv_role_value(e, &old, COLUMN_KEY) : bytes_of(NULL, 0);
+    if (key.len == 0 || bytes_equal(key, csv_role_value(e, now, COLUMN_KEY)))
+        return status == CSV_FAILED ? status : CSV_ROW;
+    if (e->map->deletes)
+        v->former = old;
+    else
+        v->skipped[ENVELOPE_SKIP_DELETE]++;
+    return CSV_ROW;
+}
+
 /* --- held rows --- */
 
 enum error_code envelope_bind_hold(struct envelope *v, envelope_rank_cb rank, const void *ctx,
@@ -524,11 +541,14 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     arena_reset(&e->made);
     enum csv_status status = read_image(v, false, row, why);
     const struct schema_event *event = status == CSV_ROW ? csv_event_of(e, row) : NULL;
-    if (v->change.op == ENVELOPE_DELETE &&
+    if (v->change.op == ENVELOPE_DELETE && !e->map->deletes &&
         (!e->has_keys || e->map->keeps_deleted || (event && !event->key))) {
         v->skipped[ENVELOPE_SKIP_DELETE]++;
         return CSV_END;
     }
+    if (e->map->into)
+        return status == CSV_ROW && v->change.op == ENVELOPE_UPDATE ? compare_keys(v, row, why)
+                                                                    : status;
     if (status == CSV_ROW &&
         !envelope_monitor_check(v->monitor, &v->frame, e, row, &v->change.time_ms, why))
         return CSV_REFUSED;

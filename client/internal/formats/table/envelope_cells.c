@@ -6,6 +6,7 @@
 
 #include <base/alloc.h>
 #include <base/iso_time.h>
+#include <cluster/tables.h>
 #include <formats/csv_look.h>
 #include <proto/doubt.h>
 #include <formats/csv_level.h>
@@ -41,7 +42,8 @@ static void add_column(struct envelope_head *h, const char *name, enum envelope_
 
 static bool is_date_trait(const struct column *c)
 {
-    return c->role == COLUMN_TRAIT && c->trait->type == TRAIT_DATE;
+    return (c->role == COLUMN_TRAIT && c->trait->type == TRAIT_DATE) ||
+           (c->cell && c->cell->type == CELL_DATE);
 }
 
 static enum envelope_use use_of(const struct column_map *map, const struct column *c)
@@ -54,7 +56,7 @@ static enum envelope_use use_of(const struct column_map *map, const struct colum
     bool is_number = role == COLUMN_BALANCE || role == COLUMN_ADD || role == COLUMN_SPEND ||
                      column_role_is_money(role) ||
                      (role == COLUMN_TRAIT && c->trait->type == TRAIT_NUMBER) ||
-                     column_number_field(map, c);
+                     (c->cell && c->cell->type == CELL_NUMBER) || column_number_field(map, c);
     if (is_number && c->n_values == 0)
         return ENVELOPE_AS_NUMBER;
     return role == COLUMN_SKIP ? ENVELOPE_UNUSED : ENVELOPE_AS_TEXT;
@@ -103,7 +105,8 @@ static bool is_in_event_key(const struct column_map *map, const char *name)
 static bool is_name(const struct column_map *map, const struct column *c)
 {
     const struct column *refund = column_map_find(map, COLUMN_REFUND);
-    return c->role == COLUMN_ID || c->role == COLUMN_MESSAGE_ID || c->role == COLUMN_REFUND_OF ||
+    return c->role == COLUMN_ID || c->role == COLUMN_KEY || c->role == COLUMN_MESSAGE_ID ||
+           c->role == COLUMN_REFUND_OF ||
            ((c->role == COLUMN_REFUND || c->role == COLUMN_EXCHANGE) && c->n_parts > 1) ||
            (c->role == COLUMN_TIME && refund) || /* it names a refund that has no id */
            (c->role == COLUMN_FIELD && is_in_event_key(map, c->target)) ||

@@ -142,6 +142,10 @@ void expected_add(struct reconcile *r, const struct order *o)
 {
     if (o->outcome == RECONCILED_COUNTED)
         expected_count(r, 1, o->seconds, o->account.money, o->account.refunded);
+    if (o->outcome == RECONCILED_COUNTED && o->e && o->e->is_walk_in) {
+        r->standing.n_walk_ins++;
+        r->standing.walk_ins += (wide_t)o->account.money - o->account.refunded;
+    }
     if (!r->standing.stated.has_amount || (o->outcome != RECONCILED_COUNTED && !add_nobodys(r, o)))
         return;
     for (struct evidence *c = r->columns; c < r->end; c++) {
@@ -240,6 +244,8 @@ static const char *name_outcomes(struct reconcile *r, wide_t excess, struct reco
     }
     if (is_as_large(r->standing.nobodys, excess))
         text = reconcile_print(r, "%s. The difference is that of the orders without a buyer", text);
+    if (is_as_large(r->standing.walk_ins, excess))
+        text = reconcile_print(r, "%s. The difference is that of the walk-ins", text);
     return text;
 }
 
@@ -288,6 +294,9 @@ void expected_judge(struct reconcile *r, struct reconciliation *out)
     if (r->sale && s->n_old > 0)
         out->old =
             (struct reconciled_old){(uint64_t)s->n_old, wide_bounded(s->old), r->sale->keep_days};
+    out->has_walk_ins = r->map->walk_ins != NULL;
+    out->walk_in_orders = (uint64_t)s->n_walk_ins;
+    out->walk_in_money = wide_bounded(s->walk_ins);
     if (!s->stated.has_amount)
         return;
     wide_t net = r->outcomes[RECONCILED_COUNTED].money - r->refunded_sum -

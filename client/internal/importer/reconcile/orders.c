@@ -17,7 +17,7 @@ enum {
 /* The newest version of an order, or a message. */
 struct record {
     struct seen_entry seen; /* its weight is 1 + its outcome */
-    uint16_t rows;
+    unsigned rows : 15, is_walk_in : 1;
     uint16_t seq;              /* its low bits */
     uint32_t seconds, updated; /* their low bits */
     decimal_t money, refunded;
@@ -51,6 +51,10 @@ static void outdo(struct reconcile *r, const struct record *old)
     share_add(&r->outcomes[RECONCILED_DUPLICATE], old->rows, old->money, 0);
     if (outcome == RECONCILED_COUNTED)
         expected_count(r, -1, old->seconds, old->money, old->refunded);
+    if (outcome == RECONCILED_COUNTED && old->is_walk_in) {
+        r->standing.n_walk_ins--;
+        r->standing.walk_ins -= (wide_t)old->money - old->refunded;
+    }
 }
 
 void orders_name(struct reconcile *r, struct order *o)
@@ -116,7 +120,8 @@ void orders_compare(struct reconcile *r, struct order *o)
     if (!is_new)
         outdo(r, old);
     old->seen.weight = 1 + o->outcome;
-    old->rows = count_own_rows(r, o);
+    old->rows = count_own_rows(r, o) & 0x7FFFU;
+    old->is_walk_in = o->e->is_walk_in;
     old->seq = seq;
     old->money = o->account.money;
     old->refunded = o->account.refunded;

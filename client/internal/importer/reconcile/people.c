@@ -339,7 +339,8 @@ void people_name(struct reconcile *r, const struct order *o)
     arena_reset(&r->scratch);
     for (const struct oneid_identity *id = e->ids; id < e->ids + e->n_ids; id++) {
         struct bytes normal;
-        if (csv_identity_problem(s, id, &r->scratch, &normal))
+        bool is_receipt = r->map->walk_ins && id->ns == r->map->walk_ins->name;
+        if (is_receipt || csv_identity_problem(s, id, &r->scratch, &normal))
             continue;
         struct named *new = &ids[n];
         new->ns = schema_namespace_by_name(s, bytes_of_str(id->ns));

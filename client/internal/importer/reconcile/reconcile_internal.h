@@ -284,6 +284,8 @@ struct standing {
     uint64_t n_nobodys;                     /* orders without a buyer */
     wide_t old, nobodys;                    /* their money, after refunds */
     wide_t nobodys_in[RECONCILED_OUTCOMES]; /* the part of each outcome that has no buyer */
+    int64_t n_walk_ins; /* these orders have no buyer either, but are among the counted ones */
+    wide_t walk_ins;    /* their money, after `refunded` */
 };
 
 struct reconcile {

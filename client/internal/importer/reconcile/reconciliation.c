@@ -276,6 +276,12 @@ void reconciliation_emit(struct emit *e, const char *key, const struct reconcili
         emit_expected(e, &r->expected);
     if (r->old.orders > 0)
         emit_old(e, &r->old);
+    if (r->has_walk_ins) {
+        emit_object(e, "walk_ins");
+        emit_unsigned(e, "orders", r->walk_in_orders);
+        emit_money(e, "money", r->walk_in_money);
+        emit_end(e);
+    }
     emit_spends(e, r);
     if (r->items)
         emit_items(e, r->items);

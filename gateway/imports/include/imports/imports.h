@@ -7,6 +7,8 @@
 
 void imports_preview(struct exchange *x);
 void imports_run(struct exchange *x);
+/* Fills the look-up table "{table}". imports_preview also takes such a route. */
+void imports_run_table(struct exchange *x);
 
 extern const struct module IMPORTS_MODULE;
 

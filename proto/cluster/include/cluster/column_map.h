@@ -42,9 +42,14 @@ enum column_role {
     COLUMN_CONSENT_AT,
     COLUMN_OPTOUT,
     COLUMN_CALENDAR, /* of a date trait */
-    COLUMN_GRANT     /* `level` or `until`; needs RULES_ACCOUNT */
+    COLUMN_GRANT,    /* `level` or `until`; needs RULES_ACCOUNT */
+    /* These need a look-up table in the schema. The last three go only with `into`. */
+    COLUMN_NAME_OF, /* its target is the role of the column with the keys */
+    COLUMN_CELL,    /* `column` */
+    COLUMN_KEY,
+    COLUMN_NAME
 };
-enum { COLUMN_ROLES = COLUMN_GRANT + 1 };
+enum { COLUMN_ROLES = COLUMN_NAME + 1 };
 
 static inline bool column_role_is_of_consent(enum column_role role)
 {
@@ -74,6 +79,8 @@ struct column_value {
  * VIP000124. By default it is shown if the mapping reconciles. */
 enum column_format { COLUMN_FORMAT_DEFAULT, COLUMN_FORMAT_PLAIN, COLUMN_FORMAT_SHOWN };
 
+struct schema_column; /* cluster/tables.h */
+
 struct column {
     const char *name; /* in the head line */
     enum column_role role;
@@ -88,9 +95,11 @@ struct column {
     const char *constant; /* `constants`: the cell of every row; else NULL */
     bool is_per_line;     /* `line_add`, which is COLUMN_ADD, and the other `line_` roles */
     enum column_format format;
-    decimal_t scale;  /* multiplies its numbers; 0: the mapping names none */
-    bool is_current;  /* COLUMN_ID: its value becomes the current one */
-    bool is_of_items; /* of the second table; its name begins with COLUMN_ITEMS */
+    decimal_t scale;                  /* multiplies its numbers; 0: the mapping names none */
+    bool is_current;                  /* COLUMN_ID: its value becomes the current one */
+    bool is_of_items;                 /* of the second table; its name begins with COLUMN_ITEMS */
+    const struct schema_column *cell; /* COLUMN_NAME_OF, COLUMN_CELL, COLUMN_NAME */
+    const struct column *named;       /* COLUMN_NAME_OF: the column with the keys */
 };
 
 /* The mapping makes it; the file does not have it. */
@@ -158,6 +167,10 @@ struct column_map {
     bool keeps_deleted;    /* a deleted order stands */
     const char **instants; /* the columns whose numbers are no local times */
     size_t n_instants;
+    const struct schema_table *into; /* the rows are its rows, and no events; may be NULL */
+    bool deletes;                    /* a database's delete removes the row there */
+    bool clears_empty; /* the owner may set it: an empty cell clears its value there */
+    const struct schema_namespace *walk_ins; /* each order's key is such an identity; may be NULL */
 };
 
 /* Keeps `schema`. ERR_CONFIG with `path`, line and column, or ERR_NOMEM. Close `out` in any case.
@@ -176,6 +189,8 @@ const struct schema_field *column_map_amount(const struct column_map *m);
 /* Not `field` and `line`, for which the schema decides. */
 bool column_role_is_money(enum column_role role);
 bool column_is_number(const struct column_map *m, const struct column *c);
+/* The field of a `field` or a `line`, in the first event that has it; else NULL. */
+const struct schema_field *column_map_field(const struct column_map *m, const struct column *c);
 /* The field of a `field` or a `line`, if it is a number; else NULL. */
 const struct schema_field *column_number_field(const struct column_map *m, const struct column *c);
 /* The first of its words that needs RULES_PROGRAMME, or NULL. */

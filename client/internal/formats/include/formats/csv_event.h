@@ -9,6 +9,8 @@
 
 #define CSV_WHOLE_LINE INT64_MAX
 
+struct csv_lookup; /* formats/csv_lookup.h */
+
 struct csv_event {
     struct oneid_event event;           /* message_id is empty unless the row has one */
     const struct oneid_value *balances; /* totals of counters; not part of the event */
@@ -28,6 +30,10 @@ struct csv_event {
     bool is_footer;   /* it is left out, as a row of totals or a footer */
     bool releases;    /* an update replaces the only value of a `current` identity */
     bool has_unsplit; /* a list has a usual separator that is none in the mapping */
+    bool is_walk_in;  /* only its receipt names somebody */
+    /* The names of `name_of`. With `into`, the row itself, and there is no event. */
+    const struct csv_lookup *lookups;
+    size_t n_lookups;
 };
 
 struct csv_events;

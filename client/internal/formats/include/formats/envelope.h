@@ -18,7 +18,7 @@ enum envelope_skip {
     ENVELOPE_SKIP_TOMBSTONE,
     ENVELOPE_SKIP_CONTROL,  /* heartbeats, and the marks of transactions */
     ENVELOPE_SKIP_TABLE,    /* it has no mapping */
-    ENVELOPE_SKIP_DELETE,   /* of a row that is no order, or with `keep_deleted` */
+    ENVELOPE_SKIP_DELETE,   /* of no order and without `deletes`, or with `keep_deleted` */
     ENVELOPE_SKIP_UPDATE,   /* of an event without a key, which has counted */
     ENVELOPE_SKIP_ROLLBACK, /* of an XA transaction, whose rows have counted */
     ENVELOPE_SKIPS

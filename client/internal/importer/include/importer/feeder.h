@@ -7,6 +7,7 @@
 #include <base/emit.h>
 #include <importer/balances.h>
 #include <importer/effects.h>
+#include <importer/lookup_queue.h>
 #include <importer/parcel.h>
 #include <importer/table.h>
 #include <importer/window.h>
@@ -14,7 +15,7 @@
 
 struct feeder_plan {
     struct oneid_client *client; /* without restrictions */
-    size_t in_flight;            /* 0: it adapts, and the client has WINDOW_MOST places */
+    size_t in_flight;            /* 0: it adapts, and the client has WINDOW_MOST + 1 places */
     size_t n_routers;            /* of the client, if the owner asks feeder_may_send; else 0 */
     uint32_t deadline_ms;        /* of the client */
     bool keeps_texts;            /* for `refuse` */
@@ -76,6 +77,7 @@ struct feeder {
     struct effects effects;
     struct balances balances;
     struct feeder_import import;
+    struct lookup_queue lookups; /* its write in flight counts in `n_pending` */
     uint64_t unpaid, refunds_not_made, records, unsplit; /* an order of several rows is one */
     uint64_t rows, rows_left_out;                        /* of tables; see feeder_count_rows */
     uint64_t further_rows;   /* of these: all but the first of each order */
@@ -107,7 +109,8 @@ bool feeder_may_send(const struct feeder *f, const struct oneid_event *e);
 void feeder_send_row(struct feeder *f, const struct csv_row *row, const struct table_event *e);
 /* False: the line is refused or has failed already, and `on_settled` is not called. */
 bool feeder_send_parcel(struct feeder *f, uint64_t line, const struct parcel *parcel, void *tag);
-/* For a row that is sent as a parcel: counts it, and tells of its cells. False: it is not sent. */
+/* For a row that is sent as a parcel: counts it, tells of its cells, and fills its names. False: it
+ * is not sent. */
 bool feeder_note_row(struct feeder *f, uint64_t line, const struct table_event *e);
 /* Of each row that a table gives, with the others of its order. `e` NULL: it is refused. */
 void feeder_count_rows(struct feeder *f, const struct csv_row *row, const struct table_event *e);

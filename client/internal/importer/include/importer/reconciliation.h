@@ -148,6 +148,10 @@ struct reconciliation {
     bool has_unchecked_formats; /* some were not looked up (importer/spellings.h) */
     struct reconciled_expected expected;
     struct reconciled_old old;
+    /* With `walk_ins`: the counted orders without a member, and their money after `refunded`. */
+    bool has_walk_ins;
+    uint64_t walk_in_orders;
+    decimal_t walk_in_money;
     const struct csv_join_counts *items; /* the table's; NULL: it has no second file */
 };
 

@@ -61,6 +61,9 @@ struct table {
     /* If the lines are messages, the caller lends both before table_open. */
     struct envelope *envelope;
     struct table_stream *stream;
+    /* The caller sets it if the file is for that look-up table (importer/lookup_load.h). */
+    const struct schema_table *into;
+    bool is_of_feed; /* its mapping may have any `into` */
     struct csv *csv;
     struct csv_row head; /* `cells` NULL: not found yet */
     struct column_map map;
@@ -94,6 +97,9 @@ struct table_event {
     /* Only after a pause. An early order is to be sent, not noted: it comes again when it is whole.
      * It then `was_begun`, also with CSV_REFUSED; if it `was_sent`, it is only to be noted. */
     bool is_early, was_begun, was_sent;
+    const struct csv_lookup *lookups; /* as in struct csv_event */
+    size_t n_lookups;
+    bool is_lookup; /* the mapping has `into`, so `event` is empty */
 };
 
 /* `input` stays the caller's. `is_converted`: its plan names an encoding. Keeps `schema`. Call

@@ -1,0 +1,99 @@
+/* Imports a file into a look-up table. It reads the file twice: the cluster tries all rows before
+ * the first is written. One owner, and one thread at a time.
+ *
+ * Until lookup_load_rests, call lookup_load_read if lookup_load_must_read, and otherwise give the
+ * result of lookup_load_ask to lookup_load_take. Do that after lookup_load_open, and again after
+ * lookup_load_begin_writing. */
+#ifndef IMPORTER_LOOKUP_LOAD_H
+#define IMPORTER_LOOKUP_LOAD_H
+
+#include <base/emit.h>
+#include <formats/csv_lookup.h>
+#include <importer/lookup_batch.h>
+#include <importer/table.h>
+
+enum { LOOKUP_REFUSALS_MAX = 20 };
+
+/*  MEASURING -> [READING <-> SENDING] -> [LISTING <-> REMOVING] -> RESTING    the trial
+ *               [LISTING <-> REMOVING] -> [READING <-> SENDING] -> RESTING    the writing */
+enum lookup_stage {
+    LOOKUP_MEASURING,
+    LOOKUP_READING,
+    LOOKUP_SENDING,
+    LOOKUP_LISTING,
+    LOOKUP_REMOVING,
+    LOOKUP_RESTING
+};
+
+/* The cluster's, for the trial or for the writing. */
+struct lookup_counts {
+    uint64_t added, changed, unchanged, removed, older;
+    uint64_t columns; /* those in which a value changes: a bit for each, by its place */
+};
+
+/* Zero it to start. The owner only reads it. */
+struct lookup_load {
+    struct table *file;
+    const struct schema_table *into;
+    bool replaces, is_writing;
+    enum lookup_stage stage;
+    /* Not ONEID_OK: it has stopped, for the reason `why`. */
+    enum oneid_code failure;
+    char why[400];
+    /* Of the file. `rows` have different keys; the repeated ones equal one of them. */
+    uint64_t rows, repeated, left_out, refused;
+    struct lookup_refusal {
+        uint64_t line;
+        struct complaint why;
+    } refusals[LOOKUP_REFUSALS_MAX]; /* the first */
+    struct lookup_counts counts;
+    uint64_t version; /* of the copied tables, from which queries see the file */
+
+    /* Private. */
+    struct tally keys; /* for each: its first line, and below that a hash of its row */
+    uint64_t hash;     /* of all rows */
+    struct lookup_batch batch;
+    const struct csv_lookup *overflow; /* the row that the batch had no room for; may be NULL */
+    uint64_t overflow_line;
+    bool has_read_all;
+    struct buf packed, cursor;
+    uint64_t old_rows;
+    int64_t bytes, copied_bytes; /* of all tables, before the file */
+    int64_t grown, grown_copied; /* these two, by the file */
+};
+
+/* Keeps `file`, which has begun, with a mapping that has `into`. With `replaces`, empty cells clear
+ * their values, and the rows that the file lacks are removed. */
+void lookup_load_open(struct lookup_load *l, struct table *file, bool replaces);
+void lookup_load_close(struct lookup_load *l);
+
+static inline bool lookup_load_rests(const struct lookup_load *l)
+{
+    return l->stage == LOOKUP_RESTING;
+}
+static inline bool lookup_load_must_read(const struct lookup_load *l)
+{
+    return l->stage == LOOKUP_READING;
+}
+/* Has the trial found nothing wrong, or the writing ended well? */
+static inline bool lookup_load_is_good(const struct lookup_load *l)
+{
+    return lookup_load_rests(l) && l->failure == ONEID_OK && l->refused == 0;
+}
+
+/* Reads a batch. It may take long. */
+void lookup_load_read(struct lookup_load *l);
+struct oneid_call *lookup_load_ask(struct lookup_load *l, struct oneid_client *c);
+void lookup_load_take(struct lookup_load *l, const struct oneid_result *r);
+/* Stops it, as after a failure of its own. */
+void lookup_load_fail(struct lookup_load *l, enum oneid_code code, const char *why);
+/* After a good trial. The owner has opened and begun `file` anew, with the same bytes. */
+void lookup_load_begin_writing(struct lookup_load *l);
+
+/* Into an object that is open. */
+void lookup_load_emit(struct emit *e, const struct lookup_load *l);
+/* The names of the columns that have a bit in `columns`, as an array. */
+void lookup_emit_columns(struct emit *e, const char *key, const struct schema_table *t,
+                         uint64_t columns);
+
+#endif
