@@ -109,8 +109,8 @@ class WarningsTest(unittest.TestCase):
             return {w["warning"]: w["text"].split(": ")[1] for w in check["warnings"] if "table" in w["warning"]}
 
         lines = [{"sku": "N1", "amount": 1}] * 98 + [{"sku": "X9", "amount": 1}] * 2
-        c.events([{"ids": {"member": "li"}, "event": "order", "fields": {"order_no": "1", "amount": 100},
-                   "lines": lines}])
+        c.events([{"ids": {"member": "li"},
+                   "event": {"name": "order", "order_no": "1", "amount": 100, "lines": lines}}])
         put(c, "products", {"key": "N1"})
         for start in range(0, 80000, 10000):
             self.assertEqual(put(c, "lockers", *({"key": str(start + i)} for i in range(10000))).status, 200)

@@ -16,7 +16,7 @@
 
 #define GOODS "goods: {for: [sku], columns: {brand: enum, note: text, items: list}}"
 #define PLAIN "plain: {columns: {brand: enum, items: list}}"
-enum { MINUTE = 60000, KEPT_MS = 7 * MSEC_PER_DAY };
+static const msec_t MINUTE = 60000, KEPT_MS = (msec_t)7 * MSEC_PER_DAY;
 
 static struct world *w;
 static uint64_t nonce;
