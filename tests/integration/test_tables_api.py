@@ -242,6 +242,12 @@ class TablesTest(unittest.TestCase):
         self.assertIn("朝阳店,1", self.api.post("/v1/segments/report", {**body, "names": True}).decode())
         self.assertIn("s3,1", self.api.post("/v1/segments/report", body).decode())
 
+    def test_the_sold_keys_without_a_row_and_the_name_of_a_members_shop(self):
+        body = {"expr": "true", "of": "order.line", "where": "not exists(sku.key)", "by": ["order.line.sku"]}
+        self.cluster.wait(lambda: self.api.post("/v1/segments/report", body)["rows"] == [["X9", 1]], "X9 lacks a row")
+        url = "/v1/profiles/member:li?fields=store.name"
+        self.cluster.wait(lambda: self.api.get(url)["measures"] == {"store.name": "徐汇店"}, "the shop has its name")
+
     def test_names_follow_the_field(self):
         def names(status=200, **body):
             return self.api.post("/v1/names", body, key="store", status=status).get("rows")
