@@ -71,7 +71,8 @@ class QueriesTest(unittest.TestCase):
         by_category = lines_by(c, "order.line.sku.category")
         self.assertCountEqual(by_category["rows"], [["奶粉", 400, 2], ["尿裤", 50, 1], [None, 30, 1]])
         self.assertEqual(by_category["keys_without_row"], 1)
-        self.assertCountEqual(lines_by(c, "order.line.sku.brand")["rows"], [["A", 250, 2], ["B", 200, 2], [None, 30, 1]])
+        self.assertCountEqual(lines_by(c, "order.line.sku.brand")["rows"],
+                              [["A", 250, 2], ["B", 200, 2], [None, 30, 1]])
         self.assertCountEqual([row[1:] for row in lines_by(c, "ranges(order.line.sku.price, 100)")["rows"]],
                               [[400, 2], [50, 1], [30, 1]])
         note = c.ctl("report", "true", "--of", "order.line", "--by", "order.line.sku.brand").stderr
@@ -126,7 +127,8 @@ class ChangesTest(unittest.TestCase):
         put(c, "products", "N2", "category=辅食")
         self.wait_categories(["奶粉", 200, 1], ["辅食", 200, 2], ["尿裤", 50, 1], [None, 30, 1])
         exits = self.watch("cursor")
-        self.assertEqual([(t["one_id"], t["change"], t["cause"]) for t in exits], [(one_id(c, "wang"), "exit", "table")])
+        self.assertEqual([(t["one_id"], t["event"], t["cause"]) for t in exits],
+                         [(one_id(c, "wang"), "exit", "table")])
         for node in (1, 2, 3):  # whichever replica leads has the same transition at the same position
             c.kill(f"node-{node}")
             c.wait(lambda: c.count(MILK) == 1, "the others lead")
