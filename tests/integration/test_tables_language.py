@@ -179,8 +179,8 @@ class ReadingTest(unittest.TestCase):
         self.assertEqual(c.count("favourite = B"), 1)
         other = pathlib.Path(c.folder, "other.yml")
         other.write_text(pathlib.Path(c.file).read_text("utf-8").replace("brand: enum, ", ""), "utf-8")
-        refusal = c.ctl("schema", "apply", "-c", str(other), "--yes", check=False)
-        self.assertIn("favourite would no longer fit", refusal.stderr)
+        refusal = c.ctl("schema", "apply", "-c", str(other), "--convert", "--yes", check=False)
+        self.assertIn("favourite would no longer fit", refusal.stdout + refusal.stderr)
 
     def test_a_message_shows_a_label_else_a_name_else_a_key(self):
         c = self.cluster
