@@ -344,7 +344,6 @@ export const EXPRESSIONS = {
   text_column_in_query: '第 $1 个字符：表“$3”的“$2”是文本，只能在导出和消息中显示；请按编码或枚举列比较、分组',
   too_many_places: 'nearest() 最多查找 $1 行，表“$2”的行数已超出',
   word_a_pattern: '模式',
-  word_a_table: '数据表',
   word_a_table_column: '表的列',
   word_column_of_table: '表“$1”的列',
   word_dot_and_column: '“.”和列名，如 exists(sku.key)',
