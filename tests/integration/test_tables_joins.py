@@ -98,7 +98,7 @@ class ChangesTest(unittest.TestCase):
     def watch(self, cursor, *options):
         path = Path(self.cluster.folder, cursor)
         out = self.cluster.ctl("watch", "milk", "--once", "--json", "--cursor-file", str(path), *options, *PATIENT)
-        return [json.loads(line) for line in out.stdout.splitlines()]
+        return [line for line in map(json.loads, out.stdout.splitlines()) if "event" in line]
 
     def wait_categories(self, *rows):
         def has_them():
