@@ -116,10 +116,10 @@ class ChangesTest(unittest.TestCase):
 
         swap = Path(c.folder, "swap.csv")
         swap.write_text("key,category\nN2,尿裤\nD1,奶粉\n", "utf-8")
-        c.ctl("table", "import", "products", str(swap), "--guess", *PATIENT)
+        c.ctl("table", "import", "products", str(swap), "--guess", "--yes", *PATIENT)
         self.wait_categories(["奶粉", 250, 2], ["尿裤", 200, 2], [None, 30, 1])
         swap.write_text("key,category\nD1,尿裤\nN2,奶粉\n", "utf-8")
-        c.ctl("table", "import", "products", str(swap), "--guess", *PATIENT)
+        c.ctl("table", "import", "products", str(swap), "--guess", "--yes", *PATIENT)
         self.wait_categories(["奶粉", 400, 2], ["尿裤", 50, 1], [None, 30, 1])
         self.assertEqual(self.watch("cursor"), [])
 
