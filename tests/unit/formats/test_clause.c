@@ -12,6 +12,7 @@
  * code, and decide by both. */
 static const char *const RELEASED[][3] = {
     {"in_field", "field 12: column 1: unknown trait 'size'", "12|"},
+    {"in_table_row", "row 12: column 'price': expected a list of keys", "12|"},
     {"needs_key_role", "export needs a key with the role admin", "export|admin|"},
     {"conflict_outranked", "outranked: traits: 'a' keeps another value by its merge policy", ""},
     {"conflict_no_room", "no_room: the person has no room for another tag or element", ""},
