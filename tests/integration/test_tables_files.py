@@ -119,6 +119,11 @@ class FileTest(TablesTest):
         self.assertEqual(self.counts("products", good, "--preview", mapping=PRODUCTS), [5000, 0, 0, 0])
         self.assertEqual(self.rows("products", "b"), {})
         self.assertEqual(self.counts("products", good + good.splitlines()[1], mapping=PRODUCTS), [5000, 0, 0, 0])
+        # Queries see a file although its last batch changes nothing.
+        self.cluster.events([{"ids": {"member": "b"}, "event": {"name": "order", "shop": "b", "order_no": "1",
+                                                                "lines": [{"sku": "b0"}]}}])
+        self.assertEqual(self.counts("products", good.replace(",c,1", ",d,1", 1), mapping=PRODUCTS), [0, 1, 4999, 0])
+        self.cluster.wait(lambda: self.cluster.count("count(order.line where sku.category = d, 30d) = 1") == 1, "b0")
 
     def test_an_export_is_an_exact_way_back(self):
         odd = ["007", "1.0", "6.9E+12", "NULL", "-", "合计", "=1+1", "'a", '="7"', "a,\"b\"", "1234567890123456789"]

@@ -359,7 +359,7 @@ static void put_notes(FILE *out, const char *mark, const char *path, const struc
         }
         (void)fputs("\n", out);
     }
-    if (r->has_walk_ins) {
+    if (r->walk_in_orders > 0) {
         (void)fputs(mark, out);
         put_label(out, "walk-ins", path);
         put_orders(out, r->walk_in_money, r->walk_in_orders);
