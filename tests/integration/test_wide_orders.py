@@ -1,5 +1,6 @@
 """Orders with 16 numbers or 16 enums, and the best sellers of more SKUs than a report has groups."""
 import csv
+import datetime
 import io
 import pathlib
 import unittest
@@ -53,8 +54,9 @@ events:
 """
 
 
-def message(member, name, **fields):
-    return {"ids": {"member": member}, "event": {"name": name, **fields}}
+def message(member, name, days_ago=0, **fields):
+    ts = {"ts": str(datetime.date.today() - datetime.timedelta(days_ago))} if days_ago else {}
+    return {"ids": {"member": member}, **ts, "event": {"name": name, **fields}}
 
 
 def numbers(times, n=16):
@@ -105,14 +107,16 @@ class WideTest(ClusterTest):
                           "distinct(booking.e15) = 2", "count(booking where e0 = E0 and e14 = E14) = 2"):
             read, = c.json("get", "member:a", "--fields", f"({condition})")["measures"].values()
             self.assertEqual((condition, c.count(condition), read), (condition, 1, 1))
-        for event, field, values in (("order", "n15", ["", "100"]), ("booking", "e15", ["E15", "li"])):
-            table = c.ctl("export", "true", "--history", event, "--lines", "--format", "csv").stdout
+        for history, field, values in ((["order"], "n15", ["", "100"]), (["order", "--lines"], "line.n14", ["90"]),
+                                       (["booking", "--lines"], "e15", ["E15", "li"])):
+            table = c.ctl("export", "true", "--history", *history, "--format", "csv").stdout
             self.assertEqual(sorted({row[field] for row in csv.DictReader(io.StringIO(table))}), values)
 
 
 def sell(cluster, skus=100_500):
-    """Each SKU sells once, and the i-th of the first 30 another i times, each to a further buyer."""
-    cluster.events(message(f"m{first}", "order", order_no=f"T{first}", shop="north",
+    """Each SKU was sold 45 days ago. Today, the i-th of the first 30 is sold to i further buyers."""
+    cluster.events([message("m0", "order", 70, order_no="first", amount=1)])
+    cluster.events(message(f"m{first}", "order", 45, order_no=f"T{first}", shop="north",
                            lines=[{"sku": f"k{i}", "qty": 1, "amount": 2} for i in range(first, first + 500)])
                    for first in range(0, skus, 500))
     cluster.events(message(f"fan{n}", "order", order_no=f"F{n}", shop="south",
@@ -135,14 +139,23 @@ class BestSellersTest(browser.ConsoleTest):
                          [["k29", 30, 89, 3], ["k28", 29, 86, 3]])
         refusal = c.ctl("report", "true", "--of", "order.line", "--by", "order.line.sku", *PATIENT, check=False)
         self.assertRegex(refusal.stderr, "100,?000 groups")
-        b = self.browser("analyst", language="zh")
-        b.open("reports")
-        b.click("销售报表")
-        b.choose("分组维度", "商品编码")
+        self.b = b = self.browser("analyst", language="zh")
+        b.open("reports", "sales")
         b.click("明细显示同比、环比")
-        script = TABLE + "return rows.map((row) => row.cells[0].innerText.trim())"
-        b.wait(lambda: (names := b.script(script, "明细"))[:2] + names[-2:] == ["k29", "k28", OTHERS, TOTAL],
-               "the table has the best sellers")
+        b.choose("分组维度", "商品编码")
+        self.see_best("87.00", "2.00")  # the 30 days before have too many SKUs
+        b.choose("日期范围", "近 90 天")
+        self.see_best("89.00")
+
+    def see_best(self, *cells):
+        script = TABLE + "return rows.map((row) => [...row.cells].map((cell) => cell.innerText.trim()))"
+
+        def has_them():
+            table = self.b.script(script, "明细")
+            names = [row[0] for row in table]
+            return names[:2] + names[-2:] == ["k29", "k28", OTHERS, TOTAL] and set(cells) <= set(table[0])
+
+        self.b.wait(has_them, f"the best seller has {cells}")
 
 
 @unsanitized
