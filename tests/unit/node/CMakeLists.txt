@@ -232,6 +232,7 @@ oneid_test(NAME test_coupon_moves SOURCES test_coupon_moves.c coupons_rig.c impo
     saga_rig.c USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_paid SOURCES test_paid.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
     USES oneid_profiles oneid_prepare)
+target_include_directories(test_paid PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
 oneid_test(NAME test_inherited SOURCES test_inherited.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
     USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_rating SOURCES test_rating.c rated_rig.c imports_rig.c machine_rig.c records_rig.c saga_rig.c

@@ -1,5 +1,6 @@
 /* `spread`, `carry` and `entries`, from the schema to the index. */
 #include "imports_rig.h"
+#include "keeps.h"
 
 #include <base/hash.h>
 #include <base/rng.h>
@@ -18,7 +19,8 @@
 enum { SEEDS = 25, MESSAGES = 14, MESSAGE_LEN = 256, LINES = 9, CENT = 10000 };
 enum { CLOSED_AGO = 10 }; /* it is 2026-11-10, so October ended that many days ago */
 
-#define SCHEMA(more)                                                                               \
+#define SCHEMA(more) SCHEMA_WITH("", more)
+#define SCHEMA_WITH(in_lines, more)                                                                \
     "timezone: UTC\n"                                                                              \
     "identities: [{name: order, limit: 1000}]\n"                                                   \
     "traits: [{name: points, type: counter}]\n"                                                    \
@@ -27,7 +29,8 @@ enum { CLOSED_AGO = 10 }; /* it is 2026-11-10, so October ended that many days a
     "events: {order: {keep_days: 90, history_days: 90, metrics: [count, sum(amount)],\n"           \
     "  fields: {no: text, amount: number, shipping: money, category: enum, shop: enum,\n"          \
     "           a: enum, b: enum, c: enum, kind: enum}, charges: [shipping],\n"                    \
-    "  lines: {sku: enum, category: enum, qty: number, amount: number},\n  " more "}}\n"
+    "  lines: {sku: enum, category: enum, qty: number, amount: number" in_lines "},\n  " more      \
+    "}}\n"
 #define EARN "earn: [{counter: points, of: line.paid, rate: 1, from: 2026-01-01, where: sku != T}]"
 
 static const char YAML[] =
@@ -66,7 +69,9 @@ static void test_mistakes_are_named(void **state)
         {SCHEMA("key: no, carry: [shipping]"), "a field of type enum"},
         {SCHEMA("key: no, carry: [shop, shop]"), "has a field 'shop' already"},
         {SCHEMA("key: no, carry: [kind], entries: true"), "has a field 'kind' already"},
-        {SCHEMA("key: no, carry: [shop, a, b, c], spread: paid"), "at most 8"},
+        {SCHEMA_WITH(", d: enum, e: enum, f: enum, g: enum, h: enum, i: enum, j: enum, k: enum",
+                     "key: no, carry: [shop, a, b, c], spread: paid"),
+         "at most 16"},
         {SCHEMA("key: no, " EARN), "expected 'spread: paid'"}};
     (void)state;
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
@@ -76,6 +81,29 @@ static void test_mistakes_are_named(void **state)
         if (!strstr(err.msg, CASES[i][1]))
             fail_msg("%s", err.msg);
     }
+}
+
+/* A record of release 0.5 must keep its meaning, and that release must be able to read it. */
+static void test_only_a_wide_version_takes_a_ninth_field(void **state)
+{
+    struct record_value items[RECORD_VALUES_MAX], ninth = {.id = 9, .type = FIELD_ENUM};
+    struct arena arena = {0};
+    struct buf eight = {0};
+    (void)state;
+    ninth.text = bytes_of_str("li");
+    for (name_id id = 1; id <= 8; id++)
+        items[id - 1] = (struct record_value){.id = id, .type = FIELD_NUMBER};
+    record_values_put(&eight, (struct record_values){items, 8});
+    for (int is_wide = 0; is_wide < 2; is_wide++) {
+        struct version v = {.fields = buf_bytes(&eight), .is_wide = is_wide};
+        struct record_values got;
+        keeps_add_enums(&v, (struct record_values){&ninth, 1}, &arena);
+        struct reader r = reader_of(v.fields);
+        assert_true(record_values_take(&r, items, &got));
+        assert_int_equal(got.n, 8 + is_wide);
+    }
+    buf_free(&eight);
+    arena_close(&arena);
 }
 
 static void test_the_keys_wait_for_their_rules(void **state)
@@ -382,6 +410,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_mistakes_are_named),
+        cmocka_unit_test(test_only_a_wide_version_takes_a_ninth_field),
         cmocka_unit_test_teardown(test_the_keys_wait_for_their_rules, world_teardown),
         cmocka_unit_test(test_shares_add_up_and_never_exceed_a_line),
         TEST(test_shares_follow_refunds_and_exchanges),
