@@ -356,7 +356,7 @@ static void test_config_refuses_mistakes_in_tags_and_events(void **state)
         {"events: {o: {keep_days: 1}}\n",
          "t.yml:11:13: expected the key 'metrics', which is missing"},
         {"events: {o: {metrics: [], keep_days: 1}}\n",
-         "t.yml:11:23: expected 1 to 9 entries, one for each metric; found 0"},
+         "t.yml:11:23: expected 1 to 17 entries, one for each metric; found 0"},
         {"events: {o: {metrics: [sum(x)], keep_days: 1}}\n",
          "t.yml:11:24: expected count, or sum(field) with a number field of this event; found "
          "'sum(x)'"},
@@ -387,7 +387,7 @@ static void test_config_refuses_mistakes_in_tags_and_events(void **state)
          "t.yml:11:28: expected at least keep_days, 2: an event with a key is counted from its "
          "history"},
         {"events: {o: {lines: {}, metrics: [count], keep_days: 1}}\n",
-         "t.yml:11:21: expected 1 to 16 entries, one for each field; found 0"},
+         "t.yml:11:21: expected 1 to 24 entries, one for each field; found 0"},
         {"currency: yuan\n",
          "t.yml:15:11: expected a currency in three capitals, such as CNY; found 'yuan'"},
         {"rates: {USD: 7}\n", "t.yml:15:8: expected 'currency' too: rates convert to it"},
