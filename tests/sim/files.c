@@ -108,24 +108,40 @@ void files_prepare(struct hosted *h, const struct opening *o)
         use_fetched(h);
 }
 
-static struct state *open_state(struct hosted *h)
+bool files_may_expire(const struct world *w, const struct error *err)
+{
+    return w->plan.expires_tables && strstr(err->msg, "of the tables, which has expired");
+}
+
+/* `opening` is NULL for an INSTALL. False: the node lacks the state's version of the tables. */
+static bool open_state(struct hosted *h, struct opening *opening, struct mail *job)
 {
     struct world *w = h->world;
     struct state_options o = {.slots = &w->map,
                               .shard = h->shard,
                               .founding_shards =
                                   node_board(w->nodes[h->node].core)->founding_shards,
+                              .copy = w->nodes[h->node].copy,
+                              .is_alone = opening && opening->is_alone,
+                              .lacks_tables = opening ? &opening->lacks_tables : NULL,
                               .watch_transitions = 1024};
     const struct model *s = forks_model_of(h);
     uint64_t applied = h->saved.applied, slot = model_slot(s, applied);
     struct error err;
 
-    if (state_open(&o, image_open(&h->saved), NULL, &h->live.state, &err) != ERR_OK)
-        abort();
+    job->code = state_open(&o, image_open(&h->saved), NULL, &h->live.state, &err);
+    if (job->code != ERR_OK) {
+        h->is_damaged = job->code != ERR_UNAVAILABLE;
+        w->seen.awaited_copies++;
+        if (!w->plan.has_tables || (h->is_damaged && !files_may_expire(w, &err)))
+            world_fail(w, "n%u s%u: %s", h->node, h->shard, err.msg);
+        return false;
+    }
+    job->state = h->live.state;
     h->live.handed = applied;
     h->live.history = slot > (s->group.origin != 0) ? s->group.indexes[slot].history : 0;
     model_compare_state(h, applied);
-    return h->live.state;
+    return true;
 }
 
 static void open_replica(struct hosted *h, struct opening *o)
@@ -160,15 +176,14 @@ void files_open(struct hosted *h, struct mail *job)
         job->code = ERR_NOT_FOUND;
         return;
     }
-    if (is_lost(h)) {
+    if (!is_lost(h) && open_state(h, o, job)) {
+        o->scrubbed = h->scrubbed;
+        open_replica(h, o);
+    } else if (is_lost(h)) {
         job->code = ERR_CORRUPT;
         o->at_least = h->log.first - 1;
         snprintf(o->damage, sizeof o->damage, "simulated");
-        return;
     }
-    o->scrubbed = h->scrubbed;
-    job->state = open_state(h);
-    open_replica(h, o);
 }
 
 void files_fetch(struct hosted *h, struct mail *job)
@@ -220,5 +235,5 @@ void files_install(struct hosted *h, struct mail *job)
     h->live.is_sealed = false;
     h->live.folded = 0;
     use_fetched(h);
-    job->state = open_state(h);
+    (void)open_state(h, NULL, job);
 }

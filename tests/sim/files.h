@@ -8,6 +8,9 @@
 /* The map in the node's log, valid until the next call. NULL: none. */
 const struct cluster_map *files_map(const struct sim_node *n);
 
+/* Is it a version of the tables that has expired, in a seed where that may happen? */
+bool files_may_expire(const struct world *w, const struct error *err);
+
 /* The two steps of OPEN. */
 void files_prepare(struct hosted *h, const struct opening *o);
 void files_open(struct hosted *h, struct mail *job);

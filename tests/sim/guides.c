@@ -1,6 +1,7 @@
 #include "guides.h"
 
 #include "lives.h"
+#include "tables.h"
 
 #include <proto/facts.h>
 #include <proto/request.h>
@@ -44,6 +45,8 @@ void guides_plan(struct world *w)
 static struct bytes scope_of(struct world *w, const struct message *m)
 {
     enum { SIZE = 16 * MESSAGES_MAX };
+    if (w->plan.has_tables && m->errand != ERRAND_ENROL) /* which must lie inside its scope */
+        return bytes_of_str(m->first % 2 ? "scope=city.zone = z1" : "scope=city.zone = z0");
     char *text = world_alloc(w, SIZE);
     size_t len = (size_t)snprintf(text, SIZE, "scope=city in (");
 
@@ -93,7 +96,8 @@ static bool is_inside(const struct world *w, const struct message *m, const stru
             (city.ts == best.ts && bytes_compare(city.text, best.text) < 0))
             continue;
         best = city;
-        is_ours = k % 2 == m->first % 2;
+        is_ours = w->plan.has_tables ? tables_zone_of(w, g->shard, city.text) == (int)(m->first % 2)
+                                     : k % 2 == m->first % 2;
     }
     return is_ours;
 }

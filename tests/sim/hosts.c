@@ -1,6 +1,7 @@
 #include "hosts.h"
 
 #include "archivers.h"
+#include "copies.h"
 #include "files.h"
 #include "generation.h"
 #include "jobs.h"
@@ -76,6 +77,12 @@ static struct peer peer_of(const struct packet *p, enum event_kind kind)
     return (struct peer){(uint64_t)p->life << 32 | (uint64_t)p->link << 16 | end};
 }
 
+static bool asks_for_tables(struct packet *p)
+{
+    packet_open(p);
+    return p->e.type == MESSAGE_TABLES;
+}
+
 void hosts_on_packet(struct world *w, struct packet *p, enum event_kind kind)
 {
     struct sim_node *n = &w->nodes[p->node];
@@ -94,7 +101,7 @@ void hosts_on_packet(struct world *w, struct packet *p, enum event_kind kind)
     else if (kind == EVENT_TO_LINK)
         m->node = w->nodes[p->from].id;
     else if (node_claim(buf_bytes(&p->body), &claimed))
-        m->node = claimed;
+        m->node = asks_for_tables(p) ? NODE_ANY : claimed;
     m->peer = peer_of(p, kind);
     m->bytes = p->body;
     free(p);
@@ -190,12 +197,19 @@ static void perform_all(struct sim_node *n, struct mails *q,
 
 static void perform(struct sim_node *n, struct effects *fx)
 {
+    if (fx->fatal && fx->fatal->flag && files_may_expire(n->world, fx->fatal->error)) {
+        n->hosted[fx->fatal->shard].is_damaged = true;
+        hosts_crash(n, 10);
+        mail_free(fx->fatal);
+        fx->fatal = NULL;
+    } else if (node_board(n->core)->refused > 0 && !n->world->plan.generation) {
+        world_fail(n->world, "n%u has refused a message as malformed", n->number);
+    }
     if (fx->fatal)
         world_fail(n->world, "n%u s%u: %s: %s", n->number, fx->fatal->shard, fx->fatal->event,
                    fx->fatal->error->msg);
-    generation_after_turn(n);
-    if (node_board(n->core)->refused > 0 && !n->world->plan.generation)
-        world_fail(n->world, "n%u has refused a message as malformed", n->number);
+    if (n->up)
+        generation_after_turn(n);
     mail_free(fx->fatal);
     perform_all(n, &fx->network, hosts_use_network);
     perform_all(n, &fx->log, jobs_to_log);
@@ -294,6 +308,7 @@ void hosts_start(struct sim_node *n)
         if (!cluster_map_holder(o.map, s, n->id))
             files_remove(&n->hosted[s]);
     }
+    o.tables = n->copy = copies_open(n, members_self(&members)->folder);
     n->core = node_open(&o);
     rollback_on_start(n);
     n->up = true;
@@ -324,6 +339,7 @@ static void end_process(struct sim_node *n)
     node_close(n->core);
     for (uint32_t s = 0; s < SHARDS_MAX; s++)
         files_close(&n->hosted[s]);
+    copies_close(n);
     memset(n->loops, 0, sizeof n->loops);
     memset(n->has_link, 0, sizeof n->has_link);
     n->core = NULL;
@@ -364,6 +380,7 @@ static void empty_folder(struct sim_node *n)
 {
     for (uint32_t s = 0; s < SHARDS_MAX; s++)
         files_remove(&n->hosted[s]);
+    copies_wipe(n);
     if (world_lacks(n->world, MUTATION_OLD_ID) && !n->world->failed)
         return;
     buf_free(&n->members);

@@ -3,6 +3,7 @@
 #include "files.h"
 #include "forks.h"
 #include "hosts.h"
+#include "tables.h"
 #include "watcher.h"
 
 #include <assert.h>
@@ -257,6 +258,9 @@ static void work(struct hosted *h, struct mail *m)
     case MAIL_FIND_FOREIGN:
         files_find_foreign(h, m);
         break;
+    case MAIL_TABLES:
+        node_run_tables_job(node_board(h->world->nodes[h->node].core), m);
+        break;
     case MAIL_READ_AHEAD:
         break;
     default:
@@ -276,7 +280,10 @@ void jobs_to_worker(struct sim_node *n, struct mail *m)
 
     if (m->kind == MAIL_WATCH && h->live.state)
         hosts_use_network(n, watcher_serve(h, m));
-    if (m->kind == MAIL_QUERY) /* a router counts the watched segment each day */
+    struct mail *joined = m->kind == MAIL_QUERY ? tables_serve(h, m) : NULL;
+    if (joined)
+        hosts_use_network(n, joined);
+    else if (m->kind == MAIL_QUERY) /* a router counts the watched segment each day */
         hosts_use_network(n, mail_error(&m->peer, &m->envelope, node_board(n->core)->epoch,
                                         ERR_INVALID, "not simulated", 0));
     if (m->kind >= MAIL_CANCEL_FETCH) { /* no job */

@@ -1,10 +1,11 @@
 /* sim [--seed N] [--first N] [--seeds N] [--splits] [--imports] [--programmes] [--trace]
- *     [--guides] [--mutation N] [--mutations]
+ *     [--guides] [--tables] [--mutation N] [--mutations]
  *
  * Runs seeds; some run twice, and their trace hashes must match. Without arguments, the range comes
  * from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--splits` runs and counts only seeds that split
  * shards, `--imports` only those that undo imports, and `--programmes` only those with earning and
- * consent; `--guides`, those with scopes. `--mutation` disables one guard (enum mutation).
+ * consent; `--guides`, those with scopes; `--tables`, those with look-up tables. `--mutation`
+ * disables one guard (enum mutation).
  * `--mutations` disables each guard in turn and expects a check or an assertion to fail. */
 #include "sim.h"
 
@@ -110,8 +111,11 @@ bool seed_is_before_automations(uint64_t seed)
     X(wipes)                                                                                       \
     X(cuts) X(pauses) X(ordered) X(counts) X(bounds) X(clocks) X(ends) X(damages) X(expiries)
 #define PEEK_COUNTS(X) X(predictions) X(peeked_people) X(proposals) X(opens) X(late_opens) X(fences)
+#define TABLE_COUNTS(X)                                                                            \
+    X(table_versions)                                                                              \
+    X(joins) X(older_joins) X(lost_copies) X(rewritten_copies) X(renewed_copies) X(awaited_copies)
 #define ROUTER_COUNTS(X)                                                                           \
-    PEEK_COUNTS(X) X(schemas) X(moves) X(maps) X(denials) X(timeouts) X(failovers)
+    PEEK_COUNTS(X) TABLE_COUNTS(X) X(schemas) X(moves) X(maps) X(denials) X(timeouts) X(failovers)
 #define GUIDE_COUNTS(X)                                                                            \
     X(enrolments)                                                                                  \
     X(known_enrolments) X(scoped_writes) X(outside_writes) X(overtaken_writes) X(reassignments)
@@ -175,7 +179,7 @@ struct totals {
 };
 
 static enum mutation chosen = MUTATION_NONE;
-static bool only_splits, only_imports, only_programmes, only_guides;
+static bool only_splits, only_imports, only_programmes, only_guides, only_tables;
 static char abort_line[256];
 
 /* An assertion says where it has failed, and this adds the seed. */
@@ -263,7 +267,7 @@ static bool is_lively(const struct totals *t, uint64_t seeds)
     UNDO_COUNTS(SHOW)
 #undef SHOW
     printf("\n");
-    if (seeds < LIVELY_FROM_SEEDS || !missing || only_guides)
+    if (seeds < LIVELY_FROM_SEEDS || !missing || only_guides || only_tables)
         return true;
     printf("FAILED: too little happened: the count `%s` is 0\n", missing);
     return false;
@@ -278,6 +282,7 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
         if ((only_splits && !plan_seed_reshapes(s)) ||
             (only_imports && !plan_of_seed(s)->n_imports) ||
             (only_guides && !plan_of_seed(s)->has_guides) ||
+            (only_tables && !plan_of_seed(s)->has_tables) ||
             (only_programmes && !plan_of_seed(s)->has_programme))
             continue;
         failures += !run_checked(s, trace, s % RUNS_TWICE_EVERY == 0, &t);
@@ -376,6 +381,8 @@ int main(int argc, char **argv)
             only_programmes = true;
         } else if (strcmp(argv[i], "--guides") == 0) {
             only_guides = true;
+        } else if (strcmp(argv[i], "--tables") == 0) {
+            only_tables = true;
         } else if (strcmp(argv[i], "--mutations") == 0) {
             mutations = true;
         } else if (strcmp(argv[i], "--mutation") == 0 && next) {
@@ -393,7 +400,7 @@ int main(int argc, char **argv)
             i++;
         } else {
             fprintf(stderr, "sim [--seed N] [--first N] [--seeds N] [--splits] [--imports] "
-                            "[--programmes] [--guides] [--trace] "
+                            "[--programmes] [--guides] [--tables] [--trace] "
                             "[--mutation N] [--mutations]\n");
             return 2;
         }

@@ -3,6 +3,7 @@
 #include "causes.h"
 #include "forks.h"
 #include "peeks.h"
+#include "tables.h"
 #include "undos.h"
 
 #include <base/hash.h>
@@ -32,6 +33,7 @@ struct machine *model_machine(struct world *w, uint32_t shard, struct store *sto
     plan_books(w, &o);
     if (machine_open(&o, &m, &err) != ERR_OK)
         abort();
+    tables_give(w, m);
     return m;
 }
 
@@ -193,6 +195,7 @@ static void apply_command(struct world *w, uint32_t shard, msec_t now, const str
     undos_watch(w, shard);
     machine_apply(w->shards[shard].machine, now, c, &w->scratch, &r);
     undos_watch(w, SHARDS_MAX);
+    tables_follow(w, &w->shards[shard]);
     peeks_check(w, c, &predicted, &r);
     if (w->plan.has_sales)
         follow_schema(&w->shards[shard]);
@@ -263,6 +266,7 @@ static void compare(const struct hosted *h, uint64_t index, uint64_t rows)
     if (machine_digest(state->machine) != model_mark(forks_model_of(h), index)->written ||
         (rows && rows != image_digest(state->store)))
         differ(h, "has another state", index);
+    tables_check_replica(h);
 }
 
 /* The replica's index has come about by entries, files and refills. */

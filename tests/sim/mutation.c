@@ -145,6 +145,7 @@ const char *mutation_name(enum mutation m)
         [MUTATION_REFUSAL_DROPS_NO] = "a refused event withdraws nothing",
         [MUTATION_LISTS_ARE_ONE] = "a list takes back the no of another source",
         [MUTATION_LIST_REVIVES] = "a row without a time brings an erased person back",
+        [MUTATION_NEWEST_TABLES] = "a replica reads the newest tables in place of those of its log",
     };
     return names[m];
 }

@@ -157,6 +157,8 @@ enum mutation {
     MUTATION_REFUSAL_DROPS_NO,
     MUTATION_LISTS_ARE_ONE,
     MUTATION_LIST_REVIVES,
+    /* This needs look-up tables. */
+    MUTATION_NEWEST_TABLES,
     MUTATION_END
 };
 

@@ -571,10 +571,11 @@ static bool is_gone(const struct search *s, char kind, uint32_t number, bool is_
     return life->erased_with == s->person->id;
 }
 
-/* Identities and cities are a letter, a number, and "#mark". */
+/* Identities and cities are a letter, a number, and "#mark". The rows of look-up tables, of
+ * kind Y, have cities as their keys, and belong to nobody. */
 static void search_text(const struct search *s, struct bytes text, uint8_t row)
 {
-    for (size_t at = 2; at + 5 <= text.len; at++) {
+    for (size_t at = 2; row != 'Y' && at + 5 <= text.len; at++) {
         size_t from = at;
         if (text.data[at] != '#' || memcmp(text.data + at, "#mark", 5) != 0)
             continue;

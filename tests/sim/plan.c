@@ -386,6 +386,26 @@ static void plan_guides(struct world *w)
     p->n_messages += p->has_guides ? 25 : 0;
 }
 
+/* By the seed's number, which no rare seed has. A shard logs a version every five seconds. */
+static void plan_tables(struct world *w)
+{
+    struct plan *p = &w->plan;
+
+    p->has_tables =
+        p->first_rules >= RULES_TABLES &&
+        (w->mutation == MUTATION_NONE ? w->seed % 23 >= 19 : w->mutation == MUTATION_NEWEST_TABLES);
+    if (!p->has_tables)
+        return;
+    p->issue_ms += 6000;
+    p->expires_tables = w->seed % 23 == 19 && !p->reshapes;
+    if (p->expires_tables && !p->n_imports && !p->has_sales) {
+        p->jumps = 3;
+        p->jump_days = 8;
+    } else if (!p->expires_tables && p->jumps * p->jump_days > 6) {
+        p->jumps = 6 / p->jump_days;
+    }
+}
+
 void plan_make(struct world *w)
 {
     w->rng = rng_of_seed(w->seed * UINT64_C(0x9E3779B97F4A7C15) + 1);
@@ -437,6 +457,7 @@ void plan_make(struct world *w)
     p->has_leases = w->mutation == MUTATION_NONE
                         ? p->n_replicas > 1 && w->seed % 13 < 5 && !seed_is_kept(w->seed)
                         : leases_are_mutated(w->mutation);
+    plan_tables(w);
     if (p->reshapes && !faults)
         plan_unaware(w);
     if (!faults)
@@ -456,6 +477,8 @@ void plan_make(struct world *w)
         plan_coups(w);
     if (leases_are_mutated(w->mutation) || (p->has_leases && w->seed % 13 == 0))
         plan_races(w);
+    if (p->expires_tables)
+        p->wipe = p->damage = 0;
 }
 
 const struct plan *plan_of_seed(uint64_t seed)
@@ -501,6 +524,8 @@ void plan_faults(struct world *w)
         world_schedule(w, world_between(w, 1, span), EVENT_JUMP);
     if (p->has_admin)
         world_schedule(w, world_between(w, 1, 800), EVENT_UPKEEP);
+    if (p->has_tables)
+        world_schedule(w, 1, EVENT_TABLES);
     if (p->reshapes)
         world_schedule(w, world_between(w, 1, 500), EVENT_RESHAPE);
     if (!p->switches_rules && p->first_rules < p->last_rules)

@@ -6,6 +6,7 @@
 #include "salvage.h"
 
 #include <offline/settle.h>
+#include <profiles/tables.h>
 
 #include <inttypes.h>
 
@@ -74,6 +75,9 @@ static void check_digests(const struct cut *c)
             (live->state && image_digest(o->store) != live->state))
             world_fail(c->world, "%s: s%zu differs from the live state at %" PRIu64 " (B4)",
                        c->name, s, c->ends[s]);
+        if (machine_tables_version(o->machine) >
+            machine_table_version(c->offline->shards[0].machine))
+            world_fail(c->world, "%s: s%zu names tables that shard 0 lacks (T4)", c->name, s);
     }
 }
 

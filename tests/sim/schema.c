@@ -5,6 +5,7 @@
 #include "groups.h"
 #include "hosts.h"
 #include "rewards.h"
+#include "tables.h"
 #include "wrap.h"
 
 #include <base/hash.h>
@@ -46,7 +47,7 @@ static const char FILE_TEXT[] = "cluster: simulation\n"
                                 "  order: {fields: {amount: number}, metrics: [count, "
                                 "sum(amount)], keep_days: 3660}\n"
                                 "  visit: {metrics: [count], keep_days: 1}\n"
-                                "%s";
+                                "%s%s";
 static const char SALE_COUNTERS_TEXT[] =
     "  - {name: coins, type: counter, ledger: true}\n"
     "  - {name: miles, type: counter, ledger: true, expires: {months: 1}}\n";
@@ -96,7 +97,7 @@ static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool 
 {
     char nodes[64 * NODES_MAX] = "", sale[sizeof SALE_TEXT + REWARDS_TEXT_MAX + 200] = "";
     char traits[sizeof PROGRAMME_TEXT + 30] = "", rules[REWARDS_TEXT_MAX] = "";
-    char text[sizeof FILE_TEXT + sizeof nodes + sizeof traits + sizeof sale + 100];
+    char text[sizeof FILE_TEXT + sizeof nodes + sizeof traits + sizeof sale + 300];
     char days[32] = "";
     /* A sale keeps an inherited city when that city's message is undone, which check 26 forbids. */
     bool inherits = p->has_bonuses && !p->changes_people;
@@ -128,7 +129,7 @@ static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool 
         snprintf(sale, sizeof sale, PLAIN_SALE_TEXT, SALE_KEEP_DAYS);
     snprintf(text, sizeof text, FILE_TEXT, p->n_shards, p->n_replicas, nodes, phones,
              p->keeps_newest ? ", over_limit: newest" : "", devices_bridge ? "true" : "false",
-             traits, days, sale);
+             traits, days, sale, tables_text(p, p->has_sales && history_days));
     if (cluster_config_parse("simulation.yml", bytes_of_str(text), &config, &err) != ERR_OK) {
         fprintf(stderr, "%s\n", err.msg);
         abort();

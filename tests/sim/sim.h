@@ -41,6 +41,9 @@
  * Scopes:
  * guides.c      scoped writes, enrolments, handovers
  *
+ * Look-up tables:
+ * tables.c      writes, plain rows, joins   copies.c  the nodes' files
+ *
  * Splits:
  * reshape.c     the operator's plans    forks.c       children's models, invariants
  * split_lies.c  their mutations         watcher.c     a watch through them
@@ -300,6 +303,7 @@ enum event_kind {
     EVENT_CHANGE,      /* a: change that is sent, b: also if it was answered */
     EVENT_IMPORT,      /* a: import whose next request is due */
     EVENT_ARCHIVER,    /* a: archiver, b: what is due, c: its life */
+    EVENT_TABLES,      /* their client sends a request */
     EVENT_RULES,       /* they switch to the newest */
     EVENT_SCHEMA       /* it changes */
 };
@@ -398,6 +402,8 @@ struct sim_node {
     uint32_t rules; /* recorded with the members */
     bool is_restored;
     struct hosted hosted[SHARDS_MAX];
+    struct buf copy_files[COPY_FILES];
+    size_t copy_synced[COPY_FILES];
     uint32_t slow_ms;
     msec_t full_until, hangs_until;
 
@@ -405,6 +411,7 @@ struct sim_node {
     bool up;
     uint32_t life;
     struct node *core;
+    struct table_copy *copy;
     uint16_t n_loops;
     struct sim_loop loops[LOOPS_MAX];
     bool has_link[NODES_MAX];
@@ -425,7 +432,8 @@ enum call_kind {
     CALL_TRESPASS,
     CALL_WATCH,
     CALL_TOTALS,
-    CALL_IMPORT
+    CALL_IMPORT,
+    CALL_TABLES
 };
 
 /* One sending of a request. */
@@ -520,7 +528,9 @@ struct plan {                      /* the seed's choices */
     uint32_t n_strangers; /* the last identities: two people and a device, whom few messages name */
     bool has_sales, spends_miles, has_guides;
     bool has_programme, rates_people; /* the second: by level and birthday */
-    bool has_bonuses;    /* `inherit`, and rules with `per`, `days`, `weekdays` and `if` */
+    bool has_bonuses; /* `inherit`, and rules with `per`, `days`, `weekdays` and `if` */
+    bool has_tables;
+    bool expires_tables; /* a week may pass during the faults; then no file or folder is lost */
     bool switches_rules; /* the cluster begins before records */
     uint32_t first_rules, last_rules;
     bool has_laggard; /* the last shard misses the switch until the faults end */
@@ -590,6 +600,7 @@ struct world {
     struct sights *sights;         /* sights.c */
     struct till *till;             /* till.c */
     struct watcher *watcher;       /* watcher.c */
+    struct tables *tables;         /* tables.c */
     struct forks *forks;           /* forks.c */
     struct causes *causes;         /* causes.c */
     struct archivers *archivers;   /* archivers.c */
@@ -625,6 +636,8 @@ struct world {
             first_erases;
         uint64_t enrolments, known_enrolments, scoped_writes, outside_writes, overtaken_writes,
             reassignments;
+        uint64_t table_versions, joins, older_joins, lost_copies, rewritten_copies, renewed_copies,
+            awaited_copies;
         uint64_t restores, open_restores, resumptions, old_nodes, old_routers;
         uint64_t predictions, peeked_people, proposals, opens, late_opens, fences;
         uint64_t backups, spans, gaps, holds, reerases, mends, losses;

@@ -1,6 +1,7 @@
 #include "watcher.h"
 
 #include "forks.h"
+#include "tables.h"
 #include "wrap.h"
 
 #include <proto/batch_clock.h>
@@ -66,8 +67,11 @@ void watcher_put(struct world *w, struct buf *out)
                             w->healed || (!t->cursor.len && world_chance(w, 800)) ? 0 : t->limit};
 
     if (!t->is_defined)
-        q = (struct request){
-            .type = REQUEST_SEGMENT_DEFINE, .name = q.name, .expr = bytes_of_str("has(phone)")};
+        q = (struct request){.type = REQUEST_SEGMENT_DEFINE,
+                             .name = q.name,
+                             .expr = bytes_of_str(w->plan.has_tables
+                                                      ? "has(phone) and not city.zone = z1"
+                                                      : "has(phone)")};
     request_encode(&q, out);
 }
 
@@ -109,7 +113,8 @@ static void check_members(struct world *w)
     size_t n = 0;
 
     for (const struct ghost *g = w->ghosts; g < w->ghosts + w->n_ghosts; g++) {
-        if (!ghost_is_person(w, g) || !(g->ids & w->of_namespace[PHONE]))
+        if (!ghost_is_person(w, g) || !(g->ids & w->of_namespace[PHONE]) ||
+            (w->plan.has_tables && tables_is_in_zone(w, g->shard, g->id, 1)))
             continue;
         n++;
         if (place_of(t, g->id) == t->n)

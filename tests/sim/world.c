@@ -11,6 +11,7 @@
 #include "imports.h"
 #include "reshape.h"
 #include "restore.h"
+#include "tables.h"
 #include "undos.h"
 #include "upkeep.h"
 #include "watcher.h"
@@ -164,6 +165,7 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
     schema_open(w);
     cluster_map_init(&w->map, w->config);
     plan_ids(w);
+    tables_begin(w);
     w->n_shards = w->plan.n_shards;
     for (uint32_t i = 0; i < w->n_shards; i++)
         model_open(w, i);
@@ -198,6 +200,7 @@ void world_close(struct world *w)
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
         routers_stop(w, i);
     ghost_close(w);
+    tables_end(w);
     causes_close(w);
     generation_close(w);
     free(w->calls.all);
@@ -316,6 +319,9 @@ static void handle(struct world *w, const struct event *e)
     case EVENT_ARCHIVER:
         archivers_on_event(w, e);
         break;
+    case EVENT_TABLES:
+        tables_visit(w);
+        break;
     case EVENT_RULES:
         schema_raise_rules(w);
         break;
@@ -375,7 +381,7 @@ static bool is_busy(struct world *w)
     }
     return !is_all_acked(w) || !routers_are_idle(w) || !schema_is_everywhere(w) ||
            has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING) || !groups_are_whole(w) ||
-           !imports_are_done(w);
+           !imports_are_done(w) || !tables_are_everywhere(w);
 }
 
 void world_await_rest(struct world *w)
@@ -406,6 +412,8 @@ static void heal(struct world *w)
         world_fail(w, "an undo, or the closing of an import, has not ended (U7)");
     if (!w->failed && !schema_is_everywhere(w))
         world_fail(w, "a shard was left with an old schema");
+    if (!w->failed && !tables_are_everywhere(w))
+        world_fail(w, "a shard was left with old tables (T5)");
     if (!w->failed)
         schema_check_history(w);
     if (!w->failed && !forks_are_over(w))

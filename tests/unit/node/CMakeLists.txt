@@ -246,3 +246,4 @@ oneid_test(NAME test_grants SOURCES test_grants.c imports_rig.c machine_rig.c re
 oneid_test(NAME test_keeps SOURCES test_keeps.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
     USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_pending SOURCES test_pending.c machine_rig.c records_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
+oneid_test(NAME test_table_copy SOURCES test_table_copy.c USES oneid_table_copy)

@@ -288,6 +288,8 @@ struct samples samples_open(uint32_t rules)
     add_plain_events(w, 0, ERASING);
     add_plain_events(w, 0, PLAIN);
     add_rows_of_shard_0(w);
+    for (shard_id shard = 0; shard < 2; shard++)
+        (void)RUN(shard, .type = COMMAND_TABLES_VERSION, .tables = 1);
     (void)RUN(0, .type = COMMAND_EXPIRE, .limit = 1000); /* the round after the schema */
     struct command erase = erase_of(w, ERASING);
     assert_int_equal(world_run(w, &erase).status, REPLY_ERASING);
