@@ -33,7 +33,7 @@ tables:
     columns: {{department: enum, brand: enum}}
 """
 LINES = """event: order
-columns: {household: id household, basket: field order_no, shop: field shop, time: ts, sku: line sku,
+columns: {household: id household, basket: field order_no, shop: field shop, time: time, sku: line sku,
           amount: line amount}
 """
 PRODUCTS = "into: products\ncolumns: {key: key, department: column department, brand: column brand}\n"
