@@ -177,6 +177,13 @@ class ExamplesTest(PageTest):
         self.shell(*re.findall(r"^oneidctl account (?:.*\\\n)*.*\n", read("accounts.md"), re.M))
         self.assert_nothing_crashed()
 
+    def test_the_reference_of_tables_and_walk_ins(self):
+        self.start(replicas=1, programme=True)
+        for name in ("reference/tables.md", "reference/walk-ins.md"):
+            with self.subTest(name):
+                self.follow_reference(self.page(name))
+        self.assert_nothing_crashed()
+
     def test_a_wrong_page_fails(self):
         self.start(replicas=1)
         for page, error in (("No example.\n", "no example"),
