@@ -87,6 +87,25 @@ class SchemaTest(FolderTest):
         self.assert_a_text_goes_to_the_newest_phone_and_to_no_refuser(mock)
         self.assert_joined_accounts_reach_a_level()
 
+    def assert_knows_goods_shops_and_walk_ins(self):
+        def warnings():
+            return subprocess.run(["oneidctl", "check", "--json"], cwd=self.folder, env=ENV, capture_output=True,
+                                  encoding="utf-8", check=False).stdout
+
+        sale = {"name": "order", "order_no": "W", "shop": "north", "guide": "g1",
+                "lines": [{"sku": "cup", "amount": 9}]}
+        self.send({"ids": {"receipt": "W"}, "event": sale},
+                  {"ids": {"member": "M1"}, "traits": {"store": "north", "guide": "g1", "lat": 31.3, "lon": 120.6}})
+        self.assertNotIn("table_lacks_rows", warnings(), "an empty table is not in use")
+        self.ctl("table", "set", "products", "cup", "brand=A")
+        self.ctl("table", "set", "guides", "g1", "name=徐佳")
+        self.ctl("table", "set", "shops", "north", "region=华东", "status=open", "lat=31.2", "lon=121.5")
+        wait(lambda: self.ctl("count", "store.region = 华东 and exists(guide.name) and "
+                              "nearest(shops where status = open, lat, lon) = north").stdout == "1 of 4 members\n")
+        self.assertEqual(self.rows("--of", "order.line", "--walk-ins", "--where", "sku.brand = A", "--by",
+                                   "order.line.shop.region, walk_in"), [["华东", 1, 1]])
+        self.assertIn("table_lacks_rows", warnings())
+
     def assert_joined_accounts_reach_a_level(self):
         self.send(*({"ids": {key: "lin"}, "event": {"name": "order", "order_no": key, "amount": 2500}}
                     for key in ("tmall", "douyin")))
@@ -147,6 +166,7 @@ class InitTest(SchemaTest):
         self.assertNotIn("--retail", said)
         self.assertEqual(self.init_in("both", "--programme", "--retail")[0], retail)
         self.assert_serves_a_brand(retail)
+        self.assert_knows_goods_shops_and_walk_ins()
         (self.folder / "members.csv").write_text("会员号,成长值\nG1,6000\n", encoding="utf-8")
         self.assertRegex(self.ctl("import", "members.csv", "--guess", "--preview").stdout,
                          "成长值: balance growth +# the levels do not read this counter")
@@ -301,6 +321,8 @@ class ChartTest(SchemaTest):
         text = self.render(config={"timezone": "UTC", "levels": {"by": "points", "steps": {"gold": 5}}})
         self.assertNotRegex(text, "Asia/Shanghai|silver")
         self.assertIn("\nconsents:", text)
+        self.assertIn("\ntables:", text)
+        self.assertNotIn("\ntables:", self.render(config={"events": {"view": {"metrics": ["count"], "keep_days": 9}}}))
         whole = {"timezone": "UTC", "identities": [{"name": "card", "limit": 1}]}
         self.assertNotIn("events:", self.render(config=whole))
 

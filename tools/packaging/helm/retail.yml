@@ -26,6 +26,7 @@ earliest: 2000-01-01
 #   bridges    false: it belongs to a person but never joins two (a shared device); default true
 #   hash       its values are hashes of another namespace's, whose limit it takes (docs/reference/hashes.md)
 #   search     last4: the console also finds people by a value's last four digits
+#   walk_in    true: a receipt. An order with no other identity counts in the sales, but makes no member
 identities:
   - {name: member,   limit: 1}
   - {name: user,     limit: 1}    # the login id of the Segment and Sensors SDKs
@@ -40,6 +41,7 @@ identities:
   - {name: email,    limit: 5, over_limit: newest, normalize: email}
   - {name: anon,     limit: 50}   # the anonymous ids of those SDKs
   - {name: device,   limit: 10, bridges: false}
+  - {name: receipt,  limit: 1000, over_limit: newest, walk_in: true}
   # Tmall's member programme. The key is in keys/mix_mobile.secret; `oneidctl hash key-check` prints its check.
   # - name: mix_mobile
   #   hash: {of: phone, recipe: "md5(md5('tmall' + national + key))", key_check: c8712499da49959d}
@@ -71,13 +73,15 @@ traits:
   - {name: interests,  type: set}
   - {name: store,      type: enum}   # a member's own store and guide (docs/recipes/guides.md)
   - {name: guide,      type: enum}
+  - {name: lat,        type: number}   # where a member lives, in degrees: for nearest(shops, lat, lon)
+  - {name: lon,        type: number}
 
 # Tags are set and removed by events; they need no declaration.
 tags:
   max_per_profile: 200     # 1 to 10000
 
 # Behaviour. For each:
-#   fields        up to 8, each number or enum: can be summed, or filtered on in count(... where ...);
+#   fields        up to 16, each number or enum: can be summed, or filtered on in count(... where ...);
 #                 and up to 8 of type text, which only the history shows
 #   metrics       count and sum(field), kept per day and answered at once
 #   keep_days     the longest window, 1 to 3660
@@ -125,6 +129,21 @@ events:
     fields: {note_id: text, text: text, author: text}
     metrics: [count]
     keep_days: 1100
+
+# Look-up tables, which `oneidctl table import` fills. Each row has a key and a name. For each:
+#   for      the enum fields and traits that hold its keys. Queries then read sku.brand or store.region
+#   columns  each of type enum, number, date, text (which is only shown) or list
+#   place    the columns with a row's latitude and longitude
+tables:
+  products:
+    for: [order.line.sku]
+    columns: {category: enum, brand: enum, price: number}
+  shops:
+    for: [order.shop, store]
+    columns: {region: enum, city: enum, status: enum, address: text, lat: number, lon: number}
+    place: [lat, lon]
+  guides:
+    for: [order.guide, guide]
 
 # Optional. The currency of all amounts. An event with another `currency` is converted if that has a
 # rate, and refused if not.

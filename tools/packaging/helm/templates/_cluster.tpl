@@ -15,6 +15,10 @@
   {{- .Values.schema }}
 {{- else if not .Values.config.identities }}
   {{- $text := .Files.Get "retail.yml" }}
+  {{- if or .Values.config.events .Values.config.traits }}
+    {{- /* The shipped tables are bound to the shipped fields and traits. */}}
+    {{- $text = regexReplaceAll `(?m)^tables:\n( .*\n)*` $text "" }}
+  {{- end }}
   {{- $others := keys .Values.config }}
   {{- with lookup "v1" "ConfigMap" .Release.Namespace .Release.Name | dig "data" "cluster.yml" "" }}
     {{- $parts := splitList "\n# The value `schema`:\n" . }}
