@@ -140,6 +140,12 @@ class ExamplesTest(PageTest):
         shown, labels = map(json.loads, self.shell("oneidctl get phone:13912340001 --json\n", f"{demo} --labels\n"))
         self.assertIn("--assign guide={guide},store={store} ".format(**shown["traits"]), read("../tools/quickstart"))
         self.assertIn(f"guide.{shown['traits']['guide']}", labels["labels"])
+        self.shell("until oneidctl count 'exists(guide.name)' | grep -v '^0 '; do sleep 0.2; done\n")  # the last table
+        sales = json.loads(self.shell(
+            "oneidctl report true --of order.line --during 1100d --walk-ins --names --json "
+            "--by 'walk_in, order.line.sku.brand, order.line.shop.region, order.line.guide'\n")[0])
+        self.assertEqual(({row[0] for row in sales["rows"]}, sales.get("keys_without_row")), ({0, 1}, None))
+        self.assertEqual(sales["names"]["order.line.guide"]["g008"], "徐佳")
         self.shell(*(commands for commands, _ in STEP.findall(read("../README.md"))))
         self.follow_recipes(RECIPES)
 
