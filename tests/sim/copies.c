@@ -6,6 +6,8 @@
 
 #include <errno.h>
 
+enum { UNTIL_HEALED_MS = 60000 };
+
 static int read_at(void *node, enum copy_file f, uint64_t at, void *out, size_t len)
 {
     const struct buf *file = &((struct sim_node *)node)->copy_files[f];
@@ -55,7 +57,6 @@ static int rename_file(void *node, enum copy_file from, enum copy_file to)
     struct sim_node *n = node;
 
     n->world->seen.rewritten_copies += from == COPY_FILE_NEXT;
-    n->world->seen.renewed_copies += to == COPY_FILE_BEFORE;
     buf_free(&n->copy_files[to]);
     n->copy_files[to] = n->copy_files[from];
     n->copy_synced[to] = n->copy_synced[from];
@@ -87,12 +88,18 @@ void copies_wipe(struct sim_node *n)
     }
 }
 
-/* Any number of copies may go, as long as shard 0 has the versions. */
+/* Any number of copies may go, as long as shard 0 has the versions. Where they expire, one node
+ * stays away instead, and misses changes. */
 void copies_strike(struct world *w)
 {
     struct sim_node *n = &w->nodes[world_between(w, 0, w->plan.n_nodes - 1)];
     struct buf *file = &n->copy_files[COPY_FILE_NOW];
 
+    if (w->plan.expires_tables && w->plan.n_replicas > 1 && file->len > 0 &&
+        w->seen.long_absences == 0 && n->up && !rollback_is_under_way()) {
+        w->seen.long_absences++;
+        hosts_crash(n, UNTIL_HEALED_MS);
+    }
     if (w->plan.expires_tables || file->len == 0 || !world_chance(w, 80))
         return;
     world_trace(w, "n%u loses tables", n->number);

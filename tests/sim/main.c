@@ -113,7 +113,7 @@ bool seed_is_before_automations(uint64_t seed)
 #define PEEK_COUNTS(X) X(predictions) X(peeked_people) X(proposals) X(opens) X(late_opens) X(fences)
 #define TABLE_COUNTS(X)                                                                            \
     X(table_versions)                                                                              \
-    X(joins) X(older_joins) X(lost_copies) X(rewritten_copies) X(renewed_copies) X(awaited_copies)
+    X(joins) X(older_joins) X(lost_copies) X(rewritten_copies) X(awaited_copies)
 #define ROUTER_COUNTS(X)                                                                           \
     PEEK_COUNTS(X) TABLE_COUNTS(X) X(schemas) X(moves) X(maps) X(denials) X(timeouts) X(failovers)
 #define GUIDE_COUNTS(X)                                                                            \

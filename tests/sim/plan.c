@@ -399,7 +399,8 @@ static void plan_tables(struct world *w)
     p->issue_ms += 6000;
     p->expires_tables = w->seed % 23 == 19 && !p->reshapes;
     if (p->expires_tables && !p->n_imports && !p->has_sales) {
-        p->jumps = 3;
+        p->issue_ms += p->n_replicas > 1 ? 12000 : 0; /* for the nodes to rewrite their files */
+        p->jumps = 4;
         p->jump_days = 8;
     } else if (!p->expires_tables && p->jumps * p->jump_days > 6) {
         p->jumps = 6 / p->jump_days;
