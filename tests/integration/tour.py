@@ -14,7 +14,7 @@ MAIN = ("overview", "audiences", "automations", "programme", "coupons", "data", 
 TABS = {"reports": ("sales", "cohorts", "funnel", "rfm", "report", "trend", "flows", "points", "traits"),
         "settings": ("accounts", "sources", "webhooks", "fields", "schema", "labels", "audit"),
         "coupons": ("report",),
-        "programme": ("rules", "levels"), "data": ("history", "sources", "links", "feeds")}
+        "programme": ("rules", "levels"), "data": ("history", "sources", "links", "feeds", "tables")}
 
 
 def demo(*args):

@@ -12,11 +12,11 @@ const BROWSER = {
 for (const [name, value] of Object.entries(BROWSER)) Object.defineProperty(globalThis, name, { value });
 
 const MODULES = ['editor/tokens', 'editor/suggest', 'pages/reports/syntax', 'editor/sentence', 'core/settings',
-  'core/labels', 'core/rfm', 'core/rfmNames', 'pages/reports/starters', 'pages/automations/templates',
-  ...['tree', 'form', 'reading', 'templates'].map((name) => `pages/audiences/${name}`)];
+  'core/labels', 'core/tables', 'core/rfm', 'core/rfmNames', 'pages/reports/starters', 'pages/automations/templates',
+  'pages/reports/members', ...['tree', 'form', 'reading', 'templates'].map((name) => `pages/audiences/${name}`)];
 const { conditionOf, FAMILIES, formOf, isCondition, OPERATORS, placeOf, quoted, suggest, textOfForm, treeOf,
   written, finished, ORDERS, sentenceOf, CODE, language, labels, startersOf, startOf, TEMPLATES, rfmMeasure, rfmNames,
-  rfmOf, rfmTerms } = await load(MODULES);
+  rfmOf, rfmTerms, noteTables, withValue } = await load(MODULES);
 
 const FIELDS = [{ name: 'amount', type: 'number', summed: true }, { name: 'shop', type: 'enum', summed: false }];
 const TRAITS = { city: 'enum', 爱好: 'set', count: 'number', points: 'counter', birth: 'date' };
@@ -298,4 +298,44 @@ test('沉睡 has no end, and points expire by the month', (context) => {
   assert.equal(conditionOf('asleep', schema), 'last(order) <= 90d ago');
   assert.match(startersOf({ schema, traits: [] })[0].measure, /180d ago: "预流失", count\(order, ever\) >= 1: "流失"/);
   assert.equal(conditionOf('expiring', schema), 'expiring(points, this_month) > 0');
+});
+
+test('joins and patterns have forms, words and suggestions', (context) => {
+  const columns = Object.entries({ region: 'enum', area: 'number', opened: 'date', address: 'text' });
+  const shop = { name: 'shop', type: 'enum', table: 'shops' };
+  const joined = { ...names, computed: [{ name: 'near', type: 'text', measure: 'nearest(shops, lat, lon)' }], schema: {
+    ...schema,
+    traits: [...schema.traits, { ...shop, name: 'store' }],
+    events: [{ ...schema.events[0], fields: [shop], lines: [FIELDS[0]], carry: ['shop'] }],
+    tables: [{ name: 'shops', columns: columns.map(([name, type]) => ({ name, type })) }],
+  } };
+  context.after(() => [language.set('en'), noteTables(schema, [])]);
+  language.set('zh');
+  noteTables(joined.schema, joined.computed);
+  const worded = {
+    'store.region = 华东': '门店 › 大区为“华东”',
+    'exists(store.region)': '门店 › 大区有值',
+    'near.area > 100': 'near › area 高于 100',
+    'city like "上*"': '城市开头是“上”',
+    'store.region like "*东"': '门店 › 大区结尾是“东”',
+    'city not like "*$&.*"': '城市不包含“$&.”（不含空值）',
+    'count(order.line where shop.region in (a, b) and shop.opened < 2026-01-01, 30d) >= 1':
+      '近 30 天有过订单明细（门店 › 大区为“a”、“b”之一，且门店 › opened 早于 2026-01-01）',
+  };
+  for (const [text, words] of Object.entries(worded)) {
+    assert.equal(textOfForm(formOf(text, joined), joined), text);
+    assert.equal(sentenceOf(text, joined), words);
+  }
+  for (const text of ['city like "a*b"', 'city not like "a*"', 'exists(store.key)', 'store.other = a',
+    'count(order where not exists(shop.key)) > 0']) {
+    assert.equal(formOf(text, joined), undefined, text);
+    assert.ok(sentenceOf(text, joined).includes(CODE), text);
+  }
+  assert.equal(formOf('"store.region" = a', joined), undefined);
+  assert.equal(suggest('count(order where shop.region = ', joined, false).choice.by, 'order.shop.region');
+  assert.ok([...suggest('top(', joined, false).choice].some(({ text }) => text === 'order.line.shop.region'));
+  const catalogue = { schema: joined.schema, traits: [] };
+  assert.deepEqual(['store.region', 'order.shop.region(7d)', 'order.line.shop(7d)'].map((key) =>
+    withValue(catalogue, key, 'a')), ['(store.region) = "a"', 'count(order where shop.region = "a", 7d) >= 1',
+    'count(order.line where shop = "a", 7d) >= 1']);
 });

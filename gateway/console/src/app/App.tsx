@@ -11,6 +11,7 @@ import { href, place } from '../core/route';
 import { hidesFields, restart, type Session, session } from '../core/session';
 import { language, theme } from '../core/settings';
 import { useStore } from '../core/store';
+import { forgetNames, namesAsked } from '../core/tables';
 import { texts } from '../core/texts';
 import { Button } from '../ui/controls';
 import { findManual, hasManual, ManualLink } from '../ui/manual';
@@ -48,6 +49,7 @@ function Scope({ text }: { text: string }): JSX.Element {
 /** A script that fails to load belongs to an earlier release of the gateway, so only a reload helps. */
 function OpenPage({ page, parts }: { page: PageEntry; parts: string[] }): JSX.Element {
   const code = useLoad(async (signal) => (await Promise.all([page.load(), refreshLabels(signal)]))[0], []);
+  useEffect(forgetNames, []);
   const [crash, reset] = useErrorBoundary() as [Error | undefined, () => void];
   if (crash) return <Failure error={crash} onRetry={reset} />;
   return (
@@ -108,7 +110,7 @@ function Frame({ account }: { account: Session }): JSX.Element {
           </Switches>
         </div>
       </aside>
-      <main ref={main} tabIndex={-1}>
+      <main ref={main} tabIndex={-1} aria-busy={namesAsked.value > 0 || undefined}>
         {signOut.error && <Failure error={signOut.error} />}
         {account.scope !== undefined && <Scope text={account.scope} />}
         {hidesFields() && (
@@ -137,6 +139,7 @@ export function App(): JSX.Element | null {
   useStore(language);
   useStore(theme);
   useStore(labels);
+  useStore(namesAsked);
   const account = useStore(session);
   const start = useLoad(findSession, []);
   const previous = useRef<string | undefined>(undefined);

@@ -2,7 +2,7 @@
 import type { Catalogue as Segments, ComputedTraits } from 'openapi';
 import { get } from './api';
 import { readTitles } from './kinds';
-import type { Schema } from './schema';
+import { readSchema, type Schema } from './schema';
 
 export type ComputedTrait = ComputedTraits['traits'][number];
 
@@ -25,7 +25,7 @@ export const readTraits = (signal?: AbortSignal): Promise<ComputedTraits> => get
 
 export async function readCatalogue(signal?: AbortSignal): Promise<Catalogue> {
   const [schema, { traits, catalogue }, { segments }] = await Promise.all([
-    get<Schema>('/v1/schema', signal),
+    readSchema(signal),
     readTraits(signal),
     get<Segments>('/v1/segments', signal),
   ]);

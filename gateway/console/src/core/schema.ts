@@ -1,7 +1,8 @@
 /** The answer of GET /v1/schema: all that the account may name in an expression. */
-import type { EventFields, Schema } from 'openapi';
+import type { ComputedTraits, EventFields, Schema } from 'openapi';
 import { get } from './api';
 import { type Load, useLoad } from './load';
+import { noteTables } from './tables';
 
 export type { Schema };
 export type TraitType = Schema['traits'][number]['type'];
@@ -11,7 +12,16 @@ export type SchemaEvent = Schema['events'][number];
 export const isCoupon = (schema: Schema | undefined, counter: string): boolean =>
   Boolean(schema?.traits.find(({ name }) => name === counter)?.coupon);
 
-export const useSchema = (): Load<Schema> => useLoad((signal) => get<Schema>('/v1/schema', signal), []);
+/** From then on, `valueName` knows the fields whose values have names in a table. */
+export async function readSchema(signal?: AbortSignal): Promise<Schema> {
+  const schema = await get<Schema>('/v1/schema', signal);
+  const computed = schema.tables && (await get<ComputedTraits>('/v1/traits', signal).catch(() => undefined));
+  signal?.throwIfAborted();
+  noteTables(schema, computed?.traits ?? []);
+  return schema;
+}
+
+export const useSchema = (): Load<Schema> => useLoad(readSchema, []);
 
 /** All events but steps, coupons and grants, which only the cluster writes. */
 export const declaredEvents = (schema: Schema): SchemaEvent[] =>

@@ -1,6 +1,7 @@
-/** Names and values as a reader sees them: the brand's label, or else the usual word, or else as they are stored. */
+/** Names and values as a reader sees them: the brand's label, the usual word, a row's name, or else as stored. */
 import { kindTitles, labels, ownLabel } from './labels';
 import { language } from './settings';
+import { joinOf, knownName, rowName, tableOf } from './tables';
 import { textOf, texts } from './texts';
 
 const fields = texts({
@@ -10,6 +11,8 @@ const fields = texts({
   city: ['City', '城市'],
   province: ['Province', '省份'],
   country: ['Country', '国家'],
+  lat: ['Latitude', '纬度'],
+  lon: ['Longitude', '经度'],
   gender: ['Gender', '性别'],
   birth: ['Birthday', '生日'],
   birth_year: ['Year of birth', '出生年份'],
@@ -77,6 +80,22 @@ const giftFields = texts({
   action: ['Action', '操作'],
 });
 
+const tables = texts({
+  products: ['Products', '商品'],
+  shops: ['Shops', '门店'],
+  guides: ['Guides', '导购'],
+});
+
+/** Other columns are named like fields. */
+const columns = texts({
+  key: ['Code', '编码'],
+  name: ['Name', '名称'],
+  price: ['Price', '价格'],
+  region: ['Region', '大区'],
+  status: ['Status', '状态'],
+  address: ['Address', '地址'],
+});
+
 const namespaces = texts({
   member: ['Member card', '会员卡号'],
   user: ['Login', '登录账号'],
@@ -93,6 +112,7 @@ const namespaces = texts({
   email: ['E-mail', '邮箱'],
   anon: ['Visitor', '匿名访客'],
   device: ['Device', '设备'],
+  receipt: ['Receipt', '小票号'],
   former: ['Freed', '已解绑'],
   '': ['Hidden', '无权查看'],
 });
@@ -137,6 +157,7 @@ const VALUES: Record<string, object> = {
   cause: { order: '订单', step: '自动化', claim: '会员领取', event: '事件', desk: '人工发放', list: '名单导入' },
   action: { give: '赠送', end: '结束', void: '撤销' },
   group: { treated: '实验组', control: '对照组' },
+  shop_status: { open: '营业', closed: '关闭' },
   state: { open: '进行中', ended: '已结束' },
   tag: {
     vip: 'VIP',
@@ -174,10 +195,24 @@ function giftField(path: string): string | undefined {
 
 const isKind = (path: string): boolean => /^(member_)?coupon(\.\w+)?\.kind$/.test(path);
 
+export const tableName = (table: string): string => ownLabel(table) ?? textOf(tables, table);
+export const columnName = (table: string, column: string): string =>
+  ownLabel(`${table}.${column}`) ?? textOf(Object.hasOwn(columns, column) ? columns : fields, column);
+
+/** 商品 › 品牌. A table may serve several fields, so only its usual field goes by the table's name. */
+function joinName(path: string): string | undefined {
+  const join = joinOf(path);
+  if (!join) return undefined;
+  const { field, table, column } = join;
+  const isUsual = /^(sku|shop|store|guide)$/.test(lastOf(field)) && Object.hasOwn(tables, table.name);
+  return `${isUsual ? tableName(table.name) : fieldName(field)} › ${columnName(table.name, column)}`;
+}
+
 /** Of a trait or an event, or of a field such as order.line.sku, without its event's name. */
 export const fieldName = (path: string): string =>
   ownLabel(path) ??
   ownLabel(ofOrder(path)) ??
+  joinName(path) ??
   giftField(path) ??
   textOf(fields, path === 'task.name' ? 'kind' : lastOf(path));
 
@@ -191,16 +226,28 @@ function prefixesOf(path: string): [own: string, ofOrder: string, last: string] 
   return [of, ofOrder(of), lastOf(of)];
 }
 
-export function valueName(path: string, value: string, tongue = language.value): string {
+/** Without the name of a row, which an import would not turn back into its key. */
+export function valueLabel(path: string, value: string, tongue = language.value): string {
   const prefixes = prefixesOf(path);
   const own = prefixes.map((of) => labels.value[`${of}.${value}`]?.[tongue]).find(Boolean);
   if (isKind(path)) return own ?? kindTitles.get(value) ?? value;
-  return own ?? (tongue === 'zh' ? textOf({ ...VALUES[prefixes[2]] }, value) : value);
+  const usual = VALUES[/(shops?|store)\.status$/.test(path) ? 'shop_status' : prefixes[2]];
+  return own ?? (tongue === 'zh' ? textOf({ ...usual }, value) : value);
 }
 
-/** In both languages, without the value itself. */
+/** The field whose table has the names. */
+const boundOf = (path: string): string => (tableOf(path) ? path : prefixesOf(path)[1]);
+
+export function valueName(path: string, value: string): string {
+  const label = valueLabel(path, value);
+  return label === value ? (rowName(boundOf(path), value) ?? value) : label;
+}
+
+/** In both languages, without the value itself. It asks for no row's name, because a list may be long. */
 export const namesOfValue = (path: string, value: string): string[] =>
-  [valueName(path, value, 'zh'), valueName(path, value, 'en')].filter((name) => name !== value);
+  [valueLabel(path, value, 'zh'), valueLabel(path, value, 'en'), knownName(path, value) ?? value].filter(
+    (name) => name !== value,
+  );
 
 export function labelledValues(path: string): string[] {
   const under = (of: string): string[] =>
@@ -209,8 +256,12 @@ export function labelledValues(path: string): string[] {
 }
 
 /** For a menu beside an expression. Without a label, English keeps the schema's name, to match the expression. */
-export const menuField = (path: string): string => (isChinese() ? fieldName(path) : (ownLabel(path) ?? lastOf(path)));
-export const menuName = (path: string): string => stepsOf(path).map(menuField).join(isChinese() ? '' : '.');
+export function menuField(path: string): string {
+  const join = joinOf(path);
+  return isChinese() ? fieldName(path) : (ownLabel(path) ?? (join ? `${menuField(join.field)}.` : '') + lastOf(path));
+}
+export const menuName = (path: string): string =>
+  stepsOf(path).filter((step) => step !== joinOf(path)?.field).map(menuField).join(isChinese() ? '' : '.');
 export const menuConsent = (name: string): string => (isChinese() ? consentName(name) : (ownLabel(name) ?? name));
 export const menuNamespace = (name: string): string =>
   isChinese() ? namespaceName(name) : (namespaceLabel(name) ?? name);

@@ -36,7 +36,8 @@ async function optionsOf({ choice, typed }: Suggestion): Promise<Option[]> {
     return words.map(({ kind, label, text }) => ({ name: label, value: text, detail: kinds[kind] }));
   }
   const namesOf = (value: string): string[] => namesOfValue(pathOfKey(choice.by), value);
-  const values = matching(await knownValues(choice), typed, ({ value }) => [value, ...namesOf(value)].join('\n'));
+  const known = await knownValues(choice, typed);
+  const values = matching(known, typed, ({ value }) => [value, ...namesOf(value)].join('\n'));
   return values.map(({ value, count = 0 }) => {
     const name = valueName(pathOfKey(choice.by), value);
     return { name: value, value: quoted(value), detail: (name === value ? '' : `${name} · `) + format.number(count) };

@@ -1,7 +1,8 @@
 /** All that an expression may name, and the type of each name. */
 import { isBirthday } from '../core/guesses';
 import type { EventField, Schema } from '../core/schema';
-import { quoted } from './tokens';
+import { columnsAfter, tableOf } from '../core/tables';
+import { pathOfKey, quoted, quotedPath } from './tokens';
 
 export interface Names {
   schema: Schema;
@@ -22,6 +23,8 @@ export interface Subject {
   type: ValueType;
   isComputed?: boolean;
   listing?: Listing;
+  /** Of a table's column, such as store.region: as it is written. */
+  joined?: string;
 }
 
 const TYPES: Record<string, ValueType> = {
@@ -34,7 +37,27 @@ const TYPES: Record<string, ValueType> = {
   boolean: 'boolean',
 };
 
-/** Traits, and then computed ones. A string has about one value for each member, so it is not listed. */
+export const textOfSubject = ({ name, joined }: Subject): string => joined ?? quoted(name);
+
+/** Only a report lists the values of a trait's column. */
+const columnsOfTrait = ({ name: trait }: { name: string }): Subject[] =>
+  columnsAfter(trait).map(({ name, type }) => {
+    const joined = `${quoted(trait)}.${quoted(name)}`;
+    const listing = type === 'enum' ? { by: joined, isComputed: true } : undefined;
+    return { name: `${trait}.${name}`, type: TYPES[type] ?? 'number', listing, joined };
+  });
+
+/** The columns that a message or an export can show, and no condition can test, such as store.address. */
+export const shownColumnsOf = ({ schema, computed }: Names): Subject[] =>
+  [...schema.traits, ...computed].flatMap(({ name: trait }) =>
+    [...(tableOf(trait) ? [{ name: 'name' }] : []), ...columnsAfter(trait, /text/)].map(({ name }): Subject => ({
+      name: `${trait}.${name}`,
+      type: 'text',
+      joined: `${quoted(trait)}.${quoted(name)}`,
+    })),
+  );
+
+/** Traits, computed ones, and their columns. A string has about one value for each member, so it is not listed. */
 export const traitsOf = ({ schema, computed }: Names): Subject[] => [
   ...schema.traits.map(({ name, type }) => ({
     name,
@@ -48,6 +71,7 @@ export const traitsOf = ({ schema, computed }: Names): Subject[] => [
     isComputed: true,
     listing: type === 'text' ? { by: quoted(name), isComputed: true } : undefined,
   })),
+  ...[...schema.traits, ...computed].flatMap(columnsOfTrait),
 ];
 
 export const traitOf = (names: Names, name: string): Subject | undefined =>
@@ -113,10 +137,19 @@ export const behavioursOf = ({ schema }: Names): Behaviour[] =>
     ];
   });
 
+/** The columns of its fields, such as sku.brand. */
+export const joinedFields = ({ path, fields }: Pick<Behaviour, 'path' | 'fields'>, types?: RegExp) =>
+  fields.flatMap((field) =>
+    columnsAfter(`${pathOfKey(path)}.${field.name}`, types).map(({ name, type }) => ({
+      name: `${field.name}.${name}`,
+      type,
+    })),
+  );
+
 export function fieldOf(behaviour: Behaviour, name: string): Subject | undefined {
-  const field = behaviour.fields.find((other) => other.name === name);
-  if (field?.type === 'enum') return { name, type: 'text', listing: { by: `${behaviour.path}.${quoted(name)}` } };
-  return field && { name, type: 'number' };
+  const field = [...behaviour.fields, ...joinedFields(behaviour)].find((other) => other.name === name);
+  if (field?.type === 'enum') return { name, type: 'text', listing: { by: `${behaviour.path}.${quotedPath(name)}` } };
+  return field && { name, type: field.type === 'date' ? 'date' : 'number' };
 }
 
 /** The windows of the calendar, and the days that an event must be kept for each. */

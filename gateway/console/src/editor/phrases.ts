@@ -28,6 +28,10 @@ const plain = texts({
   'not in': ['is none of', '不是其中任一'],
   between: ['is between', '介于'],
   'not between': ['is not between', '不介于'],
+  starts: ['starts with', '开头是'],
+  ends: ['ends with', '结尾是'],
+  contains: ['contains', '包含'],
+  lacks: ['does not contain', '不包含'],
   exists: ['has a value', '有值'],
   holds: ['is true', '成立'],
 });
@@ -46,6 +50,17 @@ const WORDINGS: Partial<Record<ValueType, Record<string, string>>> = {
     '<=': ['is on or before', '不晚于'],
   }),
 };
+
+/** The patterns of `like` that have words. The text stands in the place of the dot. */
+export const PATTERNS = { starts: 'like .*', ends: 'like *.', contains: 'like *.*', lacks: 'not like *.*' };
+
+/** `op` is `like` or `not like`. */
+export function patternOf(op: string, pattern: string): { op: keyof typeof PATTERNS; text: string } | undefined {
+  const [, before, text, after] = /^(\*?)([^*]+)(\*?)$/.exec(pattern) ?? [];
+  const all = Object.keys(PATTERNS) as (keyof typeof PATTERNS)[];
+  const own = all.find((name) => PATTERNS[name] === `${op} ${before}.${after}`);
+  return own && text ? { op: own, text } : undefined;
+}
 
 export const operatorName = (op: string, type: ValueType): string => WORDINGS[type]?.[op] ?? textOf(plain, op);
 

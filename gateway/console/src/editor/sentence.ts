@@ -1,10 +1,11 @@
 /** A condition or a measure in words. A term that is not understood as a whole stays as it was written. */
 import { isBirthday } from '../core/guesses';
+import { joinOf } from '../core/tables';
 import { textOf } from '../core/texts';
 import { consentName, fieldName, namespaceName, valueName } from '../core/words';
 import { cut, hasCase, isEnclosed, NEVER, outermost, sourceOf } from './joins';
 import { behavioursOf, birthdayIn, fieldOf, type Names, traitOf, type ValueType } from './names';
-import { fill, operatorName, periods, phrases as t } from './phrases';
+import { fill, operatorName, patternOf, periods, phrases as t } from './phrases';
 import { is, isName, quotedPath, type Token, tokensOf } from './tokens';
 
 /** Stands before and after a term without words. */
@@ -25,7 +26,8 @@ interface Phrase {
 
 const SIGNS: Record<string, string> = { '+': '+', '-': '−', '*': '×', '/': '÷' };
 const EVENT_AND_FIELD =
-  /^((?:member_)?coupon\.(?:use|expired|taken_back)|[^.]+(?:\.(?:line|refund|void|entry))?)(?:\.([^.]+))?$/;
+  /^((?:member_)?coupon\.(?:use|expired|taken_back)|[^.]+(?:\.(?:line|refund|void|entry))?)(?:\.(.+))?$/;
+const OPERATORS = ['=', '!=', '<', '<=', '>', '>=', 'not', 'in', 'between'];
 const NO_WORDS = new Error('the term has no words');
 
 function need<T>(value: T | undefined | false): T {
@@ -37,6 +39,7 @@ const phraseOf = (key: string): string | undefined => (t as Record<string, strin
 const spelling = (tokens: Token[]): string => tokens.map((one) => (one.kind === 'text' ? '"' : one.value)).join(' ');
 const wordOf = ([word, more]: Token[]): string => need(!more && word && /word|text/.test(word.kind) && word.value);
 const pathOf = (tokens: Token[]): string => cut(tokens, '.').map(wordOf).join('.');
+const joined = (path: string): string => need(joinOf(path) && path);
 const enclosed = ({ text, isLoose }: Phrase): string => (isLoose ? fill(t.brackets, text) : text);
 const spanOf = (n: number, unit = 'd'): string => fill(textOf(t, unit), String(n)).replace(/^(1 \w+)s$/, '$1');
 
@@ -97,11 +100,16 @@ class Speaker {
   }
 
   private comparison(tokens: Token[], subject: (left: Token[]) => Phrase): Phrase {
-    const at = outermost(tokens).find((i) => is(tokens[i], '=', '!=', '<', '<=', '>', '>=', 'not', 'in', 'between'));
+    const at = outermost(tokens).find((i) => is(tokens[i], ...OPERATORS) || (i > 0 && is(tokens[i], 'like')));
     const left = subject(tokens.slice(0, at));
     if (at === undefined) return left;
     const end = at + (is(tokens[at], 'not') ? 2 : 1);
     const [op, right] = [spelling(tokens.slice(at, end)), tokens.slice(end)];
+    if (/like/i.test(op)) {
+      const like = need(patternOf(op, wordOf(right)));
+      const text = [operatorName(like.op, 'text'), `“${like.text}”`].reduce((a, b) => fill(t.pair, a, b), left.text);
+      return { text: text + (like.op === 'lacks' ? t.filled : '') };
+    }
     const idiom = idiomOf(left, op, spelling(right)) ?? this.sequence(left, op, right);
     if (idiom) return idiom;
     const said = (parts: Token[][]): string[] => parts.map((part) => this.operand(part, left));
@@ -150,7 +158,7 @@ class Speaker {
     const [, n, unit, ago] = /^(\d+)(d|h|min)( ago)?$/.exec(word) ?? [];
     if (n) return { text: fill(ago ? t.ago : '$1', spanOf(Number(n), unit)), type: 'date' };
     if (word === 'true' || word === 'false') return { text: t[word] };
-    const path = wordOf(tokens);
+    const path = tokens.length > 1 ? joined(pathOf(tokens)) : wordOf(tokens);
     const type = word === 'level' ? word : traitOf(this.names, path)?.type;
     if (!type && (word === 'today' || word === 'yesterday')) return { text: periods[word], type: 'date' };
     return { text: fieldName(path), type, path };
@@ -184,6 +192,7 @@ class Speaker {
     if (not) {
       const path = pathOf(first);
       const label = name === 'consent' ? consentName(path) : valueName(name, path);
+      if (name === 'exists' && first.length > 1) joined(path);
       const of = name === 'has' ? namespaceName(path) : name === 'exists' ? fieldName(path) : `“${label}”`;
       return { text: fill(phrase, of, window), not: fill(not, of, window) };
     }
@@ -196,7 +205,7 @@ class Speaker {
   }
 
   private filtered(events: string, where: Token[] | undefined, subject: (field: string) => Phrase): string {
-    const filters = where && cut(where, 'and').map((one) => this.comparison(one, (left) => subject(wordOf(left))).text);
+    const filters = where && cut(where, 'and').map((one) => this.comparison(one, (left) => subject(pathOf(left))).text);
     return filters ? fill(t.pair, events, fill(t.brackets, filters.join(t.and))) : events;
   }
 
@@ -208,7 +217,7 @@ class Speaker {
     const isUnused = path === `${event} . unused` && /^(count|expiring)$/.test(name);
     if (!event || more || !(isUnused || (path === event && name === 'expiring'))) return undefined;
     const of = this.filtered(t.unused, where, (own) => ({
-      text: fieldName(`${event}.${own}`),
+      text: fieldName(need(!own.includes('.') && `${event}.${own}`)),
       path: `${event}.${own}`,
       type: 'text',
     }));
@@ -221,7 +230,7 @@ class Speaker {
     const [, event = '', field] = need(EVENT_AND_FIELD.exec(path) ?? false);
     const behaviour = behavioursOf(this.names).find((other) => other.path === quotedPath(event));
     const subject = (own: string): Phrase => ({
-      text: fieldName(`${event}.${own}`),
+      text: fieldName(own.includes('.') ? joined(`${event}.${own}`) : `${event}.${own}`),
       path: `${event}.${own}`,
       type: behaviour && fieldOf(behaviour, own)?.type,
     });

@@ -2,14 +2,16 @@
 import {
   type Behaviour,
   behavioursOf,
-  cardsOf,
   CALENDAR,
+  cardsOf,
   fieldOf,
+  joinedFields,
   levelsOf,
   type Listing,
   type Names,
   pendingOf,
   type Subject,
+  textOfSubject,
   traitOf,
   traitsOf,
 } from './names';
@@ -38,6 +40,7 @@ const FOLDS = 'count sum avg min max median days distinct top first last'.split(
 const TESTS = 'tag channel has exists segment'.split(' ');
 const OF_NAMES = ['expiring', 'bucket'];
 const TOTALS = ['median', 'percentile', 'ranges'];
+const OPERATORS = ['in', 'not', 'between', 'ago', 'like'];
 const SIGNS = ['=', '!=', '<', '<=', '>', '>='];
 
 const plain = (kind: Word['kind'], labels: string[], end = ''): Word[] =>
@@ -45,7 +48,7 @@ const plain = (kind: Word['kind'], labels: string[], end = ''): Word[] =>
 const named = (kind: Word['kind'], labels: string[]): Word[] =>
   labels.map((label) => ({ kind, label, text: quoted(label) }));
 const traitWords = (traits: Subject[]): Word[] =>
-  traits.flatMap((trait) => named(trait.isComputed ? 'computed' : 'trait', [trait.name]));
+  traits.map((one) => ({ kind: one.isComputed ? 'computed' : 'trait', label: one.name, text: textOfSubject(one) }));
 
 const DAYS = plain('window', ['today', 'yesterday', '7d ago', '30d ago', '90d ago', '180d ago', '365d ago']);
 const spans = (most: number): string[] => [7, 14, 30, 60, 90, 180, 365].filter((n) => n <= most).map((n) => `${n}d`);
@@ -55,6 +58,9 @@ function windowsOf(most: number): Word[] {
   return plain('window', [...spans(most), ...calendar, 'ever']);
 }
 
+const placesOf = ({ schema }: Names): string[] =>
+  schema.tables?.flatMap(({ name, place }) => (place ? name : [])) ?? [];
+
 const operandsOf = (names: Names, hasTotals: boolean): Word[] => [
   ...traitWords(traitsOf(names)),
   ...plain('keyword', levelsOf(names).length > 0 ? ['level'] : []),
@@ -62,6 +68,7 @@ const operandsOf = (names: Names, hasTotals: boolean): Word[] => [
   ...plain('function', [...TESTS, ...FOLDS, ...names.schema.functions, ...OF_NAMES, ...(hasTotals ? TOTALS : [])], '('),
   ...plain('function', names.schema.consents?.length ? ['consent'] : [], '('),
   ...plain('function', pendingOf(names).length > 0 ? ['pending'] : [], '('),
+  ...plain('function', placesOf(names).length > 0 ? ['nearest'] : [], '('),
   ...plain('keyword', ['not', 'case', 'else'], ' '),
   ...plain('keyword', ['true', 'false', 'today']),
 ];
@@ -83,6 +90,10 @@ function behaviourOf(names: Names, [event, dot, part]: Token[]): Behaviour | und
   return (is(dot, '.') ? at(`${stem}.${part?.value ?? ''}`) : undefined) ?? at(stem);
 }
 
+/** The name at the end, or a field with its column. */
+const lastPathOf = (tokens: Token[]): string =>
+  tokens.slice(is(tokens.at(-2), '.') ? -3 : -1).map(({ value }) => value).join('');
+
 /** `tokens` end with the left side of a comparison. */
 function subjectOf(names: Names, tokens: Token[]): Subject | undefined {
   const last = tokens.at(-1);
@@ -92,11 +103,12 @@ function subjectOf(names: Names, tokens: Token[]): Subject | undefined {
     if (is(tokens[open - 1], 'first', 'last')) return { name: '', type: 'date' };
     const [fold, inner] = [tokens[open - 1], tokens.slice(open + 1)];
     const behaviour = is(fold, 'top') ? behaviourOf(names, inner) : undefined;
-    return behaviour && fieldOf(behaviour, inner[behaviour.path.includes('.') ? 4 : 2]?.value ?? '');
+    const at = behaviour?.path.includes('.') ? 4 : 2;
+    return behaviour && fieldOf(behaviour, lastPathOf(inner.slice(at, at + (is(inner[at + 1], '.') ? 3 : 1))));
   }
   const open = openOf(tokens);
   const behaviour = is(tokens[open - 1], ...FOLDS) ? behaviourOf(names, tokens.slice(open + 1)) : undefined;
-  return behaviour ? fieldOf(behaviour, last?.value ?? '') : traitOf(names, last?.value ?? '');
+  return behaviour ? fieldOf(behaviour, lastPathOf(tokens)) : traitOf(names, lastPathOf(tokens));
 }
 
 function valuesFor(names: Names, left: Token[]): Choice | undefined {
@@ -110,21 +122,21 @@ function valuesFor(names: Names, left: Token[]): Choice | undefined {
 function eventsFor(names: Names, fold: Token | undefined): Word[] {
   const isOfNumbers = is(fold, 'sum', 'avg', 'min', 'max', 'median');
   const type = is(fold, 'distinct', 'top') ? 'enum' : isOfNumbers ? 'number' : undefined;
-  const paths = behavioursOf(names).flatMap(({ path, fields }) =>
-    type ? fields.filter((field) => field.type === type).map((field) => `${path}.${quoted(field.name)}`) : [path],
-  );
+  const paths = behavioursOf(names).flatMap((one) => {
+    const fields = [...one.fields, ...(is(fold, 'sum', 'avg') ? [] : joinedFields(one))];
+    return type ? fields.flatMap((f) => (f.type === type ? `${one.path}.${quotedPath(f.name)}` : [])) : [one.path];
+  });
   return plain(type ? 'field' : 'event', paths);
 }
 
 function withinFold(behaviour: Behaviour, fold: Token | undefined, last: Token | undefined): Choice {
   const fields = behaviour.fields.filter((field) => !is(last, 'by') || field.type === 'number');
-  if (is(last, 'where', 'and', 'by'))
-    return named(
-      'field',
-      fields.map((field) => field.name),
-    );
+  if (is(last, 'where', 'and', 'by')) {
+    const all = [...fields, ...(is(last, 'by') ? [] : joinedFields(behaviour))];
+    return all.map(({ name }): Word => ({ kind: 'field', label: name, text: quotedPath(name) }));
+  }
   if (is(last, ',', '..')) return windowsOf(behaviour.keepDays);
-  return plain('keyword', ['where', 'and', 'in', 'not', 'between', 'ago', ...(is(fold, 'top') ? ['by'] : [])], ' ');
+  return plain('keyword', ['where', 'and', ...OPERATORS, ...(is(fold, 'top') ? ['by'] : [])], ' ');
 }
 
 function argumentFor(names: Names, call: Token | undefined, isFirst: boolean): Choice | undefined {
@@ -134,6 +146,7 @@ function argumentFor(names: Names, call: Token | undefined, isFirst: boolean): C
   if (is(call, 'segment')) return named('segment', names.segments);
   if (is(call, 'consent')) return plain('value', (schema.consents ?? []).map(quotedPath));
   if (is(call, 'card', 'card_until')) return named('value', cardsOf(names));
+  if (is(call, 'nearest') && isFirst) return named('value', placesOf(names));
   if (is(call, 'pending')) return named('trait', pendingOf(names));
   if (is(call, 'has'))
     return named(
@@ -182,7 +195,7 @@ export function suggest(before: string, names: Names, hasTotals: boolean): Sugge
   const last = tokens.at(-1);
   const expected = expectedAfter(names, tokens, hasTotals);
   const followsValue = last?.kind === 'sign' ? is(last, ')') : last && !is(last, 'and', 'or', 'not', 'case', 'else');
-  const operators = plain('keyword', ['and', 'or', 'in', 'not', 'between', 'ago', 'at'], ' ');
+  const operators = plain('keyword', ['and', 'or', ...OPERATORS, 'at'], ' ');
   return {
     from: word[0]?.from ?? before.length,
     typed: word.map((token) => token.value).join(''),

@@ -86,7 +86,7 @@ export function placeOf(text: string, message: string): { from: number; to: numb
 /** A name with dots between its parts, such as a consent's. */
 /** The field whose values a key has: order.shop for `top(order.shop, 30d)`. */
 export function pathOfKey(key: string): string {
-  const name = /^(?:(?:top|first|last)\()?((?:[^\s(),"]|"[^"]*")+)(?:$|[(),]| where )/.exec(key.trim())?.[1];
+  const name = /^(?:(?:top|first|last)\()?((?:[^\s(),"]|"[^"]*")+)(?:$|[(),]| where | by )/.exec(key.trim())?.[1];
   return name?.replaceAll('"', '') ?? '';
 }
 

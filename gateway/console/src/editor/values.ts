@@ -4,7 +4,7 @@ import { labelledValues, namesOfValue, valueName } from '../core/words';
 import { levelsOf, type Listing, type Names } from './names';
 import { suggest } from './suggest';
 import { isName, pathOfKey, quoted, tokensOf } from './tokens';
-import { type Value, valuesOf } from './vocabulary';
+import { found, type Value, valuesOf, withOthers } from './vocabulary';
 
 const t = texts({
   several: [
@@ -14,14 +14,14 @@ const t = texts({
 });
 
 /** Adds the values that have a label but no member yet, such as a new guide. */
-export function withLabelled({ by }: Listing, used: Value[]): Value[] {
-  const seen = new Set(used.map(({ value }) => value));
-  return [...used, ...labelledValues(pathOfKey(by)).flatMap((value) => (seen.has(value) ? [] : { value }))];
-}
+export const withLabelled = ({ by }: Listing, used: Value[]): Value[] =>
+  withOthers(used, labelledValues(pathOfKey(by)));
 
-export const knownValues = async (listing: Listing): Promise<Value[]> => withLabelled(listing, await valuesOf(listing));
-export const knownCodes = async (listing: Listing): Promise<string[]> =>
-  (await knownValues(listing)).map(({ value }) => value);
+/** With those that a table's search finds for the typed text. */
+export const knownValues = async (listing: Listing, typed = ''): Promise<Value[]> =>
+  withOthers(withLabelled(listing, await valuesOf(listing)), await found(listing, typed));
+export const knownCodes = async (listing: Listing, typed = ''): Promise<string[]> =>
+  (await knownValues(listing, typed)).map(({ value }) => value);
 
 /** A list of thousands of guides is asked once for each option or cell. */
 const indexes = new WeakMap<string[], Map<string, string[]>>();
@@ -57,8 +57,8 @@ export async function withCodes(text: string, names: Names): Promise<string> {
     const { choice } = suggest(`${text.slice(0, from)} `, names, false);
     const isLevel = Array.isArray(choice);
     if (isLevel && choice[0]?.label !== 'none') continue;
-    const [path, codes] = isLevel ? ['level', levelsOf(names)] : [pathOfKey(choice.by), await knownCodes(choice)];
-    const { code, doubt } = meaningOf(path, value, codes);
+    const codes = isLevel ? levelsOf(names) : await knownCodes(choice, value);
+    const { code, doubt } = meaningOf(isLevel ? 'level' : pathOfKey(choice.by), value, codes);
     if (doubt) throw new Error(doubt);
     if (code !== value.trim()) result = result.slice(0, from) + quoted(code) + result.slice(to);
   }

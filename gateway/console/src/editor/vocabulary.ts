@@ -1,9 +1,11 @@
 /** Reads names and values from the cluster. */
-import type { Groups as Breakdown } from 'openapi';
-import { ApiError, post } from '../core/api';
+import type { Groups as Breakdown, LookupPage } from 'openapi';
+import { ApiError, get, post } from '../core/api';
 import { type Catalogue, readCatalogue } from '../core/catalogue';
 import { session } from '../core/session';
+import { joinOf, KEYS_MAX, onForgetting, readRowNames, tableOf } from '../core/tables';
 import type { Listing, Names } from './names';
+import { pathOfKey } from './tokens';
 
 export const readNames = (signal?: AbortSignal): Promise<Names> => readCatalogue(signal).then(namesOf);
 
@@ -47,6 +49,34 @@ const kept = new Map<string, { until: number; values: Promise<Value[]> }>();
 
 export const forgetValues = (): void => kept.clear();
 session.subscribe(forgetValues);
+// A list of keys is of no use without their names.
+onForgetting.push(() => [...kept.keys()].filter((by) => tableOf(pathOfKey(by))).forEach((by) => kept.delete(by)));
+
+export function withOthers(values: Value[], others: unknown[]): Value[] {
+  const seen = new Set(values.map(({ value }) => value));
+  const isNew = (value: unknown): value is string => typeof value === 'string' && !seen.has(value);
+  return [...values, ...[...new Set(others)].filter(isNew).map((value) => ({ value }))];
+}
+
+/** A table adds the values of its first rows. Of a long table's keys, no breakdown is asked: `found` searches them. */
+async function readValues(listing: Listing): Promise<Value[]> {
+  const path = pathOfKey(listing.by);
+  const join = joinOf(path);
+  const lacking = (): undefined => undefined;
+  const keys = tableOf(path) && (await readRowNames(path, { limit: KEYS_MAX }).catch(lacking));
+  const cells = join && `/v1/tables/${join.table.name}/rows?limit=${KEYS_MAX}&columns=${join.column}`;
+  const rows = keys?.rows ?? (cells ? (await get<LookupPage>(cells).catch(lacking))?.rows : undefined) ?? [];
+  const { groups = [] } = keys?.cursor ? {} : await readGroups('true', listing);
+  const used = groups.flatMap(({ value, count }) => (value ? [{ value, count }] : []));
+  return withOthers(used, rows.map((row) => Reflect.get(row, join?.column ?? 'key') as unknown));
+}
+
+/** The keys of a table's rows whose key or name contains the text. */
+export async function found({ by }: Listing, text: string): Promise<string[]> {
+  const [path, q] = [pathOfKey(by), text.trim()];
+  const answer = q && tableOf(path) ? await readRowNames(path, { q }).catch(() => undefined) : undefined;
+  return answer?.rows.map(({ key }) => key) ?? [];
+}
 
 /** The values that members have. Any other can be typed, so a list that is refused is merely empty. */
 export function valuesOf(listing: Listing): Promise<Value[]> {
@@ -54,13 +84,10 @@ export function valuesOf(listing: Listing): Promise<Value[]> {
   if (old && old.until > Date.now()) return old.values;
   const entry = {
     until: Date.now() + KEPT_MS,
-    values: readGroups('true', listing).then(
-      ({ groups }): Value[] => groups.flatMap(({ value, count }) => (value ? [{ value, count }] : [])),
-      (): Value[] => {
-        entry.until = Date.now() + RETRY_MS;
-        return [];
-      },
-    ),
+    values: readValues(listing).catch((): Value[] => {
+      entry.until = Date.now() + RETRY_MS;
+      return [];
+    }),
   };
   kept.set(listing.by, entry);
   return entry.values;

@@ -1,10 +1,9 @@
 /** A condition or a measure in words, for people who write no code. */
 import type { JSX } from 'preact';
-import { get } from '../core/api';
 import { readTraits } from '../core/catalogue';
 import { readTitles } from '../core/kinds';
 import { useLoad } from '../core/load';
-import type { Schema } from '../core/schema';
+import { readSchema } from '../core/schema';
 import type { Names } from '../editor/names';
 import { CODE, sentenceOf } from '../editor/sentence';
 
@@ -12,7 +11,7 @@ import { CODE, sentenceOf } from '../editor/sentence';
 let reading: Promise<Names> | undefined;
 
 async function readTypes(): Promise<Names> {
-  const [schema, { traits }] = await Promise.all([get<Schema>('/v1/schema'), readTraits()]);
+  const [schema, { traits }] = await Promise.all([readSchema(), readTraits()]);
   if (schema.coupon_event) await readTitles();
   const computed = traits.flatMap(({ name, type }) => (type ? [{ name, type }] : []));
   return { schema, computed, segments: [] };

@@ -8,7 +8,7 @@ import { useAction, useLoad } from '../../core/load';
 import { language } from '../../core/settings';
 import { texts } from '../../core/texts';
 import { consentName, menuName, menuNamespace } from '../../core/words';
-import { levelsOf, type Names, traitsOf } from '../../editor/names';
+import { levelsOf, type Names, shownColumnsOf, traitsOf } from '../../editor/names';
 import { Dialog, Field } from '../../ui/controls';
 import { Progress } from '../../ui/data';
 import { Checks } from '../../ui/fields';
@@ -84,7 +84,7 @@ export function ExportDialog({ expr, members, isPartial, name = 'members', names
   const [ticks, setTicks] = useState(new Map<string, boolean>());
   const [form, setForm] = useState<keyof typeof FORMATS>('named');
   const list = columnsOf(names.schema);
-  const own = traitsOf(names).map((trait) => trait.name);
+  const own = [...traitsOf(names), ...shownColumnsOf(names)].map((trait) => trait.name);
   const others = (['level', 'tags', 'channels'] as const).filter(
     (field) => !own.includes(field) && (field !== 'level' || levelsOf(names).length > 0),
   );

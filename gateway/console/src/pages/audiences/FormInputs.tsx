@@ -75,7 +75,7 @@ function Filters<F extends Events>({ form, behaviour, onChange }: Props<F> & { b
           options={filterable(behaviour).map((name) => [name, nameOf(behaviour, name)])}
           onChange={(field) => replace(i, firstFilter(behaviour, field))}
         />
-        <ComparisonInput type={type} choices={listing} value={filter} onChange={(next) => replace(i, next)} />
+        <ComparisonInput isFixed type={type} choices={listing} value={filter} onChange={(next) => replace(i, next)} />
         <Button kind="quiet" little icon={X} label={t.removeFilter} onClick={() => replace(i)} />
       </div>
     );

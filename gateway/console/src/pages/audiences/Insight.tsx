@@ -5,7 +5,7 @@ import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { common, texts } from '../../core/texts';
 import { fieldName, menuName, valueName } from '../../core/words';
-import { behavioursOf, fieldOf, levelsOf, type Listing, type Names, traitsOf } from '../../editor/names';
+import { behavioursOf, fieldOf, joinedFields, levelsOf, type Listing, type Names, traitsOf } from '../../editor/names';
 import { pathOfKey, quoted } from '../../editor/tokens';
 import { readGroups } from '../../editor/vocabulary';
 import { Button } from '../../ui/controls';
@@ -66,7 +66,10 @@ function dimensionsOf(names: Names): [text: string, listing: Listing][] {
     listing: type === 'boolean' ? { by: quoted(name), isComputed: true } : listing,
   }));
   const fields = behavioursOf(names).flatMap((behaviour) =>
-    behaviour.fields.map(({ name }) => ({ ...fieldOf(behaviour, name), name: `${behaviour.path}.${name}` })),
+    [...behaviour.fields, ...joinedFields(behaviour)].map(({ name }) => ({
+      ...fieldOf(behaviour, name),
+      name: `${behaviour.path}.${name}`,
+    })),
   );
   const all = [
     { name: fieldName('level'), listing: levelsOf(names).length > 0 ? { by: 'level' } : undefined },

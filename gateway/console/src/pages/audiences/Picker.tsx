@@ -3,13 +3,14 @@ import { X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import * as format from '../../core/format';
-import { useLoad } from '../../core/load';
+import { useLoad, useSettled } from '../../core/load';
+import { tableOf } from '../../core/tables';
 import { texts } from '../../core/texts';
 import { namesOfValue, valueName } from '../../core/words';
 import type { Listing } from '../../editor/names';
 import { pathOfKey } from '../../editor/tokens';
 import { distinctName, meaningOf, withLabelled } from '../../editor/values';
-import { matching, type Value, valuesOf } from '../../editor/vocabulary';
+import { found, matching, type Value, valuesOf, withOthers } from '../../editor/vocabulary';
 import { Options } from '../../ui/Options';
 
 const t = texts({
@@ -17,6 +18,8 @@ const t = texts({
   add: ['Add…', '添加…'],
   remove: [(value: string) => `Remove ${value}`, (value: string) => `移除 ${value}`],
 });
+
+const TYPING_MS = 150;
 
 /** Names, or the values of a field. The cluster lists these, unless they are given. */
 export type Choices = string[] | (Listing & { values?: string[] }) | undefined;
@@ -46,8 +49,12 @@ export function Picker(props: PickerProps): JSX.Element {
   const listing = typed !== null && !Array.isArray(choices) && !choices?.values ? choices : undefined;
   const listed = useLoad(listing ? () => valuesOf(listing) : null, [listing?.by]);
   const fixed = fixedOf(choices)?.map((choice) => ({ value: choice })) ?? [];
-  const all: Value[] = listing ? withLabelled(listing, listed.data ?? []) : fixed;
   const path = !choices || Array.isArray(choices) ? '' : pathOfKey(choices.by);
+  const wanted = (listing && tableOf(path) && typed?.trim()) || '';
+  const isTyping = useSettled(wanted, TYPING_MS) !== wanted;
+  const rows = useLoad(listing && wanted && !isTyping ? () => found(listing, wanted) : null, [wanted]);
+  const isLoading = listed.isLoading || (wanted !== '' && (isTyping || rows.isLoading));
+  const all: Value[] = listing ? withLabelled(listing, withOthers(listed.data ?? [], rows.data ?? [])) : fixed;
   const codes = all.map((v) => v.value);
   /** With a doubt, the list stays open and the form cannot be sent. */
   const { code: meant, doubt } = typed ? meaningOf(path, value, codes) : { code: value };
@@ -103,8 +110,8 @@ export function Picker(props: PickerProps): JSX.Element {
         }}
       />
       {doubt && <span class="editor-error" role="alert">{doubt}</span>}
-      {(shown.length > 0 || listed.isLoading) && (
-        <Options id={id} label={label} options={options} active={active} isLoading={listed.isLoading} onPick={pick} />
+      {(shown.length > 0 || isLoading) && (
+        <Options id={id} label={label} options={options} active={active} isLoading={isLoading} onPick={pick} />
       )}
     </span>
   );

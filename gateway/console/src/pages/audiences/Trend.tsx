@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { get, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
-import type { Schema } from '../../core/schema';
+import { readSchema } from '../../core/schema';
 import { isScoped } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Chart } from '../../ui/chart';
@@ -70,7 +70,7 @@ async function readSizes(name: string, expr: string, days: number, signal: Abort
   type Row = [segment: string, day: string, members: number | null, redefined: number];
   const [{ rows }, { today }] = await Promise.all([
     isScoped() ? { rows: [] } : get<{ rows: Row[] }>(`${pathOf(name)}/sizes?days=${days}`, signal),
-    get<Schema>('/v1/schema', signal),
+    readSchema(signal),
   ]);
   // A long window may leave room for only a short look back.
   for (const back of rows.filter((row) => row[2] !== null).length < ENOUGH_DAYS ? new Set([days, 30]) : []) {

@@ -1,12 +1,14 @@
 /** The terms that the builder has a form for, and their texts. Values are kept as they were typed. */
 import { NEVER } from '../../editor/joins';
 import { behavioursOf, fieldOf, type Names, traitOf, type ValueType } from '../../editor/names';
-import { quoted, quotedPath } from '../../editor/tokens';
+import { PATTERNS } from '../../editor/phrases';
+import { inQuotes, quoted, quotedPath } from '../../editor/tokens';
 import { BLANK } from './tree';
 
 /** `holds`: a computed condition that stands alone. */
 export type Operator =
-  '=' | '!=' | '<' | '<=' | '>' | '>=' | 'in' | 'not in' | 'between' | 'not between' | 'exists' | 'holds';
+  | '=' | '!=' | '<' | '<=' | '>' | '>=' | 'in' | 'not in' | 'between' | 'not between' | 'exists' | 'holds'
+  | keyof typeof PATTERNS;
 
 export interface Comparison {
   op: Operator;
@@ -59,7 +61,7 @@ export type Form =
 const TEXT_OPERATORS: Operator[] = ['=', '!=', 'in', 'not in'];
 
 export const OPERATORS: Record<ValueType, Operator[]> = {
-  text: TEXT_OPERATORS,
+  text: [...TEXT_OPERATORS, 'starts', 'ends', 'contains', 'lacks'],
   set: TEXT_OPERATORS,
   level: [...TEXT_OPERATORS, '>=', '>', '<=', '<'],
   number: ['>=', '>', '<=', '<', '=', '!=', 'between', 'not between'],
@@ -69,6 +71,7 @@ export const OPERATORS: Record<ValueType, Operator[]> = {
 
 export const typeOfFold = (fold: Fold): ValueType => (fold === 'first' || fold === 'last' ? 'date' : 'number');
 export const isList = (op: Operator): boolean => op === 'in' || op === 'not in';
+export const isPattern = (op: Operator): op is keyof typeof PATTERNS => op in PATTERNS;
 export const isRange = (op: Operator): boolean => op === 'between' || op === 'not between';
 
 const NUMBER = /^-?\d+(\.\d+)?$/;
@@ -86,6 +89,10 @@ function comparisonText(left: string, type: ValueType | undefined, { op, values 
     type === 'number' ? checked(value.trim(), NUMBER) : type === 'date' ? checked(value, DAY) : nameText(value);
   if (op === 'exists') return `exists(${left})`;
   if (op === 'holds') return left;
+  if (isPattern(op)) {
+    const pattern = (stars: string): string => (values[0] ? inQuotes(stars.split('.').join(values[0])) : BLANK);
+    return `${left} ${PATTERNS[op].replace(/\S+$/, pattern)}`;
+  }
   if (isList(op)) return `${left} ${op} (${values.map((value) => text(value)).join(', ') || BLANK})`;
   return `${left} ${op} ${text(values[0])}${isRange(op) ? ` and ${text(values[1])}` : ''}`;
 }
@@ -93,7 +100,7 @@ function comparisonText(left: string, type: ValueType | undefined, { op, values 
 function foldText(form: Events & { fold: string; field?: string; window: string }, names: Names): string {
   const behaviour = behavioursOf(names).find(({ path }) => path === form.name);
   const filters = form.filters.map((filter) =>
-    comparisonText(quoted(filter.field), behaviour && fieldOf(behaviour, filter.field)?.type, filter),
+    comparisonText(quotedPath(filter.field), behaviour && fieldOf(behaviour, filter.field)?.type, filter),
   );
   const path = form.field ? `${form.name}.${quoted(form.field)}` : form.name;
   const where = filters.length > 0 ? ` where ${filters.join(' and ')}` : '';
@@ -120,8 +127,10 @@ export function textOfForm(form: Form, names: Names): string {
       return comparisonText(`card_until(${nameText(form.name)})`, 'date', form);
     case 'level':
       return comparisonText('level', 'level', form);
-    case 'trait':
-      return comparisonText(quoted(form.name), traitOf(names, form.name)?.type, form);
+    case 'trait': {
+      const trait = traitOf(names, form.name);
+      return comparisonText(trait?.joined ?? quoted(form.name), trait?.type, form);
+    }
     case 'birthday': {
       if (form.when === 'month') return `month(${quoted(form.name)}) = month(today)`;
       const ends = { today: '= 0', week: '< 7', days: `< ${checked(form.days.trim(), /^\d+$/)}` };

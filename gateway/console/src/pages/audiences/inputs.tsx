@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { textOf, texts } from '../../core/texts';
 import { CALENDAR, type ValueType } from '../../editor/names';
 import { operatorName, periods } from '../../editor/phrases';
-import { type Comparison, isList, isRange, type Operator, OPERATORS } from './form';
+import { type Comparison, isList, isPattern, isRange, type Operator, OPERATORS } from './form';
 import { choiceName, type Choices, fixedOf, ManyPicker, Picker } from './Picker';
 
 const t = texts({
@@ -95,6 +95,8 @@ interface ComparisonProps<T> {
   type: ValueType;
   operators?: Operator[];
   choices?: Choices;
+  /** A day cannot be relative to today. */
+  isFixed?: boolean;
   value: T;
   onChange: (value: T) => void;
 }
@@ -110,10 +112,11 @@ export function ComparisonInput<T extends Comparison>(props: ComparisonProps<T>)
       onChange: (text) => setValues(i === 0 ? [text, ...values.slice(1)] : [values[0] ?? '', text]),
     };
     if (type === 'number') return <NumberInput {...input} />;
-    if (type === 'date') return <DayInput {...input} />;
-    const options = fixedOf(choices)?.map((choice): [string, string] => [choice, choiceName(choices, choice)]);
+    if (type === 'date') return props.isFixed ? <DateInput {...input} /> : <DayInput {...input} />;
+    const known = isPattern(op) ? undefined : choices;
+    const options = fixedOf(known)?.map((choice): [string, string] => [choice, choiceName(choices, choice)]);
     if (options) return <Select {...input} options={options} />;
-    return <Picker label={input.label} value={input.value} choices={choices} onInput={input.onChange} />;
+    return <Picker label={input.label} value={input.value} choices={known} onInput={input.onChange} />;
   };
   return (
     <>

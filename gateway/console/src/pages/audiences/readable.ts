@@ -1,6 +1,6 @@
 /** Turns an export's JSON lines into CSV that reads as the pages do, and that imports again to the same values. */
 import { csvFile, excelText } from '../../core/csv';
-import { valueName } from '../../core/words';
+import { valueLabel } from '../../core/words';
 import { levelsOf, type Names, traitOf } from '../../editor/names';
 import { knownCodes, meaningOf } from '../../editor/values';
 
@@ -13,7 +13,7 @@ async function wordingOf(field: string, names: Names): Promise<Wording> {
   const listing = ['tags', 'channels'].includes(field) ? { by: field } : traitOf(names, field)?.listing;
   if (!listing && field !== 'level') return String;
   const codes = listing ? await knownCodes(listing) : levelsOf(names);
-  const named = codes.map((code) => [code, valueName(field, code)] as const);
+  const named = codes.map((code) => [code, valueLabel(field, code)] as const);
   const sure = new Map(named.filter(([code, name]) => meaningOf(field, name, codes).code === code));
   return (code) => sure.get(code) ?? code;
 }

@@ -8,9 +8,11 @@ import {
   fieldOf,
   type Names,
   pendingOf,
+  type Subject,
   traitOf,
   type ValueType,
 } from '../../editor/names';
+import { patternOf } from '../../editor/phrases';
 import { is, isName, quoted, type Token, tokensOf } from '../../editor/tokens';
 import {
   AHEAD,
@@ -20,6 +22,7 @@ import {
   type Fold,
   type Form,
   isList,
+  isPattern,
   isRange,
   OPERATORS,
   ORDERS,
@@ -94,7 +97,13 @@ class Reader {
 
 function comparisonOf(r: Reader, type: ValueType): Comparison {
   const value = (): string => (type === 'number' ? r.number() : type === 'date' ? r.day() : r.name());
-  const op = need(OPERATORS[type].find((other) => other !== 'holds' && r.takes(...other.split(' '))));
+  const like = type === 'text' && ['like', 'not like'].find((words) => r.takes(...words.split(' ')));
+  if (like) {
+    if (r.takes(BLANK)) return { op: like === 'like' ? 'contains' : 'lacks', values: [''] };
+    const { op, text } = need(patternOf(like, r.name()));
+    return { op, values: [text] };
+  }
+  const op = need(OPERATORS[type].find((one) => one !== 'holds' && !isPattern(one) && r.takes(...one.split(' '))));
   if (isList(op)) need(r.takes('('));
   if (isList(op) && r.takes(BLANK, ')')) return { op, values: [] };
   const values = [value()];
@@ -106,7 +115,7 @@ function comparisonOf(r: Reader, type: ValueType): Comparison {
 function filtersOf(r: Reader, behaviour: Behaviour): Filter[] {
   const filters: Filter[] = [];
   while (r.takes(filters.length > 0 ? 'and' : 'where')) {
-    const field = need(fieldOf(behaviour, r.name()));
+    const field = need(fieldOf(behaviour, r.path().join('.')));
     filters.push({ field: field.name, ...comparisonOf(r, field.type) });
   }
   return filters;
@@ -158,6 +167,13 @@ function couponOf(r: Reader, call: string, { schema: { coupon_event: event } }: 
   return { kind: 'coupon', name, window, ...comparisonOf(r, 'number') };
 }
 
+/** The trait whose name was just read, or its column if one follows. */
+function traitAt(r: Reader, name: string, names: Names): Subject {
+  const hasColumn = r.takes('.');
+  const trait = need(traitOf(names, hasColumn ? `${name}.${r.name()}` : name));
+  return need(hasColumn === Boolean(trait.joined) && trait);
+}
+
 function callOf(r: Reader, call: string, names: Names): Form {
   const coupon = couponOf(r, call, names);
   if (coupon) return coupon;
@@ -194,7 +210,7 @@ function callOf(r: Reader, call: string, names: Names): Form {
       return need(/^(\d*d)?$/.test(window) && { kind: call, name, window });
     }
     case 'exists': {
-      const { name } = need(traitOf(names, r.name()));
+      const { name } = traitAt(r, r.name(), names);
       return need(r.takes(')') && { kind: 'trait', name, op: 'exists', values: [] });
     }
     case 'anniversary':
@@ -210,7 +226,7 @@ function termOf(r: Reader, names: Names): Form {
   if (r.takes('level')) return { kind: 'level', name: '', ...comparisonOf(r, 'level') };
   const first = r.next();
   if (first.kind !== 'text' && r.takes('(')) return callOf(r, first.value.toLowerCase(), names);
-  const { name, type } = need(isName(first) && traitOf(names, first.value));
+  const { name, type } = traitAt(r, need(isName(first) && first.value), names);
   return { kind: 'trait', name, ...(type === 'boolean' ? { op: 'holds', values: [] } : comparisonOf(r, type)) };
 }
 

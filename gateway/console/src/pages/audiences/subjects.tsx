@@ -10,6 +10,7 @@ import {
   birthdayIn,
   cardsOf,
   fieldOf,
+  joinedFields,
   levelsOf,
   type Names,
   pendingOf,
@@ -53,12 +54,14 @@ export const firstComparison = (type: ValueType): Comparison => ({
 });
 
 /** A condition on a number needs the single events. */
-export const filterable = ({ fields, hasHistory }: Behaviour): string[] =>
-  fields.filter(({ type }) => type === 'enum' || hasHistory).map(({ name }) => name);
+export const filterable = (one: Behaviour): string[] =>
+  [...one.fields.filter(({ type }) => type === 'enum' || one.hasHistory), ...joinedFields(one)].map(({ name }) => name);
 
+/** A filter takes only fixed dates, so it begins without a value. */
 export const firstFilter = (behaviour: Behaviour, field: string): Filter => ({
   field,
   ...firstComparison(fieldOf(behaviour, field)?.type ?? 'text'),
+  values: [],
 });
 
 /** Without a form, the row is a text. */
@@ -95,7 +98,8 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
   const t = subjects;
   const traits = traitsOf(names);
   const ends = ['level_until', names.schema.level_rules?.given_until];
-  const dates = traits.filter(({ name, type }) => type === 'date' && !ends.includes(name)).map(({ name }) => name);
+  const own = traits.filter(({ joined }) => !joined);
+  const dates = own.filter(({ name, type }) => type === 'date' && !ends.includes(name)).map(({ name }) => name);
   const birthday = birthdayIn(names);
   const age: Entry[] = birthday ? [[t.age, { kind: 'age', name: birthday, op: 'between', values: ['25', '34'] }]] : [];
   const ofTrait = ({ name, type }: Subject): Entry => [

@@ -1,10 +1,11 @@
 /** The values that a message gives to its template, in their order. */
 import { ArrowUp, Plus, X } from 'lucide-preact';
 import type { JSX, RenderableProps } from 'preact';
+import { tableOf } from '../../core/tables';
 import { texts } from '../../core/texts';
 import { fieldName, labelledValues, valueName } from '../../core/words';
 import { Editor } from '../../editor/Editor';
-import { levelsOf, type Names, traitsOf } from '../../editor/names';
+import { levelsOf, type Names, shownColumnsOf, traitsOf } from '../../editor/names';
 import { inQuotes, quoted, tokensOf } from '../../editor/tokens';
 import { Button } from '../../ui/controls';
 import { Choice, type Choices, Entry } from '../../ui/fields';
@@ -29,9 +30,10 @@ const FIXED = '""';
 const measureOf = (trait: string): string => (quoted(trait) === trait ? trait : `trait(${quoted(trait)})`);
 
 function usualValues(names: Names): Choices {
-  const traits = traitsOf(names).filter(({ type }) => type !== 'set' && type !== 'boolean');
-  const title = (name: string): string => fieldName(name) + (labelledValues(name).length > 0 ? t.code : '');
-  const values: Choices = traits.map(({ name }) => [measureOf(name), title(name)]);
+  const traits = [...traitsOf(names), ...shownColumnsOf(names)].filter(({ type }) => !/set|boolean/.test(type));
+  const sendsCode = (name: string): boolean => !tableOf(name) && labelledValues(name).length > 0;
+  const title = (name: string): string => fieldName(name) + (sendsCode(name) ? t.code : '');
+  const values: Choices = traits.map(({ name, joined }) => [joined ?? measureOf(name), title(name)]);
   if (traits.some(({ name }) => name === 'name')) values.unshift(['coalesce(name, "会员")', t.greeting]);
   for (const { name, ledger } of names.schema.traits) {
     if (ledger) values.push([`expiring(${quoted(name)}, this_month)`, t.expiring(fieldName(name))]);

@@ -7,10 +7,11 @@ import * as format from '../../core/format';
 import { orderOf } from '../../core/guesses';
 import { type Definition, type Kind, worthOf } from '../../core/kinds';
 import { useAction, useLoad } from '../../core/load';
+import { columnsAfter } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
-import type { Names } from '../../editor/names';
-import { quoted } from '../../editor/tokens';
+import { joinedFields, type Names } from '../../editor/names';
+import { quotedPath } from '../../editor/tokens';
 import { readNames } from '../../editor/vocabulary';
 import { Button, Dialog, Field } from '../../ui/controls';
 import { Check, Choice, Entry } from '../../ui/fields';
@@ -164,11 +165,13 @@ function Limits({ draft, names, set }: PartProps): JSX.Element {
   const order = orderOf(names.schema.events);
   const event = order?.name ?? 'order';
   const shop = ['shop', 'store'].find((name) => order?.fields.some((field) => field.name === name));
-  const fields = [...(order?.lines ?? []), ...(order?.fields ?? [])].filter(
+  const own = order?.lines ?? [];
+  const lines = [...own, ...joinedFields({ path: `${event}.line`, fields: own }, /enum/)];
+  const fields = [...lines, ...(order?.fields ?? [])].filter(
     ({ name, type }) => /enum|text/.test(type) && name !== shop && name !== order?.key,
   );
-  const pathOf = (name: string): string => (order?.lines.some((f) => f.name === name) ? `${event}.line` : event);
-  const choicesOf = (name: string): Choices => ({ by: `${pathOf(name)}.${quoted(name)}` });
+  const pathOf = (name: string): string => (lines.some((f) => f.name === name) ? `${event}.line` : event);
+  const choicesOf = (name: string): Choices => ({ by: `${pathOf(name)}.${quotedPath(name)}` });
   const nameOf = (name: string): string => fieldName(`${pathOf(name)}.${name}`);
   const products = Object.entries(draft.products ?? {});
   const free = [...new Set(fields.map(({ name }) => name))].filter((name) => !draft.products?.[name]);
@@ -181,6 +184,11 @@ function Limits({ draft, names, set }: PartProps): JSX.Element {
         <List label={t.shops} choices={choicesOf(shop ?? 'shop')} values={draft.shops ?? []}
           onChange={(shops) => set({ shops })} />
       )}
+      {columnsAfter(`${event}.${shop}`, /enum/).map(({ name }) => (
+        <List key={name} label={t.only(nameOf(`${shop}.${name}`))} choices={choicesOf(`${shop}.${name}`)}
+          values={draft.shop_columns?.[name] ?? []}
+          onChange={(all) => set({ shop_columns: { ...draft.shop_columns, [name]: all } })} />
+      ))}
       {products.map(([name, values], i) => (
         <List key={name} label={t.only(nameOf(name))} choices={choicesOf(name)} values={values}
           onChange={(all) => replace(i, [name, all])}>
@@ -235,9 +243,12 @@ function Claim({ draft: { claim }, names, set }: PartProps): JSX.Element {
 }
 
 /** An empty list limits nothing. */
-function finished({ shops, products = {}, ...rest }: Definition): Definition {
-  const lists = Object.entries(products).filter(([, values]) => values.length > 0);
-  return { ...rest, ...(shops?.length && { shops }), ...(lists.length > 0 && { products: Object.fromEntries(lists) }) };
+function finished({ shops, products, shop_columns, ...rest }: Definition): Definition {
+  const filled = (all: typeof products = {}): typeof products => {
+    const lists = Object.entries(all).filter(([, values]) => values.length > 0);
+    return lists.length > 0 ? Object.fromEntries(lists) : undefined;
+  };
+  return { ...rest, ...(shops?.length && { shops }), products: filled(products), shop_columns: filled(shop_columns) };
 }
 
 interface Props {

@@ -1,8 +1,8 @@
 /** The report of coupons, and the columns of its figures. */
 import type { CouponReport } from 'openapi';
-import { get, post } from '../../core/api';
+import { post } from '../../core/api';
 import * as format from '../../core/format';
-import type { Schema } from '../../core/schema';
+import { readSchema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
@@ -35,7 +35,7 @@ export const keyName = (by: string, value: string): string => valueName(`coupon.
 export async function readRows(by: string[], during: string | undefined, signal: AbortSignal): Promise<Row[]> {
   const [{ rows }, { coupon_event }] = await Promise.all([
     post<CouponReport>('/v1/coupons/report', { by, during }, signal),
-    get<Schema>('/v1/schema', signal),
+    readSchema(signal),
   ]);
   return rows.map((row) => {
     const keys = row.slice(0, by.length).map((key) => String(key ?? ''));

@@ -5,9 +5,9 @@ import { declaredEvents, type Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { menuName } from '../../core/words';
-import { Choice } from '../../ui/fields';
+import { Check, Choice } from '../../ui/fields';
 import { Additions, Values } from './Additions';
-import { type Mapping, meaningOf, OF_RECORD, OF_SALE, valuesOf, withEvent, withMeaning } from './mapping';
+import { type Mapping, meaningOf, OF_RECORD, OF_SALE, valuesOf, withEvent, withMeaning, withOption } from './mapping';
 import { meaningName } from './meanings';
 import { NewField } from './NewField';
 import type { Column } from './routes';
@@ -17,6 +17,7 @@ const t = texts({
   rows: ['Each row is', '每行数据是'],
   person: ['A person', '一位客户'],
   event: [(name: string) => `An event: ${name}`, (name: string) => `一条事件：${name}`],
+  walkIns: ['Import orders without a member as walk-ins', '没有会员的订单作为散客订单导入'],
   people: ['The person', '客户'],
   counters: ['Points and other counters', '积分等累计值'],
   consents: ['Consent', '客户授权'],
@@ -43,6 +44,8 @@ function groupsOf(schema: Schema, mapping: Mapping): [string, string[]][] {
       ...named('field', key ? [{ name: key }, ...fields] : fields),
       ...key_parts.map((name) => `field ${name}`),
       ...named('line', lines),
+      ...named('name_of field', fields.filter(({ table }) => table)),
+      ...named('name_of line', lines.filter(({ table }) => table)),
       ...(lines.some(({ name }) => name === 'amount') ? ['line qty', 'line price'] : []),
       ...(key ? named('line_add', counters) : []),
       ...(key ? OF_RECORD : []),
@@ -53,6 +56,7 @@ function groupsOf(schema: Schema, mapping: Mapping): [string, string[]][] {
   const plainTraits = traits.filter(({ type }) => type !== 'counter');
   const birthdays = traits.filter(({ birthday }) => birthday);
   const ofPeople = [...named('id', identities), ...named('trait', plainTraits), ...named('calendar', birthdays)];
+  ofPeople.push(...named('name_of trait', traits.filter(({ table }) => table)));
   if (schema.levels?.length) ofPeople.push('grant level', 'grant until');
   const ofCounters = ['balance', 'add', 'spend'].flatMap((role) => named(role, counters));
   return [
@@ -141,6 +145,7 @@ interface ColumnsProps {
 export function Columns({ schema, mapping, wrong, onChange, onNewField }: ColumnsProps): JSX.Element {
   const [lacking, setLacking] = useState<Column>();
   const groups = groupsOf(schema, mapping);
+  const receipt = schema.identities.find(({ walk_in }) => walk_in)?.name;
   return (
     <>
       <Choice
@@ -152,6 +157,10 @@ export function Columns({ schema, mapping, wrong, onChange, onNewField }: Column
         ]}
         onChange={(event) => onChange(withEvent(mapping, event))}
       />
+      {receipt && mapping.options.event && (
+        <Check label={t.walkIns} checked={Boolean(mapping.options.walk_ins)}
+          onChange={(isOn) => onChange(withOption(mapping, ['walk_ins'], isOn ? receipt : undefined))} />
+      )}
       <ul class="data-columns">
         {mapping.columns.map((column) => (
           <ColumnRow

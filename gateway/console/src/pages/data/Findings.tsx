@@ -27,6 +27,10 @@ const t = texts({
     (net: string, counted: string, back: string) => `净额 ${net} = 计入 ${counted} − 退款 ${back}。`,
   ],
   unsigned: ['Refunds are without their minus here.', '此处的退款按正数累计。'],
+  walkIns: [
+    (n: string, money: string) => `Of these, walk-ins: ${money} in ${n} orders.`,
+    (n: string, money: string) => `其中散客订单 ${n} 笔，金额 ${money}。`,
+  ],
   footers: [
     (n: string) => `Totals and footers among the rows that are left out: ${n}.`,
     (n: string) => `不导入的行中有 ${n} 行是合计或表尾。`,
@@ -159,6 +163,7 @@ function Totals({ found }: { found: Findings }): JSX.Element {
   const foot = [
     totals.events > 0 && totals.events !== totals.counted.rows && t.events(format.number(totals.events)),
     back !== 0 && t.net(format.number(counted.money - back), format.number(counted.money), format.number(back)),
+    found.walk_ins?.orders && t.walkIns(format.number(found.walk_ins.orders), format.number(found.walk_ins.money)),
     totals.footers && t.footers(format.number(totals.footers)),
   ];
   return (

@@ -58,6 +58,8 @@ const t = texts({
     'The cluster has refused rows that passed the check. The totals below are the check’s, and lack these refusals.',
     '部分行通过了文件核对，但在写入时被拒绝。下方“合计”是导入前的核对结果，未扣除这些行。',
   ],
+  names: ['Names filled in', '补全的名称'],
+  unnamed: ['The rows count, but some names were not saved.', '数据已导入，但部分名称未能写入资料表。'],
   newPeople: ['New people', '新增客户'],
   time: ['Time', '用时'],
   refused: ['Refused rows', '被拒绝的行'],
@@ -121,6 +123,7 @@ function Counts({ summary }: { summary: Summary }): JSX.Element {
   const others = (Object.keys(notes) as (keyof typeof notes)[]).filter((name) => summary[name]);
   const totals = summary.reconciliation?.totals;
   const unit = totals && hasLongOrders(totals, summary.rejected) && t.orders;
+  const { names } = summary;
   const newPeople = summary.effects?.people.new ?? 0;
   return (
     <>
@@ -135,12 +138,14 @@ function Counts({ summary }: { summary: Summary }): JSX.Element {
           {format.number(summary.rejected)}
         </Stat>
         {newPeople > 0 && <Stat label={t.newPeople}>{format.number(newPeople)}</Stat>}
+        {!!names?.filled && <Stat label={t.names}>{format.number(names.filled)}</Stat>}
         <Stat label={t.time}>{format.duration(Math.max(1, summary.seconds) * 1000)}</Stat>
       </div>
       {summary.complete && totals && totals.file.rows > summary.accepted && (
         <p class="muted">{sumOf(summary, totals)}</p>
       )}
       {totals && summary.rejected > totals.refused.rows && <Notice tone="warn">{t.unforeseen}</Notice>}
+      {names?.problem && <Notice tone="warn">{t.unnamed} {plain(names.problem, names.problem_parts)}</Notice>}
       {others.length > 0 && (
         <Card>
           <dl class="data-counts">

@@ -15,6 +15,7 @@ const t = texts({
   first: ['The first rows, as they would come in.', '前几行导入后的样子。'],
   empty: ['The file has no rows.', '文件中没有数据行。'],
   line: [(n: number) => `Row ${n}`, (n: number) => `第 ${n} 行`],
+  walkIn: ['Walk-in', '散客'],
   refused: ['Refused', '拒绝'],
   leftOut: ['Left out', '暂不导入'],
   notLinked: ['Not linked', '不关联'],
@@ -85,6 +86,7 @@ function RowParts({ row }: { row: Row }): JSX.Element {
             </Badge>
           ),
       )}
+      {row.walk_in && <Badge>{t.walkIn}</Badge>}
       {row.event && <Badge tone="good">{menuName(row.event)}</Badge>}
       {partsOf(row).map(([name, value], i) => (
         <span key={i}>

@@ -47,11 +47,24 @@ const t = texts({
 
 const ENCODINGS = ['UTF-8', 'GB18030', 'Big5', 'UTF-16LE', 'Shift_JIS', 'EUC-KR', 'Windows-1252'];
 
+/** A file without sheets has an encoding to choose. */
+export function SheetChoice(props: { upload: Upload; sheets: string[]; onChange: (part: Partial<Upload>) => void }) {
+  const { upload, sheets, onChange } = props;
+  const [name, names] = sheets.length ? (['sheet', sheets] as const) : (['encoding', ENCODINGS] as const);
+  return (
+    <Choice
+      label={t[name]}
+      value={upload[name]}
+      choices={[['', t.auto], ...names.map((one): [string, string] => [one, one])]}
+      onChange={(value) => onChange({ [name]: value })}
+    />
+  );
+}
+
 function FileBar({ at, sheets }: { at: Work; sheets: string[] }): JSX.Element {
   const { upload, isForConsents } = at;
   const change = (part: Partial<Upload>): void =>
     work.set({ upload: { ...upload, ...part }, corrects: false, isForConsents });
-  const [name, names] = sheets.length ? (['sheet', sheets] as const) : (['encoding', ENCODINGS] as const);
   return (
     <div class="card data-file">
       <FileSpreadsheet size={28} strokeWidth={1.5} />
@@ -63,12 +76,7 @@ function FileBar({ at, sheets }: { at: Work; sheets: string[] }): JSX.Element {
         value={upload.expected}
         onChange={(expected) => work.set({ ...at, upload: { ...upload, expected } })}
       />
-      <Choice
-        label={t[name]}
-        value={upload[name]}
-        choices={[['', t.auto], ...names.map((one): [string, string] => [one, one])]}
-        onChange={(value) => change({ [name]: value })}
-      />
+      <SheetChoice upload={upload} sheets={sheets} onChange={change} />
       <Button icon={X} onClick={putAway}>
         {t.other}
       </Button>

@@ -9,7 +9,7 @@ export interface Mapping {
   isSaved?: boolean;
 }
 
-export const mappingOf = ({ columns, column_notes_parts, options = {} }: Preview): Mapping => ({
+export const mappingOf = ({ columns, column_notes_parts, options = {} }: Omit<Preview, 'rows'>): Mapping => ({
   columns: columns.map((column, i) => ({ ...column, note_parts: column_notes_parts?.[i] })),
   options,
 });
@@ -108,13 +108,14 @@ export const OF_RECORD = ['void', 'updated', 'seq', 'refund', 'refunded', 'refun
 /** And those that need its amount too. */
 export const OF_SALE = ['after_refunds', 'line_refunded', 'line_discount'];
 const OF_EVENT = ['field', 'line', 'coupons', ...OF_RECORD, ...OF_SALE];
-const isOfEvent = (meaning: string): boolean => OF_EVENT.includes(meaning.split(' ')[0] ?? '');
+const isOfEvent = (meaning: string): boolean => OF_EVENT.includes(meaning.replace(/^name_of /, '').split(' ')[0] ?? '');
 
 /** The columns of the earlier event are skipped, and those that the mapping made for it go. */
 export function withEvent(mapping: Mapping, event: string): Mapping {
   const { joined = {}, constants = {} } = mapping.options;
   const gone = [
     ['first_row'],
+    ['walk_ins'],
     ...Object.entries(joined).flatMap(([name, { as }]) =>
       isOfEvent(as) ? ['joined', 'values'].map((key) => [key, name]) : [],
     ),
@@ -122,6 +123,6 @@ export function withEvent(mapping: Mapping, event: string): Mapping {
   ];
   let changed = withOption(mapping, ['event'], event || undefined);
   for (const path of gone) changed = withOption(changed, path, undefined);
-  for (const { name, role } of mapping.columns) if (isOfEvent(role)) changed = withMeaning(changed, name, 'skip');
+  for (const one of mapping.columns) if (isOfEvent(meaningOf(one))) changed = withMeaning(changed, one.name, 'skip');
   return changed;
 }

@@ -14,6 +14,7 @@ export const roles = texts({
   tag: ['One tag (yes or no)', '单个标签（是/否）'],
   field: ['Field', '字段'],
   line: ['Item', '商品明细'],
+  name_of: ['Name for the table', '资料表中的名称'],
   time: ['Time', '时间'],
   updated: ['Time of change', '更新时间'],
   void: ['Status', '订单状态'],
@@ -56,6 +57,7 @@ export const readings = texts({
 export function meaningName(meaning: string): string {
   const [role = '', ...target] = meaning.split(' ');
   if (role === 'grant') return textOf(roles, meaning);
+  if (role === 'name_of') target.shift();
   const nameOf = role === 'id' ? menuNamespace : /^(consent|optout)/.test(role) ? menuConsent : menuName;
   return [textOf(roles, role), ...target.map(nameOf)].join(' · ');
 }

@@ -8,6 +8,7 @@ import type {
   ImportSummary,
   Parts,
   Reconciliation,
+  TableImportPreview,
   Value,
 } from 'openapi';
 import { ApiError, linesOf, post, send } from '../../core/api';
@@ -90,6 +91,20 @@ export async function preview(upload: Upload, mapping: string, signal?: AbortSig
 export async function previewBeginning(upload: Upload, mapping: string, signal?: AbortSignal): Promise<Preview> {
   const part = (await isWorkbook(upload.file)) ? upload.file : upload.file.slice(0, BEGINNING);
   return post('/v1/imports/preview', formOf(upload, part, mapping), signal);
+}
+
+/** Previews or imports the file of a look-up table. `path` begins with the table's name. */
+export async function sendToTable(
+  path: string,
+  upload: Upload,
+  mapping: string,
+  replace: boolean,
+  signal?: AbortSignal,
+): Promise<TableImportPreview> {
+  await magicOf(upload.file);
+  const form = formOf(upload, upload.file, mapping);
+  if (replace) form.set('replace', 'true');
+  return post(`/v1/tables/${path}`, form, signal);
 }
 
 export async function* importFile(

@@ -2,14 +2,14 @@
 import type { Count } from 'openapi';
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
-import { get, needsUpgrade, post } from '../../core/api';
+import { needsUpgrade, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useKept } from '../../core/kept';
 import { type Load, useLoad } from '../../core/load';
 import { countedOrderOf } from '../../core/guesses';
 import { go, type PageProps } from '../../core/route';
 import { salesWords } from '../../core/sales';
-import type { Schema } from '../../core/schema';
+import { readSchema, type Schema } from '../../core/schema';
 import { isScoped, may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Tabs } from '../../ui/controls';
@@ -101,7 +101,7 @@ function Figures({ range, setRange, shops, schema, members }: FiguresProps): JSX
 
 export default function Overview({ parts: shops }: PageProps): JSX.Element {
   const [range, setRange] = useKept('overview.range', '30d');
-  const schema = useLoad((signal) => get<Schema>('/v1/schema', signal), [], { every: 60_000 });
+  const schema = useLoad(readSchema, [], { every: 60_000 });
   const currency = schema.data?.currency;
   const members = useLoad((signal) => post<Count>('/v1/segments/count', { expr: 'true' }, signal), [], {
     every: 10_000,

@@ -8,7 +8,7 @@ import { canBeGiven, readKinds } from '../../core/kinds';
 import { refreshLabels } from '../../core/labels';
 import { useLoad } from '../../core/load';
 import { go, type PageProps } from '../../core/route';
-import type { Schema } from '../../core/schema';
+import { readSchema } from '../../core/schema';
 import { session } from '../../core/session';
 import { Store, useStore } from '../../core/store';
 import { texts } from '../../core/texts';
@@ -43,7 +43,7 @@ addEventListener('beforeunload', (event) => unsaved.value && event.preventDefaul
 
 async function read(signal: AbortSignal): Promise<Versioned> {
   const { version, programme } = await get<Answer>('/v1/schema/programme', signal);
-  const { today } = await get<Schema>('/v1/schema', signal);
+  const { today } = await readSchema(signal);
   await refreshLabels(signal); // another admin may have named a level
   const kinds = (await readKinds(signal).catch(() => [])).filter(canBeGiven).map(({ name }) => name);
   return { version, today, kinds, saved: draftOf(programme), draft: draftOf(programme) };

@@ -1,10 +1,11 @@
 /** A sample order, which the gateway rates by the draft. It asks only for the facts that a rule reads. */
-import type { SampleOrder, SchemaPreview } from 'openapi';
+import type { LookupPage, SampleOrder, SchemaPreview } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad, useSettled } from '../../core/load';
+import { columnsAfter, tableOf } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { Check, Choice } from '../../ui/fields';
@@ -23,6 +24,19 @@ const t = texts({
 
 const TYPING_MS = 300;
 
+/** The gateway rates by the rows that the sample brings, so this reads those of the chosen product and shop. */
+async function rowsOf(chosen: [path: string, key: unknown][], signal: AbortSignal): Promise<object | undefined> {
+  let rows: Record<string, object> | undefined;
+  for (const [path, key] of chosen) {
+    const [table = '', columns] = [tableOf(path)?.name, columnsAfter(path).map(({ name }) => name)];
+    if (typeof key !== 'string' || columns.length === 0) continue;
+    const [row] = (await post<LookupPage>(`/v1/tables/${table}/read`, { keys: [key], columns }, signal)).rows;
+    const cells = Object.entries(row ?? {}).filter(([name]) => columns.includes(name));
+    if (row) rows = { ...rows, [table]: { ...rows?.[table], [key]: Object.fromEntries(cells) } };
+  }
+  return rows;
+}
+
 export function Sample(work: Work): JSX.Element {
   const { draft, today } = work;
   const [event, amount] = [orderOf(draft), amountOf(draft)];
@@ -39,7 +53,11 @@ export function Sample(work: Work): JSX.Element {
   const body = { set: setOf(work), sample: earn.length ? sample : undefined };
   const typed = JSON.stringify(body);
   const isSettled = useSettled(typed, TYPING_MS) === typed;
-  const load = useLoad(isSettled ? (signal) => post<SchemaPreview>('/v1/schema/preview', body, signal) : null, [typed]);
+  const rate = async (signal: AbortSignal): Promise<SchemaPreview> => {
+    const rows = await rowsOf(asked.map(([name, { path }]) => [path, values[name]]), signal);
+    return post('/v1/schema/preview', { ...body, sample: body.sample && { ...sample, rows } }, signal);
+  };
+  const load = useLoad(isSettled ? rate : null, [typed]);
   const inputs = asked.map(([name, { path, isNumber }]) => {
     const [label, value] = [fieldName(path), values[name]];
     const set = (next?: string | number): void => setValues({ ...values, [name]: next === '' ? undefined : next });

@@ -1,6 +1,7 @@
 /** The programme in words, and the names of its parts. */
 import { ownLabel, labels } from '../../core/labels';
 import { language } from '../../core/settings';
+import { columnsAfter, joinOf } from '../../core/tables';
 import { textOf, texts } from '../../core/texts';
 import { fieldName, valueName } from '../../core/words';
 import { lengthText } from '../../ui/gifts';
@@ -56,7 +57,7 @@ export const levelName = (d: Draft, name: string, kind = 'level'): string =>
   d.labels[`${kind}.${name}`]?.[language.value] ?? valueName(kind, name);
 export const cardName = (d: Draft, name: string): string => levelName(d, name, 'card');
 export const pathName = (path: string): string =>
-  (path.includes('.line.') ? say('Line: ', '明细') : '') + fieldName(path === 'tag' ? 'tags' : path);
+  (path.includes('.line.') && !joinOf(path) ? say('Line: ', '明细') : '') + fieldName(path === 'tag' ? 'tags' : path);
 
 /** A server's sentence in the page's terms. An expression keeps its names, which stand in double quotes. */
 export function labelled(d: Draft, saved: Draft, text: string): string {
@@ -83,12 +84,20 @@ export function freshName(stem: string, taken: string[], n = 1): string {
 const subjects = (prefix: string, fields: [string, string][]): Subjects =>
   Object.fromEntries(fields.map(([name, type]) => [name, { path: prefix + name, isNumber: isNumber(type) }]));
 
+/** With the columns of their tables, such as sku.category. */
+function joinedSubjects(prefix: string, fields: [string, string][]): Subjects {
+  const columns = fields.flatMap(([field]) =>
+    columnsAfter(prefix + field, /enum|number/).map(({ name, type }): [string, string] => [`${field}.${name}`, type]),
+  );
+  return subjects(prefix, [...fields, ...columns]);
+}
+
 /** In a rule for lines, their fields hide the event's. */
 export function eventSubjects(d: Draft, event = orderOf(d), of = ''): Subjects {
   const { fields = {}, lines = {}, key } = eventOf(d, event);
   return {
-    ...subjects(`${event}.`, Object.entries(fields).filter(([name]) => name !== [key].flat().at(-1))),
-    ...(of.startsWith('line.') && subjects(`${event}.line.`, Object.entries(lines))),
+    ...joinedSubjects(`${event}.`, Object.entries(fields).filter(([name]) => name !== [key].flat().at(-1))),
+    ...(of.startsWith('line.') && joinedSubjects(`${event}.line.`, Object.entries(lines))),
   };
 }
 

@@ -7,6 +7,7 @@ import { csvFile, type Sheet } from '../../core/csv';
 import { type Load, useAction } from '../../core/load';
 import type { SchemaEvent } from '../../core/schema';
 import { language } from '../../core/settings';
+import { withNames } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Card } from '../../ui/layout';
@@ -22,6 +23,10 @@ const t = texts({
   rest: ['The CSV file has all rows.', '完整数据请下载 CSV。'],
   lacking: ['The file would lack the members of a shard.', '有分片未响应，文件会缺少该分片的会员。'],
   upgrade: ['This report works when an administrator has finished the upgrade.', '管理员完成升级后，即可使用该报表。'],
+  rowless: [
+    (n: string) => `Codes without a row in their table, which count under “(none)”: ${n}. The page Data lists them.`,
+    (n: string) => `有 ${n} 个编码不在资料表中，计入“（无）”。可在“数据”页查看并补充。`,
+  ],
   mend: ['Correct the marked input to see the result.', '请先修改标出的内容。'],
   choose: ['Choose or type one measure.', '请选择或输入一个指标。'],
   nobody: ['No member is in this audience.', '该人群中暂无会员。'],
@@ -47,6 +52,9 @@ export interface QuestionProps<Draft> {
 }
 
 export type OrderProps<Draft> = QuestionProps<Draft> & { order: SchemaEvent };
+
+/** The cluster counts no further. */
+const atLeast = (n: number): string => (n < 1000 ? `${n}` : '1,000+');
 
 function Obstacle({ load: { error, isLoading, reload }, isOwn }: { load: Load<unknown>; isOwn: boolean }): JSX.Element {
   if (isLoading) return <Loading />;
@@ -96,6 +104,7 @@ export function Question<T extends Caveats & { count: number }>(props: FrameProp
         {data?.partial && <PartialNotice />}
         {data?.cutAt && <Notice tone="plain">{words.cut(data.cutAt)}</Notice>}
         {data?.isCoarser && <Notice tone="plain">{words.coarser}</Notice>}
+        {!!data?.rowless && <Notice tone="warn">{t.rowless(atLeast(data.rowless))}</Notice>}
         {data && <Notes notes={[...data.noted.keys()]} parts={[...data.noted.values()]} />}
         {data && data.count > 0 ? (
           props.children(data)
@@ -117,7 +126,10 @@ export function sourceOf(query: Query, heads: string[], namesOf: (cells: Cell[])
     const names = namesOf(cells);
     return [...names, ...cells.slice(names.length)];
   };
-  return async (reader) => [heads, ...(await reader.rows(query)).map(rowOf)];
+  return async (reader) => {
+    const rows = await reader.rows(query);
+    return withNames(() => [heads, ...rows.map(rowOf)]);
+  };
 }
 
 async function saveCsv(source: Source, file: string): Promise<void> {

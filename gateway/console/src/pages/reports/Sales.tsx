@@ -1,15 +1,16 @@
 /** Revenue, orders and buyers by shop, product or kind of buyer, and over time. */
 import type { JSX } from 'preact';
 import type { Catalogue } from '../../core/catalogue';
+import * as format from '../../core/format';
 import { type SalesFigure, salesWords, written } from '../../core/sales';
 import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
 import { Chart } from '../../ui/chart';
 import { Field } from '../../ui/controls';
-import { Bars, type Column, Table } from '../../ui/data';
+import { Bars, type Column, Progress, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
 import { Check, Choice } from '../../ui/fields';
-import { Card } from '../../ui/layout';
+import { Card, Stat } from '../../ui/layout';
 import { Change, Totals } from './Compared';
 import { COMPARISONS, daysName, type Unit, UNITS } from './dates';
 import { exprOf, Options, worded } from './inputs';
@@ -17,7 +18,7 @@ import { useComposed } from './query';
 import { More, type OrderProps, Question, TableCard } from './Question';
 import { ShopInput, type Shops } from './ShopInput';
 import { buyersOf, dimensionsOf, figuresOf, inShops, membersOf, nameOf, narrowed, readSheet, readSold } from './sold';
-import { type Bases, type Dimension, rowsOf, type SalesGroup, shopOf, type Sold, type Values } from './sold';
+import { type Bases, type Dimension, readShare, rowsOf, type SalesGroup, shopOf, type Sold, type Values } from './sold';
 import { words } from './words';
 
 const t = texts({
@@ -28,6 +29,11 @@ const t = texts({
   uncarried: [
     'Products cannot be filtered by shop until an administrator lets the order’s lines carry it.',
     '商品明细未记录店铺，筛选店铺时无法按商品分组。可请管理员在数据模型中开启。',
+  ],
+  share: ['Members’ share of sales', '会员销售占比'],
+  shares: [
+    (members: string, others: string) => `Members ${members} · Walk-ins ${others}. All other figures are of members.`,
+    (members: string, others: string) => `会员 ${members} · 散客 ${others}。本页其他数字只统计会员。`,
   ],
   order: ['Orders without a value are under “(none)”.', '未填写该项的订单计入“（无）”。'],
   line: [
@@ -186,12 +192,22 @@ function ByStep(props: AnswerProps & { unit: Unit }): JSX.Element {
   );
 }
 
+function MembersShare({ members, walkIns }: NonNullable<Sold['share']>): JSX.Element {
+  return (
+    <Stat label={t.share} hint={t.shares(format.money(members), format.money(walkIns))}>
+      {members + walkIns > 0 ? format.percent(members, members + walkIns) : '–'}
+      <Progress label={t.share} done={members} all={members + walkIns} />
+    </Stat>
+  );
+}
+
 function Answer(props: AnswerProps): JSX.Element {
   const { catalogue, sold } = props;
   const kinds = [sold.by, sold.second].map((by) => by && t[by.kind === 'line' && sold.order.spread ? 'paid' : by.kind]);
   return (
     <>
       <Totals schema={catalogue.schema} sold={sold} earlier={sold} wrap={(n) => cellOf(props, sold.total, 0, -1, n)} />
+      {sold.share && <MembersShare {...sold.share} />}
       <Drawing {...props} />
       <TableCard
         hint={[...new Set(kinds), words.once, sold.compare && sold.unit && t.stepwise].filter(Boolean).join(' ')}
@@ -220,11 +236,13 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
   const names = figuresOf({ order, rows }).map(({ name }) => name);
   const figure = Math.max(0, names.indexOf(draft.figure ?? 'revenue'));
   const [expr, where] = [exprOf(props.audience), inShops(order, shops)];
-  const load = useComposed(catalogue, expr, [draft, by, where], (reader) => {
+  const load = useComposed(catalogue, expr, [draft, by, where], async (reader): Promise<Sold> => {
     const days = reader.keptDays(range, today, order.keep_days);
     const unit = draft.unit && reader.unitFor(days, draft.unit, compare ? COMPARED_MAX : STEPS_MAX);
     const most = unit ? undefined : (draft.most ?? GROUPS_FIRST);
-    return readSold({ expr, order, rows, where, range, days, by, second, unit, compare, figure, most }, today, reader);
+    const q = { expr, order, rows, where, range, days, by, second, unit, compare, figure, most };
+    const [sold, share] = await Promise.all([readSold(q, today, reader), readShare(catalogue, q, reader)]);
+    return { ...sold, share, count: sold.count || (share?.walkIns ?? 0) };
   });
   const menuOf = (label: string, choices: Dimension[], choose: (text: string) => void, chosen?: Dimension) => (
     <Field label={label}>

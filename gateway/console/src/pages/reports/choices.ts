@@ -2,9 +2,11 @@
 import type { Catalogue, ComputedTrait } from '../../core/catalogue';
 import { isBirthday, moneyOf, purchaseOf, summedFields } from '../../core/guesses';
 import type { SchemaEvent } from '../../core/schema';
+import { columnsAfter } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { menuField, valueName } from '../../core/words';
-import { quoted, tokensOf } from '../../editor/tokens';
+import { joinedFields } from '../../editor/names';
+import { quoted, quotedPath, tokensOf } from '../../editor/tokens';
 import { startersOf } from './starters';
 import { hasPeriod, labelsOf, partsOf, PERIOD } from './syntax';
 
@@ -55,7 +57,7 @@ export const labelOf = (choices: Choice[], text: string): string =>
 
 const isNumber = (type?: string): boolean => type === 'number' || type === 'integer' || type === 'counter';
 const isYears = (name: string): boolean => /(^|_)(year|age)$/.test(name);
-const pathOf = (event: SchemaEvent, field: string): string => `${quoted(event.name)}.${quoted(field)}`;
+const pathOf = (event: SchemaEvent, field: string): string => `${quoted(event.name)}.${quotedPath(field)}`;
 
 /* --- keys --- */
 
@@ -74,6 +76,15 @@ function keysOfTrait({ name, type, birthday }: { name: string; type?: string; bi
   return [...(isCode ? [[x, label] as Pair] : []), [rangesOf(x), t.ranges(label)]];
 }
 
+/** Its own keys, and then those of its table's columns. */
+const keysWithColumns = (trait: { name: string; type?: string }): Pair[] => [
+  ...keysOfTrait(trait),
+  ...columnsAfter(trait.name, /enum/).map(({ name }): Pair => [
+    `${quoted(trait.name)}.${quoted(name)}`,
+    menuField(`${trait.name}.${name}`),
+  ]),
+];
+
 export const keyOf = (trait: ComputedTrait): string => keysOfTrait(trait)[0]?.[0] ?? quoted(trait.name);
 
 function keysOfEvent(event: SchemaEvent): Pair[] {
@@ -82,7 +93,9 @@ function keysOfEvent(event: SchemaEvent): Pair[] {
     rangesOf(`sum(${pathOf(event, field)}, ${days}d)`),
     t.total(nameOf(event, field)),
   ]);
-  const values = event.fields
+  const ofLines = joinedFields({ path: `${event.name}.line`, fields: event.lines });
+  const values = [...event.fields, ...joinedFields({ ...event, path: event.name })]
+    .concat(ofLines.map(({ name, type }) => ({ name: `line.${name}`, type })))
     .filter(({ type }) => type === 'enum')
     .flatMap(({ name }): Pair[] => [
       [`top(${pathOf(event, name)}, ${days}d)`, t.top(nameOf(event, name))],
@@ -95,8 +108,8 @@ function keysOfEvent(event: SchemaEvent): Pair[] {
 const levelOf = ({ schema }: Catalogue): Pair[] => (schema.levels.length > 0 ? [['level', t.level]] : []);
 
 export const keysOf = (c: Catalogue): Choice[] => [
-  ...under(t.traits, [...levelOf(c), ...c.schema.traits.flatMap(keysOfTrait)]),
-  ...under(t.computed, c.traits.flatMap(keysOfTrait)),
+  ...under(t.traits, [...levelOf(c), ...c.schema.traits.flatMap(keysWithColumns)]),
+  ...under(t.computed, c.traits.flatMap(keysWithColumns)),
   ...c.schema.events.flatMap((event) => under(t.event(nameOf(event)), keysOfEvent(event))),
   ...under(common.members, [
     ['tags', t.tags],
@@ -193,7 +206,7 @@ export function usualTrend(c: Catalogue): string {
 
 /** The level has no past. It is here because people look for it, and so learn why. */
 export function stagesOf(c: Catalogue): Choice[] {
-  const starters = startersOf(c).filter(({ name }) => name !== 'net');
+  const starters = startersOf(c).filter(({ name }) => !/^(net|favourite)/.test(name));
   const defined = c.traits.filter(({ type }) => type !== 'date').flatMap((trait) => keysOfTrait(trait).slice(0, 1));
   return [
     ...under(t.computed, defined),

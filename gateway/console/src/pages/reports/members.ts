@@ -1,5 +1,6 @@
 /** The conditions that select the members of a report's group, and those behind a column's figure. */
 import type { Catalogue } from '../../core/catalogue';
+import { joinOf } from '../../core/tables';
 import { allOf, noneOf } from '../../editor/joins';
 import { is, isName, tokensOf } from '../../editor/tokens';
 import { isTruth } from './cells';
@@ -25,15 +26,17 @@ function inRange(measure: string, range: string): string {
   return allOf(from ? `${x} >= ${from}` : 'true', to ? `${x} < ${to}` : 'true');
 }
 
-/** For a key such as `order.category(30d)`. */
+/** For a key such as `order.category(30d)` or `order.line.sku.brand(30d)`. */
 function withField(key: string, value: Cell): string | undefined {
   const tokens = tokensOf(key);
-  if (!is(tokens[1], '.')) return undefined;
-  const dot = is(tokens[3], '.') ? 3 : 1;
-  const [field, open] = tokens.slice(dot + 1);
+  const open = tokens.find((token) => is(token, '('));
+  const path = tokens.slice(0, open && tokens.indexOf(open));
+  const dot = path.length - (joinOf(path.map(({ value }) => value).join('')) ? 4 : 2);
+  if (dot < 1 || path.some((token, i) => is(token, '.') !== (i % 2 === 1))) return undefined;
+  const field = key.slice(tokens[dot + 1]?.from, path.at(-1)?.to);
   const window = open ? `, ${key.slice(open.to, key.lastIndexOf(')'))}` : '';
   const count = (test: string): string =>
-    `count(${key.slice(0, tokens[dot]?.from)} where ${key.slice(field?.from, field?.to)} ${test}${window})`;
+    `count(${key.slice(0, tokens[dot]?.from)} where ${field} ${test}${window})`;
   return value === null ? `${count('!= ""')} = 0` : `${count(`= ${literalOf(value)}`)} >= 1`;
 }
 

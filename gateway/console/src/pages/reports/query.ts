@@ -26,9 +26,11 @@ export interface Query {
   /** The number of a column, from 1. */
   sort?: string;
   ascending?: boolean;
+  walk_ins?: boolean;
 }
 
-export interface Figures extends Pick<Table, 'columns' | 'heads' | 'count' | 'partial' | 'notes' | 'notes_parts'> {
+export interface Figures
+  extends Pick<Table, 'columns' | 'heads' | 'count' | 'partial' | 'notes' | 'notes_parts' | 'keys_without_row'> {
   query: Query;
   rows: Cell[][];
   /** Infinity: too many to count. */
@@ -57,7 +59,7 @@ export async function downloadCsv(query: Query, name: string): Promise<void> {
 }
 
 /** What the reader of an answer must know besides its figures. */
-export type Caveats = Pick<Reader, 'partial' | 'noted' | 'cutAt' | 'isCoarser'>;
+export type Caveats = Pick<Reader, 'partial' | 'noted' | 'cutAt' | 'isCoarser' | 'rowless'>;
 
 /** A chart has so many colours. Of more groups, it shows the few greatest. */
 const SERIES_MAX = 12;
@@ -71,12 +73,15 @@ export class Reader {
   cutAt?: string;
   /** The intervals are longer than those asked for. */
   isCoarser?: boolean;
+  /** The most keys that a report found without a row in their table. */
+  rowless = 0;
 
   constructor(private readonly signal?: AbortSignal) {}
 
   async figures(query: Query, limit?: number): Promise<Figures> {
     const figures = await readFigures(query, limit, this.signal);
     if (figures.partial) this.partial = true;
+    this.rowless = Math.max(this.rowless, figures.keys_without_row ?? 0);
     figures.notes?.forEach((note, i) => this.noted.set(note, figures.notes_parts?.[i] ?? []));
     return figures;
   }
@@ -173,8 +178,8 @@ export function useComposed<T>(
   const compose = async (run: NonNullable<typeof read>, signal: AbortSignal): Promise<T & Caveats> => {
     const reader = new Reader(signal);
     const answer = await run(reader).catch((error: unknown) => explain(error, own, signal));
-    const { partial, noted, cutAt, isCoarser } = reader;
-    return { ...answer, partial, noted, cutAt, isCoarser };
+    const { partial, noted, cutAt, isCoarser, rowless } = reader;
+    return { ...answer, partial, noted, cutAt, isCoarser, rowless };
   };
   return useAnswer(read && ((signal) => compose(read, signal)), [own, inputs, version, schema.version, schema.today]);
 }

@@ -6,10 +6,12 @@ import { hasCode } from '../../core/parts';
 import { columnsOf, entryFigures, lineFigures, orderFigures, salesWords, valuesOf } from '../../core/sales';
 import type { SalesFigure } from '../../core/sales';
 import type { EventField, SchemaEvent } from '../../core/schema';
+import { isScoped } from '../../core/session';
+import { columnsAfter, withNames } from '../../core/tables';
 import { allOf, anyOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
-import { quoted } from '../../editor/tokens';
+import { quoted, quotedPath } from '../../editor/tokens';
 import { groupNamer } from './cells';
 import type { Choice } from './choices';
 import { COMPARISONS, comparedDays, dateAfter, daysName } from './dates';
@@ -46,22 +48,32 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
   const ofField = (kind: SalesQuestion['rows'], name: string): Dimension => {
     const part = kind === 'order' ? '' : `.${kind}`;
     const own = fieldName(`${order.name}${part}.${name}`);
-    const label = kind === 'entry' ? t.ofEntry(own) : part && enums(order.fields).includes(name) ? t.ofLine(own) : own;
-    const source = carried.includes(name) ? `${event}.${quoted(name)}` : undefined;
-    return { kind, source, field: quoted(name), text: `${event}${part}.${quoted(name)}`, label, group: t[kind] };
+    const [field, [stem = '']] = [quotedPath(name), name.split('.')];
+    const label = kind === 'entry' ? t.ofEntry(own) : part && enums(order.fields).includes(stem) ? t.ofLine(own) : own;
+    const source = carried.includes(stem) ? `${event}.${field}` : undefined;
+    return { kind, source, field, text: `${event}${part}.${field}`, label, group: t[kind] };
   };
+  const columnsOfPath = (path: string): string[] => columnsAfter(path, /enum/).map(({ name }) => name);
+  const ofFields = (kind: SalesQuestion['rows'], names: string[]): Dimension[] =>
+    names.flatMap((name) => {
+      const columns = columnsOfPath(`${order.name}${kind === 'order' ? '' : `.${kind}`}.${name}`);
+      return [name, ...columns.map((column) => `${name}.${column}`)].map((one) => ofField(kind, one));
+    });
   const ofMember = (text: string, label: string): Dimension => ({ kind: 'member', text, label, group: t.buyers });
   const carried = order.lines.length > 0 ? (order.carry ?? []) : [];
   const computed = traits.filter(({ type }) => type === 'text').map(({ name }) => name);
-  const ofOrder = enums(order.fields).map((name) => ofField('order', name));
+  const ofOrder = ofFields('order', enums(order.fields));
   const apart = (label: string): string => (ofOrder.some((one) => one.label === label) ? t.ofMember(label) : label);
   return [
     ...ofOrder,
-    ...[...new Set([...enums(order.lines), ...carried])].map((name) => ofField('line', name)),
-    ...(order.entries ? [...(order.carry ?? []), 'kind'] : []).map((name) => ofField('entry', name)),
+    ...ofFields('line', [...new Set([...enums(order.lines), ...carried])]),
+    ...ofFields('entry', order.entries ? [...(order.carry ?? []), 'kind'] : []),
     { ...ofMember(`first(${event})`, salesWords.newness), kind: 'newness' },
     ...(schema.levels.length > 0 ? [ofMember('level', t.level)] : []),
-    ...[...enums(schema.traits), ...computed].map((name) => ofMember(quoted(name), apart(fieldName(name)))),
+    ...[...enums(schema.traits), ...computed].flatMap((name) => [
+      ofMember(quoted(name), apart(fieldName(name))),
+      ...columnsOfPath(name).map((c) => ofMember(`${quoted(name)}.${quoted(c)}`, apart(fieldName(`${name}.${c}`)))),
+    ]),
   ];
 }
 
@@ -127,6 +139,13 @@ export interface Earlier {
 export interface Sold extends Grouped, Earlier {
   count: number;
   stepBases: Bases[];
+  share?: Share;
+}
+
+/** The revenue of the orders, by who placed them. */
+export interface Share {
+  members: number;
+  walkIns: number;
 }
 
 export const growthOf = (now?: number | null, before?: number | null): number | undefined =>
@@ -254,6 +273,17 @@ export async function readSold(q: SalesQuestion, today: string, reader: Reader):
   return { ...grouped, total, count, since, bases, stepBases: spans.map((_, i) => column(stepwise, i)) };
 }
 
+/** Walk-ins are in no audience and in no scope, so only a question about all members has a share. */
+export async function readShare({ schema }: Catalogue, q: SalesQuestion, reader: Reader): Promise<Share | undefined> {
+  const revenue = orderFigures(q.order).find(({ name }) => name === 'revenue');
+  const hasWalkIns = schema.identities.some(({ walk_in }) => walk_in);
+  if (!revenue || !hasWalkIns || q.expr !== 'true' || isScoped()) return undefined;
+  const query = queryOf({ ...q, rows: 'order' }, 'walk_in');
+  const rows = await reader.rows({ ...query, measure: revenue.column, walk_ins: true });
+  const of = (isWalkIn: boolean): number => Number(rows.find(([key]) => Boolean(key) === isWalkIn)?.[1] ?? 0);
+  return { members: of(false), walkIns: of(true) };
+}
+
 export const buyersOf = (q: SalesQuestion, values: Values): number =>
   values[figuresOf(q).findIndex(({ name }) => name === 'buyers')] ?? 0;
 
@@ -343,8 +373,8 @@ export async function readSheet(catalogue: Catalogue, q: Sold, reader: Reader): 
     const base = words[`${kind}Base`];
     return [t.dates(base), `${base} ${figures[q.figure]}`, `${words[kind]} %`];
   });
-  return [
+  return withNames(() => [
     [...(q.unit ? [words[`${q.unit}Column`]] : []), ...keys.map(({ label }) => label), ...figures, ...changes],
     ...rows.map((row) => row.map((cell, i) => namers[i]?.(cell) ?? cell)),
-  ];
+  ]);
 }

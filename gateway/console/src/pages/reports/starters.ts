@@ -3,7 +3,9 @@ import type { Catalogue } from '../../core/catalogue';
 import { moneyOf, purchaseOf, refundOf } from '../../core/guesses';
 import type { SchemaEvent } from '../../core/schema';
 import { texts } from '../../core/texts';
-import { quoted } from '../../editor/tokens';
+import { fieldName } from '../../core/words';
+import { joinedFields } from '../../editor/names';
+import { quoted, quotedPath } from '../../editor/tokens';
 
 const t = texts({
   stage: ['Lifecycle stage', '生命周期'],
@@ -22,6 +24,8 @@ const t = texts({
   active: ['active', '活跃'],
   asleep: ['asleep', '预流失'],
   lost: ['lost', '流失'],
+  favourite: [(column: string) => `Favourite: ${column}`, (column: string) => `偏好：${column}`],
+  favouriteHint: ['The value that most of the member’s items had.', '会员所购商品中出现次数最多的取值。'],
   prospect: ['prospect', '潜客'],
   high: ['high', '高消费'],
   medium: ['medium', '中消费'],
@@ -64,9 +68,16 @@ export function startersOf({ schema, traits }: Catalogue): Starter[] {
     [`${spend} >= 5000`, t.high],
     [`${spend} >= 1000`, t.medium],
   ];
+  const favourites = joinedFields({ path: `${event}.line`, fields: purchase.lines }, /enum/).map(({ name }) => ({
+    name: `favourite_${name.replace(/.*\./, '')}`,
+    title: t.favourite(fieldName(`${purchase.name}.line.${name}`)),
+    hint: t.favouriteHint,
+    measure: `top(${event}.line.${quotedPath(name)}, ${days}d)`,
+  }));
   return [
     stageOf(event),
     { name: 'net', title: t.net, hint: t.netHint(days), measure: net },
     { name: 'tier', title: t.tier, hint: t.tierHint, measure: caseOf(tiers, t.low) },
+    ...favourites,
   ];
 }

@@ -47,7 +47,8 @@ export function isCondition(measure: string): boolean {
   const outer = tokens.filter((token) => (depth += Number(is(token, '(')) - Number(is(token, ')'))) === 0);
   if (outer.some((token) => is(token, 'case'))) return false;
   if (outer.length === 2 && is(outer[0], 'tag', 'segment', 'has', 'exists', 'channel', 'consent')) return true;
-  return outer.some((token) => is(token, '=', '!=', '<', '<=', '>', '>=', 'in', 'between', 'and', 'or', 'not'));
+  return outer.some((token) => is(token, '=', '!=', '<', '<=', '>', '>=', 'in', 'between', 'and', 'or', 'not')) ||
+    outer.slice(1).some((token) => is(token, 'like'));
 }
 
 /** A key or a column as it was on a day, such as `30d ago`. Ranges are no measure, so `at` goes inside. */

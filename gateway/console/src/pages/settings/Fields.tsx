@@ -81,7 +81,8 @@ function AddDialog({ schema, of, onClose }: { schema: Schema; of: string; onClos
     <SchemaDialog title={kind === 'consent' ? t.addConsent : t.add}
       edit={name ? { add: additionOf(draft) } : null} onApplied={label} onClose={onClose}>
       <div class="settings-grid">
-        <Choice label={t.kind} choices={Object.entries(kinds)} value={kind} onChange={setKind} />
+        <Choice label={t.kind} choices={Object.entries(kinds).filter(([one]) => one !== 'table')} value={kind}
+          onChange={setKind} />
         {prefix && <Choice label={words.event} choices={events} {...bind('event')} />}
         {kind === 'consent' && usual.length > 0 && <Choice label={t.usual} choices={usual} {...bind('name')} />}
         <Entry label={common.name} hint={kind === 'consent' ? t.consentRule : t.nameRule} {...bind('name')} />

@@ -59,6 +59,8 @@ interface OfferProps {
   ask: string;
   /** Undefined: it takes an edit by hand. */
   readEdit: (signal: AbortSignal) => Promise<SchemaEdit | undefined>;
+  /** In the page's own words, in place of the preview's. */
+  effects?: string;
   onApplied: () => void;
 }
 
@@ -69,7 +71,7 @@ const effectsOf = ({ changes, changes_parts, notes, notes_parts }: SchemaPreview
   ].join(' ');
 
 /** A change of the schema in one click, beside its effects. */
-function Offer({ schema, label, ask, readEdit, onApplied }: OfferProps): JSX.Element {
+export function Offer({ schema, label, ask, readEdit, effects, onApplied }: OfferProps): JSX.Element {
   const read = async (signal: AbortSignal): Promise<{ edit?: SchemaEdit; preview?: SchemaPreview }> => {
     const edit = may('design') ? await readEdit(signal) : undefined;
     return { edit, preview: edit && (await post<SchemaPreview>('/v1/schema/preview', edit, signal)) };
@@ -90,7 +92,7 @@ function Offer({ schema, label, ask, readEdit, onApplied }: OfferProps): JSX.Ele
         <Button little busy={apply.isBusy} onClick={apply.run}>
           {label}
         </Button>
-        <span class="small">{effectsOf(preview)}</span>
+        <span class="small">{effects ?? effectsOf(preview)}</span>
       </div>
     ) : (
       <p>{ask}</p>

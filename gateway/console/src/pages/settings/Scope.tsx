@@ -6,8 +6,9 @@ import { post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad, useSettled } from '../../core/load';
 import type { Schema } from '../../core/schema';
+import { columnsAfter } from '../../core/tables';
 import { texts } from '../../core/texts';
-import { quoted } from '../../editor/tokens';
+import { quoted, quotedPath } from '../../editor/tokens';
 import { withCodes } from '../../editor/values';
 import { Loaded, Notice } from '../../ui/states';
 import { Select } from '../audiences/inputs';
@@ -49,7 +50,9 @@ interface Props {
 }
 
 export function Scope({ schema, required, value, onChange, onPick }: Props): JSX.Element {
-  const traits = schema.traits.filter(({ type }) => type === 'enum');
+  const own = schema.traits.filter(({ type }) => type === 'enum');
+  const columns = own.flatMap(({ name }) => columnsAfter(name, /enum/).map((one) => ({ name: `${name}.${one.name}` })));
+  const traits = [...own, ...columns];
   const subjects = Object.fromEntries(traits.map(({ name }) => [name, { path: name, isNumber: false }]));
   const [chosen, setChosen] = useState('guide' in subjects ? 'guide' : traits[0]?.name);
   const [hadScope] = useState(value !== '');
@@ -58,7 +61,7 @@ export function Scope({ schema, required, value, onChange, onPick }: Props): JSX
   const pick = (trait: string, values: string[] = []): void => {
     const list = values.map(quoted).join(', ');
     setChosen(trait);
-    onChange(list && `${quoted(trait)} ${values.length > 1 ? `in (${list})` : `= ${list}`}`);
+    onChange(list && `${quotedPath(trait)} ${values.length > 1 ? `in (${list})` : `= ${list}`}`);
     if (by) onPick(by, values);
   };
   return (
@@ -67,7 +70,8 @@ export function Scope({ schema, required, value, onChange, onPick }: Props): JSX
       {by && (
         <div class="row">
           <Select label={t.trait} value={by} options={choicesOf(traits)} onChange={pick} />
-          <ManyPicker label={t.values} choices={{ by }} values={test?.values ?? []} onChange={(all) => pick(by, all)} />
+          <ManyPicker label={t.values} choices={{ by, isComputed: by.includes('.') }} values={test?.values ?? []}
+            onChange={(all) => pick(by, all)} />
         </div>
       )}
       <input

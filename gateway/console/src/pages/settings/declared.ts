@@ -2,9 +2,9 @@
 import type { Label, Labels } from 'openapi';
 import { call, get } from '../../core/api';
 import { labels as shownLabels } from '../../core/labels';
-import { declaredEvents, type Schema } from '../../core/schema';
+import { declaredEvents, readSchema, type Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
-import { consentName, fieldName, namespaceName } from '../../core/words';
+import { columnName, consentName, fieldName, namespaceName, tableName } from '../../core/words';
 
 export const kinds = texts({
   trait: ['Trait', '会员属性'],
@@ -13,6 +13,7 @@ export const kinds = texts({
   event: ['Event', '事件'],
   identity: ['Identity', '身份标识'],
   consent: ['Consent', '授权'],
+  table: ['Table, or its column', '资料表及其列'],
 });
 
 export const types = texts({
@@ -22,6 +23,7 @@ export const types = texts({
   date: ['Date', '日期'],
   number: ['Number', '数值'],
   counter: ['Counter, like points', '计数（如积分）'],
+  list: ['List of codes', '编码列表'],
   set: ['Several values', '多值'],
   none: ['As it is sent', '原样保存'],
   lower: ['In lower case', '不区分大小写'],
@@ -51,6 +53,12 @@ export function declaredBy(schema: Schema): Declared[] {
       ({ name, normalize }): Declared => ({ kind: 'identity', key: name, shown: namespaceName(name), type: normalize }),
     ),
     ...(schema.consents ?? []).map((key): Declared => ({ kind: 'consent', key, shown: consentName(key) })),
+    ...(schema.tables ?? []).flatMap(({ name: of, columns }): Declared[] => [
+      { kind: 'table', key: of, shown: tableName(of) },
+      ...columns.map(
+        ({ name, type }): Declared => ({ kind: 'table', key: `${of}.${name}`, shown: columnName(of, name), type }),
+      ),
+    ]),
   ];
 }
 
@@ -60,7 +68,7 @@ export const eventsOf = (schema: Schema): Schema['events'] =>
 
 export async function readDeclared(signal: AbortSignal): Promise<{ schema: Schema; labels: Map<string, Label> }> {
   const [schema, { labels }] = await Promise.all([
-    get<Schema>('/v1/schema', signal),
+    readSchema(signal),
     get<Labels>('/v1/labels', signal),
   ]);
   return { schema, labels: new Map(Object.entries(labels)) };

@@ -5,6 +5,7 @@ import { useLoad } from '../../../core/load';
 import { texts } from '../../../core/texts';
 import { distinctName, knownCodes, meaningOf } from '../../../editor/values';
 import { Field } from '../../../ui/controls';
+import { Picker } from '../../audiences/Picker';
 import type { Trait } from './rights';
 
 const MENU_MAX = 200;
@@ -59,6 +60,21 @@ function EnumInput({ label, trait: { name }, onChange }: InputProps): JSX.Elemen
   );
 }
 
+/** A table may have more rows than a menu can show. */
+function KeyInput({ label, trait: { name }, onChange }: InputProps): JSX.Element {
+  const [key, setKey] = useState('');
+  const set = (value: string): void => {
+    setKey(value);
+    onChange(value.trim() || undefined);
+  };
+  return (
+    <div class="field">
+      <span class="field-label">{label}</span>
+      <Picker label={label} choices={{ by: name }} value={key} onInput={set} />
+    </div>
+  );
+}
+
 function valueOf({ type, birthday }: Trait, text: string): string | number | undefined {
   if (text === '') return undefined;
   if (birthday) return text.replace(/^农历\s*/, 'lunar:');
@@ -72,7 +88,7 @@ function kindOf({ type, birthday }: Trait): { type: 'number'; step: string } | {
 
 export function TraitInput(props: InputProps): JSX.Element {
   const { label, trait, onChange } = props;
-  if (trait.type === 'enum') return <EnumInput {...props} />;
+  if (trait.type === 'enum') return trait.table ? <KeyInput {...props} /> : <EnumInput {...props} />;
   return (
     <Field label={label} hint={trait.birthday ? t.birthday : undefined}>
       <input
