@@ -38,6 +38,7 @@ events:
     keep_days: 400
   visit:
     fields: {{{declared(NUMBERS, "number")}}}
+    lines: {{{declared(NUMBERS[:9], "number")}}}
     metrics: [count, sum(n15)]
     keep_days: 90
 """
@@ -78,7 +79,7 @@ class WideTest(ClusterTest):
                   message("a", "booking", order_no="A", **enums, lines=[{"sku": "tea", "qty": 2}]),
                   {**message("b", "booking", order_no="B", **dict(list(enums.items())[:15]),
                              lines=[{"sku": "tea", "qty": 3}]), "traits": {"guide": "li"}},
-                  *(message(member, "visit", **numbers(1)) for member in "aab")])
+                  *(message(member, "visit", **numbers(1), lines=[numbers(1, 9)]) for member in "aab")])
         c.events([message("a", "order", order_no="A", refund="R", amount=4, n15=60, lines=[{"sku": "cup"}]),
                   message("a", "booking", order_no="A", refund="R", lines=[{"sku": "tea", "qty": 1}])])
         c.ctl("link", "member:a", "member:b", "--yes", *PATIENT)
@@ -107,6 +108,8 @@ class WideTest(ClusterTest):
                           "distinct(booking.e15) = 2", "count(booking where e0 = E0 and e14 = E14) = 2"):
             read, = c.json("get", "member:a", "--fields", f"({condition})")["measures"].values()
             self.assertEqual((condition, c.count(condition), read), (condition, 1, 1))
+        sums = {f"sum(visit.line.{name}, ever)": total for name, total in numbers(3, 9).items()}
+        self.assertEqual(c.json("get", "member:a", "--fields", ", ".join(sums))["measures"], sums)
         for history, field, values in ((["order"], "n15", ["", "100"]), (["order", "--lines"], "line.n14", ["90"]),
                                        (["booking", "--lines"], "e15", ["E15", "li"])):
             table = c.ctl("export", "true", "--history", *history, "--format", "csv").stdout

@@ -564,5 +564,5 @@ void standing_add_lines(const struct standing *s, struct facts_builder *out)
     if (s->n_lines == 0)
         return;
     standing_add_span(out, s->line_event, s->ts, s->day);
-    add_totals(out, s->line_event, s->lines, s->n_lines, totals_max(s), 1);
+    add_totals(out, s->line_event, s->lines, s->n_lines, EVENT_FIELDS_MAX, 1); /* of one schema */
 }
