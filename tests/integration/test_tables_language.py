@@ -224,6 +224,17 @@ class ChangingTest(unittest.TestCase):
         self.assertIn("outside the scope", str(c.post("/v1/people/enrol", {"key": "member:far"}, "g3", 400)))
         self.assertEqual((c.count_as("east", "true"), c.count("true")), (3, 3))
 
+    def test_a_kept_cursor_keeps_no_shop_in_the_scope(self):
+        c = self.cluster
+        c.events([order(f"m{i}", {"store": "s2"}, N1=1) for i in range(8)])
+        c.wait(lambda: c.count_as("east", "true") == 9, "all but Wang are in the east")
+        page = {"expr": "true", "limit": 1}
+        page["cursor"] = c.post("/v1/segments/list", page, "east")["cursor"]
+        self.assertEqual(len(c.post("/v1/segments/list", page, "east")["members"]), 1)
+        c.put("shops", s1={"region": "华北"}, s2={"region": "华北"})
+        c.wait(lambda: c.count_as("east", "true") == 0, "the shops have left the east")
+        self.assertEqual(c.post("/v1/segments/list", page, "east")["members"], [])
+
     def changes(self, field, *options):
         out = self.cluster.ctl("watch", "--fields", field, "--once", "--json", "--cursor-file",
                                str(pathlib.Path(self.cluster.folder, field)), *options, *PATIENT)

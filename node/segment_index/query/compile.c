@@ -643,16 +643,26 @@ struct compiler compiler_of(const struct core *c, const struct index_query *q, s
                              .err = err};
 }
 
+static enum error_code require_scope(struct compiler *k, struct node **root)
+{
+    struct node *within = NULL;
+    enum error_code code = compile_condition(k, k->query->within, &within);
+    return code == ERR_OK ? make_pair(k, within, *root, root) : code;
+}
+
 enum error_code program_compile(const struct core *c, const struct index_query *q,
                                 struct arena *arena, struct node **out, struct error *err)
 {
     struct compiler k = compiler_of(c, q, arena, err);
-    struct node *within = NULL;
     enum error_code code = compile_condition(&k, q->expr, out);
-    if (code == ERR_OK && q->within)
-        code = compile_condition(&k, q->within, &within);
-    if (code == ERR_OK && within)
-        code = make_pair(&k, within, *out, out);
+    if (code == ERR_OK && q->within && q->within != q->expr)
+        code = require_scope(&k, out);
+    /* A cursor may name any version of the tables, so the scope must hold in the shard's too. */
+    if (code == ERR_OK && q->within && k.tables.read != k.tables.own &&
+        expr_reads_tables(q->within)) {
+        k.tables.read = k.tables.own;
+        code = require_scope(&k, out);
+    }
     return code == ERR_OK ? compiler_check_cost(&k) : code;
 }
 

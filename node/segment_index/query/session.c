@@ -17,7 +17,6 @@ static enum error_code count_scope(struct session *s, const struct index_query *
     const struct core *core = &s->ix->core;
     struct index_query alone = *q;
     alone.expr = q->within;
-    alone.within = NULL;
     enum error_code code = program_compile(core, &alone, &s->arena, &s->within, err);
     if (code == ERR_OK)
         code = run_init(&s->run, core, q, &s->within, 1, err);
