@@ -35,7 +35,7 @@ struct tables_head {
     uint64_t floor;   /* the last removal among these; it has deleted itself too */
     uint64_t changes_bytes;
     msec_t held_ms;   /* of the first change after `version` */
-    msec_t expiry_ms; /* of the first change after `oldest` */
+    msec_t expiry_ms; /* of the first change after `oldest`; later, during a pause of expiry */
     size_t n_files, n_tables;
     struct table_file {
         uint64_t id;

@@ -7,12 +7,14 @@
 #include <base/arena_must.h>
 #include <base/coded.h>
 #include <base/hash.h>
+#include <base/order.h>
 #include <cluster/rules.h>
 #include <profiles/tables.h>
 
 #include <assert.h>
 
 enum { UPKEEP_ROWS = 4096, UPKEEP_BYTES = 1 << 20, PLAN_MIB_MAX = 32 };
+enum { EXPIRY_PAUSE_MS = 60 * 60 * 1000 };
 
 /* What a write makes of one key. */
 struct edit {
@@ -414,18 +416,23 @@ static void adapt_rows(struct machine *m, struct tables_head *h, struct table_st
     t->adapted = t->is_numbered ? h->last : 0;
 }
 
-/* A replica of shard 0 must be able to rebuild the version that its own log names. */
+/* A replica of shard 0 must be able to rebuild the version that its own log names. Changes
+ * expire in bursts, because an unfinished copy begins again whenever `oldest` rises. */
 static void expire(struct machine *m, struct tables_head *h)
 {
     uint64_t end = machine_tables_version(m) < h->version ? machine_tables_version(m) : h->version;
     struct table_change c;
+    if (m->clock < h->expiry_ms + TABLE_KEPT_MS)
+        return;
     for (size_t n = 0; h->oldest < h->last; n++) {
         if (!table_change_get(m, h->oldest + 1, &c)) {
             machine_damaged(m, "change of a look-up table");
             return;
         }
-        h->expiry_ms = c.time_ms;
-        if (n == UPKEEP_ROWS || h->oldest >= end || m->clock < c.time_ms + TABLE_KEPT_MS)
+        bool is_due = m->clock >= c.time_ms + TABLE_KEPT_MS;
+        h->expiry_ms =
+            is_due ? c.time_ms : max_i64(c.time_ms, m->clock + EXPIRY_PAUSE_MS - TABLE_KEPT_MS);
+        if (n == UPKEEP_ROWS || h->oldest >= end || !is_due)
             return;
         h->oldest++;
         if (c.replaces)

@@ -404,6 +404,27 @@ static void test_earlier_values_expire_after_seven_days(void **state)
     world_replay(w);
 }
 
+/* A node's new copy begins again whenever `oldest` rises, so it needs a pause in which to finish.
+ */
+static void test_a_steady_feed_expires_once_an_hour(void **state)
+{
+    enum { MINUTES = 150 };
+    unsigned n_rises = 0;
+    (void)state;
+    assert_int_equal(DECLARE(GOODS), ERR_OK);
+    for (unsigned i = 0; i < MINUTES; i++, pass(MINUTE))
+        write_many("goods", i, 1, "brand=A");
+    pass(KEPT_MS - (MINUTES + 1) * MINUTE);
+    for (unsigned i = 0; i < MINUTES + 60; i++) {
+        uint64_t oldest = machine_table_oldest(w->machines[0]);
+        pass(MINUTE);
+        n_rises += machine_table_oldest(w->machines[0]) > oldest;
+    }
+    assert_int_equal(n_rises, 4);
+    assert_int_equal(machine_table_oldest(w->machines[0]), MINUTES);
+    world_replay(w);
+}
+
 static void test_the_version_in_the_log_does_not_expire(void **state)
 {
     (void)state;
@@ -483,6 +504,7 @@ int main(void)
                                        TEST(test_nobody_sees_half_a_file),
                                        TEST(test_pages_keep_their_order_while_rows_change),
                                        TEST(test_earlier_values_expire_after_seven_days),
+                                       TEST(test_a_steady_feed_expires_once_an_hour),
                                        TEST(test_the_version_in_the_log_does_not_expire),
                                        TEST(test_a_dropped_column_does_not_come_back),
                                        TEST(test_a_table_with_rows_is_bound_and_unbound),
