@@ -399,6 +399,13 @@ void gather_follow_layout(struct gather *g, shard_id n_shards, msec_t now,
 
 /* --- replies --- */
 
+/* The rounds of a narrowed report share the time that is left. */
+static void ask_anew(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    g->began_ms = now;
+    ask_shards(g, now, fx);
+}
+
 /* Continues the page in this shard or the next, or ends it. */
 static void next_page(struct gather *g, const struct reply *r, msec_t now,
                       struct gather_effects *fx)
@@ -451,7 +458,7 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
     bool had_figures = g->activity != NULL;
     enum error_code rc = fold_reply(g, shard, r);
     if (rc == ERR_TOO_LARGE && tables_narrow(g))
-        ask_shards(g, now, fx);
+        ask_anew(g, now, fx);
     else if (rc != ERR_OK)
         sending_fail(g, rc, fx);
     else if (g->activity)
@@ -567,7 +574,7 @@ void gather_reply(struct gather *g, shard_id shard, uint32_t call, const struct 
     if (reply->status == REPLY_OK || stale_here || looks_on)
         dispatch(g, shard, reply, now, fx);
     else if (reply->status == REPLY_ERROR && reply->error == ERR_TOO_LARGE && tables_narrow(g))
-        ask_shards(g, now, fx);
+        ask_anew(g, now, fx);
     else
         fail_as_reply(g, reply, fx);
 }

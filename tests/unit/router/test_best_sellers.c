@@ -257,6 +257,24 @@ static void test_a_silent_shard_makes_the_list_partial(void **state)
     assert_true(w->answer->partial);
 }
 
+/* The refusal comes after half of the deadline. Then the last shard misses one query. */
+static bool refuse_late(struct world *w, shard_id shard, unsigned n)
+{
+    if (shard == 0 && n == 1)
+        w->now = DEADLINE_MS / 2;
+    return shard != SHARDS - 1 || n != 2;
+}
+
+static void test_a_late_refusal_leaves_time_for_the_first_round(void **state)
+{
+    struct world *w = begin(state, RULES_TABLES);
+    sell_apart(w, 1, 100);
+    w->before_query = refuse_late;
+    w->n_too_large = 1;
+    assert_string_equal(world_text(w, BEST), "k000000,300");
+    assert_false(w->answer->partial);
+}
+
 /* No shard has too many groups, but the router has. */
 static void test_even_sales_are_refused_beyond_the_candidates(void **state)
 {
@@ -298,6 +316,7 @@ int main(void)
         TEST(test_a_winner_need_lead_on_no_shard),
         TEST(test_a_sale_between_the_rounds_is_not_missed),
         TEST(test_a_silent_shard_makes_the_list_partial),
+        TEST(test_a_late_refusal_leaves_time_for_the_first_round),
         TEST(test_even_sales_are_refused_beyond_the_candidates),
         TEST(test_other_reports_and_older_rules_stay_refused),
     };
