@@ -7,6 +7,7 @@
 #include <profiles/split.h>
 #include <profiles/tables.h>
 #include <proto/table_rows.h>
+#include <table_copy/query.h>
 
 #include <stdlib.h>
 
@@ -256,9 +257,13 @@ enum error_code state_tables_of_query(struct state *s, const struct command *c,
         return ERR_OK;
     }
     lookup_release(own);
-    *out = copy ? table_copy_get(copy, version) : NULL;
+    bool is_refused = false;
+    *out = copy ? table_copy_get_for_query(copy, version, &is_refused) : NULL;
     if (*out)
         return ERR_OK;
+    if (is_refused)
+        return error_set(err, ERR_TOO_OLD,
+                         "too many old versions of the tables are being read: begin again");
     if (table_copy_ask(copy, version) == COPY_HAS_PASSED)
         return error_set(err, ERR_TOO_OLD, "its version of the tables has expired: begin again");
     return error_set(err, ERR_UNAVAILABLE, "the node has yet to get its version of the tables");

@@ -247,6 +247,12 @@ uint64_t change_log_version_near(const struct change_log *j, uint64_t version)
     return 0;
 }
 
+bool change_log_is_far(const struct change_log *j, uint64_t base, uint64_t version)
+{
+    size_t first = page_behind(j, base), last = page_behind(j, version - 1);
+    return first < last && last < j->n && j->pages[last].at - j->pages[first].at >= 2 * NEAR_BYTES;
+}
+
 /* Packed messages of one type join into one, so small pages are sent together. */
 bool change_log_serve(struct change_log *j, uint64_t after, struct buf *out)
 {

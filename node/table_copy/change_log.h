@@ -44,6 +44,8 @@ const struct lookup *change_log_make(struct change_log *j, const struct lookup *
                                      uint64_t version);
 /* A version of its range that is a few MiB of changes below this one; 0: there is none. */
 uint64_t change_log_version_near(const struct change_log *j, uint64_t version);
+/* Do many MiB of changes lie between these two versions? */
+bool change_log_is_far(const struct change_log *j, uint64_t base, uint64_t version);
 /* As table_copy_serve. */
 bool change_log_serve(struct change_log *j, uint64_t after, struct buf *out);
 

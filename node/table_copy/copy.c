@@ -3,17 +3,19 @@
 #include <base/alloc.h>
 #include <base/order.h>
 #include <lookup/draft.h>
+#include <table_copy/query.h>
 
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 
-enum { HELD_MAX = 32, IDLE_CALLS = 6 };
+enum { HELD_MAX = 32, FAR_MAX = 2, IDLE_CALLS = 6 };
 
 struct held {
     const struct lookup *version;
     unsigned idle; /* calls of table_copy_tidy since it was last needed */
     bool was_used;
+    bool is_far; /* it was made for a query, and may share no pages with the shards' versions */
 };
 
 struct table_copy {
@@ -130,7 +132,7 @@ static const struct lookup *retain(struct table_copy *c, uint64_t least, uint64_
     struct held *h = find(c, least, most);
     const struct lookup *v = h ? lookup_retain(h->version) : NULL;
     if (h && is_use)
-        *h = (struct held){.version = v, .was_used = true};
+        *h = (struct held){.version = v, .was_used = true, .is_far = h->is_far};
     unlock(c);
     return v;
 }
@@ -145,8 +147,8 @@ static bool is_worth_less(const struct held *a, const struct held *b)
     return lookup_version(a->version) < lookup_version(b->version);
 }
 
-/* Takes a reference, and returns one. */
-static const struct lookup *hold(struct table_copy *c, const struct lookup *v, bool is_use)
+/* Takes a reference, and returns one. `as` gives the flags. */
+static const struct lookup *hold(struct table_copy *c, const struct lookup *v, struct held as)
 {
     const struct lookup *dropped = NULL;
     lock(c);
@@ -154,7 +156,7 @@ static const struct lookup *hold(struct table_copy *c, const struct lookup *v, b
     if (h) {
         dropped = v;
         v = h->version;
-        is_use = is_use || h->was_used;
+        as.was_used |= h->was_used;
     } else if (c->n_held < HELD_MAX) {
         h = &c->held[c->n_held++];
     } else {
@@ -163,17 +165,23 @@ static const struct lookup *hold(struct table_copy *c, const struct lookup *v, b
             h = is_worth_less(&c->held[i], h) ? &c->held[i] : h;
         dropped = h->version;
     }
-    *h = (struct held){.version = lookup_retain(v), .was_used = is_use};
+    as.version = lookup_retain(v);
+    *h = as;
     unlock(c);
     lookup_release(dropped);
     return v;
+}
+
+static struct change_log *log_of(struct table_copy *c, uint64_t version)
+{
+    return has(&c->now.range, version) ? &c->now : &c->before;
 }
 
 /* After a start, shards ask for the versions of their checkpoints in any order. So the first long
  * walk leaves a slightly older version behind, with which the others can share their pages. */
 static const struct lookup *make(struct table_copy *c, uint64_t version, bool is_use)
 {
-    struct change_log *j = has(&c->now.range, version) ? &c->now : &c->before;
+    struct change_log *j = log_of(c, version);
     const struct lookup *base = retain(c, version, version, is_use);
     if (base || !has(&j->range, version))
         return base;
@@ -183,11 +191,11 @@ static const struct lookup *make(struct table_copy *c, uint64_t version, bool is
         base = change_log_make(j, NULL, near);
         if (!base)
             return NULL;
-        base = hold(c, base, false);
+        base = hold(c, base, (struct held){0});
     }
     const struct lookup *v = change_log_make(j, base, version);
     lookup_release(base);
-    return v ? hold(c, v, is_use) : NULL;
+    return v ? hold(c, v, (struct held){.was_used = is_use}) : NULL;
 }
 
 enum copy_answer table_copy_ask(struct table_copy *c, uint64_t version)
@@ -215,9 +223,49 @@ const struct lookup *table_copy_get(struct table_copy *c, uint64_t version)
     return v;
 }
 
+/* False: there is no room for it. A version that is made from a far one is far too. */
+static bool may_make(struct table_copy *c, const struct change_log *j, uint64_t version,
+                     bool *is_far)
+{
+    size_t n_far = 0;
+    lock(c);
+    const struct held *base = find(c, j->range.oldest, version);
+    uint64_t from = base ? lookup_version(base->version) : 0;
+    *is_far = from != version && ((base && base->is_far) || change_log_is_far(j, from, version));
+    for (size_t i = 0; i < c->n_held; i++)
+        n_far += c->held[i].is_far;
+    unlock(c);
+    return !*is_far || n_far < FAR_MAX;
+}
+
+static const struct lookup *make_far(struct table_copy *c, struct change_log *j, uint64_t version)
+{
+    const struct lookup *base = retain(c, j->range.oldest, version, false);
+    const struct lookup *v = change_log_make(j, base, version);
+    lookup_release(base);
+    return v ? hold(c, v, (struct held){.was_used = true, .is_far = true}) : NULL;
+}
+
+const struct lookup *table_copy_get_for_query(struct table_copy *c, uint64_t version,
+                                              bool *is_refused)
+{
+    const struct lookup *v = version ? retain(c, version, version, true) : lookup_retain(c->empty);
+    bool is_far = false;
+    *is_refused = false;
+    if (v || table_copy_ask(c, version) != COPY_HAS)
+        return v;
+    begin_slow(c);
+    struct change_log *j = log_of(c, version);
+    *is_refused = has(&j->range, version) && !may_make(c, j, version, &is_far);
+    if (!*is_refused)
+        v = is_far ? make_far(c, j, version) : make(c, version, true);
+    end_slow(c);
+    return v;
+}
+
 const struct lookup *table_copy_share(struct table_copy *c, const struct lookup *v)
 {
-    return hold(c, v, true);
+    return hold(c, v, (struct held){.was_used = true});
 }
 
 uint64_t table_copy_bytes(struct table_copy *c)
@@ -245,7 +293,9 @@ void table_copy_tidy(struct table_copy *c, const uint64_t *used, size_t n)
     for (size_t i = 0; i < c->n_held; i++) {
         struct held h = c->held[i];
         uint64_t version = lookup_version(h.version);
-        h.idle = version == c->range.newest || is_among(version, used, n) ? 0 : h.idle + 1;
+        bool is_needed = version == c->range.newest || is_among(version, used, n);
+        h.idle = is_needed ? 0 : h.idle + 1;
+        h.is_far &= !is_needed;
         if (h.idle > IDLE_CALLS)
             dropped[n_dropped++] = h.version;
         else

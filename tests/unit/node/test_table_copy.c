@@ -1,7 +1,7 @@
 /* A node's copy of the look-up tables, on real files. */
 #include <base/rng.h>
 #include <proto/table_rows.h>
-#include <table_copy/copy.h>
+#include <table_copy/query.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,12 +21,14 @@ static struct change {
 } changes[CHANGES + 1];
 static uint64_t digests[CHANGES + 1];
 static char folders[2][32];
+static size_t padding; /* bytes of an unknown field in each page */
 
 static int setup(void **state)
 {
     struct rng rng = rng_of_seed(1);
     const struct lookup *v = NULL;
     (void)state;
+    padding = 0;
     digests[0] = lookup_digest(NULL);
     for (unsigned n = 1; n <= CHANGES; n++) {
         struct change *c = &changes[n];
@@ -98,6 +100,12 @@ static enum error_code give(struct table_copy *c, uint64_t from, uint64_t after,
         Oneid__V1__TableChanges one = {GENERATED(table_changes), .n_rows = 1, .rows = &rows};
         if (is_kept(n, oldest))
             generated_pack(&one.base, &page);
+    }
+    if (padding > 0) {
+        buf_put_varint(&page, 1000 << 3 | 2);
+        buf_put_varint(&page, padding);
+        memset(buf_reserve(&page, padding), 0, padding);
+        page.len += padding;
     }
     enum error_code rc = table_copy_take(c, OWNER, buf_bytes(&page), &err);
     buf_free(&page);
@@ -242,6 +250,49 @@ static void test_versions_are_shared_until_nobody_needs_them(void **state)
     table_copy_close(c);
 }
 
+static bool query_gets(struct table_copy *c, uint64_t version)
+{
+    bool is_refused;
+    const struct lookup *v = table_copy_get_for_query(c, version, &is_refused);
+    assert_int_equal(is_refused, v == NULL);
+    if (v)
+        assert_int_equal(lookup_digest(v), digests[version]);
+    lookup_release(v);
+    return !is_refused;
+}
+
+static void let_idle(struct table_copy *c)
+{
+    for (int i = 0; i < 10; i++)
+        table_copy_tidy(c, &(uint64_t){140}, 1);
+}
+
+static void test_queries_hold_only_two_far_versions(void **state)
+{
+    (void)state;
+    padding = 1 << 20;
+    struct table_copy *c = filled(150);
+    let_idle(c);
+    assert_true(query_gets(c, 130) && query_gets(c, 120));
+    assert_false(query_gets(c, 110));
+    assert_false(query_gets(c, 121));
+    assert_true(query_gets(c, 130) && query_gets(c, 145) && query_gets(c, 0));
+    assert_gives(c, 100, 100); /* a shard is never refused */
+    let_idle(c);
+    assert_true(query_gets(c, 110));
+    table_copy_close(c);
+}
+
+static void test_queries_get_all_versions_of_small_tables(void **state)
+{
+    struct table_copy *c = filled(150);
+    (void)state;
+    let_idle(c);
+    for (uint64_t version = 150; version > 0; version--)
+        assert_true(query_gets(c, version));
+    table_copy_close(c);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -252,6 +303,8 @@ int main(void)
         TEST(test_a_rewrite_drops_old_values_and_serves_the_rest),
         TEST(test_a_node_that_was_away_keeps_its_versions),
         TEST(test_versions_are_shared_until_nobody_needs_them),
+        TEST(test_queries_hold_only_two_far_versions),
+        TEST(test_queries_get_all_versions_of_small_tables),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
