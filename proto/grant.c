@@ -396,6 +396,15 @@ bool grant_reads_column(const struct grant *g, const struct schema_column *c)
     return !g || grant_may_see(g, DATUM_TABLE, bytes_of_str(name_of_column(c, name)));
 }
 
+bool grant_masks_column(const struct grant *g, const struct schema_column *c)
+{
+    char room[COLUMN_NAME_SIZE];
+    const struct bytes name = bytes_of_str(name_of_column(c, room));
+    while (g && !is_listed(&g->lists[GRANT_MASK], 1U << DATUM_TABLE, name))
+        g = g->outer;
+    return g != NULL;
+}
+
 bool grant_writes_column(const struct grant *g, const struct schema_column *c)
 {
     char name[COLUMN_NAME_SIZE];

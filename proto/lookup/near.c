@@ -149,11 +149,13 @@ static struct near_tree *build(void *memory, struct bytes name, const struct nea
 }
 
 const struct near_tree *near_tree_make(const struct lookup_table *t, struct bytes name,
-                                       const struct near_spot *spots, size_t n, struct arena *arena)
+                                       const struct near_spot *spots, size_t n, bool is_query,
+                                       struct arena *arena)
 {
-    if (t && !atomic_load(&t->trees->kept[NEAR_TREES_MAX - 1])) {
+    const size_t most = is_query ? NEAR_TREES_OF_QUERIES : NEAR_TREES_MAX;
+    if (t && !atomic_load(&t->trees->kept[most - 1])) {
         struct near_tree *tree = build(malloc(size_of(name, n)), name, spots, n), *other = NULL;
-        for (size_t i = 0; tree && i < NEAR_TREES_MAX && !other; i++) {
+        for (size_t i = 0; tree && i < most && !other; i++) {
             if (atomic_compare_exchange_strong(&t->trees->kept[i], &other, tree))
                 return tree;
             if (!bytes_equal(other->name, name)) /* else another thread was faster */

@@ -2,20 +2,7 @@
 
 #include "format.h"
 
-#include <base/coded.h>
-
 #include <stdlib.h>
-
-enum error_code nearest_check(const struct measure *m, const struct lookup *v, struct error *err)
-{
-    const struct schema_table *t = m->join.table;
-    if (lookup_n_rows(lookup_table(v, t->id)) <= TABLE_PLACES_MAX)
-        return ERR_OK;
-    return error_set(
-        err, ERR_TOO_LARGE,
-        CODED(too_many_places, "nearest() searches at most %d rows, and table '%s' has more"),
-        TABLE_PLACES_MAX, t->name);
-}
 
 /* --- the rows that take part --- */
 
@@ -85,8 +72,8 @@ static bool add_stamp(void *ctx, struct expr_join join)
     return true;
 }
 
-bool nearest_open(const struct measure *m, const struct lookup *v, struct arena *arena,
-                  struct nearest *out)
+bool nearest_open(const struct measure *m, const struct lookup *v, bool is_query,
+                  struct arena *arena, struct nearest *out)
 {
     const struct lookup_table *t = lookup_table(v, m->join.table->id);
     struct naming name = {.version = v};
@@ -96,8 +83,8 @@ bool nearest_open(const struct measure *m, const struct lookup *v, struct arena 
     struct near_spot *spots =
         out->tree ? NULL : malloc(((size_t)lookup_n_rows(t) + 1) * sizeof *spots);
     if (spots)
-        out->tree =
-            near_tree_make(t, buf_bytes(&name.text), spots, find_spots(m, v, t, spots), arena);
+        out->tree = near_tree_make(t, buf_bytes(&name.text), spots, find_spots(m, v, t, spots),
+                                   is_query, arena);
     free(spots);
     buf_free(&name.text);
     return out->tree != NULL;

@@ -168,7 +168,7 @@ static enum error_code start_names(struct table_request *r, struct table_access 
         return error_set(err, ERR_INVALID, "missing name of a table");
     if (!q || find_table_of(r, a, bytes_of_str(q->field), err) != ERR_OK)
         return err->code;
-    if (!a->table) {
+    if (!a->table || grant_masks_column(a->grant, &a->table->columns[TABLE_NAME_COLUMN])) {
         answer(r, &(Oneid__V1__TablePage){GENERATED(table_page)}.base);
         return ERR_OK;
     }

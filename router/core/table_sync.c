@@ -18,16 +18,22 @@ void table_sync_init(struct table_sync *s, const struct kind_sync *kind_sync)
     struct gathers *g = kind_sync->gathers;
     *s = (struct table_sync){
         .gathers = g, .kind_sync = kind_sync, .asks = {.turn = g->turn, .shards = g->shards}};
-    waiters_init(&s->waiters, g->tasks,
-                 CODED(table_copy_timed_out,
-                       "the router is still fetching the tables that rules or coupons test; send "
-                       "the event again"),
-                 mark_fresh);
+    const char *timeout =
+        CODED(table_copy_timed_out,
+              "the router is still fetching the tables that rules or coupons test; send "
+              "the event again");
+    waiters_init(&s->singles, g->tasks, timeout, mark_fresh);
+    waiters_init(&s->importing, g->tasks, timeout, mark_fresh);
+}
+
+static bool is_awaited(const struct table_sync *s)
+{
+    return waiters_any(&s->singles) || waiters_any(&s->importing);
 }
 
 void table_sync_close(struct table_sync *s)
 {
-    assert(!waiters_any(&s->waiters));
+    assert(!is_awaited(s));
     lookup_draft_abandon(s->draft);
     judged_rows_close(&s->rows);
     asks_close(&s->asks);
@@ -36,9 +42,23 @@ void table_sync_close(struct table_sync *s)
 
 /* --- events --- */
 
-static bool may_wait(const struct table_sync *s, const struct task *t)
+static uint32_t import_of(const struct request *q)
 {
-    return !t->has_fresh_rows && !s->is_silent;
+    return request_has_event(q->type) ? q->event->import : 0;
+}
+
+static bool may_wait(const struct table_sync *s, const struct task *t, uint32_t import)
+{
+    return !t->has_fresh_rows && !s->is_silent && (import || !s->is_long);
+}
+
+static bool is_new_import(const struct table_sync *s, uint32_t import)
+{
+    for (size_t i = 0; import && i < TABLE_SYNC_IMPORTS; i++) {
+        if (s->imports[i] == import)
+            return false;
+    }
+    return import != 0;
 }
 
 /* The rows of one import are judged alike, so only its first ones wait. */
@@ -48,18 +68,18 @@ void table_sync_begin(struct table_sync *s, const struct task *t, const struct r
     r->lacks_column = r->lacks_value = r->is_unsure = false;
     if (r->n_held == 0)
         return;
-    const uint32_t import = request_has_event(q->type) ? q->event->import : 0;
-    if (t->has_fresh_rows && import > s->last_import)
-        s->last_import = import;
-    r->doubts_all = may_wait(s, t) && import > s->last_import;
-    r->doubts_missing = may_wait(s, t) && import == 0;
+    const uint32_t import = import_of(q);
+    if (t->has_fresh_rows && is_new_import(s, import))
+        s->imports[s->n_imports++ % TABLE_SYNC_IMPORTS] = import;
+    r->doubts_all = may_wait(s, t, import) && is_new_import(s, import);
+    r->doubts_missing = may_wait(s, t, import) && import == 0;
 }
 
 bool table_sync_defer(struct table_sync *s, struct task *t, const struct request *q)
 {
-    if (!s->rows.is_unsure || !may_wait(s, t))
+    if (!s->rows.is_unsure || !may_wait(s, t, import_of(q)))
         return false;
-    waiters_add(&s->waiters, t, q, s->n_rounds + 1);
+    waiters_add(import_of(q) ? &s->importing : &s->singles, t, q, s->n_rounds + 1);
     return true;
 }
 
@@ -122,20 +142,19 @@ static bool take_page(struct table_sync *s, const Oneid__V1__TableChanges *page)
     return true;
 }
 
-static void give_up_waiting(struct table_sync *s)
+static void start_waiters(struct table_sync *s, uint64_t round)
 {
-    s->is_silent = true;
-    waiters_start(&s->waiters, UINT64_MAX);
+    waiters_start(&s->singles, s->is_silent || s->is_long ? UINT64_MAX : round);
+    waiters_start(&s->importing, s->is_silent ? UINT64_MAX : round);
 }
 
 static void end_round(struct table_sync *s, struct task *t, bool is_whole)
 {
     s->round_ms = s->gathers->turn->now + (is_whole ? ROUND_MS : RETRY_MS);
+    s->is_silent = !is_whole;
+    s->is_long = false;
     tasks_release(s->gathers->tasks, t);
-    if (is_whole)
-        waiters_start(&s->waiters, s->n_rounds);
-    else
-        give_up_waiting(s);
+    start_waiters(s, s->n_rounds);
 }
 
 static void go_on(void *owner, struct task *t)
@@ -146,10 +165,12 @@ static void go_on(void *owner, struct task *t)
         end_round(s, t, s->asks.n_open == 0);
         return;
     }
-    if (now >= s->silent_ms)
-        give_up_waiting(s);
-    const msec_t limit_ms = s->is_silent ? t->deadline_ms : min_i64(s->silent_ms, t->deadline_ms);
-    tasks_wake_at(s->gathers->tasks, t, min_i64(asks_flush(&s->asks), limit_ms));
+    s->is_silent |= now >= s->silent_ms;
+    s->is_long = now >= s->long_ms;
+    start_waiters(s, 0);
+    const msec_t limit_ms = s->is_silent ? t->deadline_ms : s->is_long ? s->silent_ms : s->long_ms;
+    tasks_wake_at(s->gathers->tasks, t,
+                  min_i64(asks_flush(&s->asks), min_i64(limit_ms, t->deadline_ms)));
 }
 
 static bool take_reply(struct table_sync *s, const struct reply *r)
@@ -202,7 +223,7 @@ msec_t table_sync_wake_ms(const struct table_sync *s)
     if (s->rows.n_columns == 0 || !s->gathers->map_cache->has_map ||
         tasks_find(s->gathers->tasks, s->task))
         return TIMERS_NEVER;
-    return waiters_any(&s->waiters) ? 0 : s->round_ms;
+    return is_awaited(s) ? 0 : s->round_ms;
 }
 
 void table_sync_tick(struct table_sync *s)
@@ -222,6 +243,7 @@ void table_sync_tick(struct table_sync *s)
         start_over(s);
     }
     s->n_rounds++;
+    s->long_ms = g->turn->now + PATIENCE_MS;
     s->task = task_ref(t, 0);
     s->asks.task = t;
     asks_reset(&s->asks, 1);

@@ -348,8 +348,10 @@ static bool sees_part(struct permit_view *v, const struct measure *m)
 /* A row's name, and whether there is a row, go with the field that has its key. */
 static bool sees_join(void *grant, struct expr_join join)
 {
-    return !join.column || join.column == &join.table->columns[TABLE_NAME_COLUMN] ||
-           grant_reads_column(*(const struct grant **)grant, join.column);
+    const struct grant *g = *(const struct grant **)grant;
+    if (join.column && join.column == &join.table->columns[TABLE_NAME_COLUMN])
+        return !grant_masks_column(g, join.column);
+    return !join.column || grant_reads_column(g, join.column);
 }
 
 struct search {

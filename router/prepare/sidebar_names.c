@@ -58,12 +58,12 @@ bool sidebar_visible_schema(const struct grant *g, const struct schema *schema, 
         out->consents[out->n_consents] = schema->consents[i];
         out->consents[out->n_consents++].n_channels = 0; /* some may be hidden */
     }
+    out->tables = schema->tables;
+    out->n_tables = schema->n_tables;
     if (sees(g, DATUM_LEVEL, "")) {
         out->level_by = schema->level_by;
         out->level_rules = schema->level_rules;
         out->levels = schema->levels;
-        out->tables = schema->tables;
-        out->n_tables = schema->n_tables;
         out->n_levels = schema->n_levels;
     }
     return true;

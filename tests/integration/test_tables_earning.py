@@ -136,6 +136,14 @@ class EarningTest(unittest.TestCase):
                 for shop in ("s3", "s1")]
         self.assertEqual(uses, [False, True])
 
+    def test_a_schema_must_keep_the_columns_of_a_kind(self):
+        c = self.cluster
+        self.coupon("zhou", "brand_b", products={"sku.brand": ["B"]})
+        other = Path(c.folder, "other.yml")
+        other.write_text(Path(c.file).read_text("utf-8").replace("brand: enum, ", ""), "utf-8")
+        refusal = c.ctl("schema", "apply", "-c", str(other), "--convert", "--yes", check=False)
+        self.assertIn("tests a column that would be lost", refusal.stdout + refusal.stderr)
+
     def test_a_kind_must_name_an_enum_column_of_a_bound_field(self):
         for keys in ({"products": {"sku.note": ["a"]}}, {"products": {"amount.brand": ["a"]}},
                      {"shops": {"area": ["1"]}}):

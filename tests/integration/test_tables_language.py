@@ -44,6 +44,7 @@ SOURCES = {
     "g3": ("g3", "read, enrol", None, EAST + ", assign: {guide: g3, store: s4}"),
     "masked": ("masked", "read", None, "mask: [name, 'table:products.price', 'table:shops.lat']"),
     "own": ("own", "read", None, "fields: [store, order]"),
+    "nameless": ("nameless", "read", None, "mask: ['table:shops.name']"),
     "rows": ("rows", "read", None, "fields: [name, 'table:shops']"),
 }
 PRODUCTS = {"N1": {"category": "奶粉", "brand": "A", "price": 200, "since": "2026-01-01"},
@@ -172,6 +173,12 @@ class ReadingTest(unittest.TestCase):
                        {"of": "order.line", "where": "sku.brand = A"}):
             c.post("/v1/segments/report", {"expr": "true", **report}, "masked")
             c.post("/v1/segments/report", {"expr": "true", **report}, "own", 403)
+
+    def test_a_mask_hides_the_names_of_a_field(self):
+        c = self.cluster
+        c.count_as("nameless", "exists(store.name)", 403)
+        self.assertEqual([bool(c.post("/v1/names", {"field": "store", "q": "s"}, key)["names"])
+                          for key in ("own", "nameless")], [True, False])
 
     def test_a_schema_must_keep_what_a_definition_reads(self):
         c = self.cluster

@@ -55,6 +55,11 @@ static uint64_t hash_key(const char *key)
     return hash64(schema_trimmed(bytes_of_str(key)));
 }
 
+static uint32_t rows_max(const struct lookup_load *l)
+{
+    return l->into->lat ? TABLE_PLACES_MAX : TABLE_ROWS_MAX;
+}
+
 static void refuse_size(struct lookup_load *l)
 {
     struct error err;
@@ -62,7 +67,7 @@ static void refuse_size(struct lookup_load *l)
         &err, ERR_TOO_LARGE,
         CODED(file_passes_table_rows,
               "the table would have more than %d rows; leave some out, or remove old ones"),
-        TABLE_ROWS_MAX);
+        (int)rows_max(l));
     fail_with(l, &err);
 }
 
@@ -79,7 +84,7 @@ static bool note_key(struct lookup_load *l, const Oneid__V1__TableRow *row, uint
     uint64_t hash = hash64(buf_bytes(&l->packed));
     if (first == 0) {
         l->hash = hash_u64(l->hash + hash);
-        if (++l->rows > TABLE_ROWS_MAX)
+        if (++l->rows > rows_max(l))
             refuse_size(l);
         else if (tally_raise(&l->keys, key, line << 32 | (uint32_t)hash, &err) != ERR_OK)
             fail_with(l, &err);
@@ -198,7 +203,7 @@ static void end_trial(struct lookup_load *l)
     bool is_copy_full = l->grown_copied > 0 &&
                         l->grown_copied > ((int64_t)TABLES_COPIED_MIB_MAX << 20) - l->copied_bytes;
     l->stage = LOOKUP_RESTING;
-    if (l->old_rows + n->added > TABLE_ROWS_MAX + n->removed) {
+    if (l->old_rows + n->added > rows_max(l) + n->removed) {
         refuse_size(l);
     } else if (are_all_full || is_copy_full) {
         (void)error_set(

@@ -171,6 +171,37 @@ static enum error_code refuse_shared_name(const char *name, struct error *err)
                      name);
 }
 
+static void count_column(void *n, const struct schema_column *c)
+{
+    (void)c;
+    ++*(size_t *)n;
+}
+
+/* Otherwise its coupons would fit no order any more. */
+static enum error_code keep_columns(struct machine *m, const struct schema *next, struct error *err)
+{
+    const uint64_t changes = machine_schema(m)->has_copied_tables ? get_head(m).changes : 0;
+    enum error_code rc = ERR_OK;
+    for (uint64_t change = 1; change <= changes && rc == ERR_OK; change++) {
+        const struct arena_mark mark = arena_mark(&m->scratch);
+        const Oneid__V1__CouponKind *k = get_change(m, change);
+        size_t before = 0, after = 0;
+        /* That holds from the day after its last coupon. */
+        if (k && !coupon_kind_is_due_to_shrink(k, m->today + COUPON_KIND_KEPT_DAYS)) {
+            coupon_kind_columns(k, machine_schema(m), count_column, &before);
+            coupon_kind_columns(k, next, count_column, &after);
+        }
+        if (after < before)
+            rc = error_set(err, ERR_CONFLICT,
+                           CODED(coupon_kind_needs_column,
+                                 "the kind of coupon '%s' tests a column that would be lost: keep "
+                                 "the column and its 'for' until those coupons have expired"),
+                           k->name);
+        arena_rewind(&m->scratch, mark);
+    }
+    return rc;
+}
+
 enum error_code kind_rows_check_schema(struct machine *m, const struct schema *s, struct error *err)
 {
     struct kind_name n;
@@ -178,7 +209,7 @@ enum error_code kind_rows_check_schema(struct machine *m, const struct schema *s
         if (s->traits[i].coupon && get_name(m, bytes_of_str(s->traits[i].name), &n))
             return refuse_shared_name(s->traits[i].name, err);
     }
-    return ERR_OK;
+    return keep_columns(m, s, err);
 }
 
 /* NULL: `out` has the refusal. */

@@ -234,6 +234,9 @@ bool machine_table_changes(struct machine *m, const Oneid__V1__TableSync *q, str
         return false;
     struct arena_mark mark = arena_mark(&m->scratch);
     table_head_get(m, &h);
+    /* A router judges each row alone, so it need not wait for the end of a file. */
+    if (q->n_only > 0)
+        h.version = h.last;
     Oneid__V1__TableChanges page = {
         GENERATED(table_changes), .after = q->after,
         .version = h.version,     .generation = generation_of_epoch(m->map->epoch),

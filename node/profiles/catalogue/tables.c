@@ -272,6 +272,17 @@ static enum error_code plan_row(struct plan *p, const Oneid__V1__TableRow *r, st
     return ERR_OK;
 }
 
+static enum error_code check_places(const struct schema_table *t, uint64_t rows, struct error *err)
+{
+    if (!t->lat || rows <= TABLE_PLACES_MAX)
+        return ERR_OK;
+    return error_set(err, ERR_TOO_LARGE,
+                     CODED(too_many_places,
+                           "nearest() searches at most %d rows, so the table '%s' cannot have more "
+                           "of them and the key 'place'"),
+                     TABLE_PLACES_MAX, t->name);
+}
+
 /* A write that only removes rows always passes. */
 static enum error_code check_room(struct plan *p, struct error *err)
 {
@@ -288,6 +299,8 @@ static enum error_code check_room(struct plan *p, struct error *err)
     }
     for (size_t i = 0; i < p->head.n_tables; i++)
         bytes += p->head.tables[i].bytes;
+    if (check_places(p->table, rows, err) != ERR_OK)
+        return err->code;
     if (rows > TABLE_ROWS_MAX)
         return error_set(err, ERR_TOO_LARGE,
                          CODED(table_full, "a table has at most %d rows: delete some first"),
@@ -509,7 +522,8 @@ enum error_code tables_check_schema(struct machine *m, const struct schema *next
                              CODED(table_has_rows, "the table '%s' has rows: keep it in the "
                                                    "schema, or delete its rows first"),
                              old->name);
-        if (check_columns(&h, state, old, t, err) != ERR_OK)
+        if (check_columns(&h, state, old, t, err) != ERR_OK ||
+            check_places(t, state->rows, err) != ERR_OK)
             return err->code;
         bool joins = t->is_copied && !state->is_numbered;
         h.changes_bytes += joins ? state->bytes : 0;

@@ -317,7 +317,7 @@ static struct measure_value nearest_key(struct person *p, const struct measure *
     const struct measure_value *place = values_of(p, m->operands, 2, at, few);
     if (!place[0].is_present || !place[1].is_present)
         return NO_VALUE;
-    if (!nearest_open(m, machine_tables(p->m), &p->arena, &n))
+    if (!nearest_open(m, machine_tables(p->m), false, &p->arena, &n))
         abort(); /* as arena_must does: replicas must not differ */
     const uint32_t row =
         nearest_row(&n, value_shown(&place[0], AS_DECIMAL), value_shown(&place[1], AS_DECIMAL));
@@ -380,7 +380,8 @@ static enum error_code take_error(struct person *p, struct error *err)
 
 enum error_code person_matches(struct person *p, const struct expr *e, bool *out, struct error *err)
 {
-    *out = !p->profile->rec.is_walk_in && holds_definition(p, e, &p->moment) && p->err.code == ERR_OK;
+    *out =
+        !p->profile->rec.is_walk_in && holds_definition(p, e, &p->moment) && p->err.code == ERR_OK;
     return take_error(p, err);
 }
 

@@ -246,15 +246,14 @@ static enum error_code compile_nearest(struct compiler *k, const struct measure 
     struct step *s = *out = step_new(k, STEP_NEAREST, m->type, 2);
     struct nearest *n = arena_alloc(k->arena, sizeof *n);
     enum error_code code = s && n ? compile_operands(k, m, s) : compiler_nomem(k);
-    if (code == ERR_OK && (k->query->cancelled || k->query->deadline_mono_ms))
-        code = nearest_check(m, k->tables.read, k->err);
     if (code != ERR_OK || !s || !n)
         return code;
     const struct joined keys = joined_open(k->tables, NULL, m->join);
     s->nearest = n;
     s->size += SEARCH_STEPS;
     k->n_steps += SEARCH_STEPS;
-    return nearest_open(m, k->tables.read, k->arena, n) && compile_codes(k, &keys, &s->number)
+    return nearest_open(m, k->tables.read, !k->inputs, k->arena, n) &&
+                   compile_codes(k, &keys, &s->number)
                ? ERR_OK
                : compiler_nomem(k);
 }

@@ -68,6 +68,8 @@ bool grant_may_see_ids(const struct grant *g, const struct schema_namespace *ns)
 bool grant_may_write(const struct grant *g, enum datum kind, struct bytes name);
 /* Without a list `write`, a key does not write the hashes that a mask hides. */
 bool grant_may_write_ids(const struct grant *g, const struct schema_namespace *ns);
+/* True if a mask lists it. A row's name needs no more than the right to its field, and no mask. */
+bool grant_masks_column(const struct grant *g, const struct schema_column *c);
 bool grant_reads_column(const struct grant *g, const struct schema_column *c);
 bool grant_writes_column(const struct grant *g, const struct schema_column *c);
 /* True if it reads any column. It then sees the keys too. */

@@ -348,6 +348,35 @@ static void write_many(const char *table, unsigned from, unsigned n, const char 
     assert_null(strchr(WRITE_TO(table, rows), ':'));
 }
 
+static void test_a_router_sees_the_rows_of_an_open_file(void **state)
+{
+    (void)state;
+    Oneid__V1__TableSync__Column brand, *only = &brand;
+    oneid__v1__table_sync__column__init(&brand);
+    brand.table = name_id_of(NAME_TABLE, bytes_of_str("goods"));
+    brand.column = name_id_of(NAME_COLUMN, bytes_of_str("brand"));
+    copy.sync.only = &only;
+    copy.sync.n_only = 1;
+    assert_int_equal(DECLARE(GOODS), ERR_OK);
+    assert_string_equal(WRITE_WITH("goods", "N1 brand=B", .more = true, .file = 7), "+1");
+    assert_string_equal(copied("goods", "N1"), "B");
+    copy.sync.n_only = 0;
+    assert_string_equal(copied("goods", "N1"), "no row");
+}
+
+static void test_a_table_of_places_has_its_own_limit(void **state)
+{
+    (void)state;
+#define SHOPS(more) "shops: {columns: {brand: enum, lat: number, lon: number}" more "}"
+    assert_int_equal(DECLARE(SHOPS(", place: [lat, lon]")), ERR_OK);
+    for (unsigned i = 0; i < TABLE_PLACES_MAX; i += 5000)
+        write_many("shops", i, 5000, "brand=A");
+    assert_non_null(strstr(WRITE_TO("shops", "S brand=A"), "at most 100000 rows"));
+    assert_int_equal(DECLARE(SHOPS("")), ERR_OK);
+    assert_string_equal(WRITE_TO("shops", "S brand=A"), "+1");
+    assert_int_equal(DECLARE(SHOPS(", place: [lat, lon]")), ERR_TOO_LARGE);
+}
+
 static void test_pages_keep_their_order_while_rows_change(void **state)
 {
     (void)state;
@@ -502,6 +531,8 @@ int main(void)
                                        TEST(test_older_and_outrun_writes_lose),
                                        TEST(test_a_row_that_is_too_large_refuses_its_batch),
                                        TEST(test_nobody_sees_half_a_file),
+                                       TEST(test_a_router_sees_the_rows_of_an_open_file),
+                                       TEST(test_a_table_of_places_has_its_own_limit),
                                        TEST(test_pages_keep_their_order_while_rows_change),
                                        TEST(test_earlier_values_expire_after_seven_days),
                                        TEST(test_a_steady_feed_expires_once_an_hour),

@@ -46,7 +46,7 @@ static const struct measure *parsed(const char *text)
 static struct nearest opened(const struct measure *m, const struct lookup *v)
 {
     struct nearest n;
-    assert_true(nearest_open(m, v, &arena, &n));
+    assert_true(nearest_open(m, v, true, &arena, &n));
     return n;
 }
 
@@ -167,26 +167,12 @@ static void test_more_conditions_than_a_table_keeps_trees(void **state)
         const struct nearest n = opened(parsed(text), v);
         assert_int_equal(nearest_row(&n, 0, 0), i);
     }
+    struct nearest watched[2];
+    for (size_t i = 0; i < 2; i++)
+        assert_true(
+            nearest_open(parsed("nearest(shops, lat, lon)"), v, false, &arena, &watched[i]));
+    assert_ptr_equal(watched[0].tree, watched[1].tree);
     lookup_release(v);
-}
-
-static void test_the_limit_of_rows(void **state)
-{
-    (void)state;
-    const struct measure *m = parsed("nearest(shops, lat, lon)");
-    struct lookup_draft *d = lookup_draft_open(NULL);
-    for (uint32_t i = 0; i < TABLE_PLACES_MAX; i++)
-        lookup_draft_put(d, shops->id, bytes_of(&i, sizeof i), NULL, 0);
-    const struct lookup *full = lookup_draft_seal(d, 1);
-    d = lookup_draft_open(full);
-    put_shop(d, 1, "a", (const int64_t[]){0, 0});
-    const struct lookup *over = lookup_draft_seal(d, 2);
-    assert_int_equal(nearest_check(m, full, &err), ERR_OK);
-    assert_int_equal(nearest_check(m, over, &err), ERR_TOO_LARGE);
-    assert_string_equal(err.msg,
-                        "nearest() searches at most 100000 rows, and table 'shops' has more");
-    lookup_release(full);
-    lookup_release(over);
 }
 
 int main(void)
@@ -195,7 +181,6 @@ int main(void)
         cmocka_unit_test(test_random_places),
         cmocka_unit_test(test_versions_share_a_tree_until_its_table_changes),
         cmocka_unit_test(test_more_conditions_than_a_table_keeps_trees),
-        cmocka_unit_test(test_the_limit_of_rows),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

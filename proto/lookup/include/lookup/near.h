@@ -8,7 +8,9 @@
 #include <base/arena.h>
 #include <lookup/lookup.h>
 
-enum { NEAR_TREES_MAX = 16 };
+/* Queries get only the first few places, so that there is room for those who ask again and again:
+ * watches, and reads of one person. */
+enum { NEAR_TREES_MAX = 40, NEAR_TREES_OF_QUERIES = 8 };
 
 /* In millionths of a degree. */
 struct near_spot {
@@ -22,7 +24,7 @@ struct near_tree;
 const struct near_tree *near_tree_find(const struct lookup_table *t, struct bytes name);
 /* The tree lives as long as the table; or in `arena`, if the table has no room. NULL: no memory. */
 const struct near_tree *near_tree_make(const struct lookup_table *t, struct bytes name,
-                                       const struct near_spot *spots, size_t n,
+                                       const struct near_spot *spots, size_t n, bool is_query,
                                        struct arena *arena);
 
 /* The spot that is closest to a place, and how clearly. */

@@ -12,11 +12,9 @@ struct nearest {
     int64_t metres;
 };
 
-/* ERR_TOO_LARGE beyond TABLE_PLACES_MAX rows. Only queries ask: a watch must go on. */
-enum error_code nearest_check(const struct measure *m, const struct lookup *v, struct error *err);
-/* False: no memory. */
-bool nearest_open(const struct measure *m, const struct lookup *v, struct arena *arena,
-                  struct nearest *out);
+/* `is_query` as in lookup/near.h. False: no memory. */
+bool nearest_open(const struct measure *m, const struct lookup *v, bool is_query,
+                  struct arena *arena, struct nearest *out);
 /* The row for a place in millionths of a degree, or LOOKUP_NONE. */
 uint32_t nearest_row(const struct nearest *n, int64_t lat, int64_t lon);
 

@@ -342,7 +342,7 @@ export const EXPRESSIONS = {
   note_exact_star: '“=”和“in”把 * 当作普通字符；要匹配文本的开头、结尾或一部分，请用“like”',
   table_without_place: '第 $1 个字符：表“$2”没有位置；请在 cluster.yml 中为它添加“place: [lat, lon]”',
   text_column_in_query: '第 $1 个字符：表“$3”的“$2”是文本，只能在导出和消息中显示；请按编码或枚举列比较、分组',
-  too_many_places: 'nearest() 最多查找 $1 行，表“$2”的行数已超出',
+  too_many_places: 'nearest() 最多查找 $1 行，因此带 place 的资料表“$2”不能超过这个行数',
   word_a_pattern: '模式',
   word_a_table_column: '表的列',
   word_column_of_table: '表“$1”的列',

@@ -93,6 +93,7 @@ export const REQUESTS = {
   coupon_kind_column: '$1 须按资料表的枚举列指定，且该表须通过 for 关联订单的相应字段，“$2”不是这样的列',
   table_copy_timed_out: '正在加载积分规则或优惠券所需的资料表，请重新发送',
   coupon_kind_shops: '限定门店和限定门店属性只能选其一',
+  coupon_kind_needs_column: '优惠券“$1”用到了将被移除的列，请保留该列及其 for，直到这些券过期',
   coupon_kinds_timed_out: '保存优惠券的 0 号分片未及时响应',
   in_claim_condition: '领取条件',
   oldest_coupon_kinds: '$1；最早创建的是“$2”',
