@@ -177,7 +177,7 @@ class ReadingTest(unittest.TestCase):
     def test_a_mask_hides_the_names_of_a_field(self):
         c = self.cluster
         c.count_as("nameless", "exists(store.name)", 403)
-        self.assertEqual([bool(c.post("/v1/names", {"field": "store", "q": "s"}, key)["names"])
+        self.assertEqual([bool(c.post("/v1/names", {"field": "store", "q": "s"}, key)["rows"])
                           for key in ("own", "nameless")], [True, False])
 
     def test_a_schema_must_keep_what_a_definition_reads(self):
