@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 enum { FRAME_BYTES = 12, PAGE_BYTES = 256 << 10, PAGE_BYTES_MAX = 16 << 20, NEAR_BYTES = 4 << 20 };
+enum { FAR_BYTES = 2 * NEAR_BYTES };
 
 /* --- pages --- */
 
@@ -250,7 +251,7 @@ uint64_t change_log_version_near(const struct change_log *j, uint64_t version)
 bool change_log_is_far(const struct change_log *j, uint64_t base, uint64_t version)
 {
     size_t first = page_behind(j, base), last = page_behind(j, version - 1);
-    return first < last && last < j->n && j->pages[last].at - j->pages[first].at >= 2 * NEAR_BYTES;
+    return first < last && last < j->n && j->pages[last].at - j->pages[first].at >= FAR_BYTES;
 }
 
 /* Packed messages of one type join into one, so small pages are sent together. */
