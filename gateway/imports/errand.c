@@ -216,6 +216,12 @@ static enum error_code check_rights(const struct grant *g, const struct column_m
                                    "restrictions; skip the column '%s'"),
                              c->name);
     }
+    if (m->walk_ins && !grant_may_write_ids(g, m->walk_ins))
+        return error_set(
+            err, ERR_DENIED,
+            CODED(walk_ins_not_writable,
+                  "you may not write the identity '%s'; remove walk_ins from the mapping"),
+            m->walk_ins->name);
     if (m->event && !grant_may_write(g, DATUM_EVENT, bytes_of_str(m->event->name)))
         return error_set(err, ERR_DENIED,
                          CODED(import_event_not_writable, "you may not write the event '%s'"),

@@ -1,6 +1,7 @@
 /* /v1/tables and /v1/names: the rows of look-up tables. */
 #include "ask.h"
 
+#include <base/coded.h>
 #include <cluster/tables.h>
 #include <formats/table_rows.h>
 #include <reads/reads.h>
@@ -39,7 +40,8 @@ void reads_table_write(struct exchange *x)
     struct error err;
     if (exchange_source(x)->is_public) { /* routers do not learn that */
         exchange_fail(x, 403, "forbidden",
-                      "a public source cannot write to tables; use the key of a server");
+                      CODED(table_public_source,
+                            "a public source cannot write to tables; use the key of a server"));
         return;
     }
     struct ask *a = ask_begin_with_url(x, "dry_run");
@@ -73,9 +75,12 @@ static void ask_rows(struct ask *a, bool has_keys, ask_write_cb write)
     if (has_keys && table_rows_read_keys(given->keys, arena, &q, &err) != ERR_OK)
         exchange_fail_input(a->x, &err);
     else if (q.limit > TABLE_READ_MAX)
-        exchange_fail(a->x, 400, "invalid", "limit: expected at most %d", TABLE_READ_MAX);
+        exchange_fail(a->x, 400, "invalid",
+                      CODED(table_page_too_long, "limit: expected at most %d"), TABLE_READ_MAX);
     else if (!tables_read_cursor(given->cursor, arena, &q.cursor))
-        exchange_fail(a->x, 400, "invalid", "cursor: expected that of the previous page");
+        exchange_fail(
+            a->x, 400, "invalid",
+            CODED(table_bad_cursor, "cursor: expected that of the table's previous page"));
     else
         ask_call(a, tables_ask(exchange_client(a->x), exchange_param(a->x, "table"), &q, 0), write);
 }
@@ -132,7 +137,8 @@ void reads_names(struct exchange *x)
     const struct query *q = &a->query;
     if (q->keys && (q->q || q->limit || q->cursor))
         exchange_fail(x, 400, "invalid",
-                      "keys: q, limit and cursor are for a search; leave them out");
+                      CODED(names_keys_and_search,
+                            "keys: q, limit and cursor are for a search; leave them out"));
     else
         ask_rows(a, q->keys != NULL, write_names);
 }
@@ -243,8 +249,10 @@ static void on_sizes(void *ctx, const struct oneid_result *r)
     if (d->table)
         ask_page(d);
     else
-        fail_download(d, ONEID_ERR_NOT_FOUND,
-                      "there is no such table that the caller may read; GET /v1/tables lists all");
+        fail_download(
+            d, ONEID_ERR_NOT_FOUND,
+            CODED(table_not_readable,
+                  "there is no such table that the caller may read; GET /v1/tables lists all"));
 }
 
 void reads_table_export(struct exchange *x)

@@ -11,7 +11,7 @@ from described import Described
 from feeding import Feed, now
 from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest
 from kafka_broker import Broker, needs_kafka
-from test_files import sheet, workbook
+from test_files import PADDED, sheet, workbook
 from test_gateway_imports import TYPE, form
 
 SCHEMA = """identities:
@@ -39,7 +39,8 @@ tables:
     columns: {items: list, note: text}
 """
 SOURCES = {"test": (KEY, ALL_RIGHTS), "reader": ("reader", "read"), "loader": ("loader", "import"),
-           "till": ("till", "import", None, 'write: [member, receipt, points, "event:order"]')}
+           "till": ("till", "import", None, 'write: [member, receipt, points, "event:order"]'),
+           "shop": ("shop", "import", None, 'write: [member, points, "event:order"]')}
 DAY = date.today() - timedelta(days=3)
 PRODUCTS = "into: products\ncolumns: {k: key, n: name, c: column category, p: column price}\n"
 ORDERS = """event: order
@@ -138,6 +139,21 @@ class FileTest(TablesTest):
             self.assertIn("--yes is needed", self.fill("related", saved, "--replace", check=False).stderr)
             self.assertEqual(self.counts("related", saved, "--replace", "--yes"), [0, 1, len(rows) - 1, 1200])
             self.assertEqual(sorted(self.export("related").splitlines()), sorted(before.splitlines()))
+
+    def test_fillers_and_formatted_keys_are_told(self):
+        rows = [self.export("products").splitlines()[0].split(","), ["f1", "茶", "#N/A", "", "", ""],
+                ["合计", "", "", "", "", ""]]
+        text = "".join(",".join(row) + "\n" for row in rows)
+        self.assertEqual(self.fill("products", text, "--preview").stderr.count("is read as an export"), 2)
+        self.fill("products", workbook(sheet(*rows)))
+        self.assertEqual((self.rows("products", "f"), self.rows("products", "合")), ({"f1": ["茶"]}, {}))
+        padded = workbook(sheet(["key", "name"], [(f's="{PADDED}"><v>124</v>',), "杯"]))
+        self.assertIn("as the sheet shows them", self.fill("products", padded, "--preview").stderr)
+
+    def test_a_malformed_write_has_codes(self):
+        for rows, code in (([{"key": "a", "name": True}], "table_json_value"), ([{}], "table_json_row")):
+            error = self.cluster.http("POST", "/v1/tables/products/rows", {"rows": rows}).json["error"]
+            self.assertIn(code, [part.get("code") for part in error["message_parts"]])
 
     def test_an_older_row_loses(self):
         mapping = "into: products\ncolumns: {k: key, p: column price, u: updated}\n"
@@ -242,6 +258,27 @@ class OrderTest(TablesTest):
         self.send(self.orders("w1,R1,zhao,k,,120,", "w1,T1,,k,,10,R2", "w2,T2,,k,,5,R1"))
         self.assertEqual(self.sales("w1, w2"), {False: [2, 160], True: [1, 25]})
         self.assertEqual(self.cluster.count("true"), members + 1)
+
+    def test_the_first_pass_finds_reused_receipts_and_unmatched_returns(self):
+        def found(*rows):
+            answer = self.send(self.orders(*rows), "--preview")["reconciliation"]
+            return [(each["kind"], each["line"]) for each in answer["stops"] + answer.get("notes", [])]
+
+        self.assertEqual(found("p,R1,li,k,,5,", "p,R1,wang,k,,7,"), [("reused_receipt", 3)])
+        self.assertEqual(found("p,R1,li,k,,5,", "q,R1,wang,k,,7,"), [])
+        self.assertEqual(found("p,T1,,k,,2,R1", "p,R1,,k,,5,", "p,T2,,k,,3,R9", "p,T3,li,k,,1,R8"),
+                         [("unmatched_return", 4)])
+
+    def test_walk_ins_need_the_right_to_the_receipt(self):
+        api = Described(self.cluster.gateway_ports[0], KEY)
+        file = f"订单号,销售时间,门店,会员卡号,实收金额\nA10001,{DAY},r,li,5\nA10002,{DAY},r,散客,7\n"
+        seen = api.post("/v1/imports/preview", form(file=file), headers=TYPE, key="shop")
+        self.assertNotIn("walk_ins", seen["options"])
+        self.assertIn("Orders without a member stay out", seen["mapping"])
+        fields = form(file=file, mapping=seen["mapping"] + "walk_ins: receipt\n")
+        self.assertIn("the identity 'receipt'", api.post("/v1/imports/preview", fields, headers=TYPE,
+                                                         key="shop")["problem"])
+        api.post("/v1/imports", fields, headers=TYPE, key="shop", status=403)
 
     def test_the_guess_offers_both(self):
         text = ("流水号,销售时间,门店编号,门店名称,会员卡号,商品名称,商品条码,销售数量,实收金额\n"

@@ -35,6 +35,7 @@ oneid_layer(formats
             table/csv_guess_order.c table/csv_guess_outlet.c table/csv_guess_person.c table/csv_guess_programme.c
             table/csv_guess_refund.c table/csv_guess_sample.c table/csv_guess_text.c table/csv_list.c table/csv_look.c
             table/csv_join.c table/csv_lookup.c table/csv_guess_lookup.c table/csv_receipt.c
+            table/csv_guess_receipt.c
             table/csv_names.c table/csv_nobody.c table/csv_order.c table/csv_place.c table/csv_reading.c table/csv_sheet.c
             table/csv_scale.c table/csv_update.c table/csv_zone.c table/envelope_labels.c
             table/csv_lines.c

@@ -2,6 +2,7 @@
 #include <formats/table_rows.h>
 
 #include <base/arena_must.h>
+#include <base/coded.h>
 #include <base/decimal.h>
 #include <base/iso_time.h>
 #include <base/text.h>
@@ -60,12 +61,13 @@ static const char *take_cell(struct arena *arena, const json_t *v, Oneid__V1__Ta
     if (json_is_array(v))
         return take_list(arena, v, out)
                    ? NULL
-                   : "a list of keys, each alone or with its weight, as in [[\"D1\",0.8],\"N2\"]";
+                   : CODED(table_json_list, "expected a list of keys, each alone or with its "
+                                            "weight, as in [[\"D1\",0.8],\"N2\"]");
     if (json_is_boolean(v) || json_is_object(v))
-        return "a text, a number, a list or null";
+        return CODED(table_json_value, "expected a text, a number, a list or null");
     if (json_is_real(v)) {
         if (!decimal_of_double(json_real_value(v), &number))
-            return "a number between -9e12 and 9e12";
+            return CODED(table_json_number, "expected a number between -9e12 and 9e12");
         (void)decimal_format(number, digits);
         out->text = keep(arena, digits);
     } else {
@@ -89,22 +91,25 @@ static const char *take_member(struct arena *arena, const char *name, const json
 {
     if (strcmp(name, "key") == 0) {
         row->key = key_of(arena, v);
-        return row->key ? NULL : "a text that is not empty";
+        return row->key ? NULL : CODED(table_json_key, "expected a text that is not empty");
     }
     if (strcmp(name, "updated") == 0)
         return take_time(v, &row->updated_ms)
                    ? NULL
-                   : "a time such as 2027-01-31T12:00:00+08:00, or milliseconds since 1970";
+                   : CODED(table_json_time, "expected a time such as 2027-01-31T12:00:00+08:00, or "
+                                            "milliseconds since 1970");
     if (strcmp(name, "if_version") == 0) {
         row->compares = json_is_integer(v) && json_integer_value(v) >= 0;
         row->version = (uint64_t)json_integer_value(v);
-        return row->compares ? NULL : "the row's version, or 0 for a new row";
+        return row->compares
+                   ? NULL
+                   : CODED(table_json_if_version, "expected the row's version, or 0 for a new row");
     }
     if (strcmp(name, "version") == 0)
-        return "if_version in its place, or neither";
+        return CODED(table_json_version, "expected if_version in its place, or neither");
     if (strcmp(name, "delete") == 0) {
         row->removed = json_is_true(v);
-        return json_is_boolean(v) ? NULL : "true or false";
+        return json_is_boolean(v) ? NULL : CODED(table_json_delete, "expected true or false");
     }
     Oneid__V1__TableCell *cell = row->cells[row->n_cells++] = arena_must(arena, sizeof *cell);
     *cell = (Oneid__V1__TableCell){GENERATED(table_cell), .name = keep(arena, name)};
@@ -123,22 +128,27 @@ static enum error_code take_row(struct arena *arena, json_t *object, Oneid__V1__
     {
         const char *expected = take_member(arena, name, v, row);
         if (expected)
-            return error_set(err, ERR_INVALID, "'%s': expected %s",
+            return error_set(err, ERR_INVALID, "'%s': %s",
                              strlen(name) <= NAME_MAX_LEN ? name : "...", expected);
     }
     if (!row->key)
-        return error_set(err, ERR_INVALID, "expected an object with a \"key\"");
+        return error_set(err, ERR_INVALID,
+                         CODED(table_json_row, "expected an object with a \"key\""));
     if (row->removed && row->n_cells > 0)
-        return error_set(err, ERR_INVALID, "a row that is deleted takes no values; leave them out");
+        return error_set(
+            err, ERR_INVALID,
+            CODED(table_json_deleted, "a row that is deleted takes no values; leave them out"));
     return ERR_OK;
 }
 
 static enum error_code refuse_size(struct error *err)
 {
-    return error_set(err, ERR_TOO_LARGE,
-                     "one request takes at most %d rows and about %d KiB; send them in several "
-                     "requests, or import a file",
-                     TABLE_BATCH_ROWS_MAX, TABLE_BATCH_MAX >> 10);
+    return error_set(
+        err, ERR_TOO_LARGE,
+        CODED(table_body_too_large,
+              "one request takes at most %d rows and about %d KiB; send them in several "
+              "requests, or import a file"),
+        TABLE_BATCH_ROWS_MAX, TABLE_BATCH_MAX >> 10);
 }
 
 static enum error_code take_write(struct arena *arena, const json_t *root,
@@ -146,9 +156,11 @@ static enum error_code take_write(struct arena *arena, const json_t *root,
 {
     const json_t *rows = json_object_get(root, "rows"), *trial = json_object_get(root, "dry_run");
     if (!json_is_array(rows) || json_object_size(root) != (json_is_boolean(trial) ? 2 : 1))
-        return error_set(err, ERR_INVALID,
-                         "the body: expected {\"rows\":[...]}, and beside it only dry_run, which "
-                         "is true or false");
+        return error_set(
+            err, ERR_INVALID,
+            CODED(table_body_form,
+                  "the body: expected {\"rows\":[...]}, and beside it only dry_run, which "
+                  "is true or false"));
     *out = (Oneid__V1__TableWrite){GENERATED(table_write), .n_rows = json_array_size(rows),
                                    .trial = json_is_true(trial)};
     if (out->n_rows > TABLE_BATCH_ROWS_MAX)
@@ -157,7 +169,7 @@ static enum error_code take_write(struct arena *arena, const json_t *root,
     for (size_t i = 0; i < out->n_rows; i++) {
         out->rows[i] = arena_must(arena, sizeof *out->rows[i]);
         if (take_row(arena, json_array_get(rows, i), out->rows[i], err) != ERR_OK)
-            return error_wrap(err, "row %zu", i + 1);
+            return error_wrap(err, CODED(in_table_row, "row %zu"), i + 1);
     }
     return protobuf_c_message_get_packed_size(&out->base) > TABLE_BATCH_MAX ? refuse_size(err)
                                                                             : ERR_OK;
@@ -174,9 +186,11 @@ enum error_code table_rows_read_write(struct bytes body, struct arena *arena,
     (void)text_take(&body, "\xEF\xBB\xBF");
     json_t *root = json_loadb((const char *)body.data, body.len, JSON_REJECT_DUPLICATES, &e);
     if (!root)
-        return error_set(err, ERR_INVALID,
-                         "the body is not JSON in UTF-8 with unique keys: line %d, column %d",
-                         e.line, e.column);
+        return error_set(
+            err, ERR_INVALID,
+            CODED(table_body_not_json,
+                  "the body is not JSON in UTF-8 with unique keys: line %d, column %d"),
+            e.line, e.column);
     enum error_code rc = take_write(arena, root, out, err);
     json_decref(root);
     return rc;
@@ -196,6 +210,8 @@ enum error_code table_rows_read_keys(const char *json, struct arena *arena,
     json_decref(keys);
     if (ok)
         return ERR_OK;
-    return error_set(err, ERR_INVALID, "keys: expected a list of 1 to %d texts that are not empty",
-                     TABLE_READ_MAX);
+    return error_set(
+        err, ERR_INVALID,
+        CODED(table_keys_form, "keys: expected a list of 1 to %d texts that are not empty"),
+        TABLE_READ_MAX);
 }

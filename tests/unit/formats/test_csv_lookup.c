@@ -286,12 +286,15 @@ static void test_orders_name_the_keys_of_their_lines(void **state)
 {
     (void)state;
     assert_string_equal(
-        read_rows(ORDERS "columns: {k: line sku, n: name_of line sku, t: name_of field shop}",
+        read_rows(ORDERS "columns: {k: line sku, n: name_of line sku, t: name_of field shop}\n"
+                         "formats: {k: plain}",
                   "s,t,no,m,k,n\ns1,一店,1,m1,690.0,茶\ns1,,1,m1,691,\ns1,,1,m1,6.9E+12,杯\n"),
         "member:m1 +690 +691 +6.9E+12 <s1 name=一店><690 name=茶>");
-    assert_string_equal(read_rows("columns: {m: id member, s: trait store, t: name_of trait store}",
-                                  "m,s,t\nm1,7.0,七店\n"),
-                        "member:m1 store=7 <7 name=七店>");
+    assert_string_equal(
+        read_rows("columns: {m: id member, s: trait store, t: name_of trait store}\n"
+                  "formats: {s: plain}",
+                  "m,s,t\nm1,7.0,七店\n"),
+        "member:m1 store=7 <7 name=七店>");
 }
 
 static void test_each_order_has_its_key_as_its_receipt(void **state)
@@ -326,6 +329,83 @@ static void test_the_guess_offers_names_and_walk_ins_only_if_the_schema_has_them
     assert_null(strstr(shown, "walk_ins"));
 }
 
+static void test_binding_changes_no_value_of_a_saved_mapping(void **state)
+{
+#define BOUND ORDERS "columns: {k: line sku, h: trait store, t: name_of field shop}\n"
+    static const char TEXT[] = "s,t,no,m,k,h\n1001.0,一店,1,m1,102.345,7.0\n1001.0,,1,m1,690.0,\n";
+    (void)state;
+    assert_string_equal(read_rows(BOUND "reconcile: true\ndecimal: \",\"\nwalk_ins: receipt", TEXT),
+                        "member:m1 receipt:1001.0/1 store=7.0 +102.345 +690.0 <1001.0 name=一店>");
+    assert_string_equal(read_rows(BOUND "formats: {s: plain, k: plain, h: plain}\n"
+                                        "decimal: \",\"\nwalk_ins: receipt",
+                                  TEXT),
+                        "member:m1 receipt:1001.0/1 store=7 +102.345 +690 <1001.0 name=一店>");
+    assert_string_equal(read_rows(PRODUCTS "decimal: \",\"", "k,n,p\n102.345,,\n"), "<102.345>");
+    assert_string_equal(read_guessed(NULL, "订单号,销售时间,门店编号,会员卡号,商品条码,实收金额\n"
+                                           "A1,2024-01-02 10:00:00,1.0,m1,690.0,5\n"),
+                        "member:m1 +690 ");
+}
+
+static void test_a_masked_member_is_no_walk_in(void **state)
+{
+    (void)state;
+    assert_has(read_rows(ORDERS "walk_ins: receipt", "s,no,m\ns1,A1,139****0001\n"),
+               "its member is masked or invalid");
+}
+
+static void test_the_guess_offers_walk_ins_only_for_numbers_that_do_not_repeat(void **state)
+{
+#define DAY ",2024-01-02 10:00:00,"
+#define SALES "订单号,销售时间,门店,会员卡号,实收金额,类型\nA10001" DAY "s1,m1,5,销售\n"
+#define WALK_IN "A10002" DAY "s1,散客,5,销售\n"
+    static const char *const REPEATING[] = {SALES WALK_IN "A10001" DAY "s1,m2,5,销售\n",
+                                            SALES WALK_IN "A10001,2024-01-03 10:00:00,s1,,5,销售\n",
+                                            SALES WALK_IN "0003" DAY "s1,m2,5,销售\n"};
+    (void)state;
+    for (size_t i = 0; i < sizeof REPEATING / sizeof *REPEATING; i++) {
+        assert_has(guess_in(version, NULL, REPEATING[i]), "the numbers repeat");
+        assert_has(shown, "散客: leave_out");
+        assert_null(strstr(shown, "walk_ins:"));
+    }
+    assert_has(guess_in(version, NULL,
+                        SALES WALK_IN "A10001" DAY "s2,m2,5,销售\n"
+                                      "A10001,2024-01-03 10:00:00,s1,,5,退货\n"),
+               "walk_ins: receipt");
+    assert_has(shown, "first import earlier ones again");
+    assert_null(strstr(guess_in(version, NULL, SALES "A10001" DAY "s1,,5,\n"), "walk_ins"));
+}
+
+static void test_a_table_does_not_change_the_shop_in_a_key(void **state)
+{
+    static const char TEXT[] = "订单号,销售时间,门店名称,门店编号,会员卡号,实收金额\n"
+                               "A1" DAY "一店,s1,m1,5\n";
+    (void)state;
+    assert_has(guess_in(plain, NULL, TEXT), "门店名称: field shop");
+    assert_has(guess_in(version, NULL, TEXT), "门店名称: field shop");
+}
+
+static void test_a_shop_outside_the_key_is_guessed_with_care(void **state)
+{
+    static const char OUTSIDE[] =
+        "identities: [{name: member, limit: 1},\n"
+        "             {name: receipt, limit: 1000, over_limit: newest, walk_in: true}]\n"
+        "events: {order: {key: no, fields: {no: text, amount: number, shop: enum},\n"
+        "                 metrics: [count], keep_days: 9}}\n"
+        "traits: [{name: name, type: string}]\n"
+        "tables: {shops: {for: [order.shop], columns: {region: enum}}}\ntimezone: UTC\n";
+    struct schema_version *v;
+    struct error err;
+    (void)state;
+    assert_int_equal(schema_version_open(1, bytes_of_str(OUTSIDE), &v, &err), ERR_OK);
+    assert_has(guess_in(v, NULL,
+                        "订单号,销售时间,门店名称,门店编号,会员卡号,实收金额\n"
+                        "A10001" DAY "一店,s1,m1,5\nA10002" DAY "一店,s1,,5\n"
+                        "A10001" DAY "二店,s2,,5\n"),
+               "门店编号: field shop  # codes, for the table; if earlier orders have names");
+    assert_has(shown, "the numbers repeat");
+    schema_version_drop(v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -338,6 +418,11 @@ int main(void)
         cmocka_unit_test(test_the_guess_knows_lists_of_products_shops_and_guides),
         cmocka_unit_test(test_an_export_is_read_as_it_is),
         cmocka_unit_test(test_orders_name_the_keys_of_their_lines),
+        cmocka_unit_test(test_binding_changes_no_value_of_a_saved_mapping),
+        cmocka_unit_test(test_a_masked_member_is_no_walk_in),
+        cmocka_unit_test(test_the_guess_offers_walk_ins_only_for_numbers_that_do_not_repeat),
+        cmocka_unit_test(test_a_table_does_not_change_the_shop_in_a_key),
+        cmocka_unit_test(test_a_shop_outside_the_key_is_guessed_with_care),
         cmocka_unit_test(test_each_order_has_its_key_as_its_receipt),
         cmocka_unit_test(test_the_guess_offers_names_and_walk_ins_only_if_the_schema_has_them)};
     return cmocka_run_group_tests(tests, setup, teardown);

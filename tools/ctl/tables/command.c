@@ -87,6 +87,8 @@ static int write_rows(struct session *s, const struct options *o, Oneid__V1__Tab
         else
             (void)puts(w->added ? "added" : w->changed ? "changed" : "unchanged");
     }
+    if (w && !o->preview)
+        table_tell_if_held(s, w->version);
     int rc = result_check(r);
     oneid_result_free(r);
     return rc;

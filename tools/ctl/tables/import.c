@@ -4,6 +4,7 @@
 #include "show.h"
 
 #include <base/text.h>
+#include <client/tables.h>
 #include <importer/lookup_readers.h>
 
 #include <inttypes.h>
@@ -64,8 +65,9 @@ static enum error_code guess(struct filling *f, struct error *err)
 {
     const struct options *o = f->options;
     char problem[CSV_PROBLEM_MAX] = "";
+    const char *notes[COLUMNS_MAX] = {0};
     if (open_file(f, "guessing ", err) != ERR_OK ||
-        table_guess_whole(&f->file, &f->mapping, NULL, problem, err) != ERR_OK)
+        table_guess_whole(&f->file, &f->mapping, notes, problem, err) != ERR_OK)
         return err->code;
     progress_clear(&f->progress);
     if (!o->guess && !csv_lookup_has_own_names(f->into, &f->file.head))
@@ -75,6 +77,10 @@ static enum error_code guess(struct filling *f, struct error *err)
                          f->into->name);
     if (o->guess && !o->json)
         (void)fwrite(f->mapping.data, 1, f->mapping.len, stdout);
+    for (size_t i = 0; !o->guess && i < f->file.head.n_cells; i++) {
+        if (notes[i])
+            complain("warning: column %zu: %s", i + 1, notes[i]);
+    }
     if (o->out && table_save_map(o->out, buf_bytes(&f->mapping), err) != ERR_OK)
         return err->code;
     return problem[0] ? error_set(err, ERR_INVALID, "%s", problem) : ERR_OK;
@@ -197,6 +203,20 @@ static void show_failure(const struct lookup_load *l)
         complain("nothing was changed");
 }
 
+void table_tell_if_held(struct session *s, uint64_t version)
+{
+    if (version == 0)
+        return;
+    struct oneid_result *r = session_wait(tables_ask_sizes(s->client, 0));
+    const Oneid__V1__TableSizes *sizes = tables_sizes_of(r);
+    (void)fflush(stdout);
+    if (sizes && sizes->version < version)
+        complain("note: queries do not see these rows yet. They wait up to ten minutes for another "
+                 "import of a table, or for a change of the schema; if an import was interrupted, "
+                 "run it again");
+    oneid_result_free(r);
+}
+
 static int conclude(const struct filling *f)
 {
     bool is_good = lookup_load_is_good(&f->load);
@@ -214,6 +234,8 @@ static int conclude(const struct filling *f)
     }
     if (!is_good)
         show_failure(&f->load);
+    else
+        table_tell_if_held(f->session, f->load.version);
     return is_good ? EXIT_OK : EXIT_PROBLEM;
 }
 

@@ -91,6 +91,11 @@ void csv_close(struct csv *c)
     free(c);
 }
 
+bool csv_is_sheet(const struct csv *c)
+{
+    return c->counts_rows;
+}
+
 void csv_count_rows(struct csv *c)
 {
     c->counts_rows = true;

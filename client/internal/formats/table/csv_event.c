@@ -231,7 +231,7 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
     if (is_no_answer(e, c, text))
         return NULL;
     if (c->trait->table)
-        v.text = str_of(csv_lookup_key(e, text));
+        v.text = str_of(csv_lookup_key(e, c, text));
     else if (type == TRAIT_DATE)
         why = read_date(e, row, c, text, &v.text);
     else if (type == TRAIT_SET)
@@ -303,8 +303,9 @@ static const char *read_field(struct csv_events *e, const struct csv_row *row,
     if (is_key && schema_is_junk_message_id(text))
         return CODED(identity_cell_rounded,
                      "a spreadsheet has rounded the number; export the column again, as text");
-    const char *why =
-        csv_read_field(e, row, f, is_key || (f && f->table) ? plain_digits(e, text) : text, &v);
+    if (!is_key && f && f->table)
+        text = csv_lookup_key(e, c, text);
+    const char *why = csv_read_field(e, row, f, is_key ? plain_digits(e, text) : text, &v);
     buf_put(&e->fields, &v, sizeof v);
     return why;
 }

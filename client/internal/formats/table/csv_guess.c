@@ -545,8 +545,6 @@ static void propose(struct guess *g)
         guess_order(g);
         guess_outlets(g);
     }
-    for (size_t i = g->key ? g->schema->n_namespaces : 0; i-- > 0;)
-        g->walk_ins = g->schema->namespaces[i].is_walk_in ? &g->schema->namespaces[i] : g->walk_ins;
     if (!g->has_events && !g->number) {
         guess_consents(g);
         take_consent(g, "email consent", is_yes_or_no, "newsletter");

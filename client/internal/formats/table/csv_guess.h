@@ -14,6 +14,7 @@ enum {
     CROWD = 5,          /* a value that this many people have is shared */
     WORDS_MAX = 24,     /* of a status, a type or an enum */
     JOINS_MAX = 3,
+    RECEIPT_MIN = 6,  /* bytes of a number that does not begin again each day */
     PERSON_LIMIT = 20 /* a namespace with a higher limit names things, such as orders */
 };
 
@@ -27,6 +28,10 @@ struct csv_sample {
     bool is_restricted;    /* see csv_sample_tell */
     struct bytes labels;   /* see csv_sample_tell */
     struct sights *sights; /* of each column */
+    bool is_workbook;
+    /* These are of each column, and of all rows. */
+    bool has_formats[COLUMNS_MAX]; /* a workbook shows a cell otherwise than its plain number */
+    bool has_fillers[COLUMNS_MAX]; /* such as #N/A or 合计; only if the first column is `key` */
 };
 
 /* An entry of the mapping's `values`. */
@@ -71,6 +76,7 @@ struct guess {
     const struct schema_event *event;
     const struct schema_table *into;         /* the rows are its rows; may be NULL */
     const struct schema_namespace *walk_ins; /* may be NULL */
+    const char *walk_ins_note;               /* may be NULL */
     /* These may be NULL. */
     struct proposal *number;    /* of the order: the rows are orders */
     const struct proposal *key; /* of the event */
@@ -218,11 +224,20 @@ bool guess_ledger(struct guess *g);
 
 /* Proposes `name_of`, after all other columns. */
 void guess_names(struct guess *g);
+/* Does the column have keys of a table, which a spreadsheet has written as 690.0? */
+bool guess_has_point_zero(const struct guess *g, const struct proposal *p);
 /* Is the field bound to a table, and does the column seem to have that table's keys? */
 bool guess_prefers_code(const struct schema_field *f, const struct proposal *p);
 
+/* --- csv_guess_receipt.c --- */
+
+/* Proposes `walk_ins`, after the key and the identities. */
+void guess_receipts(struct guess *g);
+
 /* --- csv_guess_person.c --- */
 
+/* Sorts the first `n` of g->pairs by value, and then by owner. */
+void guess_sort_pairs(struct guess *g, size_t n);
 /* Checks the identities and traits that their names have proposed, and finds more identities. */
 void guess_person(struct guess *g);
 /* Do several rows have one value in column `i`? The lines of an order are one row. */

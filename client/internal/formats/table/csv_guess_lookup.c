@@ -4,6 +4,7 @@
 
 #include "csv_cell.h"
 #include "csv_guess.h"
+#include "csv_internal.h"
 
 #include <base/coded.h>
 
@@ -241,6 +242,12 @@ static const char *note_on_skipped(const struct schema_table *t, const struct pr
                : CODED(column_not_in_table, "the table has no column for it");
 }
 
+/* A format of only zeros pads the plain number too, so the cell does not show that it has one. */
+static bool may_be_padded(struct bytes cell)
+{
+    return cell.len > 1 && cell.data[0] == '0' && guess_is_number(cell);
+}
+
 /* Without codes, the orders name a shop or a guide by its name. */
 static void take_key(struct guess *g, const struct schema_table *t)
 {
@@ -265,7 +272,7 @@ bool csv_lookup_guess(const struct csv_sample *sample, const struct schema *sche
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;
     g->n_columns = g->head->n_cells;
-    g->is_export = is_export(t, g->head);
+    g->is_export = !sample->is_workbook && is_export(t, g->head);
     for (size_t i = 0; i < g->n_columns; i++)
         name_column(g, t, i);
     for (size_t i = 1; i <= t->n_columns; i++) {
@@ -278,6 +285,16 @@ bool csv_lookup_guess(const struct csv_sample *sample, const struct schema *sche
     for (size_t i = 0; i < g->n_columns; i++) {
         struct proposal *p = &g->columns[i];
         p->note = proposal_is_free(p) ? note_on_skipped(t, p) : p->note;
+        if (g->is_export && sample->has_fillers[i])
+            p->note = CODED(export_has_fillers,
+                            "the file is read as an export, so NULL, #N/A and 合计 are values; "
+                            "if they are none, remove them, or 'verbatim' from the mapping");
+        else if (p->column.role == COLUMN_KEY &&
+                 (sample->has_formats[i] ||
+                  (sample->is_workbook && guess_any(g, p, may_be_padded))))
+            p->note = CODED(table_key_formatted,
+                            "the keys are read as the sheet shows them, such as 000124; if the "
+                            "orders have 124, remove the column's number format");
         if (notes)
             notes[i] = p->note;
     }
@@ -329,6 +346,21 @@ void guess_names(struct guess *g)
         else if (p)
             guess_skip(p, NULL);
     }
+}
+
+static bool has_point_zero(struct bytes cell)
+{
+    return csv_lookup_cut_zero(cell).len < cell.len;
+}
+
+bool guess_has_point_zero(const struct guess *g, const struct proposal *p)
+{
+    for (size_t k = 0; k < g->n_scopes; k++) {
+        if (g->scopes[k] == guess_place(g, p))
+            return false;
+    }
+    return g->schema->n_tables > 0 && !g->into && !g->is_export && table_of(g, &p->column) &&
+           guess_any(g, p, has_point_zero);
 }
 
 bool guess_prefers_code(const struct schema_field *f, const struct proposal *p)

@@ -10,8 +10,6 @@
 
 #include <ctype.h>
 
-enum { RECEIPT_MIN = 6 }; /* bytes of a number that does not begin again each day */
-
 /* --- the key --- */
 
 bool guess_is_order(const struct schema_event *e)

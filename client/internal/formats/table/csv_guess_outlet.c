@@ -22,7 +22,7 @@ static bool may_be_home(const struct proposal *p)
 /* 0: it is something else, such as the member's own shop. Reports read better with names than with
  * codes, unless a table names the codes. */
 static int rank_column(const struct guess *g, const struct proposal *p,
-                       const struct schema_field *f)
+                       const struct schema_field *f, bool has_table)
 {
     const char *field = f->name;
     bool is_channel = strcmp(field, "channel") == 0;
@@ -34,22 +34,29 @@ static int rank_column(const struct guess *g, const struct proposal *p,
     if (csv_name_is(&p->name, field))
         return 8;
     return 1 + 4 * !may_be_home(p) + is_sales_channel +
-           (guess_prefers_code(f, p)
+           (has_table && guess_prefers_code(f, p)
                 ? 3
                 : 2 * !csv_cell_mentions(p->name.text, "id|no|code|号|码|来源|source|"));
+}
+
+/* NULL: no column fits. */
+static struct proposal *choose_outlet(struct guess *g, const struct schema_field *f, bool has_table)
+{
+    struct proposal *best = NULL;
+    int best_rank = 0;
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        int rank = rank_column(g, p, f, has_table);
+        best = rank > best_rank ? p : best;
+        best_rank = rank > best_rank ? rank : best_rank;
+    }
+    return best;
 }
 
 static void take_outlet(struct guess *g, const struct schema_field *f)
 {
     const char *field = f->name;
     const struct column column = {.role = COLUMN_FIELD, .target = field};
-    struct proposal *best = NULL;
-    int best_rank = 0;
-    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
-        int rank = rank_column(g, p, f);
-        best = rank > best_rank ? p : best;
-        best_rank = rank > best_rank ? rank : best_rank;
-    }
+    struct proposal *best = choose_outlet(g, f, true);
     if (!best)
         return;
     /* One number in two shops is two orders, and the first pass stops for that. */
@@ -59,6 +66,11 @@ static void take_outlet(struct guess *g, const struct schema_field *f)
                   "it differs within orders; for reports, declare it among the schema's lines");
     } else if (best->column.role == COLUMN_SOURCE) {
         guess_join(g, (struct join){"channel of the order", {best}, column});
+    } else if (!may_be_home(best) && best != choose_outlet(g, f, false)) {
+        best->column = column;
+        best->note =
+            CODED(code_for_table, "codes, for the table; if earlier orders have names, map "
+                                  "the names instead, or reports show each twice");
     } else {
         best->column = column;
         best->note = may_be_home(best) ? CODED(maybe_of_member,

@@ -33,6 +33,11 @@ static int compare_pairs(const void *a, const void *b)
     return (x->owner > y->owner) - (x->owner < y->owner);
 }
 
+void guess_sort_pairs(struct guess *g, size_t n)
+{
+    qsort(g->pairs, n, sizeof *g->pairs, compare_pairs);
+}
+
 struct spread {
     size_t rows;
     size_t values, shared; /* distinct values; those of them with several owners */
@@ -61,7 +66,7 @@ static struct spread measure(struct guess *g, size_t i, size_t by)
         if (p.value && p.owner)
             g->pairs[n++] = p;
     }
-    qsort(g->pairs, n, sizeof *g->pairs, compare_pairs);
+    guess_sort_pairs(g, n);
     for (size_t k = 0; k < n; k++) {
         bool is_new = k == 0 || g->pairs[k].value != g->pairs[k - 1].value;
         if (!is_new && g->pairs[k].owner == g->pairs[k - 1].owner)
@@ -457,6 +462,7 @@ void guess_person(struct guess *g)
         take_account(g, general,
                      CODED(column_is_account,
                            "an account; if several shops have such, give each a namespace"));
+    guess_receipts(g);
     if (!g->walk_ins)
         leave_out_walk_ins(g);
     g->has_person = has_identity(g, g->n_columns, NULL);

@@ -4,6 +4,7 @@
 #include "csv_cell.h"
 #include "csv_guess.h"
 #include "csv_internal.h"
+#include "csv_sheet.h"
 
 #include <base/hash.h>
 
@@ -145,12 +146,27 @@ static bool keep(struct csv_sample *s, const struct csv_row *row)
     return true;
 }
 
+/* The sample itself has neither formats nor fillers. */
+static void note_cells(struct csv_sample *s, const struct csv_row *row)
+{
+    for (size_t i = 0; row->sheet && i < row->sheet->n && i < row->n_cells; i++)
+        s->has_formats[i] |= !bytes_equal(row->sheet->cells[i].shown, row->sheet->cells[i].plain);
+    if (!bytes_equal(s->head->cells[0], bytes_of_str("key")))
+        return;
+    for (size_t i = 0; i < row->n_cells; i++)
+        s->has_fillers[i] |= row->cells[i].len > 0 && csv_cell_is_missing(row->cells[i]);
+    s->has_fillers[0] |= csv_cell_is_total(row->cells[0]);
+}
+
 enum csv_status csv_sample_take(struct csv_sample *s, struct csv *csv)
 {
     struct csv_row row;
     struct complaint why;
     enum csv_status status;
+    s->is_workbook = csv_is_sheet(csv);
     while ((status = csv_next(csv, &row, &why)) <= CSV_REFUSED) {
+        if (status == CSV_ROW)
+            note_cells(s, &row);
         if (status == CSV_REFUSED || (!tells_news(s, &row) && s->has_first) || csv_is_total(&row))
             continue;
         if (s->arena.used >= 2 * (size_t)FIRST_BYTES)

@@ -267,6 +267,19 @@ static void put_joins(const struct guess *g, struct buf *out)
     }
 }
 
+static void put_formats(const struct guess *g, struct buf *out)
+{
+    const char *title = "formats:\n";
+    for (size_t i = 0; i < g->n_columns; i++) {
+        if (!guess_has_point_zero(g, &g->columns[i]))
+            continue;
+        put(out, title, "  ", "");
+        title = "";
+        put_name(out, g->head->cells[i]);
+        put(out, ": plain", "  # 690.0 becomes 690, as in its table", "\n");
+    }
+}
+
 static void put_assumed_scopes(const struct guess *g, struct buf *out)
 {
     for (size_t k = 0; k < g->event->n_scopes; k++) {
@@ -295,6 +308,7 @@ void guess_write(struct guess *g, struct buf *out)
     }
     put_values(g, out);
     put_joins(g, out);
+    put_formats(g, out);
     if (g->is_of_refunds && g->key && !guess_find_role(g, COLUMN_REFUND, NULL))
         put(out, "constants: {refund: yes}", "  # each row is a refund", "\n");
     if (g->lunar_trait)
@@ -303,6 +317,8 @@ void guess_write(struct guess *g, struct buf *out)
         put(out, "event: ", g->event->name, "\n");
     if (g->walk_ins)
         put(out, "walk_ins: ", g->walk_ins->name, "  # orders without a member come in too\n");
+    if (g->walk_ins_note)
+        put(out, "# ", g->walk_ins_note, "\n");
     if (g->event && g->key)
         put_assumed_scopes(g, out);
     if (g->has_spends && g->event && g->key && g->event->lines && !g->is_of_refunds &&

@@ -210,13 +210,19 @@ struct csv_event *csv_lookup_read(struct csv_events *e, const struct csv_row *ro
                                   struct complaint *why);
 /* Gives the event the names of `name_of`. */
 void csv_lookup_read_names(struct csv_events *e, const struct csv_row *rows);
-/* A table's key as all files must write it: 690123.0 is 690123. It lives in the row's arena. */
-struct bytes csv_lookup_key(struct csv_events *e, struct bytes text);
+/* A table's key, from a cell of `c`. 690.0 is 690 in the table's own file. Elsewhere that needs
+ * `formats: plain`, so that binding a field changes nothing that a saved mapping sends. A part of
+ * an order's key always stays as written. */
+struct bytes csv_lookup_key(const struct csv_events *e, const struct column *c, struct bytes text);
+/* 690 for 690.0. All other texts stay. */
+struct bytes csv_lookup_cut_zero(struct bytes text);
 
 /* --- csv_receipt.c --- */
 
 /* Gives the event the identity of `walk_ins`, after its other ones and its traits. */
 void csv_receipt_add(struct csv_events *e);
+/* Has the event an identity, even an unusable one, that is no word for "no member"? */
+bool csv_receipt_has_buyer(const struct csv_events *e);
 
 /* --- csv_scale.c --- */
 

@@ -39,9 +39,26 @@ static struct bytes value_of(const struct csv_events *e, const struct csv_row *r
                : csv_value(e, row, i);
 }
 
-struct bytes csv_lookup_key(struct csv_events *e, struct bytes text)
+struct bytes csv_lookup_cut_zero(struct bytes text)
 {
-    return e->map->is_verbatim ? text : csv_cell_digits(text, e->map->notation.decimal, &e->arena);
+    size_t n = 0;
+    while (n < text.len && ascii_is_digit(text.data[n]))
+        n++;
+    return n > 0 && n + 2 == text.len && memcmp(text.data + n, ".0", 2) == 0
+               ? bytes_of(text.data, n)
+               : text;
+}
+
+struct bytes csv_lookup_key(const struct csv_events *e, const struct column *c, struct bytes text)
+{
+    const struct schema_event *event = c->role == COLUMN_FIELD ? e->behaviour : NULL;
+    for (size_t k = 0; event && k < event->n_scopes; k++) {
+        if (strcmp(event->scopes[k].field->name, c->target) == 0)
+            return text;
+    }
+    return !e->map->is_verbatim && (e->map->into || c->format == COLUMN_FORMAT_PLAIN)
+               ? csv_lookup_cut_zero(text)
+               : text;
 }
 
 static const char *read_key(struct csv_events *e, const struct csv_row *row, size_t i, char **out)
@@ -53,7 +70,7 @@ static const char *read_key(struct csv_events *e, const struct csv_row *row, siz
         !csv_cell_is_escaped(row->cells[i]) && !text_begins_with(row->cells[i], "=\""))
         return CODED(identity_cell_rounded,
                      "a spreadsheet has rounded the number; export the column again, as text");
-    return keep_text(e, csv_lookup_key(e, text), TABLE_KEY_MAX, out);
+    return keep_text(e, csv_lookup_key(e, e->places[i].column, text), TABLE_KEY_MAX, out);
 }
 
 static const char *read_number(struct csv_events *e, struct bytes text, Oneid__V1__TableCell *out)

@@ -53,6 +53,10 @@ struct csv_event *csv_refuse_nobody(const struct csv_events *e, const struct csv
                                     struct complaint *why)
 {
     why->kind = COMPLAINT_NO_IDENTITY;
+    if (e->map->walk_ins && csv_receipt_has_buyer(e))
+        return csv_refuse_row(why, CSV_NO_IDENTITY CODED(walk_in_has_buyer,
+                                                         "its member is masked or invalid; correct "
+                                                         "the cell, or empty it for a walk-in"));
     for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
         const struct column *c = e->places[i].column;
         struct bytes word = csv_value(e, rows, i);

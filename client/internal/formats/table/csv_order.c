@@ -357,7 +357,7 @@ static bool read_line(struct csv_events *e, const struct csv_row *rows, const st
                 e, i, CODED(event_lacks_line, "the row's event has no such line; empty the cell"),
                 why);
         values[n] = (struct oneid_value){.name = f->name};
-        text = f->table ? csv_lookup_key(e, text) : text;
+        text = f->table ? csv_lookup_key(e, e->places[i].column, text) : text;
         const char *reason = csv_read_field(e, rows, f, text, &values[n++]);
         if (reason)
             return csv_refuse_cell(e, i, reason, why);

@@ -1,5 +1,6 @@
 /* `walk_ins`: each order has its key as an identity. So an order without a member can come in, a
  * later row with a member claims it, and a refund finds it. */
+#include "csv_cell.h"
 #include "csv_internal.h"
 
 #include <cluster/walk_in.h>
@@ -52,12 +53,25 @@ static void drop_words_for_nobody(struct csv_events *e)
     e->out.event.n_ids = n;
 }
 
+bool csv_receipt_has_buyer(const struct csv_events *e)
+{
+    for (size_t i = 0; i < e->out.event.n_ids; i++) {
+        struct bytes value = bytes_of(e->ids[i].value.data, e->ids[i].value.len);
+        if (!walk_in_is(value) && !csv_cell_is_among(value, "none|无|暂无|0|guest|"))
+            return true;
+    }
+    return false;
+}
+
+/* A masked member may already have the order, without a receipt. It would count twice. */
 void csv_receipt_add(struct csv_events *e)
 {
     struct bytes receipt = receipt_of(e);
-    if (receipt.len == 0 || e->out.event.n_ids == EVENT_IDENTITIES_MAX)
+    bool is_nobodys = !csv_names_somebody(e);
+    if (receipt.len == 0 || e->out.event.n_ids == EVENT_IDENTITIES_MAX ||
+        (is_nobodys && csv_receipt_has_buyer(e)))
         return;
-    e->out.is_walk_in = !csv_names_somebody(e);
+    e->out.is_walk_in = is_nobodys;
     if (e->out.is_walk_in)
         drop_words_for_nobody(e);
     e->ids[e->out.event.n_ids++] =

@@ -37,6 +37,9 @@ struct csv_sheet {
     struct buf text;
 };
 
+/* Was csv_count_rows called? */
+bool csv_is_sheet(const struct csv *c);
+
 /* Replaces tagged cells by their likeliest reading. If there is one, sets row->sheet and
  * row->text. Keeps `cells`. */
 void csv_sheet_unwrap(struct csv_sheet *s, struct bytes *cells, size_t n, struct csv_row *row);

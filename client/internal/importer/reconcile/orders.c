@@ -8,8 +8,7 @@
 #include <stdlib.h>
 
 enum {
-    SAME_ORDER_SECONDS = 600, /* a till stamps each line as it is scanned */
-    RUN_MIN = 3,              /* rows whose sum is a total, whatever it is called */
+    RUN_MIN = 3, /* rows whose sum is a total, whatever it is called */
     RUN_SURE = 6,
     LABEL_MAX = 9, /* bytes of "Subtotal:", but not of an article such as "Total Care" */
 };

@@ -154,6 +154,7 @@ struct reconcile *reconcile_open(const struct column_map *map, const struct csv_
     answers_open(r);
     people_open(r, memory);
     spends_open(r, memory);
+    receipts_open(r, memory);
     return r;
 }
 
@@ -169,7 +170,9 @@ void reconcile_close(struct reconcile *r)
     seen_close(&r->identities);
     seen_close(&r->records);
     seen_close(&r->spends);
+    seen_close(&r->receipts);
     traces_close(&r->traces);
+    buf_free(&r->nameless_returns);
     buf_free(&r->stops);
     buf_free(&r->choices);
     buf_free(&r->edits);
@@ -285,6 +288,8 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     structure_add(r, &o);
     spends_add(r, &o);
     zones_add(r, &o);
+    if (o.e && r->map->walk_ins)
+        receipts_add(r, &o);
     /* A member whose name or phone has changed is no second person. */
     if (o.e && !why && (!rows->change || rows->change->op < ENVELOPE_UPDATE))
         people_add(r, &o);
@@ -378,6 +383,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     formatted_judge(r, out);
     meanings_judge(r);
     orders_judge(r);
+    receipts_judge(r);
     zones_judge(r);
     people_judge(r, out);
     for (const struct evidence *c = r->columns; c < r->end; c++)
@@ -399,6 +405,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     seen_close(&r->identities);
     seen_close(&r->records);
     seen_close(&r->spends);
+    seen_close(&r->receipts);
     traces_close(&r->traces);
     return r->has_failed ? NULL : out;
 }

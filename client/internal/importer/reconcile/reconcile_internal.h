@@ -16,9 +16,10 @@ enum {
     VALUES_USUAL = 32, /* that are kept of a column; a power of two */
     VALUES_MANY = 512, /* of an enum, a date or a status */
     SHAPES_MAX = 8,
-    STRANGERS_MAX = 8, /* more identities of one form are a series of their own */
-    SHOWN_MAX = 10,    /* groups and refusals */
-    GROUPS_MAX = 32,   /* the largest, and the stops for identities and for totals */
+    STRANGERS_MAX = 8,        /* more identities of one form are a series of their own */
+    SHOWN_MAX = 10,           /* groups and refusals */
+    SAME_ORDER_SECONDS = 600, /* a till stamps each line as it is scanned */
+    GROUPS_MAX = 32,          /* the largest, and the stops for identities and for totals */
 };
 
 /* Rows that have something in common. */
@@ -363,6 +364,11 @@ struct reconcile {
     /* spends.c */
     struct seen spends; /* of the newest version of each order, if they may have several */
 
+    /* receipts.c */
+    struct seen receipts;
+    struct share reused_receipts;
+    struct buf nameless_returns;
+
     /* zones.c */
     struct share local; /* rows that count, and whose time has no offset */
 
@@ -489,6 +495,13 @@ void names_judge(struct reconcile *r, const struct evidence *c);
 void spends_open(struct reconcile *r, size_t memory);
 /* After cells_add. */
 void spends_add(struct reconcile *r, const struct order *o);
+
+/* --- receipts.c --- */
+
+void receipts_open(struct reconcile *r, size_t memory);
+/* After people_name. The order has an event, and the mapping has `walk_ins`. */
+void receipts_add(struct reconcile *r, const struct order *o);
+void receipts_judge(struct reconcile *r);
 
 /* --- zones.c --- */
 

@@ -67,6 +67,14 @@ const kinds = texts({
   head_rows: ['An order’s first row is the sum of its items', '订单的第一行是其下各商品的合计'],
   empty_key: ['Some rows have no order number', '部分行没有订单号'],
   reused_key: ['One order number has several times or shops', '同一订单号对应多个时间或店铺'],
+  reused_receipt: [
+    'One order number has several buyers, shops or times. Walk-ins need numbers that never repeat',
+    '同一订单号对应多位买家、多个店铺或时间。导入散客订单要求订单号从不重复',
+  ],
+  unmatched_return: [
+    'These returns have no member, and their sales are not in this file. They count only if those came with walk-ins',
+    '这些退货没有会员，原单也不在本文件中。只有原单导入时包含散客，退款才会生效',
+  ],
   empty_amount: ['Some amounts are empty, and a skipped column has them', '部分金额为空，而被跳过的列中有金额'],
   negative_amount: ['Negative amounts or quantities would count as purchases', '金额或数量为负的行将被计为购买'],
   repeated_amount: [
@@ -199,6 +207,7 @@ const MERE_NOTES = [
   'skipped_level_end',
   'consent_as_tag',
   'orders_not_recorded',
+  'unmatched_return',
   'skipped_zone',
   'other_zone',
 ];

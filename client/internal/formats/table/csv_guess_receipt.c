@@ -1,0 +1,124 @@
+/* Decides whether a guess gets `walk_ins`. A key is unique only within a person, but a receipt in
+ * the whole cluster. So numbers that may repeat must not become receipts. */
+#include "csv_guess.h"
+
+#include <base/coded.h>
+#include <base/hash.h>
+#include <cluster/walk_in.h>
+#include <formats/csv_look.h>
+
+#include <stdlib.h>
+
+enum { SAME_ORDER_SECONDS = 600 }; /* as in the first pass */
+
+static bool is_member(struct bytes cell)
+{
+    return cell.len > 0 && !walk_in_is(cell);
+}
+
+/* An order's later rows may leave its member out. */
+static bool begins_walk_in(const struct guess *g, size_t row)
+{
+    size_t key = guess_place(g, g->key);
+    for (size_t i = 0; i < g->n_columns; i++) {
+        if (g->columns[i].column.ns && is_member(g->rows[row][i]))
+            return false;
+    }
+    return g->rows[row][key].len > 0 &&
+           (row == 0 || !bytes_equal(g->rows[row][key], g->rows[row - 1][key]) ||
+            guess_changes_scope(g, row));
+}
+
+/* A return may have the number of its sale, on another day and in another shop. */
+static bool is_sale(const struct guess *g, const struct bytes *row)
+{
+    for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        struct bytes cell = row[guess_place(g, p)];
+        if (p->column.role == COLUMN_REFUND_OF && cell.len > 0)
+            return false;
+        for (size_t k = 0; p->column.role == COLUMN_VOID && k < p->n_values; k++) {
+            if (bytes_equal(p->values[k].cell, cell) &&
+                strcmp(p->values[k].to, column_reading_name(READING_STANDS)) != 0)
+                return false;
+        }
+    }
+    return !g->is_of_refunds;
+}
+
+static bool are_apart(struct bytes a, struct bytes b)
+{
+    const struct notation n = {DATES_DMY, 1900, 0};
+    int64_t x = csv_look_cell_seconds(a, &n), y = csv_look_cell_seconds(b, &n);
+    return x && y && llabs(x - y) > SAME_ORDER_SECONDS;
+}
+
+/* Have the two rows different shops, times or buyers? */
+static bool are_two_orders(const struct guess *g, const struct bytes *a, const struct bytes *b)
+{
+    bool has_same_id = false, has_other_id = false;
+    for (size_t i = 0; i < g->n_columns; i++) {
+        const struct column *c = &g->columns[i].column;
+        if (!is_member(a[i]) || !is_member(b[i]))
+            continue;
+        bool differs = !bytes_equal(a[i], b[i]);
+        if (differs &&
+            (c->role == COLUMN_TIME ? are_apart(a[i], b[i])
+                                    : c->role == COLUMN_FIELD && strcmp(c->target, "shop") == 0))
+            return true;
+        has_same_id |= c->ns && !differs;
+        has_other_id |= c->ns && differs;
+    }
+    return has_other_id && !has_same_id;
+}
+
+static bool may_repeat(struct guess *g)
+{
+    size_t n = 0;
+    for (size_t r = 0; r < g->n_rows; r++) {
+        struct bytes number = g->rows[r][guess_place(g, g->key)];
+        uint64_t hash = hash64(number);
+        if (number.len > 0 && number.len < RECEIPT_MIN)
+            return true;
+        for (size_t k = 0; k < g->n_scopes; k++)
+            hash = hash64_seed(g->rows[r][g->scopes[k]], hash);
+        if (number.len > 0 && is_sale(g, g->rows[r]))
+            g->pairs[n++] = (struct pair){hash, r};
+    }
+    guess_sort_pairs(g, n);
+    for (size_t i = 1, first = 0; i < n; i++) {
+        if (g->pairs[i].value != g->pairs[first].value)
+            first = i;
+        else if (are_two_orders(g, g->rows[g->pairs[first].owner], g->rows[g->pairs[i].owner]))
+            return true;
+    }
+    return false;
+}
+
+void guess_receipts(struct guess *g)
+{
+    const struct schema *s = g->schema;
+    size_t i = 0, row = 0;
+    if (!g->key || !s->has_walk_ins)
+        return;
+    while (!s->namespaces[i].is_walk_in)
+        i++;
+    while (row < g->n_rows && !begins_walk_in(g, row))
+        row++;
+    if (row == g->n_rows)
+        return;
+    if (g->is_restricted) {
+        g->walk_ins_note = CODED(walk_ins_restricted,
+                                 "Orders without a member stay out. If you may write the identity "
+                                 "of receipts, add walk_ins to the mapping.");
+    } else if (may_repeat(g)) {
+        g->walk_ins_note = CODED(walk_ins_numbers_repeat,
+                                 "Orders without a member stay out: the numbers repeat, or are so "
+                                 "short that they may. walk_ins needs numbers that never do.");
+    } else {
+        g->walk_ins = &s->namespaces[i];
+        g->walk_ins_note = CODED(walk_ins_need_history,
+                                 "Use walk_ins in all files, and first import earlier ones again "
+                                 "with it. Else an order that loses or gains its member counts "
+                                 "twice.");
+    }
+}
