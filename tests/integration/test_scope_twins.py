@@ -137,6 +137,15 @@ ROUTES = {
     "GET /v1/schema/versions/{version}": DENIED,
     "PUT /v1/labels": DENIED,
     "GET /v1/labels": alike(),
+    "GET /v1/tables": alike(),
+    "GET /v1/tables/{table}/rows": alike(None, "?q=N9"),
+    "GET /v1/tables/{table}/export": alike(),
+    "POST /v1/tables/{table}/read": alike({"keys": ["N1", "N9", "N11"]}),
+    "POST /v1/tables/{table}/rows": alike({"rows": [{"key": "N1", "name": "other"}]}, status=403),
+    "POST /v1/tables/{table}/imports/preview": DENIED,
+    "POST /v1/tables/{table}/imports": DENIED,
+    "POST /v1/names": alike({"field": "order.line.sku", "keys": ["N1", "N9", "N11"]},
+                            {"field": "order.line.sku", "q": "N"}),
     "GET /v1/reports": alike(),
     "GET /v1/reports/{name}": alike(),
     "GET /v1/segments": alike(None, "?counts=true"),
@@ -219,6 +228,7 @@ events:
           keep_days: 400, history_days: 400, search: true, lines: {sku: enum, qty: number, amount: number}}
   task: {fields: {name: enum, guide: enum}, metrics: [count], keep_days: 400}
   view: {metrics: [count], keep_days: 30}
+tables: {saved: {for: [order.line.sku], columns: {brand: enum}}}
 mapping: {identities: {userId: member, login_id: member}}
 """
 SCOPE = "guide = g1"
@@ -276,6 +286,7 @@ class Twin:
         self.unscoped("PUT", "/v1/traits/spent", {"measure": "sum(order.amount, 30d)"})
         self.unscoped("PUT", "/v1/traits/saved", {"measure": "count(order, 30d)"})
         self.unscoped("PUT", "/v1/reports/saved", {"kind": "report", "expr": "true", "options": {}})
+        self.unscoped("POST", "/v1/tables/saved/rows", {"rows": [{"key": k, "name": k * 2} for k in ("N1", "N9")]})
         self.one_ids = {m: self.unscoped("GET", f"/v1/profiles/member:{m}")["one_id"]
                         for m in (p["ids"]["member"] for p in people)}
         self.callers = {name: session_headers(c, name) for name in ACCOUNTS}
