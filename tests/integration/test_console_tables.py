@@ -280,6 +280,9 @@ class DeclaredTest(TablesTest):
         b.check_access()
         b.click("导入")
         self.see_rows("门店", ["s1", "徐汇店", "", "华南"])
+        b.open("settings", "audit")
+        b.wait(lambda: any("修改资料表" in line and "门店" in line for line in map(" ".join, self.rows("审计日志"))),
+               "the audit log names the table")
 
     def read_only(self, _):
         b = self.b = self.browser("analyst")

@@ -8,7 +8,7 @@ import * as format from '../../core/format';
 import { useAction, useLoad, useSettled } from '../../core/load';
 import type { Schema } from '../../core/schema';
 import { isScoped, may } from '../../core/session';
-import { forgetNames, type Lookup } from '../../core/tables';
+import { forgetNames, type Lookup, tableOf } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { columnName, menuName, tableName, valueLabel } from '../../core/words';
 import { quoted, quotedPath } from '../../editor/tokens';
@@ -150,7 +150,7 @@ export function LookupTab({ schema, table }: { schema: Schema; table: Lookup }):
     <>
       {save.error && <Failure error={save.error} />}
       <Card flush title={title} actions={actions}><Loaded load={load}>{show}</Loaded></Card>
-      {table.for.map((path) => (
+      {table.for.filter(tableOf).map((path) => (
         <Lacking key={path} schema={schema} path={path} round={round} onAdd={writes ? add : undefined} />
       ))}
       {opened && (opened === 'upload' ? <UploadDialog {...dialog} /> : <RowDialog {...dialog} row={opened} />)}

@@ -112,11 +112,16 @@ function permissionsOf(schema: Schema, list: List): Choices {
   const others = list === 'write' ? (['tags'] as const) : (['tags', 'level', 'channels'] as const);
   const consents = (schema.consents ?? []).filter((name) => list !== 'mask' || !name.includes('.'));
   const builtIn = [schema.coupon_event, schema.grant_event].flatMap((name) => (name ? { name } : []));
+  const tables = (schema.tables ?? []).flatMap(({ name, columns }) => [
+    { name },
+    ...columns.map((column) => ({ name: `${name}.${column.name}` })),
+  ]);
   return [
     ...group('id', words.identity, choicesOf(schema.identities, menuNamespace)),
     ...group('trait', words.trait, choicesOf(schema.traits)),
     ...group('event', words.event, choicesOf([...eventsOf(schema), ...builtIn])),
     ...group('consent', words.consent, consents.map((name) => [name, consentName(name)])),
+    ...group('table', words.table, choicesOf(tables, (name) => permissionName(`table:${name}`))),
     ...others.map((name): [string, string] => [name, words[name]]),
   ];
 }

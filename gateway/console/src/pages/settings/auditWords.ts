@@ -4,7 +4,7 @@ import * as format from '../../core/format';
 import type { Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { textOf, texts } from '../../core/texts';
-import { consentName, fieldName, namespaceName, valueName } from '../../core/words';
+import { consentName, fieldName, namespaceName, tableName, valueName } from '../../core/words';
 import { reasons } from '../person/changes/reason';
 import { permissionName } from './words';
 
@@ -33,6 +33,7 @@ export const actions = texts({
   update: ['Tag, update or hand over', '打标签、批量修改或交接'],
   import_begin: ['Begin an import', '开始导入'],
   import_end: ['End an import', '结束导入'],
+  table_write: ['Change a table’s rows', '修改资料表'],
   undo_preview: ['Preview an undo', '预览撤销'],
   undo: ['Undo an import', '撤销导入'],
   adjust: ['Adjust', '调整积分或资料'],
@@ -140,6 +141,7 @@ function detailOf(line: Line, key: string, say: Say): string {
   if (key === 'changes' && Array.isArray(value)) return value.map(String).map(wording).join(' ');
   const text = key === 'condition' ? say(String(value).replace(/([ (,=<>])\?/g, '$1"?"')) : plainOf(key, value);
   if (key === 'reason') return textOf({ ...parts, ...reasons }, text);
+  if (key === 'table') return tableName(text);
   if (key === 'namespace') return namespaceName(text);
   if (key !== 'entry') return text && `${textOf(parts, key)} ${text}`;
   const [verb = '', kind = '', ...name] = text.split(' ');

@@ -1,6 +1,6 @@
 /** Words that several tabs use. */
 import { texts } from '../../core/texts';
-import { consentName, menuName, namespaceName } from '../../core/words';
+import { columnName, consentName, menuName, namespaceName, tableName } from '../../core/words';
 
 export const words = texts({
   hint: ['Changes reach all gateways within seconds, and are logged.', '修改将在几秒内对所有网关生效，并记入审计日志。'],
@@ -25,6 +25,7 @@ export const words = texts({
   consent: ['Consent', '授权'],
   level: ['Level', '等级'],
   tags: ['Tags', '标签'],
+  table: ['Table', '资料表'],
   channels: ['Channels', '来源渠道'],
   zh: ['Chinese label', '中文名称'],
   en: ['English label', '英文名称'],
@@ -33,6 +34,10 @@ export const words = texts({
 /** Of id:phone, trait:city or level. */
 export function permissionName(text: string): string {
   const [name = '', kind] = text.split(':').reverse();
+  if (kind === 'table') {
+    const [table = '', column] = name.split('.');
+    return tableName(table) + (column ? ` › ${columnName(table, column)}` : '');
+  }
   return (kind === 'id' ? namespaceName : kind === 'consent' ? consentName : menuName)(name);
 }
 
