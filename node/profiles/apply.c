@@ -549,6 +549,19 @@ static void discard_profile(struct applying *a)
     a->out->other = a->p.id;
 }
 
+/* The event may have opened the profile before its receipt was refused. */
+static void end_refused(struct applying *a)
+{
+    if (apply_has_empty_profile(a)) {
+        profile_save(a->m, &a->p);
+        erase_discard(a->m, &a->p);
+        a->out->other = a->p.id;
+    } else {
+        emit_view(a->m, &a->p);
+        a->out->other = newest_trim(a->m, &a->p, a->c);
+    }
+}
+
 /* For the previews of the person's imports. */
 static void note_decisions(struct applying *a)
 {
@@ -754,8 +767,9 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         out->other = newest_trim(m, &a.p, c);
     } else if (apply_would_restore_erased(&a)) {
         discard_profile(&a);
-    } else if ((m->o.schema->has_walk_ins && apply_refuses_for_receipt(&a)) ||
-               (c->bookings.len && spend_stops(m, &a.p, c, a.record, true, out))) {
+    } else if (m->o.schema->has_walk_ins && apply_refuses_for_receipt(&a)) {
+        end_refused(&a);
+    } else if (c->bookings.len && spend_stops(m, &a.p, c, a.record, true, out)) {
         emit_view(m, &a.p);
         out->other = newest_trim(m, &a.p, c);
     } else {

@@ -117,8 +117,7 @@ bool apply_enrols_known_person(const struct applying *a)
     return named < a->p.rec.n_ids || !is_being_enrolled(a);
 }
 
-/* True if the profile has only early steps, and the message ids from the primary's barrier. */
-static bool is_empty_profile(const struct applying *a)
+bool apply_has_empty_profile(const struct applying *a)
 {
     const uint64_t steps = count_early_steps(a);
     if (steps == 0 && has_data(&a->p))
@@ -137,7 +136,7 @@ bool apply_would_restore_erased(const struct applying *a)
         const struct skip *s = &a->c->skips[i];
         const struct schema_namespace *ns = schema_namespace_by_id(a->m->o.schema, s->id.ns);
         if (s->reason == REFUSAL_ERASED && ns && ns->bridges)
-            return is_empty_profile(a) || is_being_enrolled(a);
+            return apply_has_empty_profile(a) || is_being_enrolled(a);
     }
     return false;
 }

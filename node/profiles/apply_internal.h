@@ -85,6 +85,8 @@ void apply_keep_enrolment(struct applying *a);
 /* Notes that an enrolment with several identities has opened the profile. */
 void apply_mark_enrolment(struct applying *a);
 bool apply_enrols_known_person(const struct applying *a);
+/* True if the profile has only early steps, and the message ids from the primary's barrier. */
+bool apply_has_empty_profile(const struct applying *a);
 /* An event that names an erased identity counts for another existing person, if there is one. It
  * must not create a person from its other identities: that would be the erased person again. */
 bool apply_would_restore_erased(const struct applying *a);

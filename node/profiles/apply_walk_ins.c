@@ -1,6 +1,7 @@
 /* What an event may not do with a receipt (identity/walk_ins.h). */
 #include "apply_internal.h"
 #include "coupons_apply.h"
+#include "records.h"
 #include "walk_ins.h"
 
 #include <base/coded.h>
@@ -36,6 +37,21 @@ static bool is_elsewhere(const struct applying *a, const struct skip *s)
            record_find(&a->p.rec, s->id) < 0;
 }
 
+/* A feed, which gives each version a `seq`, voids a moved order for its earlier member. The two
+ * messages may come in any order. A further version of an order that she has doubles nothing. */
+static bool needs_no_receipt(struct applying *a, enum refusal reason)
+{
+    const struct record_message *r = a->record;
+    struct book b;
+    struct sheet_place place;
+    if (!records_is_keyed(r))
+        return false;
+    if (r->version.seq != 0 && (reason == REFUSAL_NON_BRIDGING || reason == REFUSAL_LIMIT))
+        return true;
+    return a->p.rec.book && book_open(a->m, a->p.rec.book, &b) &&
+           book_locate(&b, sheet_hash(r->event, r->key), &place);
+}
+
 bool apply_refuses_for_receipt(struct applying *a)
 {
     const struct skip *found = NULL;
@@ -44,17 +60,20 @@ bool apply_refuses_for_receipt(struct applying *a)
             i < a->c->n_skips ? &a->c->skips[i] : &a->refused[i - a->c->n_skips].skip;
         found = is_elsewhere(a, s) ? s : NULL;
     }
-    if (!found || (!a->record && !a->has_behaviour))
+    if (!found || (!a->record && !a->has_behaviour) || needs_no_receipt(a, found->reason))
         return false;
+    /* `over_limit: newest` promises to take every order. The reply lists the skipped receipt. */
     if (found->reason == REFUSAL_LIMIT && limits_room(a->m, &a->p.rec, found->id.ns) == 0)
-        return refuse(a, CODED(receipts_at_limit,
+        return schema_namespace_by_id(a->m->o.schema, found->id.ns)->shown == 0 &&
+               refuse(a, CODED(receipts_at_limit,
                                "the member has as many receipts as their limit allows: give that "
                                "identity 'over_limit: newest' in the schema"));
     /* Two members usually break a limit, such as that of their numbers, before ABSORB is asked. */
     if (found->reason == REFUSAL_NON_BRIDGING || found->reason == REFUSAL_LIMIT)
         return refuse(a, CODED(receipt_taken,
                                "another member has this receipt, and its order counts only for "
-                               "her: unlink the receipt from her first"));
+                               "her: send a refund with the receipt alone, or unlink the receipt "
+                               "from her to move the order"));
     return refuse(a, CODED(receipt_kept_apart,
                            "this receipt is kept apart from the member: link the two by hand, or "
                            "send the order with the receipt alone"));

@@ -280,6 +280,18 @@ class OrderTest(TablesTest):
                                                          key="shop")["problem"])
         api.post("/v1/imports", fields, headers=TYPE, key="shop", status=403)
 
+    def test_a_report_joins_the_orders_of_walk_ins(self):
+        self.fill("products", "k,n,c,p\nj1,茶,饮料,1\n", mapping=PRODUCTS)
+        self.fill("shops", "k,r\nj,华东\n", mapping="into: shops\ncolumns: {k: key, r: column region}\n")
+        self.send(self.orders("j,J1,,j1,,120,", "j,J2,sun,j1,,50,", "j,J3,,j2,,7,"))
+        for of, key, where, rows in (
+                ("order", "order.shop.region", "shop.region = 华东", [["华东", 0, 50], ["华东", 1, 127]]),
+                ("order.line", "order.line.sku.category", "sku in (j1, j2)",
+                 [["饮料", 0, 50], ["饮料", 1, 120], [None, 1, 7]])):
+            ask = ("report", "true", "--of", of, "--walk-ins", "--where", where, "--by", f"{key}, walk_in",
+                   "--measure", f"sum({of}.amount)", *PATIENT)
+            self.cluster.wait(lambda ask=ask, rows=rows: sorted(self.cluster.json(*ask)["rows"], key=str) == rows, key)
+
     def test_the_guess_offers_both(self):
         text = ("流水号,销售时间,门店编号,门店名称,会员卡号,商品名称,商品条码,销售数量,实收金额\n"
                 f"20261201001,{DAY} 10:00:00,g1,西湖店,22000001,湿巾,6901,1,45.5\n"
@@ -288,7 +300,7 @@ class OrderTest(TablesTest):
         for part in ("商品名称: name_of line sku", "walk_ins: receipt", "WALK-IN  receipt:g1/20261201002",
                      "\nwalk-ins: 54.8", "\nnames: 3 filled in"):
             self.assertIn(part, out)
-        self.assertEqual(self.rows("shops"), {"g1": ["西湖店"]})
+        self.assertEqual(self.rows("shops", "g"), {"g1": ["西湖店"]})
 
 
 @needs_kafka
@@ -320,6 +332,16 @@ class FeedTest(TablesTest):
             self.assertEqual(self.sales(f"{x}9"), {False: [1, 30], True: [1, 30]})
             self.assertEqual([r["reason"][:21] for r in feed.refused()], ["k: the key is missing"])
             feed.wait_counted("skipped_total", 1, kind="delete")
+            moved, kept = {**sale, "buyer": f"{x}-li"}, {**sale, "no": "C", "buyer": f"{x}-zhao"}
+            feed.send(db.update(sales, when, moved, buyer=f"{x}-wang") + db.insert(sales, when, kept) +
+                      db.update(sales, when, {**moved, "buyer": f"{x}-wang"}, sum=35) +
+                      db.update(sales, when, kept, buyer=None, sum=5))
+            feed.settle()
+            self.assertEqual(self.sales(f"{x}9"), {False: [2, 40], True: [1, 30]})
+            self.assertEqual(self.cluster.json("get", f"member:{x}-wang")["events"]["order"]["count"], 1)
+            self.assertEqual([r["reason"][:29] for r in feed.refused()[1:]], ["the order has lost its member"])
+            self.cluster.ctl("unlink", f"member:{x}-zhao", f"receipt:{x}9/C", "--yes")
+            self.assertEqual(self.sales(f"{x}9"), {False: [1, 35], True: [2, 35]})
             feed.stop()
 
 

@@ -2,6 +2,7 @@
 import json
 import os
 import unittest
+from datetime import date, timedelta
 
 from harness import KEY, PATIENT, ClusterTest
 from test_activity import zone_at_noon
@@ -100,6 +101,19 @@ class WalkInTest(ClusterTest):
         self.assertEqual((len(entered), c.count("true")), (1, 3))
         c.wait(lambda: [sum(row[i] for row in c.json("activity", "--days", "1")["rows"]) for i in (3, 4)] == [3, 0],
                "three new members, and no merge")
+
+    def test_another_order_under_the_same_receipt_is_refused_or_told(self):
+        c = self.cluster
+        early, late = ({"ts": f"{date.today() - timedelta(days)}T10:00:00"} for days in (4, 3))
+        c.events([order("receipt:R", "R", 120) | early, order("receipt:R", "R", 110) | early])
+        for who in ("receipt:R", "member:li receipt:R"):
+            for other in (order(who, "R", 7, "s2") | early, order(who, "R", 8) | late):
+                out = c.events([other], check=False)
+                self.assertIn("an order of another shop or day", out.stdout + out.stderr)
+        self.assertEqual(sales(c), [[0, 110, 1]])
+        out = c.events([order("receipt:R", "R", 9, updated=f"{date.today() + timedelta(1)}T00:00:00") | late],
+                       check=False)
+        self.assertIn("same_number", out.stdout + out.stderr)
 
     def test_what_is_refused(self):
         c = self.cluster

@@ -129,11 +129,15 @@ def sell(cluster, skus=100_500):
 
 @optimised
 class BestSellersTest(browser.ConsoleTest):
-    options = {"schema": LINES}
+    options = {"schema": LINES.replace("limit: 1}", "limit: 1}, {name: receipt, limit: 1, walk_in: true}")}
 
     def test_the_best_of_100500_skus(self):
         c = self.cluster
         sell(c)
+        c.events(message("", "order", order_no=f"W{n}", lines=[{"sku": sku, "qty": 1, "amount": 50}]) |
+                 {"ids": {"receipt": f"W{n}"}} for n, sku in enumerate(["bag", "bag", "k28"]))
+        self.assertEqual(rows(c, "order.line", "order.line.sku", "sum(order.line.amount), people", "--walk-ins",
+                              "--limit", "3"), [["k28", 136, 29], ["bag", 100, 0], ["k29", 89, 30]])
         answer = c.json("report", "true", "--of", "order.line", "--by", "order.line.sku", "--limit", "20", *PATIENT)
         self.assertEqual(answer["rows"], [[f"k{i}", i + 1] for i in range(29, 9, -1)])
         self.assertEqual((answer["count"], "groups" in answer), (230, False))

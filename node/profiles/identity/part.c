@@ -8,6 +8,7 @@
 #include "aliases.h"
 #include "searched.h"
 #include "take_back.h"
+#include "walk_ins.h"
 
 #include <base/hash.h>
 
@@ -88,7 +89,7 @@ static const char *plan_unlink(struct machine *m, const struct record *r, const 
     uint32_t *parent = components_of(m, r, leaves);
     for (uint32_t i = 0; i < r->n_ids; i++)
         leaves[i] = part_root(parent, i) != part_root(parent, (uint32_t)stays);
-    return NULL;
+    return m->o.schema->has_walk_ins ? walk_ins_obstacle(m, r, leaves) : NULL;
 }
 
 /* The command names a value and its hashes, of which the person may have any. */

@@ -3,6 +3,7 @@
 #define PROFILES_WALK_INS_H
 
 #include "machine_internal.h"
+#include "sheet.h"
 
 bool walk_ins_is_receipt(const struct machine *m, struct identity id);
 /* Judges a record with content by its present identities, also those in its table. */
@@ -12,10 +13,14 @@ void walk_ins_note(struct machine *m, struct profile *p);
 /* Would a merge of `w` and `l`, for the identities `a` and `b`, join two members by a receipt? */
 bool walk_ins_would_join(const struct machine *m, const struct record *w, const struct record *l,
                          struct identity a, struct identity b);
-/* The handle that owns a version of the command's record: that of its first receipt, if `r` holds
- * one, and else `primary`. So an unlinked receipt takes its order along. */
+/* The handle that owns a version of the command's record, so that an unlinked receipt takes its
+ * order along: that of its first receipt, if `r` holds one; else that of the receipt that owns the
+ * earlier versions `was` (may be NULL); else `primary`. */
 uint64_t walk_ins_owner(const struct machine *m, const struct record *r, const struct command *c,
-                        uint64_t primary);
+                        const struct sheet *was, uint64_t primary);
+bool walk_ins_has_receipt(const struct machine *m, const struct command *c);
+/* Why an unlink must not make a walk-in of one side of the whole record `r`; NULL: it may. */
+const char *walk_ins_obstacle(struct machine *m, const struct record *r, const bool *leaves);
 /* Deletes a loaded walk-in if none of its events is left. */
 void walk_ins_expire(struct machine *m, struct profile *p);
 

@@ -8,6 +8,7 @@
 #include "rating.h"
 #include "runs.h"
 #include "stamp.h"
+#include "walk_ins.h"
 
 #include <base/hash.h>
 #include <cluster/inherit.h>
@@ -176,6 +177,23 @@ static bool is_other_order(const struct schema *schema, const struct sheet *was,
     wide_t gap_ms = (wide_t)v->ts - timing->ts;
     return (v->flags & timing->flags & VERSION_IS_DATED) &&
            (gap_ms >= SAME_TIME_MS || gap_ms <= -SAME_TIME_MS);
+}
+
+bool doubts_reuses_receipt(const struct machine *m, const struct command *c,
+                           const struct sheet *was, const struct version *v)
+{
+    struct sheet_group g;
+    if (!walk_ins_has_receipt(m, c) || was->kind == SHEET_RETIRED ||
+        (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) || !sheet_find_group(was, v, &g) ||
+        (g.best->v.flags & VERSION_IS_VOID))
+        return false;
+    const struct schema_event *e = schema_event_by_id(m->o.schema, was->event);
+    const struct bytes shop = shop_of(e, v), known = shop_of(e, &g.best->v);
+    const struct version *timing = sheet_timing(was);
+    const wide_t gap_ms = (wide_t)v->ts - timing->ts;
+    return (shop.len > 0 && known.len > 0 && !bytes_equal(shop, known)) ||
+           ((v->flags & timing->flags & VERSION_IS_DATED) && v->day != timing->day &&
+            (gap_ms >= SAME_TIME_MS || gap_ms <= -SAME_TIME_MS));
 }
 
 static uint32_t doubts_of_rivals(struct machine *m, const struct version *v,
@@ -472,6 +490,8 @@ static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
     if (!plan->is_kept)
         return doubts;
     if (plan->has_was) {
+        if (m->o.schema->has_walk_ins && doubts_reuses_receipt(m, e->command, &plan->was, v))
+            doubts |= doubt_bit(DOUBT_SAME_NUMBER);
         doubts |= doubts_of_change(m, e);
         if (e->debt == 0 && machine_rules(m) >= RULES_ACCOUNT)
             e->debt = debt_of_loss(m, e);

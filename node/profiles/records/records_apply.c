@@ -1,6 +1,7 @@
 #include "bonuses.h"
 #include "coupons_apply.h"
 #include "derived.h"
+#include "doubts.h"
 #include "effect.h"
 #include "inherited.h"
 #include "layers.h"
@@ -11,6 +12,7 @@
 #include "stamp.h"
 #include "walk_ins.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <cluster/rules.h>
 
@@ -269,6 +271,22 @@ static bool is_news(struct machine *m, const struct command *c, const struct rec
     return !sheet_has_digest(was, v->digest) || sheet_borrows_digest(was, v->digest, plan->import);
 }
 
+/* False: it is refused. A version with `updated` says that it is a correction. */
+static bool plan_receipt(struct machine *m, const struct profile *p, const struct command *c,
+                         struct sheet *s, struct records_plan *plan)
+{
+    const struct sheet *was = plan->has_was ? &plan->was : NULL;
+    struct sheet_version *v = s->versions;
+    v->owner = walk_ins_owner(m, &p->rec, c, was, v->owner);
+    if (was && !(v->v.flags & VERSION_HAS_UPDATED) && doubts_reuses_receipt(m, c, was, &v->v))
+        refuse(plan, ERR_INVALID,
+               CODED(receipt_reused,
+                     "this receipt has an order of another shop or day: put both into receipts and "
+                     "order numbers, or send a correction with 'updated'. A member who is named "
+                     "here has that order until you unlink the receipt"));
+    return plan->refusal == ERR_OK;
+}
+
 static void plan_record(struct machine *m, const struct profile *p, const struct command *c,
                         struct sheet *s, struct records_plan *plan)
 {
@@ -281,6 +299,9 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
                "the record has a counter that the key may not write; add it to the key's write=");
         return;
     }
+    if (m->o.schema->has_walk_ins && p && !coupons_is_message(m, plan->message) &&
+        !plan_receipt(m, p, c, s, plan))
+        return;
     if (plan->has_was)
         s->versions->v.counters = with_first_rules(m, &plan->was, s->versions->v.counters);
     if (s->versions->v.is_extended)
@@ -357,9 +378,7 @@ struct records_plan records_plan(struct machine *m, const struct profile *p,
     if (p && p->rec.book)
         (void)book_open(m, p->rec.book, &plan.book);
     uint64_t owner = p ? p->rec.ids[record_find(&p->rec, c->ids[0])].handle : 0;
-    if (m->o.schema->has_walk_ins && p && records_is_keyed(r) && !coupons_is_message(m, r))
-        plan_message(m, p, walk_ins_owner(m, &p->rec, c, owner), c, &plan);
-    else if (r)
+    if (r)
         plan_message(m, p, owner, c, &plan);
     coupons_plan(m, p, owner, c, &plan);
     return plan;

@@ -157,7 +157,9 @@ static void test_a_receipt_joins_no_two_members(void **state)
 static void test_racing_claims_count_the_order_once(void **state)
 {
     struct world *w = *state;
+    uint64_t members = 0;
     for (unsigned seed = 0; seed < effort(60); seed++) {
+        bool is_known[4] = {0};
         struct saga_start starts[4];
         struct saga_answer answers[4];
         char text[80], word[8];
@@ -173,6 +175,7 @@ static void test_racing_claims_count_the_order_once(void **state)
             (void)snprintf(word, sizeof word, "m%u", 4 * seed + i);
             (void)snprintf(text, sizeof text, "%s a%u | order_no=R%u amount=10", i < 3 ? word : "",
                            seed, seed);
+            is_known[i] = owner(w, word) != 0;
             starts[i] = import_start(w, 0, text);
         }
         race_sagas(w, seed, starts, 4, answers);
@@ -181,12 +184,16 @@ static void test_racing_claims_count_the_order_once(void **state)
             (void)snprintf(word, sizeof word, "m%u", 4 * seed + i);
             winners += answers[i].code == ERR_OK;
             all += (unsigned)orders(w, word);
+            /* A new loser is discarded, unless a late copy of its command opens it again. */
+            if (!is_known[i] && answers[i].code != ERR_OK && !view(w, word))
+                continue;
+            members++;
             assert_int_equal(points(w, word), answers[i].code == ERR_OK ? 10 : 0);
         }
         assert_int_equal(winners, 1);
         assert_int_equal(all, 1);
     }
-    assert_members(w, 3 * (uint64_t)effort(60));
+    assert_members(w, members);
 }
 
 static void test_receipts_beyond_the_limit_still_lead_to_the_member(void **state)
@@ -207,7 +214,7 @@ static void test_receipts_beyond_the_limit_still_lead_to_the_member(void **state
     assert_refused(import_event(w, 0, "m2 a3 | order_no=R3 amount=10"));
     assert_int_equal(orders(w, "m1"), 40);
     assert_int_equal(points(w, "m1"), 396);
-    assert_members(w, 2);
+    assert_members(w, 1);
 }
 
 static void test_a_refused_receipt_refuses_its_order(void **state)
@@ -230,6 +237,7 @@ static void test_an_unlinked_receipt_takes_its_order_along(void **state)
     assert_int_equal(orders(w, "a2"), 1);
     assert_int_equal(points(w, "m1"), 30);
     assert_refused(import_event(w, 0, "m1 a2 | order_no=R2 amount=25"));
+    assert_refused(import_event(w, 0, "m1 a2 | order_no=R2 amount=25 updated=1 seq=1"));
     assert_members(w, 1);
     FIRM("m2 a2");
     assert_int_equal(points(w, "m2"), 20);
@@ -237,6 +245,102 @@ static void test_an_unlinked_receipt_takes_its_order_along(void **state)
     assert_true(view(w, "a3")->is_walk_in);
     assert_members(w, 2);
     world_replay(w);
+}
+
+static void test_a_feed_moves_an_order_in_any_order_of_its_messages(void **state)
+{
+    struct world *w = *state;
+    for (unsigned seed = 0; seed < effort(12); seed++) {
+        const unsigned from = 2 * seed, to = from + 1;
+        struct saga_start starts[4];
+        struct saga_answer answers[4];
+        char text[96], word[8];
+        FIRM("m%u a%u | order_no=R%u amount=10 updated=1 seq=1", from, seed, seed);
+        for (unsigned i = 0; i < 4; i++) {
+            (void)snprintf(text, sizeof text, "m%u a%u | order_no=R%u updated=2 %s",
+                           i % 2 ? to : from, seed, seed,
+                           i % 2 ? "seq=3 amount=10" : "seq=2 void=1");
+            starts[i] = import_start(w, 0, text);
+        }
+        race_sagas(w, seed, starts, 4, answers);
+        for (unsigned i = 0; i < 4; i++)
+            assert_int_equal(answers[i].code, ERR_OK);
+        FIRM("m%u a%u | order_no=R%u refund=F amount=3", to, seed, seed);
+        (void)snprintf(word, sizeof word, "m%u", from);
+        assert_int_equal(points(w, word), 0);
+        (void)snprintf(word, sizeof word, "m%u", to);
+        assert_int_equal(points(w, word), 7);
+    }
+    world_check(w);
+}
+
+static void test_a_spend_never_leaves_with_its_receipt(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 points=500");
+    FIRM("m1 a2 spend=500 | order_no=R2 amount=20 updated=1");
+    assert_int_not_equal(change_person(w, COMMAND_UNLINK, "m1 a2").code, ERR_OK);
+    assert_int_not_equal(change_person(w, COMMAND_UNLINK, "a2 m1").code, ERR_OK);
+    assert_int_equal(points(w, "m1"), 20);
+    FIRM("m1 | order_no=R2 void=1 updated=2");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a2").code, ERR_OK);
+    FIRM("m2 a2 | order_no=R2 amount=20 updated=3");
+    assert_int_equal(points(w, "m1"), 500);
+    assert_int_equal(points(w, "m2"), 20);
+    assert_members(w, 2);
+}
+
+static void test_an_unlink_never_counts_an_order_twice(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a2 | order_no=R2 amount=20 updated=1");
+    FIRM("m1 | order_no=R2 amount=30 updated=2");
+    FIRM("m1 | order_no=R2 refund=F amount=5");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a2").code, ERR_OK);
+    FIRM("m2 a2");
+    assert_int_equal(orders(w, "m1"), 0);
+    assert_int_equal(points(w, "m2"), 25);
+    FIRM("m1 | order_no=R3 amount=20");
+    FIRM("m1 a3 | order_no=R3 amount=30 updated=2");
+    assert_int_not_equal(change_person(w, COMMAND_UNLINK, "m1 a3").code, ERR_OK);
+    assert_members(w, 2);
+}
+
+static void test_a_correction_outlasts_the_import_of_its_receipt(void **state)
+{
+    struct world *w = *state;
+    uint32_t import = import_begin(w, 7);
+    IMPORT(import, "m1 a2 | order_no=R2 amount=20");
+    FIRM("m1 | order_no=R2 amount=30 updated=2");
+    import_undo(w, import);
+    assert_int_equal(points(w, "m1"), 30);
+}
+
+static void test_a_guest_s_refused_refund_leaves_no_member(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a1 | order_no=R1 amount=20");
+    for (unsigned device = 1; device <= 6; device++)
+        assert_refused(import_event(w, 0, "d%u a1 | order_no=R1 refund=F amount=5", device));
+    assert_members(w, 1);
+    FIRM("a1 | order_no=R1 refund=F amount=5");
+    FIRM("d1 city=a");
+    assert_int_equal(points(w, "m1"), 15);
+    assert_members(w, 2);
+    world_replay(w);
+}
+
+/* With `over_limit: newest`, the true limit is too high to reach here. */
+static void test_a_member_without_room_for_the_receipt_gets_her_order(void **state)
+{
+    struct world *w = *state;
+    w->schema->namespaces[0].limit = 3;
+    for (unsigned i = 1; i <= 9; i++) {
+        struct saga_answer a = import_event(w, 0, "m1 a%u | order_no=R%u amount=10", i, i);
+        assert_int_equal(a.code, ERR_OK);
+        assert_int_equal(a.n_refused, i > 3);
+    }
+    assert_int_equal(orders(w, "m1"), 9);
 }
 
 static void test_an_undo_removes_walk_ins_and_claims(void **state)
@@ -329,6 +433,12 @@ int main(void)
         TEST(test_receipts_beyond_the_limit_still_lead_to_the_member, setup),
         TEST(test_a_refused_receipt_refuses_its_order, setup_refusing),
         TEST(test_an_unlinked_receipt_takes_its_order_along, setup),
+        TEST(test_a_feed_moves_an_order_in_any_order_of_its_messages, setup),
+        TEST(test_a_spend_never_leaves_with_its_receipt, setup),
+        TEST(test_an_unlink_never_counts_an_order_twice, setup),
+        TEST(test_a_correction_outlasts_the_import_of_its_receipt, setup),
+        TEST(test_a_guest_s_refused_refund_leaves_no_member, setup),
+        TEST(test_a_member_without_room_for_the_receipt_gets_her_order, setup),
         TEST(test_an_undo_removes_walk_ins_and_claims, setup),
         TEST(test_an_erase_takes_the_receipts, setup),
         TEST(test_a_rated_order_gets_the_level_but_is_never_the_first, setup_rated),

@@ -50,6 +50,7 @@ struct envelope {
     struct envelope_change change;
     struct csv_row former; /* without cells: no void is due */
     bool is_of_items, is_unlike;
+    bool has_lost_member; /* a complaint is due after the void */
 
     struct envelope_mixture mixture;
     struct recent_order {
@@ -273,6 +274,7 @@ void envelope_take(struct envelope *v, struct bytes text, uint64_t line)
     v->table = NULL;
     v->next_row = 0;
     v->former.cells = NULL;
+    v->has_lost_member = false;
     v->change = (struct envelope_change){0};
 }
 
@@ -393,6 +395,22 @@ static bool replaces(struct csv_events *e, const struct csv_row *now, const stru
             bytes_equal(csv_role_value(e, old, COLUMN_TIME), csv_role_value(e, now, COLUMN_TIME)));
 }
 
+static bool is_walk_in(struct csv_events *e, const struct csv_row *row)
+{
+    const struct csv_event *read = csv_events_read(e, row, &(struct complaint){0});
+    return read && read->is_walk_in;
+}
+
+/* The order keeps its receipt, so its new version finds the member again. */
+static bool loses_member(struct csv_events *e, const struct csv_row *now, const struct csv_row *old)
+{
+    const struct schema_event *event = csv_event_of(e, old);
+    return counts(e, now) && event == csv_event_of(e, now) &&
+           bytes_equal(csv_key_of(e, event, old), csv_key_of(e, event, now)) &&
+           csv_scope_hash(e, event, old) == csv_scope_hash(e, event, now) && is_walk_in(e, now) &&
+           !is_walk_in(e, old);
+}
+
 /* An old row that cannot be read was refused in its time. */
 static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
                                         struct complaint *why)
@@ -415,6 +433,7 @@ static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
         v->skipped[ENVELOPE_SKIP_UPDATE] += v->change.has_counted;
     } else if (!replaces(e, now, &old)) {
         v->former = old;
+        v->has_lost_member = e->map->walk_ins && loses_member(e, now, &old);
     }
     return CSV_ROW;
 }
@@ -576,6 +595,14 @@ enum csv_status envelope_next(struct envelope *v, struct csv_row *row, struct co
     enum csv_status status = v->is_unread      ? open_message(v, why)
                              : v->former.cells ? give_former(v, row)
                                                : CSV_END;
+    if (status == CSV_END && v->has_lost_member) {
+        v->has_lost_member = false;
+        *row = empty_row(v);
+        return say(why, CSV_REFUSED,
+                   CODED(envelope_member_removed,
+                         "the order has lost its member, but its receipt still leads to her, so "
+                         "she keeps it: unlink the receipt from her"));
+    }
     while (status == CSV_END && v->table && v->next_row < v->frame.n_rows)
         status = read_row(v, row, why);
     if (status == CSV_FAILED && v->holding.open) /* those lines are not settled either */
