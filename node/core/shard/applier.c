@@ -322,6 +322,7 @@ static void take_back(struct applier *a, struct committed **list)
     while (*list && (*list)->index <= a->state->applied)
         list = &(*list)->next;
     struct committed *first = *list, *last = first;
+    assert(first); /* the entry that names the missing version */
     *list = NULL;
     a->lacks_tables = a->state->lacks_tables;
     a->state->lacks_tables = 0;
