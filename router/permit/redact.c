@@ -323,6 +323,17 @@ static enum error_code keep_part(struct redactor *r, enum error_code rc, Protobu
     return rc == ERR_OK && !is_whole ? ERR_NOMEM : rc;
 }
 
+/* A value does not tell its table, so a mask of any table's names takes all of them. */
+static void strip_row_names(const struct grant *g, const struct schema *schema,
+                            Oneid__V1__Sidebar *v)
+{
+    bool is_masked = false;
+    for (size_t i = 0; i < schema->n_tables; i++)
+        is_masked |= grant_masks_column(g, &schema->tables[i].columns[TABLE_NAME_COLUMN]);
+    for (size_t i = 0; is_masked && i < v->n_values; i++)
+        v->values[i]->row_name = (ProtobufCBinaryData){0};
+}
+
 /* The shard was asked only for visible measures and segments. Starts from an empty sidebar, as
  * visible_part does. */
 static enum error_code put_sidebar(struct redactor *r, const struct grant *g,
@@ -350,6 +361,7 @@ static enum error_code put_sidebar(struct redactor *r, const struct grant *g,
                             .n_failed_segments = all->n_failed_segments,
                             .has_coupons = all->has_coupons,
                             .coupons = all->coupons};
+    strip_row_names(g, schema, &v);
     bool sees_issued =
         schema->coupons && grant_may_see(g, DATUM_EVENT, bytes_of_str(schema->coupons->name));
     for (size_t i = 0; i < all->n_coupons; i++) {

@@ -3,6 +3,7 @@
 #include <count/gather.h>
 #include <permit/permit.h>
 #include <permit/redact.h>
+#include <proto/sidebar.h>
 
 static enum error_code ask(const char *terms, struct request q)
 {
@@ -159,6 +160,44 @@ static bool sees_last_fields(const char *terms)
     return found;
 }
 
+static bool sees_row_name(const char *terms)
+{
+    struct schema_table shops = {.name = "shops", .n_columns = 1};
+    struct schema_column name = {.name = "name", .table = &shops};
+    struct schema schema = config->schema;
+    Oneid__V1__SidebarValue value = {GENERATED(sidebar_value),
+                                     .row_name = binary_of_bytes(B("Xuhui"))};
+    struct buf profile = {0}, packed = {0};
+    struct redactor r = {0};
+    shops.columns = &name;
+    schema.tables = &shops;
+    schema.n_tables = 1;
+    profile_encode(&(struct profile_view){.id = 1}, &profile);
+    generated_pack(&(Oneid__V1__Sidebar){GENERATED(sidebar), .n_values = 1,
+                                         .values = (Oneid__V1__SidebarValue *[]){&value},
+                                         .profile = binary_of_bytes(buf_bytes(&profile))}
+                        .base,
+                   &packed);
+    struct response resp = {.aspect = ASPECT_SIDEBAR, .view = buf_bytes(&packed)};
+    assert_int_equal(redact_answer(&r, grant_of(terms), &schema, &resp), ERR_OK);
+    const Oneid__V1__Sidebar *seen =
+        generated_unpack(&oneid__v1__sidebar__descriptor, resp.view, &r.arena, &err);
+    const bool found = seen->values[0]->row_name.len > 0;
+    redactor_close(&r);
+    buf_free(&packed);
+    buf_free(&profile);
+    return found;
+}
+
+static void test_a_mask_hides_the_row_names_of_a_sidebar(void **state)
+{
+    (void)state;
+    assert_true(sees_row_name("fields=city"));
+    assert_true(sees_row_name("mask=table:shops.region"));
+    assert_false(sees_row_name("mask=table:shops.name"));
+    assert_false(sees_row_name("mask=table:shops"));
+}
+
 static void test_last_fields_are_hidden_with_their_event(void **state)
 {
     (void)state;
@@ -197,6 +236,7 @@ int main(void)
         cmocka_unit_test(test_each_column_needs_its_field),
         cmocka_unit_test(test_a_hidden_balance_cannot_be_probed),
         cmocka_unit_test(test_an_effect_needs_all_that_the_event_is_compared_with),
+        cmocka_unit_test(test_a_mask_hides_the_row_names_of_a_sidebar),
         cmocka_unit_test(test_last_fields_are_hidden_with_their_event),
         cmocka_unit_test(test_a_cursor_does_not_reach_the_listing_of_another_grant),
     };
