@@ -35,6 +35,11 @@ A10002,wang,{DAY} 11:00:00,s3,朝阳店,D1,1,50
 A10002,wang,{DAY} 11:00:00,s3,朝阳店,X9,1,30
 A10003,,{DAY} 12:00:00,s1,徐汇,N2,1,120
 """
+SLOW_NAMES = """window.plainFetch = fetch;
+window.fetch = async (url, init) => {
+  if (String(url).endsWith('/v1/names')) await new Promise((go) => setTimeout(go, 1000));
+  return plainFetch(url, init);
+};"""
 
 
 class TablesTest(FileTest):
@@ -88,7 +93,7 @@ class FirstDayTest(TablesTest):
         b.open("data", "import")
         b.see("将会员或订单文件拖到此处")
         self.give(b, "till.csv", TILL.encode())
-        b.see("其中散客订单 1 笔，金额 120", "店铺 徐汇店", "资料表中的名称 · 店铺")
+        b.see("其中散客订单 1 笔，金额 120", "店铺 徐汇店", "资料表中的名称 · 店铺", "请对所有文件勾选此项")
         b.click("开始导入")
         b.see("导入完成")
         self.see_counts(补全的名称=1)
@@ -254,10 +259,17 @@ class DeclaredTest(TablesTest):
         b.click("限定商品")
         b.choose("字段", "商品 › 品类")
         b.fill("限定商品 › 品类", "奶粉\n")
+        b.click("限定商品")
+        b.script(SLOW_NAMES)
+        b.fill("限定商品编码", "纸尿裤\n")  # both names are left before their rows have come
+        b.find("button", "移除 纸尿裤")
+        b.fill("限定商品编码", "玩具1098")
         b.click("保存")
         b.see("已保存")
         kind = self.cluster.http("GET", "/v1/coupon-kinds/c1").json["definition"]
-        self.assertEqual((kind["products"], kind["shop_columns"]), ({"sku.category": ["奶粉"]}, {"region": ["华东"]}))
+        self.assertEqual(kind["products"], {"sku.category": ["奶粉"], "sku": ["D1", "F1098"]})
+        self.assertEqual(kind["shop_columns"], {"region": ["华东"]})
+        b.script("window.fetch = window.plainFetch")
 
     def scope(self, b):
         b.open("settings", "accounts")

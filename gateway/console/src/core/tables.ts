@@ -30,9 +30,10 @@ session.subscribe(forgetNames);
 export function noteTables(schema: Schema, computed: { name: string; type?: string; measure: string }[]): void {
   const before = bindings.size;
   bindings = new Map();
+  // The schema leaves out a table whose columns the account may not read, but its names go with the field.
   const bind = (path: string, name?: string): void => {
     const table = schema.tables?.find((other) => other.name === name);
-    if (table) bindings.set(path, table);
+    if (name) bindings.set(path, table ?? { name, for: [], columns: [], copied: true });
   };
   for (const { name, table } of schema.traits) bind(name, table);
   for (const { name: event, fields, lines, carry } of schema.events) {

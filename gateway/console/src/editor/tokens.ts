@@ -83,11 +83,12 @@ export function placeOf(text: string, message: string): { from: number; to: numb
   return { from, to: tokensOf(text).find((token) => token.from <= from && from < token.to)?.to ?? from };
 }
 
-/** A name with dots between its parts, such as a consent's. */
-/** The field whose values a key has: order.shop for `top(order.shop, 30d)`. */
+/** The field whose values a key has: order.shop for `top(order.shop, 30d)`, and its column if one follows. */
 export function pathOfKey(key: string): string {
   const name = /^(?:(?:top|first|last)\()?((?:[^\s(),"]|"[^"]*")+)(?:$|[(),]| where | by )/.exec(key.trim())?.[1];
-  return name?.replaceAll('"', '') ?? '';
+  const column = /\)\s*(\.[^\s(),.]+)$/.exec(key.trim())?.[1] ?? '';
+  return name ? (name + column).replaceAll('"', '') : '';
 }
 
+/** A name with dots between its parts, such as a consent's. */
 export const quotedPath = (path: string): string => path.split('.').map(quoted).join('.');

@@ -1,4 +1,5 @@
 /** A typed display name stands for its value. A code wins over a name, and a name of two values is never guessed. */
+import { rowName, withNames } from '../core/tables';
 import { texts } from '../core/texts';
 import { labelledValues, namesOfValue, valueName } from '../core/words';
 import { levelsOf, type Listing, type Names } from './names';
@@ -53,12 +54,17 @@ export function distinctName(path: string, code: string, codes: string[]): strin
 /** The expression with codes in place of display names. It throws a doubt. */
 export async function withCodes(text: string, names: Names): Promise<string> {
   let result = text;
-  for (const { from, to, value } of tokensOf(text).filter(isName).reverse()) {
-    const { choice } = suggest(`${text.slice(0, from)} `, names, false);
-    const isLevel = Array.isArray(choice);
-    if (isLevel && choice[0]?.label !== 'none') continue;
-    const codes = isLevel ? levelsOf(names) : await knownCodes(choice, value);
-    const { code, doubt } = meaningOf(isLevel ? 'level' : pathOfKey(choice.by), value, codes);
+  const places = tokensOf(text).filter(isName).reverse().flatMap((token) => {
+    const { choice } = suggest(`${text.slice(0, token.from)} `, names, false);
+    if (!Array.isArray(choice)) return { ...token, path: pathOfKey(choice.by), listing: choice };
+    return choice[0]?.label === 'none' ? { ...token, path: 'level', listing: undefined } : [];
+  });
+  // A list may have thousands of keys. They are read together, and only the other texts are searched.
+  const others = await withNames(() => places.filter(({ path, value }) => !rowName(path, value)));
+  for (const { from, to, value, path, listing } of others) {
+    let codes = listing ? await knownCodes(listing) : levelsOf(names);
+    if (listing && !codes.includes(value)) codes = await knownCodes(listing, value);
+    const { code, doubt } = meaningOf(path, value, codes);
     if (doubt) throw new Error(doubt);
     if (code !== value.trim()) result = result.slice(0, from) + quoted(code) + result.slice(to);
   }

@@ -1,11 +1,11 @@
 /** Inputs for one value or several, with a list of the known ones. Any other value can be typed. */
 import { X } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { useId, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { useLoad, useSettled } from '../../core/load';
 import { tableOf } from '../../core/tables';
-import { texts } from '../../core/texts';
+import { common, texts } from '../../core/texts';
 import { namesOfValue, valueName } from '../../core/words';
 import type { Listing } from '../../editor/names';
 import { pathOfKey } from '../../editor/tokens';
@@ -46,6 +46,8 @@ export function Picker(props: PickerProps): JSX.Element {
   /** null: the list is closed. It opens with all values, and narrows with typing. */
   const [typed, setTyped] = useState<string | null>(null);
   const [active, setActive] = useState(-1);
+  /** The text was left, or its form was sent, before its meaning was known. */
+  const [left, setLeft] = useState<{ form?: HTMLFormElement | null }>();
   const listing = typed !== null && !Array.isArray(choices) && !choices?.values ? choices : undefined;
   const listed = useLoad(listing ? () => valuesOf(listing) : null, [listing?.by]);
   const fixed = fixedOf(choices)?.map((choice) => ({ value: choice })) ?? [];
@@ -58,6 +60,8 @@ export function Picker(props: PickerProps): JSX.Element {
   const codes = all.map((v) => v.value);
   /** With a doubt, the list stays open and the form cannot be sent. */
   const { code: meant, doubt } = typed ? meaningOf(path, value, codes) : { code: value };
+  /** The text may be the name of a row that has not come yet. It must not be taken for a key. */
+  const isUnsure = wanted !== '' && isLoading && !codes.includes(meant);
   const offered = typed === null ? [] : all.filter((v) => !without?.includes(v.value));
   const shown = matching(offered, typed?.trim() ?? '', (v) => [...namesOfValue(path, v.value), v.value].join('\n'));
   const options = shown.map(({ value: choice, count }) => ({
@@ -69,28 +73,42 @@ export function Picker(props: PickerProps): JSX.Element {
   const open = (text: string | null): void => {
     setTyped(text);
     setActive(-1);
+    setLeft(undefined);
   };
   const pick = (picked: string): void => {
     if (doubt && picked === meant) return;
     open(null);
     if (picked) (onPick ?? onInput)(picked);
   };
+  const leave = (): void => (isUnsure ? setLeft({ ...left }) : pick(meant));
+  useLayoutEffect(() => {
+    if (!left || isUnsure) return;
+    setLeft(undefined);
+    pick(meant);
+    setTimeout(() => left.form?.requestSubmit());
+  });
+  const onInvalid = (event: Event): void => {
+    if (!isUnsure) return;
+    event.preventDefault();
+    setLeft({ form: (event.currentTarget as HTMLInputElement).form });
+  };
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = event.key === 'ArrowDown' ? 1 : event.key === 'ArrowUp' ? -1 : 0;
     if (event.isComposing) return;
     if (step && typed === null) open('');
     else if (step) setActive(Math.max(0, Math.min(shown.length - 1, active + step)));
-    else if (event.key === 'Enter' && typed !== null) pick(shown[active]?.value ?? meant);
+    else if (event.key === 'Enter' && shown[active]) pick(shown[active].value);
+    else if (event.key === 'Enter' && typed !== null) leave();
     else if (event.key === 'Escape' && shown.length > 0) {
       if (meant !== value) onInput(meant);
-      if (!doubt) open(null);
+      if (!doubt && !isUnsure) open(null);
     } else return;
     event.preventDefault();
   };
   return (
     <span class="audiences-picker">
       <input
-        ref={(input) => input?.setCustomValidity(doubt ?? '')}
+        ref={(input) => input?.setCustomValidity(doubt ?? (isUnsure ? common.loading : ''))}
         role="combobox"
         required={required}
         aria-label={label}
@@ -102,7 +120,8 @@ export function Picker(props: PickerProps): JSX.Element {
         placeholder={placeholder ?? (choices && t.choose)}
         value={typed ? value : choiceName(choices, value)}
         onClick={() => open(typed ?? '')}
-        onBlur={() => (onPick || doubt || meant !== value ? pick(meant) : open(null))}
+        onBlur={() => (onPick || doubt || isUnsure || meant !== value ? leave() : open(null))}
+        onInvalid={onInvalid}
         onKeyDown={onKeyDown}
         onInput={({ currentTarget }) => {
           open(currentTarget.value);

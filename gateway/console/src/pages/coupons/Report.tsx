@@ -5,7 +5,8 @@ import { useState } from 'preact/hooks';
 import { download } from '../../core/api';
 import { csvFile } from '../../core/csv';
 import * as format from '../../core/format';
-import { useLoad } from '../../core/load';
+import { useAction, useLoad } from '../../core/load';
+import { withNames } from '../../core/tables';
 import { common, textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
@@ -57,12 +58,16 @@ export function Report({ first = 'kind' }: { first?: string }): JSX.Element {
     })),
     ...figureColumns<Row>(by, (row) => row),
   ];
-  const save = (): void => {
+  const save = useAction(async () => {
     const heads = [...by.map((name) => textOf(keys, name)), ...Object.values(figures)];
-    const lines = rows.map((row) => [...by.map((name, i) => nameOf(name, row.keys[i])), ...row.figures]);
-    download(csvFile([heads, ...lines]), `coupons-${during}.csv`);
-  };
-  const actions = <Button little icon={Download} disabled={rows.length === 0} onClick={save}>{t.download}</Button>;
+    const lineOf = (row: Row) => [...by.map((name, i) => nameOf(name, row.keys[i])), ...row.figures];
+    download(csvFile([heads, ...(await withNames(() => rows.map(lineOf)))]), `coupons-${during}.csv`);
+  });
+  const actions = (
+    <Button little icon={Download} disabled={rows.length === 0} busy={save.isBusy} onClick={save.run}>
+      {t.download}
+    </Button>
+  );
   return (
     <>
       <Card>

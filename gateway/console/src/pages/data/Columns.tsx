@@ -18,6 +18,10 @@ const t = texts({
   person: ['A person', '一位客户'],
   event: [(name: string) => `An event: ${name}`, (name: string) => `一条事件：${name}`],
   walkIns: ['Import orders without a member as walk-ins', '没有会员的订单作为散客订单导入'],
+  doubling: [
+    'Choose this for all files, and first import the earlier ones again with it. Else an order may count twice.',
+    '请对所有文件勾选此项，并先这样重新导入以前的文件，否则订单可能被重复计入。',
+  ],
   people: ['The person', '客户'],
   counters: ['Points and other counters', '积分等累计值'],
   consents: ['Consent', '客户授权'],
@@ -161,6 +165,7 @@ export function Columns({ schema, mapping, wrong, onChange, onNewField }: Column
         <Check label={t.walkIns} checked={Boolean(mapping.options.walk_ins)}
           onChange={(isOn) => onChange(withOption(mapping, ['walk_ins'], isOn ? receipt : undefined))} />
       )}
+      {mapping.options.walk_ins && <p class="muted small">{t.doubling}</p>}
       <ul class="data-columns">
         {mapping.columns.map((column) => (
           <ColumnRow
