@@ -194,10 +194,10 @@ def measure_nearest(ctx: Context, store: Store, goods: Goods, sizes: Sizes) -> N
     c, nearest = store.cluster, "nearest(shops, lat, lon)"
     store.write(goods.shop_rows())
     store.import_table("shops")
-    c.wait(lambda: c.count(f"exists({nearest})") == sizes.members, "queries see the shops")
+    c.wait(lambda: c.count(f"{nearest} != none") == sizes.members, "queries see the shops")
     with store.connected() as connection:
         for i in range(20):
-            found = call(connection, "POST", "/v1/profiles", {"key": f"member:m{i}", "fields": f"near={nearest}"})
+            found = call(connection, "POST", "/v1/profiles", {"key": f"member:m{i}", "fields": [nearest]})
             check("the nearest shop", json.dumps(goods.nearest_shop(i)) in json.dumps(found), True)
     times = [timed(lambda own=i: c.count(f"{nearest} = s{own}")) for i in range(ctx.size.repeats)]  # type: ignore[misc]
     ctx.rows.add(f"nearest of {sizes.shops:,} shops, for {sizes.members:,} members", "ms", Sample(times), at_most=1000)
