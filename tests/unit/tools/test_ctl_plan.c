@@ -28,7 +28,7 @@ static int set_up(void **state)
     t.survey.status.routers[t.survey.status.n_routers++].status = &REPORTS;
     t.aim = (struct planner_aim){.kind = NODE_TASK_RESHAPE, .n_shards = 2};
     c->n_replicas = 1;
-    c->shards[c->n_shards++] = (struct planner_shard){{0, SLOT_COUNT}, 1, {1}, 8 * GIB, GIB, 0};
+    c->shards[c->n_shards++] = (struct planner_shard){{0, SLOT_COUNT}, 1, {1}, 8 * GIB, GIB, 0, 0};
     planner_cluster_node(c, 1)->is_in = true;
     return 0;
 }
