@@ -2,6 +2,7 @@
  * are read in the source's name, so that a file cannot probe data that is hidden from it. */
 #include "errand.h"
 
+#include <client/tables.h>
 #include <importer/reconcile.h>
 #include <oneid/segments.h>
 #include <proto/grant.h>
@@ -36,11 +37,35 @@ static void on_values(void *errand, const struct oneid_result *r)
     errand_learn(a, a->then);
 }
 
+static void on_rows(void *errand, const struct oneid_result *r)
+{
+    struct errand *a = errand;
+    if (a->table.reconcile)
+        reconcile_know_rows(a->table.reconcile, tables_page_of(r));
+    errand_learn(a, a->then);
+}
+
+/* False: no page of a look-up table is left to ask for. */
+static bool ask_rows(struct errand *a)
+{
+    struct reconcile *r = a->table.reconcile;
+    for (const Oneid__V1__TableQuery *q; r && (q = reconcile_wish_rows(r));) {
+        if (!a->is_cancelled && errand_may_read(a) && may_list(a, q->field) &&
+            oneid_then(tables_ask(exchange_client(a->x), NULL, q, DEADLINE_MS), on_rows, a) ==
+                ONEID_OK)
+            return true;
+        reconcile_know_rows(r, NULL);
+    }
+    return false;
+}
+
 void errand_learn(struct errand *a, void (*then)(struct errand *a))
 {
     const char *by = a->wanted ? a->wanted->name : NULL;
     a->wanted = NULL;
     a->then = then;
+    if (ask_rows(a))
+        return;
     while (a->table.reconcile && (by = reconcile_wish(a->table.reconcile))) {
         if (may_list(a, by))
             break;

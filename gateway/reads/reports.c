@@ -32,7 +32,7 @@ static void answer_csv(struct ask *a, const struct oneid_result *r)
     exchange_add_header(a->x, "Oneid-In-Flight-Merges", number);
     ask_add_notes(a, r);
     struct oneid_table table = table_with_heads(r);
-    value_names_apply(a->names, &table);
+    value_names_add_columns(a->names, &table);
     table_write_csv(&text, plan, &table);
     exchange_write(a->x, buf_bytes(&text));
     buf_free(&text);

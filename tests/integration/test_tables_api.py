@@ -224,7 +224,7 @@ class TablesTest(unittest.TestCase):
     def test_a_value_is_shown_by_its_label_else_its_name_else_its_key(self):
         c = self.cluster
         self.assertEqual(c.ctl(*BY_SKU, "--names", "--format", "csv").stdout.splitlines()[1:],
-                         ["'=二段奶粉,210", "一段奶粉,200", "D1,50", "X9,30"])
+                         ["N2,'=二段奶粉,210", "N1,一段奶粉,200", "D1,,50", "X9,,30"])
         plain, named = c.json(*BY_SKU), c.json(*BY_SKU, "--names")
         self.assertEqual(named, {**plain, "names": {"order.line.sku": {"N1": "一段奶粉", "N2": "=二段奶粉"}}})
         self.assertNotIn("names", plain)
@@ -239,7 +239,7 @@ class TablesTest(unittest.TestCase):
             answer = self.api.post(f"/v1/segments/{path}", {"expr": "true", "names": True, **body})
             self.assertEqual(answer["names"], names)
         body = {"expr": "true", "by": ["order.shop(30d)"], "format": "csv"}
-        self.assertIn("朝阳店,1", self.api.post("/v1/segments/report", {**body, "names": True}).decode())
+        self.assertIn("s3,朝阳店,1", self.api.post("/v1/segments/report", {**body, "names": True}).decode())
         self.assertIn("s3,1", self.api.post("/v1/segments/report", body).decode())
 
     def test_the_sold_keys_without_a_row_and_the_name_of_a_members_shop(self):

@@ -107,6 +107,8 @@ class FileTest(TablesTest):
         good = "k,n,c,p\n" + "".join(f"b{i},{'名' * 20},c,1\n" for i in range(5000))  # more than one batch
         for bad, reason in (("6.9E+12,a,,", "line 5002: k: a spreadsheet has rounded"), (",a,,", "the key is missing"),
                             ("b7,other,c,1", "line 9 has this key too"), ("x,a,,cheap", "p: not a number"),
+                            ('"6901,6902",a,,', "several codes"), ("6901；6902；,a,,", "several codes"),
+                            ("1-Mar,a,,", "into a date"), ("3月1日,a,,", "into a date"),
                             (f"x,{'a' * 257},,", "more than 256 bytes"), ("x,a", "2 cells")):
             out = self.fill("products", good + bad + "\n", mapping=PRODUCTS, check=False)
             self.assertEqual(out.returncode, 1)
@@ -149,6 +151,28 @@ class FileTest(TablesTest):
         self.assertEqual((self.rows("products", "f"), self.rows("products", "合")), ({"f1": ["茶"]}, {}))
         padded = workbook(sheet(["key", "name"], [(f's="{PADDED}"><v>124</v>',), "杯"]))
         self.assertIn("as the sheet shows them", self.fill("products", padded, "--preview").stderr)
+
+    def test_an_odd_key_may_be_real(self):
+        text = 'key,name\n"36,37",a\n6901-6902,a\n1-MAR,a\n3月,a\n2024/3/1,a\n"=""1-Mar""",a\n'
+        out = self.fill("products", text, "--preview")
+        self.assertIn("6 new", out.stdout)
+        self.assertIn("some keys look like dates", out.stderr)
+        self.assertEqual(self.fill("products", "key,name\n2024/3/1,a\n2024/3/2,b\n", "--preview").stderr, "")
+        self.assertEqual(self.counts("related", 'key,name\n"6901,6902",a\n3月1日,b\n', "--preview"), [2, 0, 0, 0])
+
+    def test_new_rows_without_a_value_are_counted(self):
+        text = "SKU,Name,Categories,Brands,Regular price\nv1,Tee,Tops,A,5\nv2,,,A,5\n"
+        out = self.fill("products", text, "--guess", "--yes")
+        for line in ("# no name: 1 new row,", "no category: 1 new row,"):
+            self.assertIn("\n" + line, out.stdout)
+        self.assertIn("queries see this within ten seconds", out.stderr)
+        self.assertEqual(self.rows("products", "v1"), {"v1": ["Tee", "A", "Tops", "5"]})
+        self.assertEqual(self.fill("products", text, "--guess", "--yes").stderr, "")
+        text += "v3,,Tops,A,\nv4,,Tops,A,5\n"
+        for options in (("--preview", "--replace"), ("--yes",)):
+            answer = json.loads(self.fill("products", text, "--guess", "--json", *options).stdout)
+            self.assertEqual((answer["added"], answer["new_without"]), (2, {"name": 2, "price": 1}))
+        self.assertIn("within ten seconds", self.cluster.ctl("table", "set", "products", "v2", "name=Top").stderr)
 
     def test_a_malformed_write_has_codes(self):
         for rows, code in (([{"key": "a", "name": True}], "table_json_value"), ([{}], "table_json_row")):
@@ -231,10 +255,44 @@ class OrderTest(TablesTest):
         for i, options in enumerate((("--in-flight", "1"), ("--group",))):
             summary = self.send(self.orders(f"n,A{i},li,n1,奶粉,1,", f"n,A{i},li,n2,纸尿裤,1,",
                                             *(f"n,B{i}-{k},li,n3-{i}-{k},湿巾,1," for k in range(30))), *options)
-            self.assertEqual((summary["accepted"], summary["names"]), (31, {"filled": 31 - i}))
+            self.assertEqual((summary["accepted"], summary["names"]), (31, {"filled": 31 - i, "different": 1}))
         self.cluster.ctl("import", "undo", summary["import"]["id"], "--yes", *PATIENT)
         names = self.rows("products", "n")
         self.assertEqual((names["n1"], names["n2"], len(names)), (["一段奶粉"], ["纸尿裤", "A"], 62))
+
+    def test_the_names_of_a_reused_code_are_counted(self):
+        self.fill("products", "key,name\ne1,茶\ne2,杯\n")
+        text = self.orders(*(f"e,E{i},li,{line},1," for i, line in enumerate(
+            ("e1,茶", "e2,壶", "e2,杯", "e2,壶", "e3,碗", "e3,盘", "e3,盘"))))
+        self.assertEqual(self.send(text)["names"], {"filled": 1, "different": 2})
+        self.assertEqual(self.rows("products", "e"), {"e1": ["茶"], "e2": ["杯"], "e3": ["碗"]})
+
+    def test_the_names_of_rows_become_their_keys(self):
+        self.fill("shops", "key,name\n" + "".join(f"m{i},{i}号店\n" for i in range(2100)) +
+                  "s1,徐汇店\ns2,万达店\ns3,万达店\ns4,总店\n总店,老店\n")
+        text = "订单号,销售时间,门店,会员卡号,实收金额\n" + "".join(
+            f"S1000{i},{DAY} 10:0{i},{shop},2300000{i},{i + 1}\n"
+            for i, shop in enumerate(("徐汇店", "徐汇店", "999号店", "万达店", "总店", "新店")))
+        api = Described(self.cluster.gateway_ports[0], KEY)
+
+        def notes(key):
+            found = api.post("/v1/imports/preview", form(file=text), headers=TYPE, key=key)
+            return [(note["kind"], note["rows"]) for note in found["reconciliation"].get("notes", [])]
+
+        self.assertEqual((notes(KEY), notes("loader")), ([("unclear_name", 1), ("display_names", 3)], []))
+        self.cluster.ctl("import", self.write("sales.csv", text), "--guess", "--yes", *PATIENT)
+        self.assertEqual([self.sales(shop) for shop in ("s1", "m999", "万达店, 总店, 新店")],
+                         [{False: [2, 3]}, {False: [1, 3]}, {False: [3, 15]}])
+
+    def test_a_preview_tells_of_points_that_wait_or_need_a_table(self):
+        text = self.orders("y,Y1,li,k,,5,", "y,Y2,,k,,7,")
+        out = self.cluster.ctl("import", self.write("orders", text), "--map", self.write("orders.yml", ORDERS),
+                               "--preview", *PATIENT).stdout
+        self.assertRegex(out, r"line 2:.*  earns points as the look-up tables decide")
+        self.assertRegex(out, r"line 3:.*  once claimed, earns points")
+        rows = Described(self.cluster.gateway_ports[0], KEY).post(
+            "/v1/imports/preview", form(file=text, mapping=ORDERS), headers=TYPE)["rows"]
+        self.assertEqual(rows[0]["earned"], {"points": None})
 
     def test_a_caller_who_may_not_write_the_table_loses_no_order(self):
         api = Described(self.cluster.gateway_ports[0], KEY)

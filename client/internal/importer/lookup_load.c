@@ -4,6 +4,7 @@
 #include <base/hash.h>
 #include <client/tables.h>
 #include <formats/codes.h>
+#include <formats/table_rows.h>
 #include <importer/feeder.h>
 
 #include <assert.h>
@@ -25,6 +26,7 @@ void lookup_load_close(struct lookup_load *l)
 {
     tally_close(&l->keys);
     lookup_batch_close(&l->batch);
+    buf_free(&l->gaps);
     buf_free(&l->packed);
     buf_free(&l->cursor);
 }
@@ -177,6 +179,10 @@ struct oneid_call *lookup_load_ask(struct lookup_load *l, struct oneid_client *c
         return tables_ask(c, l->into->name, &q, 0);
     }
     Oneid__V1__TableWrite write = lookup_batch_write(&l->batch);
+    if (l->stage == LOOKUP_PROBING) {
+        write.rows = (Oneid__V1__TableRow **)(void *)l->gaps.data;
+        write.n_rows = l->gaps.len / sizeof(void *);
+    }
     write.trial = !l->is_writing;
     write.more = l->is_writing && !l->has_read_all;
     write.file = l->is_writing ? l->hash | 1 : 0;
@@ -266,13 +272,8 @@ static void count(struct lookup_load *l, const Oneid__V1__TableWritten *w)
     l->version = l->is_writing ? w->version : 0;
 }
 
-static void take_written(struct lookup_load *l, const Oneid__V1__TableWritten *w)
+static void end_batch(struct lookup_load *l)
 {
-    count(l, w);
-    if (l->stage == LOOKUP_REMOVING) {
-        end_page(l);
-        return;
-    }
     if (!l->has_read_all)
         l->stage = LOOKUP_READING;
     else if (l->is_writing)
@@ -281,6 +282,60 @@ static void take_written(struct lookup_load *l, const Oneid__V1__TableWritten *w
         l->stage = LOOKUP_LISTING;
     else
         end_trial(l);
+}
+
+static bool is_mapped(const struct column_map *m, const struct schema_column *cell)
+{
+    for (size_t i = 0; i < m->n_columns; i++) {
+        if (m->columns[i].cell == cell)
+            return true;
+    }
+    return false;
+}
+
+/* Returns their number. */
+static size_t find_gaps(struct lookup_load *l, const struct schema_column *column)
+{
+    const Oneid__V1__TableWrite all = lookup_batch_write(&l->batch);
+    size_t n = is_mapped(&l->file->map, column) ? all.n_rows : 0;
+    buf_reset(&l->gaps);
+    for (size_t i = 0; i < n; i++) {
+        const Oneid__V1__TableCell *c = table_rows_cell(all.rows[i], column->name);
+        if (!c || c->clears)
+            buf_put(&l->gaps, (const void *)&all.rows[i], sizeof(void *));
+    }
+    return l->gaps.len / sizeof(void *);
+}
+
+/* The cluster only counts the new rows of a write. So unless all are new, those with a gap are
+ * tried alone, for each column from `first` on. */
+static void probe(struct lookup_load *l, size_t first, bool are_all_new)
+{
+    for (l->probed = first; l->probed < l->into->n_columns; l->probed++) {
+        size_t n = find_gaps(l, &l->into->columns[l->probed]);
+        if (n > 0 && !are_all_new) {
+            l->stage = LOOKUP_PROBING;
+            return;
+        }
+        l->new_without[l->probed] += n;
+    }
+    end_batch(l);
+}
+
+static void take_written(struct lookup_load *l, const Oneid__V1__TableWritten *w)
+{
+    if (l->stage == LOOKUP_PROBING) {
+        l->new_without[l->probed] += w->added;
+        probe(l, l->probed + 1, false);
+        return;
+    }
+    count(l, w);
+    if (l->stage == LOOKUP_REMOVING)
+        end_page(l);
+    else if (!l->is_writing && w->added > 0)
+        probe(l, 0, w->added == l->batch.n);
+    else
+        end_batch(l);
 }
 
 static void take_failure(struct lookup_load *l, const struct oneid_result *r)
@@ -357,6 +412,12 @@ void lookup_load_emit(struct emit *e, const struct lookup_load *l)
     emit_unsigned(e, "removed", l->counts.removed);
     emit_unsigned(e, "older", l->counts.older);
     lookup_emit_columns(e, "changed_columns", l->into, l->counts.columns);
+    emit_object(e, "new_without");
+    for (size_t i = 0; i < l->into->n_columns; i++) {
+        if (l->new_without[i] > 0)
+            emit_unsigned(e, l->into->columns[i].name, l->new_without[i]);
+    }
+    emit_end(e);
     if (l->is_writing)
         emit_unsigned(e, "version", l->version);
 }

@@ -11,11 +11,14 @@
 
 enum { WAITING_MAX = 16, NAMED_MAX = 1 << 18, NAMED_BYTES_MAX = 16 << 20 };
 
+/* Names are compared by the trial of a write that would replace them. */
+enum purpose { WRITES_ROWS, FILLS_NAMES, COMPARES_NAMES };
+
 struct lookup_waiting {
     const struct schema_table *table;
-    bool fills;
+    enum purpose purpose;
     struct lookup_batch batch;
-    struct buf tags;  /* of each row, unless it fills */
+    struct buf tags;  /* of each row, if it writes rows */
     size_t from, end; /* the rows in flight; `end` 0: none were sent yet */
     struct lookup_waiting *next;
 };
@@ -47,7 +50,7 @@ static void give_up_names(struct lookup_queue *q, enum oneid_code code, const ch
 static void end_rows(struct feeder *f)
 {
     struct lookup_waiting *w = f->lookups.first;
-    for (; !w->fills && w->from < w->end; w->from++)
+    for (; w->purpose == WRITES_ROWS && w->from < w->end; w->from++)
         f->plan.on_settled(f->plan.ctx, ((void **)(void *)w->tags.data)[w->from]);
     w->from = w->end;
     w->end = w->batch.n;
@@ -68,7 +71,7 @@ static void take_refusal(struct feeder *f, enum oneid_code code, const char *tex
         return;
     }
     (void)snprintf(why.reason, sizeof why.reason, "%s", reason);
-    if (w->fills)
+    if (w->purpose != WRITES_ROWS)
         give_up_names(&f->lookups, code, reason);
     else
         feeder_refuse(f, lookup_batch_line(&w->batch, w->from), &why, bytes_of(NULL, 0));
@@ -78,7 +81,7 @@ static void take_refusal(struct feeder *f, enum oneid_code code, const char *tex
 static void take_failure(struct feeder *f, enum oneid_code code, const char *text)
 {
     struct lookup_waiting *w = f->lookups.first;
-    if (w->fills)
+    if (w->purpose != WRITES_ROWS)
         give_up_names(&f->lookups, code, lookup_batch_blame(&w->batch, text, &(size_t){0}));
     else
         feeder_fail(f, lookup_batch_line(&w->batch, w->from), code, text);
@@ -93,13 +96,20 @@ static void on_written(void *feeder, const struct oneid_result *r)
     struct feeder *f = feeder;
     const Oneid__V1__TableWritten *done = tables_written_of(r);
     enum oneid_code code = oneid_result_code(r);
-    if (done && f->lookups.first->fills) {
+    struct lookup_waiting *w = f->lookups.first;
+    bool is_compared_next =
+        done && w->purpose == FILLS_NAMES && done->unchanged > 0 && w->end - w->from == w->batch.n;
+    if (done && w->purpose == FILLS_NAMES) {
         f->lookups.names_filled += done->added + done->changed;
+    } else if (done && w->purpose == COMPARES_NAMES) {
+        f->lookups.names_different += done->added + done->changed;
     } else if (done) {
         f->accepted += done->added + done->changed + done->removed;
         f->duplicates += done->unchanged + done->older;
     }
-    if (done)
+    if (is_compared_next)
+        w->purpose = COMPARES_NAMES;
+    else if (done)
         end_rows(f);
     else if (code == ONEID_ERR_INVALID)
         take_refusal(f, code, oneid_result_text(r));
@@ -115,7 +125,8 @@ static void on_written(void *feeder, const struct oneid_result *r)
 static void send_next(struct feeder *f)
 {
     for (struct lookup_waiting *w; (w = f->lookups.first);) {
-        if (w->fills ? f->lookups.names_problem[0] != '\0' : f->failure != ONEID_OK) {
+        if (w->purpose != WRITES_ROWS ? f->lookups.names_problem[0] != '\0'
+                                      : f->failure != ONEID_OK) {
             take_failure(f, ONEID_ERR_CANCELLED, "");
             continue;
         }
@@ -123,7 +134,8 @@ static void send_next(struct feeder *f)
         w->end = w->end ? w->end : w->batch.n;
         write.rows += w->from;
         write.n_rows = w->end - w->from;
-        write.fills = w->fills;
+        write.fills = w->purpose == FILLS_NAMES;
+        write.trial = w->purpose == COMPARES_NAMES;
         struct oneid_client *c = f->plan.writer ? f->plan.writer(f->plan.ctx) : f->plan.client;
         enum oneid_code code =
             oneid_then(tables_write(c, w->table->name, &write, 0), on_written, f);
@@ -138,16 +150,16 @@ static void send_next(struct feeder *f)
 /* --- rows in --- */
 
 /* NULL: out of memory. */
-static struct lookup_waiting *add(struct lookup_queue *q, const struct csv_lookup *row, bool fills,
-                                  uint64_t line)
+static struct lookup_waiting *add(struct lookup_queue *q, const struct csv_lookup *row,
+                                  enum purpose purpose, uint64_t line)
 {
     struct lookup_waiting **end = &q->first, *w = NULL;
     for (; *end; end = &(*end)->next)
-        w = (*end)->table == row->table && (*end)->fills == fills ? *end : w;
+        w = (*end)->table == row->table && (*end)->purpose == purpose ? *end : w;
     if (w && w->end == 0 && lookup_batch_has_room(&w->batch, &row->row))
         return lookup_batch_add(&w->batch, &row->row, line) ? w : NULL;
     w = zalloc_or_abort(sizeof *w);
-    *w = (struct lookup_waiting){.table = row->table, .fills = fills};
+    *w = (struct lookup_waiting){.table = row->table, .purpose = purpose};
     if (!lookup_batch_add(&w->batch, &row->row, line)) {
         lookup_batch_close(&w->batch);
         free(w);
@@ -157,19 +169,29 @@ static struct lookup_waiting *add(struct lookup_queue *q, const struct csv_looku
     return *end = w;
 }
 
+/* A key's first name fills its row, and a second one is only compared. False: out of memory. */
+static bool add_name(struct lookup_queue *q, const struct csv_lookup *name)
+{
+    struct error err;
+    uint64_t key = hash64_seed(bytes_of_str(name->row.key), name->table->id);
+    uint64_t hash = hash64(bytes_of_str(name->row.cells[0]->text)) >> 1 | 1;
+    if (q->named.used == NAMED_MAX)
+        tally_close(&q->named);
+    uint64_t first = tally_count(&q->named, key);
+    if (first == hash || first == UINT64_MAX)
+        return true;
+    return tally_raise(&q->named, key, first ? UINT64_MAX : hash, &err) == ERR_OK &&
+           add(q, name, first ? COMPARES_NAMES : FILLS_NAMES, 0);
+}
+
 void lookup_queue_fill_names(struct feeder *f, const struct csv_lookup *names, size_t n)
 {
     struct lookup_queue *q = &f->lookups;
     bool is_idle = !q->first;
-    struct error err;
     q->has_names |= n > 0;
     q->named.memory_max = NAMED_BYTES_MAX;
     for (size_t i = 0; i < n && !q->names_problem[0]; i++) {
-        uint64_t key = hash64_seed(bytes_of_str(names[i].row.key), names[i].table->id), times = 0;
-        if (q->named.used == NAMED_MAX)
-            tally_close(&q->named);
-        if (tally_add(&q->named, key, &times, &err) != ERR_OK ||
-            (times == 1 && !add(q, &names[i], true, 0)))
+        if (!add_name(q, &names[i]))
             give_up_names(q, ONEID_ERR_NOMEM, "");
     }
     if (is_idle)
@@ -179,7 +201,7 @@ void lookup_queue_fill_names(struct feeder *f, const struct csv_lookup *names, s
 bool lookup_queue_write(struct feeder *f, const struct csv_lookup *row, uint64_t line, void *tag)
 {
     bool is_idle = !f->lookups.first;
-    struct lookup_waiting *w = add(&f->lookups, row, false, line);
+    struct lookup_waiting *w = add(&f->lookups, row, WRITES_ROWS, line);
     if (!w) {
         feeder_fail(f, line, ONEID_ERR_NOMEM, "");
         return false;
@@ -202,6 +224,8 @@ void lookup_queue_emit(struct emit *e, const struct lookup_queue *q)
         return;
     emit_object(e, "names");
     emit_unsigned(e, "filled", q->names_filled);
+    if (q->names_different > 0)
+        emit_unsigned(e, "different", q->names_different);
     if (q->names_problem[0])
         codes_emit_string(e, "problem", q->names_problem);
     emit_end(e);

@@ -118,9 +118,13 @@ size_t table_foresees_points(const struct table *t, const struct csv_event *e,
     size_t n = 0;
     for (size_t i = 0; i < declared->n_earn && declared->earn[i].counter; i++) {
         const struct schema_trait *c = declared->earn[i].counter;
-        if ((i > 0 && declared->earn[i - 1].counter == c) || needs_rows(declared, c) ||
+        if ((i > 0 && declared->earn[i - 1].counter == c) ||
             oneid_find_value(sent->counters, sent->n_counters, c->name))
             continue;
+        if (needs_rows(declared, c)) {
+            out[n++] = (struct oneid_value){.name = c->name, .type = ONEID_NULL};
+            continue;
+        }
         out[n++] = (struct oneid_value){
             .name = c->name,
             .type = ONEID_INTEGER,

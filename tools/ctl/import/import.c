@@ -374,6 +374,10 @@ static void print_names(const struct lookup_queue *q)
 {
     if (q->has_names)
         (void)printf("names: %" PRIu64 " filled in\n", q->names_filled);
+    if (q->names_different > 0)
+        (void)printf("  Different from the table's, which stay: %" PRIu64
+                     ". Check whether a code is used for two things\n",
+                     q->names_different);
     if (q->names_problem[0])
         (void)printf("  The others were not written, but their rows count: %s\n", q->names_problem);
 }

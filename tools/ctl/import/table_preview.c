@@ -38,6 +38,18 @@ static void show_ids(const struct table *t, const struct oneid_event *e)
     arena_close(&arena);
 }
 
+static void show_earned(const struct table *t, const struct csv_event *row)
+{
+    struct oneid_value earned[EARN_RULES_MAX];
+    const char *label = row->is_walk_in ? "once claimed, earns " : "earns ";
+    for (size_t i = 0, n = table_foresees_points(t, row, earned); i < n; i++) {
+        if (earned[i].type == ONEID_NULL)
+            show_part(label, earned[i].name, oneid_str_of(" as the look-up tables decide"));
+        else
+            show_values(label, &earned[i], 1, "+=");
+    }
+}
+
 static void show_event(const struct table *t, const struct csv_event *row)
 {
     const struct oneid_event *e = &row->event;
@@ -48,8 +60,7 @@ static void show_event(const struct table *t, const struct csv_event *row)
     show_values("balance ", row->balances, row->n_balances, "=");
     show_values("", e->counters, e->n_counters, "+=");
     show_values("spends ", e->spends, e->n_spends, "=");
-    struct oneid_value earned[EARN_RULES_MAX];
-    show_values("earns ", earned, table_foresees_points(t, row, earned), "+=");
+    show_earned(t, row);
     if (row->n_expiring > 0 || e->last_day.len > 0)
         show_part("last day ", "", row->last_day);
     if (e->grant_level.len > 0)

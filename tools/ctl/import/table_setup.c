@@ -10,6 +10,7 @@
 #include <base/file.h>
 #include <base/iso_time.h>
 #include <base/whole_file.h>
+#include <client/tables.h>
 #include <cluster/rules.h>
 #include <formats/clause.h>
 #include <importer/feeder.h>
@@ -249,6 +250,12 @@ static void tell_known_values(const struct table_setup *s, struct table *t)
 {
     bool are_shown = s->options->json || s->has_first_pass;
     struct buf values = {0};
+    for (const Oneid__V1__TableQuery *q; are_shown && (q = reconcile_wish_rows(t->reconcile));) {
+        struct oneid_result *r =
+            session_wait(tables_ask(s->session->client, NULL, q, VALUES_DEADLINE_MS));
+        reconcile_know_rows(t->reconcile, tables_page_of(r));
+        oneid_result_free(r);
+    }
     for (const char *by; are_shown && (by = reconcile_wish(t->reconcile));) {
         if (fetch_values(s, by, &values))
             reconcile_know(t->reconcile, buf_bytes(&values));

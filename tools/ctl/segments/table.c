@@ -160,13 +160,13 @@ void table_print(const struct table_form *form, const struct oneid_table *t, siz
     struct emit e;
     emit_init_buf(&e, &text);
     struct oneid_table shown = *t;
-    if (form->format != TABLE_JSON)
-        value_names_apply(form->names, &shown);
     if (form->format == TABLE_TEXT) {
+        value_names_apply(form->names, &shown);
         table_write_text(stdout, &shown, bars, terminal_width());
         return;
     }
     if (form->format == TABLE_CSV) {
+        value_names_add_columns(form->names, &shown);
         table_write_csv(&text, &form->csv, &shown);
     } else if (r) {
         table_emit(&e, t, r, form->names);

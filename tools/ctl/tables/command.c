@@ -88,7 +88,7 @@ static int write_rows(struct session *s, const struct options *o, Oneid__V1__Tab
             (void)puts(w->added ? "added" : w->changed ? "changed" : "unchanged");
     }
     if (w && !o->preview)
-        table_tell_if_held(s, w->version);
+        table_tell_delay(s, o, w->version, w->added + w->changed + w->removed > 0);
     int rc = result_check(r);
     oneid_result_free(r);
     return rc;

@@ -156,6 +156,12 @@ static void show_counts(const struct lookup_load *l, const char *mark)
     if (l->left_out > 0)
         (void)printf("%sleft out: %" PRIu64 " row%s, as totals or as the mapping says\n", mark,
                      l->left_out, text_plural(l->left_out));
+    for (size_t i = 0; i < l->into->n_columns; i++) {
+        if (l->new_without[i] > 0)
+            (void)printf("%sno %s: %" PRIu64 " new row%s, whose cell is empty\n", mark,
+                         l->into->columns[i].name, l->new_without[i],
+                         text_plural(l->new_without[i]));
+    }
     if (n->columns) {
         (void)printf("%schanged columns: ", mark);
         show_columns(l->into, n->columns);
@@ -203,7 +209,8 @@ static void show_failure(const struct lookup_load *l)
         complain("nothing was changed");
 }
 
-void table_tell_if_held(struct session *s, uint64_t version)
+void table_tell_delay(struct session *s, const struct options *o, uint64_t version,
+                      bool has_changed)
 {
     if (version == 0)
         return;
@@ -214,11 +221,14 @@ void table_tell_if_held(struct session *s, uint64_t version)
         complain("note: queries do not see these rows yet. They wait up to ten minutes for another "
                  "import of a table, or for a change of the schema; if an import was interrupted, "
                  "run it again");
+    else if (has_changed && !o->json)
+        complain("note: queries see this within ten seconds");
     oneid_result_free(r);
 }
 
 static int conclude(const struct filling *f)
 {
+    const struct lookup_counts *n = &f->load.counts;
     bool is_good = lookup_load_is_good(&f->load);
     if (f->options->json) {
         struct emit e = emit_begin(stdout);
@@ -235,7 +245,8 @@ static int conclude(const struct filling *f)
     if (!is_good)
         show_failure(&f->load);
     else
-        table_tell_if_held(f->session, f->load.version);
+        table_tell_delay(f->session, f->options, f->load.version,
+                         n->added + n->changed + n->removed > 0);
     return is_good ? EXIT_OK : EXIT_PROBLEM;
 }
 

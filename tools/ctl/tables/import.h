@@ -6,7 +6,8 @@
 
 /* o->args has the verb, the table and the file. Returns the exit status. */
 int table_import_run(struct session *s, const struct options *o);
-/* Says so if queries do not see a write yet. `version`: that of its answer. */
-void table_tell_if_held(struct session *s, uint64_t version);
+/* Says when queries see a write. `version`: that of its answer. */
+void table_tell_delay(struct session *s, const struct options *o, uint64_t version,
+                      bool has_changed);
 
 #endif

@@ -19,6 +19,7 @@ struct column {
     const char *field;
     struct entry *entries; /* sorted, and each key once */
     size_t n;
+    bool has_names; /* a label, or a table with rows */
     struct arena *arena;
 };
 
@@ -43,9 +44,10 @@ static struct entry *find(const struct column *c, struct bytes key)
 }
 
 /* The first name of a key stays. */
-static void give_name(const struct column *c, struct bytes key, struct bytes name)
+static void give_name(struct column *c, struct bytes key, struct bytes name)
 {
     struct entry *e = find(c, key);
+    c->has_names = true;
     if (e && e->name.len == 0 && name.len > 0)
         e->name = bytes_of(memcpy(arena_must_zero(c->arena, name.len + 1), name.data, name.len),
                            name.len);
@@ -130,7 +132,8 @@ const Oneid__V1__TableQuery *value_names_next(struct value_names *v)
 bool value_names_take(struct value_names *v, const struct oneid_result *r)
 {
     const Oneid__V1__TablePage *page = tables_page_of(r);
-    const struct column *c = &v->columns[v->column];
+    struct column *c = &v->columns[v->column];
+    c->has_names |= page && page->total > 0;
     for (size_t i = 0; page && i < page->n_rows; i++) {
         const Oneid__V1__TableCell *name = table_rows_cell(page->rows[i], "name");
         if (name)
@@ -168,6 +171,53 @@ void value_names_apply(const struct value_names *v, struct oneid_table *t)
         *row = (struct oneid_row){t->rows[i]->one_id, values};
         rows[i] = row;
     }
+    t->rows = rows;
+}
+
+static bool has_names(const struct value_names *v, size_t column)
+{
+    return column < v->n_columns && v->columns[column].has_names;
+}
+
+static struct oneid_value name_of(const struct column *c, const struct oneid_value *key)
+{
+    const struct entry *e = key->type == ONEID_TEXT ? find(c, bytes_of_str_of(key->text)) : NULL;
+    if (!e || e->name.len == 0)
+        return (struct oneid_value){.type = ONEID_NULL};
+    return (struct oneid_value){.type = ONEID_TEXT,
+                                .text = {(const char *)e->name.data, e->name.len}};
+}
+
+void value_names_add_columns(const struct value_names *v, struct oneid_table *t)
+{
+    if (!v)
+        return;
+    size_t width = 0, n_keys = t->n_keys;
+    const char **heads = arena_must(v->arena, (2 * t->n_columns + 1) * sizeof *heads);
+    const struct oneid_row **rows = arena_must(v->arena, (t->n_rows + 1) * sizeof(void *));
+    for (size_t k = 0; k < t->n_columns; k++) {
+        heads[width++] = t->names[k];
+        if (!has_names(v, k))
+            continue;
+        char *head = arena_must(v->arena, strlen(t->names[k]) + sizeof ".name");
+        (void)stpcpy(stpcpy(head, t->names[k]), ".name");
+        heads[width++] = head;
+        n_keys += k < t->n_keys;
+    }
+    for (size_t i = 0; i < t->n_rows; i++) {
+        struct oneid_row *row = arena_must(v->arena, sizeof *row);
+        struct oneid_value *to = arena_must(v->arena, width * sizeof *to);
+        *row = (struct oneid_row){t->rows[i]->one_id, to};
+        for (size_t k = 0; k < t->n_columns; k++) {
+            *to++ = t->rows[i]->values[k];
+            if (has_names(v, k))
+                *to++ = name_of(&v->columns[k], &t->rows[i]->values[k]);
+        }
+        rows[i] = row;
+    }
+    t->names = heads;
+    t->n_columns = width;
+    t->n_keys = n_keys;
     t->rows = rows;
 }
 

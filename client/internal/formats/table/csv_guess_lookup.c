@@ -35,10 +35,11 @@ static const char NAMES[] = "名称|name|姓名|名|标题|title|";
 
 /* The words in one row mean the same. A declared column has one of them as its name. */
 static const char *const SYNONYMS[] = {
-    "category|品类|分类|类别|类目|分类名称|类别名称|一级分类|一级类目|大类|producttype|",
+    "category|品类|分类|类别|类目|分类名称|类别名称|一级分类|一级类目|大类|producttype|categories|",
     "subcategory|子类|子分类|二级分类|二级类目|小类|中类|",
-    "brand|品牌|品牌名称|brandname|vendor|",
-    "price|零售价|销售价|售价|标价|吊牌价|单价|价格|原价|retailprice|unitprice|variantprice|",
+    "brand|品牌|品牌名称|brandname|vendor|brands|",
+    "price|零售价|销售价|售价|标价|吊牌价|单价|价格|原价|retailprice|unitprice|variantprice|"
+    "regularprice|",
     "cost|成本|成本价|进价|进货价|采购价|costprice|",
     "spec|规格|规格型号|specification|",
     "unit|单位|主单位|计量单位|",
@@ -248,6 +249,17 @@ static bool may_be_padded(struct bytes cell)
     return cell.len > 1 && cell.data[0] == '0' && guess_is_number(cell);
 }
 
+/* A whole date may be a real key, so it is not refused. */
+static bool is_date(struct bytes cell)
+{
+    return guess_is_time(cell) && !guess_is_number(cell);
+}
+
+static bool is_no_date(struct bytes cell)
+{
+    return !is_date(cell);
+}
+
 /* Without codes, the orders name a shop or a guide by its name. */
 static void take_key(struct guess *g, const struct schema_table *t)
 {
@@ -295,6 +307,11 @@ bool csv_lookup_guess(const struct csv_sample *sample, const struct schema *sche
             p->note = CODED(table_key_formatted,
                             "the keys are read as the sheet shows them, such as 000124; if the "
                             "orders have 124, remove the column's number format");
+        else if (p->column.role == COLUMN_KEY && guess_any(g, p, is_date) &&
+                 guess_any(g, p, is_no_date))
+            p->note = CODED(table_keys_like_dates,
+                            "some keys look like dates; if a spreadsheet has made them of codes, "
+                            "export the column again, as text");
         if (notes)
             notes[i] = p->note;
     }

@@ -61,16 +61,79 @@ struct bytes csv_lookup_key(const struct csv_events *e, const struct column *c, 
                : text;
 }
 
+static size_t take_digits(struct bytes *text)
+{
+    size_t n = 0;
+    while (n < text->len && ascii_is_digit(text->data[n]))
+        n++;
+    *text = bytes_of(text->data + n, text->len - n);
+    return n;
+}
+
+static bool take_separator(struct bytes *text)
+{
+    static const char *const MARKS[] = {",", "，", ";", "；", "、", "\r\n", "\n"};
+    for (size_t i = 0; i < sizeof MARKS / sizeof *MARKS; i++) {
+        if (csv_cell_take(text, MARKS[i])) {
+            (void)csv_cell_take(text, " ");
+            return true;
+        }
+    }
+    return false;
+}
+
+/* 6901,6902. Shorter numbers may be a size, or the groups of one number. */
+static bool has_several_codes(struct bytes text)
+{
+    enum { DIGITS_MIN = 4 };
+    size_t n = 0;
+    do {
+        if (take_digits(&text) < DIGITS_MIN)
+            return false;
+        n++;
+    } while (take_separator(&text) && text.len > 0);
+    return n > 1 && text.len == 0;
+}
+
+/* What a spreadsheet makes of the code 3-1: 1-Mar or 3月1日. A code has its months in capitals. */
+static bool is_short_date(struct bytes text)
+{
+    static const char MONTHS[] = "-Jan-Feb-Mar-Apr-May-Jun-Jul-Aug-Sep-Oct-Nov-Dec";
+    size_t n = take_digits(&text);
+    if (n == 0 || n > 2)
+        return false;
+    for (const char *month = MONTHS; text.len == 4 && *month; month += 4) {
+        if (memcmp(text.data, month, 4) == 0)
+            return true;
+    }
+    return csv_cell_take(&text, "月") && take_digits(&text) > 0 && csv_cell_is(text, "日");
+}
+
+/* A table that no field is for may be a calendar, or have pairs as its keys. */
+static const char *find_damage(const struct csv_events *e, struct bytes key)
+{
+    if (ascii_is_digit(key.data[0]) && schema_is_junk_message_id(key))
+        return CODED(identity_cell_rounded,
+                     "a spreadsheet has rounded the number; export the column again, as text");
+    if (e->map->is_verbatim || !e->map->into || e->map->into->n_bound == 0)
+        return NULL;
+    if (has_several_codes(key))
+        return CODED(table_key_several, "the cell has several codes; give each its own row");
+    return is_short_date(key)
+               ? CODED(table_key_is_date, "a spreadsheet has turned the code into a date; export "
+                                          "the column again, as text")
+               : NULL;
+}
+
 static const char *read_key(struct csv_events *e, const struct csv_row *row, size_t i, char **out)
 {
     struct bytes text = value_of(e, row, i);
     if (text.len == 0)
         return CODED(table_key_missing, "the key is missing; fill it in, or remove the row");
-    if (ascii_is_digit(text.data[0]) && schema_is_junk_message_id(text) &&
-        !csv_cell_is_escaped(row->cells[i]) && !text_begins_with(row->cells[i], "=\""))
-        return CODED(identity_cell_rounded,
-                     "a spreadsheet has rounded the number; export the column again, as text");
-    return keep_text(e, csv_lookup_key(e, e->places[i].column, text), TABLE_KEY_MAX, out);
+    bool is_exact = csv_cell_is_escaped(row->cells[i]) || text_begins_with(row->cells[i], "=\"");
+    const char *why = is_exact ? NULL : find_damage(e, text);
+    return why ? why
+               : keep_text(e, csv_lookup_key(e, e->places[i].column, text), TABLE_KEY_MAX, out);
 }
 
 static const char *read_number(struct csv_events *e, struct bytes text, Oneid__V1__TableCell *out)

@@ -130,7 +130,7 @@ static void add_cell(struct reconcile *r, struct evidence *c, const struct order
         return;
     }
     uint64_t line = c->is_of_items ? row->item_line : row->line;
-    if (c->n_names > 0)
+    if (c->n_names > 0 || c->is_bound)
         names_add(r, c, text, line);
     bool is_listing = !c->has_more || c->values_max > VALUES_USUAL;
     struct value *v = is_listing ? *slot_of(c, hash64(text)) : NULL;

@@ -165,6 +165,7 @@ void reconcile_close(struct reconcile *r)
     for (size_t i = 0; i < r->n_columns; i++) {
         buf_free(&r->columns[i].known);
         buf_free(&r->columns[i].names);
+        seen_close(&r->columns[i].texts);
         formatted_close(&r->columns[i]);
     }
     seen_close(&r->identities);

@@ -184,6 +184,8 @@ struct evidence {
     size_t n_names;
     const struct evidence *copy; /* `joined` of this alone; it keeps the cluster's spellings */
     bool has_names;              /* in its cells */
+    bool is_bound;               /* to a look-up table, whose rows have not been compared yet */
+    struct seen texts;           /* of its cells, if it is bound */
 
     /* formatted.c */
     bool is_formatted;               /* a number format changes whom or what a cell names */
@@ -357,6 +359,8 @@ struct reconcile {
     struct evidence *naming; /* the column that is being opened */
     struct arena elements;
     bool is_restricted;
+    Oneid__V1__TableQuery row_query; /* for the rows of `naming`, after the file's last row */
+    size_t n_row_pages;
 
     /* refusals.c */
     struct cause causes[GROUPS_MAX];

@@ -79,6 +79,16 @@ void *seen_find(struct seen *s, uint64_t hash)
     return e;
 }
 
+void *seen_get(const struct seen *s, uint64_t hash)
+{
+    for (size_t i = 0; i < s->cap; i++) {
+        struct seen_entry *e = entry_at(s, (uint32_t)hash + i);
+        if (e->weight == 0 || (e->hash == (uint32_t)hash && e->check == hash >> 32))
+            return e->weight ? e : NULL;
+    }
+    return NULL;
+}
+
 void seen_close(struct seen *s)
 {
     pages_free_table(s->entries, s->cap * s->entry_size);

@@ -30,6 +30,8 @@ void seen_expect(const struct seen *s, uint64_t hash);
 /* The entry of that hash, or a new one of weight 0 that is zero otherwise. It stays in place until
  * the next call. NULL: out of memory. */
 void *seen_find(struct seen *s, uint64_t hash);
+/* NULL: it has none. The table must still be able to grow, or this may take long. */
+void *seen_get(const struct seen *s, uint64_t hash);
 void seen_close(struct seen *s);
 
 /* What remains of forgotten entries: bytes of the owner's choice, in four bytes each. About one

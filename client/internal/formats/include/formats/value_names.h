@@ -26,6 +26,9 @@ bool value_names_take(struct value_names *v, const struct oneid_result *r);
 struct oneid_str value_names_show(const struct value_names *v, size_t column, struct oneid_str key);
 /* Replaces the values in a table that begins with the columns of the result. */
 void value_names_apply(const struct value_names *v, struct oneid_table *t);
+/* For CSV, where two values may have one name: keeps the values of such a table, and adds a column
+ * such as store.name after each that has names. */
+void value_names_add_columns(const struct value_names *v, struct oneid_table *t);
 /* Writes "names":{column:{key:name}} into an object that is open. */
 void value_names_emit(struct emit *e, const struct value_names *v);
 

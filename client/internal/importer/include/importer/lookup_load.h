@@ -15,11 +15,14 @@
 enum { LOOKUP_REFUSALS_MAX = 20 };
 
 /*  MEASURING -> [READING <-> SENDING] -> [LISTING <-> REMOVING] -> RESTING    the trial
- *               [LISTING <-> REMOVING] -> [READING <-> SENDING] -> RESTING    the writing */
+ *               [LISTING <-> REMOVING] -> [READING <-> SENDING] -> RESTING    the writing
+ *
+ * In the trial, PROBING may follow SENDING. */
 enum lookup_stage {
     LOOKUP_MEASURING,
     LOOKUP_READING,
     LOOKUP_SENDING,
+    LOOKUP_PROBING,
     LOOKUP_LISTING,
     LOOKUP_REMOVING,
     LOOKUP_RESTING
@@ -47,6 +50,8 @@ struct lookup_load {
         struct complaint why;
     } refusals[LOOKUP_REFUSALS_MAX]; /* the first */
     struct lookup_counts counts;
+    /* By the place of a mapped column: the new rows that have no value in it, in the trial. */
+    uint64_t new_without[TABLE_COLUMNS_MAX + 1];
     uint64_t version; /* of the copied tables, from which queries see the file */
 
     /* Private. */
@@ -56,6 +61,8 @@ struct lookup_load {
     const struct csv_lookup *overflow; /* the row that the batch had no room for; may be NULL */
     uint64_t overflow_line;
     bool has_read_all;
+    size_t probed;   /* the column whose gaps are tried, to learn how many are in new rows */
+    struct buf gaps; /* pointers to the rows of the batch that have no value there */
     struct buf packed, cursor;
     uint64_t old_rows;
     int64_t bytes, copied_bytes; /* of all tables, before the file */

@@ -13,10 +13,11 @@ struct feeder;
 struct lookup_queue {
     struct lookup_waiting *first; /* it is in flight */
     size_t n_waiting;
-    struct tally named; /* the keys whose names were sent lately */
+    struct tally named; /* the keys whose names were sent lately, with a hash of the first */
     bool has_names;     /* a row has had one */
     uint64_t names_filled;
-    char names_problem[320]; /* "": none. After one, no more names are sent */
+    uint64_t names_different; /* from the name that their row keeps; up to two of each key */
+    char names_problem[320];  /* "": none. After one, no more names are sent */
 };
 
 /* False: a feeder takes no further row until a write has its answer. */

@@ -19,7 +19,8 @@ struct earn_values preview_earn_values(const struct schema *s, const struct sche
                                        const struct oneid_event *e, struct record_values *lines);
 
 /* The points that the schema's `earn` gives an order, before its refunds, and without the rules
- * for levels and birthdays. Returns the number of counters. */
+ * for levels and birthdays. Returns the number of counters. One is ONEID_NULL if its rules read
+ * a look-up table. */
 size_t table_foresees_points(const struct table *t, const struct csv_event *e,
                              struct oneid_value out[EARN_RULES_MAX]);
 

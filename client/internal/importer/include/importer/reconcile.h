@@ -10,6 +10,7 @@
 
 #include <importer/reconciliation.h>
 #include <importer/table.h>
+#include <oneid/v1/tables.pb-c.h>
 
 /* --- with a table; it owns t->reconcile --- */
 
@@ -42,6 +43,11 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
 void reconcile_reserve(struct reconcile *r, size_t rows);
 /* The file has no more rows. */
 void reconcile_end(struct reconcile *r);
+/* The next page of a look-up table whose names a column may have, for tables_ask without a table.
+ * NULL: none is left. Ask after the last row, and before the first wish. */
+const Oneid__V1__TableQuery *reconcile_wish_rows(struct reconcile *r);
+/* Answers that. `page` NULL: it cannot be read. */
+void reconcile_know_rows(struct reconcile *r, const Oneid__V1__TablePage *page);
 /* The key of the next breakdown whose values would help, such as "city". NULL: none is left. */
 const char *reconcile_wish(struct reconcile *r);
 /* Answers the last wish, before reconcile_result. Without that, a column has no `fresh` values. */

@@ -37,6 +37,10 @@ const t = texts({
   older: ['Older than the stored row', '早于现有资料'],
   left_out: ['Left out', '不导入'],
   columns: [(names: string) => `Changed columns: ${names}`, (names: string) => `有变化的列：${names}`],
+  without: [
+    (column: string, n: string) => `New rows without a value for ${column}: ${n}`,
+    (column: string, n: string) => `有 ${n} 条新增资料的“${column}”为空`,
+  ],
   refused: [
     (n: string) => `Nothing can be imported until these rows are corrected (${n}):`,
     (n: string) => `有 ${n} 行无法读取，修正后才能导入：`,
@@ -78,6 +82,9 @@ function Effects({ table, preview }: { table: Lookup; preview: TableImportPrevie
         ))}
       </div>
       {changed.length > 0 && <p>{t.columns(named(changed))}</p>}
+      {Object.entries(preview.new_without ?? {}).map(([name, n]) => (
+        <p key={name}>{t.without(named([name]), format.number(n))}</p>
+      ))}
       {readers.length + unchecked.length > 0 && (
         <Notice tone="warn">
           {readers.length > 0 && t.readers}

@@ -59,6 +59,7 @@ const t = texts({
     '部分行通过了文件核对，但在写入时被拒绝。下方“合计”是导入前的核对结果，未扣除这些行。',
   ],
   names: ['Names filled in', '补全的名称'],
+  different: ['Names unlike the table’s, not taken', '与资料表不一致、未采用的名称'],
   unnamed: ['The rows count, but some names were not saved.', '数据已导入，但部分名称未能写入资料表。'],
   newPeople: ['New people', '新增客户'],
   time: ['Time', '用时'],
@@ -139,6 +140,7 @@ function Counts({ summary }: { summary: Summary }): JSX.Element {
         </Stat>
         {newPeople > 0 && <Stat label={t.newPeople}>{format.number(newPeople)}</Stat>}
         {!!names?.filled && <Stat label={t.names}>{format.number(names.filled)}</Stat>}
+        {!!names?.different && <Stat label={t.different}>{format.number(names.different)}</Stat>}
         <Stat label={t.time}>{format.duration(Math.max(1, summary.seconds) * 1000)}</Stat>
       </div>
       {summary.complete && totals && totals.file.rows > summary.accepted && (
