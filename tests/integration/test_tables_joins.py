@@ -4,6 +4,7 @@ import unittest
 from pathlib import Path
 
 from harness import PATIENT, Cluster
+from marks import promise
 
 SCHEMA = """identities:
   - {name: member, limit: 1}
@@ -60,6 +61,7 @@ def one_id(c, member):
     return c.json("get", f"member:{member}")["one_id"]
 
 
+@promise("products")
 class QueriesTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
