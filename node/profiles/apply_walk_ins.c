@@ -5,6 +5,7 @@
 #include "walk_ins.h"
 
 #include <base/coded.h>
+#include <proto/consent.h>
 
 static bool refuse(struct applying *a, const char *why)
 {
@@ -52,6 +53,19 @@ static bool needs_no_receipt(struct applying *a, enum refusal reason)
            book_locate(&b, sheet_hash(r->event, r->key), &place);
 }
 
+/* An operator's link reports its own refusal. What is left of a refused event must withdraw. */
+static bool goes_on_without_receipt(struct applying *a)
+{
+    const struct command *c = a->c;
+    if (c->mandate != MANDATE_EVENT)
+        return true;
+    if (a->record || a->has_behaviour || c->facts.len == 0)
+        return false;
+    buf_reset(&a->m->row);
+    consent_put_withdrawals(&a->m->row, c->facts);
+    return a->m->row.len == c->facts.len;
+}
+
 bool apply_refuses_for_receipt(struct applying *a)
 {
     const struct skip *found = NULL;
@@ -60,7 +74,7 @@ bool apply_refuses_for_receipt(struct applying *a)
             i < a->c->n_skips ? &a->c->skips[i] : &a->refused[i - a->c->n_skips].skip;
         found = is_elsewhere(a, s) ? s : NULL;
     }
-    if (!found || (!a->record && !a->has_behaviour) || needs_no_receipt(a, found->reason))
+    if (!found || goes_on_without_receipt(a) || needs_no_receipt(a, found->reason))
         return false;
     /* `over_limit: newest` promises to take every order. The reply lists the skipped receipt. */
     if (found->reason == REFUSAL_LIMIT && limits_room(a->m, &a->p.rec, found->id.ns) == 0)

@@ -17,6 +17,7 @@ traits:
   - {name: points, type: counter, min: 0, ledger: true}
   - {name: growth, type: counter, expires: {months: 12, at: month_end}}
   - {name: city, type: enum}
+consents: {profiling: []}
 levels: {by: growth, steps: {gold: 1000}, keep: rolling, cards: [plus]}
 events:
   order:
@@ -53,6 +54,7 @@ def sales(cluster, by="walk_in", measure="sum(order.amount), people"):
 class WalkInTest(ClusterTest):
     options = {"nodes": 1, "shards": 3, "gateways": 1, "timezone": ZONE, "schema": SCHEMA,
                "sources": {"all": (KEY, "write, read, export"),
+                           "till": ("key-of-till", "write"),
                            "shop": ("key-of-shop", "read", None, "scope: 'city = sh'")}}
 
     def refusal(self, *args):
@@ -101,6 +103,36 @@ class WalkInTest(ClusterTest):
         self.assertEqual((len(entered), c.count("true")), (1, 3))
         c.wait(lambda: [sum(row[i] for row in c.json("activity", "--days", "1")["rows"]) for i in (3, 4)] == [3, 0],
                "three new members, and no merge")
+
+    def test_a_server_checks_a_claim_and_hears_of_a_refused_one(self):
+        c = self.cluster
+
+        def look(number):
+            answer = c.http("GET", f"/v1/profiles/receipt:{number}")
+            if answer.status != 200:
+                return answer.status
+            return answer.json.get("walk_in"), answer.json["metrics"]["order"]["sums"]["amount"]
+
+        def claim(member, number, key=KEY, **parts):
+            body = message(f"member:{member} receipt:{number}", message_id=f"claim-{number}", **parts)
+            answer = c.http("POST", "/v1/events", body, key).json
+            return answer["accepted"], [refusal["reason"][:31] for refusal in answer["refusals"]]
+
+        c.events([*MEMBERS, R1])
+        self.assertEqual((look("R1"), look("R2")), ((True, 120), 404))
+        self.assertEqual((claim("li", "R1"), look("R1")[0]), ((1, []), None))
+        taken = (0, ["another member has this receipt"])
+        for member in ("wang", "wang", "new"):
+            self.assertEqual(claim(member, "R1", "key-of-till", counters={"points": 5}), taken)
+            self.assertEqual(claim(member, "R1"), taken)
+        self.assertEqual((c.count("true"), c.count("points = 180")), (2, 1))
+        self.assertEqual(claim("wang", "R1", consent={"profiling": False}, tags=["claimed"]), taken)
+        self.assertIn("withdrawn", c.ctl("consent", "member:wang").stdout)
+        self.assertEqual(c.count("tag(claimed)"), 0)
+
+        self.assertEqual(claim("wang", "R2"), (1, []))
+        c.events([order("receipt:R2", "R2", 20)])
+        self.assertEqual(c.count("points = 200"), 1)
 
     def test_another_order_under_the_same_receipt_is_refused_or_told(self):
         c = self.cluster

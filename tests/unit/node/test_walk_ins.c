@@ -144,14 +144,14 @@ static void test_a_receipt_joins_no_two_members(void **state)
     FIRM("m3 a3");
     FIRM("m6 city=b");
     for (unsigned other = 1; other <= 9; other += other == 2 ? 4 : 1) {
-        struct saga_answer a = import_event(w, 0, "m%u a3", other);
-        assert_int_equal(a.n_refused, 1);
-        assert_int_equal(a.refused[0].reason, REFUSAL_NON_BRIDGING);
+        assert_refused(import_event(w, 0, "m%u a3", other));
+        assert_refused(import_event(w, 0, "m%u a3 city=c", other));
         assert_refused(import_event(w, 0, "m%u a3 | order_no=R1 amount=107", other));
     }
     assert_int_equal(count(w, "points >= 1"), 1);
     assert_int_equal(points(w, "m3"), 107);
-    assert_members(w, 7);
+    assert_int_equal(count(w, "city = \"c\""), 0);
+    assert_members(w, 3);
 }
 
 static void test_racing_claims_count_the_order_once(void **state)
