@@ -201,6 +201,15 @@ class ReadingTest(unittest.TestCase):
                               [{"shop": "南京路店", "address": "南京路 1 号", "other": "s2"},
                                {"shop": "北京旗舰店", "address": "王府井 3 号", "other": "s2"}])
 
+    def test_a_dry_run_counts_those_who_would_read_a_code(self):
+        params = {"shop": "store", "near": "nearest(shops, 30, 120)", "last": "last(order.shop, 30d)", "who": "name",
+                  "guide": "guide", "item": "top(order.line.sku, 30d)", "sum": "sum(order.amount, 30d)", "by": '"店"'}
+        steps = [{"name": "send", "post": "own", "params": params}]
+        out = self.cluster.automation("define", "codes", "-", "--dry-run",
+                                      data=json.dumps({"when": "exists(store)", "steps": steps}))
+        self.assertEqual([note.split(" of those")[0] for note in out["notes"] if "no name" in note],
+                         [f"step 'send': '{name}' has no name in its table for 2" for name in ("near", "item")])
+
 
 class ChangingTest(unittest.TestCase):
     def setUp(self):

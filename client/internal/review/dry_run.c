@@ -218,6 +218,7 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
         {.ask = steps_ask_all, .take = take_stored},
         {.ask = ask_counts, .take = take_counts, .excuse = explain_counts},
         {ask_message, take_message, explain_counts, has_more_messages},
+        {nameless_ask, nameless_take, nameless_excuse, nameless_has_more},
         {.ask = risks_ask_schema, .take = risks_take_schema, .has_more = risks_needs_schema},
         {.ask = NULL},
     };

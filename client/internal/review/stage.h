@@ -69,6 +69,12 @@ void missed_take(struct review *r, const struct oneid_result *result);
 bool missed_excuse(struct review *r, const struct oneid_result *result);
 bool missed_has_more(const struct review *r);
 
+/* The stage of nameless.c. */
+struct oneid_call *nameless_ask(struct review *r, struct oneid_client *client);
+void nameless_take(struct review *r, const struct oneid_result *result);
+bool nameless_excuse(struct review *r, const struct oneid_result *result);
+bool nameless_has_more(const struct review *r);
+
 /* The stage of effect.c, and the check of its parameters. */
 void effect_choose(struct review *r, uint32_t days, const char *of);
 struct oneid_call *effect_ask(struct review *r, struct oneid_client *client);

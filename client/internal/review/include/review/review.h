@@ -103,8 +103,9 @@ struct review {
     size_t n_webhooks;
     struct arena *arena;
     const struct review_stage *stage;
-    size_t step; /* whose effect comes next; or the entrants that are counted next */
-    bool is_of_default, has_records, has_begun;
+    size_t step;  /* whose effect comes next; or the entrants that are counted next */
+    size_t param; /* whose names are looked at; each step has AUTOMATION_PARAMS_MAX places */
+    bool is_of_default, has_records, has_begun, param_has_rows;
 };
 
 /* Parses a user's definition, and checks its webhooks unless `config` is NULL. A NUL follows the

@@ -21,6 +21,7 @@ const ENGLISH: Record<string, string> = {
   steps_ignore_sms_consent:
     'These messages also reach members who have said no to SMS: $1. Require the consent of SMS in each.',
   steps_use_old_phone: '“$1” has no current value, so these messages may go to a member’s old number: $2',
+  param_lacks_names: 'In step “$1”, “$2” has no name in its table for $3 of the members, who may read a code.',
   brake_will_pause: 'The brake will pause it after $1 entries.',
   entry_holds_one_day:
     'The entry holds for one day, so a pause or an outage misses members. Let it hold for some days, and set a rest.',
