@@ -111,6 +111,20 @@ class EarningTest(unittest.TestCase):
         c.ctl("import", str(orders), "--map", str(mapping), "--correct", *PATIENT)
         self.assertEqual([balance(c, "ann"), balance(c, "bo")], [200, 0])
 
+    def test_earning_again_mends_the_orders_of_an_unknown_row(self):
+        c = self.cluster
+        orders, mapping = Path(c.folder, "late.csv"), Path(c.folder, "late.yml")
+        orders.write_text("who,no,sku,paid\ncy,C1,L1,200\ncy,C1,L2,100\ndee,D1,L1,50\n", "utf-8")
+        mapping.write_text(MAPPING, "utf-8")
+        command = ("import", str(orders), "--map", str(mapping), *PATIENT)
+        out = c.ctl(*command)
+        self.assertRegex(out.stdout + out.stderr, "unknown_row.*\n.*--earn-again")
+        send(c, {**order("dee", "D1", L1=20), "message_id": "later"})
+        put(c, "products", L1={"category": "奶粉"}, L2={"category": "烟草"})
+        c.ctl(*command, "--earn-again")
+        self.assertEqual([balance(c, "cy"), balance(c, "cy", "beans")], [200, 200])
+        self.assertEqual(c.count("sum(order.line.amount where sku = L1, 30d) = 20"), 1, "a later change stays")
+
     def test_a_plain_event_earns_by_a_number_and_a_date(self):
         for shop in ("s1", "s2", "s3", "s9"):
             send(self.cluster, {"ids": {"member": shop}, "message_id": shop, "event": {"name": "visit", "shop": shop}})
@@ -120,7 +134,8 @@ class EarningTest(unittest.TestCase):
         c = self.cluster
         c.ctl("coupon", "define", kind, "-", data=json.dumps({"title": "减20", "off": 20, "valid": {"days": 7}, **keys}))
         c.events([{"ids": {"member": member}, "coupon": kind}])
-        return c.http("POST", "/v1/profiles", {"key": f"member:{member}", "fields": "coupons"}).json["coupons"][0]["number"]
+        profile = c.http("POST", "/v1/profiles", {"key": f"member:{member}", "fields": "coupons"}).json
+        return profile["coupons"][0]["number"]
 
     def test_a_coupon_for_a_brand_in_a_region(self):
         c = self.cluster
