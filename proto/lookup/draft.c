@@ -33,7 +33,7 @@ struct lookup_draft *lookup_draft_open(const struct lookup *base)
     for (size_t i = 0; i < v->n_tables; i++) {
         struct lookup_table *t = &v->tables[i];
         words_share(&t->keys);
-        pages_share(&t->is_row);
+        pages_share(&t->states);
         near_trees_retain(t->trees);
         t->columns = copy_of(t->columns, t->n_columns * sizeof *t->columns);
         for (size_t k = 0; k < t->n_columns; k++) {
@@ -95,16 +95,33 @@ static void set_cell(struct lookup_table *t, struct lookup_column *c, uint32_t r
     c->stamp = new_stamp();
 }
 
+static enum row_state state_with(const struct lookup_put *values, size_t n)
+{
+    const name_id name = name_id_of(NAME_COLUMN, bytes_of_str("name"));
+    for (const struct lookup_put *v = values; n > 0; v++, n--) {
+        if (v->column != name && (is_numeric(v->type) || v->text.len > 0))
+            return ROW_DESCRIBED;
+    }
+    return ROW_BARE;
+}
+
+static void set_state(struct lookup_table *t, uint32_t row, enum row_state state)
+{
+    const enum row_state was = state_of(t, row);
+    if (state == was)
+        return;
+    *(uint8_t *)pages_write(&t->states, row) = (uint8_t)state;
+    t->n_rows = t->n_rows + (state != ROW_NONE) - (was != ROW_NONE);
+    t->n_described = t->n_described + (state == ROW_DESCRIBED) - (was == ROW_DESCRIBED);
+    t->rows_stamp = new_stamp();
+}
+
 static void set_row(struct lookup_table *t, uint32_t row, bool is_row,
                     const struct lookup_put *values, size_t n)
 {
     near_trees_release(t->trees);
     t->trees = NULL;
-    if (lookup_has_row(t, row) != is_row) {
-        *(uint8_t *)pages_write(&t->is_row, row) = is_row;
-        t->n_rows = is_row ? t->n_rows + 1 : t->n_rows - 1;
-        t->rows_stamp = new_stamp();
-    }
+    set_state(t, row, is_row ? state_with(values, n) : ROW_NONE);
     for (size_t i = 0; i < n; i++)
         ensure_column(t, &values[i]);
     for (size_t k = 0; k < t->n_columns; k++) {
@@ -138,9 +155,10 @@ static void compact(struct lookup_table *t)
     *t = fresh;
 }
 
+/* The longest text takes a whole page, which is twice its length. */
 static void compact_if_due(struct lookup_table *t)
 {
-    if (t->waste > PAGES_PAGE && t->waste > lookup_table_bytes(t) / 2)
+    if (t->waste > PAGES_PAGE && t->waste > lookup_table_bytes(t) / 3)
         compact(t);
 }
 

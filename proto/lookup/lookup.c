@@ -28,7 +28,7 @@ void lookup_table_close(struct lookup_table *t)
     }
     free(t->columns);
     words_close(&t->keys);
-    pages_close(&t->is_row);
+    pages_close(&t->states);
     near_trees_release(t->trees);
 }
 
@@ -49,7 +49,7 @@ uint64_t lookup_version(const struct lookup *v)
 
 uint64_t lookup_table_bytes(const struct lookup_table *t)
 {
-    uint64_t pages = words_pages(&t->keys) + t->is_row.n_pages;
+    uint64_t pages = words_pages(&t->keys) + t->states.n_pages;
     for (size_t i = 0; i < t->n_columns; i++)
         pages += t->columns[i].cells.n_pages + words_pages(&t->columns[i].values);
     return pages * PAGES_PAGE;
@@ -130,7 +130,17 @@ uint32_t lookup_n_rows(const struct lookup_table *t)
 
 bool lookup_has_row(const struct lookup_table *t, uint32_t row)
 {
-    return t && *(const uint8_t *)pages_read(&t->is_row, row);
+    return state_of(t, row) != ROW_NONE;
+}
+
+bool lookup_is_described(const struct lookup_table *t, uint32_t row)
+{
+    return state_of(t, row) == ROW_DESCRIBED;
+}
+
+bool lookup_is_listed(const struct lookup_table *t, uint32_t row)
+{
+    return t && state_of(t, row) == (t->n_described ? ROW_DESCRIBED : ROW_BARE);
 }
 
 struct bytes lookup_key(const struct lookup_table *t, uint32_t row)

@@ -18,13 +18,15 @@ struct lookup_column {
     struct words values;
 };
 
+enum row_state { ROW_NONE, ROW_BARE, ROW_DESCRIBED };
+
 struct lookup_table {
     name_id id;
-    uint32_t n_rows;
+    uint32_t n_rows, n_described;
     uint64_t numbering, rows_stamp;
     uint64_t waste; /* bytes that changes may have left unused */
     struct words keys;
-    struct pages is_row; /* a byte for each key */
+    struct pages states; /* a byte for each key, with its enum row_state */
     struct lookup_column *columns;
     size_t n_columns;
     struct near_trees *trees; /* shared while the table is unchanged; NULL only in a draft */
@@ -40,6 +42,11 @@ struct lookup {
 static inline bool is_numeric(enum cell_type type)
 {
     return type == CELL_NUMBER || type == CELL_DATE;
+}
+
+static inline enum row_state state_of(const struct lookup_table *t, uint32_t row)
+{
+    return t ? *(const uint8_t *)pages_read(&t->states, row) : ROW_NONE;
 }
 
 uint64_t lookup_table_bytes(const struct lookup_table *t);

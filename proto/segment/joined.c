@@ -168,7 +168,7 @@ struct measure_value join_row_value(const struct join_reader *r, uint32_t row)
     const enum measure_type type = join_type(r->join);
     int64_t number = 0;
     if (!r->join.column)
-        return lookup_has_row(r->table, row) ? value_of_text(lookup_key(r->table, row)) : none;
+        return lookup_is_listed(r->table, row) ? value_of_text(lookup_key(r->table, row)) : none;
     if (type == AS_TEXT) {
         const struct bytes text = lookup_text(r->column, row);
         return text.len ? value_of_text(text) : none;

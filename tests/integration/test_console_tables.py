@@ -116,11 +116,12 @@ class FirstDayTest(TablesTest):
 
         b.open("person", self.cluster.json("get", "member:wang")["one_id"])
         b.see("二段奶粉", "纸尿裤", "X9", "朝阳店")
+        self.put("products", {"key": "X9", "name": "湿巾"})
         b.open("data", "tables", "products")
         self.see_rows("缺少资料的编码：订单明细商品编码", ["X9", 1])
         b.check_access()
         b.click("补充 X9")
-        b.fill("名称", "湿巾\n")
+        b.fill("价格", "30\n")
         b.see("共 4 条")
         b.wait(lambda: "缺少资料" not in b.text(), "no code lacks a row")
 

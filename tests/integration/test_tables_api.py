@@ -244,7 +244,8 @@ class TablesTest(unittest.TestCase):
 
     def test_the_sold_keys_without_a_row_and_the_name_of_a_members_shop(self):
         body = {"expr": "true", "of": "order.line", "where": "not exists(sku.key)", "by": ["order.line.sku"]}
-        self.cluster.wait(lambda: self.api.post("/v1/segments/report", body)["rows"] == [["X9", 1]], "X9 lacks a row")
+        self.cluster.wait(lambda: sorted(self.api.post("/v1/segments/report", body)["rows"]) ==
+                          [["N1", 1], ["N2", 2], ["X9", 1]], "X9 lacks a row, and two have only a name")
         url = "/v1/profiles/member:li?fields=store.name"
         self.cluster.wait(lambda: self.api.get(url)["measures"] == {"store.name": "徐汇店"}, "the shop has its name")
 

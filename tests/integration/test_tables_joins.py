@@ -139,6 +139,29 @@ class ChangesTest(unittest.TestCase):
             c.start_node(node)
             c.wait_serving()
 
+    def test_a_row_with_only_a_name_hides_no_missing_product(self):
+        c = start(nodes=1, shards=2)
+        self.addCleanup(c.stop)
+
+        def found():
+            lacking = lines_by(c, "order.line.sku", "--where", "not exists(sku.key)")["rows"]
+            warnings = [w["warning"] for w in c.json("check", "--quick", check=False)["warnings"]]
+            return (sorted(row[0] for row in lacking), "table_lacks_rows" in warnings,
+                    lines_by(c, "order.line.sku.brand").get("keys_without_row"))
+
+        def write(key, *cells):
+            c.ctl("table", "set", "products", key, *cells)
+
+        write("X9", "name=湿巾")
+        c.wait(lambda: c.count("count(order.line where sku = X9 and exists(sku.name), 90d) = 1") == 1, "X9 is named")
+        self.assertEqual(found(), (["X9"], True, 1))
+        for key in ("N1", "N2", "D1"):
+            c.ctl("table", "delete", "products", key, "--yes")
+            write(key, "name=商品")
+        c.wait(lambda: found() == ([], False, 4), "a table of names lacks nothing, but its reports say why")
+        write("N1", "category=奶粉")
+        c.wait(lambda: found() == (["D1", "N2", "X9"], True, 3), "one product is described")
+
     def test_a_key_that_lacks_a_row_on_several_shards_counts_once(self):
         c = start(nodes=1, shards=4)
         self.addCleanup(c.stop)

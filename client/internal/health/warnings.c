@@ -265,7 +265,8 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
      [WARNING_TABLE_LACKS_ROWS] =
          {"table_lacks_rows",
           CODED(lines_lack_rows,
-                "over 1 per cent of the lines of the last 30 days have a key without a row: "),
+                "over 1 per cent of the lines of the last 30 days have a key without a row, or "
+                "with only a name: "),
           CODED(import_missing_rows, "import their rows; oneidctl report true --of order.line "
                                      "--where 'not exists(sku.key)' --by order.line.sku lists "
                                      "such keys")},

@@ -16,7 +16,7 @@ const struct measure *rowless_join(const struct report_key *key)
 void rowless_note(struct rowless *r, const struct join_reader *reader, struct bytes key,
                   int64_t count)
 {
-    if (r->n == KEYS_MAX || lookup_find(reader->table, key) != LOOKUP_NONE)
+    if (r->n == KEYS_MAX || lookup_is_described(reader->table, lookup_place(reader->table, key)))
         return;
     const uint64_t hash = hash64_seed(key, reader->join.table->id);
     if (!r->keys)

@@ -1,5 +1,5 @@
-/* Collects the keys that a report has looked up for its groups, and that have no row. Scratch of
- * one query, inside the gate. */
+/* Collects the keys that a report has looked up for its groups, and that have no described row.
+ * Scratch of one query, inside the gate. */
 #ifndef SEGMENT_INDEX_ROWLESS_H
 #define SEGMENT_INDEX_ROWLESS_H
 
@@ -22,14 +22,15 @@ struct rowless {
 
 /* The MEASURE_JOIN that a report's key is, maybe as a computed trait. NULL: it is none. */
 const struct measure *rowless_join(const struct report_key *key);
-/* Counts the events or members of a key, unless it has a row. A correction's count is negative. */
+/* Counts the events or members of a key, unless it has a described row. A correction's count is
+ * negative. */
 void rowless_note(struct rowless *r, const struct join_reader *reader, struct bytes key,
                   int64_t count);
 /* The same for the key with this number. */
 static inline void rowless_note_number(struct rowless *r, const struct joined *j, uint32_t key,
                                        int64_t count)
 {
-    if (!lookup_has_row(j->reader.table, joined_place(j, key)))
+    if (!lookup_is_described(j->reader.table, joined_place(j, key)))
         rowless_note(r, &j->reader, dict_text(j->keys, key), count);
 }
 /* False: no memory. */

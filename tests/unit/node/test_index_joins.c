@@ -60,6 +60,19 @@ static struct row row_of(const struct version *v, int key)
     return key != NONE && v->rows[key].exists ? v->rows[key] : (struct row){false, NONE, NONE};
 }
 
+static bool is_described(struct row row)
+{
+    return row.exists && (row.brand != NONE || row.price != NONE);
+}
+
+static bool is_listed(const struct version *v, struct row row)
+{
+    bool has_described = false;
+    for (int key = 0; key < KEYS; key++)
+        has_described |= is_described(v->rows[key]);
+    return has_described ? is_described(row) : row.exists;
+}
+
 /* What a member's orders of the window come to. */
 struct sums {
     int counts[BRANDS], amounts[BRANDS], prices[ORDERS], n_prices, rowless, top, top_key, like;
@@ -80,7 +93,7 @@ static struct sums sums_of(const struct world *w, const struct version *v, int m
         if (o->member != member || o->day <= w->today - DAYS || o->key == NONE)
             continue;
         by_key[o->key]++;
-        s.rowless += !row.exists;
+        s.rowless += !is_listed(v, row);
         s.like += o->key == 1 || o->key >= 10;
         if (row.price != NONE)
             s.prices[s.n_prices++] = row.price;
@@ -138,7 +151,7 @@ static bool holds(const struct world *w, const struct version *v, size_t conditi
         s.home.brand == 0 || s.home.brand == 2,
         s.home.brand > 0,
         s.home.price >= 4,
-        home != NONE && !s.home.exists,
+        home != NONE && !is_listed(v, s.home),
         s.home.brand != NONE && s.home.brand == row_of(v, s.top_key).brand,
         row_of(v, home == NONE ? 11 : home).price >= 4,
     };
@@ -338,7 +351,7 @@ static void expect(struct expected *x, const struct report_case *c, const struct
                                                           : row.brand;
     x->members[value == NONE ? BRANDS : value] |= 1U << o->member;
     x->amounts[value == NONE ? BRANDS : value] += (int64_t)o->amount * DECIMAL_ONE;
-    x->rowless |= c->counts_rowless && o->key != NONE && !row.exists ? 1U << o->key : 0;
+    x->rowless |= c->counts_rowless && o->key != NONE && !is_described(row) ? 1U << o->key : 0;
 }
 
 static struct expected expected_of(const struct world *w, const struct version *v,

@@ -38,7 +38,7 @@ static int conclude(const struct options *o, const struct table_form *form, stru
                  uncertain);
     const size_t keys = oneid_result_keys_without_row(r);
     if (keys && form->format != TABLE_JSON)
-        complain("%zu%s no row in the table, and so no value", keys,
+        complain("%zu%s no row in the table, or only a name, and so no value", keys,
                  keys == 1                           ? " key has"
                  : keys < ONEID_KEYS_WITHOUT_ROW_MAX ? " keys have"
                                                      : " or more keys have");

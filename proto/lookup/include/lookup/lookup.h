@@ -37,11 +37,16 @@ uint32_t lookup_place(const struct lookup_table *t, struct bytes key);
 uint32_t lookup_places(const struct lookup_table *t);
 uint32_t lookup_n_rows(const struct lookup_table *t);
 bool lookup_has_row(const struct lookup_table *t, uint32_t row);
+/* Has it a value beside its name? A file of orders makes rows that have none. */
+bool lookup_is_described(const struct lookup_table *t, uint32_t row);
+/* A described row, or any row of a table that has no described one. */
+bool lookup_is_listed(const struct lookup_table *t, uint32_t row);
 struct bytes lookup_key(const struct lookup_table *t, uint32_t row);
 /* Two versions of a table with the same numbering give a key the same place, if both have one for
  * it. The later version may have further places. 0: the table is NULL. */
 uint64_t lookup_numbering(const struct lookup_table *t);
-/* Two versions of a table with the same stamp have the same keys at the same places. */
+/* Two versions of a table with the same stamp have the same keys at the same places, and the same
+ * ones are described. */
 uint64_t lookup_rows_stamp(const struct lookup_table *t);
 
 /* --- values --- */

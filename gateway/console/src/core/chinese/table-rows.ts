@@ -75,7 +75,7 @@ export const TABLE_ROWS = {
   check_table_copies: '分片的多数节点需要获取并保存这些修改：请确认节点在运行且磁盘有空间',
   table_limits_near: '资料表已达到以下上限的 80%：',
   shrink_tables: '请删除不需要的行或列；oneidctl table list 可查看大小',
-  lines_lack_rows: '最近 30 天有超过 1% 的订单明细，其编码在资料表中不存在：',
+  lines_lack_rows: '最近 30 天有超过 1% 的订单明细，其编码在资料表中不存在或只有名称：',
   import_missing_rows:
     "请导入这些资料；oneidctl report true --of order.line --where 'not exists(sku.key)' --by order.line.sku 可列出这些编码",
 };

@@ -31,7 +31,10 @@ const t = texts({
   empty: ['This table has no rows yet.', '还没有资料。'],
   unfound: ['No row matches.', '没有匹配的资料。'],
   lacking: [(field: string) => `Codes without a row: ${field}`, (field: string) => `缺少资料的编码：${field}`],
-  hint: ['Reports count them under “(none)”. These are the most frequent.', '报表将它们计入“（无）”。这里列出最常见的。'],
+  hint: [
+    'This includes rows with only a name. Reports count them under “(none)”. These are the most frequent.',
+    '包括只有名称的编码。报表将它们计入“（无）”。这里列出最常见的。',
+  ],
   uses: [(days: number) => `Uses in ${days} days`, (days: number) => `近 ${days} 天出现次数`],
   fill: [(key: string) => `Add ${key}`, (key: string) => `补充 ${key}`],
 });
@@ -119,7 +122,12 @@ export function LookupTab({ schema, table }: { schema: Schema; table: Lookup }):
   };
   const dialog = { table, onWritten, onClose: () => open(undefined) };
   const [title, writes] = [tableName(table.name), may('write') && !isScoped()];
-  const add = (key = ''): void => open({ key, version: 0 });
+  const add = (): void => open({ key: '', version: 0 });
+  // A file of orders may have given the key a row with only a name.
+  const fill = useAction(async (key: string) => {
+    const { rows } = await post<LookupPage>(`/v1/tables/${table.name}/read`, { keys: [key] });
+    open(rows[0] ?? { key, version: 0 });
+  });
   const columns = columnsOf(table).map(({ name, type }): Column<LookupRow> => ({
     title: columnName(table.name, name),
     number: type === 'number',
@@ -149,9 +157,10 @@ export function LookupTab({ schema, table }: { schema: Schema; table: Lookup }):
   return (
     <>
       {save.error && <Failure error={save.error} />}
+      {fill.error && <Failure error={fill.error} />}
       <Card flush title={title} actions={actions}><Loaded load={load}>{show}</Loaded></Card>
       {table.for.filter(tableOf).map((path) => (
-        <Lacking key={path} schema={schema} path={path} round={round} onAdd={writes ? add : undefined} />
+        <Lacking key={path} schema={schema} path={path} round={round} onAdd={writes ? fill.run : undefined} />
       ))}
       {opened && (opened === 'upload' ? <UploadDialog {...dialog} /> : <RowDialog {...dialog} row={opened} />)}
     </>

@@ -24,8 +24,8 @@ const t = texts({
   lacking: ['The file would lack the members of a shard.', '有分片未响应，文件会缺少该分片的会员。'],
   upgrade: ['This report works when an administrator has finished the upgrade.', '管理员完成升级后，即可使用该报表。'],
   rowless: [
-    (n: string) => `Codes without a row in their table, which count under “(none)”: ${n}. The page Data lists them.`,
-    (n: string) => `有 ${n} 个编码不在资料表中，计入“（无）”。可在“数据”页查看并补充。`,
+    (n: string) => `Codes with no row or only a name, which count under “(none)”: ${n}. Add them on the page Data.`,
+    (n: string) => `有 ${n} 个编码不在资料表中或只有名称，计入“（无）”。可在“数据”页查看并补充。`,
   ],
   mend: ['Correct the marked input to see the result.', '请先修改标出的内容。'],
   choose: ['Choose or type one measure.', '请选择或输入一个指标。'],
