@@ -12,7 +12,7 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_SAME_NUMBER] = {"same_number",
                            CODED(doubt_shared_number,
                                  "the person has this order number from another shop or time, and "
-                                 "only one order counts"),
+                                 "only one order counts; or an earlier order has this receipt"),
                            "If two shops number their orders alike, put the shop into the key"},
     [DOUBT_REPEATED_NO] = {"repeated_no",
                            CODED(doubt_undated_no,

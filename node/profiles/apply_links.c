@@ -85,7 +85,9 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
     if (mandate_for(a, j) != MANDATE_FORCE &&
         walk_ins_would_join(m, &p->rec, &q->rec, a->c->ids[0], a->c->ids[j]))
         reason = REFUSAL_NON_BRIDGING;
-    if (is_hash_of_old_owner(a, j, q))
+    if (is_hash_of_old_owner(a, j, q) ||
+        (mandate_for(a, j) != MANDATE_FORCE &&
+         walk_ins_would_lose_order(m, &p->rec, &q->rec, bytes_of(NULL, 0))))
         reason = REFUSAL_NEVER_LINK;
     if (reason != REFUSAL_NONE) {
         refuse_link(a, j, reason);

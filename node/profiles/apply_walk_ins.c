@@ -45,7 +45,7 @@ static bool needs_no_receipt(struct applying *a, enum refusal reason)
     const struct record_message *r = a->record;
     struct book b;
     struct sheet_place place;
-    if (!records_is_keyed(r))
+    if (!records_is_keyed(r) || reason == REFUSAL_NEVER_LINK)
         return false;
     if (r->version.seq != 0 && (reason == REFUSAL_NON_BRIDGING || reason == REFUSAL_LIMIT))
         return true;
@@ -88,7 +88,9 @@ bool apply_refuses_for_receipt(struct applying *a)
                                "another member has this receipt, and its order counts only for "
                                "her: send a refund with the receipt alone, or unlink the receipt "
                                "from her to move the order"));
-    return refuse(a, CODED(receipt_kept_apart,
-                           "this receipt is kept apart from the member: link the two by hand, or "
-                           "send the order with the receipt alone"));
+    return refuse(
+        a,
+        CODED(receipt_kept_apart,
+              "this receipt was unlinked from the member, or she has another order with its "
+              "number: undo an unlink with 'oneidctl link', or put the shop into order numbers"));
 }

@@ -6,6 +6,7 @@ from datetime import date, timedelta
 
 from harness import KEY, PATIENT, ClusterTest
 from test_activity import zone_at_noon
+from test_programme_coupons import edit_file
 from test_restore import ArchiveCase
 
 ZONE, _ = zone_at_noon()
@@ -146,6 +147,33 @@ class WalkInTest(ClusterTest):
         out = c.events([order("receipt:R", "R", 9, updated=f"{date.today() + timedelta(1)}T00:00:00") | late],
                        check=False)
         self.assertIn("same_number", out.stdout + out.stderr)
+
+    def test_a_claim_is_refused_if_she_has_another_order_of_that_number(self):
+        c = self.cluster
+        c.events([order("member:li receipt:s1/7", "7", 100), order("receipt:s2/7", "7", 200, "s2")])
+        out = c.events([message("member:li receipt:s2/7")], check=False)
+        self.assertIn("another order with its number", out.stdout + out.stderr)
+        self.assertEqual(sales(c), [[0, 100, 1], [1, 200, 0]])
+
+    def test_a_coupon_that_the_order_has_earned_ends_with_an_unlink(self):
+        c = self.cluster
+        c.ctl("coupon", "define", "mug", "-", data=json.dumps({"title": "Mug", "off": 20, "valid": {"days": 7}}))
+        edit_file(c, "    earn:\n", "    earn:\n      - {coupon: mug, at_least: 300, from: 2020-01-01}\n")
+        c.ctl("schema", "apply", "--yes", *PATIENT)
+
+        def coupons(member):
+            return c.json("get", f"member:{member}", "--fields", "coupons").get("coupons", [])
+
+        c.events([order("member:li receipt:A", "A", 300), order("member:li receipt:B", "B", 300)])
+        used, _ = coupons("li")
+        c.events([order("member:li receipt:C", "C", 50) | {"coupons": [used["number"]]}])
+        self.assertIn("void the order first", self.refusal("unlink", "member:li", "receipt:C", "--yes"))
+        for receipt in ("receipt:A", "receipt:B"):
+            c.ctl("unlink", "member:li", receipt, "--yes")
+            c.events([message(f"member:wang {receipt}")])
+        c.events([message("member:wang receipt:D"), order("receipt:D", "D", 300)])
+        self.assertEqual((coupons("li"), coupons("wang"), sales(c)), ([], [], [[0, 950, 2]]))
+        c.ctl("check")
 
     def test_what_is_refused(self):
         c = self.cluster

@@ -254,12 +254,13 @@ static struct record install(struct machine *m, const struct content *content)
     return l;
 }
 
-/* A record without handles, only for ABSORB's checks. */
+/* Only for ABSORB's checks. Its handles are indexes, like the owners of the content's sheets. */
 static struct record record_of_content(struct machine *m, const struct content *content)
 {
     struct record l = {0};
     for (size_t i = 0; i < content->n_ids; i++) {
         struct record_id id = {.id = content->ids[i].id,
+                               .handle = i,
                                .tags = content->ids[i].tags,
                                .n_tags = content->ids[i].n_tags};
         record_add_id(&l, &m->scratch, &id);
@@ -478,6 +479,9 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
     enum refusal reason = merge_refusal(m, &w.rec, &l, mandate);
     if (mandate != MANDATE_FORCE && walk_ins_would_join(m, &w.rec, &l, c->ids[0], c->ids[1]))
         reason = REFUSAL_NON_BRIDGING;
+    if (mandate != MANDATE_FORCE &&
+        walk_ins_would_lose_order(m, &w.rec, &l, records_sheets_of(content.book)))
+        reason = REFUSAL_NEVER_LINK;
     if (evidence_is_hash(&content.evidence) && !content.born_merging &&
         aliases_were_parted(m, (struct aliases_side){w.id, &w.rec, c->ids[0]},
                             (struct aliases_side){c->other, &l, c->ids[1]}))

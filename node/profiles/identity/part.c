@@ -86,9 +86,11 @@ static const char *plan_unlink(struct machine *m, const struct record *r, const 
     aliases_spread(r, aliases_heads(m, r), leaves);
     if (leaves[stays])
         return "a value and its hash cannot part";
-    uint32_t *parent = components_of(m, r, leaves);
-    for (uint32_t i = 0; i < r->n_ids; i++)
-        leaves[i] = part_root(parent, i) != part_root(parent, (uint32_t)stays);
+    do {
+        uint32_t *parent = components_of(m, r, leaves);
+        for (uint32_t i = 0; i < r->n_ids; i++)
+            leaves[i] = part_root(parent, i) != part_root(parent, (uint32_t)stays);
+    } while (m->o.schema->has_walk_ins && walk_ins_follow_buyers(m, r, (size_t)stays, leaves));
     return m->o.schema->has_walk_ins ? walk_ins_obstacle(m, r, leaves) : NULL;
 }
 

@@ -1,9 +1,14 @@
 #include "walk_ins.h"
 
+#include "coupons.h"
+#include "doubts.h"
 #include "erase.h"
+#include "layers.h"
+#include "marks.h"
 #include "part.h"
 #include "peek.h"
 #include "records.h"
+#include "stamp.h"
 #include "standing.h"
 
 /* A walk-in without events stays so long: its order may still be on its way. */
@@ -68,7 +73,28 @@ bool walk_ins_has_receipt(const struct machine *m, const struct command *c)
     return false;
 }
 
-/* --- unlinks --- */
+bool walk_ins_has_only_receipts(const struct machine *m, const struct command *c)
+{
+    for (size_t i = 0; i < c->n_ids; i++) {
+        if (!walk_ins_is_receipt(m, c->ids[i]))
+            return false;
+    }
+    return c->n_ids > 0;
+}
+
+/* --- a receipt's order --- */
+
+const struct sheet_version *walk_ins_content(const struct sheet *s)
+{
+    const struct sheet_version *best = sheet_group_at(s, &(size_t){0}).best;
+    return best->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND | VERSION_IS_RETIRED) ? NULL : best;
+}
+
+static bool is_order(const struct machine *m, name_id event, enum sheet_kind kind)
+{
+    const struct schema_event *e = schema_event_by_id(m->o.schema, event);
+    return e && !e->is_built_in && kind != SHEET_PLAIN;
+}
 
 /* An owner that is not loaded is one of very many identities, and is taken for a receipt. */
 static bool may_be_receipt(const struct machine *m, const struct record *r, uint64_t handle)
@@ -96,13 +122,150 @@ uint64_t walk_ins_owner(const struct machine *m, const struct record *r, const s
     return primary;
 }
 
-static bool spends(const struct standing *s)
+/* Do two sheets with one key hold two orders? `owners` has the member's identities by handle. */
+static bool are_two_orders(const struct machine *m, const struct sheet *of_walk_in,
+                           const struct sheet *of_member, const struct record *owners)
+{
+    const struct sheet_version *a = walk_ins_content(of_walk_in), *b = walk_ins_content(of_member);
+    if (!a || !b)
+        return (a || b) && (of_walk_in->kind == SHEET_RETIRED || of_member->kind == SHEET_RETIRED);
+    return may_be_receipt(m, owners, b->owner) || doubts_is_other_sale(m, of_member, &a->v);
+}
+
+static bool meets_other_order(struct book *b, const struct record *w, const struct record *l,
+                              const struct sheet_head *h)
+{
+    struct machine *m = b->m;
+    const struct arena_mark mark = arena_mark(&m->scratch);
+    struct sheet of_l, of_w;
+    const bool meets = is_order(m, h->event, h->kind) && sheet_decode(h, &m->scratch, &of_l) &&
+                       book_get(b, &of_l, &of_w) &&
+                       (walk_ins_is_one(m, w) ? are_two_orders(m, &of_w, &of_l, l)
+                                              : are_two_orders(m, &of_l, &of_w, w));
+    arena_rewind(&m->scratch, mark);
+    return meets;
+}
+
+bool walk_ins_would_lose_order(struct machine *m, const struct record *w, const struct record *l,
+                               struct bytes brought)
+{
+    struct book of_w, of_l;
+    struct sheet_head h;
+    if (!m->o.schema->has_walk_ins || walk_ins_is_one(m, w) == walk_ins_is_one(m, l))
+        return false;
+    if (l->book && walk_ins_is_one(m, w)) { /* the walk-in's book is the short one */
+        const struct record *member = l;
+        l = w;
+        w = member;
+    }
+    if (!w->book || !book_open(m, w->book, &of_w))
+        return false;
+    for (struct reader r = reader_of(brought); sheet_next(&r, &h);) {
+        if (meets_other_order(&of_w, w, l, &h))
+            return true;
+    }
+    if (!l->book || !book_open(m, l->book, &of_l))
+        return false;
+    for (struct book_walk walk = book_newer_than(&of_l, NULL); book_next(&walk, &h);) {
+        if (meets_other_order(&of_w, w, l, &h))
+            return true;
+    }
+    return false;
+}
+
+bool walk_ins_has_other_receipt(const struct machine *m, const struct record *r,
+                                const struct command *c, const struct sheet *was)
+{
+    const uint64_t owner = walk_ins_content(was)->owner;
+    return walk_ins_owner(m, r, c, NULL, owner) != owner && may_be_receipt(m, r, owner);
+}
+
+static bool is_earlier_sale(const struct machine *m, const struct sheet *other,
+                            const struct sheet *s)
+{
+    const struct sheet_version *v = s->versions;
+    bool is_owned = false;
+    for (size_t i = 0; i < other->n; i++)
+        is_owned = is_owned || other->versions[i].owner == v->owner;
+    if (!is_owned || other->kind == SHEET_RETIRED)
+        return is_owned;
+    return walk_ins_content(other) && !sheet_group_at(other, &(size_t){0}).is_cancelled &&
+           (sheet_timing(other)->day != sheet_timing(s)->day ||
+            doubts_is_other_sale(m, other, &v->v));
+}
+
+/* Most orders bring a new receipt beside the member. Its fragment then has no event, which spares
+ * the walk. */
+bool walk_ins_repeats_receipt(struct machine *m, const struct record *r, const struct command *c,
+                              const struct sheet *s)
+{
+    const struct arena_mark mark = arena_mark(&m->scratch);
+    struct fragment f;
+    struct book b;
+    struct sheet_head h;
+    struct sheet other;
+    bool repeats = false;
+    if (!walk_ins_has_receipt(m, c) || !may_be_receipt(m, r, s->versions->owner) ||
+        !fragment_get(m, s->versions->owner, &f) ||
+        !facts_has_kind(layers_whole(m, &f), FACT_TOTAL) || !book_find(m, r->book, &b))
+        return false;
+    for (struct book_walk w = book_older_than(&b, NULL); !repeats && book_next(&w, &h);
+         arena_rewind(&m->scratch, mark))
+        repeats = h.event == s->event && h.kind != SHEET_PLAIN && h.place.hash != s->place.hash &&
+                  book_read(&b, &h, &other) && is_earlier_sale(m, &other, s);
+    return repeats;
+}
+
+/* --- unlinks --- */
+
+bool walk_ins_follow_buyers(struct machine *m, const struct record *r, size_t stays, bool *leaves)
+{
+    struct link {
+        const struct record_edge *oldest;
+    } *links = arena_must_zero(&m->scratch, r->n_ids * sizeof *links);
+    bool follows = false;
+    for (const struct record_edge *e = r->edges; e < r->edges + r->n_edges; e++) {
+        if (!links[e->b].oldest || e->by.ts < links[e->b].oldest->by.ts)
+            links[e->b].oldest = e; /* a receipt is the weakest identity, and so never `a` */
+    }
+    for (size_t i = 0; i < r->n_ids; i++) {
+        if (i != stays && !leaves[i] && links[i].oldest && leaves[links[i].oldest->a] &&
+            walk_ins_is_receipt(m, r->ids[i].id))
+            leaves[i] = follows = true;
+    }
+    return follows;
+}
+
+/* An undo of the order may remove its owner, so a copy lasts no longer than the order. */
+struct sheet walk_ins_part_sheet(struct machine *m, const struct sheet *s,
+                                 const struct number_set *owners, bool is_walk_in)
+{
+    struct sheet own = sheet_of_owners(s, owners, &m->scratch), copies = *s;
+    const struct sheet_version *order =
+        own.n > 0 && is_order(m, s->event, s->kind) ? walk_ins_content(&own) : NULL;
+    if (!order)
+        return own;
+    const uint32_t import = import_unless_closed(m, order->import);
+    copies.versions = arena_must(&m->scratch, s->n * sizeof *copies.versions);
+    copies.n = 0;
+    for (const struct sheet_version *v = s->versions; v < s->versions + s->n; v++) {
+        if ((v->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) &&
+            !number_set_has(owners, v->owner))
+            copies.versions[copies.n++] =
+                (struct sheet_version){order->owner, v->v, import ? import : v->import};
+    }
+    for (size_t i = 0; is_walk_in && i < own.n; i++)
+        own.versions[i].v.stamp = stamp_as_walk_in(m, &own.versions[i].v);
+    return sheet_unite(&own, &copies, &m->scratch);
+}
+
+static bool spends(const struct sheet *sheet, const struct standing *s)
 {
     for (size_t i = 0; i < s->n_counters; i++) {
         if (s->counters[i].is_spent && s->counters[i].amount > 0)
             return true;
     }
-    return s->best->v.uses.len > 0;
+    return coupons_used_by(sheet, s) != NULL;
 }
 
 static const char *obstacle_of(struct machine *m, const struct sheet *s,
@@ -116,7 +279,7 @@ static const char *obstacle_of(struct machine *m, const struct sheet *s,
     if (!goes)
         return NULL;
     const struct standing whole = standing_of(s, &m->scratch);
-    if (whole.state == STANDING_STANDS && spends(&whole))
+    if (whole.state == STANDING_STANDS && spends(s, &whole))
         return "the receipt's order spends the member's points or coupons: void the order first";
     return stays ? "the receipt's order was also sent without the receipt, and would count twice: "
                    "void the order first"

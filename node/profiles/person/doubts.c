@@ -179,13 +179,11 @@ static bool is_other_order(const struct schema *schema, const struct sheet *was,
            (gap_ms >= SAME_TIME_MS || gap_ms <= -SAME_TIME_MS);
 }
 
-bool doubts_reuses_receipt(const struct machine *m, const struct command *c,
-                           const struct sheet *was, const struct version *v)
+bool doubts_is_other_sale(const struct machine *m, const struct sheet *was, const struct version *v)
 {
     struct sheet_group g;
-    if (!walk_ins_has_receipt(m, c) || was->kind == SHEET_RETIRED ||
-        (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) || !sheet_find_group(was, v, &g) ||
-        (g.best->v.flags & VERSION_IS_VOID))
+    if (was->kind == SHEET_RETIRED || (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) ||
+        !sheet_find_group(was, v, &g) || (g.best->v.flags & VERSION_IS_VOID))
         return false;
     const struct schema_event *e = schema_event_by_id(m->o.schema, was->event);
     const struct bytes shop = shop_of(e, v), known = shop_of(e, &g.best->v);
@@ -194,6 +192,12 @@ bool doubts_reuses_receipt(const struct machine *m, const struct command *c,
     return (shop.len > 0 && known.len > 0 && !bytes_equal(shop, known)) ||
            ((v->flags & timing->flags & VERSION_IS_DATED) && v->day != timing->day &&
             (gap_ms >= SAME_TIME_MS || gap_ms <= -SAME_TIME_MS));
+}
+
+bool doubts_reuses_receipt(const struct machine *m, const struct command *c,
+                           const struct sheet *was, const struct version *v)
+{
+    return walk_ins_has_receipt(m, c) && doubts_is_other_sale(m, was, v);
 }
 
 static uint32_t doubts_of_rivals(struct machine *m, const struct version *v,
@@ -478,6 +482,25 @@ static bool lacks_order(const struct machine *m, const struct records_plan *plan
            !(plan->message->version.flags & VERSION_IS_VOID) && machine_rules(m) >= RULES_ACCOUNT;
 }
 
+/* A receipt stays with the void of an order that was sent again for another member. */
+static uint32_t doubts_of_receipt(struct machine *m, const struct effect_event *e)
+{
+    const struct records_plan *plan = e->plan;
+    const struct version *v = &e->record->version;
+    if (v->flags & VERSION_IS_VOID)
+        return 0;
+    if (v->flags & VERSION_IS_REFUND)
+        return doubt_if(walk_ins_has_only_receipts(m, e->command) &&
+                            sheet_group_at(&plan->now, &(size_t){0}).is_cancelled,
+                        DOUBT_UNMATCHED);
+    const struct sheet_version *known = plan->has_was ? walk_ins_content(&plan->was) : NULL;
+    return doubt_if(known
+                        ? doubts_reuses_receipt(m, e->command, &plan->was, v) ||
+                              walk_ins_has_other_receipt(m, &e->person->rec, e->command, &plan->was)
+                        : walk_ins_repeats_receipt(m, &e->person->rec, e->command, &plan->now),
+                    DOUBT_SAME_NUMBER);
+}
+
 /* Most records are new, so these get by without a standing. */
 static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
 {
@@ -489,9 +512,9 @@ static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
     uint32_t doubts = plan->has_was ? doubts_of_rivals(m, v, &plan->was, &plan->now) : 0;
     if (!plan->is_kept)
         return doubts;
+    if (m->o.schema->has_walk_ins)
+        doubts |= doubts_of_receipt(m, e);
     if (plan->has_was) {
-        if (m->o.schema->has_walk_ins && doubts_reuses_receipt(m, e->command, &plan->was, v))
-            doubts |= doubt_bit(DOUBT_SAME_NUMBER);
         doubts |= doubts_of_change(m, e);
         if (e->debt == 0 && machine_rules(m) >= RULES_ACCOUNT)
             e->debt = debt_of_loss(m, e);

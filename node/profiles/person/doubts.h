@@ -12,7 +12,10 @@ uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct prof
  * or no order can depend on it. */
 msec_t doubts_level_since(struct machine *m, const struct command *c, const struct profile *p,
                           struct bytes facts);
-/* Does the command have a receipt, and its version `v` another shop or day than the order `was`? */
+/* Has the version `v` another shop or day than the order `was`? */
+bool doubts_is_other_sale(const struct machine *m, const struct sheet *was,
+                          const struct version *v);
+/* The same, if the command has a receipt. */
 bool doubts_reuses_receipt(const struct machine *m, const struct command *c,
                            const struct sheet *was, const struct version *v);
 /* Of its record and its spends. It sets the points of `e`, and stores nothing. */

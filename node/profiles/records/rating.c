@@ -24,7 +24,7 @@
 struct turn {
     msec_t moment;
     struct sheet_head head;
-    bool is_rated, stands;
+    bool is_rated, stands, is_walk_in;
     struct bytes sums; /* what it gives the facts that levels read */
 };
 
@@ -258,7 +258,8 @@ static bool is_bonus_taken(const struct walk *w, const struct sheet *s, uint32_t
     return false;
 }
 
-/* The view also counts older records, retired ones and events without a key. */
+/* The view also counts older records, retired ones and events without a key. Orders of
+ * walk-ins are no others. */
 static bool is_first_at(const struct walk *w, size_t at, const struct sheet *s)
 {
     struct fact count, span;
@@ -266,12 +267,14 @@ static bool is_first_at(const struct walk *w, size_t at, const struct sheet *s)
     for (size_t i = 0; i < w->n_turns; i++) {
         if (w->turns[i].head.event != s->event || !w->turns[i].stands)
             continue;
-        if (i < at)
+        if (i < at && !w->turns[i].is_walk_in)
             return false;
         walked++;
     }
     if (is_bonus_taken(w, s, 0))
         return false;
+    if (w->m->o.schema->has_walk_ins && w->r->book)
+        walked += stamp_count_walk_ins(w->r->book, s->event, w->r->since, s->place.hash);
     return !facts_find(w->r->view, FACT_TOTAL, s->event, bytes_of(NULL, 0), &count) ||
            count.number <= walked ||
            !facts_find(w->r->view, FACT_EVENT, s->event, bytes_of(NULL, 0), &span) ||
@@ -479,7 +482,8 @@ static struct turn turn_of(struct walk *w, const struct sheet *s, const struct s
     struct turn t = {.moment = moment_of_sheet(s),
                      .head = {.place = s->place, .event = s->event},
                      .is_rated = rating_applies(w->m->o.schema, s),
-                     .stands = counted && counted->kind == SHEET_COUNTS};
+                     .stands = counted && counted->kind == SHEET_COUNTS,
+                     .is_walk_in = w->m->o.schema->has_walk_ins && stamp_is_of_walk_in(s)};
     if (t.stands && w->m->o.schema->level_by) {
         struct standing standing = standing_of(counted, &w->m->scratch);
         t.sums = sums_of(w->m, &standing, t.is_rated);

@@ -7,6 +7,7 @@
 #define PROFILES_RATING_H
 
 #include "machine_internal.h"
+#include "book.h"
 #include "standing.h"
 
 /* An entry of a ledger, of a counter that levels read. */
@@ -27,7 +28,9 @@ struct rating {
     struct rating_addition *additions; /* after that time; the rating sorts them */
     size_t n_additions;
     struct bytes fragments; /* with additions: the facts that are not the book's */
-    bool is_backfill;       /* the records that came today keep no former answers */
+    struct book *book;      /* has the records before `since`; NULL: there are none */
+    msec_t since;
+    bool is_backfill; /* the records that came today keep no former answers */
 };
 
 /* Was it stored under `rated`, and is its day not before `from`? */

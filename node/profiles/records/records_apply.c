@@ -287,6 +287,44 @@ static bool plan_receipt(struct machine *m, const struct profile *p, const struc
     return plan->refusal == ERR_OK;
 }
 
+/* An order that first came with only a receipt is a walk-in's, even if the claim was earlier. */
+static bool is_for_walk_in(const struct machine *m, const struct profile *p,
+                           const struct command *c, const struct records_plan *plan)
+{
+    if (!m->o.schema->has_walk_ins || !p)
+        return false;
+    if (walk_ins_is_one(m, &p->rec))
+        return true;
+    return walk_ins_has_only_receipts(m, c) && !coupons_is_message(m, plan->message) &&
+           (!plan->has_was || !walk_ins_content(&plan->was) || stamp_is_of_walk_in(&plan->was));
+}
+
+/* Answers the questions of the new version `s` about the person. */
+static void stamp_version(struct machine *m, const struct profile *p, const struct command *c,
+                          struct sheet *s, struct records_plan *plan)
+{
+    const struct sheet *was = plan->has_was ? &plan->was : NULL;
+    const bool is_walk_in = is_for_walk_in(m, p, c, plan);
+    const struct bytes view =
+        p && (!is_walk_in || walk_ins_is_one(m, &p->rec)) ? p->view : bytes_of(NULL, 0);
+    struct version *v = &s->versions->v;
+    if (v->is_extended)
+        v->stamp = stamp_make(m, s->event, v, was,
+                              m->o.schema->has_walk_ins
+                                  ? stamp_view_without_walk_ins(&plan->book, s, was, view)
+                                  : view,
+                              c->facts);
+    if (is_walk_in)
+        v->stamp = stamp_as_walk_in(m, v);
+    if (m->o.schema->loyalty_key && v->is_extended)
+        v->stamp = bonuses_stamp(m, plan, v, view, c->facts);
+    v->takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
+    if (was || m->o.schema->loyalty_key)
+        v->inherited = inherited_make(m, s, was, view, c->facts);
+    if (m->o.schema->has_rated)
+        v->stamp = inherited_note_named(m, s);
+}
+
 static void plan_record(struct machine *m, const struct profile *p, const struct command *c,
                         struct sheet *s, struct records_plan *plan)
 {
@@ -304,21 +342,7 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
         return;
     if (plan->has_was)
         s->versions->v.counters = with_first_rules(m, &plan->was, s->versions->v.counters);
-    if (s->versions->v.is_extended)
-        s->versions->v.stamp =
-            stamp_make(m, s->event, &s->versions->v, plan->has_was ? &plan->was : NULL,
-                       p ? p->view : bytes_of(NULL, 0), c->facts);
-    if (m->o.schema->has_walk_ins && p && walk_ins_is_one(m, &p->rec))
-        s->versions->v.stamp = stamp_as_walk_in(m, &s->versions->v);
-    if (m->o.schema->loyalty_key && s->versions->v.is_extended)
-        s->versions->v.stamp =
-            bonuses_stamp(m, plan, &s->versions->v, p ? p->view : bytes_of(NULL, 0), c->facts);
-    s->versions->v.takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
-    if (plan->has_was || m->o.schema->loyalty_key)
-        s->versions->v.inherited = inherited_make(m, s, plan->has_was ? &plan->was : NULL,
-                                                  p ? p->view : bytes_of(NULL, 0), c->facts);
-    if (m->o.schema->has_rated)
-        s->versions->v.stamp = inherited_note_named(m, s);
+    stamp_version(m, p, c, s, plan);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
     plan->is_kept = true;
     if (m->o.schema->has_rated && !(s->versions->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)))

@@ -6,6 +6,7 @@
 #include "records.h"
 #include "rerating.h"
 #include "take_back.h"
+#include "walk_ins.h"
 
 #include <cluster/rules.h>
 
@@ -17,8 +18,14 @@ static size_t side_of_unlink(const void *owners, const struct sheet *s, size_t a
     return number_set_has(owners, s->versions[at].owner) ? 1 : 2;
 }
 
-/* Adds the sheets of another book; with `owners`, only their versions. */
-static uint64_t add_book(struct filing *f, struct book *from, const struct number_set *owners)
+/* One side of an unlink. */
+struct side {
+    struct number_set owners;
+    bool is_walk_in, is_other_walk_in;
+};
+
+/* Adds the sheets of another book; with `side`, only its versions. */
+static uint64_t add_book(struct filing *f, struct book *from, const struct side *side)
 {
     struct arena *scratch = &from->m->scratch;
     struct arena_mark mark = arena_mark(scratch);
@@ -27,9 +34,11 @@ static uint64_t add_book(struct filing *f, struct book *from, const struct numbe
     uint64_t common = 0;
     for (struct book_walk w = book_newer_than(from, NULL);
          book_next(&w, &h) && book_read(from, &h, &s); arena_rewind(scratch, mark)) {
-        if (owners) {
-            coupons_mark_copies(from, &s, side_of_unlink, owners);
-            s = sheet_of_owners(&s, owners, scratch);
+        if (side) {
+            coupons_mark_copies(from, &s, side_of_unlink, &side->owners);
+            s = side->is_walk_in == side->is_other_walk_in
+                    ? sheet_of_owners(&s, &side->owners, scratch)
+                    : walk_ins_part_sheet(from->m, &s, &side->owners, side->is_walk_in);
         }
         common += s.n > 0 ? filing_add(f, &s) : 0;
     }
@@ -213,15 +222,17 @@ uint64_t records_import(struct machine *m, struct profile *w, const struct recor
 
 /* --- unlinks --- */
 
-static void part_book(struct machine *m, struct book *from, struct profile *side)
+static void part_book(struct machine *m, struct book *from, struct profile *side,
+                      const struct profile *other)
 {
-    struct number_set owners = record_handles(&side->rec, &m->scratch);
+    const struct side own = {record_handles(&side->rec, &m->scratch),
+                             walk_ins_is_one(m, &side->rec), walk_ins_is_one(m, &other->rec)};
     side->rec.book = 0;
     struct filing f = filing_open(m, side);
     f.member = 0;
     f.is_stale = true;
     inherit_cover(&f, from->is_covered, from->cover);
-    (void)add_book(&f, from, &owners);
+    (void)add_book(&f, from, &own);
     take_back_close(&f, side);
 }
 
@@ -229,8 +240,8 @@ void records_part(struct machine *m, struct profile *stays, struct profile *leav
 {
     struct book from = {0};
     if (stays->rec.book && book_open(m, stays->rec.book, &from)) {
-        part_book(m, &from, stays);
-        part_book(m, &from, leaves);
+        part_book(m, &from, stays, leaves);
+        part_book(m, &from, leaves, stays);
         book_drop(m, from.number);
     }
     if (from.is_covered)

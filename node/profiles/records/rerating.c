@@ -127,6 +127,8 @@ void rerating_plan(struct machine *m, const struct profile *p, const struct comm
         return;
     r.view = !p ? c->facts : c->facts.len > 0 ? facts_joined(m, p->view, c->facts) : p->view;
     if (plan->book.number) {
+        r.book = &plan->book;
+        r.since = place.ts;
         n_later = read_sheets(&plan->book, place.ts, INT64_MAX, place.hash, RERATING_RECORDS_MAX,
                               &r.sheets);
         if (asks_once(schema_event_by_id(m->o.schema, plan->now.event), &plan->now))
@@ -186,7 +188,8 @@ static void walk(struct filing *f, struct profile *p, msec_t since, size_t most)
 {
     struct machine *m = f->book.m;
     const struct schema *schema = m->o.schema;
-    struct rating r = {.m = m, .view = p->view, .is_backfill = f->is_backfill};
+    struct rating r = {
+        .m = m, .view = p->view, .book = &f->book, .since = since, .is_backfill = f->is_backfill};
     struct refiling to = {.m = m, .f = f};
     bool has_once = false;
     size_t n = read_sheets(&f->book, since, INT64_MAX, 0, most, &r.sheets);

@@ -96,6 +96,44 @@ static bool has_other_record(struct bytes view, name_id event, const struct shee
            count.number > (was && was->kind == SHEET_COUNTS ? 1 : 0);
 }
 
+bool stamp_is_of_walk_in(const struct sheet *s)
+{
+    return earning_stamp_has(sheet_group_at(s, &(size_t){0}).best->v.stamp, EARNING_WALK_IN, 0);
+}
+
+int64_t stamp_count_walk_ins(struct book *b, name_id event, msec_t end, uint64_t but)
+{
+    const struct arena_mark mark = arena_mark(&b->m->scratch);
+    struct sheet_head head;
+    struct sheet sheet;
+    int64_t n = 0;
+    bool goes_on = true;
+    for (struct book_walk w = book_older_than(b, &(struct sheet_place){end, 0});
+         goes_on && book_next(&w, &head); arena_rewind(&b->m->scratch, mark)) {
+        if (head.event != event || head.kind != SHEET_COUNTS || head.place.hash == but)
+            continue;
+        goes_on = book_read(b, &head, &sheet) && stamp_is_of_walk_in(&sheet);
+        n += goes_on;
+    }
+    return n;
+}
+
+struct bytes stamp_view_without_walk_ins(struct book *b, const struct sheet *s,
+                                         const struct sheet *was, struct bytes view)
+{
+    const struct version *v = &s->versions->v;
+    struct facts_builder less;
+    if (!b->number || !has_other_record(view, s->event, was) ||
+        !(questions_of(v->terms).first || (v->keeps & VERSION_KEEPS_LINES)))
+        return view;
+    const int64_t n = stamp_count_walk_ins(b, s->event, INT64_MAX, s->place.hash);
+    if (n == 0)
+        return view;
+    facts_builder_init(&less, &b->m->scratch);
+    standing_add_total(&less, s->event, 0, -n);
+    return facts_joined(b->m, view, facts_built(b->m, &less));
+}
+
 /* While a first record did not stand, another may have taken its place. */
 static void put_first(struct buf *out, struct bytes kept, bool has_other, const struct sheet *was)
 {
@@ -111,13 +149,18 @@ struct bytes stamp_of_spare(struct machine *m, const struct profile *p,
     struct book book;
     struct sheet_head head;
     struct sheet sheet;
-    size_t n = 0;
+    size_t n = 0, n_walk_ins = 0;
     bool is_first;
     if (!questions_of(r->version.terms).first || !p->rec.book || !book_find(m, p->rec.book, &book))
         return bytes_of(NULL, 0);
     for (struct book_walk w = book_newer_than(&book, NULL); book_next(&w, &head);) {
         if (head.event != r->event || head.kind != SHEET_COUNTS)
             continue;
+        if (m->o.schema->has_walk_ins && book_read(&book, &head, &sheet) &&
+            stamp_is_of_walk_in(&sheet)) {
+            n_walk_ins++;
+            continue;
+        }
         if (head.place.ts < r->version.ts || ++n > LATER_RECORDS_MAX ||
             !book_read(&book, &head, &sheet) ||
             !earning_stamped_first(best_stamp(&sheet), &is_first) || is_first)
@@ -126,7 +169,7 @@ struct bytes stamp_of_spare(struct machine *m, const struct profile *p,
     /* Retired records and plain events are others too. */
     struct fact count;
     if (facts_find(p->view, FACT_TOTAL, r->event, bytes_of(NULL, 0), &count) &&
-        count.number > (int64_t)n)
+        count.number > (int64_t)(n + n_walk_ins))
         return bytes_of(NULL, 0);
     buf_reset(&m->row);
     earning_stamp_first(&m->row, true);

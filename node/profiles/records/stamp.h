@@ -2,6 +2,7 @@
 #ifndef PROFILES_STAMP_H
 #define PROFILES_STAMP_H
 
+#include "book.h"
 #include "machine_internal.h"
 #include "standing.h"
 
@@ -13,6 +14,13 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
                         const struct sheet *was, struct bytes view, struct bytes facts);
 /* The stamp of `v` with the answer that it came for a walk-in. */
 struct bytes stamp_as_walk_in(struct machine *m, const struct version *v);
+bool stamp_is_of_walk_in(const struct sheet *s);
+/* Counts the event's records that stand and came for walk-ins, from `end` backwards, until another
+ * one stands. It leaves out the record with the hash `but`. */
+int64_t stamp_count_walk_ins(struct book *b, name_id event, msec_t end, uint64_t but);
+/* For stamp_make: her orders as a walk-in do not keep the new version `s` from being the first. */
+struct bytes stamp_view_without_walk_ins(struct book *b, const struct sheet *s,
+                                         const struct sheet *was, struct bytes view);
 /* The version whose time the record has with `v`. */
 const struct version *stamp_timing(const struct version *v, const struct sheet *was);
 /* How near that day is to the birthday in the trait, which may be NULL. */

@@ -6,6 +6,7 @@
 
 #include <base/rng.h>
 #include <cluster/rules.h>
+#include <proto/doubt.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -128,7 +129,7 @@ static void test_a_claim_may_come_first_and_by_a_shared_key(void **state)
     FIRM("m1 a2");
     FIRM("a2 | order_no=R2 amount=50");
     assert_int_equal(points(w, "m1"), 50);
-    assert_int_equal(view_counter(view(w, "m1"), "growth"), 7);
+    assert_int_equal(view_counter(view(w, "m1"), "growth"), 0);
     FIRM("m1 d1");
     FIRM("a3 | order_no=R3 amount=30");
     FIRM("a3 d1");
@@ -386,6 +387,152 @@ static void test_a_rated_order_gets_the_level_but_is_never_the_first(void **stat
     assert_members(w, 1);
 }
 
+/* One walk-in's order is older than her own first order, and the other is newer. */
+static void test_orders_and_claims_give_the_same_points_in_any_order(void **state)
+{
+    struct world *w = *state;
+    for (unsigned k = 0; k < 120; k++) {
+        unsigned left[] = {0, 1, 2, 3, 4};
+        char member[8];
+        (void)snprintf(member, sizeof member, "m%u", k);
+        for (unsigned n = 5, rest = k; n > 0; rest /= n--) {
+            const unsigned fact = left[rest % n], receipt = 2 * k + fact % 2;
+            left[rest % n] = left[n - 1];
+            if (fact < 2)
+                FIRM("a%u ago=%u | order_no=R%u amount=30", receipt, fact ? 1 : 3, receipt);
+            else if (fact < 4)
+                FIRM("%s a%u", member, receipt);
+            else
+                FIRM("%s ago=2 | order_no=A amount=100", member);
+        }
+        FIRM("%s | order_no=B amount=1", member);
+        assert_int_equal(points(w, member), 161);
+        assert_int_equal(view_counter(view(w, member), "growth"), 7);
+    }
+    assert_members(w, 120);
+}
+
+static void test_an_early_claim_brings_no_level_and_a_correction_takes_no_bonus(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a1 growth=1000");
+    FIRM("a1 | order_no=R1 amount=20");
+    assert_int_equal(points(w, "m1"), 20);
+    FIRM("m2 a2 | order_no=R2 amount=20");
+    FIRM("a2 | order_no=R2 amount=30 updated=2");
+    assert_int_equal(view_counter(view(w, "m2"), "growth"), 7);
+}
+
+static void test_an_unlinked_order_loses_the_first_order_s_bonus(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a2 | order_no=R2 amount=20");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a2").code, ERR_OK);
+    FIRM("m2 a2");
+    assert_int_equal(points(w, "m2"), 20);
+    assert_int_equal(view_counter(view(w, "m2"), "growth"), 0);
+    assert_members(w, 2);
+}
+
+/* The bits of `k` choose the shards, who is older, and whether her own order has a receipt. */
+static void test_a_claim_never_makes_one_order_of_two(void **state)
+{
+    struct world *w = *state;
+    for (unsigned k = 0; k < 24; k++) {
+        char member[8], own[8] = "";
+        (void)snprintf(member, sizeof member, "m%u", k);
+        if (k & 2)
+            (void)snprintf(own, sizeof own, "a%u", 100 + k);
+        if (k & 1)
+            FIRM("a%u ago=1 | order_no=7 amount=200", 5 * k / 4);
+        FIRM("%s %s ago=%u | order_no=7 amount=100", member, own, k & 2 ? 1 : 2);
+        FIRM("a%u ago=1 | order_no=7 amount=200", 5 * k / 4);
+        assert_refused(import_event(w, 0, "%s a%u", member, 5 * k / 4));
+        assert_refused(
+            import_event(w, 0, "%s a%u ago=1 | order_no=7 amount=200", member, 5 * k / 4));
+        assert_int_equal(points(w, member), 100);
+    }
+    FIRM("m50 ago=1 | order_no=8 amount=10"); /* the same order, once without its receipt */
+    FIRM("a50 ago=1 | order_no=8 amount=10");
+    FIRM("m50 a50");
+    assert_int_equal(orders(w, "m50"), 1);
+    assert_members(w, 25);
+}
+
+static bool doubts(struct world *w, enum doubt doubt, const char *text)
+{
+    const struct saga_answer a = import_event(w, 0, "%s", text);
+    assert_int_equal(a.code, ERR_OK);
+    return (a.doubts & doubt_bit(doubt)) != 0;
+}
+
+static void test_a_repeated_receipt_or_number_is_told(void **state)
+{
+    struct world *w = *state;
+    assert_false(doubts(w, DOUBT_SAME_NUMBER, "a1 ago=9 | order_no=A amount=20"));
+    assert_false(doubts(w, DOUBT_SAME_NUMBER, "a1 ago=9 | order_no=A2 amount=20"));
+    FIRM("m1 a1");
+    assert_false(doubts(w, DOUBT_SAME_NUMBER, "a1 | order_no=A refund=F amount=5"));
+    assert_true(doubts(w, DOUBT_SAME_NUMBER, "a1 | order_no=B amount=900"));
+    FIRM("a2 ago=9 | order_no=C amount=20");
+    assert_true(doubts(w, DOUBT_SAME_NUMBER, "m2 a2 | order_no=D amount=900"));
+    assert_false(doubts(w, DOUBT_SAME_NUMBER, "m2 a3 ago=1 | order_no=E amount=10"));
+    assert_true(doubts(w, DOUBT_SAME_NUMBER, "m2 a4 ago=1 | order_no=E amount=20"));
+}
+
+static void test_a_refund_of_a_moved_order_is_told(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 a1 | order_no=R1 amount=20");
+    assert_false(doubts(w, DOUBT_UNMATCHED, "a1 | order_no=R1 refund=F amount=5"));
+    FIRM("m1 | order_no=R1 void=1 updated=2");
+    FIRM("m2 | order_no=R1 amount=20 updated=3");
+    assert_true(doubts(w, DOUBT_UNMATCHED, "a1 | order_no=R1 refund=G amount=5"));
+}
+
+static void test_refunds_and_voids_leave_with_an_imported_order(void **state)
+{
+    struct world *w = *state;
+    const uint32_t import = import_begin(w, 7);
+    for (unsigned i = 1; i <= 2; i++) {
+        IMPORT(import, "a%u | order_no=R%u amount=20", i, i);
+        IMPORT(import, "m1 a%u", i);
+    }
+    FIRM("m1 | order_no=R1 refund=F amount=5");
+    FIRM("m1 | order_no=R2 void=1");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a1").code, ERR_OK);
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "a2 m1").code, ERR_OK);
+    IMPORT(import, "m2 a1 a2");
+    assert_int_equal(points(w, "m2"), 15);
+    assert_int_equal(orders(w, "m1"), 0);
+    world_check(w);
+    import_undo(w, import);
+    assert_int_equal(owner(w, "a1"), 0);
+}
+
+static void test_a_void_stays_with_both_sides_of_an_unlink(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 | order_no=R3 amount=20");
+    FIRM("m1 a3 | order_no=R3 amount=30 updated=2");
+    FIRM("m1 | order_no=R3 void=1 updated=3");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a3").code, ERR_OK);
+    assert_int_equal(orders(w, "m1") + orders(w, "a3"), 0);
+    assert_members(w, 1);
+}
+
+static void test_a_receipt_leaves_with_its_buyer(void **state)
+{
+    struct world *w = *state;
+    FIRM("m2 a1 ago=2 | order_no=R1 amount=20");
+    FIRM("m1 m2");
+    FIRM("m1 a1 | order_no=R1 refund=F amount=5");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 m2").code, ERR_OK);
+    assert_int_equal(points(w, "m2"), 15);
+    assert_int_equal(orders(w, "m1"), 0);
+    assert_members(w, 2);
+}
+
 static void test_expiry_leaves_nothing_of_a_walk_in(void **state)
 {
     struct world *w = *state;
@@ -442,6 +589,16 @@ int main(void)
         TEST(test_an_undo_removes_walk_ins_and_claims, setup),
         TEST(test_an_erase_takes_the_receipts, setup),
         TEST(test_a_rated_order_gets_the_level_but_is_never_the_first, setup_rated),
+        TEST(test_orders_and_claims_give_the_same_points_in_any_order, setup),
+        TEST(test_orders_and_claims_give_the_same_points_in_any_order, setup_rated),
+        TEST(test_an_early_claim_brings_no_level_and_a_correction_takes_no_bonus, setup),
+        TEST(test_an_unlinked_order_loses_the_first_order_s_bonus, setup),
+        TEST(test_a_claim_never_makes_one_order_of_two, setup),
+        TEST(test_a_repeated_receipt_or_number_is_told, setup),
+        TEST(test_a_refund_of_a_moved_order_is_told, setup),
+        TEST(test_refunds_and_voids_leave_with_an_imported_order, setup),
+        TEST(test_a_void_stays_with_both_sides_of_an_unlink, setup),
+        TEST(test_a_receipt_leaves_with_its_buyer, setup),
         TEST(test_expiry_leaves_nothing_of_a_walk_in, setup),
         TEST(test_expiry_spares_members_and_frees_an_unlinked_receipt, setup),
     };

@@ -126,7 +126,7 @@ export const REQUESTS = {
   needs_rules: '$1需要规则版本 $2，而集群当前为 $3：请在所有进程都换用新版本后执行 oneidctl upgrade',
   bad_entry_name: '名称须为 1 至 $1 字节，且不含控制字符',
   doubt_undated_version: '缺少 updated 的订单版本未被采用，且与已有订单不一致',
-  doubt_shared_number: '该客户在其他店铺或其他时间已有同号订单，只计入其中一笔',
+  doubt_shared_number: '该客户在其他店铺或其他时间已有同号订单，只计入其中一笔；或此前已有订单使用这张小票',
   doubt_undated_no: '来源重复了未注明日期的退订，使后来的同意失效',
   doubt_value_replaced: '指定的等级，或通过交接或批量更新设置的值被覆盖',
   doubt_spend_returned: '订单的新版本退还了已使用的积分',

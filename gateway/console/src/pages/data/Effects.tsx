@@ -59,8 +59,9 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
     (n: string) => `${n} 笔订单与已有订单不一致，已有订单保持不变。请提供每次变更的时间。`,
   ],
   same_number: [
-    (n: string) => `Orders whose number the person has from another shop or time: ${n}. Only one of the two counts.`,
-    (n: string) => `${n} 笔订单与该客户在其他店铺或其他时间的订单同号，两笔中只计入一笔。`,
+    (n: string) =>
+      `Orders whose number or receipt the person has from another shop or time: ${n}. Each number counts once.`,
+    (n: string) => `${n} 笔订单与该客户在其他店铺或其他时间的订单同号或同小票，同号的只计入一笔。`,
   ],
   repeated_no: [
     (n: string) =>
