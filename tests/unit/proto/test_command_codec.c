@@ -134,7 +134,7 @@ static void test_command_required_fields(void **state)
         c = full_command(f, t);
         c.other = 0;
         if (t == COMMAND_FREEZE || t == COMMAND_ABSORB || t == COMMAND_LEAD ||
-            t == COMMAND_RESYNC || t == COMMAND_HOLD)
+            t == COMMAND_RESYNC || t == COMMAND_HOLD || t == COMMAND_TABLE_WRITE)
             refuse(f, c, "missing other");
         else
             assert_int_equal(decode_one(f, &c, &got, NULL), ERR_OK);
@@ -163,7 +163,8 @@ static void test_command_required_fields(void **state)
                        t == COMMAND_AUTOMATION;
         c = full_command(f, t);
         c.name = (struct bytes){0};
-        if (changes || t == COMMAND_WATCH_START || t == COMMAND_WATCH_STOP || command_is_watch(t))
+        if (changes || t == COMMAND_WATCH_START || t == COMMAND_WATCH_STOP || command_is_watch(t) ||
+            t == COMMAND_TABLE_WRITE || t == COMMAND_TABLE_READ)
             refuse(f, c, "missing name");
         c = full_command(f, t);
         c.catalogue = 0;
