@@ -85,7 +85,7 @@ static void set_cell(struct lookup_table *t, struct lookup_column *c, uint32_t r
         struct bytes old = lookup_text(c, row), text = value ? value->text : (struct bytes){0};
         if (bytes_equal(old, text))
             return;
-        t->waste += old.len;
+        t->waste += old.len > 0 ? old.len + sizeof(uint64_t) : 0;
         uint32_t cell = 0;
         if (text.len > 0)
             cell = c->type == CELL_TEXT ? texts_add(&c->values.texts, text)
