@@ -196,8 +196,8 @@ static struct oneid_call *start(struct oneid_client *c, struct input *in, const 
     return client_start(c, in, &s, deadline_ms);
 }
 
-struct oneid_call *tables_write(struct oneid_client *c, const char *table,
-                                const Oneid__V1__TableWrite *write, uint32_t deadline_ms)
+struct oneid_call *tables_ask_write(struct oneid_client *c, const char *table,
+                                    const Oneid__V1__TableWrite *write, uint32_t deadline_ms)
 {
     return start(c, &(struct input){0}, table, &write->base, &WRITTEN, deadline_ms);
 }

@@ -54,7 +54,7 @@ void reads_table_write(struct exchange *x)
     write.trial = a->query.dry_run = a->query.dry_run || write.trial;
     if (write.n_rows > 1)
         exchange_charge(x, write.n_rows - 1);
-    ask_call(a, tables_write(exchange_client(x), exchange_param(x, "table"), &write, 0),
+    ask_call(a, tables_ask_write(exchange_client(x), exchange_param(x, "table"), &write, 0),
              write_written);
 }
 

@@ -10,8 +10,8 @@
 #include <proto/generated.h>
 
 /* A packed write of more than TABLE_BATCH_MAX bytes is refused with ONEID_ERR_INVALID. */
-struct oneid_call *tables_write(struct oneid_client *c, const char *table,
-                                const Oneid__V1__TableWrite *write, uint32_t deadline_ms);
+struct oneid_call *tables_ask_write(struct oneid_client *c, const char *table,
+                                    const Oneid__V1__TableWrite *write, uint32_t deadline_ms);
 const Oneid__V1__TableWritten *tables_written_of(const struct oneid_result *r);
 
 struct oneid_call *tables_ask(struct oneid_client *c, const char *table,

@@ -186,7 +186,7 @@ struct oneid_call *lookup_load_ask(struct lookup_load *l, struct oneid_client *c
     write.trial = !l->is_writing;
     write.more = l->is_writing && !l->has_read_all;
     write.file = l->is_writing ? l->hash | 1 : 0;
-    return tables_write(c, l->into->name, &write, 0);
+    return tables_ask_write(c, l->into->name, &write, 0);
 }
 
 static void take_sizes(struct lookup_load *l, const Oneid__V1__TableSizes *sizes)

@@ -138,7 +138,7 @@ static void send_next(struct feeder *f)
         write.trial = w->purpose == COMPARES_NAMES;
         struct oneid_client *c = f->plan.writer ? f->plan.writer(f->plan.ctx) : f->plan.client;
         enum oneid_code code =
-            oneid_then(tables_write(c, w->table->name, &write, 0), on_written, f);
+            oneid_then(tables_ask_write(c, w->table->name, &write, 0), on_written, f);
         if (code == ONEID_OK) {
             f->n_pending++;
             return;

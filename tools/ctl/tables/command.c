@@ -74,7 +74,7 @@ static int write_rows(struct session *s, const struct options *o, Oneid__V1__Tab
 {
     const Oneid__V1__TableWrite write = {GENERATED(table_write), .rows = rows, .n_rows = n,
                                          .trial = o->preview};
-    struct oneid_result *r = session_wait(tables_write(s->client, o->args[1], &write, 0));
+    struct oneid_result *r = session_wait(tables_ask_write(s->client, o->args[1], &write, 0));
     const Oneid__V1__TableWritten *w = tables_written_of(r);
     if (w && o->json) {
         struct emit e = emit_begin(stdout);
