@@ -4,6 +4,7 @@
 
 #include <base/hash.h>
 #include <base/iso_time.h>
+#include <cluster/walk_in.h>
 #include <formats/value.h>
 
 #include <stdlib.h>
@@ -40,7 +41,9 @@ static struct look look_at(struct reconcile *r, struct evidence *c, struct bytes
 {
     const struct notation *n = &r->map->notation;
     struct csv_shape shape = csv_look_shape(text);
-    struct look l = {.shape = find_shape(r, c, text, &shape)};
+    bool is_walk_in =
+        r->map->walk_ins && role_of(c) == COLUMN_ID && !strchr(shape.text, '9') && walk_in_is(text);
+    struct look l = {.shape = is_walk_in ? NULL : find_shape(r, c, text, &shape)};
     l.kind = csv_look_quickly(text, &shape, n, &l.number);
     if (l.kind != CSV_KIND_EMPTY)
         return l;
@@ -277,8 +280,8 @@ static void describe_shapes(struct reconcile *r, const struct evidence *c,
     const struct shape *usual = c->shapes;
     for (const struct shape *s = c->shapes; s < c->shapes + c->n_shapes; s++)
         usual = s->all.rows > usual->all.rows ? s : usual;
-    if (!odd || c->is_skipped || c->is_status || !strchr(usual->shape.text, '9') ||
-        strchr(usual->shape.text, '@') ||
+    if (!odd || c->is_skipped || c->is_status || role_of(c) == COLUMN_NAME_OF ||
+        !strchr(usual->shape.text, '9') || strchr(usual->shape.text, '@') ||
         (c->has_more_shapes && 2 * usual->all.rows < cells_filled(c)))
         return;
     bool are_numbers = role_of(c) != COLUMN_ID && cells_are(c, CSV_KIND_NUMBER, CSV_KIND_NUMBER);
