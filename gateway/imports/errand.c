@@ -146,6 +146,7 @@ enum error_code errand_reopen(struct errand *a)
     table_close(&a->table);
     a->table.tally.memory_max = TALLY_MAX;
     a->table.rules = a->rules;
+    a->table.past = &a->past.found;
     if (grant_may_see(a->grant, DATUM_LEVEL, bytes_of_str(""))) /* a guess tells of their labels */
         a->table.labels = buf_bytes(&a->labels);
     a->table.expected = a->expected;
@@ -270,6 +271,7 @@ void errand_close(struct errand *a)
     *at = a->next;
     if (a->kind->close)
         a->kind->close(a);
+    past_close(&a->past);
     lookup_readers_close(&a->readers);
     lookup_load_close(&a->load);
     if (a->done_fd >= 0) {

@@ -5,6 +5,7 @@
 
 #include <base/emit.h>
 #include <importer/lookup_readers.h>
+#include <importer/past.h>
 #include <importer/spellings.h>
 #include <importer/table.h>
 #include <imports/imports.h>
@@ -38,6 +39,7 @@ struct errand {
     const char *into;     /* the look-up table that the route names; may be NULL */
     bool outlasts_client; /* it is not cancelled when the client goes */
     struct lookup_readers readers;
+    struct past past;
     void (*on_loaded)(struct errand *a);
 
     /* The step's. */
@@ -84,8 +86,8 @@ enum error_code errand_pass(struct errand *a);
 enum error_code errand_reread(struct errand *a);
 
 /* Asks the cluster for the values that are wanted, if the source may count them. They go to the
- * table's reconciliation, or else to `known`. Then it runs `then`, perhaps at once, and also if the
- * cluster is away or the errand is cancelled. */
+ * table's reconciliation, or else to `known` and `past`. Then it runs `then`, perhaps at once, and
+ * also if the cluster is away or the errand is cancelled. */
 void errand_learn(struct errand *a, void (*then)(struct errand *a));
 /* Likewise looks up the formatted numbers of a first pass, if the source may read them. A preview
  * waits only briefly. `spellings.failure` then tells whether the cluster was away. */

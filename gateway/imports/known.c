@@ -59,11 +59,34 @@ static bool ask_rows(struct errand *a)
     return false;
 }
 
+static void on_past(void *errand, const struct oneid_result *r)
+{
+    struct errand *a = errand;
+    past_take(&a->past, r);
+    errand_learn(a, a->then);
+}
+
+/* False: nothing of the past is left to ask for. */
+static bool ask_past(struct errand *a)
+{
+    const struct table *t = &a->table;
+    bool is_wanted =
+        t->reconcile ? reconcile_wishes_past(t->reconcile) : t->into || a->mapping.len == 0;
+    if (!is_wanted || a->err.code != ERR_OK || a->is_cancelled || !errand_may_read(a) ||
+        grant_hides(a->grant) || grant_within(a->grant).len > 0)
+        return false;
+    struct oneid_call *call =
+        past_ask(&a->past, schema_version_schema(t->schema), t->into, exchange_client(a->x));
+    return call && oneid_then(call, on_past, a) == ONEID_OK;
+}
+
 void errand_learn(struct errand *a, void (*then)(struct errand *a))
 {
+    a->then = then;
+    if (ask_past(a))
+        return;
     const char *by = a->wanted ? a->wanted->name : NULL;
     a->wanted = NULL;
-    a->then = then;
     if (ask_rows(a))
         return;
     while (a->table.reconcile && (by = reconcile_wish(a->table.reconcile))) {

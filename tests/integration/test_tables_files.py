@@ -361,6 +361,64 @@ class OrderTest(TablesTest):
         self.assertEqual(self.rows("shops", "g"), {"g1": ["西湖店"]})
 
 
+class PastTest(TablesTest):
+    """A guess fits what the cluster already has. Only one test may send orders."""
+
+    HEAD = "单据编号,销售时间,门店编号,会员卡号,商品编码,商品名称,实收金额\n"
+
+    def preview(self, path="/v1/imports", **fields):
+        return Described(self.cluster.gateway_ports[0], KEY).post(f"{path}/preview", form(**fields), headers=TYPE)
+
+    def sell(self, text, *options):
+        return self.cluster.ctl("import", self.write("sales.csv", text), *options, *PATIENT).stdout
+
+    def test_later_files_fit_the_first(self):
+        rows = [f"XS100{i},{DAY} 10:00,001,{who},SP00{i},{name},{i}00\n" for i, (who, name) in enumerate(
+            (("VIP0001", "奶粉900g"), ("散客", "纸尿裤L54"), ("VIP0003", "米粉200g"), ("VIP0004", "果泥90g")), 1)]
+        first, late = self.HEAD + "".join(rows), self.HEAD + rows[1].replace("散客", "VIP0002")
+        seen = self.preview(file=first)
+        self.assertEqual((seen["options"]["walk_ins"], seen["notes"]), ("receipt", []))
+        self.assertEqual([c["odd"] for c in seen["reconciliation"]["columns"] if c["odd"]], [])
+
+        self.sell(self.HEAD + rows[0], "--guess", "--yes")
+        plain = self.preview(file=late)["mapping"]
+        self.assertNotIn("walk_ins", plain)
+        self.assertNotIn("notes", self.preview(file=late, mapping=plain)["reconciliation"])
+        self.assertIn("first import earlier ones again", self.preview(file=first)["mapping"])
+        self.assertIn("first import earlier ones again", self.sell(first, "--guess", "--yes"))
+
+        for orders in ({False: [3, 800], True: [1, 200]}, {False: [4, 1000]}):
+            self.assertEqual(self.sales('"001"'), orders)
+            seen = self.preview(file=late)
+            self.assertEqual((seen["options"]["walk_ins"], seen["notes"]), ("receipt", []))
+            self.assertNotIn("walk_ins", self.preview(file=late.replace("XS1002", "12"))["options"])
+            [note] = self.preview(file=late, mapping=plain)["reconciliation"]["notes"]
+            self.assertEqual((note["kind"], note["choices"][0]["yaml"]), ("no_receipts", 'walk_ins: "receipt"'))
+            self.assertIn("not sent as a receipt", self.sell(late, "--map", self.write("map.yml", plain), "--preview"))
+            self.assertIn("walk_ins: receipt", self.sell(late, "--guess", "--yes"))
+        self.assert_keys_fit_the_orders()
+
+    def assert_keys_fit_the_orders(self):
+        goods = "商品编码,商品条码,品牌\nSP001,6901,安贝\nSP009,6909,贝乐\n"
+        wrong = "into: products\ncolumns: {商品条码: key, 品牌: column brand}\n"
+        seen = self.preview("/v1/tables/products/imports", file=goods)
+        self.assertEqual((seen["columns"][0]["role"], seen["added"], seen["only_new_keys"]), ("key", 1, False))
+        self.assertTrue(self.preview("/v1/tables/products/imports", file=goods, mapping=wrong)["only_new_keys"])
+        self.assertIn("WARNING: none of the file's keys", self.fill("products", goods, mapping=wrong).stdout)
+        self.assertIn("商品编码: key", self.fill("products", goods, "--guess", "--preview").stdout)
+        # The shops have no rows, so only the orders know their keys.
+        for key, warns in (("1", True), ("001", False)):
+            out = self.fill("shops", f"门店编号,门店名称\n{key},新街口店\n", "--guess", "--preview").stdout
+            self.assertEqual("WARNING" in out, warns)
+
+    def test_the_keys_of_a_table_choose_the_column(self):
+        text = "id,code,note\n1,A,x\n2,B,y\n"
+        seen = self.preview("/v1/tables/related/imports", file=text)
+        self.assertEqual((seen["columns"][0]["role"], seen["only_new_keys"]), ("key", False))
+        self.fill("related", "key\nB\n")
+        self.assertIn("code: key", self.fill("related", text, "--guess", "--preview").stdout)
+
+
 @needs_kafka
 class FeedTest(TablesTest):
     def test_changes_fill_tables_and_delete_only_on_request(self):

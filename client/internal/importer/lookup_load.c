@@ -54,7 +54,7 @@ static void refuse(struct lookup_load *l, uint64_t line, const struct complaint 
 
 static uint64_t hash_key(const char *key)
 {
-    return hash64(schema_trimmed(bytes_of_str(key)));
+    return csv_key_hash(bytes_of_str(key));
 }
 
 static uint32_t rows_max(const struct lookup_load *l)
@@ -200,6 +200,18 @@ static void take_sizes(struct lookup_load *l, const Oneid__V1__TableSizes *sizes
     l->stage = LOOKUP_READING;
 }
 
+static bool has_only_new_keys(struct lookup_load *l)
+{
+    struct csv_keys used = l->file->past ? l->file->past->used : (struct csv_keys){0};
+    if (l->counts.added < l->rows)
+        return false;
+    for (size_t i = 0; i < used.n; i++) {
+        if (tally_count(&l->keys, used.hashes[i]) > 0)
+            return false;
+    }
+    return l->old_rows + used.n > 0;
+}
+
 /* A trial sees one batch, so the sum of the file is judged here. */
 static void end_trial(struct lookup_load *l)
 {
@@ -209,6 +221,7 @@ static void end_trial(struct lookup_load *l)
     bool is_copy_full = l->grown_copied > 0 &&
                         l->grown_copied > ((int64_t)TABLES_COPIED_MIB_MAX << 20) - l->copied_bytes;
     l->stage = LOOKUP_RESTING;
+    l->has_only_new_keys = has_only_new_keys(l);
     if (l->old_rows + n->added > rows_max(l) + n->removed) {
         refuse_size(l);
     } else if (are_all_full || is_copy_full) {
@@ -418,6 +431,8 @@ void lookup_load_emit(struct emit *e, const struct lookup_load *l)
             emit_unsigned(e, l->into->columns[i].name, l->new_without[i]);
     }
     emit_end(e);
-    if (l->is_writing)
+    if (!l->is_writing)
+        emit_bool(e, "only_new_keys", l->has_only_new_keys);
+    else
         emit_unsigned(e, "version", l->version);
 }

@@ -518,6 +518,8 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
     struct csv_sample *sample = csv_sample_open(&t->head);
     if (sample)
         csv_sample_tell(sample, t->labels, t->is_restricted);
+    if (sample && t->past)
+        csv_sample_tell_past(sample, t->past);
     enum error_code rc =
         sample ? draw_sample(t, is_whole, sample, err) : error_set(err, ERR_NOMEM, "out of memory");
     if (rc == ERR_OK &&

@@ -64,6 +64,17 @@ int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t 
     return fetch_schema(s, out, rules, &has_steps);
 }
 
+void table_fetch_past(struct session *s, struct schema_version *schema,
+                      const struct schema_table *into, struct past *out)
+{
+    for (struct oneid_call *call;
+         (call = past_ask(out, schema_version_schema(schema), into, s->client));) {
+        struct oneid_result *r = session_wait(call);
+        past_take(out, r);
+        oneid_result_free(r);
+    }
+}
+
 /* --- the mapping --- */
 
 enum error_code table_load_map(const char *path, struct buf *out, struct error *err)
@@ -190,6 +201,7 @@ static enum error_code open_table(struct table_setup *s, size_t file, struct tab
     t->rules = s->rules;
     t->as_of = o->as_of;
     t->labels = buf_bytes(&s->labels);
+    t->past = &s->past.found;
     t->sorts = o->sorts;
     t->is_guessed = o->guess;
     t->expected = s->expected;
@@ -246,10 +258,12 @@ static bool fetch_values(const struct table_setup *s, const char *by, struct buf
 }
 
 /* Call it before a row is sent. Without an answer, no value is called new. */
-static void tell_known_values(const struct table_setup *s, struct table *t)
+static void tell_known_values(struct table_setup *s, struct table *t)
 {
     bool are_shown = s->options->json || s->has_first_pass;
     struct buf values = {0};
+    if (reconcile_wishes_past(t->reconcile))
+        table_fetch_past(s->session, s->schema, NULL, &s->past);
     for (const Oneid__V1__TableQuery *q; are_shown && (q = reconcile_wish_rows(t->reconcile));) {
         struct oneid_result *r =
             session_wait(tables_ask(s->session->client, NULL, q, VALUES_DEADLINE_MS));
@@ -369,6 +383,7 @@ static enum error_code guess(struct table_setup *s, size_t file, struct pass *p,
     struct buf known = {0};
     if (trait)
         (void)fetch_values(s, trait->name, &known);
+    table_fetch_past(s->session, s->schema, NULL, &s->past);
     p->table.known = buf_bytes(&known);
     enum error_code rc = table_guess_whole(&p->table, text, NULL, problem, err);
     buf_free(&known);
@@ -674,6 +689,7 @@ void table_setup_close(struct table_setup *s)
     free(s->totals);
     input_close(&s->items);
     seal_close(&s->items_seal);
+    past_close(&s->past);
     news_close(&s->news);
     buf_free(&s->map);
     buf_free(&s->labels);

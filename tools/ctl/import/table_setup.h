@@ -9,6 +9,7 @@
 #include "session.h"
 
 #include <base/emit.h>
+#include <importer/past.h>
 #include <importer/table.h>
 
 struct table_file {
@@ -25,8 +26,9 @@ struct table_setup {
     const struct options *options;
     struct session *session;
     struct schema_version *schema;
-    uint32_t rules;     /* the active ones */
-    struct buf labels;  /* the directory's entry */
+    uint32_t rules;    /* the active ones */
+    struct buf labels; /* the directory's entry */
+    struct past past;
     bool has_new_guess; /* the check has added to it, and must run again */
     struct buf map;     /* the text of --map */
     bool has_first_pass;
@@ -64,6 +66,9 @@ void table_setup_emit(const struct table_setup *s, struct emit *e);
 void table_show_preview(struct table *t);
 /* The schema and the rules in force. `rules` may be NULL. */
 int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t *rules);
+/* As past_ask. Later calls ask nothing. */
+void table_fetch_past(struct session *s, struct schema_version *schema,
+                      const struct schema_table *into, struct past *out);
 /* Reads a mapping's text, and saves one in a file that does not exist yet. ERR_IO. */
 enum error_code table_load_map(const char *path, struct buf *out, struct error *err);
 enum error_code table_save_map(const char *path, struct bytes text, struct error *err);

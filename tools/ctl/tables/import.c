@@ -16,6 +16,7 @@ struct filling {
     struct schema_version *schema;
     uint32_t rules; /* the active ones */
     const struct schema_table *into;
+    struct past past;
     struct buf mapping;
     struct seal seal;
     struct input input;
@@ -42,6 +43,7 @@ static enum error_code open_file(struct filling *f, const char *step, struct err
     f->input.seal = &f->seal;
     f->input.progress = NULL;
     f->file.into = f->into;
+    f->file.past = &f->past.found;
     f->file.rules = f->rules;
     if (input_open(&f->input, o->args[2], o, err) != ERR_OK)
         return err->code;
@@ -269,6 +271,7 @@ static int fill(struct filling *f)
 {
     const struct options *o = f->options;
     struct error err;
+    table_fetch_past(f->session, f->schema, f->into, &f->past);
     if (seal_open(&f->seal, o->args[2], &err) != ERR_OK ||
         (o->map ? table_load_map(o->map, &f->mapping, &err) : guess(f, &err)) != ERR_OK ||
         begin_file(f, "checking ", &err) != ERR_OK)
@@ -281,6 +284,10 @@ static int fill(struct filling *f)
     find_readers(f);
     if (!o->json && (o->preview || o->guess || f->load.counts.removed > 0))
         show_counts(&f->load, "# ");
+    if (!o->json && f->load.has_only_new_keys)
+        (void)puts(
+            "# WARNING: none of the file's keys is known from the table or the orders. Unless "
+            "all rows are new, take another column as the key, or restore lost leading zeros");
     if (!o->json)
         show_readers(&f->readers, "# ");
     if (o->preview)
@@ -344,6 +351,7 @@ int table_import_run(struct session *s, const struct options *o)
     table_close(&f->file);
     input_close(&f->input);
     seal_close(&f->seal);
+    past_close(&f->past);
     buf_free(&f->mapping);
     schema_version_drop(f->schema);
     free(f);

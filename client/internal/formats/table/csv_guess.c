@@ -702,6 +702,7 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     g->schema = schema;
     g->head = sample->head;
     g->known = known;
+    g->past = sample->past;
     g->labels = sample->labels;
     g->has_programme = rules >= RULES_PROGRAMME;
     g->has_spends = rules >= RULES_SPENDS;

@@ -23,10 +23,11 @@ struct csv_sample {
     struct arena arena;
     struct bytes *rows[SAMPLE_ROWS]; /* in the file's order; missing cells are empty */
     size_t n_rows;
-    bool has_first;        /* the first rows are complete */
-    bool has_changes;      /* the rows are from messages: those with one key are versions */
-    bool is_restricted;    /* see csv_sample_tell */
-    struct bytes labels;   /* see csv_sample_tell */
+    bool has_first;      /* the first rows are complete */
+    bool has_changes;    /* the rows are from messages: those with one key are versions */
+    bool is_restricted;  /* see csv_sample_tell */
+    struct bytes labels; /* see csv_sample_tell */
+    struct csv_past past;
     struct sights *sights; /* of each column */
     bool is_workbook;
     /* These are of each column, and of all rows. */
@@ -67,6 +68,7 @@ struct guess {
     const struct csv_row *head;
     struct bytes labels; /* as in the sample */
     struct bytes known;  /* see csv_guess */
+    struct csv_past past;
     struct arena scratch;
     struct bytes *const *rows; /* of the sample */
     size_t n_rows;

@@ -260,12 +260,49 @@ static bool is_no_date(struct bytes cell)
     return !is_date(cell);
 }
 
-/* Without codes, the orders name a shop or a guide by its name. */
+static size_t count_among(const struct guess *g, const struct proposal *p, struct csv_keys keys)
+{
+    size_t n = 0;
+    for (size_t r = 0; keys.n > 0 && r < g->n_rows; r++) {
+        uint64_t hash = csv_key_hash(csv_lookup_cut_zero(g->rows[r][guess_place(g, p)]));
+        n += bsearch(&hash, keys.hashes, keys.n, sizeof hash, csv_compare_key_hashes) != NULL;
+    }
+    return n;
+}
+
+/* Of the columns that are named like codes, the one with the most of `keys`, and then with the best
+ * name. A column `key` has no rival. NULL: none has any. */
+static struct proposal *find_known_key(struct guess *g, const struct schema_table *t,
+                                       struct csv_keys keys)
+{
+    struct proposal *best = NULL;
+    size_t most = 0;
+    int best_rank = 0;
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        int r = proposal_is_free(p) ? rank_key(subject_of(t), &p->name) : 0;
+        if (r > 0 && csv_name_is(&p->name, "key"))
+            return NULL;
+        size_t n = r > 0 ? count_among(g, p, keys) : 0;
+        if (n > most || (n > 0 && n == most && r > best_rank)) {
+            best = p;
+            most = n;
+            best_rank = r;
+        }
+    }
+    return best;
+}
+
+/* The orders' codes come before the table's, which an earlier file may have got wrong. Without
+ * codes, the orders name a shop or a guide by its name. */
 static void take_key(struct guess *g, const struct schema_table *t)
 {
     struct column key = place_of(t, 0);
     struct proposal *name = guess_with_role(g, COLUMN_NAME, NULL);
-    if (take(g, t, key) || !name || subject_of(t) == &SUBJECTS[0])
+    struct proposal *known = find_known_key(g, t, g->past.used);
+    known = known ? known : find_known_key(g, t, g->past.listed);
+    if (known)
+        known->column = key;
+    if (known || take(g, t, key) || !name || subject_of(t) == &SUBJECTS[0])
         return;
     guess_join(g, (struct join){"name as key", {name}, key});
     name->note = CODED(table_name_as_key, "no column has codes, so the name is the key too");
@@ -280,6 +317,7 @@ bool csv_lookup_guess(const struct csv_sample *sample, const struct schema *sche
         return false;
     g->schema = schema;
     g->into = t;
+    g->past = sample->past;
     g->head = sample->head;
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;

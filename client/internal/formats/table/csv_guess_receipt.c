@@ -94,19 +94,37 @@ static bool may_repeat(struct guess *g)
     return false;
 }
 
+const struct schema_event *csv_guess_walk_in_event(const struct schema *schema)
+{
+    for (size_t i = 0; schema->has_walk_ins && i < schema->n_events; i++) {
+        if (guess_is_order(&schema->events[i]))
+            return &schema->events[i];
+    }
+    return NULL;
+}
+
+static bool has_walk_in(const struct guess *g)
+{
+    for (size_t row = 0; row < g->n_rows; row++) {
+        if (begins_walk_in(g, row))
+            return true;
+    }
+    return false;
+}
+
+/* A file of members' orders needs receipts too, if the cluster may have one of them as a walk-in.
+ */
 void guess_receipts(struct guess *g)
 {
     const struct schema *s = g->schema;
-    size_t i = 0, row = 0;
     if (!g->key || !s->has_walk_ins)
         return;
-    while (!s->namespaces[i].is_walk_in)
-        i++;
-    while (row < g->n_rows && !begins_walk_in(g, row))
-        row++;
-    if (row == g->n_rows)
-        return;
-    if (g->is_restricted) {
+    enum csv_orders past =
+        g->event == csv_guess_walk_in_event(s) ? g->past.orders : CSV_ORDERS_UNKNOWN;
+    if (!has_walk_in(g)) {
+        if (past == CSV_ORDERS_WITH_RECEIPTS && !g->is_restricted && !may_repeat(g))
+            g->walk_ins = csv_receipt_namespace(s);
+    } else if (g->is_restricted) {
         g->walk_ins_note = CODED(walk_ins_restricted,
                                  "Orders without a member stay out. If you may write the identity "
                                  "of receipts, add walk_ins to the mapping.");
@@ -115,10 +133,11 @@ void guess_receipts(struct guess *g)
                                  "Orders without a member stay out: the numbers repeat, or are so "
                                  "short that they may. walk_ins needs numbers that never do.");
     } else {
-        g->walk_ins = &s->namespaces[i];
-        g->walk_ins_note = CODED(walk_ins_need_history,
-                                 "Use walk_ins in all files, and first import earlier ones again "
-                                 "with it. Else an order that loses or gains its member counts "
-                                 "twice.");
+        g->walk_ins = csv_receipt_namespace(s);
+        if (past == CSV_ORDERS_UNKNOWN)
+            g->walk_ins_note = CODED(walk_ins_need_history,
+                                     "Use walk_ins in all files, and first import earlier ones "
+                                     "again with it. Else an order that loses or gains its member "
+                                     "counts twice.");
     }
 }

@@ -45,6 +45,11 @@ void csv_sample_tell(struct csv_sample *s, struct bytes labels, bool is_restrict
     s->is_restricted = is_restricted;
 }
 
+void csv_sample_tell_past(struct csv_sample *s, const struct csv_past *past)
+{
+    s->past = *past;
+}
+
 void csv_sample_close(struct csv_sample *s)
 {
     if (!s)

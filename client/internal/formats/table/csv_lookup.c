@@ -5,6 +5,7 @@
 #include "csv_internal.h"
 #include "csv_list.h"
 
+#include <base/hash.h>
 #include <base/iso_time.h>
 #include <base/text.h>
 #include <formats/table_rows.h>
@@ -37,6 +38,17 @@ static struct bytes value_of(const struct csv_events *e, const struct csv_row *r
     return e->map->is_verbatim && csv_cell_take(&inner, "=\"") && csv_cell_take_last(&inner, "\"")
                ? inner
                : csv_value(e, row, i);
+}
+
+uint64_t csv_key_hash(struct bytes key)
+{
+    return hash64(schema_trimmed(key));
+}
+
+int csv_compare_key_hashes(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
 }
 
 struct bytes csv_lookup_cut_zero(struct bytes text)

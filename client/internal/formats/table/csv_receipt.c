@@ -77,3 +77,12 @@ void csv_receipt_add(struct csv_events *e)
     e->ids[e->out.event.n_ids++] =
         (struct oneid_identity){e->map->walk_ins->name, {(const char *)receipt.data, receipt.len}};
 }
+
+const struct schema_namespace *csv_receipt_namespace(const struct schema *schema)
+{
+    for (size_t i = 0; i < schema->n_namespaces; i++) {
+        if (schema->namespaces[i].is_walk_in)
+            return &schema->namespaces[i];
+    }
+    return NULL;
+}

@@ -13,6 +13,7 @@ enum error_code reconcile_start(struct table *t, struct error *err)
     if (!r)
         return error_set(err, ERR_NOMEM, "out of memory");
     r->stops_at_layout = t->is_guessed;
+    r->past = t->past;
     r->is_restricted = t->is_restricted;
     for (struct evidence *c = r->columns; c < r->end; c++)
         names_open(r, c, t->labels);

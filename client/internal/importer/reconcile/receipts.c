@@ -1,5 +1,6 @@
 /* With `walk_ins`, an order's key names it in the whole cluster. Finds keys that stand for several
- * orders, and returns that have only such a key to find their sale by. */
+ * orders, and returns that have only such a key to find their sale by. Without `walk_ins`, it tells
+ * if other orders have receipts. */
 #include "reconcile_internal.h"
 
 #include <base/hash.h>
@@ -94,9 +95,32 @@ static void judge_returns(struct reconcile *r)
     stop_end(r, true);
 }
 
+bool reconcile_wishes_past(const struct reconcile *r)
+{
+    const struct column_map *m = r->map;
+    return !m->walk_ins && m->event && m->event == csv_guess_walk_in_event(m->schema) && r->key &&
+           !m->implied_key && column_map_has_key(m);
+}
+
+static void judge_lack(struct reconcile *r)
+{
+    const struct share *rows = &r->outcomes[RECONCILED_COUNTED];
+    if (!r->past || r->past->orders != CSV_ORDERS_WITH_RECEIPTS || rows->rows == 0 ||
+        !reconcile_wishes_past(r))
+        return;
+    stop_begin(r, "no_receipts", r->key, (struct bytes){0}, rows,
+               "is not sent as a receipt, so an order that also comes as a walk-in counts "
+               "twice; if these numbers never repeat, add walk_ins");
+    stop_mark_note(r);
+    stop_choose(r, "walk_ins", NULL);
+    stop_edit_key(r, "walk_ins", csv_receipt_namespace(r->map->schema)->name);
+    stop_end(r, true);
+}
+
 /* `reused_key` comes first, because it has offers that may settle both. */
 void receipts_judge(struct reconcile *r)
 {
+    judge_lack(r);
     judge_returns(r);
     if (r->reused_receipts.rows == 0 || r->reused.rows > 0)
         return;

@@ -372,6 +372,7 @@ struct reconcile {
     struct seen receipts;
     struct share reused_receipts;
     struct buf nameless_returns;
+    const struct csv_past *past; /* may be NULL */
 
     /* zones.c */
     struct share local; /* rows that count, and whose time has no offset */

@@ -172,6 +172,24 @@ bool csv_is_familiar(const void *schema, struct bytes name);
 /* Is the line that was found a row of values? */
 bool csv_lacks_head(const struct csv_row *head, const struct schema *schema);
 
+/* What the cluster already has (importer/past.h). Zero: nothing is known. */
+struct csv_past {
+    enum csv_orders {
+        CSV_ORDERS_UNKNOWN, /* or none has a receipt */
+        CSV_ORDERS_NONE,
+        CSV_ORDERS_WITH_RECEIPTS
+    } orders; /* of csv_guess_walk_in_event */
+    /* For a look-up table: values of the fields that it is for, and keys of its rows. */
+    struct csv_keys {
+        const uint64_t *hashes; /* of csv_key_hash, in order */
+        size_t n;
+    } used, listed;
+};
+/* The first with `walk_in`, or NULL. */
+const struct schema_namespace *csv_receipt_namespace(const struct schema *schema);
+/* The schema's order. NULL: it has none, or no walk-ins. */
+const struct schema_event *csv_guess_walk_in_event(const struct schema *schema);
+
 /* The rows that a guess judges: at most 10,000, in 32 MiB, drawn from all that it is given. */
 struct csv_sample;
 /* Keeps `head`. NULL: out of memory. */
@@ -180,6 +198,8 @@ void csv_sample_close(struct csv_sample *s);
 /* Keeps the directory's entry of labels, which may be empty. For a sender with restrictions, the
  * guess maps no `spend`. */
 void csv_sample_tell(struct csv_sample *s, struct bytes labels, bool is_restricted);
+/* Keeps the keys of `past`. */
+void csv_sample_tell_past(struct csv_sample *s, const struct csv_past *past);
 /* Reads the rows that `csv` holds. CSV_WAIT: feed it and call again. CSV_END: no more are of use,
  * or can be read. CSV_FAILED: out of memory. */
 enum csv_status csv_sample_take(struct csv_sample *s, struct csv *csv);

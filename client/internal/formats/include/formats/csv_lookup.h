@@ -11,6 +11,10 @@ struct csv_lookup {
     Oneid__V1__TableRow row; /* as a client writes it */
 };
 
+uint64_t csv_key_hash(struct bytes key);
+/* For qsort and bsearch. */
+int csv_compare_key_hashes(const void *a, const void *b);
+
 /* A csv_name_cb: does the guess know this name, given the struct schema_table? */
 bool csv_lookup_is_familiar(const void *table, struct bytes name);
 /* Is each name of the head `key`, or that of a column of the table? */

@@ -52,6 +52,8 @@ struct lookup_load {
     struct lookup_counts counts;
     /* By the place of a mapped column: the new rows that have no value in it, in the trial. */
     uint64_t new_without[TABLE_COLUMNS_MAX + 1];
+    /* Of the trial: the table or its fields have keys, and the file seems to have none of them. */
+    bool has_only_new_keys;
     uint64_t version; /* of the copied tables, from which queries see the file */
 
     /* Private. */

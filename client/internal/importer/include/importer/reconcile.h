@@ -48,6 +48,9 @@ void reconcile_end(struct reconcile *r);
 const Oneid__V1__TableQuery *reconcile_wish_rows(struct reconcile *r);
 /* Answers that. `page` NULL: it cannot be read. */
 void reconcile_know_rows(struct reconcile *r, const Oneid__V1__TablePage *page);
+/* Would it help to know whether the cluster has receipts? Then fill the table's `past` before
+ * reconcile_result. */
+bool reconcile_wishes_past(const struct reconcile *r);
 /* The key of the next breakdown whose values would help, such as "city". NULL: none is left. */
 const char *reconcile_wish(struct reconcile *r);
 /* Answers the last wish, before reconcile_result. Without that, a column has no `fresh` values. */

@@ -54,6 +54,7 @@ struct table {
     struct schema_version *schema; /* of the running cluster */
     struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
     struct bytes labels;           /* likewise, and to a first pass; see csv_sample_tell */
+    const struct csv_past *past;   /* likewise, and to a look-up table's trial; may be NULL */
     uint32_t rules;     /* the cluster's active ones; the caller sets them. 0: the oldest */
     bool is_restricted; /* the caller may set it; see csv_sample_tell */
     bool earns_again;   /* equal orders get today's earning rules */

@@ -148,6 +148,8 @@ interface ColumnsProps {
 
 export function Columns({ schema, mapping, wrong, onChange, onNewField }: ColumnsProps): JSX.Element {
   const [lacking, setLacking] = useState<Column>();
+  // A guess has its own note, and only if the cluster needs it.
+  const [wasTicked, setTicked] = useState(false);
   const groups = groupsOf(schema, mapping);
   const receipt = schema.identities.find(({ walk_in }) => walk_in)?.name;
   return (
@@ -163,9 +165,12 @@ export function Columns({ schema, mapping, wrong, onChange, onNewField }: Column
       />
       {receipt && mapping.options.event && (
         <Check label={t.walkIns} checked={Boolean(mapping.options.walk_ins)}
-          onChange={(isOn) => onChange(withOption(mapping, ['walk_ins'], isOn ? receipt : undefined))} />
+          onChange={(isOn) => {
+            setTicked(isOn);
+            onChange(withOption(mapping, ['walk_ins'], isOn ? receipt : undefined));
+          }} />
       )}
-      {mapping.options.walk_ins && <p class="muted small">{t.doubling}</p>}
+      {wasTicked && mapping.options.walk_ins && <p class="muted small">{t.doubling}</p>}
       <ul class="data-columns">
         {mapping.columns.map((column) => (
           <ColumnRow

@@ -41,6 +41,10 @@ const t = texts({
     (column: string, n: string) => `New rows without a value for ${column}: ${n}`,
     (column: string, n: string) => `有 ${n} 条新增资料的“${column}”为空`,
   ],
+  onlyNew: [
+    'No code is known from the table or the orders. Unless all are new, choose another column, or restore lost zeros.',
+    '文件中的编码与现有资料和订单都对不上。如果并非全是新增，请改用另一列作为编码，或检查开头的 0 是否被 Excel 去掉。',
+  ],
   refused: [
     (n: string) => `Nothing can be imported until these rows are corrected (${n}):`,
     (n: string) => `有 ${n} 行无法读取，修正后才能导入：`,
@@ -81,6 +85,7 @@ function Effects({ table, preview }: { table: Lookup; preview: TableImportPrevie
           <Stat key={name} label={t[name]}>{format.number(preview[name] ?? 0)}</Stat>
         ))}
       </div>
+      {preview.only_new_keys && <Notice tone="warn">{t.onlyNew}</Notice>}
       {changed.length > 0 && <p>{t.columns(named(changed))}</p>}
       {Object.entries(preview.new_without ?? {}).map(([name, n]) => (
         <p key={name}>{t.without(named([name]), format.number(n))}</p>

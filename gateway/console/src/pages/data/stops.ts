@@ -71,6 +71,10 @@ const kinds = texts({
     'One order number has several buyers, shops or times. Walk-ins need numbers that never repeat',
     '同一订单号对应多位买家、多个店铺或时间。导入散客订单要求订单号从不重复',
   ],
+  no_receipts: [
+    'The cluster takes walk-ins, but this mapping does not. An order that comes with and without a member counts twice',
+    '集群已在接收散客订单，但本文件未启用散客导入。同一订单一次是散客、一次有会员时，将被重复计入',
+  ],
   unmatched_return: [
     'These returns have no member, and their sales are not in this file. They count only if those came with walk-ins',
     '这些退货没有会员，原单也不在本文件中。只有原单导入时包含散客，退款才会生效',
@@ -155,6 +159,7 @@ export const codes = texts({
   first_row: ['The first row is the order, and no item', '第一行是整单合计，不作为商品明细'],
   scale: ['It is in cents', '单位是分'],
   as_orders: ['Read the rows as orders', '按订单导入'],
+  walk_ins: ['The numbers never repeat: take walk-ins', '订单号从不重复：启用散客导入'],
   timezone: ['The time zone of all rows is', '所有行的时区为'],
   skip: ['Skip the column', '跳过该列'],
   currency: ['The currency of all rows is', '所有行的币种为'],
@@ -208,6 +213,7 @@ const MERE_NOTES = [
   'consent_as_tag',
   'orders_not_recorded',
   'unmatched_return',
+  'no_receipts',
   'skipped_zone',
   'other_zone',
 ];
