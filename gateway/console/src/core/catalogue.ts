@@ -3,6 +3,7 @@ import type { Catalogue as Segments, ComputedTraits } from 'openapi';
 import { get } from './api';
 import { readTitles } from './kinds';
 import { readSchema, type Schema } from './schema';
+import { noteUnsent } from './unsent';
 
 export type ComputedTrait = ComputedTraits['traits'][number];
 
@@ -29,6 +30,6 @@ export async function readCatalogue(signal?: AbortSignal): Promise<Catalogue> {
     readTraits(signal),
     get<Segments>('/v1/segments', signal),
   ]);
-  if (schema.coupon_event) await readTitles(signal);
+  await Promise.all([schema.coupon_event && readTitles(signal), noteUnsent(schema, signal)]);
   return { schema, traits, version: catalogue, segments: segments.map(({ name }) => name) };
 }

@@ -80,7 +80,7 @@ function Filters<F extends Events>({ form, behaviour, onChange }: Props<F> & { b
       </div>
     );
   });
-  const field = behaviour.fields.find((other) => other.type === 'enum')?.name ?? filterable(behaviour)[0];
+  const field = filterable(behaviour).find((name) => fieldOf(behaviour, name)?.listing) ?? filterable(behaviour)[0];
   const addFilter = (name: string): void =>
     onChange({ ...form, filters: [...form.filters, firstFilter(behaviour, name)] });
   return (

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { common, texts } from '../../core/texts';
+import { columnsFirst } from '../../core/unsent';
 import { fieldName, menuName, valueName } from '../../core/words';
 import { behavioursOf, fieldOf, joinedFields, levelsOf, type Listing, type Names, traitsOf } from '../../editor/names';
 import { pathOfKey, quoted } from '../../editor/tokens';
@@ -78,7 +79,8 @@ function dimensionsOf(names: Names): [text: string, listing: Listing][] {
     { name: fieldName('tags'), listing: { by: 'tags' } },
     ...fields,
   ];
-  return all.flatMap(({ name, listing }): [string, Listing][] => (listing ? [[name, listing]] : []));
+  const menu = columnsFirst(all, ({ name }) => name);
+  return menu.flatMap(({ name, listing }): [string, Listing][] => (listing ? [[name, listing]] : []));
 }
 
 const BARS = 6;

@@ -6,6 +6,7 @@ import * as format from '../../core/format';
 import { useLoad, useSettled } from '../../core/load';
 import { tableOf } from '../../core/tables';
 import { common, texts } from '../../core/texts';
+import { unsentWarning } from '../../core/unsent';
 import { namesOfValue, valueName } from '../../core/words';
 import type { Listing } from '../../editor/names';
 import { pathOfKey } from '../../editor/tokens';
@@ -129,6 +130,7 @@ export function Picker(props: PickerProps): JSX.Element {
         }}
       />
       {doubt && <span class="editor-error" role="alert">{doubt}</span>}
+      {unsentWarning(path) && <span class="editor-error">{unsentWarning(path)}</span>}
       {(shown.length > 0 || isLoading) && (
         <Options id={id} label={label} options={options} active={active} isLoading={isLoading} onPick={pick} />
       )}

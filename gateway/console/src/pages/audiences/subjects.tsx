@@ -3,6 +3,7 @@ import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useState } from 'preact/hooks';
 import { orderAmong } from '../../core/guesses';
 import { texts } from '../../core/texts';
+import { columnsFirst } from '../../core/unsent';
 import { menuName } from '../../core/words';
 import {
   type Behaviour,
@@ -55,7 +56,10 @@ export const firstComparison = (type: ValueType): Comparison => ({
 
 /** A condition on a number needs the single events. */
 export const filterable = (one: Behaviour): string[] =>
-  [...one.fields.filter(({ type }) => type === 'enum' || one.hasHistory), ...joinedFields(one)].map(({ name }) => name);
+  columnsFirst(
+    [...one.fields.filter(({ type }) => type === 'enum' || one.hasHistory), ...joinedFields(one)],
+    ({ name }) => `${one.path}.${name}`,
+  ).map(({ name }) => name);
 
 /** A filter takes only fixed dates, so it begins without a value. */
 export const firstFilter = (behaviour: Behaviour, field: string): Filter => ({

@@ -9,6 +9,7 @@ import { type Definition, type Kind, worthOf } from '../../core/kinds';
 import { useAction, useLoad } from '../../core/load';
 import { columnsAfter } from '../../core/tables';
 import { common, texts } from '../../core/texts';
+import { columnsFirst } from '../../core/unsent';
 import { fieldName } from '../../core/words';
 import { joinedFields, type Names } from '../../editor/names';
 import { quotedPath } from '../../editor/tokens';
@@ -174,7 +175,8 @@ function Limits({ draft, names, set }: PartProps): JSX.Element {
   const choicesOf = (name: string): Choices => ({ by: `${pathOf(name)}.${quotedPath(name)}` });
   const nameOf = (name: string): string => fieldName(`${pathOf(name)}.${name}`);
   const products = Object.entries(draft.products ?? {});
-  const free = [...new Set(fields.map(({ name }) => name))].filter((name) => !draft.products?.[name]);
+  const menu = columnsFirst([...new Set(fields.map(({ name }) => name))], (name) => `${pathOf(name)}.${name}`);
+  const free = menu.filter((name) => !draft.products?.[name]);
   const replace = (at: number, ...by: typeof products): void =>
     set({ products: Object.fromEntries([...products.slice(0, at), ...by, ...products.slice(at + 1)]) });
   const [next] = free;

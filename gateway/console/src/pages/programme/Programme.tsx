@@ -12,6 +12,7 @@ import { readSchema } from '../../core/schema';
 import { session } from '../../core/session';
 import { Store, useStore } from '../../core/store';
 import { texts } from '../../core/texts';
+import { noteUnsent } from '../../core/unsent';
 import { Button, Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Loaded, Loading } from '../../ui/states';
@@ -43,7 +44,9 @@ addEventListener('beforeunload', (event) => unsaved.value && event.preventDefaul
 
 async function read(signal: AbortSignal): Promise<Versioned> {
   const { version, programme } = await get<Answer>('/v1/schema/programme', signal);
-  const { today } = await readSchema(signal);
+  const schema = await readSchema(signal);
+  const { today } = schema;
+  await noteUnsent(schema, signal);
   await refreshLabels(signal); // another admin may have named a level
   const kinds = (await readKinds(signal).catch(() => [])).filter(canBeGiven).map(({ name }) => name);
   return { version, today, kinds, saved: draftOf(programme), draft: draftOf(programme) };

@@ -6,6 +6,7 @@ import { ApiError, partsOfError } from '../../core/api';
 import type { Load } from '../../core/load';
 import { serverText } from '../../core/refusals';
 import { common, texts } from '../../core/texts';
+import { columnsFirst } from '../../core/unsent';
 import { Button, Field } from '../../ui/controls';
 import { Choice, Entry } from '../../ui/fields';
 import { Loaded, Notice } from '../../ui/states';
@@ -69,7 +70,8 @@ export function Tests({ label, subjects, value, onChange }: Bound<string> & { su
     setTests(next);
     onChange(next.map(textOfTest).join(' and ') || undefined);
   };
-  const begin = (i: number, field = Object.keys(subjects)[0] ?? ''): void =>
+  const menu = columnsFirst(Object.entries(subjects), ([, { path }]) => path);
+  const begin = (i: number, field = menu[0]?.[0] ?? ''): void =>
     put(i, { field, sign: subjects[field]?.isNumber ? '>=' : 'in', values: [] });
   const rows = tests.map((test, i) => {
     const { path = '', isNumber } = subjects[test.field] ?? {};
@@ -77,7 +79,7 @@ export function Tests({ label, subjects, value, onChange }: Bound<string> & { su
     return (
       <div key={i} class="row programme-test">
         <Choice label={t.field} value={test.field} onChange={(field) => begin(i, field)}
-          choices={Object.entries(subjects).map(([name, subject]) => [name, pathName(subject.path)])} />
+          choices={menu.map(([name, subject]) => [name, pathName(subject.path)])} />
         <Choice label={t.sign} value={test.sign} onChange={(sign) => put(i, { ...test, sign })}
           choices={Object.entries(isNumber ? SIGNS : signs)} />
         {isNumber ? (

@@ -4,6 +4,7 @@ import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { type SalesFigure, salesWords, written } from '../../core/sales';
 import { texts } from '../../core/texts';
+import { unsentWarning } from '../../core/unsent';
 import { quoted } from '../../editor/tokens';
 import { Chart } from '../../ui/chart';
 import { Field } from '../../ui/controls';
@@ -11,6 +12,7 @@ import { Bars, type Column, Progress, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
 import { Check, Choice } from '../../ui/fields';
 import { Card, Stat } from '../../ui/layout';
+import { Notice } from '../../ui/states';
 import { Change, Totals } from './Compared';
 import { COMPARISONS, daysName, type Unit, UNITS } from './dates';
 import { exprOf, Options, worded } from './inputs';
@@ -204,8 +206,10 @@ function MembersShare({ members, walkIns }: NonNullable<Sold['share']>): JSX.Ele
 function Answer(props: AnswerProps): JSX.Element {
   const { catalogue, sold } = props;
   const kinds = [sold.by, sold.second].map((by) => by && t[by.kind === 'line' && sold.order.spread ? 'paid' : by.kind]);
+  const unsent = unsentWarning(sold.by?.text ?? '') ?? unsentWarning(sold.second?.text ?? '');
   return (
     <>
+      {unsent && <Notice tone="warn">{unsent}</Notice>}
       <Totals schema={catalogue.schema} sold={sold} earlier={sold} wrap={(n) => cellOf(props, sold.total, 0, -1, n)} />
       {sold.share && <MembersShare {...sold.share} />}
       <Drawing {...props} />

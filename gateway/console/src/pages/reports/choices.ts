@@ -4,6 +4,7 @@ import { isBirthday, moneyOf, purchaseOf, summedFields } from '../../core/guesse
 import type { SchemaEvent } from '../../core/schema';
 import { columnsAfter } from '../../core/tables';
 import { common, texts } from '../../core/texts';
+import { columnsFirst } from '../../core/unsent';
 import { menuField, valueName } from '../../core/words';
 import { joinedFields } from '../../editor/names';
 import { quoted, quotedPath, tokensOf } from '../../editor/tokens';
@@ -94,8 +95,9 @@ function keysOfEvent(event: SchemaEvent): Pair[] {
     t.total(nameOf(event, field)),
   ]);
   const ofLines = joinedFields({ path: `${event.name}.line`, fields: event.lines });
-  const values = [...event.fields, ...joinedFields({ ...event, path: event.name })]
-    .concat(ofLines.map(({ name, type }) => ({ name: `line.${name}`, type })))
+  const fields = [...event.fields, ...joinedFields({ ...event, path: event.name })]
+    .concat(ofLines.map(({ name, type }) => ({ name: `line.${name}`, type })));
+  const values = columnsFirst(fields, ({ name }) => `${event.name}.${name}`)
     .filter(({ type }) => type === 'enum')
     .flatMap(({ name }): Pair[] => [
       [`top(${pathOf(event, name)}, ${days}d)`, t.top(nameOf(event, name))],

@@ -10,6 +10,7 @@ import { isScoped } from '../../core/session';
 import { columnsAfter, withNames } from '../../core/tables';
 import { allOf, anyOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
+import { columnsFirst } from '../../core/unsent';
 import { fieldName } from '../../core/words';
 import { quoted, quotedPath } from '../../editor/tokens';
 import { groupNamer } from './cells';
@@ -54,11 +55,13 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
     return { kind, source, field, text: `${event}${part}.${field}`, label, group: t[kind] };
   };
   const columnsOfPath = (path: string): string[] => columnsAfter(path, /enum/).map(({ name }) => name);
-  const ofFields = (kind: SalesQuestion['rows'], names: string[]): Dimension[] =>
-    names.flatMap((name) => {
+  const ofFields = (kind: SalesQuestion['rows'], names: string[]): Dimension[] => {
+    const all = names.flatMap((name) => {
       const columns = columnsOfPath(`${order.name}${kind === 'order' ? '' : `.${kind}`}.${name}`);
       return [name, ...columns.map((column) => `${name}.${column}`)].map((one) => ofField(kind, one));
     });
+    return columnsFirst(all, ({ text }) => text);
+  };
   const ofMember = (text: string, label: string): Dimension => ({ kind: 'member', text, label, group: t.buyers });
   const carried = order.lines.length > 0 ? (order.carry ?? []) : [];
   const computed = traits.filter(({ type }) => type === 'text').map(({ name }) => name);
