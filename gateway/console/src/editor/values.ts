@@ -51,6 +51,22 @@ export function distinctName(path: string, code: string, codes: string[]): strin
   return !codes.includes(code) || meaningOf(path, name, codes).code === code ? name : `${name} (${code})`;
 }
 
+/** The codes of a pasted list. It throws a doubt. A list may have thousands of new codes, which are not searched. */
+export async function codesOf(listing: Listing, typed: string[]): Promise<string[]> {
+  const path = pathOfKey(listing.by);
+  const isKey = await withNames(() => typed.map((text) => rowName(path, text)));
+  const listed = await knownCodes(listing);
+  const result = new Set<string>();
+  for (const [i, text] of typed.entries()) {
+    const isSearched = !isKey[i] && !/^[\w.-]*\d[\w.-]*$/.test(text);
+    const codes = isSearched ? await knownCodes(listing, text) : listed;
+    const { code, doubt } = isKey[i] ? { code: text } : meaningOf(path, text, codes);
+    if (doubt) throw new Error(doubt);
+    result.add(code);
+  }
+  return [...result];
+}
+
 /** The expression with codes in place of display names. It throws a doubt. */
 export async function withCodes(text: string, names: Names): Promise<string> {
   let result = text;

@@ -11,8 +11,9 @@ import { columnsAfter } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { columnsFirst } from '../../core/unsent';
 import { fieldName } from '../../core/words';
-import { joinedFields, type Names } from '../../editor/names';
+import { joinedFields, type Listing, type Names } from '../../editor/names';
 import { quotedPath } from '../../editor/tokens';
+import { codesOf } from '../../editor/values';
 import { readNames } from '../../editor/vocabulary';
 import { Button, Dialog, Field } from '../../ui/controls';
 import { Check, Choice, Entry } from '../../ui/fields';
@@ -51,7 +52,7 @@ const t = texts({
   field: ['Field', '字段'],
   remove: ['Remove the limit', '取消限定'],
   paste: ['Paste a list', '粘贴列表'],
-  lines: ['One code on each line.', '每行一个编码。'],
+  lines: ['One code or name on each line.', '每行一个编码或名称。'],
   claim: ['Members can claim it', '会员可以领取或兑换'],
   claimHint: ['These limits are for claims. They do not limit gifts.', '以下限制只针对领取，不限制自动化或客服发放。'],
   price: ['Price', '兑换所需'],
@@ -162,7 +163,8 @@ function Worth({ draft, set, isFixed }: PartProps & { isFixed: boolean }): JSX.E
   );
 }
 
-function Limits({ draft, names, set }: PartProps): JSX.Element {
+/** The fields that can limit a kind. */
+function limitsOf(names: Names) {
   const order = orderOf(names.schema.events);
   const event = order?.name ?? 'order';
   const shop = ['shop', 'store'].find((name) => order?.fields.some((field) => field.name === name));
@@ -172,7 +174,12 @@ function Limits({ draft, names, set }: PartProps): JSX.Element {
     ({ name, type }) => /enum|text/.test(type) && name !== shop && name !== order?.key,
   );
   const pathOf = (name: string): string => (lines.some((f) => f.name === name) ? `${event}.line` : event);
-  const choicesOf = (name: string): Choices => ({ by: `${pathOf(name)}.${quotedPath(name)}` });
+  const choicesOf = (name: string): Listing => ({ by: `${pathOf(name)}.${quotedPath(name)}` });
+  return { event, shop, fields, pathOf, choicesOf };
+}
+
+function Limits({ draft, names, set }: PartProps): JSX.Element {
+  const { event, shop, fields, pathOf, choicesOf } = limitsOf(names);
   const nameOf = (name: string): string => fieldName(`${pathOf(name)}.${name}`);
   const products = Object.entries(draft.products ?? {});
   const menu = columnsFirst([...new Set(fields.map(({ name }) => name))], (name) => `${pathOf(name)}.${name}`);
@@ -244,6 +251,19 @@ function Claim({ draft: { claim }, names, set }: PartProps): JSX.Element {
   );
 }
 
+/** A pasted list may have names. */
+async function coded(changes: Partial<Definition>, names: Names): Promise<Partial<Definition>> {
+  const { shop = 'shop', choicesOf } = limitsOf(names);
+  const result = { ...changes };
+  if (changes.shops) result.shops = await codesOf(choicesOf(shop), changes.shops);
+  for (const [key, prefix] of [['products', ''], ['shop_columns', `${shop}.`]] as const) {
+    for (const [name, values] of Object.entries(changes[key] ?? {})) {
+      result[key] = { ...result[key], [name]: await codesOf(choicesOf(prefix + name), values) };
+    }
+  }
+  return result;
+}
+
 /** An empty list limits nothing. */
 function finished({ shops, products, shop_columns, ...rest }: Definition): Definition {
   const filled = (all: typeof products = {}): typeof products => {
@@ -272,7 +292,8 @@ export function KindDialog({ serial, onSaved, onClose, ...props }: Props): JSX.E
   const draft: Definition = { title: '', valid: { days: 7 }, ...stored?.definition, ...changes };
   const set = (part: Partial<Definition>): void => setChanges((old) => ({ ...old, ...part }));
   const save = useAction(async () => {
-    await call('PUT', `/v1/coupon-kinds/${name}?version=${stored?.version ?? 0}`, finished(draft));
+    const definition = finished({ ...draft, ...(load.data && (await coded(changes, load.data[0]))) });
+    await call('PUT', `/v1/coupon-kinds/${name}?version=${stored?.version ?? 0}`, definition);
     toast(t.saved);
     onSaved();
     onClose();
