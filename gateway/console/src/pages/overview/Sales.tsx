@@ -18,8 +18,8 @@ import { Failure, Loading, Notice, PartialNotice } from '../../ui/states';
 import { Totals } from '../reports/Compared';
 import { daysName, lengthOf, movingWindowOf } from '../reports/dates';
 import { NoPast, Reader } from '../reports/query';
-import { buyersOf, countOf, figuresOf, inShops, queryOf, readEarlier, readGrouped } from '../reports/sold';
-import type { Grouped, Values } from '../reports/sold';
+import { buyersOf, countOf, figuresOf, inShops, queryOf, readEarlier, readGrouped, readShare } from '../reports/sold';
+import type { Grouped, Share, Values } from '../reports/sold';
 import { words as reportWords } from '../reports/words';
 import { shareOf } from './Trends';
 import { words } from './words';
@@ -35,7 +35,7 @@ const t = texts({
 
 const KINDS = ['new', 'returning'] as const;
 type Kind = (typeof KINDS)[number];
-type Answer = Grouped & Record<Kind, Values> & { partial: boolean; cutAt?: string };
+type Answer = Grouped & Record<Kind, Values> & { partial: boolean; cutAt?: string; share?: Share };
 
 const BARS_MAX = 92;
 /** An account without the right to export gets only so many rows of few people. */
@@ -50,16 +50,17 @@ interface Props {
   isWarned: boolean;
 }
 
-async function readAnswer({ schema: { today }, order, range, shops }: Props, reader: Reader): Promise<Answer> {
-  const days = reader.keptDays(range, today, order.keep_days);
+async function readAnswer({ schema, order, range, shops }: Props, reader: Reader): Promise<Answer> {
+  const days = reader.keptDays(range, schema.today, order.keep_days);
   const unit = reader.unitFor(days, 'day', may('export') ? BARS_MAX : SMALL_ROWS);
   const q = { expr: 'true', order, rows: 'order', where: inShops(order, shops), range, days, unit, figure: 0 } as const;
-  const [sold, kinds] = await Promise.all([
+  const [sold, kinds, share] = await Promise.all([
     readGrouped(q, [], reader),
     reader.rows(queryOf(q, `first(${quoted(order.name)}) >= ${days.from}`)),
+    readShare(schema, q, reader),
   ]);
   const of = (isNew: number): Values => valuesOf(figuresOf(q), kinds.find(([key]) => key === isNew));
-  return { ...sold, new: of(1), returning: of(0), partial: reader.partial, cutAt: reader.cutAt };
+  return { ...sold, share, new: of(1), returning: of(0), partial: reader.partial, cutAt: reader.cutAt };
 }
 
 function Revenue({ sold, shops }: { sold: Grouped; shops: string[] }): JSX.Element {
@@ -133,6 +134,11 @@ export function Sales(props: Props): JSX.Element {
       {(sold?.partial || earlier.data?.reader.partial) && !props.isWarned && <PartialNotice />}
       {sold?.cutAt && cut}
       {sold && <Totals schema={schema} sold={sold} earlier={earlier.data} />}
+      {!!sold?.share?.walkIns && (
+        <p class="muted small">
+          {reportWords.shares(format.money(sold.share.members), format.money(sold.share.walkIns))}
+        </p>
+      )}
       {sold && <Revenue sold={sold} shops={shops} />}
       {sold && <Buyers sold={sold} />}
     </div>

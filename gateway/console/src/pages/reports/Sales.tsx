@@ -33,10 +33,6 @@ const t = texts({
     '商品明细未记录店铺，筛选店铺时无法按商品分组。可请管理员在数据模型中开启。',
   ],
   share: ['Members’ share of sales', '会员销售占比'],
-  shares: [
-    (members: string, others: string) => `Members ${members} · Walk-ins ${others}. All other figures are of members.`,
-    (members: string, others: string) => `会员 ${members} · 散客 ${others}。本页其他数字只统计会员。`,
-  ],
   order: ['Orders without a value are under “(none)”.', '未填写该项的订单计入“（无）”。'],
   line: [
     'These are the amounts of the lines, which may differ from those of the orders.',
@@ -196,7 +192,7 @@ function ByStep(props: AnswerProps & { unit: Unit }): JSX.Element {
 
 function MembersShare({ members, walkIns }: NonNullable<Sold['share']>): JSX.Element {
   return (
-    <Stat label={t.share} hint={t.shares(format.money(members), format.money(walkIns))}>
+    <Stat label={t.share} hint={words.shares(format.money(members), format.money(walkIns))}>
       {members + walkIns > 0 ? format.percent(members, members + walkIns) : '–'}
       <Progress label={t.share} done={members} all={members + walkIns} />
     </Stat>
@@ -245,7 +241,7 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
     const unit = draft.unit && reader.unitFor(days, draft.unit, compare ? COMPARED_MAX : STEPS_MAX);
     const most = unit ? undefined : (draft.most ?? GROUPS_FIRST);
     const q = { expr, order, rows, where, range, days, by, second, unit, compare, figure, most };
-    const [sold, share] = await Promise.all([readSold(q, today, reader), readShare(catalogue, q, reader)]);
+    const [sold, share] = await Promise.all([readSold(q, today, reader), readShare(catalogue.schema, q, reader)]);
     return { ...sold, share, count: sold.count || (share?.walkIns ?? 0) };
   });
   const menuOf = (label: string, choices: Dimension[], choose: (text: string) => void, chosen?: Dimension) => (

@@ -5,7 +5,7 @@ import type { Sheet } from '../../core/csv';
 import { hasCode } from '../../core/parts';
 import { columnsOf, entryFigures, lineFigures, orderFigures, salesWords, valuesOf } from '../../core/sales';
 import type { SalesFigure } from '../../core/sales';
-import type { EventField, SchemaEvent } from '../../core/schema';
+import type { EventField, Schema, SchemaEvent } from '../../core/schema';
 import { isScoped } from '../../core/session';
 import { columnsAfter, withNames } from '../../core/tables';
 import { allOf, anyOf } from '../../editor/joins';
@@ -277,7 +277,7 @@ export async function readSold(q: SalesQuestion, today: string, reader: Reader):
 }
 
 /** Walk-ins are in no audience and in no scope, so only a question about all members has a share. */
-export async function readShare({ schema }: Catalogue, q: SalesQuestion, reader: Reader): Promise<Share | undefined> {
+export async function readShare(schema: Schema, q: SalesQuestion, reader: Reader): Promise<Share | undefined> {
   const revenue = orderFigures(q.order).find(({ name }) => name === 'revenue');
   const hasWalkIns = schema.identities.some(({ walk_in }) => walk_in);
   if (!revenue || !hasWalkIns || q.expr !== 'true' || isScoped()) return undefined;

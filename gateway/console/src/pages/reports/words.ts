@@ -2,6 +2,10 @@
 import { texts } from '../../core/texts';
 
 export const words = texts({
+  shares: [
+    (members: string, others: string) => `Members ${members} · Walk-ins ${others}. All other figures are of members.`,
+    (members: string, others: string) => `会员 ${members} · 散客 ${others}。本页其他数字只统计会员。`,
+  ],
   others: ['(others)', '（其他）'],
   total: ['Total', '合计'],
   table: ['Table', '明细'],
