@@ -1,8 +1,10 @@
 /** The inputs that the builder's rows are made of. */
 import type { JSX } from 'preact';
+import { tableOf } from '../../core/tables';
 import { textOf, texts } from '../../core/texts';
 import { CALENDAR, type ValueType } from '../../editor/names';
 import { operatorName, periods } from '../../editor/phrases';
+import { pathOfKey } from '../../editor/tokens';
 import { type Comparison, isList, isPattern, isRange, type Operator, OPERATORS } from './form';
 import { choiceName, type Choices, fixedOf, ManyPicker, Picker } from './Picker';
 
@@ -12,6 +14,8 @@ const t = texts({
   upper: ['Upper value', '上限'],
   and: ['and', '至'],
   choose: ['Choose…', '请选择…'],
+  onlyCodes: ['This searches the codes, not the names.', '此处只匹配编码，不匹配名称。'],
+  star: ['* stands for any text.', '* 代表任意文字。'],
   kindOfDay: ['Kind of day', '日期类型'],
   ago: ['days ago', '天前'],
   date: ['a date', '指定日期'],
@@ -104,6 +108,7 @@ interface ComparisonProps<T> {
 export function ComparisonInput<T extends Comparison>(props: ComparisonProps<T>): JSX.Element {
   const { type, operators = OPERATORS[type], choices, value, onChange } = props;
   const { op, values } = value;
+  const isBound = choices && !Array.isArray(choices) && tableOf(pathOfKey(choices.by));
   const setValues = (all: string[]): void => onChange({ ...value, values: all });
   const one = (i: number): JSX.Element => {
     const input: Input<string> = {
@@ -133,6 +138,8 @@ export function ComparisonInput<T extends Comparison>(props: ComparisonProps<T>)
       )}
       {isRange(op) && <span class="muted">{t.and}</span>}
       {isRange(op) && one(1)}
+      {isPattern(op) && isBound && <span class="muted">{t.onlyCodes}</span>}
+      {isPattern(op) && values[0]?.includes('*') && <span class="muted">{t.star}</span>}
     </>
   );
 }
