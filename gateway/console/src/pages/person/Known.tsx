@@ -58,7 +58,8 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
   const [change, setChange] = useState<Change | { action: 'link' | 'erase' }>();
   const [ids, setIds] = useState<Record<string, string | undefined>>({});
   const classOf = (name: Part): string => `stack person-part person-${name} ${name === part ? 'open' : ''}`;
-  const parts: Part[] = ['about', 'orders', 'points', 'identities'];
+  const isMember = !person.walk_in;
+  const parts: Part[] = ['about', 'orders', ...(isMember ? (['points'] as const) : []), 'identities'];
   const titleOf = (name: Part): string => (name === 'points' && schema?.coupon_event ? t.gifts : t[name]);
   const canUnlink = may('unlink') && (graph.data?.identities.filter(({ hidden }) => !hidden).length ?? 0) > 1;
   const dialog = { schema, onDone, onClose: () => setChange(undefined) };
@@ -68,10 +69,17 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
       {t[action]}
     </Button>
   );
+  const gifts = (
+    <div class={classOf('points')}>
+      {may('statement') && <Points {...card} />}
+      {(schema?.coupon_event ?? schema?.traits.some(({ coupon }) => coupon)) && <Coupons {...card} />}
+      {grantChoices(schema).length > 0 && (schema?.grant_event ?? hasAllowance('grants')) && <Grants {...card} />}
+    </div>
+  );
   return (
     <Revealed.Provider value={{ ids, set: (ref, id) => setIds((old) => ({ ...old, [ref]: id })) }}>
       <Head person={person} graph={graph.data} schema={schema}>
-        <Actions {...card} />
+        {isMember && <Actions {...card} />}
         {may('link') && rare('link', Link2)}
         {canUnlink && rare('unlink', Split)}
         {may('erase') && rare('erase', Trash2)}
@@ -85,18 +93,14 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
           <div class={classOf('orders')}>
             <Timeline oneId={oneId} schema={schema} />
           </div>
-          <div class={classOf('points')}>
-            {may('statement') && <Points {...card} />}
-            {(schema?.coupon_event ?? schema?.traits.some(({ coupon }) => coupon)) && <Coupons {...card} />}
-            {grantChoices(schema).length > 0 && (schema?.grant_event ?? hasAllowance('grants')) && <Grants {...card} />}
-          </div>
+          {isMember && gifts}
           <div class={classOf('orders')}>{schema?.step_event && <Steps oneId={oneId} event={schema.step_event} />}</div>
         </div>
         <div class={classOf('about')}>
           <Traits {...card} />
           <Tags {...card} />
           {schema?.events.some(isNote) && <Notes {...card} />}
-          {Boolean(schema?.consents?.length) && <Consent {...card} />}
+          {isMember && Boolean(schema?.consents?.length) && <Consent {...card} />}
           <About person={person} currency={schema?.currency} />
         </div>
         <div class={classOf('identities')}>

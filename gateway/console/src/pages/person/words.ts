@@ -8,6 +8,7 @@ import type { Metric, Parts, Value } from './answers';
 
 const t = texts({
   unnamed: ['Member without a name', '未留姓名的会员'],
+  walkIn: ['Walk-in', '散客'],
   yes: ['Yes', '是'],
   no: ['No', '否'],
   by: [(name: string) => `by ${name}`, (name: string) => `操作人 ${name}`],
@@ -64,7 +65,7 @@ export function ownName(person: Parts): string | undefined {
   return names.find((name): name is string => typeof name === 'string' && name.trim() !== '');
 }
 
-export const nameOf = (person: Parts): string => ownName(person) ?? t.unnamed;
+export const nameOf = (person: Parts): string => (person.walk_in ? t.walkIn : (ownName(person) ?? t.unnamed));
 
 export const ordersOf = ({ metrics = {} }: Parts): Metric | undefined =>
   metrics[orderAmong(Object.keys(metrics)) ?? ''];
