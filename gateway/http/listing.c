@@ -5,6 +5,7 @@
 #include <oneid/admin.h>
 
 #include <errno.h>
+#include <string.h>
 #include <sys/random.h>
 
 enum {
@@ -92,6 +93,9 @@ void listing_note_failure(const struct exchange *x, unsigned status, const char 
 {
     char what[2 * IGNORED_WHAT_MAX];
     if (x->route && x->route->flags & ROUTE_MEMBER)
+        return;
+    /* A table's rows need the right to write, but are no events. */
+    if (x->route && strcmp(x->route->path, "/v1/tables/{table}/rows") == 0)
         return;
     if (!(x->route ? x->route->needs == SOURCE_WRITE || x->route->flags & ROUTE_LISTED
                    : x->is_post))

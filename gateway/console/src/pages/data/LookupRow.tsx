@@ -31,6 +31,7 @@ const t = texts({
     'Old orders and members keep this code, but lose its name and all its values.',
     '历史订单和会员仍保留该编码，但不再有它的名称和各项资料。',
   ],
+  exists: ['A row with this code exists already, so nothing was saved.', '该编码已存在，本次未保存。'],
   overtaken: [
     'Somebody else has written this row meanwhile, so nothing was saved. Here it is, with your changes. Check it.',
     '这条资料已被他人写入，本次未保存。现显示最新内容和您的修改，请核对后再试。',
@@ -75,6 +76,7 @@ export function RowDialog({ table, onWritten, onClose, ...props }: LookupProps &
       if (!(error instanceof ApiError && error.status === 409)) throw error;
       const [now = { key, version: 0 }] = (await post<LookupPage>(`${path}/read`, { keys: [key] })).rows;
       if (now.version === row.version) throw error;
+      if (!row.key) throw new ApiError(400, 'invalid', t.exists);
       setRow(now);
       setDeleting(false);
       onWritten();
