@@ -12,10 +12,11 @@ import { common, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Card } from '../../ui/layout';
 import { Empty, Failure, Loading, Notes, Notice, PartialNotice } from '../../ui/states';
-import { rounded } from './cells';
+import { namedSheet, rounded } from './cells';
 import { type Audience, AudienceInput } from './inputs';
 import { type Caveats, type Cell, downloadCsv, errorIn, NoPast, partOf, type Query, Reader } from './query';
 import { RangeInput } from './RangeInput';
+import { partsOf } from './syntax';
 import { words } from './words';
 
 const t = texts({
@@ -122,13 +123,9 @@ type Source = Query | Sheet | ((reader: Reader) => Promise<Sheet>) | false;
 /** In English the cluster writes the file, with expressions as heads. In Chinese it has the words of the page. */
 export function sourceOf(query: Query, heads: string[], namesOf: (cells: Cell[]) => string[]): Source {
   if (language.value !== 'zh') return query;
-  const rowOf = (cells: Cell[]): Cell[] => {
-    const names = namesOf(cells);
-    return [...names, ...cells.slice(names.length)];
-  };
   return async (reader) => {
     const rows = await reader.rows(query);
-    return withNames(() => [heads, ...rows.map(rowOf)]);
+    return withNames(() => namedSheet(partsOf(query.by ?? ''), heads, rows, namesOf));
   };
 }
 

@@ -2,8 +2,9 @@
 import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
 import * as format from '../../core/format';
+import { knownName } from '../../core/tables';
 import { common, texts } from '../../core/texts';
-import { valueName } from '../../core/words';
+import { columnName, valueName } from '../../core/words';
 import { pathOfKey } from '../../editor/tokens';
 import type { Cell } from './query';
 import { callOf, isCondition, isRanges } from './syntax';
@@ -42,6 +43,16 @@ export function groupNamer(catalogue: Catalogue, key: string): (value: Cell | un
     if (key === 'level' && value === 'none') return t.noLevel;
     return isRanges(key) ? rangeOf(key, String(value)) : valueName(pathOfKey(key), String(value));
   };
+}
+
+/** For a file whose first columns have these keys. Two rows of a table may have one name, so their codes stay too. */
+export function namedSheet(keys: string[], heads: string[], rows: Cell[][], namesOf: (row: Cell[]) => Sheet[0]): Sheet {
+  const names = rows.map(namesOf);
+  const hasBoth = keys.map(pathOfKey).map((path, i) => rows.some((row) => knownName(path, String(row[i]))));
+  return [
+    heads.flatMap((head, i) => (hasBoth[i] ? [head, `${head} › ${columnName('', 'name')}`] : head)),
+    ...rows.map((row, n) => row.flatMap((cell, i) => [...(hasBoth[i] ? [cell] : []), names[n]?.[i] ?? cell])),
+  ];
 }
 
 export const numberOf = (value: Cell | undefined): number | null => (typeof value === 'number' ? value : null);

@@ -13,7 +13,7 @@ import { texts } from '../../core/texts';
 import { columnsFirst } from '../../core/unsent';
 import { fieldName } from '../../core/words';
 import { quoted, quotedPath } from '../../editor/tokens';
-import { groupNamer } from './cells';
+import { groupNamer, namedSheet } from './cells';
 import type { Choice } from './choices';
 import { COMPARISONS, comparedDays, dateAfter, daysName } from './dates';
 import { type Days, type Step, stepKey, stepsOf, type Unit, windowOf } from './dates';
@@ -376,8 +376,8 @@ export async function readSheet(catalogue: Catalogue, q: Sold, reader: Reader): 
     const base = words[`${kind}Base`];
     return [t.dates(base), `${base} ${figures[q.figure]}`, `${words[kind]} %`];
   });
-  return withNames(() => [
-    [...(q.unit ? [words[`${q.unit}Column`]] : []), ...keys.map(({ label }) => label), ...figures, ...changes],
-    ...rows.map((row) => row.map((cell, i) => namers[i]?.(cell) ?? cell)),
-  ]);
+  const time = q.unit ? [words[`${q.unit}Column`]] : [];
+  const heads = [...time, ...keys.map(({ label }) => label), ...figures, ...changes];
+  const paths = [...time.map(() => ''), ...keys.map(({ source, text }) => source ?? text)];
+  return withNames(() => namedSheet(paths, heads, rows, (row) => namers.map((namer, i) => namer(row[i] ?? null))));
 }
