@@ -221,7 +221,7 @@ export async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[],
   const parts = isFolded ? across?.groups.map((_, i) => i) : across?.named;
   const place = key && isNamed && (time || top.groups === Infinity) ? placeOf(key, named) : undefined;
   const [placedBases, totalParts, topParts, rest, restBases, restParts] = await Promise.all([
-    key && !allBases ? readBases(() => placeOf(key, named)) : [],
+    key && !allBases && named.length > 0 ? readBases(() => placeOf(key, named)) : [],
     part ? read(q, part) : [],
     key && part ? read(q, place ?? keyOf(q, time), part) : [],
     isNamed ? read(q, isNamed) : [],
