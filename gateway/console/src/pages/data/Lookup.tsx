@@ -43,6 +43,9 @@ const PAGE_ROWS = 50;
 const LACKING_MAX = 20;
 const LACKING_DAYS = 90;
 const RENEWAL_MS = 5000;
+const UNSEEN_MS = 15_000;
+/** Of the last write. It outlasts a change of tabs. */
+let writtenAt = 0;
 
 /** The cluster's pages may be short, or empty, before the end. */
 async function readPage(table: string, q: string, cursor: string, signal: AbortSignal): Promise<LookupPage> {
@@ -83,7 +86,7 @@ function Lacking({ schema, path, round, onAdd }: LackingProps): JSX.Element {
     : { expr: `exists(${field}) and not exists(${field}.key)` };
   const body = { ...query, by: quotedPath(path), measure: 'count', sort: '2', limit: LACKING_MAX };
   const read = (signal: AbortSignal): Promise<Report> => post('/v1/segments/report', body, signal);
-  const every = round > 0 ? RENEWAL_MS : undefined;
+  const every = Date.now() < writtenAt + UNSEEN_MS ? RENEWAL_MS : undefined;
   const load = useLoad(event?.counted === false ? null : read, [round], { keep: true, every });
   const columns: Column<Report['rows'][number]>[] = [
     { title: columnName('', 'key'), cell: ([key]) => key },
@@ -116,6 +119,7 @@ export function LookupTab({ schema, table }: { schema: Schema; table: Lookup }):
     download(await response.blob(), `${table.name}.csv`);
   });
   const onWritten = (): void => {
+    writtenAt = Date.now();
     forgetNames();
     forgetValues();
     setRound(round + 1);

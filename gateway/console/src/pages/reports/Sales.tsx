@@ -229,10 +229,15 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
   const ofShop = all.filter(({ field }) => field === quoted(shopOf(order) ?? ''));
   const dimensions = all.filter((one) => shops.length === 0 || ofShop.some(({ kind }) => kind === rowsOf(one)));
   const usual = ofShop[0] ?? dimensions[0];
-  const by = draft.by === '' ? undefined : (dimensions.find(({ text }) => text === draft.by) ?? usual);
-  const rows = rowsOf(by);
-  const seconds = dimensions.filter((one) => by && one !== by && (!one.field || one.kind === rows));
+  const first = draft.by === '' ? undefined : (dimensions.find(({ text }) => text === draft.by) ?? usual);
+  // A field of the order is split by products through the copy that its lines carry.
+  const copy = first && dimensions.find(({ kind, source }) => kind === 'line' && source === first.text);
+  const fits = ({ field, kind, source }: Dimension): boolean =>
+    !field || kind === rowsOf(first) || (kind === copy?.kind && !source);
+  const seconds = dimensions.filter((one) => first && one !== first && fits(one));
   const second = seconds.find(({ text }) => !draft.unit && text === draft.second);
+  const by = second?.kind === 'line' ? (copy ?? first) : first;
+  const rows = rowsOf(by);
   const names = figuresOf({ order, rows }).map(({ name }) => name);
   const figure = Math.max(0, names.indexOf(draft.figure ?? 'revenue'));
   const [expr, where] = [exprOf(props.audience), inShops(order, shops)];
@@ -255,7 +260,7 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
   const inputs = (
     <>
       <ShopInput {...props} />
-      {menuOf(words.by, dimensions, (text) => change({ by: text, most: undefined }), by)}
+      {menuOf(words.by, dimensions, (text) => change({ by: text, most: undefined }), first)}
       {by && menuOf(t.second, seconds, (text) => change({ second: text, unit: undefined }), second)}
       <Choice<Unit | ''>
         label={words.unit}
