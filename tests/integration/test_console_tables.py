@@ -112,8 +112,18 @@ class FirstDayTest(TablesTest):
         b.choose("分组维度", "商品编码")
         b.see("一段奶粉", "纸尿裤", "X9")
         b.click("下载 CSV")
-        names = {row[0] for row in csv.reader(io.StringIO(b.downloaded()[1].decode("utf-8-sig")))}
-        self.assertEqual(names, {"商品编码", "一段奶粉", "二段奶粉", "纸尿裤", "X9"})
+        names = dict(row[:2] for row in csv.reader(io.StringIO(b.downloaded()[1].decode("utf-8-sig"))))
+        self.assertEqual(names, {"商品编码": "商品编码 › 名称", "N1": "一段奶粉", "N2": "二段奶粉", "D1": "纸尿裤", "X9": "X9"})
+        b.choose("分组维度", "门店 › 大区")
+        b.choose("第二维度", "商品 › 品牌")
+        self.see_rows("明细", ["华东", 200, 100], ["华北", 50, 100], ["合计", 250, 200])
+
+        b.open("overview")
+        b.see("会员 480.00 · 散客 120.00。本页其他数字只统计会员")
+        b.open("person", self.cluster.json("get", "receipt:A10003")["one_id"])
+        b.see("二段奶粉")
+        self.assertEqual(b.find("h1").text, "散客")
+        self.assertIsNone(b.peek("button", "调整积分"))
 
         b.open("person", self.cluster.json("get", "member:wang")["one_id"])
         b.see("二段奶粉", "纸尿裤", "X9", "朝阳店")
@@ -178,6 +188,13 @@ class DeclaredTest(TablesTest):
         b.click("保存")
         self.see_rows("商品", ["N1", "一段配方奶粉", "安贝", "奶粉", 268])
 
+        b.click("新增")
+        b.fill("编码", "D1\n")
+        b.see("该编码已存在")
+        b.fill("编码", "D2\n")
+        b.see("共 1,103 条")
+        self.assertNotIn("refused request", str(self.cluster.json("ignored")))
+
         b.fill("搜索编码或名称", "F1099")
         b.click("编辑 F1099")
         b.click("删除")
@@ -216,6 +233,9 @@ class DeclaredTest(TablesTest):
         b.fill("值", "纸尿", b.find(".audiences-filter"))
         b.click("纸尿裤")  # it is not among the table's first thousand rows
         self.see_condition("count(order.line where sku = D1, 30d) >= 1", 1)
+        b.choose("比较方式", "开头是", b.find(".audiences-filter"))
+        b.fill("值", "500ml*6", b.find(".audiences-filter"))
+        b.see("只匹配编码，不匹配名称", "* 代表任意文字")
         b.choose("字段", "商品 › 品牌")
         b.fill("值", "安贝\n", b.find(".audiences-filter"))
         self.see_condition("count(order.line where sku.brand = 安贝, 30d) >= 1", 1)
@@ -305,6 +325,57 @@ class DeclaredTest(TablesTest):
         self.see_rows("Codes without a row: store", ["s3", 1])
         self.assertEqual([name for name in ("Download", "Add a row", "Upload a file", "Edit s1", "Add s3")
                           if b.peek("button", name)], ["Download"])
+
+
+class OwnCategoryTest(TablesTest):
+    """The lines and the products both have a category, as in the shipped schema."""
+    options = {"schema": SCHEMA.replace("sku: enum", "sku: enum, category: enum") + TABLES}
+
+    def sell(self, number, **line):
+        self.cluster.events([{"ids": {"member": "li"}, "ts": f"{DAY}T08:00:00", "event": {
+            "name": "order", "order_no": number, "amount": 100, "shop": "s1",
+            "lines": [{"sku": "N1", "qty": 1, "amount": 100, **line}]}}])
+
+    def test_the_column_comes_first_until_a_till_sends_the_field(self):
+        self.put("products", {"key": "N1", "name": "一段奶粉", "category": "奶粉"})
+        self.put("shops", *({"key": f"s{i}", "name": name} for i, name in enumerate(["新街口店", "徐汇店", "总店", "总店"])))
+        self.sell("A1")
+        self.wait_for_count("count(order.line where sku.category = 奶粉, 30d) >= 1", 1)
+        b = self.b = self.browser("admin", language="zh")
+        warning = "近期订单都没有上报“品类”，请改选“商品 › 品类”"
+        b.open("reports", "sales")
+        b.choose("分组维度", "品类")
+        b.see(warning)
+        b.open("audiences", "new")
+        b.choose("添加规则", "订单明细")
+        b.click("添加筛选")
+        self.assertEqual(b.find("select", "字段").get_attribute("value"), "sku.category")
+        b.choose("字段", "品类")
+        b.see(warning)
+        b.click("删除规则")
+
+        b.open("coupons")
+        b.click("新建优惠券")
+        b.fill("券名", "奶粉券")
+        b.fill("减免金额", "20")
+        b.click("粘贴列表")
+        b.fill("限定店铺", "总店")
+        b.click("限定商品")
+        b.fill("限定商品 › 品类", "奶粉\n")
+        b.click("保存")
+        b.see("“总店”有重名：s2、s3")
+        b.fill("限定店铺", "新街口店\n徐汇店\ns1\ns9")
+        b.click("保存")
+        b.see("已保存")
+        kind = self.cluster.http("GET", "/v1/coupon-kinds/c1").json["definition"]
+        self.assertEqual((kind["shops"], kind["products"]), (["s0", "s1", "s9"], {"sku.category": ["奶粉"]}))
+
+        self.sell("A2", category="食品")
+        self.wait_for_count("count(order.line where category = 食品, 30d) >= 1", 1)
+        b.click("新建优惠券")
+        b.click("限定商品")
+        b.find("input", "限定品类")
+        self.assertNotIn(warning, b.text())
 
 
 if __name__ == "__main__":
