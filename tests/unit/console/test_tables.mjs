@@ -16,11 +16,13 @@ Object.assign(globalThis, {
   matchMedia: () => ({}),
   fetch: async (_, { body }) => new Response(JSON.stringify(answerOf(JSON.parse(body)))),
 });
-const { forgetNames, groupNamer, noteTables, valueName, withCodes, withNames } = await load([
+const { ApiError, forgetNames, groupNamer, noteTables, readGrouped, valueName, withCodes, withNames } = await load([
+  'core/api',
   'core/tables',
   'core/words',
   'editor/values',
   'pages/reports/cells',
+  'pages/reports/sold',
 ]);
 
 const schema = {
@@ -55,4 +57,19 @@ test('of a long list of values, only the names are searched', async () => {
   const text = await withCodes(`store in (${keys}, 店2999)`, { schema, computed: [], segments: [] });
   assert.equal(text, `store in (${keys}, "2999")`);
   assert.deepEqual(searches, ['店2999']);
+});
+
+test('a range without orders has no groups, however many its base has', async () => {
+  const order = { name: 'order', fields: [], lines: [], counted: true };
+  const by = { kind: 'order', field: 'shop', text: 'order.shop' };
+  const q = { expr: 'true', order, rows: 'order', where: [], days: { from: '2026-02-01', to: '2026-02-28' }, by };
+  const asked = [];
+  const rows = async (query) => {
+    asked.push(query.by);
+    if (query.by !== by.text) return [];
+    throw Object.assign(new ApiError(400, 'invalid', ''), { parts: [{ code: 'too_many_groups', args: [] }] });
+  };
+  const reader = { rows, series: async () => ({ rows: [], groups: 0 }) };
+  const { groups } = await readGrouped({ ...q, figure: 0 }, [{ from: '2026-01-01', to: '2026-01-31' }], reader);
+  assert.deepEqual([groups, asked], [[], ['', by.text]]);
 });
