@@ -2,6 +2,8 @@
 #include "ask.h"
 
 #include <base/coded.h>
+#include <base/text.h>
+#include <cluster/schema.h>
 #include <cluster/tables.h>
 #include <formats/table_rows.h>
 #include <reads/reads.h>
@@ -34,9 +36,46 @@ static void write_written(struct emit *e, const struct oneid_result *r, const st
     emit_end(e);
 }
 
+/* The number of the first row to be kept whose key looks like 6.9E+12, or 0. */
+static size_t find_rounded_key(const Oneid__V1__TableWrite *write)
+{
+    for (size_t i = 0; i < write->n_rows; i++) {
+        struct bytes key = schema_trimmed(bytes_of_str(write->rows[i]->key));
+        if (!write->rows[i]->removed && key.len > 0 && ascii_is_digit(key.data[0]) &&
+            schema_is_junk_message_id(key))
+            return i + 1;
+    }
+    return 0;
+}
+
+static void send_write(struct ask *a)
+{
+    a->delay = NULL;
+    ask_call(a, tables_ask_write(exchange_client(a->x), exchange_param(a->x, "table"), a->ctx, 0),
+             write_written);
+}
+
+/* A table that no field is for may have any keys. */
+static void write_unless_bound(struct ask *a, const struct oneid_result *sizes)
+{
+    struct error err;
+    const Oneid__V1__TableSizes__Table *t =
+        table_rows_find(tables_sizes_of(sizes), exchange_param(a->x, "table"));
+    if (!t || t->n_bound == 0) {
+        send_write(a);
+        return;
+    }
+    (void)error_set(
+        &err, ERR_INVALID,
+        CODED(identity_cell_rounded,
+              "a spreadsheet has rounded the number; export the column again, as text"));
+    (void)error_wrap(&err, CODED(in_table_row, "row %zu"), find_rounded_key(a->ctx));
+    exchange_fail_input(a->x, &err);
+}
+
 void reads_table_write(struct exchange *x)
 {
-    Oneid__V1__TableWrite write;
+    Oneid__V1__TableWrite *write = exchange_alloc(x, sizeof *write);
     struct error err;
     if (exchange_source(x)->is_public) { /* routers do not learn that */
         exchange_fail(x, 403, "forbidden",
@@ -47,15 +86,19 @@ void reads_table_write(struct exchange *x)
     struct ask *a = ask_begin_with_url(x, "dry_run");
     if (!a)
         return;
-    if (table_rows_read_write(exchange_body(x), exchange_arena(x), &write, &err) != ERR_OK) {
+    if (table_rows_read_write(exchange_body(x), exchange_arena(x), write, &err) != ERR_OK) {
         exchange_fail_input(x, &err);
         return;
     }
-    write.trial = a->query.dry_run = a->query.dry_run || write.trial;
-    if (write.n_rows > 1)
-        exchange_charge(x, write.n_rows - 1);
-    ask_call(a, tables_ask_write(exchange_client(x), exchange_param(x, "table"), &write, 0),
-             write_written);
+    write->trial = a->query.dry_run = a->query.dry_run || write->trial;
+    if (write->n_rows > 1)
+        exchange_charge(x, write->n_rows - 1);
+    a->ctx = write;
+    a->delay = write_unless_bound;
+    if (find_rounded_key(write) > 0)
+        ask_call(a, tables_ask_sizes(exchange_gateway(x)->client, 0), NULL);
+    else
+        send_write(a);
 }
 
 /* --- reading --- */

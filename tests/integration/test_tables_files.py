@@ -179,6 +179,14 @@ class FileTest(TablesTest):
             error = self.cluster.http("POST", "/v1/tables/products/rows", {"rows": rows}).json["error"]
             self.assertIn(code, [part.get("code") for part in error["message_parts"]])
 
+    def test_a_program_cannot_write_a_rounded_key_to_a_bound_table(self):
+        def post(**row):
+            return self.cluster.http("POST", "/v1/tables/products/rows",
+                                     {"rows": [{"key": "1E5"}, {"key": "6.90123E+12", **row}]})
+
+        self.assertIn("row 2: a spreadsheet has rounded", post().json["error"]["message"])
+        self.assertEqual((self.rows("products", "1E5"), post(delete=True).status), ({}, 200))
+
     def test_an_older_row_loses(self):
         mapping = "into: products\ncolumns: {k: key, p: column price, u: updated}\n"
         self.fill("products", "k,p,u\nu1,2,2024-01-02 10:00\n", mapping=mapping)
