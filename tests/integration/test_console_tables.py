@@ -92,6 +92,9 @@ class FirstDayTest(TablesTest):
 
         b.open("data", "import")
         b.see("将会员或订单文件拖到此处")
+        self.give(b, "products.csv", PRODUCTS.encode())
+        b.see("请到对应的页签上传")
+        b.click("更换文件")
         self.give(b, "till.csv", TILL.encode())
         b.see("其中散客订单 1 笔，金额 120", "店铺 徐汇店", "资料表中的名称 · 店铺")
         self.assertNotIn("以前的文件", b.find("main").text, "the cluster has no orders")
@@ -99,6 +102,9 @@ class FirstDayTest(TablesTest):
         b.see("导入完成")
         self.see_counts(补全的名称=1)
         self.wait_for_count("count(order where shop.region = 华东, 30d) >= 1", 1)
+        self.choose_file("shops", "门店编号,门店名称\n77,新店\n")
+        b.see("与现有资料和订单都对不上")
+        b.click("取消")
 
         b.open("reports", "sales")
         self.see_rows("明细", ["徐汇店", 300], ["朝阳店", 180], ["合计", 480])

@@ -5,8 +5,11 @@ import { useMemo, useRef } from 'preact/hooks';
 import { ApiError, partsOfError, download } from '../../core/api';
 import * as format from '../../core/format';
 import { type Load, useAction, useLoad } from '../../core/load';
-import { useSchema } from '../../core/schema';
+import { hasCode } from '../../core/parts';
+import { href } from '../../core/route';
+import { type Schema, useSchema } from '../../core/schema';
 import { texts } from '../../core/texts';
+import { tableName } from '../../core/words';
 import { Button, Field } from '../../ui/controls';
 import { Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
@@ -42,6 +45,10 @@ const t = texts({
   source: ['Source', '来源'],
   sourceHint: ['The channel of these rows, such as crm or tmall.', '这些数据所属的渠道，例如会员系统或天猫。'],
   reading: ['Sending and checking the whole file…', '正在上传并检查整个文件…'],
+  tables: [
+    'This tab takes members and orders. Upload a list of products, shops or the like on its own tab:',
+    '此处导入会员和订单。商品、门店等资料请到对应的页签上传：',
+  ],
   start: ['Start the import', '开始导入'],
 });
 
@@ -120,6 +127,19 @@ function MappingFile({ at, mapping }: { at: Work; mapping: Mapping }): JSX.Eleme
   );
 }
 
+/** A file that names nobody may be meant for a look-up table. */
+function TableTabs({ tables = [], answer }: { tables?: Schema['tables']; answer?: Preview }): JSX.Element | null {
+  if (!tables.length || !hasCode(answer?.problem_parts, 'mapping_no_identity', 'no_identity_column')) return null;
+  return (
+    <Notice tone="accent">
+      <div class="row">
+        {t.tables}
+        {tables.map(({ name }) => <a key={name} href={href('data', 'tables', name)}>{tableName(name)}</a>)}
+      </div>
+    </Notice>
+  );
+}
+
 /** `mapping` is `base` with the decisions. */
 function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check }): JSX.Element {
   const { at, base, mapping, check } = props;
@@ -137,6 +157,7 @@ function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check
   return (
     <>
       {at.isForConsents && <OnlyConsents mapping={mapping} />}
+      <TableTabs tables={schema.data?.tables} answer={rows.data} />
       <ConsentColumn upload={at.upload} mapping={mapping} schema={schema} onMapped={set} />
       <Verdict
         check={check}
