@@ -15,6 +15,7 @@ import urllib.parse
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from . import machine
@@ -59,7 +60,8 @@ class Store(Oneid):
 
     def report(self, by: str, measures: str, repeats: int, limit: int = 0) -> Answer:
         line = f"report\tq\ttrue\t{by}\t{measures}\torder.line\t400d\t{limit}\n"
-        answer: Answer = parse_answers(machine.run([self.client, "ask", self.router, str(repeats)], text=line).text)["q"]
+        text = machine.run([self.client, "ask", self.router, str(repeats)], text=line).text
+        answer: Answer = parse_answers(text)["q"]
         return answer
 
     def memory_at_rest(self, ctx: Context) -> int:
@@ -154,14 +156,14 @@ def measure_joins(ctx: Context, store: Store, goods: Goods, sizes: Sizes) -> Non
         return float(statistics.median(answer.ms))
 
     expected, repeats, figures = goods.by_brand(), ctx.size.repeats, "sum(order.line.amount), people"
-    sides = {"joined": lambda: store.report("order.line.sku.brand", figures, repeats),
-             "by a field of the line": lambda: store.report("order.line.label", figures, repeats)}
+    sides = {"joined": partial(store.report, "order.line.sku.brand", figures, repeats),
+             "by a field of the line": partial(store.report, "order.line.label", figures, repeats)}
     with contextlib.ExitStack() as stack:
         for warehouse in ctx.peers(Warehouse):
             stack.callback(warehouse.stop)
             warehouse.start()
             warehouse.load(goods, sizes.products)
-            sides[warehouse.name] = lambda peer=warehouse: peer.by_brand(repeats)  # type: ignore[misc]
+            sides[warehouse.name] = partial(warehouse.by_brand, repeats)
         ctx.quiet()
         rounds = [[median_ms(ask()) for ask in sides.values()] for _ in range(ctx.size.rounds)]
     ours, *others = map(Sample, zip(*rounds))
@@ -186,7 +188,7 @@ def measure_reads(ctx: Context, store: Store, sizes: Sizes) -> None:
     rng = random.Random(2)
     with store.connected() as c:
         for name, ask, n, target in (("a read by key", read, sizes.reads, 1), ("a name search", search, 9, 100)):
-            times = [timed(lambda own=ask: own(rng.randrange(sizes.products))) for _ in range(n)]  # type: ignore[misc]
+            times = [timed(partial(ask, rng.randrange(sizes.products))) for _ in range(n)]
             ctx.rows.add(name, "ms", statistics.median(times), at_most=target)
 
 
@@ -199,7 +201,7 @@ def measure_nearest(ctx: Context, store: Store, goods: Goods, sizes: Sizes) -> N
         for i in range(20):
             found = call(connection, "POST", "/v1/profiles", {"key": f"member:m{i}", "fields": [nearest]})
             check("the nearest shop", json.dumps(goods.nearest_shop(i)) in json.dumps(found), True)
-    times = [timed(lambda own=i: c.count(f"{nearest} = s{own}")) for i in range(ctx.size.repeats)]  # type: ignore[misc]
+    times = [timed(partial(c.count, f"{nearest} = s{i}")) for i in range(ctx.size.repeats)]
     ctx.rows.add(f"nearest of {sizes.shops:,} shops, for {sizes.members:,} members", "ms", Sample(times), at_most=1000)
 
 
@@ -212,7 +214,7 @@ def measure_correction(ctx: Context, store: Store) -> None:
     c = store.cluster
     c.ctl("segment", "define", "first", "count(order.line where sku.category = c1, 400d) >= 1")
     c.ctl("watch", "first", "--once", "--from", "now", "--deadline", "60000")
-    pauses = [max(probed(store, lambda own=i: correct(f"x{own}"))[1]) for i in range(ctx.size.rounds)]  # type: ignore[misc]
+    pauses = [max(probed(store, partial(correct, f"x{i}"))[1]) for i in range(ctx.size.rounds)]
     ctx.rows.add("the slowest event during a correction with one watch, scaled to one shard", "ms",
                  Sample(pause * store.layout.shards for pause in pauses), at_most=100)
 
