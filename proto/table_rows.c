@@ -62,6 +62,8 @@ enum error_code table_changes_apply(struct lookup_draft *d, Oneid__V1__TableRow 
     return ERR_OK;
 }
 
+enum { CASE_BIT = 0x20 };
+
 static uint8_t lower(uint8_t c)
 {
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
@@ -69,7 +71,14 @@ static uint8_t lower(uint8_t c)
 
 bool table_text_contains(struct bytes text, struct bytes search)
 {
-    for (size_t at = 0; at + search.len <= text.len; at++) {
+    if (search.len == 0)
+        return true;
+    /* Chinese characters share their first bytes, so the last one rules out most places. */
+    const uint8_t *ends = text.len >= search.len ? text.data + search.len - 1 : NULL;
+    const int last = search.data[search.len - 1] | CASE_BIT;
+    for (size_t at = 0; ends && at + search.len <= text.len; at++) {
+        if ((ends[at] | CASE_BIT) != last)
+            continue;
         size_t i = 0;
         while (i < search.len && lower(text.data[at + i]) == lower(search.data[i]))
             i++;

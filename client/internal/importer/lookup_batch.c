@@ -9,6 +9,9 @@
 
 enum { ROW_FRAME_BYTES = 4, WRITE_FRAME_BYTES = 64 };
 
+/* The events of shard 0 wait for one batch. Smaller ones make an import much slower. */
+enum { BATCH_BYTES = TABLE_BATCH_MAX / 4 };
+
 static size_t packed_bytes_of(const Oneid__V1__TableRow *row)
 {
     return protobuf_c_message_get_packed_size(&row->base) + ROW_FRAME_BYTES;
@@ -18,7 +21,7 @@ bool lookup_batch_has_room(const struct lookup_batch *b, const Oneid__V1__TableR
 {
     return b->n == 0 ||
            (b->n < TABLE_BATCH_ROWS_MAX &&
-            b->packed_bytes + packed_bytes_of(row) + WRITE_FRAME_BYTES <= TABLE_BATCH_MAX);
+            b->packed_bytes + packed_bytes_of(row) + WRITE_FRAME_BYTES <= BATCH_BYTES);
 }
 
 struct copier {

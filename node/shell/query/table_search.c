@@ -6,8 +6,9 @@
 static bool is_match(const struct lookup_table *t, const struct lookup_column *names, uint32_t row,
                      struct bytes search)
 {
-    return lookup_has_row(t, row) && (table_text_contains(lookup_text(names, row), search) ||
-                                      table_text_contains(lookup_key(t, row), search));
+    return (table_text_contains(lookup_text(names, row), search) ||
+            table_text_contains(lookup_key(t, row), search)) &&
+           lookup_has_row(t, row);
 }
 
 /* NULL: there is no memory. */
