@@ -38,8 +38,8 @@ static const char *const SYNONYMS[] = {
     "category|品类|分类|类别|类目|分类名称|类别名称|一级分类|一级类目|大类|producttype|categories|",
     "subcategory|子类|子分类|二级分类|二级类目|小类|中类|",
     "brand|品牌|品牌名称|brandname|vendor|brands|",
-    "price|零售价|销售价|售价|标价|吊牌价|单价|价格|原价|retailprice|unitprice|variantprice|"
-    "regularprice|",
+    ("price|零售价|销售价|售价|标价|吊牌价|单价|价格|原价|retailprice|unitprice|variantprice|"
+     "regularprice|"),
     "cost|成本|成本价|进价|进货价|采购价|costprice|",
     "spec|规格|规格型号|specification|",
     "unit|单位|主单位|计量单位|",
