@@ -244,8 +244,9 @@ struct profile {
     /* Its book's cover is known to be empty, as loaded and as it will be saved. Only an event sets
      * the second, so every other change of the view ends that knowledge. */
     bool had_no_cover, has_no_cover;
-    bool may_have_inbox;  /* known with the view */
-    uint64_t shared_book; /* one side of a preview: it has a part of this book */
+    bool may_have_inbox;   /* known with the view */
+    uint64_t shared_book;  /* one side of a preview: it has a part of this book */
+    enum book_share share; /* of that book */
 };
 
 /* False if there is no such profile, or it is foreign. Copies the record, so it outlives writes.

@@ -62,6 +62,8 @@ static struct profile side_of(struct machine *m, const struct profile *p, const 
                               bool side)
 {
     struct profile out = {.id = p->id, .rec = part_side(m, &p->rec, leaves, side)};
+    const struct record other = part_side(m, &p->rec, leaves, !side);
+    out.share = walk_ins_share(m, &out.rec, &other);
     out.view = profile_fold(m, &out.rec);
     records_preview(m, p->rec.book, &out);
     return out;

@@ -236,13 +236,24 @@ bool walk_ins_follow_buyers(struct machine *m, const struct record *r, size_t st
     return follows;
 }
 
+enum book_share walk_ins_share(const struct machine *m, const struct record *side,
+                               const struct record *other)
+{
+    const bool is_walk_in = walk_ins_is_one(m, side);
+    if (is_walk_in == walk_ins_is_one(m, other))
+        return SHARE_OF_PEER;
+    return is_walk_in ? SHARE_OF_WALK_IN : SHARE_OF_MEMBER;
+}
+
 /* An undo of the order may remove its owner, so a copy lasts no longer than the order. */
 struct sheet walk_ins_part_sheet(struct machine *m, const struct sheet *s,
-                                 const struct number_set *owners, bool is_walk_in)
+                                 const struct number_set *owners, enum book_share share)
 {
     struct sheet own = sheet_of_owners(s, owners, &m->scratch), copies = *s;
     const struct sheet_version *order =
-        own.n > 0 && is_order(m, s->event, s->kind) ? walk_ins_content(&own) : NULL;
+        share != SHARE_OF_PEER && own.n > 0 && is_order(m, s->event, s->kind)
+            ? walk_ins_content(&own)
+            : NULL;
     if (!order)
         return own;
     const uint32_t import = import_unless_closed(m, order->import);
@@ -254,7 +265,7 @@ struct sheet walk_ins_part_sheet(struct machine *m, const struct sheet *s,
             copies.versions[copies.n++] =
                 (struct sheet_version){order->owner, v->v, import ? import : v->import};
     }
-    for (size_t i = 0; is_walk_in && i < own.n; i++)
+    for (size_t i = 0; share == SHARE_OF_WALK_IN && i < own.n; i++)
         own.versions[i].v.stamp = stamp_as_walk_in(m, &own.versions[i].v);
     return sheet_unite(&own, &copies, &m->scratch);
 }
@@ -268,16 +279,52 @@ static bool spends(const struct sheet *sheet, const struct standing *s)
     return coupons_used_by(sheet, s) != NULL;
 }
 
+/* A file's receipt is its order's key, with slashes between the parts. */
+static bool is_named_after(const struct record *walk_in, struct bytes key)
+{
+    for (size_t i = 0; i < walk_in->n_ids; i++) {
+        const struct bytes receipt = walk_in->ids[i].id.value;
+        size_t n = 0;
+        while (receipt.len == key.len && n < key.len &&
+               receipt.data[n] == (key.data[n] == KEY_SEPARATOR ? '/' : key.data[n]))
+            n++;
+        if (n == receipt.len)
+            return true;
+    }
+    return false;
+}
+
+/* Would the copy of a refund or a void pass from one open import to another? */
+static bool mixes_imports(struct machine *m, const struct sheet *s,
+                          const struct number_set *receipts)
+{
+    const struct sheet_version *order = walk_ins_content(s);
+    const uint32_t import = order ? import_unless_closed(m, order->import) : 0;
+    for (const struct sheet_version *v = s->versions; import && v < s->versions + s->n; v++) {
+        if ((v->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) &&
+            !number_set_has(receipts, v->owner) && v->import != import &&
+            import_unless_closed(m, v->import))
+            return true;
+    }
+    return false;
+}
+
 static const char *obstacle_of(struct machine *m, const struct sheet *s,
-                               const struct number_set *receipts)
+                               const struct record *walk_in, const struct number_set *receipts)
 {
     bool goes = false, stays = false;
     for (const struct sheet_version *v = s->versions; v < s->versions + s->n; v++) {
         if (!(v->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)))
             *(number_set_has(receipts, v->owner) ? &goes : &stays) = true;
     }
+    if (!goes && stays && is_named_after(walk_in, s->key))
+        return "the receipt's order was first sent without the receipt, and would stay with the "
+               "member: void the order first";
     if (!goes)
         return NULL;
+    if (mixes_imports(m, s, receipts))
+        return "the receipt's order and its refund are of two imports that can be undone: undo "
+               "one of them, or wait until it has closed";
     const struct standing whole = standing_of(s, &m->scratch);
     if (whole.state == STANDING_STANDS && spends(s, &whole))
         return "the receipt's order spends the member's points or coupons: void the order first";
@@ -304,7 +351,7 @@ const char *walk_ins_obstacle(struct machine *m, const struct record *r, const b
     number_set_seal(&receipts);
     for (struct book_walk w = book_newer_than(&b, NULL); !obstacle && book_next(&w, &h);) {
         if (h.kind == SHEET_COUNTS && book_read(&b, &h, &s))
-            obstacle = obstacle_of(m, &s, &receipts);
+            obstacle = obstacle_of(m, &s, &side, &receipts);
     }
     return obstacle;
 }

@@ -35,10 +35,12 @@ bool walk_ins_has_other_receipt(const struct machine *m, const struct record *r,
                                 const struct command *c, const struct sheet *was);
 /* Marks the receipts whose oldest link is to an identity that leaves. False: there are none. */
 bool walk_ins_follow_buyers(struct machine *m, const struct record *r, size_t stays, bool *leaves);
-/* As sheet_of_owners, for an unlink that parts a walk-in from a member. An order keeps all its
- * voids and refunds, and on the walk-in's side it is stamped as hers. */
+enum book_share walk_ins_share(const struct machine *m, const struct record *side,
+                               const struct record *other);
+/* As sheet_of_owners. But if a walk-in parts from a member, an order keeps all its voids and
+ * refunds, and on the walk-in's side it is stamped as hers. */
 struct sheet walk_ins_part_sheet(struct machine *m, const struct sheet *s,
-                                 const struct number_set *owners, bool is_walk_in);
+                                 const struct number_set *owners, enum book_share share);
 /* Why an unlink must not make a walk-in of one side of the whole record `r`; NULL: it may. */
 const char *walk_ins_obstacle(struct machine *m, const struct record *r, const bool *leaves);
 /* Deletes a loaded walk-in if none of its events is left. */

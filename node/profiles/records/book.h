@@ -24,6 +24,9 @@ struct book_unrated {
     msec_t since;
 };
 
+/* Which side of an unlink a profile is. The last two are parted from each other. */
+enum book_share { SHARE_OF_PEER, SHARE_OF_MEMBER, SHARE_OF_WALK_IN };
+
 struct book {
     struct machine *m;
     uint64_t number;    /* a handle */
@@ -33,6 +36,7 @@ struct book {
     uint64_t bytes;     /* of all sheets */
     struct book_unrated unrated;
     struct table keys;
+    enum book_share share; /* in a preview: how one side reads it */
     /* The rest is book.c's own. */
     uint32_t next_block;
     struct bytes directory, tail;

@@ -7,6 +7,7 @@
 #include "reversals.h"
 #include "runs.h"
 #include "searched.h"
+#include "walk_ins.h"
 #include "write_offs.h"
 
 #include <proto/facts_sums.h>
@@ -84,7 +85,7 @@ static bool read_standing(struct book *b, const struct sheet_head *h,
     if (h->kind == SHEET_PLAIN || (!owners && h->kind == SHEET_RETIRED) || !book_read(b, h, &s))
         return false;
     if (owners)
-        s = sheet_of_owners(&s, owners, &b->m->scratch);
+        s = walk_ins_part_sheet(b->m, &s, owners, b->share);
     if (s.n > 0)
         *out = standing_of(&s, &b->m->scratch);
     return s.n > 0 && (out->state == STANDING_STANDS || out->n_reversals > 0);

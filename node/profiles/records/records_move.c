@@ -21,7 +21,7 @@ static size_t side_of_unlink(const void *owners, const struct sheet *s, size_t a
 /* One side of an unlink. */
 struct side {
     struct number_set owners;
-    bool is_walk_in, is_other_walk_in;
+    enum book_share share;
 };
 
 /* Adds the sheets of another book; with `side`, only its versions. */
@@ -36,9 +36,7 @@ static uint64_t add_book(struct filing *f, struct book *from, const struct side 
          book_next(&w, &h) && book_read(from, &h, &s); arena_rewind(scratch, mark)) {
         if (side) {
             coupons_mark_copies(from, &s, side_of_unlink, &side->owners);
-            s = side->is_walk_in == side->is_other_walk_in
-                    ? sheet_of_owners(&s, &side->owners, scratch)
-                    : walk_ins_part_sheet(from->m, &s, &side->owners, side->is_walk_in);
+            s = walk_ins_part_sheet(from->m, &s, &side->owners, side->share);
         }
         common += s.n > 0 ? filing_add(f, &s) : 0;
     }
@@ -226,7 +224,7 @@ static void part_book(struct machine *m, struct book *from, struct profile *side
                       const struct profile *other)
 {
     const struct side own = {record_handles(&side->rec, &m->scratch),
-                             walk_ins_is_one(m, &side->rec), walk_ins_is_one(m, &other->rec)};
+                             walk_ins_share(m, &side->rec, &other->rec)};
     side->rec.book = 0;
     struct filing f = filing_open(m, side);
     f.member = 0;
@@ -400,6 +398,7 @@ void records_preview(struct machine *m, uint64_t book, struct profile *side)
     struct book from = {0};
     if (book && book_open(m, book, &from)) {
         struct number_set owners = record_handles(&side->rec, &m->scratch);
+        from.share = side->share;
         side->view = facts_joined(m, side->view, filing_facts(&from, &owners));
         side->view = facts_joined(m, side->view, from.cover);
         if (m->o.schema->has_rated)
@@ -436,6 +435,7 @@ void records_emit(struct machine *m, const struct profile *p)
         filing_emit(&b, NULL, p->id);
     } else if (p->shared_book && book_open(m, p->shared_book, &b)) {
         struct number_set owners = record_handles(&p->rec, &m->scratch);
+        b.share = p->share;
         filing_emit(&b, &owners, p->id);
     }
 }

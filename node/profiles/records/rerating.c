@@ -3,6 +3,7 @@
 #include "layers.h"
 #include "points.h"
 #include "rating.h"
+#include "walk_ins.h"
 #include "written.h"
 
 #include <cluster/earn_where.h>
@@ -278,7 +279,7 @@ struct bytes rerating_preview(struct book *b, const struct profile *side,
     struct sheet s;
     for (struct book_walk w = walk_from(b, since); book_next(&w, &h) && book_read(b, &h, &s);
          arena_rewind(&m->scratch, mark)) {
-        s = sheet_of_owners(&s, owners, &m->scratch);
+        s = walk_ins_part_sheet(m, &s, owners, b->share);
         if (s.n == 0 || s.kind == SHEET_PLAIN || s.kind == SHEET_RETIRED)
             continue;
         struct standing standing = standing_of(&s, &m->scratch);

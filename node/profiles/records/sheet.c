@@ -152,12 +152,15 @@ static size_t named_bytes(const struct version *v)
     return bytes;
 }
 
-/* Orders copies by the parts that their digest leaves out. The first one counts. */
+/* Orders copies by the parts that their digest leaves out. The first one counts, so a member's
+ * comes before a walk-in's. */
 static int copy_compare(const struct version *a, const struct version *b)
 {
     if (!a->is_extended || !b->is_extended)
         return COMPARE(a->is_extended, b->is_extended);
-    int c = COMPARE(a->keeps, b->keeps);
+    int c = COMPARE(earning_stamp_has(a->stamp, EARNING_WALK_IN, 0),
+                    earning_stamp_has(b->stamp, EARNING_WALK_IN, 0));
+    c = c ? c : COMPARE(a->keeps, b->keeps);
     c = c ? c : COMPARE(a->terms.len, b->terms.len);
     c = c ? c : bytes_compare(a->terms, b->terms);
     c = c ? c : bytes_compare(a->gifts, b->gifts);

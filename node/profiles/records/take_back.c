@@ -6,6 +6,7 @@
 #include "runs.h"
 #include "step_gifts.h"
 #include "taken.h"
+#include "walk_ins.h"
 #include "write_offs.h"
 
 #include <cluster/rules.h>
@@ -60,7 +61,7 @@ static bool keep_own(struct machine *m, const struct profile *p, struct sheet *s
     if (p->rec.book)
         return true;
     const struct number_set owners = record_handles(&p->rec, &m->scratch);
-    *s = sheet_of_owners(s, &owners, &m->scratch);
+    *s = walk_ins_part_sheet(m, s, &owners, p->share);
     if (s->n > 0 && s->kind == SHEET_IDLE) {
         const struct standing standing = standing_of(s, &m->scratch);
         s->kind = standing_kind(&standing);

@@ -7,6 +7,7 @@
 #include <base/rng.h>
 #include <cluster/rules.h>
 #include <proto/doubt.h>
+#include <proto/graph.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -521,6 +522,62 @@ static void test_a_void_stays_with_both_sides_of_an_unlink(void **state)
     assert_members(w, 1);
 }
 
+static void test_an_order_that_got_its_receipt_later_bars_the_unlink(void **state)
+{
+    struct world *w = *state;
+    const struct bytes receipt = named(w, "a1").value;
+    FIRM("m1 | order_no=%.*s amount=20", (int)receipt.len, receipt.data);
+    (void)import_event(w, 0, "m1 a1 | order_no=%.*s amount=20", (int)receipt.len, receipt.data);
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a1").code, ERR_CONFLICT);
+    FIRM("m1 | order_no=%.*s void=1", (int)receipt.len, receipt.data);
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a1").code, ERR_OK);
+}
+
+static void test_the_claim_of_a_copy_keeps_the_member_s_rate(void **state)
+{
+    struct world *w = *state;
+    FIRM("m1 ago=9 growth=1000");
+    FIRM("m1 ago=1 | order_no=8 amount=100");
+    FIRM("a1 ago=1 | order_no=8 amount=100");
+    assert_int_equal(points(w, "m1"), 200);
+    FIRM("m1 a1");
+    assert_int_equal(points(w, "m1"), 200);
+    assert_members(w, 1);
+}
+
+static void test_a_refund_of_another_open_import_bars_the_unlink(void **state)
+{
+    struct world *w = *state;
+    const uint32_t sales = import_begin(w, 7), returns = import_begin(w, 7);
+    IMPORT(sales, "a1 | order_no=R1 amount=20");
+    IMPORT(sales, "m1 a1");
+    IMPORT(returns, "m1 | order_no=R1 refund=F amount=5");
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a1").code, ERR_CONFLICT);
+    import_undo(w, returns);
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a1").code, ERR_OK);
+}
+
+static void test_the_preview_of_an_unlink_has_the_voids_of_both_sides(void **state)
+{
+    struct world *w = *state;
+    struct identity ids[] = {named(w, "m1"), named(w, "a3")};
+    struct profile_view *stays;
+    struct error err;
+    FIRM("m1 | order_no=R3 amount=20");
+    FIRM("m1 a3 | order_no=R3 amount=30 updated=2");
+    FIRM("a3 | order_no=R3 void=1 updated=3");
+    const struct command c = {.type = COMMAND_GET,
+                              .aspect = ASPECT_UNLINK,
+                              .ids = ids,
+                              .n_ids = 2,
+                              .profile = owner(w, "m1")};
+    const Oneid__V1__Graph *g = graph_decode(world_run(w, &c).content, &w->arena, &err);
+    assert_non_null(g);
+    assert_int_equal(profile_decode(bytes_of(g->stays.data, g->stays.len), &w->arena, &stays, &err),
+                     ERR_OK);
+    assert_int_equal(view_counter(stays, "points"), 0);
+}
+
 static void test_a_receipt_leaves_with_its_buyer(void **state)
 {
     struct world *w = *state;
@@ -598,6 +655,10 @@ int main(void)
         TEST(test_a_refund_of_a_moved_order_is_told, setup),
         TEST(test_refunds_and_voids_leave_with_an_imported_order, setup),
         TEST(test_a_void_stays_with_both_sides_of_an_unlink, setup),
+        TEST(test_an_order_that_got_its_receipt_later_bars_the_unlink, setup),
+        TEST(test_the_claim_of_a_copy_keeps_the_member_s_rate, setup),
+        TEST(test_a_refund_of_another_open_import_bars_the_unlink, setup),
+        TEST(test_the_preview_of_an_unlink_has_the_voids_of_both_sides, setup),
         TEST(test_a_receipt_leaves_with_its_buyer, setup),
         TEST(test_expiry_leaves_nothing_of_a_walk_in, setup),
         TEST(test_expiry_spares_members_and_frees_an_unlinked_receipt, setup),

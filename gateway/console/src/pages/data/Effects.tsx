@@ -108,8 +108,8 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
   unknown_row: [
     (n: string) =>
       `Orders with a product or a shop whose table lacks a value that a rule or a coupon tests: ${n}. ` +
-      'Their points may be wrong. Complete the table, and then correct the import.',
-    (n: string) => `${n} 笔订单中的商品或门店缺少积分规则或优惠券所需的资料，积分可能不正确。请补全资料表，然后更正这次导入。`,
+      'Their points may be wrong. Complete the table, and then run oneidctl import --earn-again.',
+    (n: string) => `${n} 笔订单中的商品或门店缺少积分规则或优惠券所需的资料，积分可能不正确。请补全资料表，再运行 oneidctl import --earn-again。`,
   ],
   no_key: [
     (n: string) =>
