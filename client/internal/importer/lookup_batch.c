@@ -19,9 +19,8 @@ static size_t packed_bytes_of(const Oneid__V1__TableRow *row)
 
 bool lookup_batch_has_room(const struct lookup_batch *b, const Oneid__V1__TableRow *row)
 {
-    return b->n == 0 ||
-           (b->n < TABLE_BATCH_ROWS_MAX &&
-            b->packed_bytes + packed_bytes_of(row) + WRITE_FRAME_BYTES <= BATCH_BYTES);
+    return b->n == 0 || (b->n < TABLE_BATCH_ROWS_MAX &&
+                         b->packed_bytes + packed_bytes_of(row) + WRITE_FRAME_BYTES <= BATCH_BYTES);
 }
 
 struct copier {
