@@ -50,6 +50,10 @@ def expressions_in_prose(page):
     return {span for span in spans if EXPRESSION.fullmatch(span) and not PLACEHOLDER.search(span)} - OF_ANOTHER_SCHEMA
 
 
+def heading_levels(page):
+    return re.findall(r"^#+ ", BLOCK.sub("", page), re.M)
+
+
 class ExamplesTest(PageTest):
     def start(self, replicas, programme=False, options=()):
         self.ports, self.top = {}, self.make_repository("cluster.yml")
@@ -214,14 +218,17 @@ class ExamplesTest(PageTest):
 
 class ChineseTest(unittest.TestCase):
     def test_the_chinese_pages_have_the_examples_of_the_english_ones(self):
-        names = ["tutorial.md", "concepts.md", "database.md", "kafka.md", "recommending.md", "recipes/README.md",
-                 *RECIPES]
+        pages = ("tutorial", "concepts", "database", "kafka", "recommending", "install", "archive", "operations",
+                 "backup", "restoring", "upgrades", "gateway", "csv", "accounts", "settings", "recipes/README",
+                 "reference/segment-language", "reference/troubleshooting")
+        names = [*(f"{page}.md" for page in pages), *RECIPES]
         chinese = ROOT / "docs/zh-CN"
         self.assertEqual({str(page.relative_to(chinese)) for page in chinese.rglob("*.md")},
                          {"README.md", "console.md", *names})
         for name in names:
             with self.subTest(name):
                 self.assertEqual(BLOCK.findall(read(f"zh-CN/{name}")), BLOCK.findall(read(name)))
+                self.assertEqual(heading_levels(read(f"zh-CN/{name}")), heading_levels(read(name)))
                 self.assertEqual(expressions_in_prose(read(f"zh-CN/{name}")), expressions_in_prose(read(name)))
         self.assertEqual(STEP.findall(read("../README.zh-CN.md")), STEP.findall(read("../README.md")))
 
