@@ -55,7 +55,7 @@ class BuildTest(unittest.TestCase):
         for name, text in {
             "CONTRIBUTING.md": "# Contribute\n[Points](docs/a.md#积分--keep_days-1), and [the script](tools/site).",
             "docs/README.md": "# Index\n## Start\n[a](a.md), [b](../CONTRIBUTING.md)",
-            "docs/zh-CN/README.md": "# 目录\n## 指南\n[积分](../a.md)",
+            "docs/zh-CN/README.md": "# 目录\n### 指南\n[积分](../a.md)",
             "docs/a.md": "# A\n## 积分 & `keep_days`\n<!-- set-up -->\n## 积分 & `keep_days`",
             "docs/old.md": "<!-- moved -->\n# Pointer\nSee [A](a.md).",
             "tools/manual/site/questions.txt": "a#积分--keep_days: expiry; 过期\n../CONTRIBUTING: help",
@@ -68,6 +68,9 @@ class BuildTest(unittest.TestCase):
         self.assertIn('"a.html#积分--keep_days-1">Points</a>, and the script (<code>tools/site</code>)',
                       built["CONTRIBUTING.html"])
         self.assertEqual([name for name, text in built.items() if "Pointer" in text or "set-up" in text], ["old.html"])
+
+        self.assertEqual(re.findall('data-chinese="(.*?)"', built["index.html"]), ["zh-CN/index.html"],
+                         "a translation with other headings has no sections to pair")
 
         first = (top / "build/manual.tar").stat().st_ino
         self.assertEqual(build(top).returncode, 0)
@@ -94,8 +97,8 @@ class RankingTest(unittest.TestCase):
             "Does an upgrade interrupt service?": "upgrades",
             "导购走了她的会员怎么办": "zh-CN/recipes/guides",
             "积分想改成两年后过期": "zh-CN/recipes/points",
-            "硬盘快满了怎么处理": "reference/troubleshooting",
-            "想把数据恢复到上周二": "restoring",
+            "硬盘快满了怎么处理": "zh-CN/reference/troubleshooting",
+            "想把数据恢复到上周二": "zh-CN/restoring",
             "支持什么浏览器": "console",  # the shortened translation does not say
             "kuber": "kubernetes",
             "merge protocol": "internals/protocol",
@@ -176,10 +179,24 @@ class ReaderTest(ConsoleTest):
         b.wait(lambda: b.script("return document.getElementById('manual-hits').dataset.query") == query, query)
         return b.script("return document.querySelector('#manual-hits a')?.pathname.replace('/manual/', '')")
 
+    def test_a_path_in_a_finding_opens_in_the_language_of_the_console(self):
+        for language, page, title in (("en", "backup.html", "Back up"), ("zh", "zh-CN/backup.html", "备份")):
+            b = self.browser("admin", language=language)
+            b.open("cluster")
+            b.driver.get(b.find("a", "docs/backup.md").get_attribute("href"))
+            b.find("h1", title)
+            self.assertEqual(b.driver.current_url, f"{b.url}/manual/{page}")
+        for asked, shown, heading in (
+                ("reference/troubleshooting.html?lang=zh#warnings", "zh-CN/reference/troubleshooting.html#警告", "警告"),
+                ("internals/site.html?lang=zh#serving", "internals/site.html?lang=zh#serving", "Serving")):
+            b.driver.get(f"{b.url}/manual/{asked}")
+            b.find(":target", heading)
+            self.assertEqual(unquote(b.driver.current_url), f"{b.url}/manual/{shown}")
+
     def test_from_the_console_to_a_search_in_both_languages(self):
         b = self.browser("admin", language="zh")
         b.open("cluster")
-        self.assertEqual(b.find("a", "docs/backup.md").get_attribute("href"), f"{b.url}/manual/backup.html")
+        b.find("a", "docs/backup.md")
         address = b.find("a", "使用手册").get_attribute("href")
 
         b.driver.execute_cdp_cmd("Network.enable", {})
@@ -192,7 +209,7 @@ class ReaderTest(ConsoleTest):
         b.driver.get(address)
         b.find(":target", "集群")
         for query, page in (("积分过期", "zh-CN/recipes/points.html"), ("怎么撤销导入", "zh-CN/recipes/undo-an-import.html"),
-                            ("如何备份", "backup.html"), ("<img(鑫淼", None)):
+                            ("如何备份", "zh-CN/backup.html"), ("<img(鑫淼", None)):
             self.assertEqual(self.first_hit(b, query), page, query)
         b.click("English")
         b.find("h1", "The console")

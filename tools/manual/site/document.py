@@ -94,6 +94,21 @@ class Document:
     def has_anchor(self, anchor: str) -> bool:
         return any(section.anchor == anchor for section in self.sections)
 
+    def whole_translation(self, documents: dict[Path, "Document"]) -> "Document | None":
+        """Its sections pair with this page's, in order. A shortened translation has other headings."""
+        page = documents.get(DOCS / "zh-CN" / name_of(self.path))
+        return page if page and [s.level for s in page.sections] == [s.level for s in self.sections] else None
+
+    def mark_translation(self, documents: dict[Path, "Document"]) -> None:
+        """Gives each heading the address of its Chinese section, for language.js."""
+        page = documents.get(DOCS / "zh-CN" / name_of(self.path))
+        if not page:
+            return
+        url = os.path.relpath(DOCS / page.url, (DOCS / self.url).parent)
+        anchors = [f"#{section.anchor}" for section in page.sections[1:] if self.whole_translation(documents)]
+        for opening, anchor in zip((token for token in self.tokens if token.type == "heading_open"), ["", *anchors]):
+            opening.attrs["data-chinese"] = url + anchor
+
     def target_of(self, link: list[Token]) -> tuple[Path, str]:
         path, _, anchor = unquote(str(link[0].attrs["href"])).partition("#")
         return Path(os.path.normpath(self.path.parent / path)) if path else self.path, anchor

@@ -67,6 +67,7 @@ def on_page_content(_html: str, page: Any, **_: Any) -> str:
     document = documents[Path(page.file.abs_src_path)]
     for link in document.rewrite_links(documents):
         log.warning("%s has a broken link: %s", document.path.relative_to(ROOT), link)
+    document.mark_translation(documents)
     headings: list[AnchorLink] = []
     for section in document.sections[1:]:
         siblings = headings[-1].children if headings and section.level > headings[-1].level else headings

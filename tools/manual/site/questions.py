@@ -23,8 +23,7 @@ def add_questions(documents: dict[Path, Document]) -> Iterator[str]:
         at = [section.anchor for section in page.sections].index(anchor) if anchor else 0
         page.sections[at].questions += questions.split("; ")
         # A shortened translation, such as the console's, may lack the answer, so it needs lines of its own.
-        translation = documents.get(DOCS / f"zh-CN/{name}.md")
-        if translation and name != "console" and len(translation.sections) == len(page.sections):
+        if translation := page.whole_translation(documents):
             translation.sections[at].questions += questions.split("; ")
     for path, page in documents.items():
         if page.is_for_users and not any(section.questions for section in page.sections):

@@ -61,7 +61,7 @@ export const manualPages: typeof titles = texts({
   sales: ['docs/recipes/guides.md', 'docs/zh-CN/recipes/guides.md'],
   data: ['docs/console.md#data', 'docs/zh-CN/console.md#数据'],
   cluster: ['docs/console.md#cluster', 'docs/zh-CN/console.md#集群'],
-  settings: ['docs/settings.md', 'docs/zh-CN/console.md#设置'],
+  settings: ['docs/settings.md', 'docs/zh-CN/settings.md'],
 });
 
 export interface PageEntry {

@@ -1,5 +1,6 @@
 /** Links to the manual. A gateway may have none, or a proxy may not pass it on: then there are no links. */
 import type { ComponentChildren, JSX } from 'preact';
+import { language } from '../core/settings';
 import { Store, useStore } from '../core/store';
 
 const MANUAL = '../manual/';
@@ -21,8 +22,10 @@ interface LinkProps {
   children: ComponentChildren;
 }
 
+/** With `?lang=zh`, the site goes on to the same section of the Chinese page, if there is one. */
 export function ManualLink({ path, ...rest }: LinkProps): JSX.Element {
-  const url = path.replace('docs/', MANUAL).replace('README.md', 'index.md').replace('.md', '.html');
+  const ending = useStore(language) === 'zh' && !path.startsWith('docs/zh-CN/') ? '.html?lang=zh' : '.html';
+  const url = path.replace('docs/', MANUAL).replace('README.md', 'index.md').replace('.md', ending);
   return <a href={url} target="_blank" rel="noopener" {...rest} />;
 }
 

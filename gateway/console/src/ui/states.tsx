@@ -1,6 +1,6 @@
 /** Loading, empty, partial and failed states, and short messages. */
 import { CircleAlert, CircleCheck, Inbox, Info, type LucideIcon, TriangleAlert } from 'lucide-preact';
-import type { ComponentChildren, JSX } from 'preact';
+import { type ComponentChildren, type JSX, toChildArray } from 'preact';
 import { partsOfError } from '../core/api';
 import type { Load } from '../core/load';
 import { argsOf, type Parts } from '../core/parts';
@@ -29,12 +29,17 @@ const t = texts({
 export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'plain';
 const ICONS = { good: CircleCheck, warn: TriangleAlert, bad: CircleAlert, accent: Info, plain: Info };
 
+/** Its text often comes from a server, so the paths of the manual in it become links. */
 export function Notice(props: { tone: Tone; action?: ComponentChildren; children: ComponentChildren }): JSX.Element {
   const Icon = ICONS[props.tone];
   return (
     <div class={`notice ${props.tone}`} role={props.tone === 'bad' ? 'alert' : 'status'}>
       <Icon size={16} />
-      <div class="grow">{props.children}</div>
+      <div class="grow">
+        {toChildArray(props.children).map((child) =>
+          typeof child === 'string' && child.includes('docs/') ? <WithManualLinks key={child} text={child} /> : child,
+        )}
+      </div>
       {props.action}
     </div>
   );

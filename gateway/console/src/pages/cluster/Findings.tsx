@@ -5,6 +5,7 @@ import * as format from '../../core/format';
 import { serverText } from '../../core/refusals';
 import { textOf, texts } from '../../core/texts';
 import { Badge } from '../../ui/data';
+import { WithManualLinks } from '../../ui/manual';
 import type { Check, Remark } from './answers';
 import { Commands } from './Commands';
 import { kinds } from './kinds';
@@ -31,7 +32,9 @@ const SHOWN = 2;
 function Detail({ text, text_parts, remedy, remedy_parts }: Remark): JSX.Element {
   return (
     <div class="cluster-detail">
-      <p title={text}>{serverText(text, text_parts)}</p>
+      <p title={text}>
+        <WithManualLinks text={serverText(text, text_parts)} />
+      </p>
       <p class="muted">
         <strong>{t.remedy}</strong>
         <span title={remedy}>
