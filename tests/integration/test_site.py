@@ -193,6 +193,17 @@ class ReaderTest(ConsoleTest):
             b.find(":target", heading)
             self.assertEqual(unquote(b.driver.current_url), f"{b.url}/manual/{shown}")
 
+    def test_a_path_in_a_notice_is_a_link(self):
+        feed = {"name": "mall", "topic": "t", "format": "canal", "state": "fails", "rows": 0, "refused": 0,
+                "reason": "see docs/csv.md#formats, then retry"}
+        b = self.browser("admin", language="zh")
+        b.script("""const real = window.fetch, list = JSON.stringify({feeds: [arguments[0]]});
+            window.fetch = async (url, options) =>
+                String(url).endsWith('/v1/feeds') ? new Response(list) : real(url, options);""", feed)
+        b.script("location.hash = '#/data/feeds'")
+        b.driver.get(b.find(".notice a", "docs/csv.md#formats").get_attribute("href"))
+        b.find(":target", "文件格式")
+
     def test_from_the_console_to_a_search_in_both_languages(self):
         b = self.browser("admin", language="zh")
         b.open("cluster")

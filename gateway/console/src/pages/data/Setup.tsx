@@ -13,7 +13,6 @@ import { tableName } from '../../core/words';
 import { Button, Field } from '../../ui/controls';
 import { Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
-import { WithManualLinks } from '../../ui/manual';
 import { Failure, Loaded, Loading, Notice, toast } from '../../ui/states';
 import { Picker } from '../audiences/Picker';
 import { type Check, judgedOf, useCheck } from './check';
@@ -121,9 +120,7 @@ function MappingFile({ at, mapping }: { at: Work; mapping: Mapping }): JSX.Eleme
       {load.error && (
         <Notice tone="bad">
           <div>{t.unfit}</div>
-          <div class="muted small">
-            <WithManualLinks text={plain(load.error.message, partsOfError(load.error))} />
-          </div>
+          <div class="muted small">{plain(load.error.message, partsOfError(load.error))}</div>
         </Notice>
       )}
     </>
