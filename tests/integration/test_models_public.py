@@ -2,7 +2,7 @@
 
 The cluster first lives on the day before the file's last month. Its chances and lists are judged here by that month,
 which it has never seen. Then it gets the month, and its own reports are judged. The test prints the figures of
-docs/benchmarks.md.
+docs/internals/feature-costs.md.
 """
 import collections
 import dataclasses
