@@ -220,7 +220,7 @@ class ChineseTest(unittest.TestCase):
     def test_the_chinese_pages_have_the_examples_of_the_english_ones(self):
         pages = ("tutorial", "concepts", "database", "kafka", "recommending", "install", "archive", "operations",
                  "backup", "restoring", "upgrades", "gateway", "csv", "accounts", "settings", "recipes/README",
-                 "reference/backup-stores", "reference/segment-language", "reference/troubleshooting")
+                 "reference/backup-stores", "reference/exceptions", "reference/segment-language", "reference/troubleshooting")
         names = [*(f"{page}.md" for page in pages), *RECIPES]
         chinese = ROOT / "docs/zh-CN"
         self.assertEqual({str(page.relative_to(chinese)) for page in chinese.rglob("*.md")},
