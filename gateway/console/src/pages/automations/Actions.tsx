@@ -217,7 +217,8 @@ function Templated(props: StepProps): JSX.Element {
   const [open, setOpen] = useState<{ entry?: Template } | 'trial' | 'real'>();
   const entry = templates.find(({ name }) => name === step.send);
   const channel = channels.find(({ name }) => name === entry?.definition.channel);
-  const about = channel?.provider === 'trial' ? channelWords.trial : t.hours(channel?.hours.replace('..', '–') ?? '');
+  const hours = t.hours(channel?.hours.replace('..', '–') ?? '');
+  const about = channel?.provider === 'trial' ? `${channelWords.trial} ${hours}` : hours;
   const choose = (send: string): void => onChange({ send });
   const close = (): void => {
     setOpen(undefined);
