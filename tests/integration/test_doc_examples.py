@@ -14,6 +14,7 @@ import sys
 import time
 import unittest
 
+from clicking import RECIPES as CLICKED  # test_console_recipes.py follows them
 from harness import BIN, WAIT_S
 from marks import promise
 from pages import ROOT, STEP, PageTest, read, with_free_ports
@@ -92,7 +93,8 @@ class ExamplesTest(PageTest):
 
     def follow_recipes(self, names, years_later=0):
         self.assertGreaterEqual(len(names), 12)
-        for name in (name for name in names if name not in (NEEDS_POSTGRESQL, NEEDS_MAVEN, NEEDS_OWN_CLUSTER)):
+        elsewhere = {NEEDS_POSTGRESQL, NEEDS_MAVEN, NEEDS_OWN_CLUSTER, *(f"recipes/{name}" for name in CLICKED)}
+        for name in (name for name in names if name not in elsewhere):
             with self.subTest(name):
                 self.follow_recipe(self.page(name, years_later), self.top)
                 self.assert_nothing_crashed()
@@ -220,7 +222,8 @@ class ChineseTest(unittest.TestCase):
     def test_the_chinese_pages_have_the_examples_of_the_english_ones(self):
         pages = ("tutorial", "concepts", "database", "kafka", "recommending", "install", "archive", "operations",
                  "backup", "restoring", "upgrades", "gateway", "csv", "accounts", "settings", "recipes/README",
-                 "reference/backup-stores", "reference/exceptions", "reference/segment-language", "reference/troubleshooting")
+                 "reference/backup-stores", "reference/exceptions", "reference/segment-language",
+                 "reference/troubleshooting")
         names = [*(f"{page}.md" for page in pages), *RECIPES]
         chinese = ROOT / "docs/zh-CN"
         self.assertEqual({str(page.relative_to(chinese)) for page in chinese.rglob("*.md")},

@@ -70,6 +70,7 @@ class InstallTest(FolderTest):
                         "bin/oneid-backup", "share/man/man1/oneid-backup.1",
                         "share/oneid/monitoring/alerts.yml", "share/oneid/monitoring/grafana.json"],
             "tools": ["bin/oneidctl", "bin/oneid-load", "share/doc/oneid/docs/upgrades.md",
+                      "share/doc/oneid/docs/zh-CN/pictures/guide-today.png",
                       "share/bash-completion/completions/oneidctl"],
             "library": [f"{lib}/liboneid.so.0.2", f"{lib}/liboneid.so.0"],
             "headers": [f"{lib}/liboneid.so", f"{lib}/pkgconfig/oneid.pc", f"{lib}/cmake/oneid/oneidConfig.cmake",

@@ -95,6 +95,9 @@ class RankingTest(unittest.TestCase):
             "How do I rotate the TLS cert?": "reference/certificates",
             "How do we comply with a PIPL deletion request?": "recipes/erase-a-person",
             "Does an upgrade interrupt service?": "upgrades",
+            "send an SMS campaign": "recipes/send-a-campaign",
+            "怎么发短信": "zh-CN/recipes/send-a-campaign",
+            "导购怎么给新顾客办会员": "zh-CN/recipes/a-guides-day",
             "导购走了她的会员怎么办": "zh-CN/recipes/guides",
             "积分想改成两年后过期": "zh-CN/recipes/points",
             "硬盘快满了怎么处理": "zh-CN/reference/troubleshooting",
@@ -148,6 +151,7 @@ class ServingTest(unittest.TestCase):
         self.assertEqual([self.get(path, known).status for path in ("/zh-CN/recipes/", "/")], [304, 200])
         head = self.cluster.http("HEAD", "/manual/zh-CN/recipes/", key=None)
         self.assertEqual((head.status, head.headers["ETag"]), (200, page.headers["ETag"]))
+        self.assertEqual(self.get("/zh-CN/pictures/guide-today.png").headers["Content-Type"], "image/png")
         self.assertEqual(self.get("").headers["Location"], "manual/")
         for path in ("/none.html", "/index.html/", "/../manual.tar", "/..%2f..%2fbin/oneid-gateway", "/" + "a" * 500):
             self.assertEqual(self.get(path).status, 404, path)

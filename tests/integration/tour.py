@@ -47,15 +47,18 @@ class Tour(contextlib.ExitStack):
             "desk": {"person": person},
             "guide": {"today": "today", "customers": "person", "person": person, "sales": "sales"}}
 
-    def ctl(self, *args):
-        return subprocess.check_output([f"{BIN}/oneidctl", *args, "-c", self.top / "data/quickstart/cluster.yml"])
+    def ctl(self, *args, data=None):
+        return subprocess.check_output([f"{BIN}/oneidctl", *args, "-c", self.top / "data/quickstart/cluster.yml"],
+                                       input=data)
+
+    def password(self, account):
+        return (self.top / f"keys/console-{'admin' if account == 'admin' else 'staff'}.password").read_text().strip()
 
     @contextlib.contextmanager
-    def browser(self, account):
+    def browser(self, account, **look):
         """Signed in. A fault on any page fails."""
-        password = self.top / f"keys/console-{'admin' if account == 'admin' else 'staff'}.password"
-        with contextlib.closing(Browser(self.url)) as browser:
-            browser.sign_in(account, password.read_text().strip())
+        with contextlib.closing(Browser(self.url, **look)) as browser:
+            browser.sign_in(account, self.password(account))
             yield browser
             faults = browser.faults()
             assert not faults, faults

@@ -55,7 +55,7 @@ export const manualPages: typeof titles = texts({
   predictions: ['docs/console.md#predictions', 'docs/zh-CN/console.md#预测'],
   recommendations: ['docs/console.md#recommendations', 'docs/zh-CN/console.md#推荐'],
   reports: ['docs/console.md#reports', 'docs/zh-CN/console.md#报表'],
-  today: ['docs/reference/console-desk.md#today', 'docs/zh-CN/recipes/guides.md'],
+  today: ['docs/recipes/a-guides-day.md', 'docs/zh-CN/recipes/a-guides-day.md'],
   chat: ['docs/recipes/wecom.md', 'docs/zh-CN/recipes/wecom.md'],
   person: ['docs/console.md#person', 'docs/zh-CN/console.md#客户'],
   sales: ['docs/recipes/guides.md', 'docs/zh-CN/recipes/guides.md'],
