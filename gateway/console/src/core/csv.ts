@@ -22,7 +22,14 @@ export async function withHeads(file: Blob, heads: string[]): Promise<Blob> {
 
 export type Sheet = (string | number | null | undefined)[][];
 
+/** Excel would take the shop 1-2 for a date, and 1.10 for 1.1. Real dates, months and numbers stay plain. */
+function cellOf(cell: Sheet[0][0]): Sheet[0][0] {
+  if (typeof cell !== 'string') return cell;
+  const isMisread = /^\d+[-./:,%e年月][-./:,%e年月日\d]*$/i.test(cell) && String(Number(cell)) !== cell;
+  return isMisread && !/^\d{4}-\d\d$/.test(cell) ? excelText(cell) : csvText(cell);
+}
+
 export function csvFile(rows: Sheet): Blob {
-  const lines = rows.map((row) => `${row.map((cell) => (typeof cell === 'string' ? csvText(cell) : cell)).join()}\r\n`);
+  const lines = rows.map((row) => `${row.map(cellOf).join()}\r\n`);
   return new Blob(['\uFEFF', lines.join('')], { type: 'text/csv' });
 }
