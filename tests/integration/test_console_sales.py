@@ -408,5 +408,65 @@ class SalesTest(browser.ConsoleTest):
             self.assertIsNone(b.peek("[role=alert]"))
 
 
+class FunnelTest(browser.ConsoleTest):
+    options = {"timezone": ZONE, "schema": SCHEMA.replace("view: {", "view: {history_days: 90, fields: {category: enum}, ")}
+    see_table, see_audience = SalesTest.see_table, SalesTest.see_audience
+    members_of, leads_to, fits_a_phone = SalesTest.members_of, SalesTest.leads_to, SalesTest.fits_a_phone
+    # Each member's events: the days before today, the hour, and a view's category or an order's product.
+    PATHS = [
+        [(9, 8, "toys"), (9, 9, "S1"), (9, 10, "S2")],  # All is on one day.
+        [(9, 9, "toys"), (9, 8, "S1")],  # The order precedes the view.
+        [(9, 8, "toys"), (8, 8, "S2"), (7, 8, "S2")],
+        [(60, 8, "1-2"), (59, 8, "toys"), (35, 8, "S1"), (20, 8, "S1")],  # The last order is beyond the time limit.
+        [(day, 8, "S1" if day % 2 else "1-2") for day in range(20, 12, -1)],
+        [(9, 8, "1-2"), (5, 8, "toys"), (4, 8, "toys")],
+    ]
+
+    def see_steps(self, *members):
+        script = "return [...document.querySelectorAll('.reports-funnel strong')].map((e) => Number(e.innerText))"
+        self.b.wait(lambda: self.b.script(script) == list(members), f"the funnel has {members}")
+
+    def test_steps_have_filters_seconds_and_groups(self):
+        self.cluster.events([
+            {"ids": {"member": f"m{m}"}, "ts": f"{ago(day)}T{hour:02}:00:00",
+             "traits": {"name": f"顾客{m}", "city": f"城{m % 2}"},
+             "event": {"name": "order", "order_no": f"{m}-{i}", "amount": 1, "lines": [{"sku": what, "amount": 1}]}
+             if what[0] == "S" else {"name": "view", "category": what}}
+            for m, path in enumerate(self.PATHS) for i, (day, hour, what) in enumerate(path)])
+        b = self.b = self.browser("analyst", language="zh")
+        b.open("reports", "funnel")
+        self.see_steps(6, 5, 2)
+        b.click("同一天内也区分先后")
+        self.see_steps(6, 4, 3)
+        self.leads_to("3. 订单", 1, {0, 2, 4})
+
+        b.choose("第 2 步", "订单中的商品")
+        step = b.find("[role=group]", "第 2 步")
+        b.click("添加筛选", step)
+        self.see_steps(6, 4, 3)  # A filter without a value is left out.
+        b.fill("值", "S1\n", step)
+        self.see_steps(6, 3, 2)
+        b.choose("分组维度", "城市")
+        self.see_table([["城0", 3, "2 · 66.7%", "2 · 66.7%"], ["城1", 3, "1 · 33.3%", "0 · 0%"]], "按城市对比")
+        b.choose("分组维度", "第 1 步的品类")
+        b.click("保存报表")
+        b.fill("名称", "漏斗\n")
+        b.see("已保存“漏斗”")
+        b.driver.refresh()
+        title = "按第 1 步的品类对比"
+        self.see_table([["1-2", 3, "2 · 66.7%", "1 · 33.3%"], ["toys", 3, "1 · 33.3%", "1 · 33.3%"]], title)
+        self.fits_a_phone()
+        self.leads_to("1-2", 2, {3, 4}, title)
+        b.click("下载 CSV", b.find("section", title))
+        self.assertEqual(list(csv.reader(io.StringIO(b.downloaded()[1].decode("utf-8-sig"))))[1:],
+                         [['="1-2"', "3", "2", "1"], ["toys", "3", "1", "1"]])
+
+        b.click("同一天内也区分先后")
+        for n in range(3, 9):
+            b.choose(f"第 {n} 步", "浏览" if n % 2 else "订单")
+        self.see_steps(6, 4, 1, 1, 1, 1, 1, 1)
+        self.leads_to("3. 浏览", 4, {0, 1, 3})
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -61,7 +61,8 @@ interface Props<F> {
 
 const nameOf = ({ path }: Behaviour, field: string): string => menuField(`${pathOfKey(path)}.${field}`);
 
-function Filters<F extends Events>({ form, behaviour, onChange }: Props<F> & { behaviour: Behaviour }): JSX.Element {
+export function Filters<F extends Events>(props: Props<F> & { behaviour: Behaviour }): JSX.Element {
+  const { form, behaviour, onChange } = props;
   const replace = (i: number, ...by: Filter[]): void =>
     onChange({ ...form, filters: form.filters.flatMap((filter, n) => (n === i ? by : [filter])) });
   const rows = form.filters.map((filter, i) => {

@@ -1,6 +1,6 @@
 /** The terms that the builder has a form for, and their texts. Values are kept as they were typed. */
 import { NEVER } from '../../editor/joins';
-import { behavioursOf, fieldOf, type Names, traitOf, type ValueType } from '../../editor/names';
+import { type Behaviour, behavioursOf, fieldOf, type Names, traitOf, type ValueType } from '../../editor/names';
 import { PATTERNS } from '../../editor/phrases';
 import { inQuotes, quoted, quotedPath } from '../../editor/tokens';
 import { BLANK } from './tree';
@@ -97,14 +97,18 @@ function comparisonText(left: string, type: ValueType | undefined, { op, values 
   return `${left} ${op} ${text(values[0])}${isRange(op) ? ` and ${text(values[1])}` : ''}`;
 }
 
-function foldText(form: Events & { fold: string; field?: string; window: string }, names: Names): string {
-  const behaviour = behavioursOf(names).find(({ path }) => path === form.name);
-  const filters = form.filters.map((filter) =>
+/** Such as ` where shop = s01`, or nothing. */
+export function whereOf(filters: Filter[], behaviour?: Behaviour): string {
+  const tests = filters.map((filter) =>
     comparisonText(quotedPath(filter.field), behaviour && fieldOf(behaviour, filter.field)?.type, filter),
   );
+  return tests.length > 0 ? ` where ${tests.join(' and ')}` : '';
+}
+
+function foldText(form: Events & { fold: string; field?: string; window: string }, names: Names): string {
+  const behaviour = behavioursOf(names).find(({ path }) => path === form.name);
   const path = form.field ? `${form.name}.${quoted(form.field)}` : form.name;
-  const where = filters.length > 0 ? ` where ${filters.join(' and ')}` : '';
-  return `${form.fold}(${path}${where}${windowText(form.window)})`;
+  return `${form.fold}(${path}${whereOf(form.filters, behaviour)}${windowText(form.window)})`;
 }
 
 export function textOfForm(form: Form, names: Names): string {
