@@ -183,6 +183,9 @@ class ComparedTest(browser.ConsoleTest):
         shops = {OTHERS: {o.shop for o in ORDERS} - set(groups), TOTAL: None}
         self.see_table([[name.replace("s299", "西湖店"), *figures(own), *changes(periods, shops.get(name, [name]))]
                         for name, own in groups.items()])
+        marks = b.script("return [...document.querySelectorAll('.bars .meter')].map((e) => e.lastChild.title || '0')")
+        self.assertTrue(sales.shows(marks, [revenue(sold(periods[1], shops.get(name, [name])))
+                                            for name in groups if name != TOTAL]), marks)
         self.fits_a_phone()
         head, *lines = self.downloaded()
         self.assertEqual(head, ["店铺", "销售额", "订单数", "购买人数", "客单价", "去年同期日期", "去年同期 销售额", "同比 %",
@@ -207,6 +210,8 @@ class ComparedTest(browser.ConsoleTest):
         rows = [[name, *(revenue(sold(own[0], [shop])) for shop in shops), revenue(sold(own[0], NINE)),
                  *changes(own, NINE)] for name, own in {**periods, TOTAL: quarter}.items()]
         self.see_table(rows)
+        b.find("figure").send_keys(browser.webdriver.Keys.LEFT)
+        self.assertTrue(sales.shows(b.find(".tip").text.split()[-2:], ["去年同期合计", revenue(sold(month(13), NINE))]))
         self.assertEqual({line[0]: [float(line[i]) for i in (2, 7, 10)] for line in self.downloaded() if "s1" in line},
                          {name: [revenue(sold(days, ["s1"])) for days in own] for name, own in periods.items()})
         b.click("明细显示同比、环比")
@@ -215,6 +220,7 @@ class ComparedTest(browser.ConsoleTest):
         b.resize((800, 800))
         self.assertLessEqual(b.script("return document.querySelector('tfoot td:last-child').getBoundingClientRect()"
                                       ".right"), 800)
+        self.assertIn("-14px", b.find("tfoot td:last-child").value_of_css_property("box-shadow"), "figures fade out")
         b.resize(browser.WIDE)
 
     def two_keys(self):

@@ -21,6 +21,8 @@ interface ChartProps {
   /** The names of the evenly spaced steps, such as 2026-11-11. The axis leaves a year out. */
   steps: string[];
   series: Series[];
+  /** A dashed line to compare with, such as last year's figures. */
+  base?: Series;
   height?: number;
 }
 
@@ -29,16 +31,17 @@ export const colourOf = (i: number): string => `var(--chart-${i % COLOURS})`;
 const variable = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
 /** Bars are running totals, and the highest is drawn first. */
-function dataOf({ kind, steps, series }: ChartProps): uPlot.AlignedData {
+function dataOf({ kind, steps, series, base }: ChartProps): uPlot.AlignedData {
   const places = steps.map((_, i) => i);
-  if (kind === 'lines') return [places, ...series.map((s) => s.values)];
+  const over = base ? [base.values] : [];
+  if (kind === 'lines') return [places, ...series.map((s) => s.values), ...over];
   const totals = series.map((_, n) =>
     places.map((i) => series.slice(0, n + 1).reduce((sum, s) => sum + (s.values[i] ?? 0), 0)),
   );
-  return [places, ...totals.reverse()];
+  return [places, ...totals.reverse(), ...over];
 }
 
-function seriesOf({ kind, series }: ChartProps): uPlot.Series[] {
+function seriesOf({ kind, series, base }: ChartProps): uPlot.Series[] {
   const drawn = series.map((s, i): uPlot.Series => {
     const colour = variable(`--chart-${(s.colour ?? i) % COLOURS}`);
     if (kind === 'bars')
@@ -50,7 +53,8 @@ function seriesOf({ kind, series }: ChartProps): uPlot.Series[] {
       points: { fill: colour },
     };
   });
-  return [{}, ...(kind === 'bars' ? drawn.reverse() : drawn)];
+  const dashed = { stroke: variable('--text'), width: 1.5, dash: [5, 4] };
+  return [{}, ...(kind === 'bars' ? drawn.reverse() : drawn), ...(base ? [dashed] : [])];
 }
 
 function optionsOf(now: { current: ChartProps }, width: number, onPoint: (step: number | null) => void): uPlot.Options {
@@ -96,15 +100,20 @@ export const Swatch = ({ index, children }: { index?: number; children?: string 
   </span>
 );
 
-function Tip({ steps, series, step }: ChartProps & { step: number }): JSX.Element {
+function keyOf(one: Series, i: number, base?: Series): JSX.Element {
+  if (one === base) return <span key={i} class="legend-base">{one.name}</span>;
+  return <Swatch key={i} index={one.colour ?? i}>{one.name}</Swatch>;
+}
+
+function Tip({ steps, series, base, step }: ChartProps & { step: number }): JSX.Element {
   return (
     <div class="card tip" role="status" style={step < steps.length / 2 ? { right: 0 } : { left: '52px' }}>
       <strong>{steps[step]}</strong>
-      {series.map(({ name, values, colour }, i) => {
-        const value = values[step];
+      {series.concat(base ?? []).map((one, i) => {
+        const value = one.values[step];
         return (
           <Fragment key={i}>
-            <Swatch index={colour ?? i}>{name}</Swatch>
+            {keyOf(one, i, base)}
             <span class="bars-value">{typeof value === 'number' ? format.number(value) : '–'}</span>
           </Fragment>
         );
@@ -114,7 +123,8 @@ function Tip({ steps, series, step }: ChartProps & { step: number }): JSX.Elemen
 }
 
 export function Chart(props: ChartProps): JSX.Element {
-  const { label, kind, steps, series, height } = props;
+  const { label, kind, steps, series, base, height } = props;
+  const all = series.concat(base ?? []);
   const frame = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const now = useRef(props);
@@ -131,8 +141,8 @@ export function Chart(props: ChartProps): JSX.Element {
       sizes.disconnect();
       made.destroy();
     };
-  }, [kind, series.map((s, i) => s.colour ?? i).join(), height, theme.value, language.value]);
-  useLayoutEffect(() => plot.current?.setData(dataOf(props)), [JSON.stringify([steps, series])]);
+  }, [kind, series.map((s, i) => s.colour ?? i).join(), !base, height, theme.value, language.value]);
+  useLayoutEffect(() => plot.current?.setData(dataOf(props)), [JSON.stringify([steps, all])]);
 
   const onKeyDown = (event: KeyboardEvent): void => {
     const move = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0;
@@ -142,13 +152,7 @@ export function Chart(props: ChartProps): JSX.Element {
     <figure class="chart" aria-label={label} tabIndex={0} onKeyDown={onKeyDown} onBlur={() => setStep(null)}>
       <div ref={frame} />
       {step !== null && <Tip {...props} step={step} />}
-      {series.length > 1 && (
-        <figcaption class="legend">
-          {series.map(({ name, colour }, i) => (
-            <Swatch key={i} index={colour ?? i}>{name}</Swatch>
-          ))}
-        </figcaption>
-      )}
+      {all.length > 1 && <figcaption class="legend">{all.map((one, i) => keyOf(one, i, base))}</figcaption>}
     </figure>
   );
 }

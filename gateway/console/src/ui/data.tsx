@@ -90,23 +90,25 @@ export function Progress({ label, done, all }: { label: string; done: number; al
 }
 
 interface BarsProps {
-  rows: { label: string; value: number }[];
+  /** A mark stands at `base`, such as last year's figure. */
+  rows: { label: string; value: number; base?: number | null }[];
   /** With it, each row also shows its share. */
   whole?: number;
   write?: (value: number) => string;
 }
 
 export function Bars({ rows, whole, write = format.number }: BarsProps): JSX.Element {
-  const most = Math.max(...rows.map((row) => Math.abs(row.value)));
+  const most = Math.max(...rows.flatMap(({ value, base }) => [Math.abs(value), base ?? 0]));
   return (
     <div class="bars">
-      {rows.map(({ label, value }, i) => (
+      {rows.map(({ label, value, base }, i) => (
         <Fragment key={i}>
           <span class="bars-label" title={label}>
             {label}
           </span>
           <div class="meter">
             <div style={widthOf(value, most)} />
+            {!!base && base > 0 && <span class="bars-base" title={write(base)} style={widthOf(base, most)} />}
           </div>
           <span class="bars-value">
             {write(value)}

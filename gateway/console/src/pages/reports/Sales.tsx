@@ -30,6 +30,8 @@ const t = texts({
   range: ['None', '整个时段'],
   second: ['Then by', '第二维度'],
   compare: ['Compare each row', '明细显示同比、环比'],
+  mark: ['The line marks the figure of a year before', '竖线为去年同期'],
+  yearTotal: ['Total a year before', '去年同期合计'],
   stepwise: ['Each row, and the total, is compared with its own earlier period.', '各行与合计分别对比各自的上一期，因此“上期”一列不能相加。'],
   uncarried: [
     'Products cannot be filtered by shop until an administrator lets the order’s lines carry it.',
@@ -120,6 +122,10 @@ function Drawing({ catalogue, sold }: AnswerProps): JSX.Element | null {
   // Entries may be negative, so they are no parts of a whole.
   const hasParts = shown.name !== 'average' && by?.kind !== 'entry';
   const addsUp = hasParts && (shown.name !== 'buyers' || !by?.field);
+  const ofYear = (bases: Bases): number | null => bases[COMPARISONS.indexOf('year')]?.[figure] ?? null;
+  const before = (unit ? sold.stepBases : groups.slice(0, BARS).map(({ bases }) => bases)).map(ofYear);
+  const hasYear = before.some((value) => value !== null);
+  if (hasYear && !unit) some.push(t.mark);
   return (
     <DrawingCard title={title} hint={[daysName(sold.days), words.net, ...some].join(' · ')}>
       {unit ? (
@@ -128,11 +134,12 @@ function Drawing({ catalogue, sold }: AnswerProps): JSX.Element | null {
           kind={addsUp ? 'bars' : 'lines'}
           steps={sold.steps.map(({ name }) => name)}
           series={groups.map(({ name, parts }) => ({ name, values: parts.map((values) => values[figure] ?? null) }))}
+          base={hasYear ? { name: by ? t.yearTotal : words.yearBase, values: before } : undefined}
           height={260}
         />
       ) : (
         <Bars
-          rows={groups.slice(0, BARS).map(({ name, values }) => ({ label: name, value: values[figure] ?? 0 }))}
+          rows={groups.slice(0, BARS).map((g, i) => ({ label: g.name, value: g.values[figure] ?? 0, base: before[i] }))}
           whole={hasParts ? (total.values[figure] ?? 0) : undefined}
           write={(value) => written(shown, value)}
         />
