@@ -1,5 +1,7 @@
 #include <prepare/enrolment.h>
 
+#include <base/clock.h>
+#include <base/iso_time.h>
 #include <cluster/rules.h>
 #include <proto/facts.h>
 #include <proto/judged_rows.h>
@@ -36,6 +38,42 @@ static enum error_code check_parts(const struct event_message *e, const struct s
                 t->name);
     }
     return ERR_OK;
+}
+
+/* The trait `joined`, if the enrolment should set it to today. A member's earlier day must win
+ * after a merge. */
+static const struct schema_trait *join_date_of(const struct event_message *e,
+                                               const struct schema *schema)
+{
+    const struct bytes name = bytes_of_str("joined");
+    const struct schema_trait *t = schema_trait_by_name(schema, name);
+    if (!t || t->type != TRAIT_DATE || !(t->merge == MERGE_MIN || yields(t, e->source)))
+        return NULL;
+    for (size_t i = 0; i < e->n_traits; i++) {
+        if (bytes_equal(e->traits[i].name, name))
+            return NULL;
+    }
+    return t;
+}
+
+/* False: no memory. */
+static bool add_join_date(struct event_message *e, const struct prepare_rules *rules,
+                          struct arena *arena)
+{
+    const struct schema_trait *t = join_date_of(e, rules->schema);
+    if (!t)
+        return true;
+    const struct iso_text today = iso_time_date(clock_day_of_ms(rules->now_ms));
+    const struct bytes text = arena_copy(arena, bytes_of_str(today.text));
+    struct named_value *traits = arena_alloc(arena, (e->n_traits + 1) * sizeof *traits);
+    if (!text.data || !traits)
+        return false;
+    for (size_t i = 0; i < e->n_traits; i++)
+        traits[i] = e->traits[i];
+    traits[e->n_traits++] =
+        (struct named_value){.name = bytes_of_str(t->name), .type = VALUE_TEXT, .text = text};
+    e->traits = traits;
+    return true;
 }
 
 static void on_ignored(void *ctx, struct bytes source, const char *what)
@@ -83,14 +121,14 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
                                   struct bytes within, struct arena *arena, struct saga_ingest *out,
                                   struct error *err)
 {
-    const struct event_message timeless = {.message_id = e->message_id,
-                                           .source = e->source,
-                                           .ids = e->ids,
-                                           .n_ids = e->n_ids,
-                                           .traits = e->traits,
-                                           .n_traits = e->n_traits,
-                                           .consents = e->consents,
-                                           .n_consents = e->n_consents};
+    struct event_message timeless = {.message_id = e->message_id,
+                                     .source = e->source,
+                                     .ids = e->ids,
+                                     .n_ids = e->n_ids,
+                                     .traits = e->traits,
+                                     .n_traits = e->n_traits,
+                                     .consents = e->consents,
+                                     .n_consents = e->n_consents};
     struct error left_out = {0};
     struct prepare_rules noting = *rules;
     uint32_t n_ignored;
@@ -99,6 +137,8 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
     enum error_code rc = rules_require(rules->active_rules, RULES_SCOPES, "enrolling", err);
     if (rc == ERR_OK)
         rc = check_parts(e, rules->schema, err);
+    if (rc == ERR_OK && !add_join_date(&timeless, rules, arena))
+        rc = error_set(err, ERR_NOMEM, "event");
     if (rc == ERR_OK)
         rc = prepare_event(&timeless, &noting, arena, out, &n_ignored, err);
     if (rc != ERR_OK)

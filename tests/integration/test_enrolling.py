@@ -1,4 +1,5 @@
 """Guides enrol customers, and analysts hand them over."""
+import datetime
 import hashlib
 import json
 import unittest
@@ -24,6 +25,7 @@ traits:
 events:
   order: {fields: {amount: number, guide: enum}, metrics: [count, sum(amount)], keep_days: 400}
 """
+ZONE, NOW = zone_at_noon()
 ENROL, UPDATE = "/v1/people/enrol", "/v1/segments/update"
 
 
@@ -49,7 +51,7 @@ def customers(n):
 class GuidesTest(unittest.TestCase):
     def test_enrolling_and_handing_over(self):
         self.cluster = Cluster(nodes=1, shards=3, gateways=1, schema=SCHEMA, sources=SOURCES,
-                               sections="accounts: ./accounts.yml", timezone=zone_at_noon()[0])
+                               sections="accounts: ./accounts.yml", timezone=ZONE)
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
         self.api = Described(self.cluster.gateway_ports[0], KEY)
@@ -189,7 +191,20 @@ class GuidesTest(unittest.TestCase):
 
 
 class DialogTest(ConsoleTest):
-    options = {"schema": SCHEMA}
+    options = {"schema": SCHEMA.replace("merge: first", "merge: min"), "timezone": ZONE, "sources": SOURCES}
+
+    def test_the_overview_counts_new_members_by_the_day_that_they_joined(self):
+        c, today = self.cluster, NOW.date()
+        days = ["2019-03-01", "2025-01-01", str(today - datetime.timedelta(40))]
+        c.events([{"ids": {"member": day}, "traits": {"joined": day}} for day in days] + [{"ids": {"member": "x"}}])
+        for phone in ("phone:13900030001", "phone:13900030002", "phone:13900030003"):
+            self.assertEqual(c.http("POST", ENROL, {"key": phone}, "g1").status, 202)
+        self.assertEqual(c.count(f"joined = {today}"), 3)
+        c.events([{"ids": {"member": days[0], "phone": "13900030001"}}])  # An old member was enrolled.
+        b = self.browser("analyst", language="zh")
+        b.open("overview")
+        b.see("新增档案", "按入会日期统计，另有 1 人未登记")
+        self.assertRegex(b.find(".stat", "新增会员").text, r"(?s)^新增会员\s+2\s.*此前 30 天：1\s")
 
     def test_an_analyst_hands_customers_over(self):
         c = self.cluster

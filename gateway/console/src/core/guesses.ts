@@ -34,6 +34,10 @@ export function purchaseOf(schema: Schema): SchemaEvent | undefined {
 export const isBirthday = ({ name, birthday }: { name: string; birthday?: boolean }): boolean =>
   birthday ?? /^(birth_?(day|date)?|date_of_birth|dob|生日|出生日期)$/i.test(name);
 
+/** The date that an enrolment sets, and that an import proposes for a column such as 入会日期. */
+export const hasJoinDate = ({ traits }: Schema): boolean =>
+  traits.some(({ name, type }) => name === 'joined' && type === 'date');
+
 export const countedOrderOf = ({ events }: Schema): SchemaEvent | undefined =>
   orderOf(events.filter(({ counted }) => counted));
 

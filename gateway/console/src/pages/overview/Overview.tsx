@@ -6,7 +6,7 @@ import { needsUpgrade, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useKept } from '../../core/kept';
 import { type Load, useLoad } from '../../core/load';
-import { countedOrderOf } from '../../core/guesses';
+import { countedOrderOf, hasJoinDate } from '../../core/guesses';
 import { go, href, type PageProps } from '../../core/route';
 import { salesWords } from '../../core/sales';
 import { readSchema, type Schema } from '../../core/schema';
@@ -57,8 +57,9 @@ interface FiguresProps {
 
 function Figures({ range, setRange, shops, schema, members }: FiguresProps): JSX.Element {
   const today = schema.data?.today ?? format.today();
-  const read = isScoped() ? null : (signal: AbortSignal) => readPeriod(range, today, signal);
-  const activity = useLoad(read, [range, today], { every: 60_000, keep: true });
+  const isDated = !!schema.data && hasJoinDate(schema.data);
+  const read = isScoped() ? null : (signal: AbortSignal) => readPeriod(range, today, isDated, signal);
+  const activity = useLoad(read, [range, today, isDated], { every: 60_000, keep: true });
   const order = schema.data && countedOrderOf(schema.data);
   const period = activity.data;
   const hasTrends = !isScoped() && (period !== undefined || !activity.error);

@@ -26,6 +26,9 @@ const t = texts({
 const nameOf = (channel: Channel, among: Channel[]): string =>
   typeof channel.name === 'string' ? valueName('channel', channel.name) : among.length > 1 ? words.others : words.all;
 
+const titleOf = (figure: Figure, period?: Period): string =>
+  figure === 'newMembers' && period?.joined ? words.newProfiles : words[figure];
+
 function Stacked({ figure, period }: { figure: Figure; period: Period }): JSX.Element {
   const { sums } = period;
   if (sums.newMembers === null) return <Empty icon={ChartColumn} title={words.unknown} />;
@@ -37,13 +40,13 @@ function Stacked({ figure, period }: { figure: Figure; period: Period }): JSX.El
     colour: largest.length > 1 ? colourOf(channel, i) : 0,
     values: channel.days.map((day) => day[figure]),
   }));
-  return <Chart label={words[figure]} kind="bars" height={180} steps={period.days} series={series} />;
+  return <Chart label={titleOf(figure, period)} kind="bars" height={180} steps={period.days} series={series} />;
 }
 
 /** Without `period`, it is loading. */
 export function Trend({ figure, period }: { figure: Figure; period?: Period }): JSX.Element {
   return (
-    <Card title={words[figure]} hint={t[figure]}>
+    <Card title={titleOf(figure, period)} hint={t[figure]}>
       <div class="overview-chart">{period ? <Stacked figure={figure} period={period} /> : <Loading />}</div>
     </Card>
   );
@@ -56,7 +59,8 @@ export const shareOf = (part?: number | null, whole?: number | null): JSX.Elemen
   <span class="overview-share muted small wide-only">{format.percent(part ?? 0, whole ?? 0)}</span>
 );
 
-function columnsOf({ channels, sums }: Period): Column<Channel>[] {
+function columnsOf(period: Period): Column<Channel>[] {
+  const { channels, sums } = period;
   const name: Column<Channel> = {
     title: t.channel,
     cell: (channel, i) => (
@@ -66,7 +70,7 @@ function columnsOf({ channels, sums }: Period): Column<Channel>[] {
     ),
   };
   const figures = FIGURES.filter((f) => sums[f] !== null).map((f): Column<Channel> => ({
-    title: words[f],
+    title: titleOf(f, period),
     number: true,
     cell: (channel) => [format.number(channel.sums[f] ?? 0), shareOf(channel.sums[f], sums[f])],
   }));

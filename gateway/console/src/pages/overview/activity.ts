@@ -1,6 +1,7 @@
 /** The answer of GET /v1/activity, as the sums of a period and of the one before it. */
 import { get } from '../../core/api';
 import { comparedDays, type Days, daysOf, lengthOf } from '../reports/dates';
+import { readFigures } from '../reports/query';
 
 export const KEPT_DAYS = 400;
 
@@ -33,6 +34,8 @@ export interface Period {
   incompleteUntil?: string;
   /** The largest first, and the others last. */
   channels: Channel[];
+  /** By the members' join date, if the schema has one. `sums.newMembers` also has imported members of long standing. */
+  joined?: { now: number; before: number; undated: number };
 }
 
 const figuresBy = (of: (figure: Figure) => Count): Sums => ({
@@ -62,7 +65,15 @@ function channelsOf(rows: Row[], days: string[]): Channel[] {
     .filter(({ sums }) => FIGURES.some((f) => sums[f]));
 }
 
-export async function readPeriod(range: string, today: string, signal: AbortSignal): Promise<Period> {
+async function readJoined(spans: Days[], signal: AbortSignal): Promise<Period['joined']> {
+  const counts = [...spans.map(({ from, to }) => `joined between ${from} and ${to}`), 'not exists(joined)'];
+  const measure = counts.map((condition) => `count(${condition})`).join(', ');
+  const [row = []] = (await readFigures({ expr: 'true', measure }, 1, signal)).rows;
+  const [now = 0, before = 0, undated = 0] = row.map(Number);
+  return { now, before, undated };
+}
+
+export async function readPeriod(range: string, today: string, isDated: boolean, signal: AbortSignal): Promise<Period> {
   const wanted = daysOf(range, today);
   const base = comparedDays(wanted, range, 'previous') ?? wanted;
   // One more, because the cluster's day may have ended.
@@ -84,6 +95,7 @@ export async function readPeriod(range: string, today: string, signal: AbortSign
     before: isComparable ? sumOf(earlier.map(sumsOf)) : undefined,
     incompleteUntil: inside.filter((row) => row[5]).at(-1)?.[0],
     channels: channelsOf(inside, days).sort((a, b) => weightOf(b) - weightOf(a)),
+    joined: isDated ? await readJoined([wanted, base], signal) : undefined,
   };
 }
 

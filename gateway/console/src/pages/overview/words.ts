@@ -3,6 +3,7 @@ import { texts } from '../../core/texts';
 
 export const words = texts({
   newMembers: ['New members', '新增会员'],
+  newProfiles: ['New profiles', '新增档案'],
   events: ['Events', '事件'],
   merges: ['Merges', '档案合并'],
   days: [(n: number) => `${n} days`, (n: number) => `近 ${n} 天`],
