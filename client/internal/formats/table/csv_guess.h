@@ -233,6 +233,8 @@ bool guess_prefers_code(const struct schema_field *f, const struct proposal *p);
 
 /* --- csv_guess_receipt.c --- */
 
+/* The row is the first of an order, and names no member. Later rows may leave the member out. */
+bool guess_begins_walk_in(const struct guess *g, size_t row);
 /* Proposes `walk_ins`, after the key and the identities. */
 void guess_receipts(struct guess *g);
 

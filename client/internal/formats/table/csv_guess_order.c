@@ -129,14 +129,19 @@ static bool has_item(const struct guess *g, const struct bytes *row)
     return false;
 }
 
-static struct pairs compare_neighbours(const struct guess *g, const struct proposal *column)
+static struct pairs compare_rows(const struct guess *g, const struct proposal *column,
+                                 bool skips_walk_ins)
 {
     struct pairs p = {0};
-    size_t key = guess_place(g, g->key), i = guess_place(g, column);
+    size_t key = guess_place(g, g->key), i = guess_place(g, column), first = 0;
     for (size_t r = 1; r < g->n_rows && !g->has_changes; r++) {
         const struct bytes *a = g->rows[r - 1], *b = g->rows[r];
         if (a[key].len == 0 || !(b[key].len > 0 ? bytes_equal(a[key], b[key]) : has_item(g, b)) ||
-            guess_changes_scope(g, r))
+            guess_changes_scope(g, r)) {
+            first = r;
+            continue;
+        }
+        if (skips_walk_ins && guess_begins_walk_in(g, first))
             continue;
         p.all++;
         if (a[i].len == 0 || b[i].len == 0)
@@ -152,9 +157,16 @@ static struct pairs compare_neighbours(const struct guess *g, const struct propo
     return p;
 }
 
+static struct pairs compare_neighbours(const struct guess *g, const struct proposal *column)
+{
+    return compare_rows(g, column, false);
+}
+
+/* A schema without walk-ins refuses the orders that name no member, so these do not decide. */
 bool guess_varies_in_order(const struct guess *g, const struct proposal *p)
 {
-    return compare_neighbours(g, p).own > 0;
+    const bool knows_members = guess_find_role(g, COLUMN_ID, NULL) != NULL;
+    return compare_rows(g, p, knows_members && !g->schema->has_walk_ins).own > 0;
 }
 
 /* The order's own number stands in its first row, or alike in all of them. */

@@ -16,8 +16,7 @@ static bool is_member(struct bytes cell)
     return cell.len > 0 && !walk_in_is(cell);
 }
 
-/* An order's later rows may leave its member out. */
-static bool begins_walk_in(const struct guess *g, size_t row)
+bool guess_begins_walk_in(const struct guess *g, size_t row)
 {
     size_t key = guess_place(g, g->key);
     for (size_t i = 0; i < g->n_columns; i++) {
@@ -106,7 +105,7 @@ const struct schema_event *csv_guess_walk_in_event(const struct schema *schema)
 static bool has_walk_in(const struct guess *g)
 {
     for (size_t row = 0; row < g->n_rows; row++) {
-        if (begins_walk_in(g, row))
+        if (guess_begins_walk_in(g, row))
             return true;
     }
     return false;
