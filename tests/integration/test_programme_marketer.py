@@ -193,6 +193,7 @@ class PagesTest(FileTest):
         self.give(b, "members.csv", f"{HEAD}m1,金卡,{END}\nm2,V2,永久\nm3,普通会员,\n".encode())
         b.choose("会员等级: V2 无法识别的会员等级", "→ 银卡")
         b.see("已确认")
+        self.assertEqual(b.script("return arguments[0].selectedOptions[0].text", b.find("select", "会员等级: V2")), "银卡")
         b.click("开始导入")
         c.wait(lambda: c.count("true") == 3, "the members are imported")
         self.assertEqual([c.count(f"level = {level}") for level in ("gold", "silver")], [1, 1])

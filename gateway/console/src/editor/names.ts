@@ -77,7 +77,7 @@ export const traitsOf = ({ schema, computed }: Names): Subject[] => [
 export const traitOf = (names: Names, name: string): Subject | undefined =>
   traitsOf(names).find((trait) => trait.name === name);
 
-export const levelsOf = ({ schema }: Names): string[] =>
+export const levelsOf = ({ schema }: Pick<Names, 'schema'>): string[] =>
   schema.levels.length > 0 ? ['none', ...schema.levels.map((level) => level.name)] : [];
 
 /** The member's own, as there may be a child's too. */

@@ -21,7 +21,7 @@ const t = texts({
   idle: [
     'See members come and go as it happens. The cluster can watch 192 audiences and automations, ' +
       'and keeps watching for some days.',
-    '实时查看会员进出。集群最多同时订阅 192 个人群和自动化，停止后订阅仍会保留几天。',
+    '实时查看会员进出。与自动化共用 192 个名额，停止查看几天后名额才会释放。',
   ],
   connecting: ['Connecting…', '连接中…'],
   live: ['Live', '实时'],

@@ -22,7 +22,7 @@ const t = texts({
   replace: ['Replace', '覆盖'],
   exists: [
     'An audience of this name exists. Replacing it also changes all that use it, such as other audiences and webhooks.',
-    '已有同名人群。覆盖后，引用它的其他人群和 Webhook 推送也会随之改变。',
+    '已有同名人群。覆盖后，引用它的其他人群和数据推送也会随之改变。',
   ],
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
   delete: [(name: string) => `Delete “${name}”?`, (name: string) => `删除“${name}”？`],

@@ -2,6 +2,7 @@
 import { X } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
 import { textOf, texts } from '../../core/texts';
+import { valueName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { type Mapping, valuesOf, withOption } from './mapping';
 import { meaningName, readings } from './meanings';
@@ -38,11 +39,14 @@ function Pair(
   );
 }
 
-export function Values({
-  name,
-  isStatus,
-  ...editing
-}: Editing & { name: string; isStatus: boolean }): JSX.Element | null {
+interface ValuesProps extends Editing {
+  name: string;
+  isStatus: boolean;
+  /** Of a column of levels: those that a cell can stand for. */
+  levels?: string[];
+}
+
+export function Values({ name, isStatus, levels, ...editing }: ValuesProps): JSX.Element | null {
   const values = valuesOf(editing.mapping, name);
   if (!values.length) return null;
   return (
@@ -64,6 +68,10 @@ export function Values({
                       </option>
                     ),
                 )}
+              </select>
+            ) : levels?.includes(to) ? (
+              <select aria-label={label} value={to} onChange={(event) => set(event.currentTarget.value)}>
+                {levels.map((level) => <option key={level} value={level}>{valueName('level', level)}</option>)}
               </select>
             ) : (
               <input

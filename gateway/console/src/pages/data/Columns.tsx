@@ -5,6 +5,7 @@ import { declaredEvents, type Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { menuName } from '../../core/words';
+import { levelsOf } from '../../editor/names';
 import { Check, Choice } from '../../ui/fields';
 import { Additions, Values } from './Additions';
 import { type Mapping, meaningOf, OF_RECORD, OF_SALE, valuesOf, withEvent, withMeaning, withOption } from './mapping';
@@ -82,12 +83,13 @@ interface RowProps {
   mapping: Mapping;
   column: Column;
   groups: [string, string[]][];
+  schema: Schema;
   isWrong: boolean;
   onChange: (mapping: Mapping) => void;
   onNew: () => void;
 }
 
-function ColumnRow({ mapping, column, groups, isWrong, onChange, onNew }: RowProps): JSX.Element {
+function ColumnRow({ mapping, column, groups, schema, isWrong, onChange, onNew }: RowProps): JSX.Element {
   const value = isTyped(column.role) ? column.role : meaningOf(column);
   const isListed = value === 'skip' || groups.some(([, meanings]) => meanings.includes(value));
   const choose = (meaning: string): void =>
@@ -97,6 +99,7 @@ function ColumnRow({ mapping, column, groups, isWrong, onChange, onNew }: RowPro
   const retarget = (target: string): void =>
     onChange({ ...mapping, columns: mapping.columns.map((one) => (one === column ? { ...column, target } : one)) });
   const isListedStatus = column.role === 'void' && !column.target && valuesOf(mapping, column.name).length > 0;
+  const isLevel = value === 'grant level' || value === `trait ${schema.level_rules?.given}`;
   const typed = column.role === 'tag' ? t.tagName : t.words;
   const whole = Object.values(mapping.options.joined ?? {}).find(({ of }) => of.includes(column.name));
   return (
@@ -133,7 +136,8 @@ function ColumnRow({ mapping, column, groups, isWrong, onChange, onNew }: RowPro
         )}
         {column.note && <span class="muted small">{plain(column.note, column.note_parts)}</span>}
       </div>
-      <Values mapping={mapping} name={column.name} isStatus={column.role === 'void'} onChange={onChange} />
+      <Values mapping={mapping} name={column.name} isStatus={column.role === 'void'} onChange={onChange}
+        levels={isLevel ? levelsOf({ schema }) : undefined} />
     </li>
   );
 }
@@ -178,6 +182,7 @@ export function Columns({ schema, mapping, wrong, onChange, onNewField }: Column
             mapping={mapping}
             column={column}
             groups={groups}
+            schema={schema}
             isWrong={column === wrong}
             onChange={onChange}
             onNew={() => setLacking(column)}
