@@ -1,7 +1,7 @@
 """A member's life under a SQL feed: erased people, phones that move, opt-outs and closed accounts."""
 import test_sql_rows
 from harness import PATIENT
-from sql_feeding import SqlFeed, ago, query
+from sql_feeding import ON_DEMAND, SqlFeed, ago, query
 
 USERS = query("users", """SELECT id, card AS "id member", mobile AS "id phone", wallet AS "total wallet",
     sms AS "consent marketing.sms", deleted AS "closed" FROM users""", current=["phone"])
@@ -227,6 +227,37 @@ class MembersTest(test_sql_rows.Rows):
         self.do("link", f"member:{self.a}", f"member:{self.b}", "--force")
         self.feed.full_pass("users")
         self.assertEqual(self.state(self.b), ([], True))
+
+    def test_merges_and_unlinks_are_followed_without_a_full_pass(self):
+        """The account a is closed, and c is deleted. The feed is stopped during the second merge."""
+        self.db.insert("users", *({"id": i + 1, "card": card} for i, card in enumerate((self.a, self.b, self.c))))
+        self.feed = SqlFeed(self.cluster, self.db, {"users": USERS}, **ON_DEMAND)
+        self.addCleanup(self.feed.close)
+        self.feed.start().full_pass()
+        self.db.run("DELETE FROM users WHERE id = 3")
+        self.change(1, deleted=1)
+        self.cluster.wait(lambda: self.state(self.a) == self.state(self.c) == (["closed"], False), "both close")
+        self.do("link", f"member:{self.a}", f"member:{self.b}", "--force")
+        self.cluster.wait(lambda: self.state(self.b) == ([], True), "the merged person is open")
+        self.do("unlink", f"member:{self.b}", f"member:{self.a}")
+        self.cluster.wait(lambda: self.state(self.a) == (["closed"], False), "the account closes again")
+        self.assertEqual(self.state(self.b), ([], True))
+        self.feed.stop()
+        self.do("link", f"member:{self.c}", f"member:{self.b}", "--force")
+        self.assertEqual(self.may_text(self.b), [False])
+        self.feed.start()
+        self.cluster.wait(lambda: self.state(self.b) == ([], True), "the feed catches up with the merge")
+        self.assertNotIn("feed_misses_merges", self.feed.log())
+
+    def test_a_lost_watch_is_made_up_for_by_a_full_pass(self):
+        self.db.insert("users", {"id": 1, "card": self.a, "deleted": 1}, {"id": 2, "card": self.b, "deleted": 0})
+        self.feed = SqlFeed(self.cluster, self.db, {"users": USERS}, **ON_DEMAND)
+        self.addCleanup(self.feed.close)
+        self.feed.start().full_pass().stop()
+        self.cluster.ctl("watch", "--fields", "id(member)", "--stop", *PATIENT)
+        self.do("link", f"member:{self.a}", f"member:{self.b}", "--force")
+        self.feed.start()
+        self.cluster.wait(lambda: self.state(self.b) == ([], True), "the merged person is open")
 
     def test_rows_that_were_deleted_before_a_merge_leave_the_closing_to_the_last(self):
         self.close_and_merge("DELETE FROM users WHERE id <> 2")

@@ -323,6 +323,9 @@ void tracker_rest(struct tracker *t)
     cursor_close(&t->work.quick.cursor);
     key_list_free(&t->work.quick.batch.list);
     key_list_free(&t->work.removal.batch.list);
+    key_list_free(&t->work.merges.batch.list);
+    buf_free(&t->work.merges.cursor);
+    buf_free(&t->work.merges.stored);
     full_pass_close(&t->work.full);
     tally_close(&t->work.spellings);
     t->work = (struct tracker_work){.page_keys = PAGING_KEYS};

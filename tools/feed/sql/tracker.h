@@ -89,7 +89,24 @@ struct tracker_removal {
     uint64_t n_ended;
 };
 
-enum tracker_task { TASK_BIND, TASK_COUNT, TASK_REMOVAL, TASK_QUICK, TASK_FULL, TRACKER_TASKS };
+/* A merge pass finds the closed rows of people who were merged or parted. */
+struct tracker_merges {
+    struct tracker_batch batch;
+    /* Texts with their NUL: the cursor after `batch`, and the one that the progress points to. */
+    struct buf cursor, stored;
+    msec_t due_ms;             /* monotonic */
+    bool has_more, has_failed; /* of the last request */
+};
+
+enum tracker_task {
+    TASK_BIND,
+    TASK_COUNT,
+    TASK_REMOVAL,
+    TASK_QUICK,
+    TASK_MERGES,
+    TASK_FULL,
+    TRACKER_TASKS
+};
 
 struct tracker {
     struct tracker_shared *shared;
@@ -117,6 +134,7 @@ struct tracker {
         struct tracker_quick quick;
         struct tracker_full full;
         struct tracker_removal removal;
+        struct tracker_merges merges;
         struct error troubles[TRACKER_TASKS];
         msec_t retry_ms[TRACKER_TASKS]; /* monotonic */
     } work;
@@ -149,7 +167,7 @@ enum error_code tracker_check_order(struct tracker *t, const struct query_row *r
 /* Frees and zeroes `work`. */
 void tracker_rest(struct tracker *t);
 
-/* --- the tasks: removal_pass.c, quick_pass.c and full_pass.c --- */
+/* --- the tasks: removal_pass.c, quick_pass.c, merge_pass.c and full_pass.c --- */
 
 bool count_is_due(const struct tracker *t);
 /* Counts the entries, and lets the brake judge. */
@@ -160,6 +178,8 @@ bool quick_pass_is_due(const struct tracker *t);
 enum error_code quick_pass_step(struct tracker *t, struct error *err);
 /* Takes the rows that a full pass has found to differ. */
 void quick_pass_suspect(struct tracker *t, const struct sync_result *result);
+bool merge_pass_is_due(const struct tracker *t);
+enum error_code merge_pass_step(struct tracker *t, struct error *err);
 bool full_pass_is_due(const struct tracker *t);
 enum error_code full_pass_step(struct tracker *t, struct error *err);
 /* Has that minute of the day begun between these times? */

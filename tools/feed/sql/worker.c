@@ -315,6 +315,7 @@ static const struct task {
                           [TASK_COUNT] = {count_is_due, count_step},
                           [TASK_REMOVAL] = {removal_pass_is_due, removal_pass_step},
                           [TASK_QUICK] = {quick_pass_is_due, quick_pass_step},
+                          [TASK_MERGES] = {merge_pass_is_due, merge_pass_step},
                           [TASK_FULL] = {full_pass_is_due, full_pass_step}};
 
 static bool is_due(const struct worker *w, const struct tracker *t, size_t task)
