@@ -88,6 +88,16 @@ class PointsTest(SharedClusterTest):
                        {"message_id": "spend", "ids": card, "spend": {"points": 5}}]
         self.assertEqual(self.send(events)[0]["accepted"], 300)
 
+    def test_a_spend_waits_for_the_waiting_lines_of_an_identity_that_only_the_cluster_has_linked(self):
+        people = [({"member": f"mixed{i}"}, {"phone": f"1390018{i:04}"}) for i in range(30)]
+        self.send([{"message_id": "link", "ids": {**card, **phone}} for card, phone in people])
+        events = []
+        for card, phone in people:
+            lines = [(card, "add", 5), (card, "spend", 5), (card, "add", 7), (phone, "spend", 7)]
+            events += [{"message_id": f"line{k}", "ids": ids, verb: {"points": n}} for k, (ids, verb, n) in enumerate(lines)]
+        summary, _ = self.send(events)
+        self.assertEqual((summary["accepted"], summary["short"]), (120, 0))
+
     def test_a_spend_that_does_not_fit_is_never_left_out(self):
         ids = {"member": "picky"}
         self.send([{"message_id": "first", "ids": ids, "add": {"points": 9}}])

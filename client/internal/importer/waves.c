@@ -12,17 +12,66 @@ enum { KEYS_MAX = EVENT_IDENTITIES_MAX + 1 };
 
 bool waves_open(struct waves *w)
 {
-    *w = (struct waves){.marks = calloc(WAVES_IDENTITIES, sizeof *w->marks)};
+    *w = (struct waves){.marks = calloc(WAVES_IDENTITIES, sizeof *w->marks),
+                        .namespaces = calloc(WAVES_IDENTITIES, sizeof *w->namespaces)};
     TAILQ_INIT(&w->waiting);
     TAILQ_INIT(&w->due);
-    return w->marks != NULL;
+    return w->marks && w->namespaces;
 }
 
 void waves_close(struct waves *w)
 {
     groups_close(&w->groups);
     free(w->marks);
+    free(w->namespaces);
     *w = (struct waves){0};
+}
+
+/* --- shapes --- */
+
+static uint16_t bit_of(struct waves *w, const char *ns)
+{
+    const uint64_t name = hash64(bytes_of_str(ns));
+    size_t i = 0;
+    while (i < w->n_names && i + 1 < WAVES_NAMESPACES && w->names[i] != name)
+        i++;
+    if (i == w->n_names)
+        w->names[w->n_names++] = name;
+    return (uint16_t)(1U << i);
+}
+
+/* A One-ID counts as a namespace without a name. */
+static uint16_t read_namespaces(struct waves *w, const struct oneid_event *e)
+{
+    uint16_t all = e->one_id ? bit_of(w, "") : 0;
+    for (size_t i = 0; i < e->n_ids; i++) {
+        if (e->ids[i].ns && e->ids[i].value.len > 0)
+            all |= bit_of(w, e->ids[i].ns);
+    }
+    return all;
+}
+
+/* The greatest mark of the groups that may be the same person as one with these namespaces. */
+static uint64_t mark_of_other_shapes(const struct waves *w, uint16_t namespaces)
+{
+    uint64_t mark = w->shapeless_mark;
+    for (const struct waves_shape *s = w->shapes; s < w->shapes + w->n_shapes; s++) {
+        const uint16_t both = s->namespaces & namespaces;
+        if (both != s->namespaces && both != namespaces)
+            mark = max_u64(mark, s->mark);
+    }
+    return mark;
+}
+
+static void mark_shape(struct waves *w, uint16_t namespaces, uint64_t mark)
+{
+    size_t i = 0;
+    while (i < w->n_shapes && w->shapes[i].namespaces != namespaces)
+        i++;
+    if (i == w->n_shapes && i < WAVES_SHAPES)
+        w->shapes[w->n_shapes++].namespaces = namespaces;
+    uint64_t *greatest = i < WAVES_SHAPES ? &w->shapes[i].mark : &w->shapeless_mark;
+    *greatest = max_u64(*greatest, mark);
 }
 
 /* --- groups --- */
@@ -42,13 +91,16 @@ static size_t read_keys(const struct oneid_event *e, uint64_t keys[KEYS_MAX])
 /* The old marks may stay, because none is above the least one. */
 static uint64_t *forget(struct waves *w)
 {
+    memset(w->namespaces, 0, w->groups.n_identities * sizeof *w->namespaces);
     groups_close(&w->groups);
     w->least_mark = w->last_mark;
     return &w->least_mark;
 }
 
-/* Joins the groups of the keys, and gives their mark. Without memory, all rows are one group. */
-static uint64_t *join(struct waves *w, const uint64_t *keys, size_t n, bool has_marks)
+/* Joins the groups of the keys, and gives their mark. `namespaces` has the row's, and gets the
+ * group's. Without memory, all rows are one group. */
+static uint64_t *join(struct waves *w, const uint64_t *keys, size_t n, bool has_marks,
+                      uint16_t *namespaces)
 {
     uint32_t identity;
     if (w->groups.n_identities + n > WAVES_IDENTITIES)
@@ -57,14 +109,17 @@ static uint64_t *join(struct waves *w, const uint64_t *keys, size_t n, bool has_
     for (size_t i = 0; has_marks && i < n; i++) {
         if (!groups_add(&w->groups, &keys[i], 1, 0, &identity))
             return forget(w);
-        mark = max_u64(mark, w->marks[groups_root(&w->groups, identity)]);
+        const uint32_t root = groups_root(&w->groups, identity);
+        mark = max_u64(mark, w->marks[root]);
+        *namespaces |= w->namespaces[root];
     }
     if (!groups_add(&w->groups, keys, n, 0, &identity))
         return forget(w);
-    uint64_t *joined = &w->marks[groups_root(&w->groups, identity)];
+    const uint32_t root = groups_root(&w->groups, identity);
+    *namespaces = w->namespaces[root] |= *namespaces;
     if (has_marks)
-        *joined = mark;
-    return joined;
+        w->marks[root] = mark;
+    return &w->marks[root];
 }
 
 /* --- rows --- */
@@ -75,6 +130,14 @@ static uint64_t wave_after(uint64_t mark)
     return (mark + 1) / 2;
 }
 
+/* It takes back points that an earlier spend may need. */
+static bool is_refund(const struct oneid_event *e)
+{
+    return oneid_find_value(e->fields, e->n_fields, "refund") ||
+           oneid_find_value(e->fields, e->n_fields, "exchange") ||
+           oneid_find_value(e->fields, e->n_fields, "void");
+}
+
 /* The first wave that the row may have. */
 static uint64_t place(struct waves *w, const struct oneid_event *e)
 {
@@ -82,14 +145,18 @@ static uint64_t place(struct waves *w, const struct oneid_event *e)
     const bool has_marks = is_spend || wave_after(w->last_mark) > w->oldest;
     uint64_t keys[KEYS_MAX];
     const size_t n = has_marks || e->n_ids > 1 ? read_keys(e, keys) : 0;
-    uint64_t *mark = n > 0 ? join(w, keys, n, has_marks) : NULL;
+    uint16_t namespaces = n > 0 ? read_namespaces(w, e) : 0;
+    uint64_t *mark = n > 0 ? join(w, keys, n, has_marks, &namespaces) : NULL;
     if (!mark || !has_marks)
         return w->oldest;
+    if (is_spend || is_refund(e))
+        *mark = max_u64(*mark, mark_of_other_shapes(w, namespaces));
     uint64_t wave = max_u64(wave_after(*mark), w->oldest);
     if (is_spend && w->n_flying[0] > 0)
         wave = max_u64(*mark / 2, w->oldest + (w->n_flying[1] > 0)) + 1;
     *mark = 2 * wave + is_spend;
     w->last_mark = max_u64(w->last_mark, *mark);
+    mark_shape(w, namespaces, *mark);
     return wave;
 }
 

@@ -131,11 +131,45 @@ static void test_spends_of_different_people_share_their_round_trips(void **state
     assert_in_range(count_round_trips(10, true), plain, plain * 7 / 4);
 }
 
+static bool enter(struct waves *w, struct waves_row *row, const char *ns, struct oneid_event e)
+{
+    const struct oneid_identity ids[] = {{ns, oneid_str_of("1")}, {"order", oneid_str_of(ns)}};
+    e.ids = ids;
+    e.n_ids = 2;
+    return waves_enter(w, row, &e, row);
+}
+
+/* The card, the phone and the openid may be one person, although no row says so. */
+static void test_spends_and_refunds_wait_for_rows_in_other_namespaces(void **state)
+{
+    const struct oneid_value refund = {.name = "refund"};
+    const struct oneid_event earning = {0}, spend = {.n_spends = 1};
+    struct waves_row rows[5], visit;
+    struct waves w;
+    (void)state;
+    assert_true(waves_open(&w));
+    assert_true(enter(&w, &rows[0], "member", earning));
+    assert_false(enter(&w, &rows[1], "member", spend));
+    assert_false(enter(&w, &rows[2], "member", earning));
+    assert_false(enter(&w, &rows[3], "phone", spend));
+    assert_false(
+        enter(&w, &rows[4], "openid", (struct oneid_event){.fields = &refund, .n_fields = 1}));
+    assert_true(enter(&w, &visit, "anon", earning));
+    waves_leave(&w, &visit);
+    for (size_t i = 0; i < 4; i++) {
+        waves_leave(&w, &rows[i]);
+        assert_ptr_equal(waves_take(&w), &rows[i + 1]);
+        assert_null(waves_take(&w));
+    }
+    waves_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_no_row_passes_a_spend_of_its_person_or_is_passed_by_one),
         cmocka_unit_test(test_spends_of_different_people_share_their_round_trips),
+        cmocka_unit_test(test_spends_and_refunds_wait_for_rows_in_other_namespaces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,11 @@
  *
  * Each row belongs to a wave. A row that waits is due when all earlier waves have ended. A spend
  * gets a later wave than all rows in flight, and than those of its group that wait. The group's
- * next rows get a later one still. Other rows never wait. No I/O and no clock; one thread. */
+ * next rows get a later one still.
+ *
+ * Two groups may be one person in the cluster, as a card and a phone often are. That is assumed if
+ * each names a namespace that the other lacks. A spend or a refund then also waits for the other
+ * group. Other rows never wait. No I/O and no clock; one thread. */
 #ifndef IMPORTER_WAVES_H
 #define IMPORTER_WAVES_H
 
@@ -11,7 +15,17 @@
 
 #include <sys/queue.h>
 
-enum { WAVES_IDENTITIES = 1 << 18 }; /* then the groups are forgotten */
+enum {
+    WAVES_IDENTITIES = 1 << 18, /* then the groups are forgotten */
+    WAVES_NAMESPACES = 16,      /* further ones count as the last */
+    WAVES_SHAPES = 32           /* the marks of further ones apply to all spends and refunds */
+};
+
+/* All groups that name the same namespaces. */
+struct waves_shape {
+    uint16_t namespaces; /* a bit for each */
+    uint64_t mark;       /* the greatest of theirs */
+};
 
 struct waves_row {
     uint64_t wave;
@@ -25,8 +39,13 @@ struct waves {
     size_t n_flying[2]; /* rows of that wave and of the next one that are sent or due */
     TAILQ_HEAD(, waves_row) waiting, due; /* in the order of their entry */
     struct groups groups;
-    uint64_t *marks;                /* by the root of a group */
-    uint64_t least_mark, last_mark; /* the first stands in for groups that are forgotten */
+    uint64_t *marks;                  /* by the root of a group */
+    uint64_t least_mark, last_mark;   /* the first stands in for groups that are forgotten */
+    uint16_t *namespaces;             /* by the root of a group */
+    uint64_t names[WAVES_NAMESPACES]; /* hashes of the namespaces, in the order of their bits */
+    struct waves_shape shapes[WAVES_SHAPES];
+    size_t n_names, n_shapes;
+    uint64_t shapeless_mark; /* of the groups that found no room in `shapes` */
 };
 
 /* False: out of memory. */
