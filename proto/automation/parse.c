@@ -218,9 +218,11 @@ static void read_hours(struct config_node n, struct automation_step *s)
         s->closes_minute = minute_of(text + 7);
     }
     if (*text && (s->opens_minute == s->closes_minute || s->opens_minute >= DAY_MINUTES ||
-                  s->closes_minute > DAY_MINUTES))
+                  s->closes_minute > DAY_MINUTES)) {
         config_fail(n, CODED(bad_step_hours,
                              "expected two different times of the day, such as \"09:00..21:00\""));
+        config_blame(n, bytes_of_str(text));
+    }
 }
 
 bool automation_is_open(const struct automation_step *s, uint32_t minute)

@@ -29,9 +29,10 @@ struct config_doc {
     struct bytes text;
     struct arena *arena;
     yaml_document_t yaml;
-    struct error first; /* code ERR_OK: no error so far */
-    yaml_mark_t rank;   /* file position of `first` */
-    yaml_mark_t at;     /* the one that it names */
+    struct error first;         /* code ERR_OK: no error so far */
+    yaml_mark_t rank;           /* file position of `first` */
+    yaml_mark_t at;             /* the one that it names */
+    struct character_hint hint; /* for `first`, from inside its value; may be empty */
     const char *warning;
 };
 
@@ -61,6 +62,7 @@ record(struct config_doc *d, yaml_mark_t rank, yaml_mark_t at, const char *fmt, 
     set_mistake(&d->first, d->path, at, text);
     d->rank = rank;
     d->at = at;
+    d->hint.text[0] = '\0';
 }
 
 /* The position of a byte, for encoding errors. Columns count characters. */
@@ -78,18 +80,25 @@ static yaml_mark_t mark_of_offset(struct bytes text, size_t offset)
     return m;
 }
 
+/* Puts a hint about the place `found` in front of the error, which is at `at`. */
+static enum error_code put_hint(struct error *err, const char *path, const char *hint,
+                                yaml_mark_t found, yaml_mark_t at)
+{
+    struct error prefix;
+    char msg[2 * TEXT_MAX];
+    (void)set_mistake(&prefix, path, at, "");
+    (void)snprintf(msg, sizeof msg, CODED_AROUND(config_hint_and_line, (1, 3), "%s. Line %zu: %s"),
+                   hint, at.line + 1, err->msg + strlen(prefix.msg));
+    return set_mistake(err, path, found, msg);
+}
+
 /* Puts the character at `offset` in front of the error, which is at `at`. */
 static enum error_code blame(struct error *err, const char *path, struct bytes text, size_t offset,
                              yaml_mark_t at)
 {
-    struct error prefix;
-    char msg[2 * TEXT_MAX];
     if (!err || offset == text.len)
         return ERR_CONFIG;
-    (void)set_mistake(&prefix, path, at, "");
-    (void)snprintf(msg, sizeof msg, CODED_AROUND(config_hint_and_line, (1, 3), "%s. Line %zu: %s"),
-                   character_hint(text, offset).text, at.line + 1, err->msg + strlen(prefix.msg));
-    return set_mistake(err, path, mark_of_offset(text, offset), msg);
+    return put_hint(err, path, character_hint(text, offset).text, mark_of_offset(text, offset), at);
 }
 
 static bool has_tab_at(struct bytes text, yaml_mark_t at)
@@ -299,6 +308,8 @@ enum error_code config_doc_result(const struct config_doc *d, struct error *err)
         return d->first.code;
     /* A wrong indentation leaves the key above it without a value. */
     size_t line = d->at.line, offset = config_find_suspect(d->text, line, line, SUSPECT_IN_VALUE);
+    if (offset == d->text.len && d->hint.text[0] && err)
+        return put_hint(err, d->path, d->hint.text, d->at, d->at);
     if (offset == d->text.len)
         offset = config_find_suspect(d->text, line, d->rank.line + 1, SUSPECT_IN_ERROR);
     return blame(err, d->path, d->text, offset, d->at);
@@ -331,6 +342,18 @@ void config_fail(struct config_node n, const char *fmt, ...)
     va_start(args, fmt);
     record(n.doc, at, at, fmt, args);
     va_end(args);
+}
+
+void config_blame(struct config_node n, struct bytes part)
+{
+    const yaml_node_t *y = node_of(n);
+    struct config_doc *d = n.doc;
+    if (!y || d->first.code != ERR_CONFIG || d->at.index != y->start_mark.index)
+        return;
+    for (size_t at = 0; at < part.len && !d->hint.text[0]; at += character_at(part, at).len) {
+        if (character_meant(character_at(part, at).code))
+            d->hint = character_hint(part, at);
+    }
 }
 
 /* Records an error at the end of the node, so that errors inside the node come first. */

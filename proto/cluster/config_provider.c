@@ -54,9 +54,11 @@ static void read_hours(struct config_node n, struct cluster_provider *p)
     p->opens_minute = fits ? minute_of(text) : OPENS;
     p->closes_minute = fits ? minute_of(text + strlen("09:00..")) : CLOSES;
     if (*text && (!fits || p->opens_minute == p->closes_minute || p->opens_minute >= DAY_MINUTES ||
-                  p->closes_minute > DAY_MINUTES))
+                  p->closes_minute > DAY_MINUTES)) {
         config_fail(n, CODED(bad_step_hours,
                              "expected two different times of the day, such as \"09:00..21:00\""));
+        config_blame(n, bytes_of_str(text));
+    }
 }
 
 static void read_price(struct config_node n, struct cluster_provider *p)

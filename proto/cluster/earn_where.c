@@ -8,6 +8,7 @@
 
 #include "config_internal.h"
 
+#include <base/character.h>
 #include <base/clock.h>
 #include <base/order.h>
 
@@ -40,18 +41,6 @@ struct where_reading {
 
 #define SPACES " \t\r\n"
 
-static bool expected(const struct where_reading *r, const char *what)
-{
-    unsigned column = 1;
-    for (const char *p = r->text; p < r->at; p++)
-        column += (*p & 0xC0) != 0x80;
-    config_fail(
-        r->node,
-        CODED_AROUND(earn_condition_expected, (1), "expected %s at character %u of the condition"),
-        what, column);
-    return false;
-}
-
 static void skip(struct where_reading *r, size_t n)
 {
     r->at += n + strspn(r->at + n, SPACES);
@@ -74,6 +63,24 @@ static struct bytes next_word(const struct where_reading *r)
     while (!ends_word(r->at + n))
         n++;
     return bytes_of(r->at, n);
+}
+
+static bool expected(const struct where_reading *r, const char *what)
+{
+    unsigned column = 1;
+    for (const char *p = r->text; p < r->at; p++)
+        column += (*p & 0xC0) != 0x80;
+    config_fail(
+        r->node,
+        CODED_AROUND(earn_condition_expected, (1), "expected %s at character %u of the condition"),
+        what, column);
+    /* The wrong character is in the next word, or ends it. A wrong closing bracket or quote became
+     * a part of a value, so it shows only at the end. */
+    struct bytes rest = bytes_of_str(r->at);
+    size_t len = next_word(r).len;
+    len += len < rest.len ? character_at(rest, len).len : 0;
+    config_blame(r->node, rest.len > 0 ? bytes_of(r->at, len) : bytes_of_str(r->text));
+    return false;
 }
 
 static bool take_sign(struct where_reading *r, const char *sign)

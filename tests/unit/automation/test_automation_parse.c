@@ -199,6 +199,7 @@ static void test_mistakes_are_named(void **state)
         {STEP("post: p, hours: '9..21'"), "times of the day"},
         {STEP("post: p, hours: '09:60..21:00'"), "times of the day"},
         {STEP("post: p, hours: '09:00..24:01'"), "times of the day"},
+        {STEP("post: p, hours: '09：00..21：00'"), "found '：' (U+FF1A); write ':'. Line"},
         {STEP("post: p, if: citi = a"), "step 'a': if: column 1: unknown trait"},
         {STEP("post: p, consent: sms"), "unknown consent"},
         {STEP("tag: [a], untag: [a]"), "twice"},

@@ -48,6 +48,9 @@ void *config_doc_alloc(struct config_doc *d, size_t n, size_t size);
 
 /* Records an error at the node. The text should say what was expected. */
 void config_fail(struct config_node n, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* After config_fail, for a value with a syntax of its own. If `part` of that value has a character
+ * such as '，', the error names it. Otherwise that happens only outside quotes. */
+void config_blame(struct config_node n, struct bytes part);
 /* Records a value that is accepted but does not apply as written. Only the first is kept. */
 void config_warn(struct config_node n, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The node's text for a message, shortened to one line; `out` holds CONFIG_SHOW_MAX bytes. */
