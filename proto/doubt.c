@@ -101,6 +101,12 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
          CODED(doubt_unknown_row,
                "a rule or a coupon has tested a product or a shop whose table lacks that value"),
          "Add the value to the table. Then import the orders again with --earn-again"},
+    [DOUBT_FORMER_NUMBER] =
+        {"former_number",
+         CODED(doubt_former_number,
+               "a first yes came with a number or address that another person had before, whose "
+               "opt-outs do not apply"),
+         "If the list is out of date, undo the import or send a no, and correct the list"},
     [DOUBT_NO_KEY] =
         {"no_key",
          CODED(doubt_keyless_counted,

@@ -355,7 +355,8 @@ static void count_event(struct applying *a, struct records_plan *plan)
     size_t offered = a->facts.len;
     a->facts = bounds_admit(m, p->view, a->facts, on_left_out, a);
     bool is_whole = a->facts.len == offered;
-    if (facts_has_kind(a->c->facts, FACT_STATEMENT)) {
+    const bool has_statements = facts_has_kind(a->c->facts, FACT_STATEMENT);
+    if (has_statements) {
         a->facts = consents_admit(m, p->view, a->facts, a->is_spare ? 0 : m->clock, on_left_out, a);
         is_whole = false; /* the inbox would keep the facts as they arrived */
     }
@@ -364,6 +365,8 @@ static void count_event(struct applying *a, struct records_plan *plan)
         a->out->doubts = doubts_of_facts(m, a->c, p, a->facts);
         a->level_since = doubts_level_since(m, a->c, p, a->facts);
     }
+    if (has_statements && doubts_has_former_number(m, a->c, p))
+        a->out->doubts |= doubt_bit(DOUBT_FORMER_NUMBER);
     if (m->o.schema->has_rated)
         date_writes(a);
     emit_join(m, p, a->facts);

@@ -7,6 +7,7 @@
 #include <cluster/adjustment.h>
 #include <permit/permit.h>
 #include <prepare/enrolment.h>
+#include <proto/consent.h>
 #include <proto/coupon_kinds.h>
 #include <proto/judged_rows.h>
 #include <proto/reason.h>
@@ -137,6 +138,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     if (in->import && catalogue_has_undone(s->schemas->catalogue, in->import))
         return error_set(err, ERR_UNDONE, "its import was undone: begin a new import");
     in->schema = schemas_number(s->schemas);
+    w->place->says_yes = rules.schema->n_consents > 0 && consent_has_yes(in->facts);
     w->place->is_by_one_id = in->profile != 0;
     w->hints = prepare_keep(in, saga_arena(w->place->saga));
     bool is_confined = grant_is_scoped(w->task->caller->terms.grant) && !in->is_enrolment;

@@ -200,6 +200,14 @@ enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const s
     return is_old || b->owner == b->erased ? REFUSAL_ERASED : REFUSAL_FREED;
 }
 
+bool barrier_is_former_number(struct machine *m, const struct barrier *b, struct identity id)
+{
+    if (b->owner == 0 || b->owner == b->erased || machine_rules(m) < RULES_SENT_ROWS)
+        return false;
+    const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, id.ns);
+    return ns && ns->keeps_newest;
+}
+
 void barrier_bind(struct machine *m, const struct barrier *b, struct profile *p, struct identity id)
 {
     struct memory memory;

@@ -60,6 +60,9 @@ bool barrier_find_messages(struct machine *m, one_id number, struct memory *out)
 void barrier_join_messages(struct machine *m, one_id number, struct memory *more);
 /* May the event of an APPLY or CLAIM take the identity? REFUSAL_NONE, ERASED or FREED. */
 enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const struct command *c);
+/* Was `id` a number or an address of a living person, whose opt-outs stayed behind when it was
+ * freed or displaced? Always false before rules 25. */
+bool barrier_is_former_number(struct machine *m, const struct barrier *b, struct identity id);
 /* Binds `id` as the first identity of a new profile, which inherits tags and message ids. */
 void barrier_bind(struct machine *m, const struct barrier *b, struct profile *p,
                   struct identity id);

@@ -3,6 +3,7 @@
 #include "bonuses.h"
 #include "debts.h"
 #include "derived.h"
+#include "erase.h"
 #include "level.h"
 #include "points.h"
 #include "rating.h"
@@ -124,6 +125,14 @@ static bool repeats_lifted_no(const struct schema *schema, struct bytes view, st
         }
     }
     return false;
+}
+
+bool doubts_has_former_number(struct machine *m, const struct command *c, const struct profile *p)
+{
+    struct barrier b;
+    return c->type != COMMAND_UPDATE && consent_has_yes(c->facts) &&
+           !facts_has_kind(p->view, FACT_STATEMENT) && barrier_get(m, c->ids[0], &b) &&
+           b.owner != p->id && barrier_is_former_number(m, &b, c->ids[0]);
 }
 
 uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct profile *p,

@@ -27,6 +27,7 @@ enum doubt {
     DOUBT_UNMATCHED,
     DOUBT_BETTER_LEVEL,
     DOUBT_UNKNOWN_ROW, /* the router finds it */
+    DOUBT_FORMER_NUMBER,
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,

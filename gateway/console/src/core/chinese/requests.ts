@@ -161,6 +161,7 @@ export const REQUESTS = {
   doubt_refund_alone: '退款对应的订单不在该客户名下',
   doubt_closed_month: '更正或迟到的消息改变了已结月份的流水',
   doubt_unknown_row: '积分规则或优惠券用到了某个商品或门店的属性，但资料表中没有这个值',
+  doubt_former_number: '客户首次表示同意时所用的号码或地址曾属于另一位客户，原客户的退订对其不生效',
   doubt_better_level: '该来源曾给客户的另一个身份更好的等级，该等级仍然有效',
   doubt_bad_coupon: '订单已计入，但所用的优惠券已使用、已过期或不可用',
   doubt_tag_limit: '客户的标签数已达上限，有标签未能添加',

@@ -111,6 +111,12 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'Their points may be wrong. Complete the table, and then run oneidctl import --earn-again.',
     (n: string) => `${n} 笔订单中的商品或门店缺少积分规则或优惠券所需的资料，积分可能不正确。请补全资料表，再运行 oneidctl import --earn-again。`,
   ],
+  former_number: [
+    (n: string) =>
+      `Rows that say yes with a number or address that another customer had before: ${n}. ` +
+      'Her opt-outs do not apply to them. If the list is out of date, undo the import, and correct the list.',
+    (n: string) => `${n} 行表示同意，但其号码或地址曾属于另一位客户，原客户的退订对这些行不生效。如果名单已过时，请撤销导入并更正名单。`,
+  ],
   no_key: [
     (n: string) =>
       `Rows without a number that have counted: ${n}. ` +
