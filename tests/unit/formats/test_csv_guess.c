@@ -354,8 +354,8 @@ static void test_guess_shop_channel_and_guide(void **state)
         {"sku,导购", "a,徐佳\nA1,M1," T ",6,b,徐佳", "导购: field guide\n"},
         {"sku,导购", "a,徐佳\nA1,," T ",6,b,何琳", "导购: skip  # it differs"},
         {"sku,导购", "a,徐佳\nA2,," T ",6,a,徐佳\nA2,," T ",7,b,何琳", "导购: field guide\n"},
-        {"下单网点", "西湖店", "下单网点: field shop\n"},
-        {"归属门店", "西湖店", "归属门店: field shop  # skip it if"},
+        {"下单网点", "西湖店", "下单网点: skip"},
+        {"归属门店", "西湖店", "归属门店: skip"},
         {"归属门店,消费门店", "静安店,西湖店", "消费门店: field shop\n"},
     };
     (void)state;

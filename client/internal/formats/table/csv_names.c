@@ -53,7 +53,7 @@ static const char *const SYNONYMS[] = {
     "original|returnagainst|refundfor|",
     "shop|shopname|shopid|store|storename|storeid|storeno|storecode|location|branch|店铺|店铺名称|"
     "店铺名|店铺id|店铺编号|门店|门店名称|门店编号|门店编码|门店id|店名|店号|所属店铺|归属店铺|"
-    "所属门店|归属门店|销售门店|下单门店|下单网点|消费门店|",
+    "所属门店|销售门店|下单门店|消费门店|",
     "tags|tag|labels|标签|",
     "event|eventname|事件|事件名|事件名称|",
     "time|ts|timestamp|eventtime|",
