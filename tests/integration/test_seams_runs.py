@@ -135,6 +135,33 @@ class CalendarTest(unittest.TestCase):
         self.assertEqual([c.outcome("member:new", f"{name}/gift/ever") for name in ("flood", "fresh")], ["done"] * 2)
         self.assertEqual((c.total("points"), due(c, "flood"), due(c, "fresh")), (1002 * 100, 0, 0))
 
+    def test_show_counts_the_orders_without_a_run(self):
+        c = self.cluster
+        now = self.ago(hours=1) // 60000 * 60000
+
+        def buy(who, minute, has_run=True):
+            c.send([who], event=ORDER, ts=now + minute * 60000)
+            if has_run:
+                c.outcome(who, f"each/gift/{now // 60000 + minute}")
+
+        def notes():
+            return [note for note in c.automation("show", "each").get("notes", []) if "without a run" in note]
+
+        buy("member:marked", 0, False)
+        buy("member:marked", 0, False)
+        c.define("each", "last(order) >= 3d ago", [GIFT], since="now", once="order")
+        for who, minute in (("member:punctual", 0), ("member:punctual", 1), ("member:late", 2), ("member:twice", 0)):
+            buy(who, minute)
+        c.automation("pause", "each")
+        buy("member:punctual", 2, False)
+        self.assertEqual(notes(), [])
+        for who, minute in (("member:late", 0), ("member:late", 1), ("member:twice", 0)):
+            buy(who, minute, False)
+        note, = notes()
+        self.assertIn("in the last 30 days: 3;", note)
+        self.assertEqual(c.count(note.split("This selects their people: ")[1]), 2)
+        self.assertIn(note, Described(c.gateway_ports[0], KEY).get("/v1/automations/each")["notes"])
+
     def test_runs_around_new_year(self):
         """Cases 12, 102, 103 and 104."""
         for step in (self.begin, self.order, self.brake_on_two_days, self.outage, self.monday, self.resume):

@@ -79,6 +79,12 @@ void missed_take(struct review *r, const struct oneid_result *result);
 bool missed_excuse(struct review *r, const struct oneid_result *result);
 bool missed_has_more(const struct review *r);
 
+/* The stage of runless.c. */
+struct oneid_call *runless_ask(struct review *r, struct oneid_client *client);
+void runless_take(struct review *r, const struct oneid_result *result);
+bool runless_excuse(struct review *r, const struct oneid_result *result);
+bool runless_has_more(const struct review *r);
+
 /* The stage of sample.c. */
 struct oneid_call *sample_ask(struct review *r, struct oneid_client *client);
 void sample_take(struct review *r, const struct oneid_result *result);

@@ -116,8 +116,9 @@ struct review {
     const char *step_events[2]; /* of automations and of campaigns; NULL: the cluster lacks it */
     size_t fork;                /* the step from which choices are counted next */
     size_t claimed;             /* the same for claims */
-    const char *missed;      /* selects those whose only day has passed; NULL: nothing to count */
-    bool has_unjudged_posts; /* the schema is needed for them */
+    const char *missed;       /* selects those whose only day has passed; NULL: nothing to count */
+    bool has_counted_runless; /* the orders without a run are asked for once */
+    bool has_unjudged_posts;  /* the schema is needed for them */
     struct cluster_webhook *webhooks; /* for steps; without addresses and secrets */
     size_t n_webhooks;
     struct arena *arena;

@@ -315,6 +315,7 @@ export const IMPORTS = {
   effect_measure_malformed: 'of：应为“事件”或“事件.字段”（如 order.amount）',
   effect_not_shown: '无法显示对 $1 的效果：$2',
   people_missed: '近 $1 天有 $2 位会员错过：当天处于暂停或故障期间，或其数据事后才到达。',
+  orders_without_run: '近 $1 天有 $2 笔订单没有单独运行：晚于更新的订单到达、与另一笔订单在同一分钟、发生在运行期间，或不满足进入条件。',
   missed_uncounted: '无法统计错过的会员：$1',
   leave_out_needs_pause: '运行中无法排除会员，请先暂停',
   step_webhook_missing: '步骤 $1：集群没有可用于步骤的 Webhook“$2”；请添加一个不带人群和字段的 Webhook',

@@ -31,6 +31,9 @@ const ENGLISH: Record<string, string> = {
     'Members who still match when the next period begins enter again at once. Set a rest between runs.',
   tag_gives_points: 'Anybody who may set its tag can give its gifts, outside any allowance. Set a budget or a brake.',
   people_missed: 'Members missed in $1 days: $2. Their day fell in a pause or an outage, or their data came later.',
+  orders_without_run:
+    'Orders without a run of their own in $1 days: $2. ' +
+    'They came after a newer order, in its minute or during a run, or did not meet the entry.',
   order_may_miss_run: 'An order during a run may get no further run. Let the entry hold for $1 days after an order.',
   automations_held: 'After a restore, no step runs until your operator ends the hold, with oneidctl resume --release.',
   rehearsal_takes_no_steps: 'This cluster is a rehearsal, which takes no steps.',
@@ -42,8 +45,8 @@ function Remark(props: { note: string; parts?: Parts; children: ComponentChildre
   const { note, parts = [{ text: note }], children } = props;
   const warns =
     hasCode(parts, ...Object.keys(ENGLISH)) && !hasCode(parts, 'present_matches_left_out', 'runs_keep_steps');
-  // This note ends with a condition, which may have come apart at its commas.
-  const told = hasCode(parts, 'people_missed') ? parts.slice(0, 1) : parts;
+  // These notes end with a condition, which may have come apart at its commas.
+  const told = hasCode(parts, 'people_missed', 'orders_without_run') ? parts.slice(0, 1) : parts;
   const original = told.map((part) => part.text).join('');
   const text = language.value === 'zh' ? serverText(original, told) : reworded(told, (code) => ENGLISH[code], false);
   return (
