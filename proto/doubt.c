@@ -117,6 +117,11 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
         {"kept_refund",
          CODED(doubt_refund_kept, "a row has no refund, but its order keeps an earlier one"),
          "If that was withdrawn, send the order's refund 'total' with void: true"},
+    [DOUBT_OTHER_BUYER] =
+        {"other_buyer",
+         CODED(doubt_order_of_two, "another person has this new order too, and it counts for both"),
+         "If they are one person, link them. Otherwise void it for the wrong one: see "
+         "docs/recipes/move-an-order.md"},
     [DOUBT_EQUAL_ROW] =
         {"equal_row",
          CODED(doubt_keyless_skipped,

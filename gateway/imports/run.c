@@ -8,6 +8,7 @@
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
 #include <formats/codes.h>
+#include <proto/grant.h>
 
 enum {
     IN_FLIGHT = 512, /* half of a source's events in ingest/batch.c */
@@ -377,6 +378,8 @@ static void start_sending(struct errand *a)
                                .keeps_texts = true,
                                .wants_effects = errand_may_read(a),
                                .may_not_read = !errand_may_read(a),
+                               .seeks_twins =
+                                   !grant_hides(a->grant) && grant_within(a->grant).len == 0,
                                .ctx = r,
                                .refuse = tell_refusal,
                                .leave_out = tell_left_out,

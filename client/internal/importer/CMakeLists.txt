@@ -8,10 +8,10 @@ oneid_layer(importer
             include/importer/window.h include/importer/lookup_batch.h include/importer/lookup_load.h
             include/importer/lookup_queue.h include/importer/lookup_readers.h include/importer/past.h
             include/importer/phones.h include/importer/key_notes.h include/importer/stock_load.h
-            include/importer/stock_search.h include/importer/waves.h
+            include/importer/stock_search.h include/importer/twins.h include/importer/waves.h
     PARTS reconcile
     SOURCES effects.c feeder.c groups.c export_holds.c joiner.c lanes.c parcel.c pause.c preview.c scratch.c
-            sequel.c sorter.c table.c tally.c waves.c window.c
+            sequel.c sorter.c table.c tally.c twins.c waves.c window.c
             lookup_batch.c lookup_load.c lookup_queue.c lookup_readers.c past.c stock_load.c stock_search.c
             balances.c opt_out.c preview_points.c change.c key_notes.c messages.c spellings.c
             reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c

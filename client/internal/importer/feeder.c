@@ -254,6 +254,8 @@ static void on_answer(void *ctx, const struct oneid_result *r)
     const struct oneid_effect *e =
         p->feeder->plan.wants_effects ? oneid_result_outcome(r)->effect : NULL;
     doubt_row(p, oneid_result_outcome(r));
+    if (e && p->feeder->plan.seeks_twins)
+        twins_note(&p->feeder->twins, p->line, r);
     effects_row_begin(&p->effects, p->line, e);
     sequel_run(&p->sequel, r);
 }
@@ -466,21 +468,37 @@ bool feeder_begin_import(struct feeder *f)
     return f->plan.file && !f->import.has_begun && begin(f, 1);
 }
 
+static void on_twins_sought(void *feeder)
+{
+    stop_waiting(feeder);
+}
+
+/* False: there is nothing to wait for. */
+static bool seek_twins(struct feeder *f)
+{
+    return !f->failure &&
+           twins_seek(&f->twins, f->plan.client, &f->doubts[DOUBT_OTHER_BUYER], on_twins_sought, f);
+}
+
 static void on_ended(void *feeder, const struct oneid_result *r)
 {
-    (void)r;
-    stop_waiting(feeder);
+    if (oneid_result_code(r) == ONEID_ERR_CANCELLED || !seek_twins(feeder))
+        stop_waiting(feeder);
 }
 
 void feeder_end_import(struct feeder *f, bool is_complete)
 {
-    if (f->import.id == 0 || f->import.has_ended)
+    if (f->import.has_ended)
         return;
-    uint64_t rows = f->rows > 0 ? f->rows : f->accepted + f->duplicates + f->rejected;
-    struct oneid_call *call = oneid_import_end(sender_of(f), f->import.id, rows, is_complete,
-                                               f->failure ? END_DEADLINE_MS : 0);
     f->import.has_ended = true;
-    f->import.is_waiting = oneid_then(call, on_ended, f) == ONEID_OK;
+    if (f->import.id == 0) {
+        f->import.is_waiting = seek_twins(f);
+    } else {
+        uint64_t rows = f->rows > 0 ? f->rows : f->accepted + f->duplicates + f->rejected;
+        struct oneid_call *call = oneid_import_end(sender_of(f), f->import.id, rows, is_complete,
+                                                   f->failure ? END_DEADLINE_MS : 0);
+        f->import.is_waiting = oneid_then(call, on_ended, f) == ONEID_OK;
+    }
     f->n_pending += f->import.is_waiting;
 }
 

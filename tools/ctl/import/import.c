@@ -630,6 +630,7 @@ static int import_open(struct import *m)
                                .deadline_ms = o.deadline_ms,
                                .keeps_texts = m->options->rejects != NULL,
                                .wants_effects = m->is_table || m->options->json || m->options->paid,
+                               .seeks_twins = session_may_read_all(&m->session),
                                .emit_line = emit_place,
                                .ctx = m,
                                .refuse = refuse,

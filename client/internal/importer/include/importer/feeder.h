@@ -10,6 +10,7 @@
 #include <importer/lookup_queue.h>
 #include <importer/parcel.h>
 #include <importer/table.h>
+#include <importer/twins.h>
 #include <importer/waves.h>
 #include <importer/window.h>
 #include <proto/doubt.h>
@@ -22,6 +23,7 @@ struct feeder_plan {
     bool keeps_texts;            /* for `refuse` */
     bool wants_effects;          /* only for an owner who may read people's data */
     bool may_not_read;           /* the owner is not told the doubts of shards */
+    bool seeks_twins; /* at the end, by effects; only for an owner from whom nothing is hidden */
     void *ctx;
     /* `text` is the line; empty if it must not be stored. */
     void (*refuse)(void *ctx, uint64_t line, const struct complaint *c, struct bytes text);
@@ -81,6 +83,7 @@ struct feeder {
     struct sequels sequels;
     struct effects effects;
     struct balances balances;
+    struct twins twins;
     struct feeder_import import;
     struct lookup_queue lookups; /* its write in flight counts in `n_pending` */
     uint64_t unpaid, refunds_not_made, records, unsplit; /* an order of several rows is one */
@@ -104,7 +107,8 @@ void feeder_know_rules(struct feeder *f, uint32_t rules);
 /* The first line begins the import, unless this has. False: `on_begun` is not called.
  * Until they are answered, this and the next count in `n_pending`, and leave no room. */
 bool feeder_begin_import(struct feeder *f);
-/* Tells the cluster's list how many rows the file has. Its failure is none of the import. */
+/* Tells the cluster's list how many rows the file has, and seeks twins. A failure of these is none
+ * of the import. */
 void feeder_end_import(struct feeder *f, bool is_complete);
 
 bool feeder_has_room(const struct feeder *f);

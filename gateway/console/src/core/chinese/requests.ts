@@ -167,6 +167,7 @@ export const REQUESTS = {
   doubt_tag_limit: '客户的标签数已达上限，有标签未能添加',
   step_tag_dropped: '客户的标签数已达上限，自动化“$1”的步骤“$2”未能添加标签',
   doubt_keyless_counted: '没有单号的行已计入，内容变化后会再次计入',
+  doubt_order_of_two: '另一位客户名下也有这笔新订单，两人都已计入',
   doubt_refund_kept: '该行没有退款，但其订单仍保留此前的退款',
   doubt_keyless_skipped: '没有单号的行与此前导入的行相同，已跳过',
   doubt_other_zone: '从列名或变更时间看，时间可能属于其他时区',
