@@ -93,7 +93,8 @@ static enum error_code add_preview(struct oneid_result *out, const Oneid__V1__Gr
         .shared_coupons = builder_copy_texts(b, g->shared_coupons, g->n_shared_coupons),
         .n_shared_coupons = g->n_shared_coupons,
         .lost_gifts = g->lost_gifts,
-        .regained_gifts = g->regained_gifts};
+        .regained_gifts = g->regained_gifts,
+        .closed_orders = g->closed_orders};
     return ERR_OK;
 }
 

@@ -107,6 +107,12 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
                "a first yes came with a number or address that another person had before, whose "
                "opt-outs do not apply"),
          "If the list is out of date, undo the import or send a no, and correct the list"},
+    [DOUBT_OLD_REFUND] =
+        {"old_refund",
+         CODED(doubt_refund_before_opening,
+               "a refund or a void took no points back, because its order is older than the "
+               "person's opening balance"),
+         "If the balance includes points of that order, deduct them by an adjustment"},
     [DOUBT_NO_KEY] =
         {"no_key",
          CODED(doubt_keyless_counted,

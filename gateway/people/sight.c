@@ -247,6 +247,17 @@ static bool has_segment(const struct oneid_catalogue *c, struct oneid_str name)
     return false;
 }
 
+bool sight_sees_entries(const struct job *j)
+{
+    const struct schema *schema = job_schema(j);
+    for (const struct schema_event *e = schema->events; e < schema->events + schema->n_events;
+         e++) {
+        if (schema_reversal_of(schema, e->id, REVERSAL_ENTRY) && !sees(j, DATUM_EVENT, e->name))
+            return false;
+    }
+    return true;
+}
+
 struct oneid_preview sight_preview(const struct job *j, const struct oneid_preview *p,
                                    const struct oneid_catalogue *visible)
 {
@@ -273,6 +284,7 @@ struct oneid_preview sight_preview(const struct job *j, const struct oneid_previ
                                   .n_segments = n,
                                   .lost_gifts = sees_steps ? p->lost_gifts : 0,
                                   .regained_gifts = sees_steps ? p->regained_gifts : 0,
+                                  .closed_orders = sight_sees_entries(j) ? p->closed_orders : 0,
                                   .lost_withdrawals = lost,
                                   .n_lost_withdrawals = n_lost,
                                   .parted_coupons = p->parted_coupons,

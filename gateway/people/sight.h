@@ -26,6 +26,8 @@ const struct oneid_profile *sight_profile(const struct job *j, const struct onei
  * kind, because the rest names staff and automations. */
 const struct oneid_grant *const *sight_grants(const struct job *j, const struct oneid_profile *p,
                                               bool is_for_member);
+/* Does the source see all events that have entries, and so may hear of closed months? */
+bool sight_sees_entries(const struct job *j);
 /* `visible`: the saved segments that the source may see; NULL: all. */
 struct oneid_preview sight_preview(const struct job *j, const struct oneid_preview *p,
                                    const struct oneid_catalogue *visible);

@@ -792,6 +792,8 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     note_decisions(&a);
     profile_save(m, &a.p);
     take_back_after(m, a.p.id, a.causes);
+    if (!c->is_backfill)
+        out->doubts |= a.merge_doubts;
     if (c->is_backfill && !backfill_mark(m, c, a.p.id, a.waiting, a.import))
         out->doubts |= doubt_bit(DOUBT_UNMARKED);
 }

@@ -104,7 +104,7 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
         merge_fresh(m, q, p);
         a->fresh = false;
     } else {
-        merge_local(m, winner, loser);
+        a->merge_doubts |= merge_local(m, winner, loser);
         if (m->o.schema->level_rules) /* level_merged_view may have written it */
             a->fragment = (struct fragment){0};
     }

@@ -532,8 +532,8 @@ void merge_done(struct machine *m, const struct command *c, struct arena *arena,
 void merge_abort(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
 /* Moves the loser's identities to the winner. Both must be LIVE in this shard, have their views
- * loaded, and have passed merge_refusal. */
-void merge_local(struct machine *m, struct profile *winner, struct profile *loser);
+ * loaded, and have passed merge_refusal. Returns the merge's doubts. */
+uint32_t merge_local(struct machine *m, struct profile *winner, struct profile *loser);
 /* Like merge_local, with a loser that exists only in this command. */
 void merge_fresh(struct machine *m, struct profile *winner, struct profile *fresh);
 /* Makes the content a LIVE profile of a machine that only tries a change. Returns its view. */

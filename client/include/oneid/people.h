@@ -150,6 +150,9 @@ struct oneid_preview {
     /* The steps of automations with `take_back` whose gifts an unlink takes back, and gives back.
      * `stays` and `leaves` do not show that yet. */
     uint32_t lost_gifts, regained_gifts;
+    /* The orders whose entries in a closed month an unlink or an erase changes
+     * (docs/reference/paid.md#closed-months). */
+    uint64_t closed_orders;
 };
 
 struct oneid_receipt_node {

@@ -60,7 +60,7 @@ static void join_memory(struct machine *m, struct profile *w, struct memory *bro
     m->dirty = true;
 }
 
-void merge_local(struct machine *m, struct profile *w, struct profile *l)
+uint32_t merge_local(struct machine *m, struct profile *w, struct profile *l)
 {
     assert(w->id < l->id);
     l->rec = overflow_whole(m, &l->rec);
@@ -69,7 +69,8 @@ void merge_local(struct machine *m, struct profile *w, struct profile *l)
     causes_move(m, INDEX_CAUSE_MERGE, l->id, w->id);
     profile_set_view(w, level_merged_view(m, w, l));
     take_over(m, w, &l->rec);
-    join_memory(m, w, &l->memory, false, records_merge(m, w, &l->rec));
+    const struct records_merged merged = records_merge(m, w, &l->rec);
+    join_memory(m, w, &l->memory, false, merged.common);
     record_add_absorbed(&w->rec, &m->scratch, l->id);
     emit_fragments(m, w->id, &l->rec, l->rec.book, bytes_of(NULL, 0));
     for (size_t i = 0; i < l->rec.n_ids; i++)
@@ -79,6 +80,7 @@ void merge_local(struct machine *m, struct profile *w, struct profile *l)
     profile_move(m, l, PROFILE_REDIRECT);
     profile_save(m, l);
     m->counters.merges += is_of_members;
+    return merged.doubts;
 }
 
 void merge_fresh(struct machine *m, struct profile *w, struct profile *fresh)
@@ -367,8 +369,9 @@ static bool is_disjoint(const struct record *w, const struct record *l)
     return true;
 }
 
-static void absorb(struct machine *m, struct profile *w, const struct command *c,
-                   const struct content *content, struct bytes view)
+/* Returns the merge's doubts. */
+static uint32_t absorb(struct machine *m, struct profile *w, const struct command *c,
+                       const struct content *content, struct bytes view)
 {
     struct record l = install(m, content);
     l.is_walk_in = walk_ins_is_one(m, &l);
@@ -382,8 +385,8 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
     take_over(m, w, &l);
     if (content->born_merging)
         marks_begin(m, w, w->rec.n_ids - 1, import_unless_closed(m, content->evidence.import));
-    uint64_t versions = records_import(m, w, &l, content->book);
-    join_memory(m, w, &brought, content->born_merging, versions);
+    const struct records_merged merged = records_import(m, w, &l, content->book);
+    join_memory(m, w, &brought, content->born_merging, merged.common);
     record_add_absorbed(&w->rec, &m->scratch, c->other);
     add_evidence(m, w, c, &content->evidence);
     if (content->evidence.mandate != MANDATE_EVENT)
@@ -399,6 +402,7 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
         emit_crossings(m);
     }
     m->dirty = true;
+    return merged.doubts;
 }
 
 /* Fetches those identities of the content that W holds. */
@@ -496,8 +500,9 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
     }
     size_t first = w.rec.n_ids;
     const backfill_set waiting = content.evidence.is_backfill ? backfill_waiting(m, c, &w) : 0;
-    absorb(m, &w, c, &content, view);
+    const uint32_t doubts = absorb(m, &w, c, &content, view);
     reply_absorbed(&w, first, &content, arena, out);
+    out->doubts = content.evidence.is_backfill ? 0 : doubts;
     if (content.evidence.is_backfill) /* the APPLY that follows tells of a doubt */
         (void)backfill_mark(m, c, w.id, waiting, content.evidence.import);
 }

@@ -151,6 +151,9 @@ static bool shape_preview(struct machine *m, const struct profile *p, const stru
         take_back_foresee(m, leaves, causes, &g->lost_gifts, &g->regained_gifts);
         consents_shape_lost(m, p->view, stays->view, leaves->view, g);
         coupons_shape_unlink(m, p->rec.book, &stays->rec, &leaves->rec, g);
+        g->closed_orders = records_count_closed(m, p->rec.book, &people[1]);
+    } else if (c->aspect == ASPECT_ERASE) {
+        g->closed_orders = records_count_closed(m, p->rec.book, NULL);
     }
     shape_segments(m, people, now_ms, g);
     return pack_person(m, stays, &g->stays) &&

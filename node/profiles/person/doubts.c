@@ -309,6 +309,71 @@ static bool earns_before_opening(struct machine *m, const struct effect_event *e
     return false;
 }
 
+/* 0: the order does not stand, or has no amount. */
+static decimal_t amount_left(const struct standing *s)
+{
+    const struct record_value *v =
+        record_values_find(s->fields, name_id_of(NAME_FIELD, bytes_of_str("amount")));
+    return s->state == STANDING_STANDS && v && v->type == FIELD_NUMBER ? v->number : 0;
+}
+
+/* Would such an order earn the counter today? Without rules its sender names the points, so any
+ * counter is possible unless this order has earned one. */
+static bool would_earn(const struct schema_event *event, const struct standing *order,
+                       const struct schema_trait *t)
+{
+    for (size_t i = 0; i < event->n_earn; i++) {
+        if (event->earn[i].counter == t)
+            return true;
+    }
+    for (size_t i = 0; i < order->n_counters; i++) {
+        if (!order->counters[i].is_spent && order->counters[i].amount > 0)
+            return false;
+    }
+    return event->n_earn == 0;
+}
+
+/* The time of a refund or a void; 0: it is unknown. A table's column of refunds has no date. It
+ * gives the refund `total`, which is news only if the order has not just come with the same row. */
+static msec_t reversal_ms(const struct effect_event *e)
+{
+    const struct version *v = &e->record->version;
+    const struct sheet_version *first = &e->plan->was.versions[0];
+    const bool is_dated = (v->flags & VERSION_IS_REFUND) && (v->flags & VERSION_IS_DATED);
+    if (!bytes_equal(v->refund_id, bytes_of_str("total")))
+        return is_dated ? v->ts : v->updated / 1000;
+    const bool is_of_same_row = first->import == e->command->import &&
+                                v->updated / 1000 - first->v.updated / 1000 < SAME_TIME_MS;
+    return is_of_same_row ? 0 : v->updated / 1000;
+}
+
+/* Does an opening balance lie between an order without points and its refund or void? Then the
+ * order's points are inside that balance, and the person keeps them. */
+static bool refunds_across_opening(struct machine *m, const struct effect_event *e)
+{
+    const struct records_plan *plan = e->plan;
+    const struct version *v = &e->record->version;
+    if (!(v->flags & (VERSION_IS_REFUND | VERSION_IS_VOID)) || v->is_removed ||
+        e->command->is_backfill || !plan->has_was || plan->was.kind != SHEET_COUNTS ||
+        machine_rules(m) < RULES_ACCOUNT)
+        return false;
+    const struct schema *schema = m->o.schema;
+    const struct schema_event *event = schema_event_by_id(schema, e->record->event);
+    const msec_t sold_ms = sheet_timing(&plan->was)->ts, reversed_ms = reversal_ms(e);
+    for (size_t i = 0; event && i < schema->n_traits; i++) {
+        const struct schema_trait *t = &schema->traits[i];
+        const msec_t opened_ms = t->type == TRAIT_COUNTER ? opening_ms(m, e->person, t->name) : 0;
+        if (opened_ms == 0 || sold_ms >= opened_ms || reversed_ms < opened_ms)
+            continue;
+        const struct standing before = standing_of(&plan->was, &m->scratch);
+        const struct standing after = standing_of(&plan->now, &m->scratch);
+        if (amount_left(&after) < amount_left(&before) && would_earn(event, &before, t) &&
+            standing_amount(&before, t->id, false) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* --- balances and levels that come after their orders --- */
 
 /* An opening balance and a list's first value have no date, and may be older than any order. */
@@ -534,6 +599,7 @@ static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
     doubts |= doubt_if(lacks_order(m, plan), DOUBT_UNMATCHED);
     doubts |= doubt_if(m->o.schema->loyalty_key && bonuses_are_late(plan), DOUBT_LATE);
     doubts |= doubt_if(spends_before_opening(m, e), DOUBT_OLD_SPEND);
+    doubts |= doubt_if(refunds_across_opening(m, e), DOUBT_OLD_REFUND);
     return doubts | doubt_if(earns_before_opening(m, e), DOUBT_EARNED_BEFORE_OPENING);
 }
 
@@ -543,7 +609,7 @@ static bool changes_closed_month(struct machine *m, const struct effect_event *e
     const struct records_plan *plan = e->plan;
     return plan && plan->is_kept &&
            (!e->command->is_backfill || (e->record && e->record->version.is_removed)) &&
-           derived_changes_closed_month(m, plan->has_was ? &plan->was : NULL, &plan->now);
+           derived_changes_closed_month(m, plan->has_was ? &plan->was : NULL, NULL, &plan->now);
 }
 
 uint32_t doubts_of_event(struct machine *m, struct effect_event *e)

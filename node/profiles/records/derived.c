@@ -177,28 +177,44 @@ int32_t derived_first_open_day(int32_t today)
     return clock_month_start(today - CLOSING_DAYS, 0);
 }
 
-bool derived_changes_closed_month(struct machine *m, const struct sheet *was,
-                                  const struct sheet *now)
+/* The entries of a sheet, and the fields that they carry. */
+struct booked_sheet {
+    struct order_entries entries;
+    struct record_values sent;
+};
+
+/* `s` may be NULL. */
+static struct booked_sheet booked_sheet_of(const struct sheet *s, struct arena *arena)
 {
+    if (!s)
+        return (struct booked_sheet){0};
+    const struct standing standing = standing_of(s, arena);
+    return (struct booked_sheet){order_entries_of(&standing, arena), sent_fields(&standing, arena)};
+}
+
+bool derived_changes_closed_month(struct machine *m, const struct sheet *was,
+                                  const struct sheet *other, const struct sheet *now)
+{
+    enum { WAS, OTHER, NOW, SHEETS };
     const struct schema_event *e = schema_reversal_of(m->o.schema, now->event, REVERSAL_ENTRY);
     int32_t open = derived_first_open_day(m->today);
-    struct arena *scratch = &m->scratch;
-    if (!e || (!was && sheet_timing(now)->day >= open))
+    if (!e || (!was && !other && sheet_timing(now)->day >= open))
         return false;
-    struct standing before = {.state = STANDING_AWAITED}, after = standing_of(now, scratch);
-    if (was)
-        before = standing_of(was, scratch);
-    struct order_entries had = order_entries_of(&before, scratch),
-                         has = order_entries_of(&after, scratch);
-    bool has_moved =
-        !carries_the_same(e, sent_fields(&before, scratch), sent_fields(&after, scratch));
-    for (size_t i = 0; i < had.n + has.n; i++) {
-        int32_t day = i < had.n ? had.items[i].day : has.items[i - had.n].day;
-        if (day >= open || (int64_t)day + e->keep_days <= m->today)
-            continue;
-        wide_t sum = sum_of_month(has, day);
-        if (sum != sum_of_month(had, day) || (has_moved && sum != 0))
-            return true;
+    const struct booked_sheet all[SHEETS] = {booked_sheet_of(was, &m->scratch),
+                                             booked_sheet_of(other, &m->scratch),
+                                             booked_sheet_of(now, &m->scratch)};
+    for (const struct booked_sheet *s = all; s < all + SHEETS; s++) {
+        const bool has_moved = !carries_the_same(e, s->sent, all[NOW].sent);
+        for (size_t i = 0; i < s->entries.n; i++) {
+            int32_t day = s->entries.items[i].day;
+            if (day >= open || (int64_t)day + e->keep_days <= m->today)
+                continue;
+            wide_t had =
+                sum_of_month(all[WAS].entries, day) + sum_of_month(all[OTHER].entries, day);
+            if (had != sum_of_month(all[NOW].entries, day) ||
+                (has_moved && sum_of_month(s->entries, day) != 0))
+                return true;
+        }
     }
     return false;
 }

@@ -32,9 +32,11 @@ void derived_emit_line(struct machine *m, one_id member, const struct derived *d
 void derived_emit(struct machine *m, one_id member, const struct standing *s, int sign);
 /* For standings that count the same: are their derived rows sure to be the same too? */
 bool derived_is_same(struct machine *m, const struct standing *a, const struct standing *b);
-/* Do the entries of a closed month have another sum, for any carried values? `was` may be NULL. */
+/* Do the entries of `now` have another sum in a closed month than those of `was` and `other`
+ * together, for any carried values? These two may be NULL. A merge has both, and an unlink or an
+ * erase asks the same question backwards. */
 bool derived_changes_closed_month(struct machine *m, const struct sheet *was,
-                                  const struct sheet *now);
+                                  const struct sheet *other, const struct sheet *now);
 /* A month closes on the second day of the next. */
 int32_t derived_first_open_day(int32_t today);
 

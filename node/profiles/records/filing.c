@@ -370,6 +370,9 @@ uint64_t filing_add(struct filing *f, const struct sheet *s)
         sheet_put(&f->met, s, &f->book.m->row);
     }
     struct sheet now = sheet_unite(is_known ? &was : NULL, s, &f->book.m->scratch);
+    if (is_known && s->kind != SHEET_PLAIN &&
+        derived_changes_closed_month(f->book.m, &was, s, &now))
+        f->has_changed_closed_month = true;
     (void)filing_put(f, is_known ? &was : NULL, &now);
     coupons_note_added(&f->coupons, s);
     f->is_stale = f->is_stale || s->kind != SHEET_PLAIN;

@@ -22,6 +22,7 @@ struct filing {
     bool is_postponed;  /* the walk was too long for this command */
     struct buf *losses; /* see write_offs.h; NULL: they are not noted */
     struct buf met;     /* for take_back_close: both sheets of each record that a merge unites */
+    bool has_changed_closed_month; /* by uniting two sheets in filing_add */
 };
 
 /* Gives the person a book if there is none. The caller saves the profile. */

@@ -60,11 +60,15 @@ void records_file(struct machine *m, struct profile *p, uint64_t handle, struct 
 
 /* --- records_move.c: merges and unlinks. The caller emits the views. --- */
 
-/* Both return how many versions the two people had in common. The winner must have the loser's
- * identities already. */
-uint64_t records_merge(struct machine *m, struct profile *winner, const struct record *loser);
-uint64_t records_import(struct machine *m, struct profile *winner, const struct record *loser,
-                        struct bytes book);
+struct records_merged {
+    uint64_t common; /* how many versions the two people had in common */
+    uint32_t doubts; /* DOUBT_CLOSED_MONTH or none */
+};
+/* For both, the winner must have the loser's identities already. */
+struct records_merged records_merge(struct machine *m, struct profile *winner,
+                                    const struct record *loser);
+struct records_merged records_import(struct machine *m, struct profile *winner,
+                                     const struct record *loser, struct bytes book);
 /* For the content of a fully fetched record that has a book. */
 void records_export(struct machine *m, const struct record *r, struct buf *out);
 /* The sheets of such a book, which may be empty. */
@@ -80,6 +84,9 @@ void records_part(struct machine *m, struct profile *stays, struct profile *leav
 void records_regroup(struct machine *m, struct profile *people, size_t n);
 /* As records_part, for one side of a preview, whose view has only its fragments. Writes nothing. */
 void records_preview(struct machine *m, uint64_t book, struct profile *side);
+/* Counts the records whose entries in a closed month an unlink would change. `sides` are the two
+ * people of its preview; NULL: it counts for an erase. Writes nothing. */
+uint32_t records_count_closed(struct machine *m, uint64_t book, const struct profile sides[2]);
 /* The sheet_hash of each record; `book` may be 0. An erasure bars them like message ids. */
 struct number_set records_hashes(struct machine *m, uint64_t book);
 /* The rows of a whole profile. */

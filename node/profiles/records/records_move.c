@@ -1,6 +1,7 @@
 /* A book in a profile's content: u8 is_covered, bytes cover, then to the end its sheets, whose
  * owners are indexes of the content's identities. */
 #include "debts.h"
+#include "derived.h"
 #include "marks.h"
 #include "points.h"
 #include "records.h"
@@ -9,6 +10,7 @@
 #include "walk_ins.h"
 
 #include <cluster/rules.h>
+#include <proto/doubt.h>
 
 #include <assert.h>
 #include <stdlib.h>
@@ -84,7 +86,7 @@ static void close_winner(struct filing *f, struct profile *w)
 }
 
 /* The loser's lots may pay the winner's debts. */
-static uint64_t cover_winner(struct machine *m, struct profile *w)
+static struct records_merged cover_winner(struct machine *m, struct profile *w)
 {
     if (w->rec.book && (facts_has_kind(w->view, FACT_LOT) || m->o.schema->has_rated)) {
         struct filing f = filing_open(m, w);
@@ -94,10 +96,17 @@ static uint64_t cover_winner(struct machine *m, struct profile *w)
         buf_free(&losses);
     }
     cover_debts(m, w);
-    return 0;
+    return (struct records_merged){0};
 }
 
-uint64_t records_merge(struct machine *m, struct profile *w, const struct record *loser)
+static uint32_t doubts_of_merge(const struct filing *f)
+{
+    return doubt_if(f->has_changed_closed_month && machine_rules(f->book.m) >= RULES_ACCOUNT,
+                    DOUBT_CLOSED_MONTH);
+}
+
+struct records_merged records_merge(struct machine *m, struct profile *w,
+                                    const struct record *loser)
 {
     struct book from;
     if (!loser->book || !book_open(m, loser->book, &from))
@@ -110,7 +119,7 @@ uint64_t records_merge(struct machine *m, struct profile *w, const struct record
     close_winner(&f, w);
     buf_free(&losses);
     cover_debts(m, w);
-    return common;
+    return (struct records_merged){common, doubts_of_merge(&f)};
 }
 
 struct owner_index {
@@ -189,8 +198,8 @@ bool records_are_early(struct machine *m, struct bytes book)
     return is_early;
 }
 
-uint64_t records_import(struct machine *m, struct profile *w, const struct record *loser,
-                        struct bytes book)
+struct records_merged records_import(struct machine *m, struct profile *w,
+                                     const struct record *loser, struct bytes book)
 {
     struct reader r = reader_of(book);
     struct sheet_head h;
@@ -215,7 +224,7 @@ uint64_t records_import(struct machine *m, struct profile *w, const struct recor
     close_winner(&f, w);
     buf_free(&losses);
     cover_debts(m, w);
-    return common;
+    return (struct records_merged){common, doubts_of_merge(&f)};
 }
 
 /* --- unlinks --- */
@@ -411,6 +420,31 @@ void records_preview(struct machine *m, uint64_t book, struct profile *side)
         return;
     side->view = facts_joined(m, side->view, lots_cover(m, side->view, from.cover, true));
     side->view = facts_joined(m, side->view, debts_write_off(m, side->view, from.cover));
+}
+
+uint32_t records_count_closed(struct machine *m, uint64_t book, const struct profile sides[2])
+{
+    struct number_set owners[2] = {0};
+    struct book b;
+    struct sheet_head h;
+    struct sheet s, parts[2] = {0};
+    uint32_t n = 0;
+    if (!m->o.schema->has_paid_key || !book || !book_open(m, book, &b))
+        return 0;
+    for (size_t i = 0; sides && i < 2; i++)
+        owners[i] = record_handles(&sides[i].rec, &m->scratch);
+    const struct arena_mark mark = arena_mark(&m->scratch);
+    for (struct book_walk w = book_newer_than(&b, NULL); book_next(&w, &h);
+         arena_rewind(&m->scratch, mark)) {
+        if (!schema_reversal_of(m->o.schema, h.event, REVERSAL_ENTRY) ||
+            (sides && h.kind == SHEET_PLAIN) || !book_read(&b, &h, &s))
+            continue;
+        for (size_t i = 0; sides && i < 2; i++)
+            parts[i] = walk_ins_part_sheet(m, &s, &owners[i], sides[i].share);
+        n += derived_changes_closed_month(m, parts[0].n > 0 ? &parts[0] : NULL,
+                                          parts[1].n > 0 ? &parts[1] : NULL, &s);
+    }
+    return n;
 }
 
 struct number_set records_hashes(struct machine *m, uint64_t book)

@@ -512,7 +512,7 @@ struct reply {
     size_t n_combos;
     struct bytes rows; /* ROWS */
     uint32_t n_rows;
-    uint32_t doubts;     /* APPLY, UPDATE and CLAIM: a set of proto/doubt.h */
+    uint32_t doubts;     /* APPLY, UPDATE, CLAIM and ABSORB: a set of proto/doubt.h */
     struct bytes coupon; /* APPLY and UPDATE: the number that it has issued; empty: none */
     struct explain_row *explain;
     size_t n_explain;

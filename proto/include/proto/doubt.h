@@ -28,6 +28,7 @@ enum doubt {
     DOUBT_BETTER_LEVEL,
     DOUBT_UNKNOWN_ROW, /* the router finds it */
     DOUBT_FORMER_NUMBER,
+    DOUBT_OLD_REFUND,
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,
@@ -42,6 +43,8 @@ enum doubt {
     DOUBT_LOST_OPT_OUT,
     DOUBTS
 };
+
+_Static_assert(DOUBTS <= 32, "a set of doubts is a uint32_t");
 
 /* A set has one bit for each. A later release may send bits beyond these. */
 enum { DOUBTS_OF_SHARDS = (1 << DOUBT_NO_KEY) - 1 };

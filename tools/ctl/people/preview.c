@@ -1,6 +1,7 @@
 /* The people that a change would leave, and what an unlink cannot attribute. */
 #include "person.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 static bool side_has_data(const struct oneid_graph *g, bool leaves)
@@ -132,6 +133,11 @@ void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_g
     else if (p->stays)
         show_freed(out, g);
     show_gifts(out, p);
+    if (p->closed_orders > 0)
+        (void)fprintf(out,
+                      "\nCLOSED MONTHS\n  Orders whose entries change: %" PRIu64
+                      ". Save the reports of their months first.\n",
+                      p->closed_orders);
     if (p->n_lost_withdrawals > 0)
         show_lost_withdrawals(out, p);
     show_coupons(out, "USED COUPONS THAT PART FROM THEIR ORDERS", p->parted_coupons,

@@ -204,6 +204,8 @@ void people_emit_preview(struct emit *e, const struct oneid_preview *p, const st
     const struct oneid_graph *g = v->graph;
     emit_side(e, p, false);
     emit_side(e, p, true);
+    if (p->closed_orders > 0)
+        emit_unsigned(e, "closed_orders", p->closed_orders);
     if (!people_is_unlink(p))
         return;
     emit_array(e, "cut");

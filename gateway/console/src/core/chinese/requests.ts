@@ -159,6 +159,7 @@ export const REQUESTS = {
   doubt_backfill_too_large: '该客户的事件过多，无法按历史数据处理，可能会进入自动化',
   doubt_spent_before_opening: '早于客户原有余额的订单使用了积分',
   doubt_refund_alone: '退款对应的订单不在该客户名下',
+  doubt_refund_before_opening: '订单早于客户的原有余额，退款或取消没有扣回积分',
   doubt_closed_month: '更正或迟到的消息改变了已结月份的流水',
   doubt_unknown_row: '积分规则或优惠券用到了某个商品或门店的属性，但资料表中没有这个值',
   doubt_former_number: '客户首次表示同意时所用的号码或地址曾属于另一位客户，原客户的退订对其不生效',

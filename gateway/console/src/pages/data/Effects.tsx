@@ -85,6 +85,13 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'If the balance includes these spends, undo the import.',
     (n: string) => `${n} 笔订单早于客户的原有余额，但仍扣除了积分。如果原有余额已扣除这些积分，请撤销导入。`,
   ],
+  old_refund: [
+    (n: string) =>
+      `Refunds or cancellations that took no points back, because the order is older than the opening balance: ${n}. ` +
+      'If the balance includes points of these orders, deduct them on the member’s page.',
+    (n: string) =>
+      `${n} 笔退款或取消没有扣回积分，因为订单早于客户的原有余额。如果原有余额包含这些订单的积分，请在客户页面扣减。`,
+  ],
   closed_month: [
     (n: string) => `Rows that changed the entries of a closed month: ${n}. Report that month again.`,
     (n: string) => `${n} 行改变了已结月份的流水，请重新出具该月报表。`,

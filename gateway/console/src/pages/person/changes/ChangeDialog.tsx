@@ -18,6 +18,8 @@ export interface Done {
   action: Action;
   /** The person who left, the merged or erased one, or the owner of a freed identity. */
   oneId: string;
+  /** A link has changed the entries of a closed month. */
+  closedMonth?: boolean;
 }
 
 export interface DialogProps {
@@ -30,6 +32,10 @@ const t = texts({
   changed: [
     'The person has changed meanwhile, so nothing was done. Check the new preview.',
     '客户资料刚刚发生了变化，操作未执行。请核对新的预览。',
+  ],
+  closedOrders: [
+    (n: number) => `Orders whose entries in a closed month will change: ${n}. Save the reports of those months first.`,
+    (n: number) => `${n} 笔订单在已结月份的流水将发生变化，请先保存这些月份的报表。`,
   ],
   not_permitted: ['Your account may not change one of these identities.', '您的账号无权变更其中的某个识别号。'],
   unknown: ['Nobody has the other identity.', '另一个识别号不属于任何客户。'],
@@ -82,7 +88,8 @@ export function ChangeDialog({ plan: { action, body, preview }, ...props }: Chan
   const change = useAction(async () => {
     try {
       const request = { ...body, token: preview.data?.token, ...reason.values };
-      props.onDone({ action, oneId: (await post<Changed | Receipt>(`/v1/people/${action}`, request)).one_id });
+      const done = await post<Changed | Receipt>(`/v1/people/${action}`, request);
+      props.onDone({ action, oneId: done.one_id, closedMonth: 'closed_month' in done });
     } catch (error) {
       if (isChanged(error)) preview.reload();
       throw error;
@@ -111,6 +118,7 @@ export function ChangeDialog({ plan: { action, body, preview }, ...props }: Chan
                     {obstacleText(obstacle)}
                   </Notice>
                 ))}
+                {data.closed_orders && <Notice tone="warn">{t.closedOrders(data.closed_orders)}</Notice>}
                 {props.show(data)}
               </>
             )}
