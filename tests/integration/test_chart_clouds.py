@@ -53,6 +53,19 @@ class CloudTest(RenderingTest):
         del self.api.others["StatefulSet", "shop-router"]
         self.assertEqual(self.claims(nodes=SSD), [("100Gi", "ssd"), ("20Gi", "ssd")])
 
+    def test_without_a_view_of_the_cluster_the_claims_and_settings_are_those_of_0_5(self):
+        def rendered(chart, *values):
+            text = self.run_command(HELM, "template", "shop", chart, "--set", "image=oneid,nodes.storage.class=ssd",
+                                    *(f"--set={value}" for value in values), env={"HOME": str(self.folder)}).stdout
+            made = {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(text) if one}
+            return ([made["StatefulSet", name]["spec"]["volumeClaimTemplates"] for name in ("shop-node", "shop-router")],
+                    yaml.safe_load(made["ConfigMap", "shop"]["data"]["cluster.yml"])["gateways"])
+
+        former = self.chart_0_5()
+        for values in [], ["routers.storage.size=25Gi"], ["routers.storage.class=slow"]:
+            self.assertEqual(rendered(CHART, *values), rendered(former, *values))
+        self.assertEqual([one["train"] for one in rendered(CHART, "gateways.config.train=true")[1]], [True, True])
+
     def test_servers_prefer_other_zones_unless_the_values_have_a_spread(self):
         key = "topologySpreadConstraints"
         own = [{"topologyKey": "topology.kubernetes.io/zone", "maxSkew": 2, "whenUnsatisfiable": "DoNotSchedule"}]

@@ -275,13 +275,15 @@ class ComposeTest(SchemaTest):
 
 class KubernetesMock(http.server.BaseHTTPRequestHandler):
     """Has the kinds that the chart makes, the server's `config_map`, and its `others` by kind and name."""
-    KINDS = {"v1": "ConfigMap PersistentVolumeClaim Service ServiceAccount", "apps/v1": "Deployment StatefulSet",
-             "batch/v1": "Job", "policy/v1": "PodDisruptionBudget", "rbac.authorization.k8s.io/v1": "Role RoleBinding"}
+    KINDS = {"v1": "ConfigMap PersistentVolumeClaim Secret Service ServiceAccount",
+             "apps/v1": "Deployment StatefulSet", "batch/v1": "Job", "policy/v1": "PodDisruptionBudget",
+             "rbac.authorization.k8s.io/v1": "Role RoleBinding"}
 
     def do_GET(self):
         answers = {"/version": {"major": "1", "minor": "34", "gitVersion": "v1.34.0"}, "/api": {"versions": ["v1"]},
                    "/apis": {"groups": [{"name": name[:-3], "versions": [{"groupVersion": name, "version": "v1"}]}
                                         for name in self.KINDS if name != "v1"]},
+                   "/api/v1/namespaces/default/secrets": {"apiVersion": "v1", "kind": "SecretList", "items": []},
                    "/api/v1/namespaces/default/configmaps/shop": self.server.config_map}
         for name, kinds in self.KINDS.items():
             answers["/api/v1" if name == "v1" else f"/apis/{name}"] = {"groupVersion": name, "resources": [

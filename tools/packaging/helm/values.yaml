@@ -36,6 +36,7 @@ nodes:
 routers:
   count: 2
   storage: {}             # size and class, for the audit log. By default the installed ones, or 20Gi in the nodes' class
+                          # Under `helm template` and Argo CD, the default is 10Gi without a class
   resources: {requests: {cpu: 500m, memory: 512Mi}, limits: {memory: 2Gi}}
   config: {}
   byId: {}

@@ -4,6 +4,10 @@
 {{ $.Release.Name }}-{{ index . 1 }}-{{ last . }}.{{ $.Release.Name }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
 {{- end }}
 
+{{/* Empty under `helm template` and Argo CD. They cannot tell a new release from one of 0.5, so they keep 0.5's defaults.
+     Helm itself must be allowed to list Secrets, and even an empty list is an answer. */}}
+{{- define "oneid.seesCluster" }}{{ if lookup "v1" "Secret" .Release.Namespace "" }}true{{ end }}{{ end }}
+
 {{/* For `--set KEY=null`, Helm itself removes only the keys that have a default. */}}
 {{- define "oneid.dropNulls" }}
 {{- range $key, $value := . }}{{ if kindIs "invalid" $value }}{{ $_ := unset $ $key }}{{ end }}{{ end }}
@@ -74,7 +78,8 @@
 {{- $own := dict "data" "/var/lib/oneid" "security" (dict "keys" "./keys" "allowed" "./trust/allowed") }}
 {{- /* A console without `roles` has an admin's key, so it can train. Pods of 0.5 refuse `train`, so an upgrade adds none, and `false` is left out. */}}
 {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace .Release.Name | dig "data" "cluster.yml" "" }}
-{{- $trains := or (not $installed) (contains " train: true" $installed) }}
+{{- $trains := contains " train: true" $installed }}
+{{- if not $installed }}{{ $trains = include "oneid.seesCluster" . }}{{ end }}
 {{- range $component, $port := dict "node" 7101 "router" 7001 "gateway" 7080 }}
   {{- $values := get $.Values (print $component "s") }}
   {{- $config := $values.config | default dict }}

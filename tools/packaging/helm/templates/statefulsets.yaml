@@ -2,6 +2,7 @@
 {{- $values := get $.Values (print $component "s") }}
 {{- $command := list (print "oneid-" $component) "-c" "cluster.yml" $flag "$(ID)" }}
 {{- $storage := dict "size" "20Gi" "class" $.Values.nodes.storage.class }}
+{{- if not (include "oneid.seesCluster" $) }}{{ $storage = dict "size" "10Gi" }}{{ end }}
 {{- /* Kubernetes refuses any change of a claim's template, so an installed one outranks the defaults. */}}
 {{- $installed := lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $.Release.Name "-" $component) }}
 {{- range dig "spec" "volumeClaimTemplates" list $installed }}
