@@ -409,7 +409,8 @@ class SalesTest(browser.ConsoleTest):
 
 
 class FunnelTest(browser.ConsoleTest):
-    options = {"timezone": ZONE, "schema": SCHEMA.replace("view: {", "view: {history_days: 90, fields: {category: enum}, ")}
+    options = {"timezone": ZONE,
+               "schema": SCHEMA.replace("view: {", "view: {history_days: 90, fields: {category: enum}, ")}
     see_table, see_audience = SalesTest.see_table, SalesTest.see_audience
     members_of, leads_to, fits_a_phone = SalesTest.members_of, SalesTest.leads_to, SalesTest.fits_a_phone
     # Each member's events: the days before today, the hour, and a view's category or an order's product.
