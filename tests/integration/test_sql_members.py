@@ -259,6 +259,24 @@ class MembersTest(test_sql_rows.Rows):
         self.feed.start()
         self.cluster.wait(lambda: self.state(self.b) == ([], True), "the merged person is open")
 
+    def test_a_feed_without_room_for_its_watch_works_and_takes_the_next_place(self):
+        c = self.cluster
+        c.ctl("watch", "--fields", "id(member)", "--stop", *PATIENT)
+        for name in (f"watched{i}" for i in range(16)):
+            c.ctl("trait", "define", name, "points + 1", *PATIENT)
+            self.addCleanup(c.ctl, "trait", "drop", name, *PATIENT)
+            c.ctl("watch", "--fields", name, "--once", *PATIENT)
+        self.db.insert("users", {"id": 1, "card": self.a, "deleted": 1}, {"id": 2, "card": self.b, "deleted": 0})
+        self.feed = SqlFeed(c, self.db, {"users": USERS}, **ON_DEMAND)
+        self.addCleanup(self.feed.close)
+        self.feed.start().full_pass()
+        self.assertEqual(self.state(self.a), (["closed"], False))
+        c.wait(lambda: "feed_misses_merges" in self.feed.log(), "the feed tells that it has no watch")
+        c.ctl("watch", "--fields", "watched0", "--stop", *PATIENT)
+        c.wait(lambda: "feed_sees_merges" in self.feed.log(), "the feed has its watch")
+        self.do("link", f"member:{self.a}", f"member:{self.b}", "--force")
+        c.wait(lambda: self.state(self.b) == ([], True), "the merged person is open")
+
     def test_rows_that_were_deleted_before_a_merge_leave_the_closing_to_the_last(self):
         self.close_and_merge("DELETE FROM users WHERE id <> 2")
         self.do("link", f"member:{self.c}", f"member:{self.b}", "--force")
