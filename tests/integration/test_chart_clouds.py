@@ -58,8 +58,8 @@ class CloudTest(RenderingTest):
             text = self.run_command(HELM, "template", "shop", chart, "--set", "image=oneid,nodes.storage.class=ssd",
                                     *(f"--set={value}" for value in values), env={"HOME": str(self.folder)}).stdout
             made = {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(text) if one}
-            return ([made["StatefulSet", name]["spec"]["volumeClaimTemplates"] for name in ("shop-node", "shop-router")],
-                    yaml.safe_load(made["ConfigMap", "shop"]["data"]["cluster.yml"])["gateways"])
+            disks = [made["StatefulSet", f"shop-{name}"]["spec"]["volumeClaimTemplates"] for name in ("node", "router")]
+            return disks, yaml.safe_load(made["ConfigMap", "shop"]["data"]["cluster.yml"])["gateways"]
 
         former = self.chart_0_5()
         for values in [], ["routers.storage.size=25Gi"], ["routers.storage.class=slow"]:
