@@ -87,8 +87,8 @@ class SettingsPagesTest(ConsoleTest):
             b.see(name, label)
 
     def source(self, b):
-        b.click("数据来源")
-        b.click("新建来源")
+        b.click("数据源")
+        b.click("新建数据源")
         b.fill("名称", "till")
         b.click("保存")
         b.fill("您的登录密码", "not the password\n")
@@ -227,7 +227,7 @@ class SettingsPagesTest(ConsoleTest):
         self.assertEqual(self.api("schema/versions")["versions"][0]["same_as"], 6)
 
     def revocation(self, b, old):
-        b.click("数据来源")
+        b.click("数据源")
         b.click("编辑 till")
         b.click("更换密钥（旧密钥立即失效）")
         b.settle()
@@ -252,7 +252,7 @@ class SettingsPagesTest(ConsoleTest):
         b.click("审计日志")
         b.see("删除 账号 g050")
         b.click("下一页")
-        b.see("新建 来源 till")
+        b.see("新建 数据源 till")
         b.fill("搜索账号、操作或 One-ID", "修改数据模型")
         b.see("skin", "shoe")
         self.assertNotIn("修改设置", b.text())

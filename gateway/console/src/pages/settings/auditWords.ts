@@ -14,7 +14,7 @@ export type Say = (expression: string) => string;
 export const actions = texts({
   directory_set: ['Change settings', '修改设置'],
   directory_password: ['Change a password', '修改密码'],
-  directory_resume: ['Resume restored access', '恢复账号和来源'],
+  directory_resume: ['Resume restored access', '恢复账号和数据源'],
   coupon_define: ['Save a kind of coupon', '保存优惠券'],
   coupon_end: ['End a kind of coupon', '停发优惠券'],
   schema_apply: ['Change the schema', '修改数据模型'],
@@ -75,7 +75,7 @@ const parts = texts({
   change: ['change', '修改'],
   remove: ['remove', '删除'],
   account: ['account', '账号'],
-  source: ['source', '来源'],
+  source: ['source', '数据源'],
   webhook: ['webhook', '推送'],
   labels: ['labels', '显示名称'],
   report: ['report', '报表'],

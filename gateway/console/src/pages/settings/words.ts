@@ -5,7 +5,7 @@ import { columnName, consentName, menuName, namespaceName, tableName } from '../
 export const words = texts({
   hint: ['Changes reach all gateways within seconds, and are logged.', '修改将在几秒内对所有网关生效，并记入审计日志。'],
   accounts: ['Accounts', '账号'],
-  sources: ['Sources', '数据来源'],
+  sources: ['Sources', '数据源'],
   webhooks: ['Webhooks', 'Webhook 推送'],
   fields: ['Fields', '字段'],
   schema: ['Schema', '数据模型'],
@@ -17,7 +17,7 @@ export const words = texts({
   nothing: ['Nothing here', '暂无内容'],
   time: ['Time', '时间'],
   author: ['By', '操作人'],
-  source: ['source', '来源'],
+  source: ['source', '数据源'],
   key: ['key', '密钥'],
   identity: ['Identity', '识别号'],
   trait: ['Trait', '属性'],
