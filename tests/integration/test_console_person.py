@@ -74,6 +74,17 @@ class PersonTest(ConsoleTest):
         return [(line["source"], line.get("reason"), line.get("ticket")) for line in lines]
 
     @promise("console")
+    def test_the_strongest_identity_is_proposed_to_stay(self):
+        for ids in ({"tmall": "ben"}, {"tmall": "ben", "phone": NUMBER}, {"member": "M1", "phone": NUMBER}):
+            self.cluster.events([{"ids": ids}])
+        b = self.browser("agent")
+        b.open("person", self.person("member:M1")["one_id"])
+        b.click("Unlink…")
+        chosen = b.script("return arguments[0].selectedOptions[0].text", b.find("select", "Keeps the One-ID"))
+        self.assertEqual(chosen, "Member card M1")
+        b.click("Tmall ben")
+        b.see("The One-ID was first given to the person who leaves")
+
     def test_jobs_of_an_agent_and_of_an_admin(self):
         self.cluster.ctl("import", "-", "--in-flight", "1", data="".join(
             json.dumps({"message_id": f"m{i}", **event}) + "\n" for i, event in enumerate(events())))

@@ -75,7 +75,7 @@ class ProgrammeTest(ConsoleTest):
         b.click("Unlink…")
         b.click("Tmall ben")
         b.click("Phone +86139****0001")
-        b.see("Stays: the no to Marketing · SMS goes with the other person", "holds again")
+        b.see("The person under “Stays” will no longer be opted out of Marketing · SMS.", "holds again")
 
     def counts(self, b, text, members):
         b.find(f'output[data-for="{text}"][data-count="{members}"]')

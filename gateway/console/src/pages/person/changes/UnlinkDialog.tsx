@@ -11,7 +11,7 @@ import { Notice } from '../../../ui/states';
 import type { Graph, Preview } from '../answers';
 import { Links } from '../identities/Evidence';
 import { List } from '../identities/List';
-import { labelOf, useShown } from '../identity';
+import { labelOf, namespaceOf, strengthOf, useShown } from '../identity';
 import { listed } from '../words';
 import { ChangeDialog, type DialogProps, usePlan } from './ChangeDialog';
 import { SideCard } from './SideCard';
@@ -52,8 +52,8 @@ const t = texts({
   ],
   lostNo: [
     (side: string, names: string) =>
-      `${side}: the no to ${names} goes with the other person. If this person said it, record it again.`,
-    (side: string, names: string) => `${side}将不再带有对“${names}”的撤回记录。如果是其本人撤回的，请重新登记。`,
+      `The person under “${side}” will no longer be opted out of ${names}. If they asked to opt out, record it again.`,
+    (side: string, names: string) => `${side}将不再带有“${names}”的退订记录。如果是其本人退订的，请重新登记。`,
   ],
   reachable: [
     (names: string) => ` Otherwise their consent to ${names} holds again.`,
@@ -151,7 +151,9 @@ function Warnings({ graph, preview, onSwap }: { graph: Graph; preview: Preview; 
 export function UnlinkDialog(props: DialogProps & { graph: Graph; start?: Parting }): JSX.Element {
   const { graph, schema } = props;
   const shown = useShown();
-  const visible = graph.identities.filter(({ hidden }) => !hidden);
+  const rankOf = ({ id }: { id: string }): number => strengthOf(namespaceOf(id), schema);
+  // The graph's order depends on the order of the merges, so the strongest identity is put first.
+  const visible = graph.identities.filter(({ hidden }) => !hidden).sort((a, b) => rankOf(a) - rankOf(b));
   const [leaves, setLeaves] = useState(props.start?.leaves ?? []);
   const [stays, setStays] = useState(props.start?.stays ?? visible.find(({ ref }) => !leaves.includes(ref))?.ref);
   const isComplete = leaves.length > 0 && leaves.length <= MOST_LEAVES;
