@@ -37,7 +37,7 @@ const t = texts({
     '按自然日计算：同一天内的不同事件不分先后，重复的事件须发生在之后的日期。',
   ],
   exact: ['Keep the order within a day', '同一天内也区分先后'],
-  exactHint: ['Each step must be at least a second after the step before.', '每一步须比上一步至少晚 1 秒。'],
+  exactHint: ['Each step must be in a later second than the step before.', '按秒区分先后：同一秒内的两个事件不算先后两步。'],
   lines: [(event: string) => `${event}: products`, (event: string) => `${event}中的商品`],
   ofEntry: [(field: string) => `${field} of step 1`, (field: string) => `第 1 步的${field}`],
   byGroup: [(by: string) => `By ${by}`, (by: string) => `按${by}对比`],
