@@ -58,7 +58,7 @@ export const manualPages: typeof titles = texts({
   today: ['docs/recipes/a-guides-day.md', 'docs/zh-CN/recipes/a-guides-day.md'],
   chat: ['docs/recipes/wecom.md', 'docs/zh-CN/recipes/wecom.md'],
   person: ['docs/console.md#person', 'docs/zh-CN/console.md#客户'],
-  sales: ['docs/recipes/guides.md', 'docs/zh-CN/recipes/guides.md'],
+  sales: ['docs/reference/console-desk.md#my-sales', 'docs/zh-CN/recipes/a-guides-day.md'],
   data: ['docs/console.md#data', 'docs/zh-CN/console.md#数据'],
   cluster: ['docs/console.md#cluster', 'docs/zh-CN/console.md#集群'],
   settings: ['docs/settings.md', 'docs/zh-CN/settings.md'],
