@@ -51,6 +51,11 @@ return {x: x + scrollX, y: y + scrollY, scale: 1,
 """
 
 
+def now():
+    """In the demo's time zone."""
+    return datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=8)))
+
+
 def hide_scrollbars(browser):
     browser.driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
 
@@ -122,7 +127,7 @@ class Reader:
     def expect(self, read, wanted):
         self.browser.wait(lambda: read() == wanted, f"the cluster has {wanted}")
 
-    def open_channel_all_day(self):
+    def set_sending_hours(self, hours):
         """The demo's texts wait for the daytime, and a test runs at any hour."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
 
@@ -135,7 +140,7 @@ class Reader:
         call("POST", "session", name="admin", password=self.tour.password("admin"))
         call("POST", "confirm", password=self.tour.password("admin"))
         trial, = json.loads(call("GET", "channels"))["channels"]
-        call("PUT", "channels/trial", hours="00:00..24:00",
+        call("PUT", "channels/trial", hours=hours,
              **{key: trial[key] for key in ("version", "provider", "sign_name", "ids", "consent", "price")})
 
     def add_member(self, phone, **parts):
@@ -150,8 +155,12 @@ def send_a_campaign(r):
     sleepers = r.count(rule)
     title, = r.follow_section()
     r.browser.see("09:00–20:00")
+    later = f"{(now().hour + 2) % 24:02}"
+    r.set_sending_hours(f"{later}:00..{later}:30")
     r.follow_section()
-    r.open_channel_all_day()
+    r.browser.driver.refresh()
+    r.browser.see(f"{later}:00–{later}:30")
+    r.set_sending_hours("00:00..24:00")
     name, = (row["name"] for row in r.json("campaign", "list")["campaigns"] if row["title"] == title)
 
     def served_steps():
@@ -163,13 +172,15 @@ def send_a_campaign(r):
     gift, text = r.browser.wait(served_steps, "all are served")
     assert gift["done"] > text["done"] > 0 and gift["control"] > 0 and text["reasons"]["no_consent"] > 0, (gift, text)
     r.follow_section()
+    r.browser.see(r.json("campaign", "show", "comeback")["definition"]["at"].replace("T", " "))
+    assert not re.search(r"。 \S+。|¥[\d,]+\.\d\b", r.browser.text()), r.browser.text()
 
 
 def greet_members(r):
-    """A small demo may have no birthday today. 1992 has a 29 February, and the cluster's day is that of UTC+8."""
-    today = datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=8)))
-    r.add_member("13912340003", traits={"name": "周敏", "birth": f"1992-{today:%m-%d}"}, consent={"marketing.sms": True})
+    """A small demo may have no birthday today. 1992 has a 29 February."""
+    r.add_member("13912340003", traits={"name": "周敏", "birth": f"1992-{now():%m-%d}"}, consent={"marketing.sms": True})
     r.follow_section()
+    assert "300" in r.browser.find(".journey-card.open").text
     text, template = r.follow_section()
     r.follow_section()
     assert r.json("template", "show", template)["text"] == text

@@ -48,6 +48,8 @@ class ChineseTest(FileTest):
         for text in self.b.script(WORDS):
             if set(ENGLISH.findall(text)) - allowed:
                 self.found.setdefault(text, place)
+        for text in re.findall(r".*。 .*。", self.b.text()):  # Chinese has no space between sentences
+            self.found.setdefault(text, place)
 
     def go(self, place):
         self.b.driver.execute_async_script(

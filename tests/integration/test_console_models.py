@@ -261,7 +261,7 @@ class ModelsTest(ConsoleTest):
         self.open_person(b, "z3")
         b.see("仅含s3有货的商品")
         self.open_person(b, "z4")
-        b.see("没有s4的库存数据。 未按库存筛选。")
+        b.see("没有s4的库存数据。未按库存筛选。")
         self.shows_products(b, list="for_you", key="member:z4", limit=5)
 
     def define_by_category_and_delete(self, b):

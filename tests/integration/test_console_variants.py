@@ -102,7 +102,7 @@ class VariantsTest(ConsoleTest):
         b.click("刷新")
         self.sent = len(first) + len(second)
         b.see("4 人下单，销售额 ¥850。", f"A\t{len(first)}\t1\t¥100", f"B\t{len(second)}\t3\t¥750",
-              f"消息费用\n¥{self.sent / 20:g}\n共 {self.sent} 条", "暂未分出胜负")
+              f"消息费用\n¥{self.sent / 20:.2f}\n共 {self.sent} 条".replace(".00", ""), "暂未分出胜负")
         b.click("消息2")
         b.see("王7，今天全场九折")
         look(b, "results")

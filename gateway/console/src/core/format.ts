@@ -15,9 +15,9 @@ export const money = (n: number): string =>
 export const currencySign = (currency: string): string =>
   (0).toLocaleString(locale(), { style: 'currency', currency, currencyDisplay: 'narrowSymbol' }).replace(/[\d.]/g, '');
 
-/** ¥1,250 or ¥0.045. Without a currency it is the bare number. */
+/** ¥1,250, ¥36.90 or ¥0.045. Without a currency it is the bare number. */
 export const price = (n: number, currency?: string, decimals = 2): string =>
-  (n < 0 ? '-' : '') + (currency ? currencySign(currency) : '') + number(Math.abs(n), decimals);
+  (n < 0 ? '-' : '') + (currency ? currencySign(currency) : '') + number(Math.abs(n), decimals).replace(/\.\d$/, '$&0');
 
 /** China Standard Time, or 中国标准时间. */
 export const zone = (): string | undefined =>
@@ -47,6 +47,13 @@ export const time = (ms: number): string =>
 /** 20:05:30 */
 export const clock = (ms: number): string =>
   new Date(ms).toLocaleTimeString('sv', { timeStyle: 'medium', timeZone: session.value?.timezone });
+
+/** Whether the present time lies within hours such as 09:00..20:00, which may cross midnight. */
+export function isNowWithin(hours: string): boolean {
+  const [from = '', to = ''] = hours.split('..');
+  const now = clock(Date.now());
+  return from < to ? from <= now && now < to : from <= now || now < to;
+}
 
 export const day = (ms: number): string => time(ms).slice(0, 10);
 export const today = (): string => day(Date.now());

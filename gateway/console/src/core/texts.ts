@@ -24,6 +24,12 @@ export function textOf(table: object, word: string): string {
   return typeof text === 'string' ? text : word;
 }
 
+/** Joins the parts that are texts. Chinese has no space after a sentence. */
+export const sentences = (...parts: unknown[]): string =>
+  parts
+    .filter((part): part is string => typeof part === 'string' && part !== '')
+    .reduce((all, part) => all + (/^$|[。！？]$/.test(all) ? '' : ' ') + part, '');
+
 export const common = texts({
   cancel: ['Cancel', '取消'],
   close: ['Close', '关闭'],

@@ -7,7 +7,7 @@ import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { serverText } from '../../core/refusals';
 import { href } from '../../core/route';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
 import { Progress } from '../../ui/data';
 import { Notice, PartialNotice } from '../../ui/states';
@@ -72,7 +72,7 @@ export function JobDialog(props: Props): JSX.Element {
       // The summary is missing, which the next line reports.
     }
     const why = serverText(last?.error?.message ?? '', last?.error?.message_parts);
-    if (!last?.complete) throw new Error(`${t.cut} ${why}`);
+    if (!last?.complete) throw new Error(sentences(t.cut, why));
   });
   const done = job ? job.changed + job.already_done + job.gone + job.failed : 0;
   const all = job?.members ?? props.members;

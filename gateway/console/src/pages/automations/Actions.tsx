@@ -6,7 +6,7 @@ import { canBeGiven, useKinds } from '../../core/kinds';
 import { href } from '../../core/route';
 import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
-import { textOf, texts } from '../../core/texts';
+import { sentences, textOf, texts } from '../../core/texts';
 import { consentName, menuName, valueName } from '../../core/words';
 import { type Names, traitOf } from '../../editor/names';
 import { Button, Field } from '../../ui/controls';
@@ -183,7 +183,7 @@ function Hints({ step, coupon, once, webhook: { consent, cap, provider }, first 
   const hints = [first, consent && t.always(consentName(consent)), cap && t.cap(cap.posts, quantityText(cap.per))];
   return (
     <>
-      <p class="muted small">{hints.filter(Boolean).join(' ')}</p>
+      <p class="muted small">{sentences(...hints)}</p>
       {mayDefineForAll() && provider !== 'trial' && (
         <div><Button little icon={Send} onClick={() => setTesting(true)}>{t.test}</Button></div>
       )}
@@ -218,7 +218,7 @@ function Templated(props: StepProps): JSX.Element {
   const entry = templates.find(({ name }) => name === step.send);
   const channel = channels.find(({ name }) => name === entry?.definition.channel);
   const hours = t.hours(channel?.hours.replace('..', '–') ?? '');
-  const about = channel?.provider === 'trial' ? `${channelWords.trial} ${hours}` : hours;
+  const about = channel?.provider === 'trial' ? sentences(channelWords.trial, hours) : hours;
   const choose = (send: string): void => onChange({ send });
   const close = (): void => {
     setOpen(undefined);

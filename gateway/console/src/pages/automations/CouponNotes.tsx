@@ -5,7 +5,7 @@ import * as format from '../../core/format';
 import { type Kind, readKinds, validityOf } from '../../core/kinds';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
 import { Notice } from '../../ui/states';
 import { couponOf, type Draft, partsOf } from './draft';
@@ -57,7 +57,7 @@ export function CouponNotes({ plan, id }: { plan: Draft; id: string }): JSX.Elem
   const day = dayOf(plan, id);
   return (
     <>
-      <p class="muted small">{t.valid(title, validityOf(valid))} {claim?.each && t.each}</p>
+      <p class="muted small">{sentences(t.valid(title, validityOf(valid)), claim?.each && t.each)}</p>
       {valid.until && day > valid.until && <Notice tone="warn">{t.late(title, day)}</Notice>}
     </>
   );

@@ -3,7 +3,7 @@ import type { CampaignResults, Estimate, VariantResults } from 'openapi';
 import type { ComponentChildren, JSX } from 'preact';
 import * as format from '../../core/format';
 import { serverText } from '../../core/refusals';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Badge, Bars, type Column, Table } from '../../ui/data';
 import { Card, Stat } from '../../ui/layout';
 import { stepName } from './parts';
@@ -127,7 +127,7 @@ export function Effect({ results, children }: { results: CampaignResults; childr
   return (
     <>
       <p class="automations-answer">
-        {t.sold(format.number(bought), money(results.sales))} {answer}{' '}
+        {sentences(t.sold(format.number(bought), money(results.sales)), answer)}{' '}
         {results.so_far && <Badge tone="accent">{figures.soFar}</Badge>}
       </p>
       <div class="stats">
@@ -143,7 +143,7 @@ export function Effect({ results, children }: { results: CampaignResults; childr
         <Card title={t.funnel}><Bars rows={rows} /></Card>
       </div>
       <div class="automations-caveats muted small">
-        <p>{caveats.filter(Boolean).join(' ')}</p>
+        <p>{sentences(...caveats)}</p>
         {children}
       </div>
     </>

@@ -6,7 +6,7 @@ import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { go } from '../../core/route';
-import { common, texts } from '../../core/texts';
+import { common, sentences, texts } from '../../core/texts';
 import type { Names } from '../../editor/names';
 import { Button, Dialog } from '../../ui/controls';
 import { Badge } from '../../ui/data';
@@ -147,7 +147,7 @@ export function Form({ start, hasBegun, takenNames, children, ...setting }: Rend
       <div class="automations-title">
         <Entry label={common.name} value={draft.title} onChange={(typed) => set({ title: typed })} />
       </div>
-      <Journey {...{ draft, open, panel, gapOf }} title={t.journey} hint={hasBegun ? `${t.hint} ${t.fixed}` : t.hint}
+      <Journey {...{ draft, open, panel, gapOf }} title={t.journey} hint={sentences(t.hint, hasBegun && t.fixed)}
         onOpen={setOpen} noteOf={(id, lane) => !lane && faultOf(id)}
         messageOf={({ send }) => templates.find(({ name }) => name === send)?.definition.text} />
       {isChecking && faults.length > 0 && (

@@ -6,7 +6,7 @@ import { textOf, texts } from '../../core/texts';
 import { Card } from '../../ui/layout';
 import { useSentence } from '../../ui/Sentence';
 import './automations.css';
-import type { Draft, Lane, StepDraft } from './draft';
+import { type Draft, type Lane, restOf, type StepDraft } from './draft';
 import { onces, quantityText, stepName, stepText, words } from './parts';
 import { laneKey } from './tree';
 
@@ -19,6 +19,7 @@ const t = texts({
   ],
   wait: [(time: string) => `after ${time}`, (time: string) => `等待 ${time}`],
   control: [(n: string) => `${n}% get nothing, for comparison`, (n: string) => `留 ${n}% 作对照，不发任何内容`],
+  rest: [(time: string) => `at least ${time} between runs`, (time: string) => `再次进入须间隔 ${time}`],
   end: ['End', '结束'],
   exit: [(expr: string) => `Members leave early if ${expr}`, (expr: string) => `提前退出：${expr}`],
 });
@@ -95,9 +96,11 @@ export function Journey({ draft, title, hint, open, onOpen, panel, messageOf, no
     </>
   );
   const { when, at, exit, control } = draft;
+  const rest = restOf(draft);
   const entry = [
     when.trim() ? say(when) : at && words.everybody,
     at === undefined ? onces[draft.once] : startText(at),
+    rest && t.rest(quantityText(rest)),
     Number(control) > 0 && t.control(control),
   ];
   return (

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
-import { common, texts } from '../../core/texts';
+import { common, sentences, texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
 import { Facts } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
@@ -25,6 +25,10 @@ const t = texts({
   unknown: [
     'Unknown: no clear answer came from the provider. The message may have arrived, so it is not sent again.',
     '结果未知：未收到服务商的明确答复。消息可能已送达，因此不会重发。',
+  ],
+  closed: [
+    (hours: string) => `Messages are waiting for the sending hours, ${hours}.`,
+    (hours: string) => `现在不在发送时段，消息会等到 ${hours} 再发送。`,
   ],
   skipped: ['Skipped also counts the control group.', '“已跳过”含对照组中同样不符合条件的会员。'],
   again: ['Who enters again may be in several figures.', '多次进入的会员可能计入多个数字。'],
@@ -105,6 +109,13 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
     );
   };
 
+  /** The hours that hold back a step's messages at present: its own, or its channel's. */
+  const closedHoursOf = (id: string): string | undefined => {
+    const { send, post: webhook, hours, copy } = all.find((step) => step.id === id) ?? {};
+    const channel = channels.find(({ name }) => name === copy?.channel);
+    return (send ?? webhook) && [hours, channel?.hours].find((one) => one && !format.isNowWithin(one));
+  };
+
   const noteOf = (id: string, lane?: Lane): ComponentChildren => {
     if (!report) return null;
     if (id === ENTRY) return entryNote(report);
@@ -120,6 +131,7 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
       (['done', 'skipped', 'control', 'unknown', 'taken_back'] as const).filter((key, i) => i < 2 || figures[key]);
     const reasons =
       Object.entries(row.reasons ?? {}).map(([why, n]): [string, string] => [format.number(n), reasonName(why)]);
+    const closed = row.waiting > 0 && closedHoursOf(id);
     return (
       <>
         <div class="journey-figures">
@@ -135,6 +147,7 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
             </Figure>
           ))}
         </div>
+        {closed && <p class="muted small">{t.closed(closed.replace('..', '–'))}</p>}
         {reasons.length > 0 && <Facts facts={reasons} />}
         {row.skipped > 0 && Number(draft.control) > 0 && <p class="muted small">{t.skipped}</p>}
         {figures.unknown > 0 && <p class="muted small">{t.unknown}</p>}
@@ -151,6 +164,6 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
   const panel = <>{opened && details(opened)}<Rules draft={draft} /></>;
   return (
     <Journey {...{ draft, open, panel, noteOf }} title={t.people} onOpen={setOpen} messageOf={({ copy }) => copy?.text}
-      hint={draft.once === 'ever' ? t.hint : `${t.hint} ${t.again}`} />
+      hint={sentences(t.hint, draft.once !== 'ever' && t.again)} />
   );
 }

@@ -55,7 +55,7 @@ const pauseAfter = (report: Report): number | undefined =>
 
 /** One that has started at once shows when that was. */
 const startOf = (report: Report | undefined, at: string): string =>
-  report?.campaign?.at ? format.time(Date.parse(report.campaign.at)) : at;
+  at === 'now' && report?.campaign?.at ? format.time(Date.parse(report.campaign.at)) : at;
 
 interface Props extends Setting {
   kind: Kind;

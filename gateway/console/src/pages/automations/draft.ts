@@ -219,7 +219,7 @@ export function mostBudget(draft: Draft, limits: Record<string, number> = {}): n
   return Math.min(limits[counter] ?? 0, ...bounds);
 }
 
-const restOf = ({ once, rest = '' }: Pick<Draft, 'once' | 'rest'>): string | undefined =>
+export const restOf = ({ once, rest = '' }: Pick<Draft, 'once' | 'rest'>): string | undefined =>
   once !== 'ever' && partsOf(rest)[0] ? rest : undefined;
 
 /**

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { type Load, useAction } from '../../core/load';
 import type { Schema } from '../../core/schema';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Failure, Notice } from '../../ui/states';
 import { PurposeOffer, Warning } from '../settings/Safeguards';
@@ -36,7 +36,7 @@ const t = texts({
 /** `mapping` absent: no file is chosen yet. */
 export function OnlyConsents({ mapping }: { mapping?: Mapping }): JSX.Element {
   const lacks = mapping && !mapping.columns.some(isConsent);
-  return <Notice tone={lacks ? 'warn' : 'accent'}>{lacks ? t.none : t.only} {!mapping && t.back}</Notice>;
+  return <Notice tone={lacks ? 'warn' : 'accent'}>{sentences(lacks ? t.none : t.only, !mapping && t.back)}</Notice>;
 }
 
 interface Props {

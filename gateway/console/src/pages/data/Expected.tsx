@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import * as format from '../../core/format';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Field } from '../../ui/controls';
 import { Notice } from '../../ui/states';
 import type { Findings } from './routes';
@@ -83,7 +83,7 @@ export function ExpectedField({ value, onChange }: { value: string; onChange: (a
 
 export function ExpectedNotes({ found, nameOf }: { found: Findings; nameOf: (code: string) => string }): JSX.Element {
   const { expected, old, spends = [], totals } = found;
-  const sentences = expected && [
+  const verdicts = expected && [
     expected.matches
       ? t.matches(format.number(expected.amount))
       : t.differs(format.number(expected.found_amount), format.number(expected.amount)),
@@ -92,7 +92,7 @@ export function ExpectedNotes({ found, nameOf }: { found: Findings; nameOf: (cod
   ];
   return (
     <>
-      {sentences && <Notice tone={expected.matches ? 'good' : 'bad'}>{sentences.join(' ')}</Notice>}
+      {verdicts && <Notice tone={expected.matches ? 'good' : 'bad'}>{sentences(...verdicts)}</Notice>}
       {!expected && totals.has_money && <p class="muted small">{t.unchecked}</p>}
       {spends.map(({ column, spent, events }) => (
         <Notice key={column} tone="warn">
@@ -101,7 +101,10 @@ export function ExpectedNotes({ found, nameOf }: { found: Findings; nameOf: (cod
       ))}
       {old && (
         <Notice tone="warn">
-          {t.old(format.number(old.keep_days), format.number(old.orders), format.number(old.money))} {t.remedy}
+          {sentences(
+            t.old(format.number(old.keep_days), format.number(old.orders), format.number(old.money)),
+            t.remedy,
+          )}
         </Notice>
       )}
     </>

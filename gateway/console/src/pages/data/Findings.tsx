@@ -1,7 +1,7 @@
 /** What a file adds up to, and what its columns hold (docs/reference/reconciliation.md). */
 import type { ComponentProps, JSX } from 'preact';
 import * as format from '../../core/format';
-import { textOf, texts } from '../../core/texts';
+import { sentences, textOf, texts } from '../../core/texts';
 import { namespaceName } from '../../core/words';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
@@ -180,7 +180,7 @@ function Totals({ found }: { found: Findings }): JSX.Element {
     <List
       title={t.totals}
       hint={t.totalsHint}
-      foot={foot.filter(Boolean).join(' ')}
+      foot={sentences(...foot)}
       rows={[...parts, { name: <strong>{t.file}</strong>, ...totals.file }]}
       columns={[{ title: t.outcome, cell: ({ name }) => name }, ...figuresOf(found)]}
     />
@@ -270,7 +270,7 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
             key={column}
             title={t.statuses(column)}
             hint={returnsOf(found) ? t.unsigned : undefined}
-            foot={[more_values && t.more, hasUncounted && t.allRows].filter(Boolean).join(' ')}
+            foot={sentences(more_values && t.more, hasUncounted && t.allRows)}
             rows={values}
             columns={[
               { title: t.value, cell: ({ value }) => value || t.blank },

@@ -7,7 +7,7 @@ import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { place } from '../../core/route';
 import { useStore } from '../../core/store';
-import { common, textOf, texts } from '../../core/texts';
+import { common, sentences, textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Badge, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
@@ -78,7 +78,7 @@ function Progress(props: { listed: ImportEntry; isChosen: boolean; onChange: () 
         <div>{importName(listed)}</div>
         {state === 'undoing' && (
           <div class="muted small">
-            {!!people_left && t.left(format.number(people_left))} {t.leave}
+            {sentences(!!people_left && t.left(format.number(people_left)), t.leave)}
           </div>
         )}
       </Notice>

@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { ApiError, download } from '../../core/api';
 import * as format from '../../core/format';
 import { useSchema } from '../../core/schema';
-import { textOf, texts } from '../../core/texts';
+import { sentences, textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Progress } from '../../ui/data';
 import { Card, Stat } from '../../ui/layout';
@@ -147,7 +147,7 @@ function Counts({ summary }: { summary: Summary }): JSX.Element {
         <p class="muted">{sumOf(summary, totals)}</p>
       )}
       {totals && summary.rejected > totals.refused.rows && <Notice tone="warn">{t.unforeseen}</Notice>}
-      {names?.problem && <Notice tone="warn">{t.unnamed} {plain(names.problem, names.problem_parts)}</Notice>}
+      {names?.problem && <Notice tone="warn">{sentences(t.unnamed, plain(names.problem, names.problem_parts))}</Notice>}
       {others.length > 0 && (
         <Card>
           <dl class="data-counts">

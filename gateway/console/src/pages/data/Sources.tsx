@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 import { get } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
-import { common, texts } from '../../core/texts';
+import { common, sentences, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Badge, Table } from '../../ui/data';
@@ -123,7 +123,7 @@ function Listed({ ignored, others }: List): JSX.Element {
           onChange={setChosen}
         />
         <p class="muted small">
-          {t.advice} {t.kept} {others > 0 && t.others(format.number(others))}
+          {sentences(t.advice, t.kept, others > 0 && t.others(format.number(others)))}
         </p>
       </div>
       {wanted.slice(0, shown).map((name) => (

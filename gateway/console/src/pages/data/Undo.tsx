@@ -9,7 +9,7 @@ import { useAction, useLoad } from '../../core/load';
 import { go } from '../../core/route';
 import { may } from '../../core/session';
 import { useSchema } from '../../core/schema';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Button, Dialog } from '../../ui/controls';
 import { Failure, Notice } from '../../ui/states';
 import { listImports, previewUndo, undo } from './imports';
@@ -95,7 +95,7 @@ export function UndoOffer(props: { begun: NonNullable<ImportBegun>; name: string
   return (
     <div class="data-bar data-offer">
       <p class="muted">
-        {may('undo') ? t.until(undo_until) : t.ask(undo_until, id)} {may('undo') && props.isPart && t.parts}
+        {may('undo') ? sentences(t.until(undo_until), props.isPart && t.parts) : t.ask(undo_until, id)}
       </p>
       {may('undo') && (
         <Button icon={Undo2} onClick={() => setAsking(true)}>

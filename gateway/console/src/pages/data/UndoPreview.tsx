@@ -2,7 +2,7 @@
 import type { ImportEntry, UndoPreview as Preview } from 'openapi';
 import type { JSX } from 'preact';
 import * as format from '../../core/format';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { Notice } from '../../ui/states';
 import { importName } from './imports';
@@ -128,9 +128,11 @@ export function UndoPreview({ preview, imports, stepEvent }: Props): JSX.Element
   return (
     <>
       <p role="status">
-        {preview.people > 0 || !isSame ? t.people(format.number(preview.people)) : t.nobody}{' '}
-        {preview.people_parted > 0 && t.become(format.number(after))}
-        {preview.people > 0 && isSame && !lost && t.same}
+        {sentences(
+          preview.people > 0 || !isSame ? t.people(format.number(preview.people)) : t.nobody,
+          preview.people_parted > 0 && t.become(format.number(after)),
+          preview.people > 0 && isSame && !lost && t.same,
+        )}
       </p>
       <Figures title={t.peopleTitle} of={people} />
       <Figures title={t.goes} of={[...amounts, [t.identities, preview.identities], [t.links, preview.links]]} />
@@ -149,7 +151,7 @@ export function UndoPreview({ preview, imports, stepEvent }: Props): JSX.Element
       )}
       {preview.copies > 0 && (
         <Notice tone="warn">
-          {t.copies(format.number(preview.copies))} {preview.copying_imports.length > 0 && t.copying}
+          {sentences(t.copies(format.number(preview.copies)), preview.copying_imports.length > 0 && t.copying)}
           {preview.copying_imports.map((id) => (
             <div key={id}>{nameOf(id)}</div>
           ))}

@@ -3,7 +3,7 @@ import { LoaderCircle, RefreshCw } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import * as format from '../../core/format';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Badge } from '../../ui/data';
 import { Card } from '../../ui/layout';
@@ -221,7 +221,7 @@ export function Verdict(props: Deciding): JSX.Element {
     </span>
   );
   return (
-    <Card title={t.title} hint={`${checked} ${t.unsent}`} actions={badges}>
+    <Card title={t.title} hint={sentences(checked, t.unsent)} actions={badges}>
       <div class="stack tight data-verdict">
         {error && <Failure error={error} onRetry={reload} />}
         {now?.problem && (

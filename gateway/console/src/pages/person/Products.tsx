@@ -6,7 +6,7 @@ import { useKept } from '../../core/kept';
 import { useLoad } from '../../core/load';
 import { type List, useLists } from '../../core/models';
 import { session } from '../../core/session';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { Card } from '../../ui/layout';
 import { Loaded } from '../../ui/states';
@@ -79,7 +79,7 @@ export function ProductList({ list: { name, of, in_stock }, request, spare }: Pr
               </li>
             ))}
           </ol>
-          <p class="muted small">{data.untrained ? t.untrained : notesOf(data).filter(Boolean).join(' ')}</p>
+          <p class="muted small">{data.untrained ? t.untrained : sentences(...notesOf(data))}</p>
         </>
       )}
     </Loaded>

@@ -9,7 +9,7 @@ import { type Load, useAction } from '../../core/load';
 import type { SchemaEvent } from '../../core/schema';
 import { language } from '../../core/settings';
 import { withNames } from '../../core/tables';
-import { common, texts } from '../../core/texts';
+import { common, sentences, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Card } from '../../ui/layout';
 import { Empty, Failure, Loading, Notes, Notice, PartialNotice } from '../../ui/states';
@@ -189,7 +189,7 @@ export function TableCard(props: {
     </Button>
   );
   return (
-    <Card flush title={props.title ?? words.table} hint={`${props.hint ?? ''} ${words.click}`} actions={button}>
+    <Card flush title={props.title ?? words.table} hint={sentences(props.hint, words.click)} actions={button}>
       {save.error && <Failure error={save.error} />}
       <div class={props.endsWithTotal ? 'reports-totalled' : ''}>{props.children}</div>
     </Card>

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { allOf, noneOf } from '../../editor/joins';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Bars, type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
 import { Stat } from '../../ui/layout';
@@ -163,7 +163,7 @@ function Rows({ catalogue, figures, titles, namesOf, onChange }: AnswerProps): J
   return (
     <TableCard
       isDrawing={keys > 0 && drawableOf(figures).length === 0}
-      hint={`${t.size(format.number(figures.count), format.number(figures.groups))} ${total ? words.once : ''}`}
+      hint={sentences(t.size(format.number(figures.count), format.number(figures.groups)), total && words.once)}
       source={sourceOf(query, titles, (cells) => namesOf({ cells }).slice(0, keys))}
       file={`report-${catalogue.schema.today}.csv`}
     >

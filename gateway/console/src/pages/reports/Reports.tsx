@@ -8,7 +8,7 @@ import { useKept } from '../../core/kept';
 import { useLoad } from '../../core/load';
 import { go, type PageProps } from '../../core/route';
 import { salesWords } from '../../core/sales';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Loaded } from '../../ui/states';
@@ -54,7 +54,7 @@ export default function Reports({ parts }: PageProps): JSX.Element {
     ? { kind: tab, expr: exprOf(audience), options: { ...drafts[tab], shops: shops.length > 0 ? shops : undefined } }
     : undefined;
   const currency = tab !== 'points' && load.data?.schema.currency;
-  const hint = `${t.hint} ${currency ? salesWords.currency(currency) : ''}`;
+  const hint = sentences(t.hint, currency && salesWords.currency(currency));
 
   const open = (report: SavedReport): boolean => {
     const { kind, expr, options } = report;

@@ -5,7 +5,7 @@ import { useContext } from 'preact/hooks';
 import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { type SalesFigure, salesWords, written } from '../../core/sales';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { unsentWarning } from '../../core/unsent';
 import { valueName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
@@ -222,7 +222,7 @@ function Answer(props: AnswerProps): JSX.Element {
       {hasTotals && sold.share && <MembersShare {...sold.share} />}
       <Drawing {...props} />
       <TableCard
-        hint={[...new Set(kinds), words.once, sold.compare && sold.unit && t.stepwise].filter(Boolean).join(' ')}
+        hint={sentences(...new Set(kinds), words.once, sold.compare && sold.unit && t.stepwise)}
         endsWithTotal={sold.by && !sold.compare && Boolean(sold.unit ?? sold.second)}
         file={`sales-${sold.days.from}-${sold.days.to}.csv`}
         source={(reader) => readSheet(catalogue, sold, reader)}

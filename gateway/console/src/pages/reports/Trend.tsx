@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
 import { allOf } from '../../editor/joins';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { Chart } from '../../ui/chart';
 import { Tabs } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
@@ -69,7 +69,7 @@ function Answer({ catalogue, figures }: { catalogue: Catalogue; figures: TrendFi
   const drawn = lines.length > 1 ? lines.slice(0, -1) : lines;
   return (
     <>
-      <DrawingCard title={title} hint={`${isWithin ? t.within : t.atEnd} ${namers.length > 0 ? t.today : ''}`}>
+      <DrawingCard title={title} hint={sentences(isWithin ? t.within : t.atEnd, namers.length > 0 && t.today)}>
         <Chart
           label={title}
           kind={isWithin && drawn.length === 1 ? 'bars' : 'lines'}
@@ -79,7 +79,7 @@ function Answer({ catalogue, figures }: { catalogue: Catalogue; figures: TrendFi
         />
       </DrawingCard>
       <TableCard
-        hint={`${words.once} ${figures.isCut ? t.some : ''}`}
+        hint={sentences(words.once, figures.isCut && t.some)}
         endsWithTotal={lines.length > 1}
         source={readSheet}
         file={`trend-${catalogue.schema.today}.csv`}

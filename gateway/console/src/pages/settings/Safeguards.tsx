@@ -8,7 +8,7 @@ import { serverText } from '../../core/refusals';
 import { href } from '../../core/route';
 import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { consentName, namespaceName } from '../../core/words';
 import { quotedPath } from '../../editor/tokens';
 import { Button } from '../../ui/controls';
@@ -65,10 +65,10 @@ interface OfferProps {
 }
 
 const effectsOf = ({ changes, changes_parts, notes, notes_parts }: SchemaPreview): string =>
-  [
+  sentences(
     ...changes.map((text, i) => serverText(text, changes_parts?.[i])),
     ...notes.map((text, i) => serverText(text, notes_parts?.[i])),
-  ].join(' ');
+  );
 
 /** A change of the schema in one click, beside its effects. */
 export function Offer({ schema, label, ask, readEdit, effects, onApplied }: OfferProps): JSX.Element {
@@ -188,7 +188,7 @@ export function Unanswered({ consent }: { consent: string }): JSX.Element | null
   ];
   return (
     <Warning>
-      <p>{[...facts, t.again].filter(Boolean).join(' ')}</p>
+      <p>{sentences(...facts, t.again)}</p>
       <p>{may('import') ? <a href={href('data', 'import', 'consents')}>{t.import}</a> : t.askImport}</p>
     </Warning>
   );

@@ -5,7 +5,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { errorOf } from '../../core/api';
 import { useAction } from '../../core/load';
 import type { Schema } from '../../core/schema';
-import { common, texts } from '../../core/texts';
+import { common, sentences, texts } from '../../core/texts';
 import { fieldName, menuNamespace } from '../../core/words';
 import { Button, Dialog } from '../../ui/controls';
 import { Choice, type Choices } from '../../ui/fields';
@@ -42,7 +42,7 @@ async function sendWith(key: string, body: string): Promise<Ingested> {
 
 function Outcome({ refused, refusals, ignored, duplicates }: Ingested): JSX.Element {
   const reasons = refusals.map(({ reason, reason_parts }) => plain(reason, reason_parts));
-  if (refused) return <Notice tone="bad">{[t.refused, ...reasons].join(' ')}</Notice>;
+  if (refused) return <Notice tone="bad">{sentences(t.refused, ...reasons)}</Notice>;
   if (ignored) return <Notice tone="warn">{t.ignored}</Notice>;
   return <Notice tone="good">{duplicates ? t.duplicate : t.accepted}</Notice>;
 }

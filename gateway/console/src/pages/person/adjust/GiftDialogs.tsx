@@ -6,7 +6,7 @@ import { canBeGiven, type Kind, useKinds, validityOf, worthOf } from '../../../c
 import { useLoad } from '../../../core/load';
 import type { Schema } from '../../../core/schema';
 import { isGuide } from '../../../core/session';
-import { texts } from '../../../core/texts';
+import { sentences, texts } from '../../../core/texts';
 import { fieldName, valueName } from '../../../core/words';
 import { Choice, type Choices, Entry } from '../../../ui/fields';
 import { Loaded, Notice } from '../../../ui/states';
@@ -75,7 +75,8 @@ function Had({ oneId, kind }: { oneId: string; kind: Kind }): JSX.Element | null
   const all = data?.coupons?.filter(({ name, number }) => number && name === kind.name) ?? [];
   if (all.length === 0) return null;
   const unused = all.filter(({ state }) => state === 'unused');
-  return <Notice tone="warn">{t.had(all.length, unused.length)} {kind.definition.claim?.each && t.unlimited}</Notice>;
+  const text = sentences(t.had(all.length, unused.length), kind.definition.claim?.each && t.unlimited);
+  return <Notice tone="warn">{text}</Notice>;
 }
 
 /** `counters` are the coupons on counters that the account may give too. */
