@@ -1,10 +1,16 @@
 /* The routes about one feed that reads SQL. They ask in the source's name, so the router refuses a
  * restricted one, and audits a confirmation. */
 #include <base/coded.h>
+#include <cluster/generation.h>
 #include <health/feed_sql.h>
 #include <status/status.h>
 
 #include <jansson.h>
+
+struct reading {
+    struct exchange *x;
+    uint32_t generation; /* of the cluster */
+};
 
 struct confirming {
     struct exchange *x;
@@ -38,20 +44,31 @@ static void ask(struct exchange *x, struct oneid_call *call, oneid_cb next, void
         exchange_fail_call(x, code, oneid_error_text());
 }
 
-static void on_states(void *x, const struct oneid_result *r)
+static void on_states(void *reading, const struct oneid_result *r)
 {
+    const struct reading *g = reading;
+    struct exchange *x = g->x;
     const struct cluster_feed *feed = has_failed(x, r) ? NULL : find_feed(x);
     if (!feed)
         return;
     struct emit e = emit_begin(exchange_out(x));
-    feed_sql_emit(&e, feed, oneid_result_bookmarks(r), true);
+    feed_sql_emit(&e, feed, oneid_result_bookmarks(r), g->generation, true);
     emit_end(&e);
     exchange_send(x, 200, EXCHANGE_JSON);
 }
 
+static void on_map(void *x, const struct oneid_result *r)
+{
+    if (has_failed(x, r))
+        return;
+    struct reading *g = exchange_alloc(x, sizeof *g);
+    *g = (struct reading){x, generation_of_epoch(oneid_result_map(r)->epoch)};
+    ask(x, oneid_bookmarks(exchange_client(x), NULL, 0), on_states, g);
+}
+
 void status_get_feed(struct exchange *x)
 {
-    ask(x, oneid_bookmarks(exchange_client(x), NULL, 0), on_states, x);
+    ask(x, oneid_nodes(exchange_client(x), true, 0), on_map, x);
 }
 
 static void on_confirmed(void *ctx, const struct oneid_result *r)

@@ -5,13 +5,15 @@ import os
 import pathlib
 import random
 import re
+import subprocess
+import time
 import unittest
 import zipfile
 
 from browser import PASSWORD, PHONE, WIDE, Browser, add_account, confirmed, needs_browser, session_headers
 from databases import MariaDB
 from described import Described
-from harness import PATIENT, Cluster
+from harness import BIN, PATIENT, WAIT_S, Cluster
 from pages import read
 from sql_feeding import ON_DEMAND, ShopDatabase, SqlFeed, ago, query
 from test_prometheus import compare_with_page, scrape
@@ -108,6 +110,44 @@ class TotalsTest(unittest.TestCase):
         self.cluster.start_gateway(1)
         self.cluster.wait_gateway(1)
         return Described(self.cluster.gateway_ports[0], SOURCES["reader"][0])
+
+    def test_a_comparison_from_before_a_restore_is_not_shown(self):
+        def archive(verb, flag):
+            subprocess.run([f"{BIN}/oneid-backup", verb, f"{c.folder}/archive", "-c", c.file, flag],
+                           capture_output=True, timeout=WAIT_S, check=True)
+
+        def tasks():
+            told = c.json("resume", "--yes", "--skip", "backup,check")
+            return [task["kind"] for task in told["left"]]
+
+        c = self.cluster = Cluster(nodes=1, shards=1, gateways=1, schema=SCHEMA,
+                                   sources={"reader": (SOURCES["reader"][0], "read")}, secure=True)
+        self.addCleanup(c.stop)
+        c.start()
+        self.db.insert("orders", self.order(1, "10"))
+        feed = self.start("orders")
+        self.until(equal=1)
+        archive("run", "--plain")
+        feed.stop()
+        c.terminate(*c.processes)
+        archive("restore", "--yes")
+        restored_ms = 1000 * time.time()
+        c.start()
+
+        self.assertNotIn("equal in", self.check().stdout)
+        self.assertEqual((feed.totals(), list(feed.complaints())), ({}, ["feed_unattended"]))
+        shown = self.api().get(f"/v1/feeds/{self.name}")
+        self.assertEqual((shown["state"], "totals" in shown["queries"][0]), ("unattended", False))
+        self.assertIn("feeds", tasks())
+
+        self.db.run("LOCK TABLES orders WRITE")  # so the feed reports before it can compare
+        feed.start()
+        c.wait(lambda: feed.state()["state"] != "unattended", "the feed reports")
+        self.assertEqual(feed.totals(), {})
+        self.db.run("UNLOCK TABLES")
+        self.until(equal=1)
+        self.assertGreater(feed.totals()["compared_ms"], restored_ms)
+        self.assertNotIn("feeds", tasks())
 
     def test_refunds_count_as_the_report_counts_them(self):
         r, orders, items, refunds = random.Random(7), [], [], []

@@ -8,6 +8,7 @@
 #include <base/wide.h>
 #include <formats/codes.h>
 #include <health/feed_state.h>
+#include <health/status.h>
 #include <proto/bookmark.h>
 #include <proto/generated.h>
 
@@ -179,7 +180,7 @@ enum error_code feed_sql_confirm(struct oneid_client *c, const struct oneid_book
 /* --- views --- */
 
 static void view_open(struct feed_sql_view *f, const struct cluster_feed *feed,
-                      const struct oneid_bookmarks *all)
+                      const struct oneid_bookmarks *all, uint32_t generation)
 {
     static const Oneid__V1__FeedSql NONE = ONEID__V1__FEED_SQL__INIT;
     const struct oneid_bookmark *b = feed_state_find(all, feed->name);
@@ -189,11 +190,24 @@ static void view_open(struct feed_sql_view *f, const struct cluster_feed *feed,
     if (!s)
         return;
     f->sql = s->sql;
+    /* A state from before a restore tells of the old cluster's feed and totals. */
+    bool is_restored = s->generation < generation;
+    if (is_restored)
+        s->sql->n_totals = 0;
     /* One statement and its rest may keep the worker from reporting. */
-    f->is_attended = !s->sql->has_ended &&
+    f->is_attended = !is_restored && !s->sql->has_ended &&
                      b->age_ms < FEED_STATE_STALE_MS + 2 * (int64_t)feed->database->timeout_ms;
     f->trouble = f->is_attended ? bytes_of_binary(s->trouble) : bytes_of(NULL, 0);
     f->now_ms = s->sql->reported_ms + (b->age_ms > 0 ? (uint64_t)b->age_ms : 0);
+}
+
+bool feed_sql_runs(const struct cluster_feed *feed, const struct oneid_bookmarks *all,
+                   uint32_t generation)
+{
+    struct feed_sql_view f;
+    view_open(&f, feed, all, generation);
+    arena_close(&f.arena);
+    return f.is_attended;
 }
 
 static const struct oneid_bookmarks *bookmarks_of(const struct cluster_status *v)
@@ -213,7 +227,7 @@ void feed_sql_visit(const struct cluster_status *v,
         struct feed_sql_view f;
         if (!v->config->feeds[i].database)
             continue;
-        view_open(&f, &v->config->feeds[i], all);
+        view_open(&f, &v->config->feeds[i], all, status_generation(v));
         visit(ctx, &f);
         arena_close(&f.arena);
     }
@@ -381,10 +395,10 @@ static const char *state_of(const struct feed_sql_view *f)
 }
 
 void feed_sql_emit(struct emit *e, const struct cluster_feed *feed,
-                   const struct oneid_bookmarks *all, bool with_rows)
+                   const struct oneid_bookmarks *all, uint32_t generation, bool with_rows)
 {
     struct feed_sql_view f;
-    view_open(&f, feed, all);
+    view_open(&f, feed, all, generation);
     emit_string(e, "name", feed->name);
     emit_string(e, "kind", feed->database->kind == DATABASE_MYSQL ? "mysql" : "postgresql");
     emit_string(e, "state", state_of(&f));
@@ -406,7 +420,7 @@ void feed_sql_emit_all(struct emit *e, const struct cluster_status *v, bool with
         if (n++ == 0)
             emit_array(e, "sql_feeds");
         emit_object(e, NULL);
-        feed_sql_emit(e, &v->config->feeds[i], all, with_rows);
+        feed_sql_emit(e, &v->config->feeds[i], all, status_generation(v), with_rows);
         emit_end(e);
     }
     if (n > 0)

@@ -362,7 +362,7 @@ void sql_report_pack(const struct sql_report *r, msec_t now_ms, bool has_ended, 
                                   .has_ended = has_ended};
         const Oneid__V1__FeedState state = {
             GENERATED(feed_state), .trouble = fit_text(bytes_of_str(text_of(&r->trouble)), 0),
-            .sql = &sql};
+            .generation = r->generation, .sql = &sql};
         assert(level < 12); /* names and numbers alone fit */
         arena_reset(&arena);
         for (size_t i = 0; i < r->n_queries; i++) {
@@ -424,7 +424,7 @@ void sql_report_adopt(struct sql_report *r, const struct oneid_bookmark *b)
         if (at < r->n_queries)
             adopt_query(&r->queries[at], sql->queries[i]);
     }
-    for (size_t i = 0; sql && i < sql->n_totals; i++) {
+    for (size_t i = 0; sql && state->generation >= r->generation && i < sql->n_totals; i++) {
         uint64_t queries = 0;
         bool has_all = true;
         for (size_t k = 0; has_all && k < sql->totals[i]->n_queries; k++) {

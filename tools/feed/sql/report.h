@@ -37,6 +37,7 @@ struct sql_report {
     struct sql_report_query *queries; /* in the order of the cluster file */
     size_t n_queries;
     struct error trouble; /* of the whole feed, such as its connection; ERR_OK: none */
+    uint32_t generation;  /* of the cluster, when this copy took the lease */
     bool is_working;      /* this copy has the lease */
     bool is_database_up, is_cluster_up;
     usec_t rested_us;                 /* after statements, by this process */
@@ -48,7 +49,7 @@ void sql_report_init(struct sql_report *r, const char *feed, const char *const *
 void sql_report_close(struct sql_report *r);
 
 /* For a copy that has just taken the lease: takes `rows`, the times, `braked`, the refusals and the
- * totals from the bookmark. ERR_UNAVAILABLE. */
+ * totals from the bookmark. It drops the totals of an earlier generation. ERR_UNAVAILABLE. */
 enum error_code sql_report_load(struct sql_report *r, struct oneid_client *c, struct error *err);
 /* The copy with the lease calls it about each second, also during rests and troubles. It writes
  * only after a change or five seconds. With `has_ended`, `check` misses the feed at once.

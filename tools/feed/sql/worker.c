@@ -173,6 +173,7 @@ static enum error_code take_lease(struct worker *w, struct error *err)
     enum error_code rc = sql_lease_take(&w->lease, &w->kept, &stored, err);
     if (rc != ERR_OK)
         return rc == ERR_CONFLICT ? ERR_OK : rc;
+    w->shared.report.generation = w->shared.facts.generation;
     if (sql_report_load(&w->shared.report, w->shared.client, err))
         return err->code;
     w->progress = stored->progress;

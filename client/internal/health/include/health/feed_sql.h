@@ -28,10 +28,13 @@ enum error_code feed_sql_confirm(struct oneid_client *c, const struct oneid_book
                                  const char *feed, const char *query, uint64_t rows,
                                  struct oneid_call **call, struct error *err);
 
+/* Has a copy of the feed reported lately? `generation` is that of the cluster, here and below. */
+bool feed_sql_runs(const struct cluster_feed *feed, const struct oneid_bookmarks *all,
+                   uint32_t generation);
 /* Writes one feed's keys into an open object. `with_rows` adds money and the keys of refused rows,
  * which only an unrestricted reader may see. */
 void feed_sql_emit(struct emit *e, const struct cluster_feed *feed,
-                   const struct oneid_bookmarks *all, bool with_rows);
+                   const struct oneid_bookmarks *all, uint32_t generation, bool with_rows);
 /* Adds the key `sql_feeds`, if the cluster file has such feeds and a router has told of them. */
 void feed_sql_emit_all(struct emit *e, const struct cluster_status *v, bool with_rows);
 
