@@ -4,6 +4,8 @@ import json
 import os
 import pathlib
 import pty
+import re
+import shutil
 import signal
 import subprocess
 import unittest
@@ -132,6 +134,42 @@ class ResumeTest(ArchiveCase):
         self.assertEqual(sorted(glob.glob(f"{c.folder}/data/node-*/log")),
                          [f"{own_copy}/log", f"{c.folder}/data/node-1/log"])
         self.assertEqual(self.definitions(c), ["all", "double", "spenders"])
+
+    def test_erases_and_opt_outs_after_the_backup_of_a_lost_machine(self):
+        c = self.new_cluster(nodes=1, shards=2, schema=SCHEMA)
+        self.addCleanup(c.ctl, "down")
+        c.ctl("up")
+        c.events([{"ids": {"member": name}} for name in ("early", "ben", "anna")])
+        c.ctl("erase", "member:early", "--yes")
+        cut = self.back_up(c)
+        c.events([{"ids": {"member": "late"}}])
+        ben = c.json("erase", "member:ben", "--forever", "--yes")["one_id"]
+        late = c.json("erase", "member:late", "--yes")["one_id"]
+        c.ctl("down")
+        saved = shutil.copy(f"{c.folder}/data/router-1.audit.jsonl", self.top)
+        self.assertNotIn("NO AUDIT LOG", self.backup(c, "plan").stdout)
+        shutil.rmtree(f"{c.folder}/data")
+        self.assertNotIn("NO AUDIT LOG", self.backup(c, "plan", "--audit-log", saved).stdout)
+        restored = self.backup(c, "restore", "--yes").stdout
+        self.assertRegex(restored, r"(?s)NO AUDIT LOG, so erases after .*Opt-outs after .* are lost unless")
+
+        def left(*options):
+            told = self.resume(c, "--yes", "--skip", "backup,check", "--audit-log", saved, *options)
+            return told, {task["kind"]: task["text"] for task in told["left"]}
+
+        told, tasks = left("--hold")
+        self.assertEqual([task["kind"] for task in told["left"]][:3], ["erase_again", "erase_unknown", "resend"])
+        self.assertIn(late, tasks["erase_unknown"])
+        self.assertEqual(told["opt_outs_until"], iso(cut))
+        self.assertRegex(tasks["release"], "^Opt-outs after .* are lost unless you send them again")
+        self.assertRegex(c.ctl("resume", "--yes", "--skip", "backup,check").stdout, "opt-outs +those after .* are lost")
+
+        command = re.search("'oneidctl (.*)'", left("--release")[1]["erase_again"])[1]
+        self.assertEqual((command, c.count("true")), (f"erase {ben} --forever", 2))
+        c.ctl(*command.split(), "--yes")
+        _, tasks = left("--delete-old")
+        self.assertEqual(("erase_again" in tasks, c.count("true")), (False, 1))
+        self.assertRegex(tasks["resend"], "^Unless you have done so, send")
 
     def test_a_rehearsal_from_a_plan_does_nothing_outward(self):
         c = self.start()

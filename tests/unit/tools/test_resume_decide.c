@@ -145,6 +145,23 @@ static void test_the_audit_log_gives_the_changes_that_were_taken_back(void **sta
     audited_close(&a);
 }
 
+static void test_an_erase_counts_unless_it_was_refused(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *first, *second;
+        size_t n;
+    } CASES[] = {{"BEGUN", "OK", 1},    {"BEGUN", "TIMEOUT", 1},  {"BEGUN", "DENIED", 1},
+                 {"OK", "CONFLICT", 1}, {"BEGUN", "CONFLICT", 0}, {"DENIED", "NOT_FOUND", 0}};
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct audited a = {0};
+        take(&a, "", 15, "erase", CASES[i].first);
+        take(&a, "", 16, "erase", CASES[i].second);
+        assert_int_equal(json_object_size(a.erases), CASES[i].n);
+        audited_close(&a);
+    }
+}
+
 static void note_kind(void *kinds, const char *kind, const char *text)
 {
     (void)text;
@@ -215,6 +232,7 @@ int main(void)
         cmocka_unit_test(test_a_record_counts_for_its_generation),
         cmocka_unit_test(test_skips_name_known_steps),
         cmocka_unit_test(test_the_audit_log_gives_the_changes_that_were_taken_back),
+        cmocka_unit_test(test_an_erase_counts_unless_it_was_refused),
         cmocka_unit_test(test_erases_come_before_the_events_and_unlinks_after_them),
         cmocka_unit_test(test_only_opt_outs_after_the_archive_s_end_are_taken),
         cmocka_unit_test(test_a_hold_ends_only_after_the_withdrawals),

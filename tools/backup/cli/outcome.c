@@ -213,8 +213,9 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p,
     if (p->salvage)
         show_salvage(out, p);
     else
-        (void)printf("restores   %s\nloses      all changes after that, but for erases\n",
-                     iso_time_local(p->message->at).text);
+        (void)printf(
+            "restores   %s\nloses      all changes after that, but for the erases that it finds\n",
+            iso_time_local(p->message->at).text);
     if (!p->salvage && p->newest_ms > p->message->at)
         (void)printf("newest     the archive could restore %s\n",
                      iso_time_local(p->newest_ms).text);
@@ -233,7 +234,11 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p,
             "to judge   %" PRIu64
             " later erases cannot be repeated exactly; see to them before events are sent again\n",
             out->n_to_judge);
-    if (!p->salvage)
+    if (!p->salvage && !out->has_audit_log)
+        (void)printf("audit      NO AUDIT LOG, so erases after %s are lost; name a saved log with "
+                     "--audit-log\n",
+                     iso_time_local(p->newest_ms).text);
+    else if (!p->salvage)
         (void)printf("audit      erases after %s may be only in audit logs; see --audit-log\n",
                      iso_time_local(p->newest_ms).text);
     bool has_kafka = false; /* a feed that reads SQL follows a restore by itself */
@@ -266,6 +271,9 @@ static void show_next_steps(const struct outcome *out, const struct plan *p)
                      iso_time_local(outcome_resend_from_ms(p)).text);
     else
         (void)printf("Then send all events again, with the same message ids.\n");
+    if (p->message->withdrawals && p->message->withdrawals->until > 0)
+        (void)printf("Opt-outs after %s are lost unless you send them again.\n",
+                     iso_time_local(p->message->withdrawals->until).text);
     if (p->message->is_held)
         (void)printf("No automation runs until then. Last, run: oneidctl resume --release\n");
 }

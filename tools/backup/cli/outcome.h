@@ -12,6 +12,7 @@ struct outcome {
     uint64_t n_mended, n_lost, n_erased, n_to_judge, n_elsewhere;
     uint64_t people;
     struct work_path affected_path, plan_path; /* "": not written */
+    bool has_audit_log;                        /* at least one was found */
     bool is_restored;
 };
 

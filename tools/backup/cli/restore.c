@@ -60,11 +60,12 @@ static bool was_rotated_before(const char *path, msec_t ms)
            (msec_t)status.st_mtime * 1000 < ms - MSEC_PER_DAY;
 }
 
-/* `path`: one audit log, or a folder with those of routers. */
-static enum error_code read_audit_logs(const char *path, bool may_be_empty,
+/* `path`: one audit log, or a folder with those of routers. Sets `*has_any` if it finds one. */
+static enum error_code read_audit_logs(const char *path, bool may_be_empty, bool *has_any,
                                        const struct audit_sink *sink, struct error *err)
 {
     DIR *dir = opendir(path);
+    *has_any |= !dir && !may_be_empty;
     if (!dir)
         return audit_log_read(path, sink, err);
     enum error_code rc = ERR_OK;
@@ -74,7 +75,7 @@ static enum error_code read_audit_logs(const char *path, bool may_be_empty,
         if (fnmatch("*audit*.jsonl*", e->d_name, FNM_PERIOD) != 0)
             continue;
         struct work_path file = work_path("%s/%s", path, e->d_name);
-        has_log = true;
+        has_log = *has_any = true;
         if (!was_rotated_before(file.text, sink->after_ms))
             rc = audit_log_read(file.text, sink, err);
     }
@@ -108,9 +109,9 @@ static enum error_code refound(struct restoring *r, struct error *err)
     struct audit_sink sink = {r->plan.message->whole_until, place_erase, &audited};
     enum error_code rc = plan_look_elsewhere(&r->plan, &r->work, audited.elsewhere, err);
     if (rc == ERR_OK)
-        rc = read_audit_logs(r->o->config->data, true, &sink, err);
+        rc = read_audit_logs(r->o->config->data, true, &r->outcome.has_audit_log, &sink, err);
     if (rc == ERR_OK && r->o->audit_log)
-        rc = read_audit_logs(r->o->audit_log, false, &sink, err);
+        rc = read_audit_logs(r->o->audit_log, false, &r->outcome.has_audit_log, &sink, err);
     if (rc == ERR_OK)
         rc = plan_finish(&r->plan, &r->work, &how, clock_wall_ms(), err);
     if (rc == ERR_OK)
@@ -234,7 +235,8 @@ static enum error_code check_age(struct restoring *r, struct error *err)
 {
     struct audited audited = {.plan = &r->plan, .own = erased_new()};
     struct audit_sink sink = {r->plan.message->whole_until + AUDIT_SLACK_MS, place_erase, &audited};
-    enum error_code rc = read_audit_logs(r->o->config->data, true, &sink, err);
+    enum error_code rc =
+        read_audit_logs(r->o->config->data, true, &r->outcome.has_audit_log, &sink, err);
     if (rc == ERR_OK)
         rc = plan_check_age(&r->plan, &r->work, audited.own, err);
     erased_free(audited.own);

@@ -26,6 +26,9 @@ static const char *const DETAILS[] = {"segment", "trait",   "automation", "campa
                                       "source",  "ticket",  "model"};
 static const char OPT_OUT[] = "opt_out ";
 
+/* An erase may outlive its answer, and its line has a router's time instead of the shards'. */
+enum { ERASE_SLACK_MS = 60000 };
+
 static const char *text_of(const json_t *line, const char *key)
 {
     const char *text = json_string_value(json_object_get(line, key));
@@ -79,6 +82,22 @@ static void take_opt_outs(struct audited *a, const json_t *line)
     }
 }
 
+/* An erase that has begun may have taken effect, unless it ends with CONFLICT. A denial has no
+ * BEGUN. */
+static void take_erase(struct audited *a, json_t *line)
+{
+    const char *person = text_of(line, "person"), *outcome = text_of(line, "outcome");
+    if (!a->erases)
+        a->erases = json_object();
+    const json_t *earlier = json_object_get(a->erases, person);
+    bool has_begun = strcmp(text_of(earlier, "outcome"), "BEGUN") == 0;
+    if (has_begun && strcmp(outcome, "CONFLICT") == 0)
+        (void)json_object_del(a->erases, person);
+    else if (strcmp(outcome, "OK") == 0 || (earlier ? has_begun && strcmp(outcome, "DENIED") != 0
+                                                    : strcmp(outcome, "BEGUN") == 0))
+        (void)json_object_set(a->erases, person, line);
+}
+
 /* A torn line has the next one behind it. A log may be read twice, from a copy. */
 void audited_take(struct audited *a, const struct resume_note *note, struct bytes line)
 {
@@ -93,6 +112,9 @@ void audited_take(struct audited *a, const struct resume_note *note, struct byte
         iso_time_parse(bytes_of_str(text_of(json, "time")), &at_ms) && at_ms <= note->made_ms &&
         !generation_is_rehearsal((uint32_t)json_integer_value(json_object_get(json, "generation")));
     a->has_old_lines |= is_old;
+    if (is_old && at_ms + ERASE_SLACK_MS > note->whole_until_ms &&
+        strcmp(text_of(json, "action"), "erase") == 0)
+        take_erase(a, json);
     if (is_old && was_taken_back(note, json, at_ms) &&
         !json_object_getn(a->lines, (const char *)line.data, line.len)) {
         (void)json_object_setn_nocheck(a->lines, (const char *)line.data, line.len, json);
@@ -253,5 +275,6 @@ void audited_close(struct audited *a)
 {
     json_decref(a->lines);
     json_decref(a->opt_outs);
+    json_decref(a->erases);
     *a = (struct audited){0};
 }

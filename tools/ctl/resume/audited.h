@@ -12,6 +12,9 @@ struct audited {
     /* An array, or NULL: those that the archive lacks, like the lines of the list of withdrawals.
      */
     struct json_t *opt_outs;
+    /* An object, or NULL: the last line of each erase that the restore may have taken back. Its key
+     * is the line's `person`. */
+    struct json_t *erases;
     size_t n_files;
     bool has_old_lines; /* some are from before the restore, so the logs have survived */
 };

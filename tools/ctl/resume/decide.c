@@ -2,8 +2,10 @@
 
 #include <base/alloc.h>
 #include <base/iso_time.h>
+#include <base/order.h>
 
 #include <assert.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -170,6 +172,11 @@ size_t resume_changes(const struct resume_note *note, const struct resume_catalo
 
 /* --- what is left --- */
 
+msec_t resume_opt_outs_until_ms(const struct resume_note *note)
+{
+    return max_i64(note->withdrawals_until_ms, note->whole_until_ms);
+}
+
 struct listing {
     const struct resume_note *note;
     const struct resume_facts *f;
@@ -212,6 +219,26 @@ static void add_unfinished(const struct listing *l)
     if (states[RESUME_SCHEMA] == RESUME_DECLINED)
         add(l, "cluster_file",
             "Write the restored schema into the cluster file; 'oneidctl schema show' prints it.");
+}
+
+static void add_lost_erases(const struct listing *l)
+{
+    struct resume_erase e;
+    for (size_t at = 0; at < l->f->erases.len; at += sizeof e) {
+        memcpy(&e, l->f->erases.data + at, sizeof e);
+        const char *forever = e.is_forever ? " --forever" : "";
+        if (e.is_served)
+            add(l, "erase_again",
+                "A person who was erased at %s is served again. Erase them now: 'oneidctl erase "
+                "%016" PRIx64 "%s'.",
+                iso_time_local(e.at_ms).text, e.one_id, forever);
+        else
+            add(l, "erase_unknown",
+                "The cluster does not know %016" PRIx64 ", who was erased at %s. Find an identity "
+                "in that request. After the events are sent again, run 'oneidctl erase "
+                "IDENTITY%s'.",
+                e.one_id, iso_time_local(e.at_ms).text, forever);
+    }
 }
 
 static void add_directory(const struct listing *l)
@@ -260,11 +287,13 @@ static void add_resend(const struct listing *l)
         " Give imports their former --backfill and --add-balances. If an automation has left "
         "people out since, pause it first, and afterwards resume it with --leave-out.";
     const char *options = has_automations(l->f) ? OPTIONS : "";
+    bool may_be_done = l->f->is_clearing_up && !has_automations(l->f);
+    const char *send = may_be_done ? "Unless you have done so, send" : "Send";
     if (l->note->resend_from_ms)
-        add(l, "resend", "Send the events since %s again, with the same message ids.%s",
+        add(l, "resend", "%s the events since %s again, with the same message ids.%s", send,
             iso_time_local(l->note->resend_from_ms).text, options);
     else
-        add(l, "resend", "Send all events again, with the same message ids.%s", options);
+        add(l, "resend", "%s all events again, with the same message ids.%s", send, options);
 }
 
 static void add_hold(const struct listing *l)
@@ -285,12 +314,15 @@ static void add_hold(const struct listing *l)
             l->f->n_waiting);
     if (l->f->hold != HOLD_NONE)
         add(l, "release",
-            "Once the events are in, let the automations run: 'oneidctl resume --release'.");
+            "Opt-outs after %s are lost unless you send them again. Once they and the events are "
+            "in, let the automations run: 'oneidctl resume --release'.",
+            iso_time_local(resume_opt_outs_until_ms(l->note)).text);
 }
 
 static void add_people(const struct listing *l)
 {
     const struct resume_note *n = l->note;
+    add_lost_erases(l);
     if (n->n_to_judge > 0)
         add(l, "erases", "Before events are sent again, decide on %lld erases in %s.",
             (long long)n->n_to_judge, n->affected);
@@ -319,8 +351,8 @@ static void add_people(const struct listing *l)
             "expressions, so no program can.");
     if (!l->f->has_audit_logs)
         add(l, "audit_logs",
-            "Look for later opt-outs and other changes of people in the audit logs of all routers: "
-            "--audit-log names their folder.");
+            "Look for later erases, opt-outs and other changes of people in the audit logs of all "
+            "routers: --audit-log names their folder.");
 }
 
 static void add_outward(const struct listing *l)
@@ -398,5 +430,6 @@ void resume_left_by_release(const struct resume_note *note, const struct resume_
 {
     struct listing l = {note, f, cb, ctx};
     add_unfinished(&l);
+    add_lost_erases(&l);
     add_withdrawals(&l);
 }

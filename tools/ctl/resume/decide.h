@@ -84,6 +84,14 @@ size_t resume_changes(const struct resume_note *note, const struct resume_catalo
 
 /* --- what is left --- */
 
+/* An erase that an audit log has, and the restored cluster lacks. */
+struct resume_erase {
+    uint64_t one_id;
+    msec_t at_ms; /* of its line, since 1970 UTC */
+    bool is_forever;
+    bool is_served; /* else the cluster does not know this One-ID */
+};
+
 struct resume_facts {
     enum resume_state states[RESUME_STEPS];
     const char *note_path, *withdrawals_path, *posts_path;
@@ -105,13 +113,18 @@ struct resume_facts {
     size_t n_audited;        /* changes that only the audit logs have */
     size_t n_old_folders;    /* that still exist */
     size_t n_suspended;      /* entries of the directory */
-    bool has_feeds;
-    struct buf rewinds;                      /* the commands for them, each with its NUL */
+    bool has_feeds;          /* that may not be running */
+    bool is_clearing_up;     /* --delete-old, which usually follows the other tasks */
+    struct buf erases;       /* each is a struct resume_erase */
+    struct buf rewinds;      /* the commands for them, each with its NUL */
     struct buf webhooks_start, webhooks_now; /* restarted ones: names, with commas between them */
 };
 
 /* After the steps. No hold ends while withdrawals are missing, unless they were declined. */
 bool resume_ends_hold(const struct resume_wishes *w, const struct resume_facts *f);
+
+/* The archive has the opt-outs up to this time. */
+msec_t resume_opt_outs_until_ms(const struct resume_note *note);
 
 typedef void (*resume_left_cb)(void *ctx, const char *kind, const char *text);
 /* In the order in which a person should do them. */

@@ -6,6 +6,7 @@
 #include "segments/webhook.h"
 
 #include <begin/begin.h>
+#include <health/feed_sql.h>
 #include <health/feed_state.h>
 #include <health/status.h>
 
@@ -96,13 +97,14 @@ int resume_look_at_feeds(struct resuming *r)
     const struct cluster_config *c = r->session.config;
     struct oneid_result *stored = session_wait(oneid_bookmarks(r->session.client, NULL, 0));
     int rc = result_check(stored);
-    r->facts.has_feeds = c->n_feeds > 0;
     for (size_t i = 0; rc == EXIT_OK && i < c->n_feeds; i++) {
         const struct cluster_feed *feed = &c->feeds[i];
         const struct oneid_bookmark *b =
             feed_state_find(oneid_result_bookmarks(stored), feed->name);
         msec_t resend_ms = r->note.resend_from_ms, from_ms = feed->from_start ? 0 : resend_ms;
         char command[PATH_MAX + 128];
+        r->facts.has_feeds |=
+            !feed->database || !feed_sql_runs(feed, oneid_result_bookmarks(stored), r->generation);
         if (b)
             from_ms = feed_state_sum(b, r->generation).rewind_ms;
         if (!feed->topic || (b && from_ms == 0))

@@ -244,7 +244,7 @@ static int read_audit_logs(struct resuming *r)
     r->facts.n_audited = audited_count(&r->audited);
     r->facts.has_audit_logs =
         r->audited.n_files > n_own || (r->audited.has_old_lines && !r->facts.has_other_machines);
-    return ok ? EXIT_OK : EXIT_PROBLEM;
+    return ok ? resume_look_at_erases(r) : EXIT_PROBLEM;
 }
 
 static int look_at_directory(struct resuming *r)
@@ -384,6 +384,9 @@ static void show_result(const struct resuming *r)
         resume_left_by_release(&r->note, &r->facts, show_left, &number);
         return;
     }
+    if (!r->note.is_rehearsal)
+        (void)printf("opt-outs     those after %s are lost unless you send them again\n",
+                     iso_time_local(resume_opt_outs_until_ms(&r->note)).text);
     if (r->facts.n_audited > 0)
         (void)printf("\nChanges that the restore has taken back, from the audit logs:\n");
     audited_show(&r->audited, stdout);
@@ -410,6 +413,9 @@ static void emit_result(const struct resuming *r)
                     iso_time_stamp(r->note.resend_from_ms, ISO_MILLISECONDS).text);
     else
         emit_null(&e, "resend_from");
+    if (!r->note.is_rehearsal && !r->wishes.releases)
+        emit_string(&e, "opt_outs_until",
+                    iso_time_stamp(resume_opt_outs_until_ms(&r->note), ISO_MILLISECONDS).text);
     emit_object(&e, "steps");
     for (enum resume_step step = 0; step < RESUME_STEPS; step++) {
         if (is_shown(r, step))
@@ -470,6 +476,7 @@ static int run_resume(const struct options *o)
     }
     struct resuming *r = zalloc_or_abort(sizeof *r);
     r->wishes = wishes;
+    r->facts.is_clearing_up = o->delete_old;
     r->o = *o;
     r->o.json = false;
     r->o.skips_feeds = true; /* they need the later schema, and a rewind */
@@ -486,6 +493,7 @@ static int run_resume(const struct options *o)
     buf_free(&r->facts.webhooks_start);
     buf_free(&r->facts.webhooks_now);
     buf_free(&r->facts.rewinds);
+    buf_free(&r->facts.erases);
     buf_free(&r->old_folders);
     free(r->changes);
     free(r);

@@ -48,6 +48,10 @@ void resume_catalogue(struct resuming *r, enum resume_state pauses);
 /* --- withdrawals.c --- */
 enum resume_state resume_withdrawals(struct resuming *r);
 
+/* --- erases.c --- */
+/* Notes the audit logs' erases that the cluster lacks. Returns the exit status. */
+int resume_look_at_erases(struct resuming *r);
+
 /* --- posts.c. Returns the exit status --- */
 int resume_leave_out_posts(struct resuming *r);
 
