@@ -149,13 +149,17 @@ class TravellingCluster(ClockedCluster, AutomatedCluster):
     def command(self, key, args):
         return ["env", "FAKETIME_NO_CACHE=1", *with_clock(args, self.clock + ("-late" if key == "gateway-1" else ""))]
 
-    def travel(self, when, anybody=None):
-        """Needs a person. The router dates the records and learns of a jump late, so the gateway waits for it."""
-        anybody = [anybody] if anybody else self.json("list", "true", "--limit", "1", *PATIENT)["members"]
+    def travel(self, when, people=None):
+        """Needs a person. The router dates the records and learns of a jump late, so the gateway waits for it.
+
+        Each node learns of the jump at its own moment. With several nodes, name all the people that you will read.
+        """
+        people = people or self.json("list", "true", "--limit", "1", *PATIENT)["members"]
         gateway = self.processes["gateway-1"]
         gateway.send_signal(signal.SIGSTOP)
         try:
             self.set_clock(when)
-            self.wait(lambda: self.read(anybody, "today")[0]["measures"]["today"] >= str(when.date()), "the day begins")
+            self.wait(lambda: min(one["measures"]["today"] for one in self.read(people, "today")) >= str(when.date()),
+                      "the day begins")
         finally:
             gateway.send_signal(signal.SIGCONT)

@@ -115,7 +115,8 @@ class Year:
 
     def days(self, n):
         self.model.today += timedelta(n)
-        self.cluster.travel(self.noon(), self.model.people()[0].who)  # a listing would delay the split
+        # A listing would delay the split.
+        self.cluster.travel(self.noon(), [person.who for person in self.model.people()])
         # A shard's points begin and expire with its next entry, and a definition is one in each shard.
         self.cluster.ctl("segment", "define", "born", f"birth <= {self.model.today}", *PATIENT)
         yield
@@ -291,7 +292,7 @@ class AccountYear:
 
     def days(self, n):
         self.model.today += timedelta(n)
-        self.cluster.travel(self.model.noon(), self.model.people()[0].who)
+        self.cluster.travel(self.model.noon(), [person.who for person in self.model.people()])
         self.cluster.ctl("segment", "define", "day", f"last(order) = {self.model.today}", *PATIENT)  # wakes each shard
         yield
 

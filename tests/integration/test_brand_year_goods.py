@@ -242,7 +242,7 @@ class GoodsYear:
 
     def days(self, n):
         self.model.today += timedelta(n)
-        self.cluster.travel(self.model.noon(), min(self.model.stores))
+        self.cluster.travel(self.model.noon(), sorted(self.model.stores))
         self.cluster.ctl("segment", "define", "day", f"last(order) = {self.model.today}", *PATIENT)  # wakes each shard
         yield from self.shopping()
 

@@ -344,7 +344,7 @@ class ModelsYear:
         """The old weights serve first. Of a long time, only the last 130 days have orders."""
         model, busy = self.model, min(n, 130)
         model.today += timedelta(n)
-        self.cluster.travel(self.noon(), min(model.stores))
+        self.cluster.travel(self.noon(), sorted(model.stores))
         self.cluster.ctl("segment", "define", "day", f"last(order) = {model.today}", *PATIENT)  # wakes each shard
         first = model.today - timedelta(busy)
         self.sell([order for buyer in self.buyers.values() for order in buyer.orders_in(first, busy)])

@@ -398,7 +398,7 @@ class Play:
             self.today += timedelta(n > 0)
             kills = self.plan_answers(n_kills > 0 and n >= first_kill)
             if n > 0:
-                c.travel(self.at(12), "member:m0")
+                c.travel(self.at(12), ["member:m0"])
             for flow in self.flows * (n == 0):
                 c.put(flow.kind, flow.name, flow.definition)
             self.compare(self.kill() if kills else None)
