@@ -17,6 +17,12 @@ GRANT_OFFER = {
     "shipped/shop-jd members.csv.yml": '"会员等级": "grant level"',
 }
 
+# These stops of 0.5 offered `stands` first, which counted an order that was undone.
+STANDS_LAST = {
+    "shipped/case-exports-keruyun.xlsx.yml": "已反结账",
+    "shipped/case-exports-xiaohongshu.xlsx.yml": "售后完成",
+}
+
 # The rest is about the saved mappings of 0.4. All these files stop, then as now.
 # The values whose stops now offer `stands` first.
 STANDS_FIRST = {
@@ -80,6 +86,9 @@ def correct(release: str, mapping: str, reading: dict[str, Any]) -> None:
     if release == "0.5" and mapping in GRANT_OFFER:
         note = reading["out"]["reconciliation"]["notes"][0]
         note["choices"].insert(0, {"code": "use_column", "yaml": f"columns: {{{GRANT_OFFER[mapping]}}}"})
+    if release == "0.5" and mapping in STANDS_LAST:
+        stop = only(reading["out"]["reconciliation"]["stops"], "value", STANDS_LAST[mapping])
+        stop["choices"].sort(key=lambda choice: choice["code"] == "stands")
     if release != "0.4":
         return
     for value in STANDS_FIRST.get(mapping, []):

@@ -547,8 +547,6 @@ static void test_a_reversed_receipt_is_cancelled(void **state)
     reads(ORDERS "columns: {s: void}\nreconcile: true", ROWS,
           "a no=A amount=5 void=1|a no=B amount=5 void=1");
     reads(ORDERS "columns: {s: void}", ROWS, "a no=A amount=5|a no=B amount=5");
-    reads(ORDERS "columns: {s: void}\nreconcile: true", "no,m,sum,s\nA,a,5,已反结账\n",
-          "a no=A amount=5 void=1");
     /* This may be the slip that reverses another one, which would then still count. */
     says(ORDERS "columns: {s: void}\nreconcile: true", "no,m,sum,s\nC,a,5,红冲\n",
          "the status is not understood");

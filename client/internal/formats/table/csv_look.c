@@ -466,6 +466,13 @@ bool csv_look_is_earning(struct bytes text)
                                      "注册|生日|消费|购物|");
 }
 
+bool csv_look_may_be_reversed(struct bytes text)
+{
+    char folded[2 * PHRASE_MAX + 3];
+    fold(text, folded);
+    return csv_cell_mentions(folded, "反结|售后完成|售后成功|");
+}
+
 bool csv_look_is_undisclosed(struct bytes text)
 {
     return csv_cell_is_no_value(text) ||

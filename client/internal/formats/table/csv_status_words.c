@@ -67,7 +67,7 @@ static const char *const PHRASES[N_SENSES] = {
         "取消|已取消|取消成功|中途取消|自动取消|超时取消|超时自动取消|作废|已作废|关闭|已关闭|"
         "自动关闭|超时关闭|删除|已删除|撤销|已撤销|撤单|已撤单|失效|已失效|无效|过期|已过期|拒收|"
         "已拒收|拒签|已拒签|拼团失败|cancel|cancelled|canceled|void|voided|trash|deleted|expired|"
-        "revoked|closedbytaobao|已红冲|被红冲|已冲红|已冲销|被冲销|已冲正|已反结账|",
+        "revoked|closedbytaobao|已红冲|被红冲|已冲红|已冲销|被冲销|已冲正|",
     [CLOSED] = "closed|",
     [REFUNDED] =
         "已退款|退款成功|退款完成|退款完毕|退款已完成|退款已到账|全额退款|已全额退款|"

@@ -473,7 +473,8 @@ static void choose_readings(struct reconcile *r, const struct evidence *c, const
 {
     bool is_return =
         v->doubt == DOUBT_REFUND || v->doubt == DOUBT_EXCHANGE || v->doubt == DOUBT_NOT_MADE;
-    bool stands_first = v->unknown.rows || seems_to_stand(r, c, v);
+    bool stands_first =
+        (v->unknown.rows && !csv_look_may_be_reversed(v->text)) || seems_to_stand(r, c, v);
     bool is_left_out_first = is_return || !r->key;
     if (!c->is_skipped && !c->is_status) {
         meanings_choose(r, c, v->text, READING_LEAVE_OUT);

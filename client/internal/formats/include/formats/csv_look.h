@@ -99,6 +99,8 @@ bool csv_look_is_harmless(struct bytes text);
 bool csv_look_is_sale(struct bytes text);
 /* Does it name a way to earn points? */
 bool csv_look_is_earning(struct bytes text);
+/* A status that is not understood, but mostly means that the sale is undone, as 已反结账 does. */
+bool csv_look_may_be_reversed(struct bytes text);
 /* 未知, 保密, Unknown, ... */
 bool csv_look_is_undisclosed(struct bytes text);
 /* The code of a common currency that the text names, as in "Total (USD)"; NULL: none. */
