@@ -8,7 +8,7 @@ export const SCHEMA = {
   receipt_reused: '这张小票已有另一家门店或另一天的订单：请把门店和日期写入小票号和订单号；如是更正，请带上 updated。此处提供的会员会持有那笔订单，直到解除小票的关联',
   receipt_taken: '这张小票已属于另一位会员，订单只计入该会员：退款请只用小票发送；如需转移订单，请先解除小票与该会员的关联',
   receipts_at_limit: '该会员的小票数已达上限：请在数据模型中为该识别号设置 over_limit: newest',
-  walk_in_no_member: '散客不是会员，不能使用积分，也不能获得优惠券、等级或调整：请在小票之外同时提供会员标识',
+  walk_in_no_member: '散客不是会员，不能使用积分，也不能获得优惠券、等级或调整：请在小票之外同时提供会员的识别号',
   walk_in_fixed: '识别号 $1：不能修改 walk_in，因为它决定谁是会员。请另建一个识别号。',
   walk_in_hashed: '应为未设置 walk_in 的识别号',
   walk_in_alone: '不能同时设置 bridges: false 或 search：小票用于关联会员，且只能按完整号码查询',

@@ -43,7 +43,7 @@ export const TABLE_ROWS = {
   table_bad_cursor: 'cursor 应为该资料表上一页返回的值',
   table_read_too_large: '一次读取最多 8 MiB，请减少编码或列',
   table_read_too_long: '一次最多读取资料表的 $1 个编码或行',
-  table_unknown: '没有资料表“$1”：请先在数据结构的 tables 下声明',
+  table_unknown: '没有资料表“$1”：请先在数据模型的 tables 下声明',
   table_lacks_column: '资料表“$1”没有列“$2”',
   table_text_not_utf8: '应为 UTF-8 文本',
   table_text_too_long: '文本超过 $1 字节',

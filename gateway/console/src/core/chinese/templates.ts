@@ -33,7 +33,7 @@ export const TEMPLATES: Record<string, string> = {
   run_lacks_coupon: '模板用到了本次发放的优惠券，但前面没有发券的步骤',
   run_lacks_order: '模板用到了本次订单，只有按每笔订单运行（once: order）的自动化才能使用',
   send_lost_replies: '请在服务商的控制台查询这些时段的回复，并补录其中的退订；此提醒 7 天后消失',
-  send_needs_newest: '身份类型“$1”没有当前值，消息可能发到旧号码；请在数据结构中为它设置 over_limit: newest',
+  send_needs_newest: '身份类型“$1”没有当前值，消息可能发到旧号码；请在数据模型中为它设置 over_limit: newest',
   step_list_uncounted: '步骤“$1”：以上数字假定每个人的推荐列表“$2”都有商品，且该内容为十个字',
   step_list_unknown: '步骤“$1”：没有推荐模型包含列表“$2”，请先定义',
   step_list_untrained: '步骤“$1”：推荐模型训练之前，列表“$2”为空，所有人都没有这项内容',
