@@ -139,8 +139,10 @@ def run_case(name: str) -> int:
     cases = importlib.import_module("cases")  # the release's: a method with marks of its own runs apart from its class
     named = list(cases.tests_of(unittest.TestLoader().loadTestsFromName(name)))
     tests = [test for test in named if cases.case_of(test) == name] or named
-    result = unittest.TextTestRunner(verbosity=2, warnings="default").run(unittest.TestSuite(tests))
-    return verdict(result, read_may_fail(MAY_FAIL.read_text(encoding="utf-8")))
+    may_fail = read_may_fail(MAY_FAIL.read_text(encoding="utf-8"))
+    # Each further round of an excused test would wait for its own timeout.
+    runner = unittest.TextTestRunner(verbosity=2, warnings="default", failfast=name in may_fail)
+    return verdict(runner.run(unittest.TestSuite(tests)), may_fail)
 
 
 if __name__ == "__main__":
