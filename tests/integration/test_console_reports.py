@@ -50,7 +50,6 @@ class ReportsTest(ConsoleTest):
         self.draw_trends()
         self.draw_flow()
         self.b.click("Report")
-        self.b.see("max(growth)")  # A reload at once could still take the former tab's address.
         self.b.set_look("zh", "dark")
         self.b.see("会员数（按stage）", "max(growth)")
         self.b.resize(PHONE)
