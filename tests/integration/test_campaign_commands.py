@@ -48,7 +48,7 @@ class CommandsTest(unittest.TestCase):
         self.assertEqual(self.names(), [])
         self.assertEqual(self.api.call("PUT", "/v1/campaigns/draft", draft).body["campaign"]["state"], "draft")
         said = c.ctl("campaign", "define", "next", "-", data=json.dumps({**draft, "at": f"{day(7)}T10:00"})).stdout
-        self.assertIn(f"scheduled for {day(7)}", said)
+        self.assertEqual(said, f"scheduled for {day(7)} 10:00:00.000{HOURS:+03d}:00\n")
         self.assertEqual(self.names(), ["next", "draft"])
         self.assertEqual(self.names(f"from={day(1)}&to={day(7)}"), ["next"])
         self.assertEqual(self.names("state=draft"), ["draft"])

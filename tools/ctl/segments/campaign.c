@@ -23,8 +23,17 @@ static int refuse(const struct error *err)
     return EXIT_PROBLEM;
 }
 
+/* People write a campaign's start in the cluster's zone, so they read it in that zone too. Where
+ * the zone is unknown, this machine's zone stays, and the text names its offset. */
+static void show_start(const struct session *s, msec_t at_ms)
+{
+    if (s->config)
+        (void)clock_set_timezone(s->config->timezone);
+    (void)printf("scheduled for %s\n", iso_time_local(at_ms).text);
+}
+
 /* Prints the campaign's state after the change. */
-static int change(const struct options *o, struct oneid_call *call)
+static int change(const struct session *s, const struct options *o, struct oneid_call *call)
 {
     struct oneid_result *r = session_wait(call);
     const Oneid__V1__Campaign *c = campaigns_first(r);
@@ -33,7 +42,7 @@ static int change(const struct options *o, struct oneid_call *call)
     if (c && o->json)
         campaigns_emit_change(&e, r);
     else if (c && c->state == CAMPAIGN_SCHEDULED)
-        (void)printf("scheduled for %s\n", iso_time_local(c->at_ms).text);
+        show_start(s, c->at_ms);
     else if (c)
         (void)puts(campaign_state_name(c->state));
     (void)fflush(stdout);
@@ -80,7 +89,7 @@ static int define(struct session *s, const struct options *o)
     } else if (has_its_lists(s, &a, &arena)) {
         struct oneid_call *call =
             campaigns_define(s->client, o->args[1], (const char *)a.text.data, NULL, o->dry_run, 0);
-        rc = o->dry_run ? count(s, o, call, config, &arena) : change(o, call);
+        rc = o->dry_run ? count(s, o, call, config, &arena) : change(s, o, call);
     }
     buf_free(&text);
     arena_close(&arena);
@@ -199,7 +208,8 @@ int campaign_show_results(struct session *s, const struct options *o)
 
 static int hold(struct session *s, const struct options *o)
 {
-    return change(o, campaigns_pause(s->client, o->args[1], o->n_args > 2 ? o->args[2] : NULL, 0));
+    return change(s, o,
+                  campaigns_pause(s->client, o->args[1], o->n_args > 2 ? o->args[2] : NULL, 0));
 }
 
 static int resume(struct session *s, const struct options *o)
@@ -209,7 +219,7 @@ static int resume(struct session *s, const struct options *o)
     size_t n = 0;
     int rc = EXIT_USAGE;
     if (!o->skip || names_split(&arena, o->skip, codes, NAMES_MAX, &n))
-        rc = change(o, campaigns_resume(s->client, o->args[1], codes, n, NULL, 0));
+        rc = change(s, o, campaigns_resume(s->client, o->args[1], codes, n, NULL, 0));
     else
         complain("campaign: --skip takes up to %d codes, with commas between them", NAMES_MAX);
     arena_close(&arena);
@@ -218,17 +228,17 @@ static int resume(struct session *s, const struct options *o)
 
 static int end(struct session *s, const struct options *o)
 {
-    return change(o, campaigns_end(s->client, o->args[1], 0));
+    return change(s, o, campaigns_end(s->client, o->args[1], 0));
 }
 
 int campaign_end_automation(struct session *s, const struct options *o)
 {
-    return change(o, campaigns_end_automation(s->client, o->args[1], 0));
+    return change(s, o, campaigns_end_automation(s->client, o->args[1], 0));
 }
 
 static int drop(struct session *s, const struct options *o)
 {
-    return change(o, campaigns_drop(s->client, o->args[1], 0));
+    return change(s, o, campaigns_drop(s->client, o->args[1], 0));
 }
 
 static int run_campaign(const struct options *o)
