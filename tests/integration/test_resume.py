@@ -164,7 +164,9 @@ class ResumeTest(ArchiveCase):
         self.assertRegex(tasks["release"], "^Opt-outs after .* are lost unless you send them again")
         self.assertRegex(c.ctl("resume", "--yes", "--skip", "backup,check").stdout, "opt-outs +those after .* are lost")
 
-        command = re.search("'oneidctl (.*)'", left("--release")[1]["erase_again"])[1]
+        again = left("--release")[1]["erase_again"]
+        self.assertEqual(again, tasks["erase_again"])  # with the time in the same zone
+        command = re.search("'oneidctl (.*)'", again)[1]
         self.assertEqual((command, c.count("true")), (f"erase {ben} --forever", 2))
         c.ctl(*command.split(), "--yes")
         _, tasks = left("--delete-old")

@@ -162,6 +162,19 @@ static void test_an_erase_counts_unless_it_was_refused(void **state)
     }
 }
 
+static void test_a_conflict_ends_only_one_of_two_erases(void **state)
+{
+    (void)state;
+    struct audited a = {0};
+    take(&a, "", 15, "erase", "BEGUN");
+    take(&a, "", 15, "erase", "BEGUN");
+    take(&a, "", 16, "erase", "CONFLICT");
+    assert_int_equal(json_object_size(a.erases), 1);
+    take(&a, "", 17, "erase", "CONFLICT");
+    assert_int_equal(json_object_size(a.erases), 0);
+    audited_close(&a);
+}
+
 static void note_kind(void *kinds, const char *kind, const char *text)
 {
     (void)text;
@@ -233,6 +246,7 @@ int main(void)
         cmocka_unit_test(test_skips_name_known_steps),
         cmocka_unit_test(test_the_audit_log_gives_the_changes_that_were_taken_back),
         cmocka_unit_test(test_an_erase_counts_unless_it_was_refused),
+        cmocka_unit_test(test_a_conflict_ends_only_one_of_two_erases),
         cmocka_unit_test(test_erases_come_before_the_events_and_unlinks_after_them),
         cmocka_unit_test(test_only_opt_outs_after_the_archive_s_end_are_taken),
         cmocka_unit_test(test_a_hold_ends_only_after_the_withdrawals),

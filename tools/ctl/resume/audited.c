@@ -83,15 +83,21 @@ static void take_opt_outs(struct audited *a, const json_t *line)
 }
 
 /* An erase that has begun may have taken effect, unless it ends with CONFLICT. A denial has no
- * BEGUN. */
+ * BEGUN. Erases of one person can overlap, and a CONFLICT ends only one of them, so the kept line
+ * counts the others. */
 static void take_erase(struct audited *a, json_t *line)
 {
     const char *person = text_of(line, "person"), *outcome = text_of(line, "outcome");
     if (!a->erases)
         a->erases = json_object();
-    const json_t *earlier = json_object_get(a->erases, person);
+    json_t *earlier = json_object_get(a->erases, person);
+    const json_int_t n_others = json_integer_value(json_object_get(earlier, "others"));
     bool has_begun = strcmp(text_of(earlier, "outcome"), "BEGUN") == 0;
-    if (has_begun && strcmp(outcome, "CONFLICT") == 0)
+    if (has_begun && strcmp(outcome, "BEGUN") == 0)
+        (void)json_object_set_new(line, "others", json_integer(n_others + 1));
+    if (n_others > 0 && strcmp(outcome, "CONFLICT") == 0)
+        (void)json_object_set_new(earlier, "others", json_integer(n_others - 1));
+    else if (has_begun && strcmp(outcome, "CONFLICT") == 0)
         (void)json_object_del(a->erases, person);
     else if (strcmp(outcome, "OK") == 0 || (earlier ? has_begun && strcmp(outcome, "DENIED") != 0
                                                     : strcmp(outcome, "BEGUN") == 0))

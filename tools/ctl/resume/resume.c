@@ -286,6 +286,7 @@ static int prepare_release(struct resuming *r)
 {
     if (!r->session.config && !(r->session.config = session_config(&r->o)))
         return EXIT_PROBLEM;
+    (void)clock_set_timezone(r->session.config->timezone);
     int rc = read_note(r);
     if (rc != EXIT_OK)
         complain("without the note of the restore, --release needs --skip withdrawals");
