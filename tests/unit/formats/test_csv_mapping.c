@@ -1,5 +1,6 @@
 /* Rows under a mapping's `values`, `joined` and `constants`; statuses, returns and their money. */
 #include <formats/csv_event.h>
+#include <formats/csv_look.h>
 
 #include <cluster/schema_version.h>
 
@@ -464,6 +465,14 @@ static void test_a_known_word_does_not_make_a_phrase_known(void **state)
     all_read_as("已发货|售后完成|", true, "unknown");
 }
 
+static void test_a_reversal_that_was_not_made_is_not_offered_as_one(void **state)
+{
+    (void)state;
+    assert_true(csv_look_may_be_reversed(bytes_of_str("已反结账")));
+    assert_false(csv_look_may_be_reversed(bytes_of_str("未反结账")));
+    assert_false(csv_look_may_be_reversed(bytes_of_str("反结账失败")));
+}
+
 static void test_only_reconciling_mappings_need_known_statuses(void **state)
 {
     (void)state;
@@ -635,6 +644,7 @@ int main(void)
         cmocka_unit_test(test_every_outcome_has_its_money),
         cmocka_unit_test(test_the_statuses_of_shops_are_known),
         cmocka_unit_test(test_a_known_word_does_not_make_a_phrase_known),
+        cmocka_unit_test(test_a_reversal_that_was_not_made_is_not_offered_as_one),
         cmocka_unit_test(test_only_reconciling_mappings_need_known_statuses),
         cmocka_unit_test(test_a_missing_amount_replaces_none),
         cmocka_unit_test(test_placeholders_are_no_values),

@@ -470,7 +470,8 @@ bool csv_look_may_be_reversed(struct bytes text)
 {
     char folded[2 * PHRASE_MAX + 3];
     fold(text, folded);
-    return csv_cell_mentions(folded, "反结|售后完成|售后成功|");
+    return csv_cell_mentions(folded, "反结|售后完成|售后成功|") &&
+           !csv_cell_mentions(folded, "未|失败|");
 }
 
 bool csv_look_is_undisclosed(struct bytes text)
