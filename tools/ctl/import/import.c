@@ -597,7 +597,8 @@ static void suggest_grouping(const struct options *o)
     for (size_t i = 0; i < o->n_args; i++)
         bytes += stat(o->args[i], &st) == 0 && S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
     if (bytes >= LARGE_INPUT_BYTES && !o->group && !o->correct && !o->json)
-        complain("note: a first import with many rows for each person is faster with --group");
+        complain("note: --group reduces the nodes' work in a first import with many rows for each "
+                 "person");
 }
 
 static int import_open(struct import *m)
