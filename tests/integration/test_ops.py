@@ -1,4 +1,5 @@
 """The operator's commands on a replicated cluster: status, check, fix, leader."""
+import functools
 import json
 import unittest
 
@@ -79,6 +80,26 @@ class OpsTest(unittest.TestCase):
         self.cluster.events([{"ids": {"openid": "served"}}])
         self.cluster.wait(self.is_led_as_wanted, "it goes back to where the map wants it")
         self.assertEqual(self.cluster.ctl("fix").returncode, 0)
+
+    def test_leadership_returns_only_after_a_listing(self):
+        """The listing has reached the last shard. The leaders of the other two return meanwhile, one after the other."""
+        def move_away(shard):
+            wanted = self.leader(shard)
+            self.cluster.ctl("leader", str(shard), str(wanted % 3 + 1))
+            self.cluster.wait(lambda: self.leader(shard) not in (None, wanted), "the other one leads")
+            return wanted
+
+        def has_returned(shard, wanted):
+            rest = self.cluster.json("list", "true", "--cursor", first["cursor"])
+            self.assertEqual(len(set(first["members"] + rest["members"])), 200)
+            return self.leader(shard) == wanted
+
+        self.cluster.events([{"ids": {"openid": f"p{i}"}} for i in range(200)])
+        move_away(2)
+        first = self.cluster.json("list", "true", "--limit", "199")
+        for shard in (0, 1):
+            self.cluster.wait(functools.partial(has_returned, shard, move_away(shard)), "it goes back")
+        self.cluster.wait(self.is_led_as_wanted, "it goes back to where the map wants it")
 
     def test_a_router_that_is_away_and_a_schema_that_differs(self):
         self.cluster.terminate("router-2")

@@ -6,6 +6,9 @@ enum {
     ARCHIVING_MS = 15000, /* three cycles of an archiver */
     LOOK_MS = 200,
     SETTLED_MS = 3000, /* it leads this long before a transfer to the map's choice */
+    PAGE_MS = 5000,    /* a listing counts as being read for this long after each request */
+    /* The longest wait for listings. The alert OneidLeaderElsewhere fires after five minutes. */
+    LISTINGS_MS = 4 * 60 * 1000,
     TRANSFER_TIMEOUT_MS = 1500,
     TRANSFER_RETRY_MS = 20000,
     STUCK_MS = 2000,
@@ -189,6 +192,17 @@ static uint64_t fitter_leader(const struct group *g, const struct sight *v)
     return m && !m->is_lagging && m->match + NEARLY_ALL >= v->st.last ? m->id : 0;
 }
 
+/* Only the leader holds a listing, so a transfer would end it. An operator's move does not wait. */
+static bool awaits_listings(struct lead *l)
+{
+    msec_t now = l->group->turn->now;
+    if (now >= l->listings.read_until || group_place(l->group)->is_moving)
+        return false;
+    if (!l->listings.wait_until)
+        l->listings.wait_until = now + LISTINGS_MS;
+    return now < l->listings.wait_until;
+}
+
 /* 0: this replica goes on leading.
  * @log leader_stuck: The leader's disk is full or has hung for 2 s. Leadership is transferred.
  * Action: Check the disk. */
@@ -216,7 +230,40 @@ static uint64_t next_leader(struct lead *l, const struct sight *v)
         return fitter;
     }
     bool is_time = t->now - g->led_since >= SETTLED_MS && t->now >= l->hand_again;
-    return is_time && !v->st.is_changing && !is_adding_replicas(g, v) ? wanted_leader(g, v) : 0;
+    if (!is_time || v->st.is_changing || is_adding_replicas(g, v))
+        return 0;
+    uint64_t wanted = wanted_leader(g, v);
+    return wanted && !awaits_listings(l) ? wanted : 0;
+}
+
+static void note_listing(struct lead *l)
+{
+    msec_t now = l->group->turn->now;
+    if (now >= l->listings.read_until) /* after a pause, a transfer waits the whole time again */
+        l->listings.wait_until = 0;
+    l->listings.read_until = now + PAGE_MS;
+}
+
+bool lead_admit_query(struct lead *l, const struct envelope *e)
+{
+    const struct group *g = l->group;
+    struct turn *t = g->turn;
+    struct command *commands;
+    struct error err;
+    size_t n;
+    bool is_transferring = lead_is_transferring(l);
+    if (!g->role.leader || (group_place(g)->holders[0].node == t->board->node && !is_transferring))
+        return true;
+    arena_reset(&t->scratch);
+    if (command_decode(e->body, e->items, &t->scratch, &commands, &n, &err) != ERR_OK)
+        return true; /* the query's thread reports the fault */
+    for (const struct command *c = commands; c < commands + n; c++) {
+        if (is_transferring && c->type == COMMAND_HOLD && c->expr.len > 0)
+            return false;
+        if (command_is(c->type, COMMAND_IS_LISTING) && c->other)
+            note_listing(l);
+    }
+    return true;
 }
 
 /* --- the configuration --- */

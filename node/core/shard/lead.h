@@ -30,11 +30,18 @@ struct lead {
         uint64_t index;   /* the joiners' logs begin no later */
         msec_t until;
     } archiving;
+    struct {
+        msec_t read_until; /* a client's next request for a page is expected before then */
+        msec_t wait_until; /* then the map's choice takes over anyway; 0: no transfer has waited */
+    } listings;
 };
 
 void lead_step(struct lead *l);
 /* Answers the command LEAD. */
 void lead_transfer(struct lead *l, node_id to, struct reply *out);
+/* Notes whether the query reads a listing. False: it would begin a listing during a transfer, so it
+ * must wait for the next leader. */
+bool lead_admit_query(struct lead *l, const struct envelope *e);
 /* True: nothing may be submitted. */
 bool lead_is_transferring(const struct lead *l);
 

@@ -563,6 +563,8 @@ static void take_request(struct shard *s, struct mail *m)
         turn_forward(s->turn, MAIL_SERVE_COPY, m);
     else if (m->envelope.type == MESSAGE_PULL)
         pulls_add(&s->pulls, m);
+    else if (m->envelope.type == MESSAGE_SHARD_QUERY && !lead_admit_query(&s->lead, &m->envelope))
+        turn_refuse(s->turn, m, ERR_BUSY, "the shard's leader is changing");
     else
         reads_add(&s->reads, m);
 }

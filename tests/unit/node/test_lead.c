@@ -207,6 +207,87 @@ static void test_order_to_hand_over_is_refused_while_members_change(void **state
     assert_true(lead_is_transferring(&rig.lead));
 }
 
+#define EVERYBODY .expr = {(const uint8_t *)"true", 4}
+static const struct command BEGIN = {.type = COMMAND_HOLD, .other = 7, EVERYBODY};
+static const struct command KEEP = {.type = COMMAND_HOLD, .other = 7};
+static const struct command PAGE = {.type = COMMAND_ROWS, .other = 7, EVERYBODY};
+static const struct command STALE_PAGE = {.type = COMMAND_LIST, EVERYBODY};
+static const struct command COUNT = {.type = COMMAND_COUNT, EVERYBODY};
+
+static bool admits(const struct command *c)
+{
+    struct buf body = {0};
+    command_encode(c, &body);
+    struct envelope e = {.type = MESSAGE_SHARD_QUERY, .items = 1, .body = buf_bytes(&body)};
+    bool is_admitted = lead_admit_query(&rig.lead, &e);
+    buf_free(&body);
+    arena_close(&rig.turn.scratch);
+    return is_admitted;
+}
+
+/* Sends the query every second, and returns how many seconds pass until the leader hands over. */
+static int seconds_led(const struct command *query, int most)
+{
+    int seconds = 0;
+    for (; seconds < most; seconds++) {
+        rig.group.peers[0].heard_ms = rig.turn.now += 800;
+        assert_true(admits(query));
+        if (hands_over())
+            break;
+    }
+    return seconds;
+}
+
+static void test_leader_stays_while_a_listing_is_read(void **state)
+{
+    (void)state;
+    assert_int_equal(seconds_led(&BEGIN, 1), 1);
+    assert_int_equal(seconds_led(&KEEP, 20), 20);
+    assert_int_equal(seconds_led(&PAGE, 20), 20);
+    assert_int_equal(seconds_led(&COUNT, 20), 4);
+}
+
+static void test_pages_without_a_listing_keep_no_leader(void **state)
+{
+    (void)state;
+    assert_int_equal(seconds_led(&STALE_PAGE, 20), 0);
+}
+
+static void test_listings_keep_a_leader_for_four_minutes_at_a_time(void **state)
+{
+    (void)state;
+    assert_int_equal(seconds_led(&PAGE, 600), 240);
+    rig.n_transfers = 0;
+    rig.turn.now += LONG_MS; /* the other node has not taken over */
+    lead_step(&rig.lead);
+    assert_int_equal(seconds_led(&PAGE, 600), 240);
+}
+
+static void test_move_waits_for_no_listing(void **state)
+{
+    (void)state;
+    rig.map.shards[0].is_moving = true;
+    assert_int_equal(seconds_led(&PAGE, 20), 0);
+}
+
+static void test_node_that_stops_waits_for_no_listing(void **state)
+{
+    (void)state;
+    rig.turn.stopping_ms = NOW_MS;
+    assert_int_equal(seconds_led(&PAGE, 20), 0);
+}
+
+static void test_no_listing_begins_during_a_transfer(void **state)
+{
+    (void)state;
+    assert_true(hands_over());
+    assert_false(admits(&BEGIN));
+    assert_true(admits(&KEEP) && admits(&PAGE) && admits(&COUNT));
+    rig.turn.now += LONG_MS; /* the other node has not taken over */
+    lead_step(&rig.lead);
+    assert_true(admits(&BEGIN));
+}
+
 int main(void)
 {
 #define IN_RIG(name) cmocka_unit_test_setup(name, setup)
@@ -219,6 +300,12 @@ int main(void)
         IN_RIG(test_node_that_stops_and_leads_anew_hands_over_again),
         IN_RIG(test_leader_is_stuck_only_while_a_write_waits),
         IN_RIG(test_order_to_hand_over_is_refused_while_members_change),
+        IN_RIG(test_leader_stays_while_a_listing_is_read),
+        IN_RIG(test_pages_without_a_listing_keep_no_leader),
+        IN_RIG(test_listings_keep_a_leader_for_four_minutes_at_a_time),
+        IN_RIG(test_move_waits_for_no_listing),
+        IN_RIG(test_node_that_stops_waits_for_no_listing),
+        IN_RIG(test_no_listing_begins_during_a_transfer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
