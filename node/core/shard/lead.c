@@ -7,7 +7,7 @@ enum {
     LOOK_MS = 200,
     SETTLED_MS = 3000, /* it leads this long before a transfer to the map's choice */
     PAGE_MS = 5000,    /* a listing counts as being read for this long after each request */
-    /* The longest wait for listings. The alert OneidLeaderElsewhere fires after five minutes. */
+    /* The longest wait for listings. It has a limit because a rolling restart waits as well. */
     LISTINGS_MS = 4 * 60 * 1000,
     TRANSFER_TIMEOUT_MS = 1500,
     TRANSFER_RETRY_MS = 20000,
