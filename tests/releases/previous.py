@@ -107,6 +107,14 @@ def is_sampled(name: str, marks: list[str]) -> bool:
     return "long" not in marks and ("promise" in marks or last in edited_tests(TREE / file, ROOT / file))
 
 
+def needs_long_form(name: str, marks: list[str]) -> bool:
+    """Some cases have no mark, and skip outside the long form. All others keep their short form, to save time."""
+    module, *_, last = name.split(".")
+    tests = tests_in((TREE / CASES / f"{module}.py").read_text(encoding="utf-8"))
+    would_skip = any(last in (owner, method) and "skipUnless(LONG" in body for owner, method, body in tests)
+    return "long" in marks or (would_skip and bool(os.environ.get("ONEID_TEST_LONG")))
+
+
 def list_cases() -> str:
     if not has_history():
         return f"{NO_HISTORY},sample"
@@ -131,7 +139,7 @@ def run_case(name: str) -> int:
     if name == NO_HISTORY:
         print(f"skipped: the tests of release {RELEASE}, because git does not find commit {COMMIT}")
         return SKIPPED
-    os.environ["ONEID_TEST_LONG"] = "yes" if "long" in released_cases().get(name, []) else ""
+    os.environ["ONEID_TEST_LONG"] = "yes" if needs_long_form(name, released_cases().get(name, [])) else ""
     os.environ["ONEID_BIN"] = os.path.abspath(os.environ["ONEID_BIN"])
     os.environ.setdefault("ONEID_RELEASED", str(ROOT / "build/released"))
     os.chdir(TREE / CASES)
