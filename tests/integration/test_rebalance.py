@@ -144,9 +144,10 @@ class ShardTest(Case):
         c.wait(lambda: f"leader node {lost}," in self.line_of_shard(1), "the map's choice leads")
         c.kill(f"node-{lost}")
         c.wait(lambda: re.search(f"applied; leader node [^{lost}]", self.line_of_shard(1)), "another node leads")
-        figures = re.findall(r"(\d+) (?:applied|behind)", self.line_of_shard(1))
-        self.assertLess(max(map(int, figures)), 1000)
-        # The text gives no lag for a node that the new leader has not heard. JSON always gives one.
+        line = self.line_of_shard(1)
+        self.assertLess(max(map(int, re.findall(r"(\d+) (?:applied|behind)", line))), 1000)
+        # The new leader has not heard that node, so it knows only a bound.
+        self.assertRegex(line, rf"node {lost} away at most \d+ behind")
         replicas = json.loads(c.ctl("status", "--json", check=False).stdout)["shards"][1]["replicas"]
         self.assertIn({r["node"]: r["lag"] for r in replicas}[lost], range(1, 1000))
 

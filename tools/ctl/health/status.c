@@ -73,8 +73,9 @@ static void show_replicas(const struct cluster_status *v, const struct oneid_rep
             (void)printf(r->withholds_vote ? " WENT BACK" : " went back and caught up");
         if (r && r->is_fetching)
             (void)printf(" fetches a state");
-        if (lag && status_knows_lag(v, leader, m))
-            (void)printf(" %" PRIu64 " behind", lag);
+        if (lag)
+            (void)printf("%s %" PRIu64 " behind", status_knows_lag(v, leader, m) ? "" : " at most",
+                         lag);
     }
 }
 
