@@ -4,22 +4,20 @@ Waits for conditions, never for time. A process that exits with an unexpected st
 or has a sanitizer report, fails the test that stops the cluster.
 """
 import collections
-import errno
 import glob
 import hashlib
 import http.client
 import json
 import os
 import re
-import secrets
 import signal
-import socket
 import subprocess
 import tempfile
 import time
 import unittest
 
 from bases import searchable
+from ports import free_ports
 
 BIN = os.environ["ONEID_BIN"]
 WAIT_S = 180
@@ -77,28 +75,6 @@ class Answer(collections.namedtuple("Answer", "status headers body")):
 def source_line(name, key, may, rate=None, more=""):
     return (f'- {{name: {name}, key_sha256: "{hashlib.sha256(key.encode()).hexdigest()}", may: [{may}]'
             f'{f", rate: {rate}" if rate else ""}{f", {more}" if more else ""}}}\n')
-
-
-def free_ports(n):
-    """Returns ports that stay free while a killed process is down. They lie below Linux's ephemeral
-    range, and a UDP socket on the same number reserves each against other tests until this process
-    exits."""
-    ports = []
-    while len(ports) < n:
-        address = ("127.0.0.1", 10000 + secrets.randbelow(20000))
-        lock = socket.socket(type=socket.SOCK_DGRAM)
-        try:
-            lock.bind(address)
-            with socket.socket() as probe:
-                probe.bind(address)
-        except OSError as e:
-            lock.close()
-            if e.errno != errno.EADDRINUSE:
-                raise
-            continue
-        lock.detach()
-        ports.append(address[1])
-    return ports
 
 
 def read_files(folder, pattern="**/*"):

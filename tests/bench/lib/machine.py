@@ -4,9 +4,13 @@ import shutil
 import socket
 import subprocess
 import resource
+import sys
 import time
 from contextlib import suppress
 from dataclasses import dataclass
+
+sys.path.append(os.path.abspath(os.path.join(os.path.dirname(__file__), "../../integration")))
+from ports import free_ports  # noqa: E402, F401
 
 TICKS = os.sysconf("SC_CLK_TCK")
 CORES = os.cpu_count()
@@ -133,16 +137,6 @@ def is_in_memory(folder):
     """Whether the folder is on a file system without a disk, where syncing means nothing."""
     kind = subprocess.run(["stat", "-f", "-c", "%T", folder], capture_output=True, text=True, check=True).stdout.strip()
     return kind in ("tmpfs", "ramfs")
-
-
-def free_ports(n):
-    socks = [socket.socket() for _ in range(n)]
-    for s in socks:
-        s.bind(("127.0.0.1", 0))
-    ports = [s.getsockname()[1] for s in socks]
-    for s in socks:
-        s.close()
-    return ports
 
 
 def is_listening(port):

@@ -16,11 +16,13 @@ failed() {
     exit 1
 }
 
-read -r a b c < <(python3 -c '
-import socket
-s = [socket.socket() for _ in range(3)]
-[x.bind(("127.0.0.1", 0)) for x in s]
-print(*(x.getsockname()[1] for x in s))')
+# This process reserves the ports until the script ends.
+coproc PYTHONPATH=$source/tests/integration python3 -B -c '
+import sys
+from ports import free_ports
+print(*free_ports(3), flush=True)
+sys.stdin.read()'
+read -r -u "${COPROC[0]}" a b c
 cat >"$folder/cluster.yml" <<YAML
 cluster: script
 data: ./data
