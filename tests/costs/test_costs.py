@@ -65,22 +65,21 @@ class RunTest(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             path = Path(folder) / "figures.txt"
 
-            def run(*more):
-                return subprocess.run([HERE / "run", "--program", PROGRAM, "--figures", path, "--no-instructions",
+            def run(status, *more):
+                done = subprocess.run([HERE / "run", "--program", PROGRAM, "--figures", path, "--no-instructions",
                                        *more], capture_output=True, text=True)
+                self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+                self.assertEqual(done.stderr, "")
+                return done.stdout
 
-            self.assertEqual(run("--renew", "the first figures").returncode, 0)
+            run(0, "--renew", "the first figures")
             first = figures.decode(path.read_text())
             path.write_text(figures.encode(Figures("gcc 1", first.table)))
-            done = run()
-            self.assertEqual(done.returncode, 0, done.stdout)
-            self.assertIn("skipped: instructions. Their figures are of gcc 1", done.stdout)
+            self.assertIn("skipped: instructions. Their figures are of gcc 1", run(0))
 
             lower = {"order bytes_written": first.table["order bytes_written"] / 1.0301}
             path.write_text(figures.encode(Figures(first.toolchain, first.table | lower)))
-            done = run()
-            self.assertEqual(done.returncode, 1)
-            self.assertRegex(done.stdout, r"\n\norder bytes_written has risen .*\(\+3\.0%\)\n.*run --renew \"REASON\"")
+            self.assertRegex(run(1), r"\n\norder bytes_written has risen .*\(\+3\.0%\)\n.*run --renew \"REASON\"")
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ from typing import IO, TextIO
 from jobs import Job
 
 POLL_S = 0.02
+ENDING_LINES = 15
 
 
 @dataclass
@@ -34,6 +35,7 @@ class Pool:
         self.running: list[Running] = []
         self.verdicts: dict[str, str] = {}
         self.failed: list[Job] = []
+        self.endings: dict[str, list[str]] = {}  # the last lines of each failed job
 
     def wait_for_room(self, places: int) -> None:
         assert 0 < places <= self.places
@@ -79,4 +81,6 @@ class Pool:
         print(f"{progress:>9} {verdict:7} {time.monotonic() - entry.began:6.1f} s  {job.name}", flush=True)
         if verdict == "FAILED":
             self.failed.append(job)
-            print(output + ("it has timed out" if entry.is_timed_out else f"it has ended with {status}"), flush=True)
+            output += "it has timed out" if entry.is_timed_out else f"it has ended with {status}"
+            self.endings[job.name] = [line for line in output.splitlines() if line.strip()][-ENDING_LINES:]
+            print(output, flush=True)

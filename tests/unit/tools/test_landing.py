@@ -171,6 +171,14 @@ class PoolTest(unittest.TestCase):
         self.assertEqual(self.land(scripts, is_late), (1, {"asan/begun": "FAILED"}, ["asan/next"]))
         self.assertIn("planted", self.output.getvalue())
 
+    def test_the_summary_has_the_last_lines_of_each_failure(self):
+        self.land({"asan/long": "seq 100; exit 3", "asan/good": "echo fine", "asan/short": "echo why; exit 1"},
+                  lambda: False)
+        summary = landing["SUMMARY"].read_text()
+        self.assertRegex(summary, r"lines of asan/long:\n   87\n(   \d+\n){13}   it has ended with 3\n")
+        self.assertIn("lines of asan/short:\n   why\n   it has ended with 1\n", summary)
+        self.assertNotIn("fine", summary)
+
     def test_a_case_that_hangs_fails(self):
         self.assertEqual(self.land({"asan/hangs": "sleep 1000"}, lambda: False, timeout_s=0.01),
                          (1, {"asan/hangs": "FAILED"}, []))
