@@ -32,6 +32,8 @@ class DatabaseGuideTest(PageTest):
     @promise("database")
     def test_the_guide_and_then_changes_of_the_shop(self):
         self.follow_recipe(self.page(), self.top)
+        (order,) = (item for item in self.ctl("history", "member:1")["items"] if item["refunds"])
+        self.assertEqual(round((order["refunds"][0]["ts"] - order["ts"]) / 86400000), 1)  # not the day of loading
         self.server.execute("mall", "UPDATE users SET wallet = 300 WHERE id = 1",
                             "UPDATE users SET deleted = TRUE WHERE id = 2",
                             "UPDATE orders SET status = 1, paid_at = NOW() WHERE id = 5",

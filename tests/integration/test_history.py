@@ -119,6 +119,18 @@ class HistoryTest(ClusterTest):
         self.assertEqual(names(page)[0], "A5")
         self.assertEqual(list(page["items"][-1]["fields"]), ["order_no", "amount", "shop"])
 
+    def test_a_refund_has_its_own_time_although_it_was_updated_later(self):
+        """A SQL feed's `updated` is the time of loading. Some files repeat the order's time in a refund's row."""
+        ts, bea = NOW - 50 * DAY, {"member": "bea"}
+        send(self.cluster, [order("B1", ts, bea, amount=100, updated=NOW),
+                            order("B1", ts + 2 * DAY, bea, refund="own", amount=1, updated=NOW),
+                            order("B1", ts + DAY, bea, refund="earlier", amount=2, updated=NOW),
+                            order("B1", ts, bea, refund="repeats", amount=3, updated=ts + 3 * DAY)])
+        send(self.cluster, [order("B1", NOW + 1, bea, refund="own", amount=4, updated=NOW + 1)])
+        refunds = self.history(key="member:bea")["items"][0]["refunds"]
+        self.assertEqual([(r["id"], r["ts"], r["amount"]) for r in refunds],
+                         [("earlier", ts + DAY, 2), ("own", ts + 2 * DAY, 4), ("repeats", ts + 3 * DAY, 3)])
+
     def test_a_cursor_outlives_equal_times_new_orders_and_a_merge(self):
         ts, other = NOW - DAY, {"openid": "o1"}
         send(self.cluster, [order(f"A{i}", ts - i // 25, amount=i + 1, lines=LINES) for i in range(50)]

@@ -154,18 +154,24 @@ static int by_time(const void *x, const void *y)
     return bytes_compare(a->id, b->id);
 }
 
-/* A refund with `updated` may have its order's time as `ts`. */
+/* A refund's `ts` may only repeat its order's time. Then `updated` says more. */
+static msec_t time_of_refund(const struct standing_refund *r, msec_t order_ts)
+{
+    if ((r->timing->flags & VERSION_IS_DATED) && r->timing->ts > order_ts)
+        return r->timing->ts;
+    return r->version->flags & VERSION_HAS_UPDATED ? updated_ms(r->version) : r->version->ts;
+}
+
 static void list_refunds(const struct standing *s, struct arena *arena, struct history_item *out)
 {
     out->refunds = arena_must(arena, s->n_refunds * sizeof *out->refunds);
     out->n_refunds = s->n_refunds;
     for (size_t i = 0; i < s->n_refunds; i++) {
         const struct version *v = s->refunds[i].version;
-        out->refunds[i] =
-            (struct history_refund){.id = v->refund_id,
-                                    .ts = v->flags & VERSION_HAS_UPDATED ? updated_ms(v) : v->ts,
-                                    .amount = real_of(s->refunds[i].amount),
-                                    .is_exchange = v->is_exchange};
+        out->refunds[i] = (struct history_refund){.id = v->refund_id,
+                                                  .ts = time_of_refund(&s->refunds[i], s->ts),
+                                                  .amount = real_of(s->refunds[i].amount),
+                                                  .is_exchange = v->is_exchange};
     }
     qsort(out->refunds, out->n_refunds, sizeof *out->refunds, by_time);
 }
