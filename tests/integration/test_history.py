@@ -119,17 +119,22 @@ class HistoryTest(ClusterTest):
         self.assertEqual(names(page)[0], "A5")
         self.assertEqual(list(page["items"][-1]["fields"]), ["order_no", "amount", "shop"])
 
-    def test_a_refund_has_its_own_time_although_it_was_updated_later(self):
-        """A SQL feed's `updated` is the time of loading. Some files repeat the order's time in a refund's row."""
+    def test_a_refund_shows_its_updated_unless_that_is_a_sql_feeds_time_of_loading(self):
         ts, bea = NOW - 50 * DAY, {"member": "bea"}
-        send(self.cluster, [order("B1", ts, bea, amount=100, updated=NOW),
-                            order("B1", ts + 2 * DAY, bea, refund="own", amount=1, updated=NOW),
-                            order("B1", ts + DAY, bea, refund="earlier", amount=2, updated=NOW),
-                            order("B1", ts, bea, refund="repeats", amount=3, updated=ts + 3 * DAY)])
-        send(self.cluster, [order("B1", NOW + 1, bea, refund="own", amount=4, updated=NOW + 1)])
-        refunds = self.history(key="member:bea")["items"][0]["refunds"]
-        self.assertEqual([(r["id"], r["ts"], r["amount"]) for r in refunds],
-                         [("earlier", ts + DAY, 2), ("own", ts + 2 * DAY, 4), ("repeats", ts + 3 * DAY, 3)])
+        loaded = {"updated": NOW, "seq": 2000 * NOW + 14}  # as sent_rank_of_version makes them
+
+        def refunds():
+            return [(r["id"], r["ts"]) for r in self.history(key="member:bea")["items"][0]["refunds"]]
+
+        send(self.cluster, [order("B1", ts + DAY, bea, refund="R1", amount=1, **loaded),
+                            order("B1", ts + 60000, bea, refund="R2", amount=2, **loaded)])
+        own = [("R2", ts + 60000), ("R1", ts + DAY)]
+        self.assertEqual(refunds(), own)
+        # The file's row repeats the time of payment, and the refund `total` has the time of the order's row.
+        send(self.cluster, [order("B1", ts, bea, amount=100, **loaded),
+                            order("B1", ts + 120000, bea, refund="file", amount=3, updated=ts + 5 * DAY, seq=2),
+                            order("B1", ts, bea, refund="total", amount=4, **loaded)])
+        self.assertEqual(refunds(), [*own, ("file", ts + 5 * DAY), ("total", NOW)])
 
     def test_a_cursor_outlives_equal_times_new_orders_and_a_merge(self):
         ts, other = NOW - DAY, {"openid": "o1"}

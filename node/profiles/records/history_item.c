@@ -4,6 +4,7 @@
 #include "standing.h"
 
 #include <base/iso_time.h>
+#include <proto/sent_row.h>
 
 #include <stdlib.h>
 
@@ -154,12 +155,15 @@ static int by_time(const void *x, const void *y)
     return bytes_compare(a->id, b->id);
 }
 
-/* A refund's `ts` may only repeat its order's time. Then `updated` says more. */
-static msec_t time_of_refund(const struct standing_refund *r, msec_t order_ts)
+/* A refund with `updated` may have one of its order's times as `ts`. A SQL feed's refund has a time
+ * of its own, unless it comes from the order's row. */
+static msec_t time_of_refund(const struct standing *s, const struct standing_refund *r)
 {
-    if ((r->timing->flags & VERSION_IS_DATED) && r->timing->ts > order_ts)
-        return r->timing->ts;
-    return r->version->flags & VERSION_HAS_UPDATED ? updated_ms(r->version) : r->version->ts;
+    const struct version *v = r->version;
+    if (!(v->flags & VERSION_HAS_UPDATED))
+        return v->ts;
+    const bool is_own = s->state == STANDING_AWAITED || r->timing->ts != s->ts;
+    return is_own && sent_rank_is_of_version(updated_ms(v), v->seq) ? r->timing->ts : updated_ms(v);
 }
 
 static void list_refunds(const struct standing *s, struct arena *arena, struct history_item *out)
@@ -169,7 +173,7 @@ static void list_refunds(const struct standing *s, struct arena *arena, struct h
     for (size_t i = 0; i < s->n_refunds; i++) {
         const struct version *v = s->refunds[i].version;
         out->refunds[i] = (struct history_refund){.id = v->refund_id,
-                                                  .ts = time_of_refund(&s->refunds[i], s->ts),
+                                                  .ts = time_of_refund(s, &s->refunds[i]),
                                                   .amount = real_of(s->refunds[i].amount),
                                                   .is_exchange = v->is_exchange};
     }

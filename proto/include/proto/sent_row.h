@@ -62,6 +62,13 @@ static inline struct sent_rank sent_rank_of_version(uint64_t revision)
     return (struct sent_rank){(msec_t)(revision / 1000), (int64_t)(2 * revision)};
 }
 
+/* Whether a version with this rank is a SQL feed's. Its `updated` is then the time of loading. */
+static inline bool sent_rank_is_of_version(msec_t updated_ms, uint64_t seq)
+{
+    const struct sent_rank rank = sent_rank_of_version(seq / 2);
+    return seq > 0 && rank.updated_ms == updated_ms && (uint64_t)rank.seq == seq;
+}
+
 /* Of the void that removes that version: above it, and below every later revision. */
 static inline struct sent_rank sent_rank_of_removal(uint64_t revision)
 {
