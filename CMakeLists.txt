@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(oneid VERSION 0.6.0 LANGUAGES C)
+project(oneid VERSION 0.7.0 LANGUAGES C)
 
 option(ONEID_PROGRAMS "build the servers and tools, not only liboneid" ${PROJECT_IS_TOP_LEVEL})
 option(ONEID_WERROR "treat warnings as errors" OFF)

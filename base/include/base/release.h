@@ -2,6 +2,6 @@
 #ifndef BASE_RELEASE_H
 #define BASE_RELEASE_H
 
-#define RELEASE "0.6.0"
+#define RELEASE "0.7.0"
 
 #endif

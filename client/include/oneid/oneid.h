@@ -43,7 +43,7 @@ extern "C" {
 #define ONEID_CALL ONEID_API ONEID_MUST_USE
 
 #define ONEID_VERSION_MAJOR 0
-#define ONEID_VERSION_MINOR 6
+#define ONEID_VERSION_MINOR 7
 #define ONEID_VERSION_PATCH 0
 
 /* The version of the loaded library. */

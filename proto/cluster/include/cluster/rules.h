@@ -1,6 +1,7 @@
 /* Rules: the version of all that the processes of a cluster must agree on. That is how a log entry
- * is applied, and the formats of rows, commands and files. A release supports a range of rules, and
- * the log says which are active (docs/internals/rules.md).
+ * is applied, and the formats of rows, commands and files. The log says which rules are active. A
+ * release replays the logs and opens the data of all rules from RULES_OLDEST, but serves only from
+ * RULES_SERVED (docs/internals/rules.md).
  *
  *   6  release 0.2
  *   7  the catalogue names the active rules; tombstones are queued; behaviour expires in rounds
@@ -43,6 +44,7 @@
  *      campaigns, branches and variants, templates, and the records of messages;
  *      predictions, recommenders and `chance`;
  *      a fold leaves rows plain that have not rested; the index's rows lie in sorted files
+ *  26  the models of release 0.5 cannot be added
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -99,7 +101,9 @@ enum {
     RULES_SENT_ROWS = 25,
     RULES_MODELS = 25,
     RULES_RESTED = 25,
-    RULES_NEWEST = 25,
+    RULES_SERVED = 25, /* those of the previous release */
+    RULES_ONE_MODEL = 26,
+    RULES_NEWEST = 26,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
