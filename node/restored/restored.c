@@ -18,7 +18,7 @@ static enum error_code check(const struct cluster_map *map, node_id node, uint32
         return error_set(err, ERR_INVALID, "expected the first map of a restored cluster");
     if (!cluster_map_node(map, node))
         return error_set(err, ERR_INVALID, "the restored cluster has no node %u", node);
-    if (rules < RULES_BACKUP || rules > RULES_NEWEST)
+    if (rules < RULES_SERVED || rules > RULES_NEWEST)
         return error_set(err, ERR_INVALID, "a restored cluster cannot have rules %u", rules);
     return ERR_OK;
 }

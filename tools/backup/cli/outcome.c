@@ -185,6 +185,11 @@ static void show_replicas(const struct plan *p, const struct cluster_config *c)
                      c->n_replicas, c->n_replicas);
 }
 
+static bool switches_rules(const struct plan *p)
+{
+    return p->message->archived_rules != 0 && p->message->archived_rules < p->message->rules;
+}
+
 void outcome_show_cluster(const struct plan *p, const struct cluster_config *c)
 {
     (void)printf("cluster    shards: %u, replicas: %u, nodes: %u\n", p->map.n_shards,
@@ -193,6 +198,10 @@ void outcome_show_cluster(const struct plan *p, const struct cluster_config *c)
         (void)printf("note       the file's shards: %u counts only with --shards %u\n", c->n_shards,
                      c->n_shards);
     show_replicas(p, c);
+    if (switches_rules(p))
+        (void)printf("rules      switches from the backup's %u to %u; programs that lack these "
+                     "cannot open the new folders\n",
+                     p->message->archived_rules, p->message->rules);
     if (epoch_is_rehearsal(p->map.epoch))
         (void)printf("rehearsal  posts no webhooks, and cannot back up to production's archive\n");
 }
@@ -345,6 +354,10 @@ static void show_json(const struct outcome *out, const struct plan *p, const str
     emit_unsigned(&e, "from_generation", p->message->generation);
     emit_unsigned(&e, "replicas", p->map.n_replicas);
     emit_bool(&e, "rehearsal", epoch_is_rehearsal(p->map.epoch));
+    if (switches_rules(p)) {
+        emit_unsigned(&e, "archived_rules", p->message->archived_rules);
+        emit_unsigned(&e, "rules", p->message->rules);
+    }
     emit_time(&e, "resend_from", outcome_resend_from_ms(p));
     if (p->message->is_held)
         emit_string(&e, "automations", "held");

@@ -55,13 +55,13 @@ static enum error_code spread_catalogue(struct offline *o, struct error *err)
     return rc;
 }
 
-static enum error_code align_catalogues(struct offline *o, uint32_t least_rules, struct error *err)
+static enum error_code align_catalogues(struct offline *o, struct error *err)
 {
     enum error_code rc = spread_catalogue(o, err);
-    if (rc != ERR_OK || catalogue_at(o, 0)->rules >= least_rules)
+    if (rc != ERR_OK || catalogue_at(o, 0)->rules >= RULES_SERVED)
         return rc;
     struct command rules = {
-        .type = COMMAND_RULES, .rules = least_rules, .catalogue = catalogue_at(o, 0)->version};
+        .type = COMMAND_RULES, .rules = RULES_SERVED, .catalogue = catalogue_at(o, 0)->version};
     rc = demand(o, 0, &rules, err);
     return rc == ERR_OK ? spread_catalogue(o, err) : rc;
 }
@@ -142,16 +142,9 @@ static enum error_code align_tables(struct offline *o, struct error *err)
     return rc;
 }
 
-static uint32_t rules_for(const struct cluster_map *map)
-{
-    if (epoch_is_rehearsal(map->epoch))
-        return RULES_OPERATIONS;
-    return map->founding_shards ? RULES_GROWTH : RULES_BACKUP;
-}
-
 enum error_code offline_refound(struct offline *o, const struct refounding *r, struct error *err)
 {
-    enum error_code rc = align_catalogues(o, rules_for(r->map), err);
+    enum error_code rc = align_catalogues(o, err);
     for (shard_id i = 0; i < o->n_shards && rc == ERR_OK; i++)
         rc = void_split(o, i, err);
     if (rc == ERR_OK && r->is_salvage)

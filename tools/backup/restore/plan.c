@@ -39,7 +39,10 @@ static void begin_message(struct plan *p, const struct work *w, const struct rep
         m->shards[i]->base_id = order->sources[i].base;
         m->shards[i]->index = p->replay->index[i];
         m->shards[i]->steps_up = p->replay->steps_up[i];
-        p->clocks_ms[i] = machine_clock(p->replay->offline->shards[i].machine);
+        const struct machine *state = p->replay->offline->shards[i].machine;
+        if (machine_rules(state) > m->archived_rules)
+            m->archived_rules = machine_rules(state);
+        p->clocks_ms[i] = machine_clock(state);
         if (!m->at && p->clocks_ms[i] < m->whole_until)
             m->whole_until = p->clocks_ms[i];
     }

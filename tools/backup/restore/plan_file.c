@@ -73,6 +73,8 @@ static enum error_code check(struct plan *p, const struct work *w, struct error 
 {
     if (p->message->archive != archive_id(w->archive))
         return error_set(err, ERR_MISMATCH, "it was made from another archive");
+    if (p->message->rules < RULES_SERVED)
+        return error_set(err, ERR_MISMATCH, "an earlier release made it; make a new plan");
     enum error_code rc = rules_check(p->message->rules, "the plan", err);
     if (rc == ERR_OK)
         rc = cluster_map_decode(bytes_of_binary(p->message->map), &p->map, err);

@@ -14,7 +14,7 @@ struct refounding {
     void *ctx;
 };
 
-/* All shards must be open. Afterwards they have one catalogue, with at least RULES_BACKUP, and
+/* All shards must be open. Afterwards they have one catalogue, with at least RULES_SERVED, and
  * nothing is in flight. */
 enum error_code offline_refound(struct offline *o, const struct refounding *r, struct error *err);
 /* Does it hold the automations (cluster/hold.h)? */
