@@ -40,14 +40,6 @@ static msec_t now_of(const struct cross_checks *c)
     return c->gathers->turn->now;
 }
 
-static enum error_code require_rules(const struct cross_checks *c, struct error *err)
-{
-    const struct catalogue *catalogue = c->gathers->schemas->catalogue;
-    if (!catalogue || !catalogue->schema)
-        return error_set(err, ERR_BUSY, "the router has no schema yet");
-    return rules_require(catalogue->rules, RULES_BACKUP, "the cross-check", err);
-}
-
 static struct waiter *begin_waiting(struct cross_checks *c, struct task *t)
 {
     struct waiter *w = t->state = zalloc_or_abort(sizeof *w);
@@ -203,7 +195,7 @@ void cross_checks_follow(void *ctx, struct task *t, const struct response *gathe
         leave_out(c, t, gathered, CODED(some_shard_silent, "a shard does not answer"));
         return;
     }
-    if (require_rules(c, &err) != ERR_OK) {
+    if (schemas_require_served(c->gathers->schemas, &err) != ERR_OK) {
         leave_out(c, t, gathered, err.msg);
         return;
     }
@@ -261,8 +253,6 @@ static enum error_code join_run(struct cross_checks *c, struct bytes cursor, uin
                                 struct error *err)
 {
     uint64_t fetched;
-    if (require_rules(c, err) != ERR_OK)
-        return err->code;
     if (cursor.len == 0) {
         if (!c->mend || !is_open(c->mend)) {
             cross_run_free(c->mend);

@@ -154,11 +154,10 @@ static void look_at_day(struct day_count *c, const struct catalogue *catalogue)
     if (day == c->day)
         return;
     bool is_recent = day > c->day && (was_there || clock_day_of_ms(time_ms - GRACE_MS) <= day);
-    bool has_segments = catalogue->rules >= RULES_MEASURES && catalogue->n > 0;
     c->day = day;
     c->again_ms = 0;
     buf_reset(&c->done);
-    c->until_ms = is_recent && has_segments ? turn->now + GRACE_MS : 0;
+    c->until_ms = is_recent && catalogue->n > 0 ? turn->now + GRACE_MS : 0;
 }
 
 /* NULL: the day is through with all. */
@@ -179,7 +178,7 @@ void day_count_tick(struct day_count *c)
 {
     const struct gathers *g = c->gathers;
     const struct turn *turn = g->turn;
-    if (!turn->has_time || !g->map_cache->has_map || schemas_number(g->schemas) == 0)
+    if (!turn->has_time || !g->map_cache->has_map || !schemas_are_served(g->schemas))
         return;
     if (turn->now - c->seen_ms >= LOOK_MS)
         look_at_day(c, g->schemas->catalogue);

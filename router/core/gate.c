@@ -374,6 +374,40 @@ static enum error_code note_confirmation(struct gate *g, const struct caller *c,
     return rc;
 }
 
+/* An upgrade needs an answer from every node, so a dead one must be replaced or removed first. */
+static bool changes_nodes(const struct request *q)
+{
+    struct map_change c;
+    return q->type == REQUEST_NODE_TASK && map_change_decode(q->change, &c, NULL) == ERR_OK &&
+           (c.op != MAP_CHANGE_BEGIN || c.request.kind != NODE_TASK_RESHAPE);
+}
+
+static bool works_under_all_rules(const struct request *q)
+{
+    switch ((int)q->type) {
+    case REQUEST_PING:
+    case REQUEST_NODES:
+    case REQUEST_STATS:
+    case REQUEST_SCHEMA:
+    case REQUEST_CHECK:
+    case REQUEST_LEAD:
+    case REQUEST_RESYNC:
+    case REQUEST_UPGRADE:
+        return true;
+    default:
+        return request_is(q->type, REQUEST_IS_WITHOUT_MAP) || changes_nodes(q);
+    }
+}
+
+enum error_code gate_check_rules(const struct gate *g, const struct request *q, struct error *err)
+{
+    if (schemas_are_served(g->schemas) || works_under_all_rules(q) ||
+        (schemas_number(g->schemas) == 0 && q->stale_ok && request_may_be_stale(q->type)))
+        return ERR_OK;
+    const enum error_code rc = schemas_require_served(g->schemas, err);
+    return request_has_event(q->type) ? (err->code = ERR_BUSY) : rc;
+}
+
 enum error_code gate_check(struct gate *g, const struct router_client *who, struct request *q,
                            struct caller **caller, char **subject, struct error *err)
 {

@@ -20,6 +20,11 @@ void gate_start(struct gate *g, struct turn *turn, const struct schemas *schemas
 /* Writes the last summaries, and frees all. */
 void gate_stop(struct gate *g);
 
+/* Comes first, so that all other code may assume RULES_SERVED (docs/internals/rules.md). The errors
+ * of schemas_require_served, but an event always gets ERR_BUSY, so that its sender keeps it.
+ * These pass: the requests that inspect, repair or upgrade a cluster; and stale reads while the
+ * router has no schema, because it gets none while no shard has a leader. */
+enum error_code gate_check_rules(const struct gate *g, const struct request *q, struct error *err);
 /* ERR_DENIED, which is counted and audited; ERR_INVALID for an event that its source may not send;
  * ERR_NOMEM. Else `*caller` lives until the request's one gate_answer, and the caller owns
  * `*subject`: the audit log's name for the object of the request, or NULL if the request has no

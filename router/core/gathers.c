@@ -61,8 +61,17 @@ void gathers_perform(struct gathers *g, const struct task *t, const struct gathe
         schemas_learn(g->schemas, e->catalogue);
 }
 
+/* A stale query has passed the gate before the router had a schema, and has now learned the rules.
+ */
+static bool is_unserved(const struct gathers *g, const struct task *t, struct error *err)
+{
+    return t->client && request_may_be_stale(t->type) &&
+           schemas_require_served(g->schemas, err) == ERR_CONFLICT;
+}
+
 static void perform(struct gathers *g, struct task *t)
 {
+    struct error err;
     for (size_t i = 0; i < g->effects.n; i++) {
         const struct gather_effect *e = &g->effects.items[i];
         if (e->kind == GATHER_ANSWER) {
@@ -70,6 +79,10 @@ static void perform(struct gathers *g, struct task *t)
             return;
         }
         gathers_perform(g, t, e);
+        if (e->kind == GATHER_LEARN && is_unserved(g, t, &err)) {
+            finish(g, t, &(struct response){.code = err.code, .text = bytes_of_str(err.msg)});
+            return;
+        }
     }
     tasks_wake_at(g->tasks, t, gather_wake_ms(t->state));
 }

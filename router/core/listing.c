@@ -1,7 +1,6 @@
 #include "listing.h"
 
 #include <cluster/accounts.h>
-#include <cluster/rules.h>
 #include <prepare/prepare.h>
 
 #include <inttypes.h>
@@ -17,12 +16,6 @@ void listing_close(struct listing *l)
     ignored_free(&l->reported);
     activity_ledger_free(&l->activity);
     buf_free(&l->reported_days);
-}
-
-static uint32_t active_rules(const struct listing *l)
-{
-    const struct catalogue *c = l->gathers->schemas->catalogue;
-    return c && c->schema ? c->rules : 0;
 }
 
 /* --- counting --- */
@@ -79,8 +72,6 @@ void listing_note_activity(struct listing *l, int32_t day, struct bytes channel,
                            struct activity_figures f)
 {
     const struct turn *turn = l->gathers->turn;
-    if (active_rules(l) < RULES_ACTIVITY)
-        return;
     if (l->today == 0 || l->today_ms != turn->now) {
         l->today = clock_day_of_ms(turn_cluster_ms(turn));
         l->today_ms = turn->now;
@@ -126,7 +117,8 @@ msec_t listing_wake_ms(const struct listing *l)
 {
     bool has_counts = !ignored_is_empty(&l->outbox.open) || l->activity.n_days > 0;
     bool can_report = has_counts && l->outbox.report.len == 0 &&
-                      l->gathers->turn->o.limits.report_ms > 0 && active_rules(l) >= RULES_IGNORED;
+                      l->gathers->turn->o.limits.report_ms > 0 &&
+                      schemas_are_served(l->gathers->schemas);
     return can_report ? l->report_ms : TIMERS_NEVER;
 }
 
@@ -199,16 +191,10 @@ static void await_report(struct listing *l, struct task *t, struct bytes source)
     on_tick(l, t);
 }
 
-/* A node of an earlier release would refuse the whole batch of such a command. */
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct listing *l = owner;
-    struct error err;
-    if (active_rules(l) == 0)
-        tasks_fail(l->gathers->tasks, t, ERR_BUSY, "the router has no schema yet");
-    else if (rules_require(active_rules(l), RULES_IGNORED, "the cluster's list", &err) != ERR_OK)
-        tasks_fail(l->gathers->tasks, t, err.code, err.msg);
-    else if (q->type == REQUEST_IGNORED_ADD)
+    if (q->type == REQUEST_IGNORED_ADD)
         tasks_hand_over(t, &GATHERS_KIND, l->gathers, q);
     else
         await_report(l, t, q->name);

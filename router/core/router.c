@@ -111,7 +111,8 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
                         "the router has no cluster map; oneidctl check says why");
         return NULL;
     }
-    if (request_check(q, err) != ERR_OK || audit_job_open(q, &job, err) != ERR_OK ||
+    if (request_check(q, err) != ERR_OK || gate_check_rules(&r->gate, q, err) != ERR_OK ||
+        audit_job_open(q, &job, err) != ERR_OK ||
         gate_check(&r->gate, &c->from, q, &caller, &subject, err) != ERR_OK) {
         if (request_has_event(q->type))
             list_refused(r, &c->from, q, err);

@@ -1,5 +1,8 @@
 #include "schemas.h"
 
+#include <base/coded.h>
+#include <cluster/rules.h>
+
 void schemas_close(struct schemas *s)
 {
     catalogue_drop(s->catalogue);
@@ -19,6 +22,26 @@ const struct schema *schemas_current(const struct schemas *s)
 uint32_t schemas_number(const struct schemas *s)
 {
     return s->catalogue && s->catalogue->schema ? s->catalogue->schema->number : 0;
+}
+
+bool schemas_are_served(const struct schemas *s)
+{
+    return schemas_number(s) != 0 && s->catalogue->rules >= RULES_SERVED;
+}
+
+enum error_code schemas_require_served(const struct schemas *s, struct error *err)
+{
+    if (schemas_are_served(s))
+        return ERR_OK;
+    if (schemas_number(s) == 0)
+        return error_set(
+            err, ERR_BUSY,
+            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
+    return error_set(err, ERR_CONFLICT,
+                     CODED(cluster_needs_upgrade,
+                           "the cluster has rules %u, which this release does not serve: run "
+                           "'oneidctl upgrade' once all its processes have the new release"),
+                     s->catalogue->rules);
 }
 
 static void tell_other_schema(const struct schemas *s, const struct catalogue *next)

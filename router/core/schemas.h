@@ -19,5 +19,9 @@ const struct schema *schemas_current(const struct schemas *s);
 uint32_t schemas_number(const struct schemas *s);
 /* Of the catalogue; 0: none. */
 uint64_t schemas_version(const struct schemas *s);
+/* The router has the cluster's schema, and its rules are at least RULES_SERVED. */
+bool schemas_are_served(const struct schemas *s);
+/* Likewise. ERR_BUSY: there is no schema yet. ERR_CONFLICT: the cluster needs an upgrade. */
+enum error_code schemas_require_served(const struct schemas *s, struct error *err);
 
 #endif

@@ -3,7 +3,7 @@
 enum {
     SWEEP_DEADLINE_MS = 3000, /* sweeps of a thousand absent shards must not fill the task table */
     QUIET_ROUNDS = 32,        /* between two sweeps of a shard, at most */
-    NO_SCHEMA_MS = 200        /* between two rounds while the router has no schema */
+    UNSERVED_MS = 200 /* between two rounds while the router waits for a schema or a switch */
 };
 
 static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
@@ -34,7 +34,8 @@ static void sweep(struct sweeps *s, shard_id shard)
 {
     static const struct task_kind KIND = {.reply = on_reply, .tick = on_tick};
     const struct router_limits *limits = &s->sagas->turn->o.limits;
-    struct saga_sweep in = {s->slots[shard], limits->sweep_age_ms, limits->sweep_rows};
+    const uint32_t n_rows = schemas_are_served(s->sagas->schemas) ? limits->sweep_rows : 0;
+    struct saga_sweep in = {s->slots[shard], limits->sweep_age_ms, n_rows};
     struct task *t = tasks_take(s->sagas->tasks, &KIND, s, SWEEP_DEADLINE_MS);
     s->is_due[shard] = !t;
     if (t)
@@ -75,7 +76,7 @@ void sweeps_tick(struct sweeps *s)
     if (s->version != schemas_version(schemas))
         s->are_all_due = true;
     s->version = schemas_version(schemas);
-    s->round_ms = turn->now + (schemas_number(schemas) ? turn->o.limits.sweep_ms : NO_SCHEMA_MS);
+    s->round_ms = turn->now + (schemas_are_served(schemas) ? turn->o.limits.sweep_ms : UNSERVED_MS);
     run_round(s, &s->sagas->map_cache->map);
 }
 

@@ -6,7 +6,9 @@
  * - shards with a recent query or watch, so that a silent leader is noticed;
  * - the next `sweep_quiet` shards in rotation, or more in a large cluster.
  *
- * A new catalogue or an abandoned merge makes the next round visit all shards. */
+ * A new catalogue or an abandoned merge makes the next round visit all shards. Until the
+ * cluster's rules are served, a sweep asks for no rows: it only brings the time and the version of
+ * the catalogue. */
 #ifndef ROUTE_SWEEPS_H
 #define ROUTE_SWEEPS_H
 

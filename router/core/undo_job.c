@@ -185,7 +185,7 @@ void undo_job_tick(struct undo_job *j)
         stop(j);
     if (!j->task)
         relinks_drop(&j->relinks);
-    if (!j->task && j->wanted != 0 && schemas_number(sagas_of(j)->schemas) != 0)
+    if (!j->task && j->wanted != 0 && schemas_are_served(sagas_of(j)->schemas))
         begin(j);
     if (!j->task)
         return;

@@ -1,6 +1,7 @@
 #include "fake_cluster.h"
 
 #include <cluster/placement.h>
+#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <segment/catalogue.h>
 
@@ -397,6 +398,7 @@ void fake_found(unsigned n_shards, unsigned n_nodes, unsigned n_replicas)
     cluster_map_init(&fake.map, fake.config);
     assert_int_equal(schema_version_open(1, fake.config->schema_text, &schema, NULL), ERR_OK);
     assert_int_equal(catalogue_take_schema(empty, schema, &first, NULL), ERR_OK);
+    first->rules = RULES_NEWEST;
     catalogue_encode(first, &fake.catalogue);
     for (unsigned i = 0; i < n_shards; i++) {
         fake.shards[i].range = slot_range_at_founding((shard_id)i, (uint16_t)n_shards);

@@ -1,21 +1,6 @@
 /* When the real router core asks shards for an event's effect, and passes it on. */
 #include "fake_cluster.h"
 
-#include <cluster/rules.h>
-#include <segment/catalogue.h>
-
-static void start_router(uint32_t rules)
-{
-    struct catalogue *c;
-    fake_found(2, 1, 1);
-    assert_int_equal(catalogue_decode(buf_bytes(&fake.catalogue), NULL, NULL, &c, NULL), ERR_OK);
-    c->rules = rules;
-    buf_reset(&fake.catalogue);
-    catalogue_encode(c, &fake.catalogue);
-    catalogue_drop(c);
-    fake_start();
-}
-
 static bool is_told(bool asks, const char *permissions)
 {
     struct error err;
@@ -40,26 +25,18 @@ static bool is_told(bool asks, const char *permissions)
 static void test_an_event_must_ask_and_see_its_traits(void **state)
 {
     (void)state;
-    start_router(RULES_IMPORTS);
+    fake_found(2, 1, 1);
+    fake_start();
     assert_true(is_told(true, NULL));
     assert_false(is_told(false, NULL));
     assert_true(is_told(true, "mask=member\nwrite=member,city"));
     assert_false(is_told(true, "fields=member\nwrite=member,city"));
 }
 
-/* A node of an earlier release would refuse the whole batch. */
-static void test_older_rules_take_the_event_without_asking(void **state)
-{
-    (void)state;
-    start_router(RULES_IMPORTS - 1);
-    assert_false(is_told(true, NULL));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_an_event_must_ask_and_see_its_traits, fake_close),
-        cmocka_unit_test_teardown(test_older_rules_take_the_event_without_asking, fake_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

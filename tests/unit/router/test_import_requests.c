@@ -208,7 +208,7 @@ static void on_command(shard_id shard, const struct command *c, struct reply *r)
     }
 }
 
-static void start_with(uint32_t rules, const char *more_schema)
+static void start_with(const char *more_schema)
 {
     struct buf text = {0};
     struct schema_version *schema;
@@ -226,7 +226,6 @@ static void start_with(uint32_t rules, const char *more_schema)
     buf_put(&text, more_schema, strlen(more_schema));
     assert_int_equal(schema_version_open(2, buf_bytes(&text), &schema, NULL), ERR_OK);
     struct catalogue *c = catalogue_of_shard_0();
-    c->rules = rules;
     assert_int_equal(catalogue_take_schema(c, schema, &next, NULL), ERR_OK);
     adopt(next);
     fake.shards[1].version = fake.shards[0].version;
@@ -269,33 +268,17 @@ static enum error_code send_event(uint32_t import, bool is_opening)
 static void test_an_event_carries_its_import(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     assert_int_equal(send_event(IMPORT, true), ERR_OK);
     assert_true(w.last[COMMAND_APPLY].import == IMPORT && w.last[COMMAND_APPLY].is_opening);
     assert_int_equal(send_event(IMPORT_ID_MAX + 1, false), ERR_INVALID);
-}
-
-/* A node of an earlier release would refuse the whole batch of such a command. */
-static void test_older_rules_keep_no_imports(void **state)
-{
-    (void)state;
-    start_with(RULES_IMPORTS - 1, "");
-    assert_int_equal(list_of(ask(REQUEST_IMPORT_BEGIN, 0))->n_imports, 0);
-    assert_int_equal(list_of(ask(REQUEST_IMPORTS, 0))->n_imports, 0);
-    for (enum request_type type = REQUEST_IMPORT_END; type <= REQUEST_UNDO_PROGRESS; type++)
-        assert_int_equal(ask(type, IMPORT)->code, ERR_NOT_FOUND);
-    assert_int_equal(send_event(IMPORT, false), ERR_BUSY); /* another router may know more */
-    assert_int_equal(send_event(0, true), ERR_CONFLICT);
-    for (enum command_type type = COMMAND_IMPORT_BEGIN; type <= COMMAND_RELINKS; type++)
-        assert_int_equal(w.last[type].type, 0);
-    assert_int_equal(w.last[COMMAND_APPLY].type, 0);
 }
 
 static void test_the_router_names_sender_and_days(void **state)
 {
     struct buf told = {0};
     (void)state;
-    start_with(RULES_IMPORTS, "  import_undo_days: 3\n");
+    start_with("  import_undo_days: 3\n");
     Oneid__V1__ImportEntry e = {GENERATED(import_entry),
                                 .sender = binary_of_bytes(bytes_of_str("shop")),
                                 .file = binary_of_bytes(bytes_of_str("anna.csv"))};
@@ -315,7 +298,7 @@ static void test_the_router_names_sender_and_days(void **state)
 static void test_no_days_mean_no_import(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "  import_undo_days: 0\n");
+    start_with("  import_undo_days: 0\n");
     assert_int_equal(list_of(ask(REQUEST_IMPORT_BEGIN, 0))->n_imports, 0);
     assert_int_equal(w.last[COMMAND_IMPORT_BEGIN].type, 0);
 }
@@ -323,7 +306,7 @@ static void test_no_days_mean_no_import(void **state)
 static void test_only_its_sender_ends_an_import(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     assert_int_equal(ask(REQUEST_IMPORT_END, OTHER_IMPORT)->code, ERR_DENIED);
     assert_int_equal(ask(REQUEST_IMPORT_END, 5)->code, ERR_NOT_FOUND);
     assert_int_equal(w.last[COMMAND_IMPORT_END].type, 0);
@@ -336,7 +319,7 @@ static void test_a_restricted_key_sees_its_own_imports(void **state)
 {
     struct error err;
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     assert_int_equal(list_of(ask(REQUEST_IMPORTS, 0))->n_imports, 2);
     assert_int_equal(grant_parse(bytes_of_str("write=member"), NULL, &fake.grant, &err), ERR_OK);
     run_for(2000);
@@ -381,7 +364,7 @@ static void test_a_preview_outlasts_deadlines_and_adds_up(void **state)
 {
     struct buf cursor = {0};
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     w.pages = 200;
     const Oneid__V1__UndoFigures *f = preview_to_the_end(&cursor);
     assert_true(fake.n_answers > 20);
@@ -395,7 +378,7 @@ static void test_a_preview_begins_again_after_a_split(void **state)
 {
     struct buf cursor = {0};
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     w.pages = 20;
     assert_true(preview_on(IMPORT, &cursor)->cursor.len > 0);
     split(1); /* the router learns of it in the middle of the next request */
@@ -406,7 +389,7 @@ static void test_a_preview_refuses_what_it_cannot_show(void **state)
 {
     struct buf cursor = {0};
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     w.pages = 20;
     assert_int_equal(preview_on(IMPORT, &cursor)->code, ERR_OK);
     assert_int_equal(preview_on(OTHER_IMPORT, &cursor)->code, ERR_INVALID);
@@ -427,7 +410,7 @@ static void test_a_preview_refuses_what_it_cannot_show(void **state)
 static void test_an_undo_ends_when_nobody_is_left(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     w.left[0] = 3;
     w.left[1] = 4;
     assert_int_equal(ask(REQUEST_UNDO, IMPORT)->code, ERR_OK);
@@ -457,7 +440,7 @@ static void test_an_undo_ends_when_nobody_is_left(void **state)
 static void test_any_router_takes_over_and_relinks(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     w.n_rows = N_ROWS;
     w.busy = 3;
     decide();
@@ -471,7 +454,7 @@ static void test_any_router_takes_over_and_relinks(void **state)
 static void test_a_displaced_identity_is_linked_unless_another_person_has_it(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     w.n_rows = N_ROWS;
     w.is_displaced = w.is_held = true;
     decide();
@@ -484,7 +467,7 @@ static void test_a_displaced_identity_is_linked_unless_another_person_has_it(voi
 static void test_the_job_waits_for_a_shard_that_splits_off(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     w.left[1] = 1;
     decide();
     run_for(5000);
@@ -502,7 +485,7 @@ static void test_a_closing_by_shard_0_spreads(void **state)
 {
     struct catalogue *next;
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     struct catalogue *c = catalogue_of_shard_0();
     assert_int_equal(catalogue_decide_imports(c, IMPORT, 0, &next, NULL), ERR_OK);
     catalogue_drop(c);
@@ -515,7 +498,7 @@ static void test_a_closing_by_shard_0_spreads(void **state)
 static void test_a_preview_that_has_waited_reads_one_page(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     w.pages = 20;
     fake.shards[0].is_slow = true;
     fake_send(
@@ -530,7 +513,7 @@ static void test_a_preview_that_has_waited_reads_one_page(void **state)
 static void test_a_slow_shard_gets_few_copies_of_a_page(void **state)
 {
     (void)state;
-    start_with(RULES_IMPORTS, "");
+    start_with("");
     fake.shards[1].is_slow = true;
     fake_send(
         &(struct request){.type = REQUEST_UNDO_PREVIEW, .import = IMPORT, .deadline_ms = 20000}, 1);
@@ -549,7 +532,6 @@ int main(void)
         TEST(test_an_event_carries_its_import),
         TEST(test_a_slow_shard_gets_few_copies_of_a_page),
         TEST(test_a_preview_that_has_waited_reads_one_page),
-        TEST(test_older_rules_keep_no_imports),
         TEST(test_the_router_names_sender_and_days),
         TEST(test_no_days_mean_no_import),
         TEST(test_only_its_sender_ends_an_import),

@@ -3,9 +3,6 @@
 
 #include "fake_cluster.h"
 
-#include <cluster/rules.h>
-#include <segment/catalogue.h>
-
 #include <stdio.h>
 
 enum { SHARDS = 16, IDS = 3, BULK = 128 };
@@ -69,18 +66,6 @@ static void test_peeks_end_while_the_cache_is_cold_and_return_soon(void **state)
     assert_true(peeks_is_worthwhile(&p, PEEKS_PRIMARY_UNCACHED));
 }
 
-static void start_router(uint32_t rules)
-{
-    struct catalogue *c;
-    fake_found(SHARDS, 1, 1);
-    assert_int_equal(catalogue_decode(buf_bytes(&fake.catalogue), NULL, NULL, &c, NULL), ERR_OK);
-    c->rules = rules;
-    buf_reset(&fake.catalogue);
-    catalogue_encode(c, &fake.catalogue);
-    catalogue_drop(c);
-    fake_start();
-}
-
 /* Sends one message of `n` events with uncached identities, which the shards know. Returns their
  * PEEKs. */
 static size_t send_events(size_t n)
@@ -114,17 +99,11 @@ static size_t send_events(size_t n)
 static void test_peeks_of_a_router_end_when_the_events_are_known(void **state)
 {
     (void)state;
-    start_router(RULES_SPEED);
+    fake_found(SHARDS, 1, 1);
+    fake_start();
     assert_int_equal(send_events(BULK), BULK);
     assert_int_equal(send_events(1), 0);
     assert_int_equal(send_events(BULK), 0);
-}
-
-static void test_peeks_need_the_rules(void **state)
-{
-    (void)state;
-    start_router(RULES_SPEED - 1);
-    assert_int_equal(send_events(1), 0);
 }
 
 int main(void)
@@ -134,7 +113,6 @@ int main(void)
         cmocka_unit_test(test_peeks_for_points_that_are_earned_but_not_for_a_spend),
         cmocka_unit_test(test_peeks_end_while_the_cache_is_cold_and_return_soon),
         cmocka_unit_test_teardown(test_peeks_of_a_router_end_when_the_events_are_known, fake_close),
-        cmocka_unit_test_teardown(test_peeks_need_the_rules, fake_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

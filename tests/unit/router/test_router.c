@@ -64,7 +64,8 @@ static void put_reply(shard_id shard, const struct command *c, struct buf *out)
     } else if (c->type == COMMAND_SEGMENTS) {
         r.content = buf_bytes(&rig.catalogue);
     } else if (c->type == COMMAND_CHECK) {
-        rig.check_age_ms = c->age_ms;
+        if (!c->want_content) /* that is the cross-check */
+            rig.check_age_ms = c->age_ms;
         rig.n_sums += c->want_content;
         rig.sums[shard] += c->want_content;
         r.version = rig.has_sums && shard > 0;
@@ -268,14 +269,14 @@ static void cancel(uint64_t connection, uint32_t item)
     send_message(connection, MESSAGE_CANCEL, 0, &body);
 }
 
-static void make_catalogue(const uint32_t *rules)
+static void make_catalogue(void)
 {
     struct catalogue *empty = catalogue_new(), *first;
     struct schema_version *schema;
     struct error err;
     assert_int_equal(schema_version_open(1, rig.config->schema_text, &schema, &err), ERR_OK);
     assert_int_equal(catalogue_take_schema(empty, schema, &first, &err), ERR_OK);
-    first->rules = rules ? *rules : first->rules;
+    first->rules = RULES_NEWEST;
     catalogue_encode(first, &rig.catalogue);
     rig.version = first->version;
     catalogue_drop(first);
@@ -300,13 +301,14 @@ static int setup(void **state)
                                               .audit = audit,
                                               .set_timezone = set_timezone};
     struct error err;
+    (void)state;
     memset(&rig, 0, sizeof rig);
     rig.roles = ROLE_ALL;
     rig.now = rig.wake_ms = ONE_ID_EPOCH_MS;
     assert_int_equal(cluster_config_parse("test.yml", bytes_of_str(FILE_TEXT), &rig.config, &err),
                      ERR_OK);
     cluster_map_init(&rig.map, rig.config);
-    make_catalogue(*state);
+    make_catalogue();
     struct router_options o = {
         .config = rig.config, .ports = &PORTS, .limits = router_limits_of(rig.config)};
     assert_int_equal(router_open(&o, now(), &rig.router, &err), ERR_OK);
@@ -607,30 +609,6 @@ static enum error_code ask(struct request q)
     return rig.last.code;
 }
 
-/* A node refuses a batch as a whole, with the commands of other keys. send_node decodes each. */
-static void test_the_list_waits_for_the_upgrade(void **state)
-{
-    (void)state;
-    struct request add = {.type = REQUEST_IGNORED_ADD, .change = bytes_of_str("report")};
-    struct event_message empty = {.source = bytes_of_str("crm")};
-    assert_int_equal(ask((struct request){.type = REQUEST_INGEST, .event = &empty}), ERR_INVALID);
-    (void)run_round();
-    assert_int_equal(in_flight(), 0); /* no report */
-    assert_int_equal(ask(add), ERR_CONFLICT);
-    assert_int_equal(ask((struct request){.type = REQUEST_IGNORED}), ERR_CONFLICT);
-    assert_int_equal(ask((struct request){.type = REQUEST_IGNORED_CLEAR}), ERR_CONFLICT);
-}
-
-static void test_a_history_waits_for_the_upgrade(void **state)
-{
-    (void)state;
-    assert_int_equal(ask((struct request){.type = REQUEST_PROFILE, .profile = 1}), ERR_NOT_FOUND);
-    assert_int_equal(ask((struct request){.type = REQUEST_HISTORY, .profile = 1}), ERR_CONFLICT);
-    assert_int_equal(
-        ask((struct request){.type = REQUEST_PROFILE, .profile = 1, .aspect = ASPECT_HISTORY}),
-        ERR_INVALID);
-}
-
 static void test_fields_of_other_types_do_not_reach_a_node(void **state)
 {
     static const uint8_t JUNK[COMMAND_TEXT_MAX + 1];
@@ -810,16 +788,12 @@ int main(void)
         IN_RIG(test_a_huge_cancel_is_refused_and_its_key_rests),
         IN_RIG(test_waiting_requests_of_a_demoted_key_do_not_start),
         IN_RIG(test_a_flooding_reader_is_penalised_only_beside_others),
-        IN_RIG(test_a_history_waits_for_the_upgrade),
-        IN_RIG(test_the_list_waits_for_the_upgrade),
         IN_RIG(test_fields_of_other_types_do_not_reach_a_node),
         IN_RIG(test_a_forged_cursor_gives_refused_links_no_listing),
         IN_RIG(test_broken_framing_stops_a_batch_and_a_broken_item_only_itself),
         IN_RIG(test_a_readers_check_accepts_recent_findings),
-        cmocka_unit_test_prestate_setup_teardown(test_a_reader_cannot_keep_cross_checks_running,
-                                                 setup, teardown, &(uint32_t){RULES_BACKUP}),
-        cmocka_unit_test_prestate_setup_teardown(test_a_cross_check_begins_again_after_a_split,
-                                                 setup, teardown, &(uint32_t){RULES_BACKUP}),
+        IN_RIG(test_a_reader_cannot_keep_cross_checks_running),
+        IN_RIG(test_a_cross_check_begins_again_after_a_split),
         IN_RIG(test_a_cancel_does_not_falsify_the_audit_log),
         IN_RIG(test_queries_of_a_restricted_writer_give_way),
         IN_RIG(test_a_cancelled_watch_costs_ten_requests),

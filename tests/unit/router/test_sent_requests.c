@@ -1,9 +1,7 @@
 /* The real router core deals the names of sent rows out to their shards. */
 #include "fake_cluster.h"
 
-#include <cluster/rules.h>
 #include <proto/sent_row.h>
-#include <segment/catalogue.h>
 
 enum { NAMES = 16 };
 
@@ -40,15 +38,9 @@ static void on_command(shard_id shard, const struct command *c, struct reply *r)
     buf_free(&packed);
 }
 
-static void start_router(uint32_t rules)
+static void start_router(void)
 {
-    struct catalogue *c;
     fake_found(2, 4, 3);
-    assert_int_equal(catalogue_decode(buf_bytes(&fake.catalogue), NULL, NULL, &c, NULL), ERR_OK);
-    c->rules = rules;
-    buf_reset(&fake.catalogue);
-    catalogue_encode(c, &fake.catalogue);
-    catalogue_drop(c);
     fake.on_command = on_command;
     fake_start();
     memset(times_asked, 0, sizeof times_asked);
@@ -95,7 +87,7 @@ static const Oneid__V1__SentAnswer *answer_of(const struct response *r)
 static void test_answers_keep_the_order_of_the_names(void **state)
 {
     (void)state;
-    start_router(RULES_SENT_ROWS);
+    start_router();
     const Oneid__V1__SentAnswer *a = answer_of(ask(SENT_VERB(GET), NAMES));
     assert_int_equal(a->n_rows, NAMES);
     for (uint32_t i = 0; i < NAMES; i++)
@@ -105,7 +97,7 @@ static void test_answers_keep_the_order_of_the_names(void **state)
 static void test_a_split_that_the_router_has_missed_repeats_no_put(void **state)
 {
     (void)state;
-    start_router(RULES_SENT_ROWS);
+    start_router();
     fake_begin_split(0);
     fake_fork();
     fake_end_split();
@@ -119,7 +111,7 @@ static void test_a_split_that_the_router_has_missed_repeats_no_put(void **state)
 static void test_a_scan_goes_to_its_slot_and_the_queries_to_shard_0(void **state)
 {
     (void)state;
-    start_router(RULES_SENT_ROWS);
+    start_router();
     assert_int_equal(answer_of(ask(SENT_VERB(SCAN), 1))->next_id, 1);
     assert_int_equal(fake.shards[0].n_commands[COMMAND_SENT_READ], 0);
     (void)answer_of(ask(SENT_VERB(LIST), 0));
@@ -129,20 +121,12 @@ static void test_a_scan_goes_to_its_slot_and_the_queries_to_shard_0(void **state
 static void test_malformed_requests_and_answers_fail(void **state)
 {
     (void)state;
-    start_router(RULES_SENT_ROWS);
+    start_router();
     assert_int_equal(ask(SENT_VERB(GET), 0)->code, ERR_INVALID);
     assert_int_equal(ask(SENT_VERB(SCAN), 2)->code, ERR_INVALID);
     assert_int_equal(ask(SENT_VERB(NO_VERB), 0)->code, ERR_INVALID);
     drops_an_answer = true;
     assert_int_equal(ask(SENT_VERB(GET), NAMES)->code, ERR_INTERNAL);
-}
-
-static void test_no_shard_is_asked_under_older_rules(void **state)
-{
-    (void)state;
-    start_router(RULES_SENT_ROWS - 1);
-    assert_int_equal(ask(SENT_VERB(LIST), 0)->code, ERR_CONFLICT);
-    assert_int_equal(fake.shards[0].n_commands[COMMAND_SENT_READ], 0);
 }
 
 #define TEST(name) cmocka_unit_test_teardown(name, fake_close)
@@ -154,7 +138,6 @@ int main(void)
         TEST(test_a_split_that_the_router_has_missed_repeats_no_put),
         TEST(test_a_scan_goes_to_its_slot_and_the_queries_to_shard_0),
         TEST(test_malformed_requests_and_answers_fail),
-        TEST(test_no_shard_is_asked_under_older_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
