@@ -227,6 +227,7 @@ static bool open_live(struct edit *d, const struct oneid_schema *live)
 {
     struct error err;
     schema_preview_note_built_in(&d->preview, live->built_in_events);
+    d->preview.rules = live->rules;
     return schema_version_open(live->version, bytes_of_str(live->text), &d->preview.from, &err) ==
                ERR_OK ||
            fail(d, ONEID_ERR_UNAVAILABLE,

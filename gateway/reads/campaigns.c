@@ -198,7 +198,7 @@ static void count_dry_run(struct ask *a, const struct oneid_result *trial)
     reviewer_gather(a, r, answer_dry_run);
 }
 
-static void on_lists_found(void *ctx)
+static void on_messages_checked(void *ctx)
 {
     struct ask *a = ctx;
     const struct review *r = a->ctx;
@@ -225,10 +225,10 @@ static void define(struct ask *a)
     if (!budget_admits_campaign(x, &d, NULL))
         return;
     struct review *r = exchange_alloc(x, sizeof *r);
-    review_start_lists(r, arena, &d);
+    review_start_messages(r, arena, &d, config_of(a));
     r->replaces = ((const struct change *)a->ctx)->replaces;
     a->ctx = r;
-    reviewer_gather(a, r, on_lists_found);
+    reviewer_gather(a, r, on_messages_checked);
 }
 
 void reads_campaign_define(struct exchange *x)

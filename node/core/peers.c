@@ -1,6 +1,7 @@
 #include "peers.h"
 
 #include <base/hash.h>
+#include <cluster/old_models.h>
 #include <core/membership/hello.h>
 #include <oneid/v1/cluster.pb-c.h>
 
@@ -351,15 +352,33 @@ static void log_missing_nodes(const struct peers *p)
     }
 }
 
+/* Shard 0 would refuse the first schema, and the cluster would never serve. The folder stays
+ * unfounded, so the node can start again with a corrected file. */
+static bool may_found(struct peers *p)
+{
+    const struct cluster_config *c = p->turn->board->config;
+    struct error err;
+    if (old_models_check(members_common_rules(&p->members), NULL, &c->schema, &err) == ERR_OK)
+        return true;
+    err.code = ERR_CONFIG;
+    (void)error_wrap(&err, "the schema of a new cluster");
+    turn_fatal(p->turn, 0, "start_failed", &err, false);
+    p->members.state = MEMBERS_FORMING;
+    return false;
+}
+
 /* @log formed: The node is a `founder` of the cluster, or a `joiner` that starts empty. An
  * unexpected `joiner` has lost its folder. */
 static void form(struct peers *p)
 {
     struct turn *t = p->turn;
     if (members_form(&p->members) != MEMBERS_FORMING) {
+        const bool is_new = p->members.state == MEMBERS_FOUNDER && p->members.generation == 0;
+        if (is_new && !may_found(p))
+            return;
         p->is_forming = false;
         /* A new cluster needs no upgrade. A restored one has the rules of its states. */
-        if (p->members.state == MEMBERS_FOUNDER && p->members.generation == 0)
+        if (is_new)
             members_raise_rules(&p->members, members_common_rules(&p->members));
         board_put_members(t->board, &p->members);
         log_event(t->board->log, LOG_LEVEL_INFO, "formed", "as=%s folder=%llx",

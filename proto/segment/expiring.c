@@ -42,7 +42,7 @@ static enum error_code parse_counter_or_level(struct parser *p, struct expr *ter
             return parser_invalid(
                 p, p->token.column,
                 CODED(level_has_no_end,
-                      "expected a counter; a level ends only with 'keep', 'given' or 'paid'"));
+                      "expected a counter; a level ends only with 'keep' or a grant"));
         term->trait = &LEVEL_TRAITS[LEVEL_RANK];
         return parser_advance(p);
     }

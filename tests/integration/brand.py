@@ -181,7 +181,7 @@ class BrandCluster(YearCluster):
         hooks.append(hooks[0] | {"name": NEWS, "consent": "marketing.sms", "price": 0.05, "receipts": "callback",
                                  "token_file": "token"})
         super().__init__(when, nodes=nodes, replicas=nodes, schema=SCHEMA, sources=SOURCES, gateway_role="admin",
-                         gateway_options="console: true", limits=SETTINGS, more_webhooks=hooks)
+                         gateway_options="console: true", limits=SETTINGS, more_webhooks=hooks, rules=25)
         for name, secret in ("provider.secret", provider_mock.SECRET), ("mini.secret", SECRET), ("token", TOKEN):
             path = pathlib.Path(self.folder, name)
             path.touch(0o600)

@@ -31,6 +31,10 @@ SECURE = os.environ.get("ONEID_TEST_SECURITY") == "keys"
 TRANSPORT = os.environ.get("ONEID_TEST_TRANSPORT", "libzmq")
 # More keys for all routers with their own process, such as "client_transport: libzmq".
 ROUTER_OPTIONS = os.environ.get("ONEID_TEST_ROUTER_OPTIONS", "")
+# Founds a cluster with rules 25, under which the models of 0.5 can still be stored.
+NODE_OF_RULES_25 = f"{BIN}/rules-25/oneid-node"
+# In a cluster file: a coupon on a counter, or the levels' `given`, `paid` or `keep: true`.
+OLD_MODELS = re.compile(r"(?m)^[^#\n]*(, +coupon: \{|^ {4,}coupon: \{|\b(given|paid): \{(?!fields)|\bkeep: true)")
 
 IDENTITIES = """identities:
   - {name: member, limit: 1}
@@ -123,9 +127,13 @@ class Cluster:
     def __init__(self, nodes=3, shards=6, routers=1, schema=SCHEMA, limits="", folder=None, name="test", replicas=1,
                  metrics=False, host_of=lambda key: "127.0.0.1", secure=SECURE, timezone="Asia/Shanghai",
                  gateways=0, gateway_options="", gateway_role="admin", sources=None, sections="", transport=TRANSPORT,
-                 inside=False, router_options=ROUTER_OPTIONS):
+                 inside=False, router_options=ROUTER_OPTIONS, rules=None):
         """`gateway_options`: more keys for each gateway, such as "limits: {body_kb: 1}". `sections`: more
-        of the cluster file. `inside`: router N runs inside node N, if there is one."""
+        of the cluster file. `inside`: router N runs inside node N, if there is one.
+
+        `rules=25`: it is founded with those, and keeps them until `upgrade`. By default it has the newest once
+        `start` returns; if its schema has a model of 0.5, it gets there by way of 25. `rules=26`: it never does."""
+        self.rules = rules
         self.inside = range(1, min(nodes, routers) + 1) if inside else ()
         self.tmp = None if folder else tempfile.TemporaryDirectory(prefix="oneid-it-")
         self.folder = folder or self.tmp.name
@@ -206,8 +214,15 @@ class Cluster:
             own.write(f"{text}\ntransport: {self.transports[key]}\n" if key in self.transports else text)
         return path
 
+    def _node_program(self, i):
+        if self.rules is None and not os.path.exists(os.path.join(self.folder, "data", f"node-{i}")):
+            with open(self.file, encoding="utf-8", errors="replace") as f:
+                if OLD_MODELS.search(f.read()):
+                    return NODE_OF_RULES_25
+        return NODE_OF_RULES_25 if self.rules == 25 else f"{BIN}/oneid-node"
+
     def start_node(self, i):
-        self._start(f"node-{i}", [f"{BIN}/oneid-node", "-c", self.file_of(f"node-{i}"), "-n", str(i)])
+        self._start(f"node-{i}", [self._node_program(i), "-c", self.file_of(f"node-{i}"), "-n", str(i)])
 
     def start_router(self, i):
         self._start(f"router-{i}", [f"{BIN}/oneid-router", "-c", self.file_of(f"router-{i}"), "-r", str(i)])
@@ -222,11 +237,17 @@ class Cluster:
             if i + 1 not in self.inside:
                 self.start_router(i + 1)
         self.wait_serving()
+        if self.rules is None and any(NODE_OF_RULES_25 in p.args for p in self.processes.values()):
+            self.upgrade()
         for i in range(len(self.gateway_ports)):
             self.start_gateway(i + 1)
         for i in range(len(self.gateway_ports)):
             self.wait_gateway(i + 1)
         return self
+
+    def upgrade(self):
+        """Switches to the newest rules."""
+        self.ctl("upgrade", "--yes", *PATIENT)
 
     def wait_serving(self):
         """Waits until all shards answer through each router."""

@@ -36,7 +36,8 @@ class PropertiesHandler(Handler):
 
 
 class MessagingCluster(AutomatedCluster):
-    def __init__(self, mock, gateways=1):
+    def __init__(self, mock, gateways=1, rules=25):
+        """Under rules 25, a step that posts to a provider can still be defined."""
         self.receiver = Receiver()
         self.receiver.RequestHandlerClass = PropertiesHandler
         hooks = [mock.webhook("aliyun_sms", name="sms", secret_file="provider", timeout_seconds=60),
@@ -45,7 +46,7 @@ class MessagingCluster(AutomatedCluster):
                  {"name": "own", "url": self.receiver.url, "secret_file": "secret", "ids": ["member"]}]
         Cluster.__init__(self, nodes=1, shards=2, gateways=gateways, schema=SCHEMA.replace("traits:\n", MORE_SCHEMA),
                          sources={"test": (KEY, ALL_RIGHTS), "till": ("till", ALL_RIGHTS, None, "fields: [city]")},
-                         gateway_options="console: true",
+                         gateway_options="console: true", rules=rules,
                          sections=f"accounts: ./accounts.yml\nwebhooks: {json.dumps(hooks)}")
         self.path_of("provider").write_text(SECRET)
         self.path_of("secret").write_text(SIGNING_SECRET)

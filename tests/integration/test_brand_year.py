@@ -100,6 +100,7 @@ class Year:
         c.ctl("segment", "define", "vips", vips(self.model.vip_from))
         for name, definition in AUTOMATIONS.items():
             c.define(name, since="now", **definition)
+        c.upgrade()  # the models of 0.5 are stored
         s.join([s.newcomer(self.rng.choice(("member", "tmall"))) for _ in range(10)])
         s.table([s.member_row(s.newcomer()) for _ in range(10)])
         self.end_round("the first members")

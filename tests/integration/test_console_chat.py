@@ -55,7 +55,7 @@ class ChatTest(unittest.TestCase):
         self.addCleanup(provider.close)
         provider.answer("http500")
         webhook = json.dumps(provider.webhook("aliyun_sms", name="sms", secret_file="sms.secret"))
-        c = self.cluster = Cluster(nodes=1, shards=2, gateways=1, secure=True, schema=SCHEMA,
+        c = self.cluster = Cluster(nodes=1, shards=2, gateways=1, secure=True, rules=25, schema=SCHEMA,
                                    timezone=zone_at_noon()[0], gateway_options="console: true",
                                    sections=f"accounts: ./accounts.yml\nwebhooks: [{webhook}]")
         self.addCleanup(c.stop)

@@ -46,7 +46,7 @@ def day(ahead):
 class CorrectedTest(SharedClusterTest):
     """Each test has its own members."""
 
-    options = {"nodes": 1, "shards": 2, "gateways": 1, "schema": SCHEMA, "timezone": ZONE,
+    options = {"nodes": 1, "shards": 2, "gateways": 1, "schema": SCHEMA, "timezone": ZONE, "rules": 25,
                "sources": {"all": (KEY, ALL_RIGHTS + ", redeem")}}
 
     def tearDown(self):

@@ -60,7 +60,7 @@ class KindsTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        c = cls.cluster = Cluster(**OPTIONS, routers=2, secure=True, gateway_options="console: true",
+        c = cls.cluster = Cluster(**OPTIONS, routers=2, rules=25, secure=True, gateway_options="console: true",
                                   sections="accounts: ./accounts.yml")
         cls.addClassCleanup(c.stop)
         give_secret(c)

@@ -65,7 +65,7 @@ class GrantsTest(LevelsCase):
     maxDiff = None
 
     def test_desks_members_and_marketers(self):
-        c = self.cluster = Cluster(nodes=1, shards=2, gateways=1, secure=True, schema=SCHEMA, timezone=ZONE,
+        c = self.cluster = Cluster(nodes=1, shards=2, gateways=1, secure=True, rules=25, schema=SCHEMA, timezone=ZONE,
                                    sources=SOURCES, gateway_options="console: true",
                                    sections="accounts: ./accounts.yml")
         self.addCleanup(c.stop)

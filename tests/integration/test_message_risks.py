@@ -45,6 +45,7 @@ class MessageRisksTest(unittest.TestCase):
                  self.mock.webhook("wechat_subscribe", name="mini", secret_file="provider", ids=["openid"])]
         targets = [{"url": f"{self.mock.url}/", "networks": ["127.0.0.1"]}]
         c = self.cluster = Cluster(
+            rules=25,
             nodes=1, shards=1, gateways=1, schema=SCHEMA, secure=False, sources={"test": (KEY, ALL_RIGHTS)},
             gateway_options="console: true",
             sections=f"accounts: ./accounts.yml\nwebhooks: {json.dumps(hooks)}\nwebhook_targets: {json.dumps(targets)}")

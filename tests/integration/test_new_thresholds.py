@@ -31,7 +31,8 @@ def members(prefix, n):
 
 class ThresholdsTest(unittest.TestCase):
     def test_plain_and_kept_levels(self):
-        c = self.cluster = AutomatedCluster(schema=SCHEMA, gateway_role="admin", gateway_options="console: true")
+        c = self.cluster = AutomatedCluster(schema=SCHEMA, gateway_role="admin", gateway_options="console: true",
+                                            rules=25)
         self.addCleanup(c.stop)
         add_account(c, "admin", "admin")
         c.start()

@@ -183,7 +183,7 @@ class LevelsTest(LevelsCase):
             self.assertEqual(c.count("level = plus"), cards, part)
 
     def test_adding_given_to_plain_levels_names_the_only_change(self):
-        c = self.start(schema=SCHEMA.replace(NEW_KEYS, "").replace("silver: ", "basic: 0, silver: "))
+        c = self.start(schema=SCHEMA.replace(NEW_KEYS, "").replace("silver: ", "basic: 0, silver: "), rules=25)
         c.events([order("ann", 4000, years_ago=1), order("ann", 1000), order("bo", 4999), gift("cy", None)])
         keys = ("member:ann", "member:bo", "member:cy")
         self.assertEqual([c.json("get", key).get("level") for key in keys], ["gold", "silver", None])
@@ -192,7 +192,7 @@ class LevelsTest(LevelsCase):
         self.assertEqual([c.json("get", key).get("level") for key in keys], ["gold", "silver", "basic"])
 
     def test_each_change_of_the_schema_rates_stored_people_again(self):
-        c = self.start(schema=SCHEMA.replace(NEW_KEYS, ""))
+        c = self.start(schema=SCHEMA.replace(NEW_KEYS, ""), rules=25)
         c.events([order("ann", 4000, years_ago=1), order("ann", 1500), gift("bo", "silver")])
         self.assertEqual([e["values"] for e in self.watch("--fields", "level", "--from", "start")], [{"level": "gold"}])
         self.assertIn("ends only with", c.ctl("count", "expiring(level, 30d) > 0", check=False).stderr)

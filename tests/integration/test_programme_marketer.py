@@ -177,7 +177,7 @@ class LevelsTest(test_csv_shops.ShopTest):
         self.cluster = Cluster(nodes=1, shards=1, schema=PLAIN).start()
         self.addCleanup(self.cluster.stop)
         text = f"{HEAD}d1,金卡,\nd2,普通会员,\nd3,V2,\n"
-        self.assertIn("会员等级: skip  # to import these levels, add 'given'", self.preview(text))
+        self.assertIn("会员等级: skip  # to import these levels, write grant level", self.preview(text))
         (note,) = self.load(text)["reconciliation"]["notes"]
         self.assertEqual((note["kind"], note["column"], note["rows"]), ("skipped_level", "会员等级", 2))
 

@@ -49,7 +49,7 @@ def ago(days):
 class PreviewTest(unittest.TestCase):
     def test_the_programme_is_read_tried_and_saved(self):
         c = self.cluster = Cluster(nodes=1, shards=2, gateways=1, schema=SCHEMA, gateway_options="console: true",
-                                   sections="accounts: ./accounts.yml", sources={"test": (KEY, ALL_RIGHTS)})
+                                   sections="accounts: ./accounts.yml", sources={"test": (KEY, ALL_RIGHTS)}, rules=25)
         self.addCleanup(c.stop)
         for name, options in ACCOUNTS.items():
             add_account(c, name, *options)

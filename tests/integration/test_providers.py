@@ -38,7 +38,7 @@ class ProviderRig:
         targets = [{"url": cls.mock.url + "/", "networks": ["127.0.0.1"]}]
         c = cls.cluster = Cluster(nodes=1, shards=1, gateways=1, schema=SCHEMA, gateway_options="console: true",
                                   secure=True, sections=f"accounts: ./accounts.yml\nwebhooks: {json.dumps(hooks)}\n"
-                                                        f"webhook_targets: {json.dumps(targets)}")
+                                                        f"webhook_targets: {json.dumps(targets)}", rules=25)
         cls.addClassCleanup(c.stop)
         pathlib.Path(c.folder, "secret").write_text(SECRET + " \t\r\n", encoding="utf-8-sig")
         add_account(c, "boss", "admin")

@@ -44,7 +44,8 @@ class ReceiptTest(unittest.TestCase):
                                 queues={"SmsReport": "Q-SmsReport", "SmsUp": "Q-SmsUp"}),
                  pulled.webhook("tencent_sms", name="ten_pull", receipts="pull", **keys),
                  {"name": "trial", "provider": "trial", "ids": ["phone"], "cap": {"posts": 2, "per": "7d"}}]
-        c = cls.cluster = AutomatedCluster(hooks, schema=SCHEMA.replace("traits:\n", PHONE), metrics=True, secure=True,
+        c = cls.cluster = AutomatedCluster(hooks, rules=25,
+                                           schema=SCHEMA.replace("traits:\n", PHONE), metrics=True, secure=True,
                                            gateway_options="access_log: true")
         cls.addClassCleanup(c.stop)
         pathlib.Path(c.folder, "provider").write_text(SECRET)

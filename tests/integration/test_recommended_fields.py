@@ -54,7 +54,7 @@ class RecommendingCluster(AutomatedCluster):
     def __init__(self, mock):
         self.receiver = mock
         channel = mock.webhook("aliyun_sms", name="sms", secret_file="provider", consent="marketing.sms")
-        Cluster.__init__(self, nodes=1, shards=2, gateways=1, schema=SCHEMA, timezone=zone_at_noon()[0],
+        Cluster.__init__(self, nodes=1, shards=2, gateways=1, rules=25, schema=SCHEMA, timezone=zone_at_noon()[0],
                          sources=SOURCES, sections=f"channels: {json.dumps([channel], ensure_ascii=False)}")
         pathlib.Path(self.folder, "provider").write_text(SECRET)
 

@@ -28,7 +28,8 @@ class SharedOptOutTest(unittest.TestCase):
         cls.addClassCleanup(mock.close)
         hooks = [mock.webhook("aliyun_sms", name="ali", secret_file="provider", consent=SMS),
                  mock.webhook("wechat_template", name="official", secret_file="provider", ids=["openid"])]
-        c = cls.cluster = AutomatedCluster(hooks, schema=SCHEMA.replace("traits:\n", IDENTITIES), sources=SOURCES)
+        c = cls.cluster = AutomatedCluster(hooks, schema=SCHEMA.replace("traits:\n", IDENTITIES), sources=SOURCES,
+                                           rules=25)
         cls.addClassCleanup(c.stop)
         pathlib.Path(c.folder, "provider").write_text(SECRET)
         pathlib.Path(c.folder, "web.secret").touch(0o600)

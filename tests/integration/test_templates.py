@@ -123,8 +123,8 @@ class TemplateTest(unittest.TestCase):
         campaign = {"audience": "false", "steps": [{"name": "s", "send": "fax"}]}
         out = c.ctl("campaign", "define", "bad", "-", data=json.dumps(campaign), check=False)
         self.assertIn("over_limit: newest", out.stderr)
-        old = self.put("old", "false", [{"name": "s", "post": "sms", "template": "1"}], "?dry_run=true")
-        self.assertEqual([note.split(":")[0] for note in old["notes"]], ["these steps also text people at night"])
+        old = self.put("old", "false", [{"name": "s", "post": "sms", "template": "1"}], "?dry_run=true", 409)
+        self.assertIn("name it with 'send'", old["error"]["message"])
         c.events([message("phone:13900136009", tags=["c"], **YES)])
         c.template("noon", {"channel": "sms", "code": "N", "text": "你好"})
         for name in ("evening", "noon"):

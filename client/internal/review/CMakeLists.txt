@@ -3,7 +3,7 @@ oneid_layer(review
     HEADERS include/review/campaigns.h
             include/review/letters.h include/review/results.h include/review/review.h include/review/specimen.h
             include/review/uplift.h include/review/wording.h
-    SOURCES answer.c dry_run.c edit.c effect.c listed.c missed.c nameless.c new_levels.c resume.c risks.c review.c steps.c
+    SOURCES answer.c dry_run.c edit.c effect.c listed.c missed.c nameless.c new_levels.c old_posts.c resume.c risks.c review.c steps.c
             campaigns.c letters.c runless.c sample.c specimen.c results.c results_answer.c results_paid.c results_text.c uplift.c wording.c
     USES oneid_automation oneid_client oneid_cluster oneid_formats oneid_health oneid_recommend oneid_segment
     OWNS m PkgConfig::JANSSON)

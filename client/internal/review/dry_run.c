@@ -313,6 +313,9 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
         {.ask = ask_check, .take = take_check},
         {.ask = steps_ask_all, .take = take_stored, .excuse = excuse_stored},
         {.ask = ask_counts, .take = take_counts, .excuse = explain_counts},
+        {old_posts_ask_stored, old_posts_take_stored, old_posts_excuse_stored,
+         old_posts_need_stored},
+        {risks_ask_schema, old_posts_take_rules, old_posts_excuse_rules, old_posts_are_added},
         {listed_ask, listed_take, NULL, listed_is_due},
         {ask_fork, take_fork, explain_counts, has_more_forks},
         {ask_message, take_message, explain_counts, has_more_messages},
@@ -332,6 +335,8 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
                                                : NULL);
     risks_keep_webhooks(r, config);
     risks_prepare(r);
+    if (!a->is_campaign)
+        old_posts_prepare(r);
 }
 
 static void take_used_name(struct review *r, const struct oneid_result *result)
@@ -345,6 +350,9 @@ void review_start_define(struct review *r, struct arena *arena, const struct aut
 {
     static const struct review_stage STAGES[] = {
         {.ask = steps_ask_all, .take = take_stored, .excuse = review_excuse_refusal},
+        {old_posts_ask_stored, old_posts_take_stored, old_posts_excuse_stored,
+         old_posts_need_stored},
+        {risks_ask_schema, old_posts_take_rules, old_posts_excuse_rules, old_posts_are_added},
         {listed_ask, listed_take, NULL, listed_is_due},
         {risks_ask_schema, risks_take_schema, review_excuse_refusal, risks_needs_schema},
         {ask_counts, take_used_name, review_excuse_refusal, may_reuse_name},
@@ -358,5 +366,6 @@ void review_start_define(struct review *r, struct arena *arena, const struct aut
     r->definition.starts = NULL; /* as in the dry run */
     risks_keep_webhooks(r, config);
     risks_prepare(r);
+    old_posts_prepare(r);
     risks_note(r);
 }

@@ -64,11 +64,19 @@ void listed_take(struct review *r, const struct oneid_result *result)
     }
 }
 
-void review_start_lists(struct review *r, struct arena *arena, const struct automation *a)
+void review_start_messages(struct review *r, struct arena *arena, const struct automation *a,
+                           const struct cluster_config *config)
 {
-    static const struct review_stage STAGES[] = {{.ask = listed_ask, .take = listed_take},
-                                                 {.ask = NULL}};
+    static const struct review_stage STAGES[] = {
+        {old_posts_ask_stored, old_posts_take_stored, old_posts_excuse_stored,
+         old_posts_need_stored},
+        {risks_ask_schema, old_posts_take_rules, old_posts_excuse_rules, old_posts_are_added},
+        {listed_ask, listed_take, NULL, listed_is_due},
+        {.ask = NULL},
+    };
     *r = (struct review){.definition = *a, .arena = arena, .stage = STAGES};
-    if (!listed_is_due(r))
-        review_end(r);
+    risks_keep_webhooks(r, config);
+    old_posts_prepare(r);
+    while (r->stage->ask && !r->stage->has_more(r))
+        r->stage++;
 }

@@ -16,10 +16,11 @@ static enum error_code check_webhooks(const struct cluster_config *config,
             continue;
         const struct cluster_webhook *w = s->post ? cluster_step_webhook(config, s->post) : NULL;
         if (w && w->provider && !s->template)
-            return error_set(
-                err, ERR_INVALID,
-                CODED(step_needs_template, "step %s: the provider of '%s' needs a 'template'"),
-                s->name, s->post);
+            return error_set(err, ERR_INVALID,
+                             CODED(step_needs_template,
+                                   "step %s: the provider of '%s' needs a 'template'; define one, "
+                                   "and name it with 'send' in place of 'post'"),
+                             s->name, s->post);
         if (s->post && !w)
             return error_set(
                 err, ERR_INVALID,
@@ -139,7 +140,8 @@ void review_end(struct review *r)
 /* Does a missing figure stop it? Otherwise the change goes on with a note. */
 static bool review_needs_figures(const struct review *r)
 {
-    return r->change.kind == REVIEW_NO_CHANGE || r->change.is_dry_run || r->change.leaves_out;
+    return r->change.kind == REVIEW_NO_CHANGE || r->change.is_dry_run || r->change.leaves_out ||
+           r->added_post;
 }
 
 bool review_excuse_refusal(struct review *r, const struct oneid_result *result)

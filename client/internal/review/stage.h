@@ -96,6 +96,16 @@ struct oneid_call *listed_ask(struct review *r, struct oneid_client *client);
 void listed_take(struct review *r, const struct oneid_result *result);
 bool listed_is_due(const struct review *r);
 
+/* The two stages of old_posts.c. Prepare them after risks_keep_webhooks. */
+void old_posts_prepare(struct review *r);
+struct oneid_call *old_posts_ask_stored(struct review *r, struct oneid_client *client);
+void old_posts_take_stored(struct review *r, const struct oneid_result *result);
+bool old_posts_excuse_stored(struct review *r, const struct oneid_result *result);
+bool old_posts_need_stored(const struct review *r);
+void old_posts_take_rules(struct review *r, const struct oneid_result *result);
+bool old_posts_excuse_rules(struct review *r, const struct oneid_result *result);
+bool old_posts_are_added(const struct review *r);
+
 /* The stage of nameless.c. */
 struct oneid_call *nameless_ask(struct review *r, struct oneid_client *client);
 void nameless_take(struct review *r, const struct oneid_result *result);

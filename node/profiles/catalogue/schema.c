@@ -8,6 +8,7 @@
 #include "records.h"
 
 #include <cluster/former_steps.h>
+#include <cluster/old_models.h>
 #include <cluster/schema_change.h>
 
 enum { ROW_VERSION = 1, ROW_VERSION_STEPS = 2 };
@@ -170,6 +171,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
         rc = rules_require(rules, RULES_RUNS, "an earning rule with the key 'first'", err);
     if (rc == ERR_OK && next->config->schema.programme_key)
         rc = rules_require(rules, RULES_PROGRAMME, next->config->schema.programme_key, err);
+    if (rc == ERR_OK)
+        rc = old_models_check(rules, was ? &was->config->schema : NULL, &next->config->schema, err);
     if (rc == ERR_OK && rules >= RULES_ACCOUNT)
         rc = kind_rows_check_schema(m, &next->config->schema, err);
     if (rc == ERR_OK && was)

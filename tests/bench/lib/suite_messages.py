@@ -19,6 +19,13 @@ from .suite_automations import Automated, Work, costs, rates, rest
 from .truth import Mismatch
 
 ANSWER_MS, TARGET, RATE, RATE_SECONDS, FIRST_PHONE = 50, 500, 100, 30, 13900000000
+SCHEMA = """identities:
+  - {name: phone, limit: 3, normalize: phone, over_limit: newest}
+traits:
+  - {name: name, type: string}
+  - {name: points, type: counter}
+consents: {marketing: [sms]}
+"""
 
 
 class Messaging(Automated):
@@ -29,11 +36,11 @@ class Messaging(Automated):
         self.mock, self.secret = mock, secret
 
     def schema(self) -> str:
-        return super().schema() + "\nconsents: {marketing: [sms]}\n"
+        return SCHEMA
 
     def configure(self, **options: object) -> None:
         hook = self.mock.webhook("aliyun_sms", name="sms", secret_file="sms.secret", consent="marketing.sms",
-                                 cap={"posts": 10, "per": "7d"})
+                                 cap={"posts": 10, "per": "7d"}, hours="00:00..24:00")
         super().configure(sections=f"webhooks: {json.dumps([hook])}", **options)
         file = pathlib.Path(self.cluster.folder, "sms.secret")
         file.touch(0o600)
@@ -60,13 +67,15 @@ def campaign(ctx: Context, system: Messaging, name: str, people: int, rate: int 
             raise Mismatch(f"{sent} messages went out in {seconds:.1f} s, at a rate of {rate}/s")
         return sent >= people
 
+    system.cluster.ctl("template", "define", name, "-", data=json.dumps({
+        "channel": "sms", "code": name, "text": "${name}，您有${points}积分",
+        "values": {"name": {"of": "name"}, "points": {"of": "points"}}}))
     rest(ctx, system)
     system.mock.reset()
     system.cluster.reset_peak_memory("gateway-1")
     cpu, began = machine.cpu_of(system.pids()), time.monotonic()
     system.automate(name, {"when": f"points <= {people}", "steps": [
-        {"name": "text", "post": "sms", "template": name, "params": {"name": "name", "points": "points"},
-         **({"rate": f"{rate}/s"} if rate else {})}]})
+        {"name": "text", "send": name, **({"rate": f"{rate}/s"} if rate else {})}]})
     machine.wait_for(is_sent, f"{people} messages are sent", 120 + people // 50)
     machine.wait_for(lambda: system.count(f"count(step where automation = {name} and outcome = done) = 1") == people,
                      "all messages are recorded")

@@ -45,7 +45,7 @@ class PlainLevels(Oneid):
 
 class KeptLevels(Oneid):
     def schema(self) -> str:
-        return PLAIN + "  keep: true\n"
+        return PLAIN + "  keep: rolling\n"
 
 
 def write_orders(path: str, members: int) -> tuple[dict[tuple[str, str], int], int]:

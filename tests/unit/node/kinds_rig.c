@@ -221,7 +221,7 @@ static void add_schema(struct world *w)
     const char *const texts[] = {with_table, with_coupon, own, SCHEMA};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         (void)RUN(0, .type = COMMAND_SCHEMA, .content = bytes_of_str(texts[i]),
-                  .rules = records_rules);
+                  .rules = records_rules < RULES_ONE_MODEL ? records_rules : RULES_ONE_MODEL - 1);
 }
 
 static void reserve(struct world *w, const char *holder, const char *name)

@@ -66,7 +66,7 @@ void rated_apply(struct world *w, const char *schema)
         fail_msg("%s", err.msg);
     struct command c = {.type = COMMAND_SCHEMA,
                         .content = config->schema_text,
-                        .rules = RULES_NEWEST,
+                        .rules = RULES_ONE_MODEL - 1, /* a first schema may have the old models */
                         .catalogue = machine_catalogue(w->machines[0])->version};
     struct reply r = world_run_at(w, 0, &c);
     cluster_config_close(config);

@@ -1,6 +1,7 @@
 /* The stocks of coupons in the machine: retries, returns, and the passing of time. */
 #include "machine_rig.h"
 
+#include <segment/catalogue.h>
 #include <cluster/coupon.h>
 #include <cluster/rules.h>
 #include <oneid/v1/allowances.pb-c.h>
@@ -13,13 +14,14 @@
 
 enum { STOCK = 300 };
 
+static const char SCHEMA[] =
+    "timezone: UTC\n"
+    "identities: [{name: member, limit: 1}]\n"
+    "traits: [{name: points, type: counter},\n"
+    "  {name: mug, type: counter, min: 0, coupon: {price: {points: 1}, stock: 300}}]\n";
+
 static struct reply declare_mug(struct world *w, uint32_t rules)
 {
-    static const char SCHEMA[] =
-        "timezone: UTC\n"
-        "identities: [{name: member, limit: 1}]\n"
-        "traits: [{name: points, type: counter},\n"
-        "  {name: mug, type: counter, min: 0, coupon: {price: {points: 1}, stock: 300}}]\n";
     return world_run_at(
         w, 0,
         &(struct command){.type = COMMAND_SCHEMA, .content = bytes_of_str(SCHEMA), .rules = rules});
@@ -93,11 +95,28 @@ static void test_coupons_need_their_rules(void **state)
     assert_int_equal(declare_mug(*state, RULES_COUPONS - 1).error, ERR_CONFLICT);
 }
 
+static void test_a_coupon_on_a_counter_cannot_be_added_from_its_rules(void **state)
+{
+    static const char PLAIN[] = "timezone: UTC\nidentities: [{name: member, limit: 1}]\n";
+    struct world *w = *state;
+    assert_int_equal(declare_mug(w, RULES_ONE_MODEL).error, ERR_CONFLICT);
+    struct command c = {
+        .type = COMMAND_SCHEMA, .content = bytes_of_str(PLAIN), .rules = RULES_ONE_MODEL};
+    assert_int_equal(world_run_at(w, 0, &c).status, REPLY_OK);
+    c = (struct command){.type = COMMAND_SCHEMA,
+                         .content = bytes_of_str(SCHEMA),
+                         .catalogue = machine_catalogue(w->machines[0])->version};
+    const struct reply r = world_run_at(w, 0, &c);
+    assert_int_equal(r.error, ERR_CONFLICT);
+    assert_memory_equal(r.text.data, "trait mug: 'coupon'", strlen("trait mug: 'coupon'"));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, world_setup, world_teardown)
-    const struct CMUnitTest tests[] = {TEST(test_a_unit_is_taken_once_and_returned_once),
-                                       TEST(test_an_old_reservation_pays_for_nothing),
-                                       TEST(test_coupons_need_their_rules)};
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_unit_is_taken_once_and_returned_once),
+        TEST(test_an_old_reservation_pays_for_nothing), TEST(test_coupons_need_their_rules),
+        TEST(test_a_coupon_on_a_counter_cannot_be_added_from_its_rules)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

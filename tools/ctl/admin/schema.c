@@ -33,8 +33,10 @@ static int fetch(struct session *s, struct schema_version **out, struct schema_p
         complain("the cluster's schema cannot be read, it is of another release: %s", err.msg);
         rc = EXIT_PROBLEM;
     }
-    if (schema && p)
+    if (schema && p) {
         schema_preview_note_built_in(p, schema->built_in_events);
+        p->rules = schema->rules;
+    }
     oneid_result_free(r);
     return *out ? rc : EXIT_PROBLEM;
 }

@@ -66,10 +66,11 @@ static int count(struct session *s, const struct options *o, struct oneid_call *
     return rc;
 }
 
-static bool has_its_lists(struct session *s, const struct automation *a, struct arena *arena)
+static bool admits_messages(struct session *s, const struct automation *a,
+                            const struct cluster_config *config, struct arena *arena)
 {
     struct review review;
-    review_start_lists(&review, arena, a);
+    review_start_messages(&review, arena, a, config);
     return reviewed_gather(s, &review) == EXIT_OK;
 }
 
@@ -86,7 +87,7 @@ static int define(struct session *s, const struct options *o)
         review_read_campaign(o->args[1], buf_bytes(&text), config, &arena, &a, &err) != ERR_OK ||
         template_copy(s, config, &a, &arena, &err) != ERR_OK) {
         definitions_complain_of_file(o->args[2], o->args[1], err.msg);
-    } else if (has_its_lists(s, &a, &arena)) {
+    } else if (admits_messages(s, &a, config, &arena)) {
         struct oneid_call *call =
             campaigns_define(s->client, o->args[1], (const char *)a.text.data, NULL, o->dry_run, 0);
         rc = o->dry_run ? count(s, o, call, config, &arena) : change(s, o, call);

@@ -1,6 +1,7 @@
 #include <formats/schema_preview.h>
 
 #include <base/coded.h>
+#include <cluster/old_models.h>
 #include <cluster/schema_change.h>
 #include <formats/codes.h>
 
@@ -175,6 +176,8 @@ void schema_preview_compare(struct schema_preview *p)
         add_grant_event(p);
     if (schema_preview_is_same(p))
         return;
+    old_models_compare(p->rules, schema_version_schema(p->from), schema_version_schema(p->to),
+                       on_change, p);
     schema_compare(p->from->config, p->to->config, on_change, p);
     judge(p);
 }

@@ -101,9 +101,7 @@ void guess_levels(struct guess *g)
         return;
     }
     if (!given && !expects_grants(g->schema)) {
-        p->note = CODED(
-            levels_need_given,
-            "to import these levels, add 'given' to the schema's levels, or write grant level");
+        p->note = CODED(levels_need_given, "to import these levels, write grant level");
         return;
     }
     p->column = column_of(given, "level");

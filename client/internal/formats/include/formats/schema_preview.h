@@ -16,6 +16,7 @@ struct schema_preview {
     struct schema_version *from, *to; /* owned. The number of `to` is 0 for a new text */
     bool is_guarded;                  /* `from` is in force, so changes may be refused */
     bool may_convert, needs_convert;
+    uint32_t rules;          /* the cluster's, if `from` is in force; else 0 */
     const char *grant_event; /* the name that the cluster has for it; NULL: none */
     size_t n_refused;
     struct buf changes;   /* each u8 effect, then text, held_by and advice with their NULs */

@@ -119,6 +119,8 @@ struct review {
     const char *missed;       /* selects those whose only day has passed; NULL: nothing to count */
     bool has_counted_runless; /* the orders without a run are asked for once */
     bool has_unjudged_posts;  /* the schema is needed for them */
+    const char *added_post;   /* a step of old_posts.c that is not yet known to be allowed */
+    bool has_compared_posts;  /* with those of the stored definition */
     struct cluster_webhook *webhooks; /* for steps; without addresses and secrets */
     size_t n_webhooks;
     struct arena *arena;
@@ -153,8 +155,10 @@ void review_start_campaign(struct review *r, struct arena *arena, const struct a
 void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a,
                           const struct cluster_config *config);
 
-/* Before a campaign is defined: fails if a message names a list that no recommender has. */
-void review_start_lists(struct review *r, struct arena *arena, const struct automation *a);
+/* Before a campaign is defined: fails if it adds a post to a provider without `send`, or if a
+ * message names a list that no recommender has. */
+void review_start_messages(struct review *r, struct arena *arena, const struct automation *a,
+                           const struct cluster_config *config);
 
 /* The reviews of changes. Missing figures fail only a dry run, or one that leaves people out. */
 void review_start_define(struct review *r, struct arena *arena, const struct automation *a,

@@ -1,0 +1,15 @@
+/* The models of release 0.5 in a schema: coupons on counters, and the levels' `given`, `paid` and
+ * `keep: true`. From RULES_ONE_MODEL, a schema may keep, edit and remove them, but not add one. */
+#ifndef CLUSTER_OLD_MODELS_H
+#define CLUSTER_OLD_MODELS_H
+
+#include <cluster/schema_change.h>
+
+/* Reports each addition as a change that is refused. `was` NULL: `now` is a cluster's first. */
+void old_models_compare(uint32_t rules, const struct schema *was, const struct schema *now,
+                        schema_change_cb cb, void *ctx);
+/* ERR_CONFLICT with the first of them. */
+enum error_code old_models_check(uint32_t rules, const struct schema *was, const struct schema *now,
+                                 struct error *err);
+
+#endif
