@@ -79,9 +79,8 @@ elseif(RDKAFKA_FOUND)
 else()
     message(STATUS "oneid-feed is not built: it needs librdkafka-dev, libmariadb-dev and libpq-dev")
 endif()
-# Only release 0.1 needs these two. No other folder of the product depends on them.
+# Only release 0.1 needs it. No other folder of the product depends on it.
 add_subdirectory(tools/convert)
-add_subdirectory(client/compat)
 if(BUILD_TESTING)
     add_subdirectory(tests)
 endif()

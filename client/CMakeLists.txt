@@ -39,7 +39,7 @@ configure_package_config_file(oneidConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/o
     INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/oneidConfigVersion.cmake
     COMPATIBILITY AnyNewerVersion)
-# A request for 0.1 goes on to LIBDIR/oneid-0.1.
+# Release 0.1 had another interface.
 file(APPEND ${CMAKE_CURRENT_BINARY_DIR}/oneidConfigVersion.cmake
     "if(PACKAGE_FIND_VERSION VERSION_LESS 0.2)\n  set(PACKAGE_VERSION_COMPATIBLE FALSE)\nendif()\n")
 # oneid.pc names folders relative to itself, so it holds under any prefix.

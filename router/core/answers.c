@@ -1,7 +1,5 @@
 #include "answers.h"
 
-#include "old_library.h"
-
 #include <stdlib.h>
 
 enum {
@@ -18,7 +16,6 @@ struct client_message *answers_expect(const struct router_client *from, const st
                                      .client_ms = e->epoch <= INT64_MAX ? (msec_t)e->epoch : 0,
                                      .shard = CLUSTER_SHARDS_MAX,
                                      .is_lone = e->items == 1,
-                                     .is_of_old_library = old_library_has_sent(e),
                                      .open = e->items};
     return c;
 }
@@ -70,7 +67,7 @@ void answers_abandon(struct answers *a, struct client_message *c, uint32_t n)
 static bool wants_hint(const struct client_message *c, enum request_type type)
 {
     return c->is_lone && (type == REQUEST_RESOLVE || type == REQUEST_PROFILE) &&
-           c->shard < CLUSTER_SHARDS_MAX && !c->is_of_old_library;
+           c->shard < CLUSTER_SHARDS_MAX;
 }
 
 size_t answers_add(struct answers *a, struct client_message *c, enum request_type type,
@@ -86,10 +83,7 @@ size_t answers_add(struct answers *a, struct client_message *c, enum request_typ
             hints_put(a->hints, c->shard, &c->out);
     }
     size_t before = c->out.len;
-    if (c->is_of_old_library)
-        old_library_encode(type, resp, &c->out);
-    else
-        response_encode(resp, &c->out);
+    response_encode(resp, &c->out);
     size_t size = c->out.len - before;
     c->n_out++;
     c->open--;

@@ -17,9 +17,8 @@ struct client_message {
     uint32_t n_out;
     shard_id shard; /* of the last reply to one of its tasks; CLUSTER_SHARDS_MAX: none yet */
     bool is_lone;   /* it has one request */
-    bool is_of_old_library;
-    bool is_gone;  /* its connection has closed */
-    bool is_dirty; /* it got answers in this turn */
+    bool is_gone;   /* its connection has closed */
+    bool is_dirty;  /* it got answers in this turn */
     struct client_message *next_dirty;
 };
 

@@ -30,10 +30,6 @@ target_link_libraries(oneid-test-hanging-sync PRIVATE oneid_warnings oneid_node_
 target_link_options(oneid-test-hanging-sync PRIVATE LINKER:--wrap=fsync,--wrap=fdatasync,--wrap=write)
 add_dependencies(threaded_tests oneid-test-hanging-sync)
 
-# Only for the linter: test_old_library.py builds these against an installed tree.
-add_library(oneid-test-old-programs OBJECT EXCLUDE_FROM_ALL old_library/calls.c old_library/example.c)
-target_link_libraries(oneid-test-old-programs PRIVATE oneid_warnings oneid-0.1)
-
 add_custom_target(examples)
 foreach(program ingest lookup watch)
     add_executable(oneid-example-${program} ${PROJECT_SOURCE_DIR}/client/example/${program}.c)

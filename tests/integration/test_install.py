@@ -72,7 +72,7 @@ class InstallTest(FolderTest):
             "tools": ["bin/oneidctl", "bin/oneid-load", "share/doc/oneid/docs/upgrades.md",
                       "share/doc/oneid/docs/zh-CN/pictures/guide-today.png",
                       "share/bash-completion/completions/oneidctl"],
-            "library": [f"{lib}/liboneid.so.0.2", f"{lib}/liboneid.so.0"],
+            "library": [f"{lib}/liboneid.so.0.2"],
             "headers": [f"{lib}/liboneid.so", f"{lib}/pkgconfig/oneid.pc", f"{lib}/cmake/oneid/oneidConfig.cmake",
                         "include/oneid/oneid.h", "include/oneid/v1/client.proto"]}
         if all(setting(f"{name}_FOUND") for name in FEED_LIBRARIES):
