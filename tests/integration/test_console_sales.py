@@ -365,25 +365,19 @@ class SalesTest(browser.ConsoleTest):
         self.leads_to(str(day), 8, buyers(during(day, day, cities[OTHERS])))
 
     def troubles(self):
-        """The page gets changed answers: a silent shard would cost a deadline, and older rules an older release."""
+        """The page gets changed answers: a silent shard would cost a deadline."""
         b = self.b
         b.script("""const real = fetch;
             window.fetch = async (url, options) => {
                 const answer = await real(url, options);
                 if (!options.body?.includes('"of"')) return answer;
-                if (window.isOld) return Response.json({error: {code: 'conflict', message: ''}}, {status: 409});
                 return Response.json({...await answer.json(), partial: !options.body.includes('month_of')});
             }""")
         b.click("同期群")
         b.see("以下数字不包含他们")
         b.click("下载 CSV")
         b.see("文件会缺少他们")
-        b.script("window.isOld = true")
-        b.click("销售")
-        b.see("完成升级后，即可使用该报表")
         b.open("overview")
-        b.see("完成升级后，即可查看销售", "新增会员")
-        self.assertIsNone(b.peek("[role=alert]"))
 
     def other_accounts(self):
         b = self.b

@@ -20,9 +20,6 @@ export class ApiError extends Error {
 export const partsOfError = (error: unknown): Parts | undefined =>
   error instanceof ApiError ? error.parts : undefined;
 
-/** Of a read: the cluster still runs under older rules. */
-export const needsUpgrade = (error?: Error): boolean => error instanceof ApiError && error.status === 409;
-
 export async function errorOf(response: Response): Promise<ApiError> {
   const body = (await response.json().catch(() => null)) as Partial<Failure> | null;
   const { code = 'http', message = `HTTP ${response.status}`, message_parts } = body?.error ?? {};

@@ -16,10 +16,6 @@ export const salesWords = texts({
   returning: ['Returning buyers', '老客'],
   newness: ['New and returning buyers', '新老客'],
   currency: [(name: string) => `Amounts are in ${name}.`, (name: string) => `金额单位：${name.replace('CNY', '元')}。`],
-  needsUpgrade: [
-    'Sales, cohorts and funnels begin when an administrator has finished the upgrade.',
-    '管理员完成升级后，即可查看销售、同期群和漏斗。',
-  ],
 });
 
 export interface SalesFigure {

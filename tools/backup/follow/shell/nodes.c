@@ -141,8 +141,7 @@ enum error_code nodes_explain(const struct nodes *n, node_id node, struct error 
     if (trouble == LINK_KEY_REFUSED)
         return error_set(err, ERR_DENIED,
                          "node %u refuses the key: its list of allowed keys must have it with the "
-                         "role backup. A node of an older release needs the new one, and then "
-                         "'oneidctl upgrade'",
+                         "role backup",
                          node);
     const char *hint = trouble == LINK_NO_HANDSHAKE
                            ? "; it may have another key than the list names, or other security"

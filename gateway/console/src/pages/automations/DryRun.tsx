@@ -1,9 +1,8 @@
 /** Shows whom a definition would reach, and then saves it. */
 import type { JSX } from 'preact';
-import { call, partsOfError } from '../../core/api';
+import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
-import { argsOf } from '../../core/parts';
 import { go } from '../../core/route';
 import { texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
@@ -35,15 +34,6 @@ const t = texts({
   edit: [
     'This replaces the saved one. Members who have finished get no added step.',
     '将覆盖已保存的内容。已走完流程的会员不会补发新增步骤。',
-  ],
-  upgrade: [
-    'Campaigns, templates and some settings work when an admin has finished the upgrade, with oneidctl upgrade.',
-    '管理员执行 oneidctl upgrade 完成升级后，才能使用活动、模板和部分设置。',
-  ],
-  meanwhile: ['Until then, begin with “New automation”.', '在此之前，请从“新建自动化”开始。'],
-  withoutGifts: [
-    'Until the upgrade is finished, give only points, and leave the days for taking gifts back empty.',
-    '完成升级之前只能发放积分，并请将“退款时收回赠礼的期限”留空。',
   ],
   start: ['Start', '启动'],
   schedule: ['Schedule it', '定时启动'],
@@ -115,15 +105,6 @@ export function DryRunDialog(props: Props): JSX.Element {
   const confirm = { ...save, text, disabled: !run.data };
   return (
     <Dialog title={t.title(title)} onClose={onClose} confirm={confirm}>
-      {argsOf(partsOfError(run.error), 'needs_rules')?.[1] === '20' && (
-        <Notice tone="accent">
-          <p>{t.upgrade}</p>
-          <p>{t.meanwhile}</p>
-        </Notice>
-      )}
-      {argsOf(partsOfError(run.error), 'needs_rules')?.[1] === '25' && (
-        <Notice tone="accent">{kind === 'campaigns' ? t.upgrade : t.withoutGifts}</Notice>
-      )}
       <Loaded load={run}>{(data) => <Outcome {...props} run={data} />}</Loaded>
     </Dialog>
   );

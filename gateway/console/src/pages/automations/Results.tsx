@@ -3,7 +3,7 @@ import { Copy, Pause, Pencil, Play, RefreshCw } from 'lucide-preact';
 import type { CampaignResults, ChangeDryRun } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { call, get, needsUpgrade } from '../../core/api';
+import { call, get } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { go } from '../../core/route';
@@ -122,7 +122,7 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
           {isClosed(saved) && <p>{t.closed}</p>}
         </Notice>
       )}
-      {hasEntries && !needsUpgrade(results.error) && (
+      {hasEntries && (
         <section class="stack" aria-label={t.effect} aria-busy={results.isLoading}>
           <div class="row">
             <h2 class="grow">{t.effect}</h2>

@@ -26,7 +26,7 @@ function Parts({ history: { status, moments } }: { history: History }): JSX.Elem
   return (
     <>
       <Figures status={status} now={moments.at(-1)} />
-      <Charts routers={status.routers} moments={moments} />
+      <Charts moments={moments} />
       <Nodes status={status} />
       <Shards status={status} rates={moments.at(-1)?.shards} />
       <div class="columns cluster-ends">

@@ -6,8 +6,7 @@ import { common, texts } from '../../core/texts';
 import { Chart } from '../../ui/chart';
 import { Tabs } from '../../ui/controls';
 import { Card, Stat } from '../../ui/layout';
-import { Notice } from '../../ui/states';
-import type { Router, Status } from './answers';
+import type { Status } from './answers';
 import { EVERY_MS, type Moment, MOMENTS } from './history';
 import { type Flow, type Kind, KINDS } from './rates';
 
@@ -29,10 +28,6 @@ const t = texts({
   kind: ['Kind of request', '请求类型'],
   p50: ['Median (p50)', '中位数（p50）'],
   p99: ['Slowest 1% (p99)', '最慢的 1%（p99）'],
-  older: [
-    'Routers of an older release do not report their traffic, so these figures lack it.',
-    '旧版本的路由不上报流量，以下数字不包含这些路由。',
-  ],
 });
 
 export const rate = (n: number): string => format.number(n, n < 10 ? 1 : 0);
@@ -61,7 +56,7 @@ export function Figures({ status: { shards }, now }: { status: Status; now?: Mom
   );
 }
 
-export function Charts({ routers, moments }: { routers: Router[]; moments: Moment[] }): JSX.Element {
+export function Charts({ moments }: { moments: Moment[] }): JSX.Element {
   const [kind, setKind] = useState<Kind>('events');
   // The newest moment is at the right edge from the start.
   const first = moments[0]?.ms ?? Date.now();
@@ -78,16 +73,13 @@ export function Charts({ routers, moments }: { routers: Router[]; moments: Momen
   const latencies = (['p50', 'p99'] as const).map((p) => ({ name: t[p], values: valuesOf((flows) => flows[kind][p]) }));
   const tabs = <Tabs label={t.kind} tabs={KINDS.map((k) => [k, t[k]])} value={kind} onChange={setKind} />;
   return (
-    <>
-      {routers.some((r) => r.answers && !r.traffic) && <Notice tone="warn">{t.older}</Notice>}
-      <div class="columns">
-        <Card title={t.rates} hint={t.ratesHint}>
-          <Chart label={t.rates} kind="lines" steps={steps} series={rates} height={170} />
-        </Card>
-        <Card title={t.latency} hint={t.latencyHint} actions={tabs}>
-          <Chart label={t.latency} kind="lines" steps={steps} series={latencies} height={170} />
-        </Card>
-      </div>
-    </>
+    <div class="columns">
+      <Card title={t.rates} hint={t.ratesHint}>
+        <Chart label={t.rates} kind="lines" steps={steps} series={rates} height={170} />
+      </Card>
+      <Card title={t.latency} hint={t.latencyHint} actions={tabs}>
+        <Chart label={t.latency} kind="lines" steps={steps} series={latencies} height={170} />
+      </Card>
+    </div>
   );
 }

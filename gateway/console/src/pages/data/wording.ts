@@ -1,8 +1,7 @@
 /** The gateway's notes and reasons speak of the mapping file. These speak of the page, as their Chinese does. */
-import { hasCode, type Parts, partsOf, reworded } from '../../core/parts';
+import { type Parts, partsOf, reworded } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { language } from '../../core/settings';
-import { texts } from '../../core/texts';
 
 export const WORDING: Record<string, string> = {
   order_rows_differ: 'The rows of one order differ here. ',
@@ -92,7 +91,6 @@ export const WORDING: Record<string, string> = {
   column_is_charge: 'The order’s amount must include it.',
   exchange_line_signs: 'Negative items go back, and positive ones arrive.',
   spend_restricted: 'Not deducted, because your account has restrictions.',
-  spend_before_upgrade: 'Spent points are not deducted until the cluster is upgraded.',
   maybe_refunded_spend: 'Choose “Spent” if the refund gives these points back.',
   spend_maybe_included: 'Not deducted, because the change of points may include them. If it does not, choose “Spent”.',
   spend_rows_differ: 'Not deducted, because the rows of an order differ. “Spent” needs the order’s total.',
@@ -198,20 +196,12 @@ export const WORDING: Record<string, string> = {
   spend_not_covered: 'The balance is too small for this change. The row’s other cells may have come in.',
 };
 
-const t = texts({
-  upgrade: [
-    'History and added balances work when an administrator has finished the upgrade.',
-    '运维人员完成升级后，才能导入历史数据或累加余额。',
-  ],
-});
-
 /** Translates the name of a column that a guess has made. */
 export const madeName = (text: string): string =>
   language.value === 'zh' ? text.replace(/^date and time/, '日期和时间').replace(/^channel of the order/, '订单渠道') : text;
 
 /** Plain text stays as it is, such as the name of a column. */
 export function plain(text: string, parts: Parts | undefined): string {
-  if (hasCode(parts, 'needs_rules') && hasCode(parts, 'word_backfill', 'word_added_balance')) return t.upgrade;
   if (language.value === 'zh') return madeName(serverText(text, parts));
   return reworded(partsOf(text, parts), (code) => WORDING[code], false);
 }

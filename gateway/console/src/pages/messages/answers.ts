@@ -1,6 +1,6 @@
 /** The routes of channels and templates, and their answers. */
 import type { Channel, Channels, Template, TemplateDefinition, Templates } from 'openapi';
-import { ApiError, get, needsUpgrade } from '../../core/api';
+import { get } from '../../core/api';
 import { isScoped, may } from '../../core/session';
 
 export type { Channel, Template, TemplateDefinition };
@@ -12,15 +12,10 @@ export interface Messaging {
 
 export const templatePath = (name: string): string => `/v1/templates/${encodeURIComponent(name)}`;
 
-/** A cluster under older rules has no templates. */
 export async function readMessaging(signal: AbortSignal): Promise<Messaging> {
-  const none = (error: unknown): Templates => {
-    if (error instanceof ApiError && needsUpgrade(error)) return { templates: [] };
-    throw error;
-  };
   const [{ channels }, { templates }] = await Promise.all([
     get<Channels>('/v1/channels', signal),
-    get<Templates>('/v1/templates', signal).catch(none),
+    get<Templates>('/v1/templates', signal),
   ]);
   return { channels, templates };
 }

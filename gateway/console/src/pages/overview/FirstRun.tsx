@@ -122,7 +122,7 @@ function List({ schema, consents, done, isEmpty, reload }: ListProps): JSX.Eleme
   return <Card title={t.title} hint={hint} actions={hide}><ol class="first-run">{STEPS.map(row)}</ol></Card>;
 }
 
-/** Above a cluster's figures, a failed read shows nothing: it may be under older rules, which have no campaigns. */
+/** Above a cluster's figures, a failed read shows nothing. */
 export function FirstRun({ isEmpty, people }: { isEmpty: boolean; people: number }): JSX.Element | null {
   // A single person is the sample that `oneidctl init` suggests.
   const hasMembers = people > 1;

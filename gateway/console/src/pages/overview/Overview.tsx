@@ -2,7 +2,7 @@
 import type { Count } from 'openapi';
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
-import { needsUpgrade, post } from '../../core/api';
+import { post } from '../../core/api';
 import * as format from '../../core/format';
 import { useKept } from '../../core/kept';
 import { type Load, useLoad } from '../../core/load';
@@ -35,10 +35,6 @@ const t = texts({
   other: ['Other', '其他时段'],
   allShops: ['The figures below are of all shops.', '以下数据不受店铺筛选影响。'],
   cut: [`The figures below reach back only ${KEPT_DAYS} days.`, `以下每日统计只保留最近 ${KEPT_DAYS} 天。`],
-  needsUpgrade: [
-    'Daily figures begin when an administrator has finished the upgrade.',
-    '管理员完成升级后，才会开始每日统计。',
-  ],
   incomplete: [
     (day: string) => `Counting began on ${day}, with an upgrade. Figures up to that day are unknown or incomplete.`,
     (day: string) => `每日统计自 ${day} 升级后开始，当天及之前的数据未知或不完整。`,
@@ -63,7 +59,7 @@ function Figures({ range, setRange, shops, schema, members }: FiguresProps): JSX
   const order = schema.data && countedOrderOf(schema.data);
   const period = activity.data;
   const hasTrends = !isScoped() && (period !== undefined || !activity.error);
-  const failed = [members, activity, schema].filter(({ error }) => error && !needsUpgrade(error));
+  const failed = [members, activity, schema].filter(({ error }) => error);
   const levels = schema.data?.levels ?? [];
   return (
     <>
@@ -81,7 +77,6 @@ function Figures({ range, setRange, shops, schema, members }: FiguresProps): JSX
       {shops.length > 0 && <Notice tone="plain">{t.allShops}</Notice>}
       {!order && period?.days.at(-1) === today && <p class="muted small">{reportWords.running}</p>}
       {period?.isCut && <Notice tone="plain">{t.cut}</Notice>}
-      {needsUpgrade(activity.error) && <Notice tone="accent">{t.needsUpgrade}</Notice>}
       {period?.incompleteUntil && <Notice tone="accent">{t.incomplete(period.incompleteUntil)}</Notice>}
       <Headlines members={members.data?.count} period={period} />
       <div class="overview-split" aria-busy={activity.isLoading || schema.isLoading}>

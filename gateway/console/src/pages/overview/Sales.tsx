@@ -1,6 +1,5 @@
 /** The period's sales: their changes, their chart, and new against returning buyers. */
 import type { JSX } from 'preact';
-import { needsUpgrade } from '../../core/api';
 import * as format from '../../core/format';
 import { keep, keptAs } from '../../core/kept';
 import { useLoad } from '../../core/load';
@@ -126,7 +125,6 @@ export function Sales(props: Props): JSX.Element {
   const earlier = useLoad(read, [...inputs, sold?.partial], { every: 10 * minute });
   const { error, reload } = load.error ? load : earlier;
   const cut = <Notice tone="plain">{reportWords.cut(format.dateBefore(schema.today, order.keep_days - 1))}</Notice>;
-  if (needsUpgrade(load.error)) return <Notice tone="accent">{salesWords.needsUpgrade}</Notice>;
   if (load.error instanceof NoPast) return cut;
   return (
     <div class="stack overview-sales" aria-busy={load.isLoading}>

@@ -2,7 +2,7 @@
 import { Download, EyeOff, History, PencilLine } from 'lucide-preact';
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
-import { ApiError, download, needsUpgrade } from '../../core/api';
+import { ApiError, download } from '../../core/api';
 import type { Catalogue } from '../../core/catalogue';
 import { csvFile, type Sheet } from '../../core/csv';
 import { type Load, useAction } from '../../core/load';
@@ -24,7 +24,6 @@ const t = texts({
   csv: ['Download CSV', '下载 CSV'],
   rest: ['The CSV file has all rows.', '完整数据请下载 CSV。'],
   lacking: ['The file would lack the members of a shard.', '部分会员的数据暂时读不到，文件会缺少他们。'],
-  upgrade: ['This report works when an administrator has finished the upgrade.', '管理员完成升级后，即可使用该报表。'],
   rowless: [
     (n: string) => `Codes with no row or only a name, which count under “(none)”: ${n}. Add them on the page Data.`,
     (n: string) => `有 ${n} 个编码不在资料表中或只有名称，计入“（无）”。可在“数据”页查看并补充。`,
@@ -72,7 +71,6 @@ function Obstacle({ load: { error, isLoading, reload }, isOwn }: { load: Load<un
       </Empty>
     );
   }
-  if (needsUpgrade(error)) return <Notice tone="accent">{t.upgrade}</Notice>;
   if (error && !isOwn) return <Failure error={error} onRetry={reload} />;
   return <Empty icon={PencilLine} title={error ? t.mend : t.choose} />;
 }

@@ -54,11 +54,8 @@ async function change(name: string, report?: SavedReport): Promise<void> {
   changes.set(changes.value + 1);
 }
 
-/** A gateway of release 0.5 refuses even `pinned: false`. */
-const withPin = (report: SavedReport, isOn: boolean): SavedReport => ({ ...report, pinned: isOn || undefined });
-
 export const setPinned = async (name: string, isOn: boolean): Promise<void> =>
-  change(name, withPin(await readSaved(name), isOn));
+  change(name, { ...(await readSaved(name)), pinned: isOn });
 
 function SaveDialog({ report, onClose }: { report: SavedReport; onClose: () => void }): JSX.Element {
   const [typed, setTyped] = useState('');
@@ -70,7 +67,7 @@ function SaveDialog({ report, onClose }: { report: SavedReport; onClose: () => v
     const old = replaces ? undefined : (await readList()).find((entry) => entry.name === name);
     if (old?.pinned) setIsPinned(true);
     if (old) return setTaken(name);
-    await change(name, withPin(report, isPinned));
+    await change(name, { ...report, pinned: isPinned });
     toast(t.saved(name));
     return onClose();
   });
