@@ -134,6 +134,15 @@ class InstallTest(FolderTest):
                              env={"PYTHONPATH": ROOT / "client/python/src", "PATH": os.defpath})
         self.assertRegex(out.stderr.splitlines()[-1], r"^OSError: .* needs the C library liboneid\.so\.0\.2.* Install")
 
+    def test_python_refuses_a_library_that_is_too_old(self):
+        source = self.folder / "old.c"
+        source.write_text('const char *oneid_version(void) { return "0.5.0"; }\n')
+        run(setting("CMAKE_C_COMPILER"), "-shared", "-fPIC", "-o", self.folder / "liboneid.so.0.2", source)
+        out = subprocess.run([PYTHON, "-B", "-c", "import oneid"], capture_output=True, text=True,
+                             env={"PYTHONPATH": ROOT / "client/python/src", "PATH": os.defpath,
+                                  "LD_LIBRARY_PATH": self.folder})
+        self.assertRegex(out.stderr.splitlines()[-1], r"needs liboneid 0\.6 or later, but has loaded 0\.5\.0")
+
     def test_a_user_without_sudo_is_stopped_only_by_a_missing_package(self):
         self.folder.chmod(0o755)
         script = self.folder / "tools/packages"

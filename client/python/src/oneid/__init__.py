@@ -12,7 +12,7 @@ from ._computed import ComputedTrait, computed_traits_of
 from ._consents import Consents, consents_of, parts_of, states_of, time_text
 from ._coupon_kinds import CouponKind, CouponKindCalls
 from ._coupons import holders_of
-from ._ffi import ARRAYS, CODES, HAS_0_5, HAS_COUPONS, HAS_PROGRAMME, HAS_TABLES, STATES, ffi, lib
+from ._ffi import ARRAYS, CODES, STATES, ffi, lib
 from ._imports import Import, UndoPreview, imports_of, preview_of
 from ._reports import Activity, SegmentSize, Table, activity_of, joined, sizes_of, table_of
 from ._sidebar import Sidebar, sidebar_of
@@ -22,8 +22,6 @@ from ._updates import LISTINGS_MAX, NOBODY, PAGE, Summary, message_id_of, new_su
 __all__ = ["Activity", "Automation", "Change", "Changes", "Client", "ComputedTrait", "Consents", "CouponKind",
            "Error", "Import",
            "SegmentSize", "Sidebar", "Summary", "Table", "TableWritten", "UndoPreview"]
-
-_HAS_NOTES = hasattr(lib, "oneid_result_note")
 
 
 class Error(Exception):
@@ -47,8 +45,7 @@ class _Stamp(tuple[int, int]):
 
 def _stamp(event: Any) -> _Stamp:
     stamp = _Stamp((event.ts_ms, event.order))
-    if event.size > ffi.offsetof(ARRAYS["event"].item, "sent_us"):  # an older library's is shorter
-        stamp.sent_us = event.sent_us
+    stamp.sent_us = event.sent_us
     return stamp
 
 
@@ -98,7 +95,6 @@ class _Arguments:
         return {"name": self.name(name), "is_given": is_given, "at": self.text(at), "proof": self.text(proof)}
 
     def programme(self, consent: Mapping[str, Any] | None, last_day: str | datetime.date | None) -> dict[str, Any]:
-        """Leaves the unused fields of an event zero, as an older library needs them."""
         fields = {} if last_day is None else {"last_day": self.text(time_text(last_day))}
         if consent is not None and (said := [self.consent(*item) for item in dict(consent).items()]):
             fields.update(self.counted("consents", "consent", said))
@@ -168,7 +164,7 @@ def _values(struct, field):
 
 
 def _given_up(person: Any) -> dict[str, list[str]]:
-    return {"given_up": [_text(ns) for ns in _items(person, "given_up")]} if HAS_0_5 and person.n_given_up else {}
+    return {"given_up": [_text(ns) for ns in _items(person, "given_up")]} if person.n_given_up else {}
 
 
 def _grant(g: Any) -> dict[str, Any]:
@@ -177,7 +173,7 @@ def _grant(g: Any) -> dict[str, Any]:
 
 
 def _cards_and_grants(p: Any) -> dict[str, Any]:
-    if not HAS_COUPONS or not p.n_grants:
+    if not p.n_grants:
         return {}
     return {"cards": {_name(c.name): _name(c.until) for c in _items(p, "cards")},
             "grants": [_grant(g) for g in _items(p, "grants")]}
@@ -199,9 +195,9 @@ def _profile(p):
                                      "sums": _values(m, "sums"), "last_fields": _values(m, "last_fields")}
                     for m in _items(p, "metrics")},
         "level": _name(p.level),
-        **({"level_until": _name(p.level_until)} if HAS_0_5 and p.level_until else {}),
-        **({"consents": states_of(p, "consents")} if HAS_PROGRAMME and p.n_consents else {}),
-        **({"walk_in": True} if HAS_TABLES and p.is_walk_in else {}),
+        **({"level_until": _name(p.level_until)} if p.level_until else {}),
+        **({"consents": states_of(p, "consents")} if p.n_consents else {}),
+        **({"walk_in": True} if p.is_walk_in else {}),
         **_given_up(p),
         **_cards_and_grants(p),
     }
@@ -221,7 +217,7 @@ def _history_item(item: Any) -> dict[str, Any]:
         "counters": _values(item, "counters"),
         "spends": _values(item, "spends"),
         "refunds": [{"id": _text(r.id), "ts_ms": r.ts_ms, "amount": r.amount,
-                     **({"exchange": True} if HAS_PROGRAMME and r.is_exchange else {})}
+                     **({"exchange": True} if r.is_exchange else {})}
                     for r in _items(item, "refunds")],
         "converted": {"from": _name(item.currency), "rate": item.rate} if item.currency else None,
     }
@@ -253,7 +249,7 @@ def _transition(t: Any) -> dict[str, Any]:
 
 def _watched_values(t: Any) -> dict[str, Any]:
     ids = {_name(w.field): {"current": _text(w.current) or None, "others": [_text(v) for v in _items(w, "others")]}
-           for w in (_items(t, "watched_ids") if HAS_PROGRAMME else [])}
+           for w in _items(t, "watched_ids")}
     return {**_values(t, "values"), **ids}
 
 
@@ -306,9 +302,9 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
             lib.oneid_result_free(result)
 
     def _tell_notes(self, result: Any) -> None:
-        """Logs each note of the cluster once. A library before 0.4 has none."""
+        """Logs each note of the cluster once."""
         i = 0
-        while _HAS_NOTES and (text := lib.oneid_result_note(result, i)):
+        while text := lib.oneid_result_note(result, i):
             if (note := _name(text)) not in self._told:
                 self._told.add(note)
                 logging.getLogger(__name__).warning("%s", note)
@@ -365,7 +361,7 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
             outcome = lib.oneid_result_outcome(r)
             return {"one_id": lib.oneid_result_one_id(r), "duplicate": outcome.duplicate, "ignored": outcome.ignored,
                     "refused": [(_name(x.ns), _name(x.reason)) for x in _items(outcome, "refused")],
-                    **({"number": _name(outcome.coupon)} if HAS_COUPONS and outcome.coupon else {})}
+                    **({"number": _name(outcome.coupon)} if outcome.coupon else {})}
 
     def get(self, namespace=None, value=None, *, one_id=0, deadline_ms=0):
         """Returns the profile of an identity or a One-ID as a dict, or None if there is no such person."""
@@ -386,8 +382,6 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
 
         Its "items" are the newest first. Pass its "cursor" to get older ones; it is "" on the last page.
         """
-        if not hasattr(lib, "oneid_history"):
-            raise Error(lib.ONEID_ERR_USAGE, "a history needs liboneid 0.3 or later")
         a = _Arguments()
         identity = ffi.NULL if one_id else a.array("identity", [a.identity(namespace, value)])
         query = a.sized("history_query", **a.counted("events", "char *", [a.name(e) for e in _many(event)]),
@@ -408,8 +402,6 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
         """Returns a person's profile with the measures, segments, histories and statement that `fields` names, or
         None if there is no such person. A misspelt name raises nothing: it is in "unknown_fields".
         """
-        if not hasattr(lib, "oneid_get_sidebar"):
-            raise Error(lib.ONEID_ERR_USAGE, "a sidebar needs liboneid 0.5 or later")
         a = _Arguments()
         identity = ffi.NULL if one_id else a.array("identity", [a.identity(namespace, value)])
         texts = [a.name(field) for field in _many(fields)]
@@ -424,8 +416,6 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
 
     def _holder(self, number: str, one_id: int, deadline_ms: int) -> int:
         """0: nobody has a coupon of this number."""
-        if not HAS_COUPONS:
-            raise Error(lib.ONEID_ERR_USAGE, "issued coupons need liboneid 0.6 or later")
         if not (len(number) == 20 and number.isascii() and number.isdigit()):
             raise ValueError("a coupon's number has 20 digits")
         if one_id:
@@ -461,8 +451,6 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
     def consents(self, namespace: str | None = None, value: str | None = None, *, one_id: int = 0,
                  deadline_ms: int = 0) -> Consents | None:
         """Returns a person's "consents" and the "statements" behind them, or None if there is no such person."""
-        if not HAS_PROGRAMME:
-            raise Error(lib.ONEID_ERR_USAGE, "consents need liboneid 0.11 or later")
         a = _Arguments()
         identity = ffi.NULL if one_id else a.array("identity", [a.identity(namespace, value)])
         try:
@@ -506,8 +494,6 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
 
         A trait of None is removed. `progress` gets the summary after each page. The deadline is that of each request.
         """
-        if not hasattr(lib, "oneid_segment_sizes"):
-            raise Error(lib.ONEID_ERR_USAGE, "an update needs liboneid 0.5 or later")
         a = _Arguments()
         tags_add, tags_remove, traits, counters = _many(tags_add), _many(tags_remove), traits or {}, counters or {}
         summary = new_summary(message_id_of(job, tags_add, tags_remove, traits, counters))
@@ -537,16 +523,12 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
 
     def segment_sizes(self, name: str | None = None, *, days: int = 30, deadline_ms: int = 0) -> list[SegmentSize]:
         """Returns the sizes of a saved segment, or of all, at the end of each day (docs/reference/reports.md)."""
-        if not hasattr(lib, "oneid_segment_sizes"):
-            raise Error(lib.ONEID_ERR_USAGE, "daily sizes need liboneid 0.5 or later")
         a = _Arguments()
         with self._call(lib.oneid_segment_sizes, a.name(name), days, deadline_ms) as r:
             return sizes_of(r)
 
     def activity(self, *, days: int = 30, deadline_ms: int = 0) -> list[Activity]:
         """Returns the events, new members and merges of each day and channel, up to today (docs/reference/reports.md)."""
-        if not hasattr(lib, "oneid_activity"):
-            raise Error(lib.ONEID_ERR_USAGE, "daily activity needs liboneid 0.6 or later")
         with self._call(lib.oneid_activity, days, deadline_ms) as r:
             if lib.oneid_result_is_partial(r):
                 raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
@@ -554,16 +536,10 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
 
     def _call_with_texts(self, operation: str, *texts: str | None,
                          deadline_ms: int) -> contextlib.AbstractContextManager[Any]:
-        if not hasattr(lib, operation):
-            feature, version = (("kinds of coupon", "0.13") if "coupon" in operation else
-                                ("automations", "0.12") if "automation" in operation else ("computed traits", "0.5"))
-            raise Error(lib.ONEID_ERR_USAGE, f"{feature} need liboneid {version} or later")
         a = _Arguments()
         return self._call(getattr(lib, operation), *map(a.name, texts), deadline_ms)
 
     def _table_arguments(self) -> _Arguments:
-        if not hasattr(lib, "oneid_table_put"):
-            raise Error(lib.ONEID_ERR_USAGE, "look-up tables need liboneid 0.6 or later")
         return _Arguments()
 
     def define_trait(self, name: str, measure: str, *, deadline_ms: int = 0) -> None:
@@ -581,26 +557,21 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
         with self._call_with_texts("oneid_computed_traits", None, deadline_ms=deadline_ms) as r:
             return computed_traits_of(r)
 
-    def _call_on_imports(self, operation: str, *args: Any) -> contextlib.AbstractContextManager[Any]:
-        if not hasattr(lib, operation):
-            raise Error(lib.ONEID_ERR_USAGE, "imports that can be undone need liboneid 0.10 or later")
-        return self._call(getattr(lib, operation), *args)
-
     def begin_import(self, file: str | None = None, *, deadline_ms: int = 0) -> int | None:
         """Returns the `import_id` for events that can be undone together, or None if the cluster keeps no imports."""
         a = _Arguments()
-        with self._call_on_imports("oneid_import_begin", a.name(file), deadline_ms) as r:
+        with self._call(lib.oneid_import_begin, a.name(file), deadline_ms) as r:
             return next((begun["id"] for begun in imports_of(r)), None)
 
     def end_import(self, import_id: int | None, rows: int, *, is_complete: bool = True, deadline_ms: int = 0) -> None:
         """Notes the figures of an import for the list. Does nothing for None."""
         if import_id is not None:
-            with self._call_on_imports("oneid_import_end", import_id, rows, is_complete, deadline_ms):
+            with self._call(lib.oneid_import_end, import_id, rows, is_complete, deadline_ms):
                 pass
 
     def imports(self, *, deadline_ms: int = 0) -> list[Import]:
         """Returns the imports, the newest first. A restricted key sees only its own."""
-        with self._call_on_imports("oneid_imports", 0, deadline_ms) as r:
+        with self._call(lib.oneid_imports, 0, deadline_ms) as r:
             return imports_of(r)
 
     def undo_preview(self, import_id: int, *, deadline_ms: int = 0) -> UndoPreview:
@@ -608,23 +579,21 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
         cursor = None
         while True:
             a = _Arguments()
-            with self._call_on_imports("oneid_undo_preview", import_id, a.name(cursor), deadline_ms) as r:
+            with self._call(lib.oneid_undo_preview, import_id, a.name(cursor), deadline_ms) as r:
                 if not (cursor := _name(lib.oneid_result_cursor(r))):
                     return preview_of(r)
 
     def undo(self, import_id: int, *, deadline_ms: int = 0) -> None:
         """Decides the undo for good; the cluster then carries it out. It needs an admin key."""
-        with self._call_on_imports("oneid_undo", import_id, deadline_ms):
+        with self._call(lib.oneid_undo, import_id, deadline_ms):
             pass
 
     def undo_progress(self, import_id: int, *, deadline_ms: int = 0) -> Import:
         """Returns the import with its "people_left". The undo is over when the "state" is "undone"."""
-        with self._call_on_imports("oneid_undo_progress", import_id, deadline_ms) as r:
+        with self._call(lib.oneid_undo_progress, import_id, deadline_ms) as r:
             return imports_of(r)[0]
 
     def _table(self, operation: str, expression: Any, query: Any, deadline_ms: int) -> Table:
-        if not hasattr(lib, operation):
-            raise Error(lib.ONEID_ERR_USAGE, "reports and top lists need liboneid 0.5 or later")
         with self._call(getattr(lib, operation), expression, query, deadline_ms) as r:
             if lib.oneid_result_is_partial(r):
                 raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
@@ -659,8 +628,6 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
 
         `ids` are the namespaces of the identities to look up. With "partial", a shard's transitions come later.
         """
-        if not hasattr(lib, "oneid_cause_name"):
-            raise Error(lib.ONEID_ERR_USAGE, "a watch needs liboneid 0.3 or later")
         a = _Arguments()
         options = _watch_options(a, ids, limit, wait_ms)
         with self._call(lib.oneid_watch, a.name(segment), a.name(cursor), options, deadline_ms) as r:
@@ -670,13 +637,9 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
     def watch_fields(self, fields: str | Iterable[str], cursor: str = "now", *, ids: str | Iterable[str] | None = None,
                      limit: int = 0, wait_ms: int = 5000, deadline_ms: int = 0) -> Changes:
         """As watch, for the changes of one field or a list of them. Each has the person's present "values"."""
-        if not hasattr(lib, "oneid_watch_fields"):
-            raise Error(lib.ONEID_ERR_USAGE, "a watch on fields needs liboneid 0.5 or later")
         a = _Arguments()
         fields = _many(fields)
         names = [a.name(field) for field in fields]
-        if not HAS_PROGRAMME and any(field.startswith("id(") for field in fields):
-            raise Error(lib.ONEID_ERR_USAGE, "a watch on identities needs liboneid 0.11 or later")
         with self._call(lib.oneid_watch_fields, a.array("char *", names), len(names), a.name(cursor),
                         _watch_options(a, ids, limit, wait_ms), deadline_ms) as r:
             batch = _items(lib.oneid_result_transitions(r), "transitions")

@@ -1,7 +1,7 @@
 """Issued coupons. See docs/reference/coupons.md."""
 from typing import Any
 
-from ._ffi import HAS_COUPONS, ffi, lib
+from ._ffi import ffi, lib
 
 _TEXTS = ("number", "first_day", "state", "cause", "cause_name", "order", "shop", "title", "gift")
 _NUMBERS = ("issued_ms", "used_ms", "percent", "min_spend")
@@ -14,7 +14,7 @@ def _name(pointer: Any) -> str | None:
 def coupon_of(c: Any) -> dict[str, Any]:
     """An item of a sidebar's "coupons". One that is a counter has only the first four keys."""
     item = {"name": _name(c.name), "amount": c.amount, "last_day": _name(c.last_day), "value": c.value or None}
-    if HAS_COUPONS and c.issued:
+    if c.issued:
         item |= {key: _name(getattr(c.issued, key)) for key in _TEXTS}
         item |= {key: getattr(c.issued, key) or None for key in _NUMBERS}
     return item

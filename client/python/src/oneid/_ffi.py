@@ -23,13 +23,13 @@ except OSError as error:
                   "package liboneid0.2, or run `cmake --install` and `ldconfig`, or put the library's folder into "
                   "LD_LIBRARY_PATH") from error
 
+_version = ffi.string(_library.oneid_version()).decode()
+if [int(n) for n in _version.split(".")[:2]] < [0, 6]:
+    raise OSError(f"the Python package oneid needs liboneid 0.6 or later, but has loaded {_version}. Upgrade the package "
+                  "liboneid0.2, or put a newer library's folder into LD_LIBRARY_PATH")
+
 # cffi resolves names on first use, under a lock that a forked child could inherit locked. So resolve them all now.
-# The library of an earlier release lacks some.
-lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library) if hasattr(_library, name)})
-HAS_PROGRAMME = hasattr(lib, "oneid_get_consents")  # otherwise its structs end before the fields that came with it
-HAS_0_5 = [int(n) for n in ffi.string(lib.oneid_version()).split(b".")[:2]] >= [0, 5]  # likewise; it added no function
-HAS_COUPONS = hasattr(lib, "oneid_coupon_use")  # likewise, also for grants
-HAS_TABLES = hasattr(lib, "oneid_table_put")  # likewise, also for walk-ins
+lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library)})
 ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
           for name in ("str", "identity", "value", "line", "options", "event", "history_query", "watch_options",
                        "report_query", "top_query", "consent", "coupon_change", "table_row", "table_row *", "client *")}

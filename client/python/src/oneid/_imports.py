@@ -2,7 +2,7 @@
 import datetime
 from typing import Any, TypedDict
 
-from ._ffi import HAS_0_5, HAS_COUPONS, HAS_PROGRAMME, ffi, lib
+from ._ffi import ffi, lib
 
 
 class Import(TypedDict):
@@ -76,9 +76,7 @@ def preview_of(result: Any) -> UndoPreview:
             "copies": p.copies, "copying_imports": [p.copying_imports[i] for i in range(p.n_copying_imports)],
             "with_spends": p.with_spends, "with_refused_links": p.with_refused_links,
             "with_operators": p.with_operators, "with_writes": p.with_writes, "with_limits": p.with_limits,
-            "overdrawn": p.overdrawn, "lost_withdrawals": p.lost_withdrawals if HAS_PROGRAMME else 0,
-            "with_gifts": p.with_gifts if HAS_0_5 else 0, "gift_points": p.gift_points if HAS_0_5 else 0,
-            "with_exits": p.with_exits if HAS_0_5 else 0,
-            "mismatched_coupons": p.mismatched_coupons if HAS_COUPONS else 0,
-            "first_mismatched": [_name(p.first_mismatched[i])
-                                 for i in range(p.n_first_mismatched if HAS_COUPONS else 0)]}
+            "overdrawn": p.overdrawn, "lost_withdrawals": p.lost_withdrawals,
+            "with_gifts": p.with_gifts, "gift_points": p.gift_points, "with_exits": p.with_exits,
+            "mismatched_coupons": p.mismatched_coupons,
+            "first_mismatched": [_name(p.first_mismatched[i]) for i in range(p.n_first_mismatched)]}

@@ -66,9 +66,9 @@ def table_of(result: Any) -> Table:
         rows = [[table.rows[i].one_id, *row] for i, row in enumerate(rows)]
     found: Table = {"columns": columns, "rows": rows, "groups": table.n_all if table.n_all >= len(rows) else None,
                     "count": totals.count, "in_flight_merges": totals.in_flight_merges}
-    if hasattr(lib, "oneid_result_heads") and (heads := lib.oneid_result_heads(result)):
+    if heads := lib.oneid_result_heads(result):
         found["heads"] = [str(ffi.string(heads[k]), errors="replace") for k in range(table.n_columns)]
-    if hasattr(lib, "oneid_result_keys_without_row") and (keys := lib.oneid_result_keys_without_row(result)):
+    if keys := lib.oneid_result_keys_without_row(result):
         found["keys_without_row"] = int(keys)
     return found
 

@@ -3,7 +3,7 @@ from collections.abc import Callable
 from typing import Any, NotRequired, TypedDict
 
 from ._coupons import coupon_of
-from ._ffi import HAS_0_5, HAS_PROGRAMME, ffi, lib
+from ._ffi import ffi, lib
 
 Measure = bool | int | float | str | None
 Converter = Callable[[Any], dict[str, Any]]
@@ -56,9 +56,9 @@ def _account(account: Any) -> dict[str, Any]:
         "lots": [{"last_day": _day(lot.last_day), "amount": lot.amount} for lot in _all(account, "lots")],
         "entries": [{"day": _day(e.date), "amount": e.amount, "expired": e.is_expiry, "ts_ms": e.ts_ms or None,
                      "source": _text(e.source), "message_id": _text(e.message_id),
-                     **({"pending": True} if HAS_PROGRAMME and e.is_pending else {})}
+                     **({"pending": True} if e.is_pending else {})}
                     for e in _all(account, "entries")],
-        **({"pending": account.pending} if HAS_PROGRAMME and account.pending else {}),
+        **({"pending": account.pending} if account.pending else {}),
     }
 
 
@@ -81,6 +81,6 @@ def sidebar_of(result: Any, profile_of: Converter, item_of: Converter) -> Sideba
         "failed_fields": _notes(s, "failed_fields"),
         "failed_segments": _notes(s, "failed_segments"),
     }
-    if HAS_0_5 and s.has_coupons:
+    if s.has_coupons:
         sidebar["coupons"] = [coupon_of(c) for c in _all(s, "coupons")]
     return sidebar
