@@ -14,7 +14,7 @@ struct reviewer {
 
 static void write_change(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
-    review_emit_change(e, a->ctx, r, false);
+    review_emit_change(e, a->ctx, r);
 }
 
 /* Leaves people out of one automation after another, and then makes the change. */
@@ -67,7 +67,7 @@ static void answer(struct exchange *x, const struct review *r)
     if (r->change.kind == REVIEW_NO_CHANGE)
         review_emit(&e, r);
     else
-        review_emit_change(&e, r, NULL, false);
+        review_emit_change(&e, r, NULL);
     exchange_send(x, 200, EXCHANGE_JSON);
 }
 

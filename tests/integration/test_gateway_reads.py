@@ -44,7 +44,6 @@ class ReadsTest(unittest.TestCase):
 
     def test_profiles(self):
         api, whole = self.api, self.cluster.json("get", "member:m1")
-        del whole["events"]  # only oneidctl has this older name of `metrics`
         one_id = whole["one_id"]
         for key in ("phone:13900001111", "phone:+8613900001111", quote("openid:o/1 +?", safe=""), one_id, f"one_id:{one_id}"):
             self.assertEqual(api.get(f"/v1/profiles/{key}"), whole)

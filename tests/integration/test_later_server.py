@@ -83,7 +83,6 @@ class LaterServerTest(unittest.TestCase):
         c.wait_gateway(1)
         self.assertEqual(c.http("POST", "/v1/events", json.dumps(REFUSED)).json["accepted"], 1)
         expected = json.loads(self.from_today("get", "member:ann", "--json"))
-        del expected["events"]  # the command line's older name of `metrics`
         for _ in range(ROUNDS):
             self.assertEqual(c.http("GET", "/v1/profiles/member:ann").json, expected)
             self.assertEqual(c.http("POST", "/v1/segments/count", {"expr": "tag(failing)"}).status, 500)

@@ -49,7 +49,7 @@ class ReplicasTest(LinesCase):
         self.assertEqual(self.plan(c, "--replicas", "1")["replicas"], 1)
         self.assertIn("needs as many nodes", self.refusal(c, "plan", "--replicas", "5", status=2))
         self.assertIn("1, 3 or 5", self.refusal(c, "plan", "--replicas", "2", status=2))
-        self.assertRegex(self.backup(self.new_cluster(nodes=2, shards=1), "plan", "--re").stdout,
+        self.assertRegex(self.backup(self.new_cluster(nodes=2, shards=1), "plan", "--rewind").stdout,
                          "replicas: 1, nodes: 2\nnote +FEWER REPLICAS than the backup's 3")
         self.backup(c, "plan", "--out", f"{self.top}/plan")
         self.assertRegex(self.backup(c, "restore", "--yes", target=f"{self.top}/plan").stdout,

@@ -96,10 +96,6 @@ void finding_emit(struct emit *e, const struct finding *f)
         emit_unsigned(e, "node", f->node);
     codes_emit_string(e, "text", f->what);
     codes_emit_string(e, "remedy", f->remedy);
-    /* Release 0.1's key and name. `finding` can have only one value, and scripts of 0.2 test it. */
-    emit_string(e, "mend", f->remedy);
-    if (f->kind == FINDING_REPLICA_LOST)
-        emit_string(e, "formerly", "member_lost");
     emit_end(e);
 }
 

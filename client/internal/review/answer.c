@@ -224,12 +224,11 @@ static void emit_overdue(struct emit *e, const struct review *r)
         emit_end(e);
 }
 
-void review_emit_change(struct emit *e, const struct review *r, const struct oneid_result *made,
-                        bool has_old_keys)
+void review_emit_change(struct emit *e, const struct review *r, const struct oneid_result *made)
 {
     emit_object(e, NULL);
     if (made)
-        segments_emit_change_keys(e, made, has_old_keys);
+        segments_emit_change_keys(e, made);
     else
         emit_bool(e, "dry_run", true);
     emit_entrants(e, r);

@@ -79,20 +79,6 @@ static void test_voters_peers_and_folders(void **state)
     assert_int_equal(found(w, NULL, 1, FINDING_REPLICA_LOST).node, 2);
 }
 
-static void test_a_lost_replica_also_shows_its_old_name(void **state)
-{
-    (void)state;
-    struct buf text = {0};
-    struct emit e;
-    emit_init_buf(&e, &text);
-    finding_emit(&e, &(struct finding){.kind = FINDING_REPLICA_LOST, .what = "w", .remedy = "r"});
-    buf_put_u8(&text, 0);
-    assert_string_equal((const char *)text.data,
-                        "{\"finding\":\"replica_lost\",\"text\":\"w\",\"remedy\":\"r\","
-                        "\"mend\":\"r\",\"formerly\":\"member_lost\"}\n");
-    buf_free(&text);
-}
-
 /* It was just started. */
 static void test_a_node_that_answers_without_its_shards(void **state)
 {
@@ -466,7 +452,6 @@ int main(void)
         T(test_shards_without_a_leader_and_why),
         T(test_the_leader_of_the_newest_term_counts),
         T(test_voters_peers_and_folders),
-        cmocka_unit_test(test_a_lost_replica_also_shows_its_old_name),
         T(test_a_node_that_answers_without_its_shards),
         T(test_replicas_that_lag),
         T(test_leaders_that_are_elsewhere),

@@ -35,7 +35,6 @@ static const struct argument_row ROWS[] = {
     {"deep", ARGUMENT_FLAG, AT(o.is_deep), FOR_VERIFY},
     {"at", ARGUMENT_TEXT_ONCE, AT(at), FOR_PLAN | FOR_RESTORE},
     {"rewind", ARGUMENT_FLAG, AT(o.is_rewind), FOR_PLAN | FOR_RESTORE},
-    {"re", ARGUMENT_FLAG, AT(o.is_rewind), FOR_PLAN | FOR_RESTORE}, /* short for --rewind in 0.3 */
     {"rehearse", ARGUMENT_FLAG, AT(o.is_rehearsal), FOR_PLAN | FOR_RESTORE},
     {"replicas", ARGUMENT_TEXT_ONCE, AT(replicas), FOR_SALVAGE | FOR_PLAN | FOR_RESTORE},
     {"generation", ARGUMENT_TEXT_ONCE, AT(generation), FOR_VERIFY | FOR_PLAN | FOR_RESTORE},

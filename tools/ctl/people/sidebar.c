@@ -24,12 +24,10 @@ struct oneid_call *sidebar_ask(struct oneid_client *c, const struct oneid_identi
 
 void sidebar_print_json(struct emit *e, const struct oneid_result *r, const struct names *fields)
 {
-    if (fields->is_given) {
+    if (fields->is_given)
         sidebar_emit(e, oneid_result_sidebar(r), fields, NULL);
-        return;
-    }
-    profile_emit(e, oneid_result_profile(r), NULL);
-    profile_emit_old_keys(e, oneid_result_profile(r));
+    else
+        profile_emit(e, oneid_result_profile(r), NULL);
 }
 
 /* --- for people --- */

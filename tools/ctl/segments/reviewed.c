@@ -28,7 +28,7 @@ static void tell_change(const struct options *o, const struct review *r,
     struct emit e;
     emit_init(&e, stdout);
     if (o->json) {
-        review_emit_change(&e, r, made, r->change.kind == REVIEW_SEGMENT);
+        review_emit_change(&e, r, made);
         return;
     }
     if (made)

@@ -27,7 +27,7 @@ static int define(struct session *s, const struct options *o)
 
 static int drop(struct session *s, const struct options *o)
 {
-    return definitions_change(o, "dropped", segments_emit_change_with_old_keys,
+    return definitions_change(o, "dropped", segments_emit_change,
                               oneid_segment_drop(s->client, o->args[1], 0));
 }
 

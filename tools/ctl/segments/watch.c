@@ -185,7 +185,6 @@ static void print_cursor(const char *cursor)
 {
     struct emit e = emit_begin(stdout);
     emit_string(&e, "cursor", cursor);
-    emit_string(&e, "token", cursor); /* release 0.1's key */
     emit_end(&e);
 }
 
@@ -352,7 +351,6 @@ static const struct command_option WATCH_OPTIONS[] = {
     OPTION_TEXT("cursor-file", "FILE", cursor_file,
                 "save the cursor there after each printed batch; a watch\n"
                 "without --from resumes from it"),
-    OPTION_TEXT("token-file", "FILE", cursor_file, "an older name of --cursor-file"),
     OPTION_TEXT("ids", "NS,NS,...", ids, "also print each member's identities of these namespaces"),
     OPTION_FLAG("once", once, "exit when no more transitions are waiting"),
     OPTION_FLAG("stop", stop, "stop recording these transitions, for all watchers"),

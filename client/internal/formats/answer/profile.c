@@ -176,10 +176,9 @@ static void emit_channels(struct emit *e, const struct oneid_profile *p)
     emit_end(e);
 }
 
-static void emit_metrics(struct emit *e, const char *key, const struct oneid_profile *p,
-                         const struct names *fields)
+static void emit_metrics(struct emit *e, const struct oneid_profile *p, const struct names *fields)
 {
-    struct part part = part_begin(e, key, fields);
+    struct part part = part_begin(e, "metrics", fields);
     for (size_t i = 0; i < p->n_metrics; i++) {
         const struct oneid_metric *m = p->metrics[i];
         if (!part_takes(&part, m->event))
@@ -263,7 +262,7 @@ void profile_emit(struct emit *e, const struct oneid_profile *p, const struct na
     emit_values(e, "counters", p->counters, p->n_counters, fields);
     if (is_wanted(fields, "channels"))
         emit_channels(e, p);
-    emit_metrics(e, "metrics", p, fields);
+    emit_metrics(e, p, fields);
     if (p->n_consents > 0 && is_wanted(fields, "consents"))
         consents_emit_states(e, p->consents, p->n_consents);
     if (p->n_cards > 0 && is_wanted(fields, "cards"))
@@ -278,9 +277,4 @@ void profile_emit(struct emit *e, const struct oneid_profile *p, const struct na
         emit_null(e, "level");
     if (p->level && p->level_until)
         emit_string(e, "level_until", p->level_until);
-}
-
-void profile_emit_old_keys(struct emit *e, const struct oneid_profile *p)
-{
-    emit_metrics(e, "events", p, NULL);
 }

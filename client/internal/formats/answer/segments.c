@@ -83,40 +83,23 @@ void segments_end_list(struct emit *e, const char *cursor, uint64_t in_flight_me
 
 /* --- saved segments --- */
 
-static void emit_pending(struct emit *e, const char *key, const struct oneid_catalogue *c)
+void segments_emit_change_keys(struct emit *e, const struct oneid_result *r)
 {
-    emit_array(e, key);
+    const struct oneid_catalogue *c = oneid_result_catalogue(r);
+    emit_bool(e, "ok", true);
+    emit_unsigned(e, "catalogue", c->version);
+    emit_array(e, "pending");
     for (size_t i = 0; i < c->n_pending; i++)
         emit_unsigned(e, NULL, c->pending[i]);
     emit_end(e);
 }
 
-void segments_emit_change_keys(struct emit *e, const struct oneid_result *r, bool has_old_keys)
-{
-    const struct oneid_catalogue *c = oneid_result_catalogue(r);
-    emit_bool(e, "ok", true);
-    emit_unsigned(e, "catalogue", c->version);
-    emit_pending(e, "pending", c);
-    if (has_old_keys)
-        emit_pending(e, "carrying", c);
-}
-
-static void emit_change(struct emit *e, const struct oneid_result *r, bool has_old_keys)
-{
-    emit_object(e, NULL);
-    segments_emit_change_keys(e, r, has_old_keys);
-    segments_emit_notes(e, r);
-    emit_end(e);
-}
-
 void segments_emit_change(struct emit *e, const struct oneid_result *r)
 {
-    emit_change(e, r, false);
-}
-
-void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_result *r)
-{
-    emit_change(e, r, true);
+    emit_object(e, NULL);
+    segments_emit_change_keys(e, r);
+    segments_emit_notes(e, r);
+    emit_end(e);
 }
 
 const struct oneid_group *segments_find_count(const struct oneid_groups *counts,

@@ -8,8 +8,6 @@
 /* Writes the profile's keys into an object that is open. `fields` NULL: all. Otherwise the One-ID
  * and the named parts: keys such as "tags", or single namespaces, traits, counters and events. */
 void profile_emit(struct emit *e, const struct oneid_profile *p, const struct names *fields);
-/* Adds release 0.1's key for `metrics`. Only `oneidctl get` has it. */
-void profile_emit_old_keys(struct emit *e, const struct oneid_profile *p);
 
 bool profile_is_current(const struct oneid_profile *p, const struct oneid_identity *id);
 /* Is the namespace among the `given_up` of a profile or a transition? */

@@ -24,10 +24,8 @@ void segments_end_list(struct emit *e, const char *cursor, uint64_t in_flight_me
 
 /* Of a define or a drop. */
 void segments_emit_change(struct emit *e, const struct oneid_result *r);
-/* The same, and release 0.1's key for `pending`. Only oneidctl has it. */
-void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_result *r);
-/* Adds the keys of these two to the open object, but for `notes`. */
-void segments_emit_change_keys(struct emit *e, const struct oneid_result *r, bool has_old_keys);
+/* Adds its keys to the open object, but for `notes`. */
+void segments_emit_change_keys(struct emit *e, const struct oneid_result *r);
 /* `counts`: a refresh that followed the list, or NULL. */
 void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c,
                              const struct oneid_result *counts);

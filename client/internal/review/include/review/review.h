@@ -181,9 +181,8 @@ const char *review_state_of(const struct oneid_automation *a);
 void review_emit(struct emit *e, const struct review *r);
 /* The same, into an object that the caller has opened. */
 void review_emit_keys(struct emit *e, const struct review *r);
-/* `made`: the result of the change; NULL: a dry run. `has_old_keys`: see formats/segments.h. */
-void review_emit_change(struct emit *e, const struct review *r, const struct oneid_result *made,
-                        bool has_old_keys);
+/* `made`: the result of the change; NULL: a dry run. */
+void review_emit_change(struct emit *e, const struct review *r, const struct oneid_result *made);
 /* `config` has the webhooks, and may be NULL. */
 void review_emit_list(struct emit *e, const struct oneid_automations *all,
                       const struct cluster_config *config);
