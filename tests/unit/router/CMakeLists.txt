@@ -69,3 +69,4 @@ oneid_test(NAME test_best_sellers SOURCES test_best_sellers.c report_rig.c ../no
 target_include_directories(test_best_sellers PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 oneid_test(NAME test_prepare_orders SOURCES test_prepare_orders.c USES oneid_prepare)
 oneid_test(NAME test_prepare_consent SOURCES test_prepare_consent.c USES oneid_prepare)
+oneid_test(NAME test_unserved SOURCES test_unserved.c fake_cluster.c USES oneid_router_core)
