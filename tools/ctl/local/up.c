@@ -10,6 +10,7 @@
 
 #include <base/file.h>
 #include <base/clock.h>
+#include <cluster/rules.h>
 #include <health/majority.h>
 
 #include <assert.h>
@@ -24,6 +25,7 @@
 
 enum { SERVING_MS = 120000, PING_MS = 1000, LOG_LINES = 15, LINE_SIZE = 1100 };
 enum { DAMAGED_PINGS = 3 }; /* damaged replicas get this long to fetch a sound state */
+enum { SWITCH_MS = 10000 }; /* a router gets this long to reach the last node */
 
 struct start {
     const struct options *o;
@@ -188,13 +190,19 @@ static bool find_damage(const struct start *s, const struct options *o)
     return found;
 }
 
-static bool wait_for_router(struct start *s, const struct process *p)
+static struct options through(const struct start *s, const struct process *router)
 {
     struct options o = *s->o;
-    struct session session;
-    o.routers[0] = p->listen;
+    o.routers[0] = router->listen;
     o.n_routers = 1;
     o.deadline_ms = PING_MS;
+    return o;
+}
+
+static bool wait_for_router(struct start *s, const struct process *p)
+{
+    struct options o = through(s, p);
+    struct session session;
     bool ok = session_open(&session, &o) == EXIT_OK, is_done = false;
     for (int pings = 1; ok && !is_done && !s->is_damaged; pings++) {
         struct oneid_result *r = oneid_wait(oneid_ping(session.client, PING_MS));
@@ -224,9 +232,14 @@ static bool has_client_key(const struct cluster_config *c)
     return access(path, F_OK) == 0;
 }
 
+static bool can_ask(const struct start *s)
+{
+    return !s->is_spread && has_client_key(s->config);
+}
+
 static bool wait_until_serving(struct start *s)
 {
-    bool ok = true, asks = !s->is_spread && has_client_key(s->config);
+    bool ok = true, asks = can_ask(s);
     for (const struct process *p = s->here.list; ok && p < s->here.list + s->here.n; p++)
         ok = !p->is_child || wait_for_process(s, p);
     for (const struct process *p = s->here.list; ok && p < s->here.list + s->here.n; p++)
@@ -239,6 +252,55 @@ static bool start_here(struct start *s)
 {
     s->end_ms = clock_mono_ms() + (s->o->has_deadline ? s->o->deadline_ms : SERVING_MS);
     return start_missing(s) && wait_until_serving(s);
+}
+
+/* Any request would do that the router's gate refuses under rules that are not served. */
+static bool is_unserved(struct oneid_client *client)
+{
+    struct oneid_result *r = oneid_wait(oneid_segments(client, "up", SWITCH_MS));
+    bool is_refused = oneid_result_code(r) == ONEID_ERR_CONFLICT;
+    oneid_result_free(r);
+    return is_refused;
+}
+
+static bool switch_to_served(struct oneid_client *client)
+{
+    const msec_t end_ms = clock_mono_ms() + SWITCH_MS;
+    struct oneid_result *r = oneid_wait(oneid_upgrade(client, RULES_SERVED, SWITCH_MS));
+    while (oneid_result_code(r) == ONEID_ERR_CONFLICT && clock_mono_ms() < end_ms &&
+           !interrupted()) {
+        oneid_result_free(r);
+        processes_rest();
+        r = oneid_wait(oneid_upgrade(client, RULES_SERVED, SWITCH_MS));
+    }
+    bool ok = oneid_result_code(r) == ONEID_OK;
+    if (!ok)
+        complain("the processes run, but serve nothing until 'oneidctl upgrade' succeeds: %s",
+                 oneid_result_text(r));
+    oneid_result_free(r);
+    return ok;
+}
+
+/* Switches the data of an older release, and makes each router learn of that. Newer rules may
+ * change a default, so they are left to `oneidctl upgrade`. */
+static bool serve_old_data(const struct start *s)
+{
+    bool ok = true, has_switched = false;
+    for (const struct process *p = s->here.list; ok && p < s->here.list + s->here.n; p++) {
+        if (p->kind != PROCESS_ROUTER)
+            continue;
+        struct options o = through(s, p);
+        struct session session;
+        ok = session_open(&session, &o) == EXIT_OK;
+        if (ok && is_unserved(session.client))
+            ok = has_switched = switch_to_served(session.client);
+        session_close(&session);
+    }
+    if (has_switched)
+        (void)printf("switched the data of an older release to rules %d; 'oneidctl upgrade' "
+                     "switches to the newest\n",
+                     RULES_SERVED);
+    return ok;
 }
 
 /* Processes that ran before this command go on. */
@@ -285,6 +347,8 @@ static int start_all(struct start *s, enum process_kind last)
         undo(&s->here);
         return EXIT_PROBLEM;
     }
+    if (can_ask(s) && !s->is_damaged && !serve_old_data(s))
+        return EXIT_PROBLEM;
     if (!s->o->skips_feeds && !start_feeds(s, s->here.list + s->here.n, n_all - s->here.n))
         return EXIT_PROBLEM;
     if (s->is_damaged) {
@@ -413,6 +477,7 @@ static const struct command_option UP_OPTIONS[] = {
 static const char UP_ABOUT[] =
     "Starts the processes whose addresses belong to this machine, unless they run already.\n"
     "On a single machine it also makes missing keys, and waits until every shard answers.\n"
+    "There it also switches a cluster whose rules are too old to serve; see upgrade.\n"
     "Logs and pid files are in the data folder: node-1.log, node-1.pid, ...\n"
     "After a failure or Ctrl-C it stops the processes that it has started. After damaged\n"
     "files it fails too, but lets the sound shards serve.\n"
