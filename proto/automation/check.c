@@ -159,17 +159,6 @@ enum error_code automation_check(const struct automation *a, const struct expr_s
     return rc;
 }
 
-const char *automation_runs_feature(const struct automation *a)
-{
-    for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
-        if (s->skip_days || s->weekdays || s->valid_days)
-            return s->skip_days ? "'skip_after'" : s->weekdays ? "'days'" : "'last_day'";
-    }
-    if (a->rest_days || a->rest_minutes)
-        return "'rest'";
-    return a->brake ? "'brake'" : a->once == AUTOMATION_ORDER ? "'once: order'" : NULL;
-}
-
 const char *automation_messages_feature(const struct automation *a)
 {
     for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
@@ -177,15 +166,6 @@ const char *automation_messages_feature(const struct automation *a)
             return s->template ? "'template'" : "'params'";
     }
     return a->starts ? "'starts'" : a->ends ? "'ends'" : NULL;
-}
-
-const char *automation_account_feature(const struct automation *a)
-{
-    for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
-        if (automation_has_gift(s))
-            return s->coupon ? "'coupon'" : "'grant'";
-    }
-    return a->take_back_days ? "'take_back'" : NULL;
 }
 
 const char *automation_campaigns_feature(const struct automation *a)

@@ -50,7 +50,8 @@ bool adjustments_is_of_grant(const struct request *q)
            e->n_counters + e->n_traits + e->n_tags_add + e->n_consents + e->event.len == 0;
 }
 
-bool adjustments_is_task(const struct event_message *e)
+/* It finishes a task: it has that event, and removes one tag. */
+static bool is_task(const struct event_message *e)
 {
     return bytes_equal(e->event, bytes_of_str(ADJUSTMENT_TASK)) && e->n_tags_remove == 1 &&
            adjustment_task_of(e->tags_remove[0]).len > 0;
@@ -62,8 +63,7 @@ enum error_code adjustments_check(const struct request *q, const struct schema *
     const struct event_message *e = q->event;
     if (!e->profile || e->message_id.len == 0 || (e->n_spends && !adjustments_is_redemption(q)) ||
         e->is_paid || e->import || e->grant_replaces || e->is_opening ||
-        (e->event.len > 0 && !adjustments_is_task(e) &&
-         !bytes_equal(e->event, bytes_of_str(ADJUSTMENT_NOTE))))
+        (e->event.len > 0 && !is_task(e) && !bytes_equal(e->event, bytes_of_str(ADJUSTMENT_NOTE))))
         return error_set(err, ERR_INVALID,
                          "an adjustment has a One-ID and a message id, and no spend, import or "
                          "event other than a note or a task");
@@ -71,7 +71,7 @@ enum error_code adjustments_check(const struct request *q, const struct schema *
         (e->n_counters + e->n_tags_add + e->n_tags_remove + e->n_consents + e->event.len > 0 ||
          event_has_gifts(e)))
         return error_set(err, ERR_INVALID, "a claim sets only traits; give another reason");
-    if (adjustments_is_task(e) && !grant_may_see(grant, DATUM_TAG, e->tags_remove[0]))
+    if (is_task(e) && !grant_may_see(grant, DATUM_TAG, e->tags_remove[0]))
         return error_set(err, ERR_DENIED, "task: only a caller who sees its tag may finish it");
     for (size_t i = 0; i < e->n_counters; i++) {
         if (e->counters[i].type != VALUE_INTEGER || e->counters[i].integer == 0)
@@ -162,7 +162,7 @@ static void put_changes(struct buf *out, const struct event_message *e, const st
             put_line(out, "%s %s", e->consents[i].is_given ? "consent" : "opt_out", c->name);
     }
     if (e->event.len > 0)
-        put_line(out, adjustments_is_task(e) ? ADJUSTMENT_TASK : ADJUSTMENT_NOTE);
+        put_line(out, is_task(e) ? ADJUSTMENT_TASK : ADJUSTMENT_NOTE);
 }
 
 char *adjustments_subject(const struct request *q, const struct schema *schema)

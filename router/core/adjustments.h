@@ -15,9 +15,7 @@ struct event_message adjustments_event(const struct request *q, const char *by, 
 char *adjustments_subject(const struct request *q, const struct schema *schema);
 /* A redemption has the trial and the audit of an adjustment, but is applied as a plain spend. */
 bool adjustments_is_redemption(const struct request *q);
-/* It finishes a task: it has that event, and removes one tag. */
 /* Does it give or end a grant? An admin may do that without a gateway. */
 bool adjustments_is_of_grant(const struct request *q);
-bool adjustments_is_task(const struct event_message *e);
 
 #endif

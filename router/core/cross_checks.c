@@ -3,7 +3,6 @@
 #include "cross_run.h"
 
 #include <base/alloc.h>
-#include <cluster/rules.h>
 #include <proto/generated.h>
 
 #include <inttypes.h>

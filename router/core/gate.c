@@ -166,24 +166,12 @@ static void note_denial(struct gate *g, struct caller *c, enum request_type type
         (void)audit_note(g->turn, &c->who, type, subject, ERR_DENIED, 0);
 }
 
-/* A node of an earlier release would ignore the scope of a read. */
-static enum error_code require_scopes(const struct gate *g, struct error *err)
-{
-    if (schemas_number(g->schemas) == 0)
-        return error_set(
-            err, ERR_BUSY,
-            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
-    if (rules_require(g->schemas->catalogue->rules, RULES_SCOPES, "a scope", err) != ERR_OK)
-        return err->code = ERR_DENIED;
-    return ERR_OK;
-}
-
 static enum error_code check_grant(const struct gate *g, const struct caller *c,
                                    const struct request *q, struct error *err)
 {
     const struct schema *schema = schemas_current(g->schemas);
-    if (grant_is_scoped(c->terms.grant) && require_scopes(g, err) != ERR_OK)
-        return err->code;
+    if (grant_is_scoped(c->terms.grant) && schemas_number(g->schemas) == 0)
+        return schemas_require_served(g->schemas, err);
     if (c->unfit.code != ERR_OK)
         return error_set(err, ERR_DENIED, "the key is blocked: %s", c->unfit.msg);
     enum error_code rc = permit_request(c->of_key, schema, q, err);
@@ -217,13 +205,12 @@ static bool confirms_brake(const struct request *q)
     return confirms;
 }
 
-/* A gateway of an earlier release would run no campaign, and skip definitions with newer keys. Its
- * library names no rules. It may still free the lease. */
-static bool is_old_holder(const struct gate *g, const struct request *q)
+/* A gateway of release 0.5 or older would run no campaign, and skip definitions with newer keys.
+ * Its library names no rules. It may still free the lease. */
+static bool is_old_holder(const struct request *q)
 {
     struct webhook_state state;
-    return moves_webhook(q) && q->rules < RULES_CAMPAIGNS && g->schemas->catalogue &&
-           g->schemas->catalogue->rules >= RULES_CAMPAIGNS &&
+    return moves_webhook(q) && q->rules == 0 &&
            bytes_equal(q->name, bytes_of_str(AUTOMATIONS_BOOKMARK)) &&
            webhook_state_take(q->change, &state) && state.holder != 0;
 }
@@ -415,10 +402,9 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
     /* A gateway of any release posts only while it holds the lease in that bookmark. */
     if (generation_is_rehearsal(g->turn->generation) && moves_webhook(q))
         return error_set(err, ERR_INVALID, "the cluster is a rehearsal, which posts no webhooks");
-    if (is_old_holder(g, q))
+    if (is_old_holder(q))
         return error_set(err, ERR_INVALID,
-                         "the cluster has rules 25, so this gateway is too old to run automations; "
-                         "upgrade it");
+                         "this gateway is too old to run automations; upgrade it");
     struct caller *key = callers_find(&g->callers, who), *c = caller_of(g, key, q);
     enum request_type like = request_judged_as(q);
     bool is_audited = request_is_audited(like);

@@ -3,8 +3,6 @@
 #include "audit.h"
 #include "kind_sync.h"
 
-#include <cluster/rules.h>
-
 enum { MISMATCH_LOG_MS = 10000 };
 
 void gathers_close(struct gathers *g)
@@ -119,15 +117,12 @@ void gathers_fetch(struct gathers *g, struct task *t, const uint64_t *versions, 
     begin(g, t, (struct gather_start){.versions = versions, .fetch_from = from});
 }
 
-/* True: the task has failed, or waits for newer kinds of coupon. Under older rules, the gather
- * gives the better reason. */
+/* True: the task has failed, or waits for newer kinds of coupon. */
 static bool stops_at_kinds(struct gathers *g, struct task *t, const struct request *q)
 {
-    const struct catalogue *c = g->schemas->catalogue;
     struct error err;
-    if ((q->type != REQUEST_AUTOMATION_DEFINE && q->type != REQUEST_AUTOMATION_CHECK &&
-         q->type != REQUEST_CAMPAIGN_DEFINE && q->type != REQUEST_CAMPAIGN_CHECK) ||
-        (c && c->rules < RULES_ACCOUNT))
+    if (q->type != REQUEST_AUTOMATION_DEFINE && q->type != REQUEST_AUTOMATION_CHECK &&
+        q->type != REQUEST_CAMPAIGN_DEFINE && q->type != REQUEST_CAMPAIGN_CHECK)
         return false;
     kind_sync_begin(g->kind_sync, t);
     const enum error_code rc = gather_check_kinds(q, &g->kind_sync->kinds,

@@ -208,18 +208,11 @@ static bool learn(struct asking *a, struct bytes content)
     return true;
 }
 
-/* Under older rules no further command is sent: a node may not know it. */
 static bool on_catalogue(struct asking *a, const struct reply *r)
 {
     if (r->content.len > 0 && !learn(a, r->content))
         return fail(a);
     const struct catalogue *c = a->g->schemas->catalogue;
-    if (!c || !c->schema)
-        return refuse(
-            a, ERR_BUSY,
-            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
-    if (c->rules < RULES_IMPORTS)
-        return a->import ? refuse_unknown(a) : end_with_list(a);
     if (a->task->type != REQUEST_IMPORT_BEGIN)
         return ask_shard_0(a, STEP_LIST,
                            (struct command){.type = COMMAND_IMPORTS, .import = a->import});

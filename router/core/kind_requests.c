@@ -5,7 +5,6 @@
 #include <base/arena_must.h>
 #include <base/coded.h>
 #include <cluster/gift.h>
-#include <cluster/rules.h>
 #include <oneid/v1/automations.pb-c.h>
 
 #include <stdio.h>
@@ -291,12 +290,8 @@ static void on_start(void *owner, struct task *t, const struct request *q)
     struct kind_request *r = t->state = alloc_or_abort(sizeof *r);
     *r = (struct kind_request){
         .sync = s, .task = t, .asks = {.turn = g->turn, .shards = g->shards, .task = t}};
-    enum error_code rc = ERR_OK;
-    if (q->type != REQUEST_COUPON_KINDS)
-        rc = rules_require(g->schemas->catalogue ? g->schemas->catalogue->rules : RULES_OLDEST,
-                           RULES_ACCOUNT, CODED(word_a_coupon_kind, "a kind of coupon"), &err);
-    if (rc == ERR_OK)
-        rc = q->type == REQUEST_COUPON_KINDS ? start_page(r, q, &err) : start_change(r, q, &err);
+    const enum error_code rc =
+        q->type == REQUEST_COUPON_KINDS ? start_page(r, q, &err) : start_change(r, q, &err);
     if (rc != ERR_OK)
         tasks_fail(g->tasks, t, rc == ERR_MALFORMED ? ERR_INVALID : rc, err.msg);
     else if (r->asks.n_open == 0)

@@ -1,7 +1,6 @@
 #include "kind_sync.h"
 
 #include <base/coded.h>
-#include <cluster/rules.h>
 
 #include <assert.h>
 
@@ -74,24 +73,11 @@ static void ask(struct kind_sync *s, enum command_type type, const ProtobufCMess
              delay_ms);
 }
 
-static bool has_rules(const struct kind_sync *s)
-{
-    const struct catalogue *c = s->gathers->schemas->catalogue;
-    return c && c->rules >= RULES_ACCOUNT;
-}
-
-/* A node of an earlier release would refuse the whole batch. So under older rules the round only
- * asks whether there is a newer catalogue. */
 static void ask_page(struct kind_sync *s, msec_t delay_ms)
 {
-    const struct schemas *schemas = s->gathers->schemas;
     const Oneid__V1__CouponKindSync q = {GENERATED(coupon_kind_sync), .generation = s->generation,
                                          .after = s->after};
-    const struct command fetch = {.type = COMMAND_SEGMENTS, .catalogue = schemas_version(schemas)};
-    if (has_rules(s))
-        ask(s, COMMAND_COUPON_KINDS, &q.base, delay_ms);
-    else
-        asks_add(&s->asks, 0, fetch, delay_ms);
+    ask(s, COMMAND_COUPON_KINDS, &q.base, delay_ms);
 }
 
 /* False: no kind needs a change. A request whose kind is left out here asks again. */
@@ -178,7 +164,7 @@ static bool take_reply(struct kind_sync *s, const struct reply *r)
         ask_page(s, CATALOGUE_MS);
     } else if (asked == COMMAND_COUPON_KINDS) {
         return take_page(s, r);
-    } else if (has_rules(s)) {
+    } else {
         ask_page(s, 0);
     }
     return true;

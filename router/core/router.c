@@ -306,11 +306,6 @@ bool router_hasten_report(struct router *r)
     return listing_hasten(&r->listing);
 }
 
-uint32_t router_rules(const struct router *r)
-{
-    return r->schemas.catalogue ? r->schemas.catalogue->rules : 0;
-}
-
 uint32_t router_later_generation(const struct router *r)
 {
     return r->map_cache.later_generation;

@@ -2,7 +2,6 @@
 
 #include "asks.h"
 
-#include <cluster/rules.h>
 #include <proto/row_hold.h>
 
 #include <assert.h>
@@ -101,12 +100,6 @@ static void on_start(void *owner, struct task *t, const struct request *q)
     if (!p->in || p->in->n_puts == 0 || p->in->n_puts > ROW_HOLD_PUTS_MAX ||
         p->in->n_ids != p->in->n_puts)
         fail(p, ERR_INVALID, "rows to hold: expected 1 to 256 puts, each with its id");
-    else if (schemas_number(g->schemas) == 0)
-        fail(p, ERR_BUSY,
-             CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
-    else if (rules_require(g->schemas->catalogue->rules, RULES_HOLDS, "a mapping with 'hold'",
-                           &err))
-        fail(p, err.code, err.msg);
     else
         ask_shards(owner, t);
 }

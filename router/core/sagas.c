@@ -368,8 +368,7 @@ static void step_saga(struct sagas *s, struct task *t, const struct saga_event *
 static void choose_first_step(struct sagas *s, struct starting *w)
 {
     struct saga_ingest *in = &w->start.in.ingest;
-    if (w->start.kind != SAGA_INGEST || !w->task->client ||
-        s->schemas->catalogue->rules < RULES_SPEED)
+    if (w->start.kind != SAGA_INGEST || !w->task->client)
         return;
     w->place->peeks_case = peeks_case_of(in, &s->map_cache->map);
     in->peeks = peeks_is_worthwhile(&s->peeks, w->place->peeks_case);

@@ -2,7 +2,6 @@
 
 #include "asks.h"
 
-#include <cluster/rules.h>
 #include <proto/sent_row.h>
 
 #include <assert.h>
@@ -106,7 +105,6 @@ static void ask_shards(void *owner, struct task *t)
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct gathers *g = owner;
-    struct error err;
     struct dealing *d = t->state = malloc(sizeof *d);
     if (!d) {
         tasks_fail(g->tasks, t, ERR_NOMEM, NULL);
@@ -118,12 +116,6 @@ static void on_start(void *owner, struct task *t, const struct request *q)
     d->in = sent_request_decode(q->change, &d->arena);
     if (!d->in)
         fail(d, ERR_INVALID, "the request on sent rows is malformed; see sent_rows.proto");
-    else if (schemas_number(g->schemas) == 0)
-        fail(d, ERR_BUSY,
-             CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
-    else if (rules_require(g->schemas->catalogue->rules, RULES_SENT_ROWS, "a feed with 'database'",
-                           &err))
-        fail(d, err.code, err.msg);
     else
         ask_shards(owner, t);
 }

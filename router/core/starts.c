@@ -109,7 +109,6 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     const bool bars_coupons = permit_bars_coupons(grant, &logged->schema, q->event);
     const bool bars_grant = permit_bars_grant(grant, &logged->schema, q->event);
     const struct prepare_rules rules = {.schema = &logged->schema,
-                                        .active_rules = s->schemas->catalogue->rules,
                                         .kinds = s->kinds,
                                         .rows = s->rows,
                                         .hashers = hash_keys_get(&s->keys, s->schemas),
@@ -117,7 +116,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
                                         .bars_coupons = bars_coupons,
                                         .bars_grant = bars_grant,
                                         .ignores_unreadable =
-                                            catalogue_ignores_unreadable(s->schemas->catalogue),
+                                            logged->unreadable == UNREADABLE_IGNORE,
                                         .earliest_ms = logged->earliest_ms,
                                         .now_ms = now_ms,
                                         .receipt_us = s->receipt_us,
@@ -162,14 +161,13 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         .channel = in->source,
         .is_event = in->n_ids > 0 || ((in->behaviour.len > 0 || in->record.len > 0) &&
                                       !is_step(rules.schema, q->event))};
-    if (in->record.len > 0 && s->schemas->catalogue->rules >= RULES_BARRED &&
-        !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
-                       saga_arena(w->place->saga), &in->barred))
+    if (in->record.len > 0 && !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
+                                             saga_arena(w->place->saga), &in->barred))
         return error_set(err, ERR_NOMEM, "event");
     if (in->profile && !permit_namespaces(gate_grant(s->gate, w->task->caller), rules.schema,
                                           saga_arena(w->place->saga), &in->namespaces))
         return error_set(err, ERR_NOMEM, "event");
-    in->want_effect = q->event->want_effect && s->schemas->catalogue->rules >= RULES_IMPORTS &&
+    in->want_effect = q->event->want_effect &&
                       permit_effect(gate_grant(s->gate, w->task->caller), rules.schema, q->event);
     w->n = in->n_ids;
     for (size_t i = 0; i < w->n; i++)
@@ -209,16 +207,8 @@ static enum error_code start_adjustment(struct starts *s, struct starting *w,
     struct saga_ingest *in = &w->start.in.ingest;
     struct caller *caller = w->task->caller;
     bool redeems = adjustments_is_redemption(q);
-    if (redeems &&
-        rules_require(s->schemas->catalogue->rules, RULES_COUPONS, "a redemption", err) != ERR_OK)
-        return err->code;
-    if (adjustments_is_task(q->event) &&
-        rules_require(s->schemas->catalogue->rules, RULES_TASKS, "a task", err) != ERR_OK)
-        return err->code;
-    if (rules_require(s->schemas->catalogue->rules, RULES_ALLOWANCES, "an adjustment", err) !=
-            ERR_OK ||
-        adjustments_check(q, schemas_current(s->schemas), gate_grant(s->gate, caller), err) !=
-            ERR_OK)
+    if (adjustments_check(q, schemas_current(s->schemas), gate_grant(s->gate, caller), err) !=
+        ERR_OK)
         return err->code;
     w->place->is_claim = bytes_equal(q->reason, bytes_of_str(REASON_CLAIM));
     const char *by =
@@ -242,15 +232,6 @@ static enum error_code start_adjustment(struct starts *s, struct starting *w,
     return ERR_OK;
 }
 
-static enum error_code require_consent(const struct starts *s, struct error *err)
-{
-    if (schemas_number(s->schemas) == 0)
-        return error_set(
-            err, ERR_BUSY,
-            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
-    return rules_require(s->schemas->catalogue->rules, RULES_PROGRAMME, "a person's consent", err);
-}
-
 static enum error_code start_read(struct starts *s, struct starting *w, const struct request *q,
                                   struct error *err)
 {
@@ -262,7 +243,7 @@ static enum error_code start_read(struct starts *s, struct starting *w, const st
         !keep_scope(w, &in->within))
         rc = error_set(err, ERR_NOMEM, "request");
     if (rc == ERR_OK && in->aspect == ASPECT_CONSENT)
-        rc = require_consent(s, err);
+        rc = schemas_require_served(s->schemas, err);
     if (rc == ERR_OK)
         rc = hashes_add_to_read(hash_keys_get(&s->keys, s->schemas), saga_arena(w->place->saga), in,
                                 err);
@@ -274,14 +255,10 @@ static enum error_code start_read(struct starts *s, struct starting *w, const st
     return ERR_OK;
 }
 
-/* A node of an earlier release would refuse the whole batch of such a read. */
 static enum error_code start_history(struct starts *s, struct starting *w, const struct request *q,
                                      struct error *err)
 {
-    enum error_code rc =
-        rules_require(s->schemas->catalogue->rules, RULES_RECORDS, "a person's history", err);
-    if (rc == ERR_OK)
-        rc = start_read(s, w, q, err);
+    enum error_code rc = start_read(s, w, q, err);
     if (rc != ERR_OK)
         return rc;
     return prepare_history(q, schemas_current(s->schemas), gate_grant(s->gate, w->task->caller),
@@ -296,14 +273,7 @@ static enum error_code start_statement_rows(struct starts *s, struct starting *w
     if (!t || !t->has_ledger ||
         !grant_may_see(gate_grant(s->gate, w->task->caller), DATUM_TRAIT, q->name))
         return error_set(err, ERR_UNKNOWN_NAME, "counter: expected a visible one with a ledger");
-    enum error_code rc =
-        rules_require(s->schemas->catalogue->rules, RULES_LOYALTY,
-                      CODED(word_points_report, "a report or an export of points"), err);
-    if (rc == ERR_OK && q->type == REQUEST_BOOKED_ROWS)
-        rc = rules_require(s->schemas->catalogue->rules, RULES_ACCOUNT,
-                           CODED(word_booked_report, "a booked report of points"), err);
-    if (rc == ERR_OK)
-        rc = start_read(s, w, q, err);
+    enum error_code rc = start_read(s, w, q, err);
     if (rc != ERR_OK)
         return rc;
     in->aspect = q->type == REQUEST_BOOKED_ROWS ? ASPECT_BOOKED_ROWS : ASPECT_STATEMENT_ROWS;
@@ -408,11 +378,8 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
         return start_read(s, w, q, err);
     if (q->type == REQUEST_SIDEBAR)
         return start_sidebar(s, w, q, err);
-    if (schemas_number(s->schemas) ==
-        0) /* the cluster file's schema could refuse valid events for good */
-        return error_set(
-            err, ERR_BUSY,
-            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
+    if (schemas_require_served(s->schemas, err) != ERR_OK) /* the gate lets stale reads pass */
+        return err->code;
     if (q->type == REQUEST_INGEST || request_is(q->type, REQUEST_IS_ENROLMENT))
         return (q->n_fields > 0 ? start_checkout : start_ingest)(s, w, q, err);
     if (request_is(q->type, REQUEST_IS_ADJUSTMENT))

@@ -5,7 +5,6 @@
 
 #include <base/alloc.h>
 #include <base/coded.h>
-#include <cluster/rules.h>
 #include <permit/permit.h>
 #include <prepare/table_cells.h>
 #include <proto/table_rows.h>
@@ -186,11 +185,7 @@ static enum error_code start_names(struct table_request *r, struct table_access 
 
 static enum error_code start_with_table(struct table_request *r, struct error *err)
 {
-    const struct catalogue *c = r->g->schemas->catalogue;
     struct table_access a = access_of(r);
-    if (rules_require(c ? c->rules : RULES_OLDEST, RULES_TABLES,
-                      CODED(word_a_table, "a look-up table"), err) != ERR_OK)
-        return err->code;
     if (r->name.len == 0 && r->task->type == REQUEST_TABLE_READ)
         return start_names(r, &a, err);
     if (prepare_table(&a, buf_bytes(&r->name), err) != ERR_OK)
@@ -208,10 +203,8 @@ static void start(struct table_request *r)
         ask_for_schema(r, 0);
     else if (r->task->type != REQUEST_TABLES)
         fail(r, &err);
-    else if (schemas_number(r->g->schemas) && r->g->schemas->catalogue->rules >= RULES_TABLES)
-        ask(r, (struct command){.type = COMMAND_TABLES}, NULL);
     else
-        tasks_end(r->g->tasks, r->task, &(struct response){0});
+        ask(r, (struct command){.type = COMMAND_TABLES}, NULL);
 }
 
 /* --- replies --- */

@@ -36,11 +36,8 @@ static enum error_code check_fields(const struct watch_batches *f, const struct 
                                     const struct bytes *fields, size_t n, struct error *err)
 {
     const struct catalogue *c = f->schemas->catalogue;
-    if (!c)
-        return error_set(err, ERR_BUSY, "the router does not have the schema yet: retry");
-    enum error_code rc = rules_require(c->rules, RULES_MEASURES, "a watch on fields", err);
     struct permit_view view = {.grant = gate_grant(f->tasks->gate, t->caller), .catalogue = c};
-    return rc == ERR_OK ? permit_watched(&view, schemas_current(f->schemas), fields, n, err) : rc;
+    return permit_watched(&view, schemas_current(f->schemas), fields, n, err);
 }
 
 static void on_start(void *owner, struct task *t, const struct request *q)

@@ -12,8 +12,6 @@ enum { DAY, CHANNEL, EVENTS, NEW_MEMBERS, MERGES, INCOMPLETE, COLUMNS };
 
 enum error_code activity_plan(struct gather *g)
 {
-    if (rules_require(g->catalogue->rules, RULES_ACTIVITY, "daily activity", &g->err) != ERR_OK)
-        return g->err.code;
     if (g->wanted > ACTIVITY_DAYS)
         return error_set(&g->err, ERR_INVALID, "days: activity is kept for %d days", ACTIVITY_DAYS);
     return ERR_OK;

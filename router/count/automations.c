@@ -333,7 +333,7 @@ static enum error_code compile(struct gather *g, Oneid__V1__Automation *stored)
     struct buf text = {0};
     if (parse(g, stored, &a) != ERR_OK)
         return g->err.code;
-    stored->has_messages = g->catalogue->rules >= RULES_CAMPAIGNS && has_messages(&a);
+    stored->has_messages = has_messages(&a);
     if ((stored->has_messages ? catalogue_take_built_in(g->catalogue, BUILT_IN_MESSAGE, &c, &g->err)
                               : catalogue_take_steps(g->catalogue, &c, &g->err)) != ERR_OK)
         return g->err.code;
@@ -424,18 +424,6 @@ static enum error_code define(struct gather *g, Oneid__V1__Automation *stored)
     struct automation a, old;
     if (automation_parse(g->name, g->command.content, &g->arena, &a, &g->err) != ERR_OK)
         return g->err.code;
-    const char *feature = automation_campaigns_feature(&a);
-    if (feature && rules_require(g->catalogue->rules, RULES_CAMPAIGNS, feature, &g->err) != ERR_OK)
-        return ERR_CONFLICT;
-    feature = automation_runs_feature(&a);
-    if (feature && rules_require(g->catalogue->rules, RULES_RUNS, feature, &g->err) != ERR_OK)
-        return ERR_CONFLICT;
-    feature = automation_messages_feature(&a);
-    if (feature && rules_require(g->catalogue->rules, RULES_MESSAGES, feature, &g->err) != ERR_OK)
-        return ERR_CONFLICT;
-    feature = automation_account_feature(&a);
-    if (feature && rules_require(g->catalogue->rules, RULES_ACCOUNT, feature, &g->err) != ERR_OK)
-        return ERR_CONFLICT;
     if (stored->created &&
         (parse(g, stored, &old) != ERR_OK || automation_check_edit(&old, &a, &g->err) != ERR_OK))
         return g->err.code;
@@ -459,8 +447,6 @@ static enum error_code define(struct gather *g, Oneid__V1__Automation *stored)
 static enum error_code add_skips(struct gather *g, Oneid__V1__Automation *stored)
 {
     struct buf all = {0};
-    if (rules_require(g->catalogue->rules, RULES_CAMPAIGNS, "'skip'", &g->err) != ERR_OK)
-        return ERR_CONFLICT;
     enum error_code rc =
         automation_skips_join(bytes_of_binary(stored->skips), g->command.content, &all, &g->err);
     stored->skips = binary_of_bytes(keep(g, &all));
@@ -476,8 +462,7 @@ static enum error_code set_paused(struct gather *g, Oneid__V1__Automation *store
         return g->err.code;
     if (stored->paused == is_paused)
         return ERR_OK;
-    if (g->catalogue->rules >= RULES_RUNS &&
-        automation_has_reason(bytes_of_binary(stored->reason), AUTOMATION_BRAKE_REASON))
+    if (automation_has_reason(bytes_of_binary(stored->reason), AUTOMATION_BRAKE_REASON))
         stored->lifted_ms = g->time_ms;
     stored->paused = is_paused;
     stored->reason = binary_of_bytes(is_paused ? g->command.content : bytes_of(NULL, 0));
@@ -507,8 +492,6 @@ static enum error_code not_found(struct gather *g)
 
 enum error_code automations_plan(struct gather *g)
 {
-    if (rules_require(g->catalogue->rules, RULES_AUTOMATIONS, "an automation", &g->err) != ERR_OK)
-        return ERR_CONFLICT;
     g->change = (struct command){.type = COMMAND_AUTOMATION,
                                  .name = between(g, CATALOGUE_AUTOMATION_PREFIX, g->name, "")};
     Oneid__V1__Automation *stored = unpack(g, catalogue_automation(g->catalogue, g->change.name));

@@ -293,14 +293,10 @@ void campaigns_advance(struct gather *g, msec_t now, struct gather_effects *fx)
         drop_automation(g, now, fx);
     } else if (c->stage == STAGE_ANSWERED) {
         change_carry(g, now, fx);
-    } else if (c->query && g->catalogue->rules >= RULES_CAMPAIGNS) {
+    } else if (c->query) {
         c->stage = STAGE_ASKED;
         ask(g, COMMAND_CAMPAIGNS, &c->query->base, now, fx);
-    } else if (c->query && !c->query->name[0]) {
-        sending_finish(g, fx);
-    } else if (rules_require(g->catalogue->rules, RULES_CAMPAIGNS,
-                             CODED(word_a_campaign, "a campaign"), &g->err) != ERR_OK ||
-               (g->type == REQUEST_AUTOMATION_END && keep_automation(g) != ERR_OK)) {
+    } else if (g->type == REQUEST_AUTOMATION_END && keep_automation(g) != ERR_OK) {
         sending_fail(g, g->err.code, fx);
     } else if (((action == CAMPAIGN_ACTION(DEFINE) || g->type == REQUEST_AUTOMATION_END) &&
                 !c->change.define) ||

@@ -63,16 +63,6 @@ void change_advance(struct gather *g, msec_t now, struct gather_effects *fx)
             change_carry(g, now, fx);
         return;
     }
-    if (gather_is_of_traits(g) && /* an older node would refuse the whole batch */
-        rules_require(g->catalogue->rules, RULES_MEASURES, "a computed trait", &g->err) != ERR_OK) {
-        sending_fail(g, g->err.code, fx);
-        return;
-    }
-    if (g->type == REQUEST_UNDO && g->catalogue->rules < RULES_IMPORTS) { /* likewise */
-        sending_fail_with(g, ERR_NOT_FOUND,
-                          CODED(import_not_listed, "no such import: see oneidctl imports"), fx);
-        return;
-    }
     g->wanted_there = true;
     sending_rest_all(g);
     g->phase = PHASE_CHANGING;

@@ -457,8 +457,7 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
         return;
     }
     if (has_missed_scope(g, shard, r)) {
-        sending_fail_with(g, ERR_INTERNAL, "a shard has not applied the scope; upgrade its node",
-                          fx);
+        sending_fail_with(g, ERR_INTERNAL, "a shard has not applied the scope", fx);
         return;
     }
     if (g->search) {

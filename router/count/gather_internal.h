@@ -63,7 +63,7 @@ struct gather {
     uint64_t created;  /* AUTOMATION_BEGIN: likewise */
     msec_t deadline_ms, carry_until_ms, settle_until_ms, pin_until_ms;
     struct crossings crossings; /* of all shards, as they were read */
-    int64_t now;                /* for the commands, from RULES_MEASURES */
+    int64_t now;                /* for the commands */
     msec_t time_ms;             /* the cluster's, at the start */
     uint64_t listing;           /* of this query's pages; 0: none */
     bool is_new;                /* it has not begun: the shards are asked to hold it */

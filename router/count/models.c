@@ -133,12 +133,6 @@ void models_advance(struct gather *g, msec_t now, struct gather_effects *fx)
     assert(!g->wanted_there || (g->type != REQUEST_MODELS && (!g->model || g->model->is_read)));
     if (g->wanted_there) { /* shard 0 has answered */
         change_carry(g, now, fx);
-    } else if (g->type == REQUEST_MODELS && g->name.len == 0 &&
-               g->catalogue->rules < RULES_MODELS) {
-        sending_finish(g, fx);
-    } else if (rules_require(g->catalogue->rules, RULES_MODELS,
-                             CODED(word_a_model, "a prediction or a recommender"), &g->err)) {
-        sending_fail(g, g->err.code, fx);
     } else {
         if (g->model && !g->model->is_read)
             g->command = (struct command){.type = COMMAND_MODELS, .name = g->name};

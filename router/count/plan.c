@@ -5,28 +5,9 @@
 #include "tables.h"
 
 #include <base/hash.h>
-#include <cluster/accounts.h>
-#include <cluster/rules.h>
 #include <formats/clause.h>
 #include <proto/directory.h>
 #include <proto/imports.h>
-
-/* Older gateways cannot read such an account. */
-static enum error_code require_marketer(struct gather *g)
-{
-    struct account a;
-    struct error unused;
-    const Oneid__V1__DirectoryChange *c =
-        directory_change_take(g->command.content, &g->arena, &unused);
-    if (!c || c->kind != DIRECTORY_ACCOUNT || c->value.len == 0 ||
-        account_parse("", bytes_of_binary(c->value), &g->arena, &a, &unused) != ERR_OK ||
-        a.role != ACCOUNT_MARKETER)
-        return ERR_OK;
-    if (a.monthly)
-        return rules_require(g->catalogue->rules, RULES_CAMPAIGNS, "'monthly'", &g->err);
-    return rules_require(g->catalogue->rules, RULES_LOYALTY,
-                         CODED(word_role_marketer, "the role marketer"), &g->err);
-}
 
 /* --- expressions --- */
 
@@ -158,23 +139,10 @@ enum error_code plan_check(struct gather *g)
     enum error_code rc = check_exprs(&texts);
     if (rc == ERR_OK)
         rc = check_columns(&texts);
-    if (rc == ERR_OK && (g->type == REQUEST_ALLOWANCE_RESERVE || g->type == REQUEST_ALLOWANCES))
-        rc = rules_require(g->catalogue->rules, RULES_ALLOWANCES,
-                           CODED(word_daily_allowance, "a daily allowance"), &g->err);
     if (rc == ERR_OK && g->type == REQUEST_SIZES)
         rc = sizes_plan(g);
     if (rc == ERR_OK && g->type == REQUEST_ACTIVITY)
         rc = activity_plan(g);
-    if (rc == ERR_OK && g->type == REQUEST_SCHEMA_HISTORY)
-        rc = rules_require(g->catalogue->rules, RULES_OPERATIONS,
-                           CODED(word_schema_history, "the schema's history"), &g->err);
-    if (rc == ERR_OK && request_is(g->type, REQUEST_IS_OF_DIRECTORY))
-        rc = rules_require(g->catalogue->rules, RULES_DIRECTORY,
-                           CODED(word_directory, "the directory"), &g->err);
-    if (rc == ERR_OK && g->type == REQUEST_DIRECTORY_SET)
-        rc = require_marketer(g);
-    if (rc == ERR_OK && g->search)
-        rc = texts_require(&texts, RULES_SEARCH, CODED(word_a_search, "a search"));
     if (rc == ERR_OK && g->search)
         rc = search_plan(g);
     if (rc == ERR_OK && gather_is_of_table(g))
@@ -189,11 +157,11 @@ enum error_code plan_check(struct gather *g)
     if (rc == ERR_OK && gather_is_paged(g) && is_final && g->given_cursor.len > 0)
         rc = pages_resume(g, g->given_cursor);
     g->command.catalogue = g->names_segments && g->catalogue ? g->catalogue->version : 0;
-    if (g->query)
+    if (g->query) {
         g->command.version =
             g->catalogue && g->catalogue->schema ? g->catalogue->schema->number : 0;
-    if (g->query && g->catalogue && g->catalogue->rules >= RULES_MEASURES)
         g->command.now = g->now;
+    }
     plan_listing(g);
     return rc;
 }

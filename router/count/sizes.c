@@ -52,9 +52,6 @@ static size_t count_shown(const struct gather *g)
 enum error_code sizes_plan(struct gather *g)
 {
     size_t n = count_shown(g);
-    if (rules_require(g->catalogue->rules, RULES_MEASURES,
-                      CODED(word_daily_size, "a segment's daily size"), &g->err) != ERR_OK)
-        return g->err.code;
     if (g->wanted > COMMAND_SIZES_DAYS)
         return error_set(&g->err, ERR_INVALID, "days: sizes are kept for %d days",
                          COMMAND_SIZES_DAYS);

@@ -24,27 +24,9 @@ static enum error_code permit_key(struct texts *t, const struct report_key *key)
     return permit_column(g->grant, g->schema, name, &g->err);
 }
 
-/* Shards of a release with older rules know only some keys in each of the two requests. */
-static enum error_code require_key(struct texts *t, const struct report_key *key)
-{
-    if (t->g->type != REQUEST_BREAKDOWN)
-        return key->measure
-                   ? ERR_OK
-                   : texts_require(t, RULES_GROUPING,
-                                   "a report by a set, tags, channels or an event's field");
-    if (key->is_name || key->by == REPORT_BY_FIELD)
-        return ERR_OK;
-    if (bytes_equal(key->text, bytes_of_str("tags")) ||
-        bytes_equal(key->text, bytes_of_str("channels")))
-        return texts_require(t, RULES_ACTIVITY, "a breakdown by tags or channels");
-    return texts_require(t, RULES_GROUPING, "a breakdown by a computed trait or a measure");
-}
-
 enum error_code tables_take_key(struct texts *t, const struct report_key *key)
 {
-    enum error_code rc = require_key(t, key);
-    if (rc == ERR_OK)
-        rc = permit_key(t, key);
+    enum error_code rc = permit_key(t, key);
     if (rc == ERR_OK && key->by == REPORT_BY_FIELD)
         notes_take_field(t->g, &key->field);
     t->g->reads_tables |= key->by == REPORT_BY_FIELD && key->field.join.table;
@@ -54,13 +36,9 @@ enum error_code tables_take_key(struct texts *t, const struct report_key *key)
 /* The totals of such a report read nothing else. */
 static enum error_code take_events(struct texts *t, const struct measure *of)
 {
-    enum error_code rc =
-        texts_require(t, RULES_SALES, CODED(word_event_report, "a report over events"));
-    if (rc == ERR_OK)
-        rc = texts_require_programme(t, NULL, of);
-    if (rc == ERR_OK && permit_measure(&t->view, of, &t->g->err) != ERR_OK)
+    if (permit_measure(&t->view, of, &t->g->err) != ERR_OK)
         return error_wrap(&t->g->err, CODED(word_of, "of"));
-    return rc;
+    return ERR_OK;
 }
 
 /* A condition on members says nothing about a walk-in, and neither does a scope. */
@@ -77,7 +55,7 @@ static enum error_code take_walk_ins(struct texts *t)
                          CODED(walk_ins_need_true,
                                "with --walk-ins, the condition must be 'true': narrow the events "
                                "with --where, or group by a measure of the members"));
-    return texts_require(t, RULES_TABLES, "a report with walk-ins");
+    return ERR_OK;
 }
 
 static enum error_code plan_report(struct texts *t)
@@ -100,8 +78,6 @@ static enum error_code plan_report(struct texts *t)
     }
     for (size_t i = 0; !r->of && i < r->n_totals && rc == ERR_OK; i++)
         rc = r->totals[i].measure ? take_measure(t, r->totals[i].measure, "measure") : ERR_OK;
-    for (size_t i = 0; i < r->n_columns && rc == ERR_OK; i++)
-        rc = texts_require_programme(t, NULL, r->columns[i].formula);
     if (rc == ERR_OK)
         notes_take_report(g, r);
     return rc == ERR_OK ? report_join_next_round(g->table.join, &g->command.content, &g->err) : rc;
@@ -132,13 +108,9 @@ enum error_code tables_plan(struct texts *t)
     struct gather *g = t->g;
     tables_close(g);
     g->table.is_later_round = false;
-    enum error_code rc =
-        texts_require_rules(t, g->type == REQUEST_TOP ? CODED(word_sorted_list, "a sorted list")
-                                                      : CODED(word_a_report, "a report"));
-    if (rc == ERR_OK && !g->table.has_query) /* the rounds replace it in the command */
-        rc = report_query_unpack(g->command.content, &g->arena, &g->table.query, &g->err);
-    if (rc != ERR_OK)
-        return rc;
+    if (!g->table.has_query && /* the rounds replace it in the command */
+        report_query_unpack(g->command.content, &g->arena, &g->table.query, &g->err) != ERR_OK)
+        return g->err.code;
     g->table.has_query = true;
     return g->type == REQUEST_TOP ? plan_top(t) : plan_report(t);
 }
@@ -165,8 +137,7 @@ bool tables_have_rounds(const struct gather *g)
 
 bool tables_narrow(struct gather *g)
 {
-    if (g->phase != PHASE_ASKING || !g->table.join || !g->catalogue ||
-        g->catalogue->rules < RULES_TABLES || !report_join_narrow(g->table.join))
+    if (g->phase != PHASE_ASKING || !g->table.join || !report_join_narrow(g->table.join))
         return false;
     g->err = (struct error){0};
     return report_join_next_round(g->table.join, &g->command.content, &g->err) == ERR_OK;

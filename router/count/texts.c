@@ -37,36 +37,6 @@ void texts_close(struct texts *t)
     arena_close(&t->scratch);
 }
 
-enum error_code texts_require(struct texts *t, uint32_t rules, const char *feature)
-{
-    const struct catalogue *c = t->g->catalogue;
-    if (c && c->rules >= rules)
-        return ERR_OK;
-    t->g->names_segments = true;
-    return c ? rules_require(c->rules, rules, feature, &t->g->err) : ERR_OK;
-}
-
-enum error_code texts_require_rules(struct texts *t, const char *feature)
-{
-    return texts_require(t, RULES_MEASURES, feature);
-}
-
-enum error_code texts_require_programme(struct texts *t, const struct expr *e,
-                                        const struct measure *m)
-{
-    const char *feature = measure_campaigns_feature(e, m);
-    if (feature)
-        return texts_require(t, RULES_CAMPAIGNS, feature);
-    feature = measure_tables_feature(e, m);
-    if (feature)
-        return texts_require(t, RULES_TABLES, feature);
-    feature = measure_runs_feature(e, m);
-    if (feature)
-        return texts_require(t, RULES_RUNS, feature);
-    feature = measure_programme_feature(e, m);
-    return feature ? texts_require(t, RULES_PROGRAMME, feature) : ERR_OK;
-}
-
 enum error_code texts_parsed(struct texts *t, enum error_code code)
 {
     return permit_parsed(&t->view, code, &t->g->err);
@@ -117,10 +87,6 @@ enum error_code texts_take_expr(struct texts *t, struct bytes text)
     struct expr *e = NULL;
     arena_reset(&t->scratch);
     enum error_code rc = texts_parsed(t, expr_parse_in(text, &t->scope, &t->scratch, &e, &g->err));
-    if (rc == ERR_OK)
-        rc = texts_require_programme(t, e, NULL);
-    if (rc == ERR_OK && expr_is_new(e))
-        rc = texts_require_rules(t, "an expression with measures");
     if (rc != ERR_OK)
         return rc;
     bool asked = catalogue_is_needed(e);
@@ -150,15 +116,11 @@ enum error_code texts_parse_measure(struct texts *t, struct bytes text, struct m
 enum error_code texts_take_measure(struct texts *t, const struct measure *m)
 {
     struct gather *g = t->g;
-    enum error_code rc = texts_require_programme(t, NULL, m);
-    if (rc == ERR_OK && measure_is_new(m))
-        rc = texts_require_rules(t, CODED(word_this_measure, "this measure"));
     bool asked = catalogue_is_needed_by_measure(m);
     g->names_segments |= asked;
-    if (rc != ERR_OK || (asked && !g->catalogue))
-        return rc;
-    if (asked)
-        rc = catalogue_check_measure(g->catalogue, m, &g->err);
+    if (asked && !g->catalogue)
+        return ERR_OK; /* checked again with the catalogue */
+    enum error_code rc = asked ? catalogue_check_measure(g->catalogue, m, &g->err) : ERR_OK;
     if (rc == ERR_OK)
         rc = permit_measure(&t->view, m, &g->err);
     if (rc == ERR_OK)

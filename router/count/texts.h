@@ -1,5 +1,5 @@
 /* Reads the expressions and measures of one query as its key may: checks them against the
- * catalogue, its rules and the key's permissions. Sets `names_segments`, `digest` and the notes of
+ * catalogue and the key's permissions. Sets `names_segments`, `digest` and the notes of
  * the gather, and leaves errors in its `err`. */
 #ifndef COUNT_TEXTS_H
 #define COUNT_TEXTS_H
@@ -28,12 +28,5 @@ enum error_code texts_parsed(struct texts *t, enum error_code code);
 enum error_code texts_parse_measure(struct texts *t, struct bytes text, struct measure **out);
 /* Of a measure that was parsed in `scope`. */
 enum error_code texts_take_measure(struct texts *t, const struct measure *m);
-/* ERR_CONFLICT before these rules; the gather then looks at the newest catalogue. */
-enum error_code texts_require(struct texts *t, uint32_t rules, const char *feature);
-/* The same for RULES_MEASURES. */
-enum error_code texts_require_rules(struct texts *t, const char *feature);
-/* RULES_PROGRAMME, if `e` needs them, or `m` where that is NULL. */
-enum error_code texts_require_programme(struct texts *t, const struct expr *e,
-                                        const struct measure *m);
 
 #endif

@@ -2,7 +2,6 @@
 #include "preparing.h"
 
 #include <base/hash.h>
-#include <cluster/rules.h>
 #include <proto/consent.h>
 
 enum { DATE_LEN = 10 };
@@ -162,10 +161,7 @@ enum error_code consent_finish(const struct preparing *r, struct saga_ingest *ou
     if (e->n_consents > 0 && r->key.len > 0 && r->schema->n_consents > 0)
         out->scope += digest_of(e);
     out->spares_erased = e->spares_erased;
-    if (!e->is_listed && !e->spares_erased)
-        return ERR_OK;
-    return rules_require(r->rules->active_rules ? r->rules->active_rules : RULES_OLDEST,
-                         RULES_PROGRAMME, "a row that is marked as a list's", r->err);
+    return ERR_OK;
 }
 
 /* --- the withdrawals of a refused event --- */

@@ -2,7 +2,6 @@
 
 #include <base/clock.h>
 #include <base/iso_time.h>
-#include <cluster/rules.h>
 #include <proto/facts.h>
 #include <proto/judged_rows.h>
 #include <segment/measure.h>
@@ -134,9 +133,7 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
     uint32_t n_ignored;
     noting.on_ignored = on_ignored;
     noting.ctx = &left_out;
-    enum error_code rc = rules_require(rules->active_rules, RULES_SCOPES, "enrolling", err);
-    if (rc == ERR_OK)
-        rc = check_parts(e, rules->schema, err);
+    enum error_code rc = check_parts(e, rules->schema, err);
     if (rc == ERR_OK && !add_join_date(&timeless, rules, arena))
         rc = error_set(err, ERR_NOMEM, "event");
     if (rc == ERR_OK)

@@ -6,7 +6,6 @@
 #include <cluster/adjustment.h>
 #include <cluster/gift.h>
 #include <cluster/levels.h>
-#include <cluster/rules.h>
 #include <proto/coupon_kinds.h>
 
 enum error_code prepare_refuse_barred(struct preparing *r, const char *key)
@@ -112,12 +111,11 @@ static enum error_code add_gift(struct preparing *r, const char *key,
                                 struct buf *out)
 {
     struct gift g;
-    enum error_code rc = rules_require(r->rules->active_rules, RULES_ACCOUNT, key, r->err);
-    if (rc == ERR_OK && r->event->is_public)
-        rc = error_set(r->err, ERR_DENIED,
-                       CODED(gift_of_public_source, "%s: a public source cannot give this"), key);
-    if (rc == ERR_OK)
-        rc = read(r, &g);
+    const enum error_code rc =
+        r->event->is_public
+            ? error_set(r->err, ERR_DENIED,
+                        CODED(gift_of_public_source, "%s: a public source cannot give this"), key)
+            : read(r, &g);
     if (rc == ERR_OK)
         gift_put(out, &g);
     return prepare_leave_out(r, rc);

@@ -5,7 +5,6 @@
 #include <base/coded.h>
 #include <base/hash.h>
 #include <cluster/adjustment.h>
-#include <cluster/rules.h>
 #include <proto/coupon_kinds.h>
 #include <proto/earn_rules.h>
 #include <proto/issued.h>
@@ -133,8 +132,6 @@ enum error_code issued_complete_rule(struct preparing *r, struct gift *g)
 
 static enum error_code check_sender(struct preparing *r)
 {
-    if (rules_require(r->rules->active_rules, RULES_ACCOUNT, "coupons", r->err) != ERR_OK)
-        return r->err->code;
     if (r->event->is_public)
         return error_set(
             r->err, ERR_DENIED,

@@ -1,19 +1,6 @@
 /* The facts of sets, tags and current identities. */
 #include "preparing.h"
 
-#include <cluster/rules.h>
-
-static enum error_code require_rules(const struct preparing *r, const char *feature)
-{
-    return rules_require(r->rules->active_rules ? r->rules->active_rules : RULES_OLDEST,
-                         RULES_ELEMENTS, feature, r->err);
-}
-
-static bool may_change(const struct preparing *r)
-{
-    return r->rules->active_rules >= RULES_ELEMENTS;
-}
-
 static void add_fact(struct preparing *r, enum fact_kind kind, name_id name, struct bytes sub,
                      bool on)
 {
@@ -44,8 +31,7 @@ static enum error_code change_set(struct preparing *r, const struct schema_trait
     enum error_code rc = ERR_OK;
     for (size_t i = 0; i < n; i++) {
         if (value_is_label(list[i], STRING_VALUE_MAX))
-            add_label(r, may_change(r) ? FACT_ELEMENT : FACT_UNION, t->id, list[i],
-                      STRING_VALUE_MAX, on);
+            add_label(r, FACT_ELEMENT, t->id, list[i], STRING_VALUE_MAX, on);
         else
             rc = prepare_wrong_type(r, "traits", t->name,
                                     CODED(word_bounded_texts, "texts of 1 to 1024 bytes of UTF-8"));
@@ -59,12 +45,9 @@ enum error_code lists_add_elements(struct preparing *r, const struct schema_trai
     return change_set(r, t, v, true);
 }
 
-enum error_code lists_clear(struct preparing *r, const struct schema_trait *t)
+void lists_clear(struct preparing *r, const struct schema_trait *t)
 {
-    enum error_code rc = require_rules(r, "traits: emptying a set");
-    if (rc == ERR_OK)
-        add_fact(r, FACT_ELEMENT, t->id, bytes_of(NULL, 0), false);
-    return rc;
+    add_fact(r, FACT_ELEMENT, t->id, bytes_of(NULL, 0), false);
 }
 
 static enum error_code find_set(struct preparing *r, struct bytes name,
@@ -86,8 +69,6 @@ static enum error_code remove_elements(struct preparing *r, const struct named_v
 {
     const struct schema_trait *t;
     enum error_code rc = find_set(r, v->name, &t);
-    if (rc == ERR_OK)
-        rc = require_rules(r, "traits: removing from a set");
     return rc == ERR_OK ? change_set(r, t, v, false) : rc;
 }
 
@@ -102,15 +83,13 @@ static bool has_readable_list(const struct event_message *e, struct bytes name)
     return true;
 }
 
-/* Before the upgrade an SDK's list adds to the set, as it did; strict rules must not refuse it. */
 static enum error_code replace_set(struct preparing *r, struct bytes name)
 {
     const struct schema_trait *t;
     enum error_code rc = find_set(r, name, &t);
-    if (rc != ERR_OK || !has_readable_list(r->event, name) ||
-        (!may_change(r) && r->rules->is_strict))
-        return rc;
-    return lists_clear(r, t);
+    if (rc == ERR_OK && has_readable_list(r->event, name))
+        lists_clear(r, t);
+    return rc;
 }
 
 /* --- tags --- */
@@ -160,9 +139,6 @@ static enum error_code add_current(struct preparing *r, const struct named_ident
         return error_set(r->err, ERR_INVALID,
                          CODED(current_not_in_ids, "current: the value of '%s' must be in ids too"),
                          ns->name);
-    if (!may_change(r)) /* the newest link is current, as it was */
-        return id->value.len > 0 || r->rules->is_strict ? ERR_OK
-                                                        : require_rules(r, "current: null");
     if (id->value.len == 0) {
         add_fact(r, FACT_ELEMENT, ns->id, bytes_of(NULL, 0), false);
     } else if (schema_normalize(ns, id->value, r->arena, &value) == IDENTITY_OK) {

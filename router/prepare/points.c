@@ -1,7 +1,6 @@
 #include "points.h"
 
 #include <base/iso_time.h>
-#include <cluster/rules.h>
 
 /* An amount of 0 counts: a list of balances has a day in every row. */
 static bool adds_expiring_points(const struct preparing *r)
@@ -29,8 +28,7 @@ enum error_code points_read_last_day(struct preparing *r)
     if (!iso_time_parse_day(text, &r->last_day) || r->last_day <= 0)
         return error_set(r->err, ERR_INVALID,
                          "last_day: expected a date after 1970-01-01, such as 2027-01-19");
-    return rules_require(r->rules->active_rules, RULES_PROGRAMME, "an own last day of points",
-                         r->err);
+    return ERR_OK;
 }
 
 enum error_code points_check_marks(const struct preparing *r)
@@ -39,13 +37,7 @@ enum error_code points_check_marks(const struct preparing *r)
                        (int)EVENT_KEEPS_LINES == VERSION_KEEPS_LINES &&
                        (int)EVENT_KEEPS_OTHER_SPENDS == VERSION_KEEPS_OTHER_SPENDS,
                    "a version has its event's bits");
-    const struct event_message *e = r->event;
-    if (e->keeps >= VERSION_KEEPS_END)
+    if (r->event->keeps >= VERSION_KEEPS_END)
         return error_set(r->err, ERR_INVALID, "keeps: an unknown part; expected spend or lines");
-    /* An importer sets this bit once another router has told it of the rules. */
-    if ((e->keeps & EVENT_KEEPS_OTHER_SPENDS) && r->rules->active_rules < RULES_SPENDS)
-        return error_set(r->err, ERR_BUSY,
-                         "the router has not yet got the rules that 'keeps' needs");
-    return rules_require(r->rules->active_rules, RULES_SPENDS, e->keeps ? "'keeps'" : "'paid'",
-                         r->err);
+    return ERR_OK;
 }

@@ -5,7 +5,6 @@
 #include <base/hash.h>
 #include <base/iso_time.h>
 #include <cluster/levels.h>
-#include <cluster/rules.h>
 #include <cluster/walk_in.h>
 #include <prepare/hashes.h>
 #include <proto/facts.h>
@@ -272,8 +271,10 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
                          CODED(event_unknown_trait, "traits: unknown trait '%s'"),
                          prepare_show(v->name).text);
     struct fact f = {.kind = facts_kind_of_merge(t->merge), .name = t->id, .ts = r->moment};
-    if (v->type == VALUE_NULL && t->type == TRAIT_SET)
-        return lists_clear(r, t);
+    if (v->type == VALUE_NULL && t->type == TRAIT_SET) {
+        lists_clear(r, t);
+        return ERR_OK;
+    }
     if (v->type == VALUE_NULL) {
         if (t->merge != MERGE_LATEST && t->merge != MERGE_SOURCE_PRIORITY)
             return error_set(r->err, ERR_INVALID,
@@ -545,8 +546,7 @@ static enum error_code leave_out_behaviour(struct preparing *r, enum error_code 
 static enum error_code check_step(const struct preparing *r)
 {
     unsigned flags = r->version ? r->version->v.flags : 0;
-    if (r->rules->active_rules >= RULES_MESSAGES && r->key.len > 0 &&
-        memchr(r->key.data, '~', r->key.len))
+    if (r->key.len > 0 && memchr(r->key.data, '~', r->key.len))
         flags &= ~(unsigned)VERSION_IS_VOID;
     if (r->event->profile && bytes_equal(r->event->source, bytes_of_str(STEP_SOURCE)) &&
         r->key.len > 0 && !(flags & (VERSION_IS_VOID | VERSION_IS_REFUND)))
@@ -560,9 +560,7 @@ static enum error_code check_step(const struct preparing *r)
 static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *out)
 {
     enum error_code rc = note_ignored(r);
-    if (rc == ERR_OK && out->profile)
-        rc = rules_require(r->rules->active_rules, RULES_MEASURES, "an event by One-ID", r->err);
-    else if (rc == ERR_OK)
+    if (rc == ERR_OK && !out->profile)
         rc = prepare_ids(r, out);
     if (rc == ERR_OK)
         rc = prepare_facts(r);
@@ -582,33 +580,18 @@ static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *ou
     return finish_bookings(r, rc, &out->bookings);
 }
 
-static enum error_code check_history(const struct event_message *e, uint32_t rules,
-                                     struct error *err)
-{
-    if (e->adds_balance && !e->is_opening)
-        return error_set(err, ERR_INVALID,
-                         "adds_balance: it is for opening balances; set is_opening too");
-    if (e->adds_balance)
-        return rules_require(rules, RULES_BALANCES, CODED(word_added_balance, "an added balance"),
-                             err);
-    return e->is_backfill
-               ? rules_require(rules, RULES_BACKFILL, CODED(word_backfill, "a backfill"), err)
-               : ERR_OK;
-}
-
 /* An old list does not say when its phones were in use, unless it calls one current. */
-static bool is_undated_history(const struct event_message *e, uint32_t rules)
+static bool is_undated_history(const struct event_message *e)
 {
     bool has_time = e->time.len > 0 || (e->ts != 0 && !prepare_is_stamped(e) && !e->spares_erased);
-    return e->is_backfill && !has_time && e->n_current == 0 && rules >= RULES_ACCOUNT;
+    return e->is_backfill && !has_time && e->n_current == 0;
 }
 
 /* A table's balance counts once for good, also from a source whose ids begin anew each day. */
-static bool has_lasting_id(const struct event_message *e, uint32_t rules)
+static bool has_lasting_id(const struct event_message *e)
 {
     const size_t n = strlen(OPENING_ID_PREFIX);
-    return rules >= RULES_BALANCES && e->message_id.len > n &&
-           memcmp(e->message_id.data, OPENING_ID_PREFIX, n) == 0;
+    return e->message_id.len > n && memcmp(e->message_id.data, OPENING_ID_PREFIX, n) == 0;
 }
 
 enum error_code prepare_event(const struct event_message *e, const struct prepare_rules *rules,
@@ -626,25 +609,20 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
                                 .profile = e->profile,
                                 .import = e->import,
                                 .is_backfill = e->is_backfill,
-                                .is_undated = is_undated_history(e, rules->active_rules),
+                                .is_undated = is_undated_history(e),
                                 .adds_balance = e->adds_balance,
                                 .is_opening = e->is_opening};
     facts_builder_init(&r.builder, arena);
     enum error_code rc = prepare_time(e, rules, &r.ts, err);
     *n_ignored = 0;
-    if (rc == ERR_OK && e->import && rules->active_rules < RULES_IMPORTS)
-        rc = error_set(err, ERR_BUSY, "the router has not yet got the rules that an import needs");
-    if (rc == ERR_OK)
-        rc = check_history(e, rules->active_rules, err);
-    if (rc == ERR_OK && e->is_opening)
-        rc = rules_require(rules->active_rules, RULES_IMPORTS,
-                           CODED(word_opening_balance, "an opening balance"), err);
+    if (rc == ERR_OK && e->adds_balance && !e->is_opening)
+        rc = error_set(err, ERR_INVALID,
+                       "adds_balance: it is for opening balances; set is_opening too");
     if (rc != ERR_OK)
         return rc;
     out->ts = r.ts;
     out->day = r.day = clock_day_of_ms(r.ts);
-    if (schema_source_numbers_events(r.schema, e->source) &&
-        !has_lasting_id(e, rules->active_rules))
+    if (schema_source_numbers_events(r.schema, e->source) && !has_lasting_id(e))
         out->scope = hash64_seed(e->source,
                                  (uint64_t)(e->sender_ts ? clock_day_of_ms(e->sender_ts) : r.day));
     r.moment = r.ts * MOMENTS_A_MS + (e->order ? e->order - 1 : 0);

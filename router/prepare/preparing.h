@@ -89,7 +89,7 @@ struct bytes value_digits(const struct preparing *r, int64_t v);
 
 enum error_code lists_add_elements(struct preparing *r, const struct schema_trait *t,
                                    const struct named_value *v);
-enum error_code lists_clear(struct preparing *r, const struct schema_trait *t);
+void lists_clear(struct preparing *r, const struct schema_trait *t);
 /* All that is not in `traits`. */
 enum error_code lists_add_changes(struct preparing *r);
 

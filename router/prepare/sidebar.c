@@ -20,7 +20,6 @@ struct planning {
     struct arena *scratch;
     struct permit_view view;
     struct error err;
-    struct error too_early; /* not ERR_OK: the cluster's rules allow only the profile */
     Oneid__V1__SidebarQuery query;
     Oneid__V1__SidebarHistory histories[SIDEBAR_HISTORIES_MAX + 1],
         *history_list[SIDEBAR_HISTORIES_MAX + 1];
@@ -248,13 +247,19 @@ static enum error_code take_history(struct planning *p, struct bytes field, stru
     return add_history(p, event, page);
 }
 
+static enum error_code refuse_without_catalogue(struct planning *p)
+{
+    return error_set(&p->err, ERR_BUSY,
+                     CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
+}
+
 static enum error_code take_record(struct planning *p, struct bytes event, struct bytes key)
 {
     const struct sidebar_rules *r = p->rules;
     struct request q = {.events = &event, .n_events = 1, .name = key};
     struct bytes page;
-    if (!r->catalogue || r->catalogue->rules < RULES_MEMBERS)
-        return note_failed(p, bytes_of_str("record"), "it needs rules 24: run oneidctl upgrade");
+    if (!r->catalogue)
+        return refuse_without_catalogue(p);
     if (!grant_may_see(r->grant, DATUM_EVENT, event))
         return ERR_OK;
     enum error_code rc = prepare_history(&q, r->schema, r->grant, p->scratch, &page, &p->err);
@@ -268,10 +273,6 @@ static enum error_code take_coupons(struct planning *p, struct bytes field, stru
     if (which.len > 0 && !is_number && !bytes_equal(which, bytes_of_str("all")))
         return refuse_at(p, ERR_SYNTAX, field, which.data,
                          CODED(word_all_or_number, "'all' or a coupon's number of 20 digits"));
-    if (which.len > 0 && p->rules->catalogue->rules < RULES_ACCOUNT)
-        return note_failed(p, field, "it needs rules 25: run oneidctl upgrade");
-    if (p->rules->catalogue->rules < RULES_COUPONS)
-        return note_failed(p, field, "coupons need rules 23: run oneidctl upgrade");
     p->query.has_coupons = true;
     p->query.has_all_coupons |= which.len > 0 && !is_number;
     p->query.coupon_numbers = p->numbers;
@@ -306,15 +307,10 @@ static enum error_code take_field(struct planning *p, struct bytes field)
     if (sidebar_is_in_profile(p->rules->grant, p->rules->schema, field))
         return ERR_OK;
     if (!c)
-        return error_set(
-            &p->err, ERR_BUSY,
-            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
+        return refuse_without_catalogue(p);
     if (recommended_is_meant(field))
         return note_failed(p, field, "only a gateway, or oneidctl get with one key, reads a list");
     struct sidebar_section section = sidebar_section_of(field);
-    if (p->too_early.code != ERR_OK)
-        return section.kind || sidebar_is_measure(field) ? note_failed(p, field, p->too_early.msg)
-                                                         : note_unknown(p, field);
     return section.kind ? take_section(p, field, &section) : take_measure(p, field);
 }
 
@@ -359,9 +355,8 @@ static bool pack(const ProtobufCMessage *m, struct arena *arena, struct bytes *o
 static bool needs_query(const struct planning *p)
 {
     const Oneid__V1__SidebarQuery *q = &p->query;
-    return p->too_early.code == ERR_OK &&
-           (q->n_measures || q->has_segments || q->n_histories || q->has_statement ||
-            q->has_coupons || p->answer.n_unknown_fields || p->answer.n_failed_fields);
+    return q->n_measures || q->has_segments || q->n_histories || q->has_statement ||
+           q->has_coupons || p->answer.n_unknown_fields || p->answer.n_failed_fields;
 }
 
 static bool may_be_of_old_catalogue(enum error_code code)
@@ -376,8 +371,6 @@ static void begin(struct planning *p, const struct sidebar_rules *rules, struct 
     p->rules = rules;
     p->scratch = scratch;
     p->view = (struct permit_view){.grant = rules->grant, .catalogue = c};
-    p->too_early.code =
-        rules_require(c ? c->rules : RULES_OLDEST, RULES_MEASURES, "this field", &p->too_early);
     p->query = (Oneid__V1__SidebarQuery){
         GENERATED(sidebar_query), .catalogue = c ? c->version : 0, .today = rules->moment.today,
         .now = rules->moment.now, .measures = p->measures,         .histories = p->history_list};

@@ -3,7 +3,6 @@
 #include "preparing.h"
 
 #include <base/hash.h>
-#include <cluster/rules.h>
 #include <proto/earn_rules.h>
 #include <proto/sent_row.h>
 
@@ -42,7 +41,7 @@ static enum mark mark_of(const struct preparing *r, struct bytes name)
     while (mark < MARKS && (name.data[0] != (uint8_t)MARK_NAMES[mark][0] ||
                             !bytes_equal(name, bytes_of_str(MARK_NAMES[mark]))))
         mark++;
-    if (mark == MARK_EARN_AGAIN && (r->rules->active_rules < RULES_ACCOUNT || r->event->is_public))
+    if (mark == MARK_EARN_AGAIN && r->event->is_public)
         return MARKS;
     bool may_be_field = mark >= MARK_EXCHANGE;
     return may_be_field && schema_any_field_by_name(r->declared, name) ? MARKS : mark;
@@ -125,8 +124,7 @@ static enum error_code read_void(struct preparing *r, const struct named_value *
         return read_flag(r, MARK_VOID, v, VERSION_IS_VOID);
     r->version->v.flags |= VERSION_IS_VOID;
     r->version->v.is_removed = true;
-    return rules_require(r->rules->active_rules, RULES_SENT_ROWS, "event: 'void': 'removed'",
-                         r->err);
+    return ERR_OK;
 }
 
 static bool has_message_id(const struct preparing *r)
@@ -160,8 +158,8 @@ static bool is_meant_as_exchange(const struct preparing *r, const struct named_v
     unsigned flags = r->version->v.flags;
     if (prepare_has_leaving_line(r))
         return true;
-    return r->rules->active_rules >= RULES_PROGRAMME && may_be_id(v) &&
-           !(flags & VERSION_IS_REFUND) && (r->event->n_lines > 0 || (flags & VERSION_IS_VOID));
+    return may_be_id(v) && !(flags & VERSION_IS_REFUND) &&
+           (r->event->n_lines > 0 || (flags & VERSION_IS_VOID));
 }
 
 /* Unlike in `refund`, the number 1 is an id. */
@@ -173,10 +171,6 @@ static enum error_code read_exchange(struct preparing *r, const struct named_val
     r->version->has_stray_exchange = !is_meant_as_exchange(r, v);
     if (r->version->has_stray_exchange)
         return ERR_OK;
-    enum error_code rc = rules_require(r->rules->active_rules, RULES_PROGRAMME,
-                                       CODED(word_an_exchange, "an exchange"), r->err);
-    if (rc != ERR_OK)
-        return rc;
     if (out->flags & VERSION_IS_REFUND)
         return error_set(r->err, ERR_INVALID,
                          CODED(refund_and_exchange,
@@ -205,10 +199,6 @@ static bool read_whole(const struct preparing *r, const struct named_value *v, i
 static enum error_code read_seq(struct preparing *r, const struct named_value *v)
 {
     int64_t seq;
-    enum error_code rc =
-        rules_require(r->rules->active_rules, RULES_PROGRAMME, "event: 'seq'", r->err);
-    if (rc != ERR_OK)
-        return rc;
     if (!read_whole(r, v, &seq) || seq < 0)
         return prepare_wrong_type(r, "event", "seq", "a whole number that is not negative");
     r->version->v.seq = (uint64_t)seq;
@@ -345,7 +335,7 @@ enum error_code version_begin(struct preparing *r)
         r->version->v.updated = r->ts * 1000;
         r->version->v.seq = 0;
     }
-    r->version->v.is_extended = r->key.len > 0 && r->rules->active_rules >= RULES_PROGRAMME;
+    r->version->v.is_extended = r->key.len > 0;
     r->version->v.is_wide =
         r->version->v.is_extended &&
         (r->declared->n_fields > EVENT_FIELDS_FORMER_MAX ||
@@ -514,7 +504,7 @@ static void drop_signs(struct record_values v)
         v.items[i].number = v.items[i].number < 0 ? -v.items[i].number : v.items[i].number;
 }
 
-/* Adds what the arithmetic of RULES_PROGRAMME needs. None of it is in the digest. */
+/* Adds what the arithmetic of an extended version needs. None of it is in the digest. */
 static void extend(struct preparing *r, const struct event_values *values)
 {
     struct version *v = &r->version->v;

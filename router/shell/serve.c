@@ -5,7 +5,6 @@
 #include "job_files.h"
 
 #include <base/hash.h>
-#include <cluster/rules.h>
 #include <core/router.h>
 #include <net/hash_key.h>
 #include <net/libzmq.h>
@@ -83,8 +82,7 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
     struct serve *s = ctx;
     struct node_link *l = link_of(s, node);
     audit_file_barrier(s->audit);
-    if (l->link && link_is_up(l->link) && router_rules(s->router) >= RULES_PACKED &&
-        convoy_add(&l->queries, MESSAGE_SHARD_QUERY, message))
+    if (l->link && link_is_up(l->link) && convoy_add(&l->queries, MESSAGE_SHARD_QUERY, message))
         return true;
     send_queries(l); /* a CANCEL must not overtake them */
     if (l->link)

@@ -107,7 +107,7 @@ static void test_hours_may_cross_midnight(void **state)
     }
 }
 
-static void test_the_keys_of_runs_are_kept_and_need_their_rules(void **state)
+static void test_the_keys_of_runs_are_kept(void **state)
 {
     static const char *const CASES[][2] = {
         {WITH("once: order"), "\"once\":\"order\""},
@@ -116,34 +116,28 @@ static void test_the_keys_of_runs_are_kept_and_need_their_rules(void **state)
         {STEP("post: p, days: [sun, mon]"), "\"days\":[\"mon\",\"sun\"]"},
         {STEP("post: p, wait: 1h, skip_after: 3d"), "\"skip_after\":\"3d\""},
         {STEP("add: {points: 1}, last_day: 30d"), "\"last_day\":\"30d\""}};
-    struct automation a = parsed(FULL);
     char text[256];
     (void)state;
-    assert_null(automation_runs_feature(&a));
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
-        a = parsed(CASES[i][0]);
+        const struct automation a = parsed(CASES[i][0]);
         (void)snprintf(text, sizeof text, "%.*s", (int)a.text.len, (const char *)a.text.data);
         assert_non_null(strstr(text, CASES[i][1]));
-        assert_non_null(automation_runs_feature(&a));
     }
 }
 
-static void test_gifts_and_take_back_are_kept_and_need_their_rules(void **state)
+static void test_gifts_and_take_back_are_kept(void **state)
 {
     static const char *const CASES[][2] = {
         {WITH("take_back: 30d"), "\"take_back\":\"30d\""},
         {STEP("coupon: off20"), "\"coupon\":\"off20\""},
         {STEP("grant: {days: 30, level: gold}"), "\"grant\":{\"level\":\"gold\",\"days\":30}"},
         {STEP("grant: {level: gold, until: 2027-12-31}"), "\"until\":\"2027-12-31\"}"}};
-    struct automation a = parsed(FULL);
     char text[256];
     (void)state;
-    assert_null(automation_account_feature(&a));
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
-        a = parsed(CASES[i][0]);
+        const struct automation a = parsed(CASES[i][0]);
         (void)snprintf(text, sizeof text, "%.*s", (int)a.text.len, (const char *)a.text.data);
         assert_non_null(strstr(text, CASES[i][1]));
-        assert_non_null(automation_account_feature(&a));
     }
 }
 
@@ -464,8 +458,8 @@ int main(void)
         cmocka_unit_test(test_points_are_those_of_one_counter),
         cmocka_unit_test(test_json_may_escape_an_emoji),
         cmocka_unit_test(test_hours_may_cross_midnight),
-        cmocka_unit_test(test_the_keys_of_runs_are_kept_and_need_their_rules),
-        cmocka_unit_test(test_gifts_and_take_back_are_kept_and_need_their_rules),
+        cmocka_unit_test(test_the_keys_of_runs_are_kept),
+        cmocka_unit_test(test_gifts_and_take_back_are_kept),
         cmocka_unit_test(test_a_budget_may_count_coupons),
         cmocka_unit_test(test_mistakes_are_named),
         cmocka_unit_test(test_the_deepest_tree_is_read_and_written),

@@ -122,10 +122,7 @@ static struct event_message parse(const char *text)
 struct saga_start start_event(const char *text)
 {
     struct event_message e = parse(text);
-    struct prepare_rules rules = {.schema = w->schema,
-                                  .hashers = &hashers,
-                                  .active_rules = RULES_NEWEST,
-                                  .now_ms = w->now + 1};
+    struct prepare_rules rules = {.schema = w->schema, .hashers = &hashers, .now_ms = w->now + 1};
     struct saga_start s = {.kind = SAGA_INGEST};
     uint32_t ignored;
     struct error err;

@@ -109,8 +109,7 @@ struct saga_answer tell(struct world *w, const char *fmt, ...)
     (void)vsnprintf(text, TEXT_MAX, fmt, args);
     va_end(args);
     struct event_message e = event_of(w, text);
-    struct prepare_rules rules = {
-        .schema = w->schema, .active_rules = records_rules, .now_ms = ++w->now};
+    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     struct saga_answer refusal = {

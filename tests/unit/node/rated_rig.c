@@ -160,7 +160,6 @@ uint32_t rated_send(struct world *w, uint32_t import, const char *fmt, ...)
     struct prepare_rules rules = {.schema = w->schema,
                                   .kinds = &kinds,
                                   .is_strict = true,
-                                  .active_rules = RULES_NEWEST,
                                   .now_ms = ++w->now};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;

@@ -3,6 +3,7 @@
 #include <base/iso_time.h>
 #include <cluster/rules.h>
 #include <prepare/prepare.h>
+#include <proto/records.h>
 #include <segment/catalogue.h>
 
 #include <setjmp.h>
@@ -186,6 +187,40 @@ struct event_message read_event(struct world *w, char *text)
     return e;
 }
 
+static struct bytes keep(struct world *w, struct buf *b)
+{
+    struct bytes kept = arena_copy(&w->arena, buf_bytes(b));
+    buf_free(b);
+    return kept;
+}
+
+/* Logs from before RULES_PROGRAMME have versions without the extended part. */
+static struct bytes without_extension(struct world *w, struct bytes record)
+{
+    struct record_message m;
+    struct buf out = {0};
+    assert_true(record_message_decode(record, &m));
+    m.version.is_extended = false;
+    record_message_encode(&m, &out);
+    return keep(w, &out);
+}
+
+/* Logs from before RULES_ELEMENTS can only add to a set. */
+static struct bytes with_unions(struct world *w, struct bytes facts)
+{
+    struct facts_builder b;
+    struct buf out = {0};
+    struct fact f;
+    facts_builder_init(&b, &w->arena);
+    for (struct facts_iter it = facts_iter_of(facts); facts_next(&it, &f);) {
+        assert_true(f.kind != FACT_ELEMENT || f.number);
+        f.kind = f.kind == FACT_ELEMENT ? FACT_UNION : f.kind;
+        facts_builder_add(&b, &f);
+    }
+    assert_true(facts_builder_finish(&b, &out));
+    return keep(w, &out);
+}
+
 __attribute__((format(printf, 4, 0))) static enum error_code
 prepare(struct world *w, struct saga_start *out, struct error *err, const char *fmt, va_list args)
 {
@@ -193,10 +228,15 @@ prepare(struct world *w, struct saga_start *out, struct error *err, const char *
     int n = vsnprintf(text, sizeof text, fmt, args);
     assert_true(n < TEXT_MAX);
     struct event_message e = read_event(w, memcpy(room(w, (size_t)n + 1), text, (size_t)n));
-    struct prepare_rules rules = {
-        .schema = w->schema, .active_rules = records_rules, .now_ms = ++w->now};
+    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now};
     *out = (struct saga_start){.kind = SAGA_INGEST, .deadline_ms = 1000};
-    return prepare_event(&e, &rules, &w->arena, &out->in.ingest, &records_ignored, err);
+    struct saga_ingest *in = &out->in.ingest;
+    enum error_code rc = prepare_event(&e, &rules, &w->arena, in, &records_ignored, err);
+    if (rc == ERR_OK && records_rules < RULES_PROGRAMME && in->record.len > 0)
+        in->record = without_extension(w, in->record);
+    if (rc == ERR_OK && records_rules < RULES_ELEMENTS)
+        in->facts = with_unions(w, in->facts);
+    return rc;
 }
 
 struct saga_start event_start(struct world *w, const char *fmt, ...)

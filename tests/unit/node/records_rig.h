@@ -26,7 +26,7 @@ struct event_message read_event(struct world *w, char *text);
 #define assert_summary(person, text) assert_string_equal(summary(w, person), text)
 /* The parts that the last event had left out. */
 extern uint32_t records_ignored;
-/* The rules that the router goes by. */
+/* Events get the form that they have in a log of these rules. */
 extern uint32_t records_rules;
 
 /* "COUNT orders of AMOUNT, AGO to AGO days ago, POINTS points", or "no orders, POINTS points". */

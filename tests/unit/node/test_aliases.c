@@ -117,10 +117,7 @@ static struct saga_answer run(struct saga_start *start)
 static enum error_code start_event(const char *text, struct saga_start *start)
 {
     struct event_message e = parse(text);
-    struct prepare_rules rules = {.schema = w->schema,
-                                  .hashers = hashers,
-                                  .active_rules = RULES_NEWEST,
-                                  .now_ms = w->now + 1};
+    struct prepare_rules rules = {.schema = w->schema, .hashers = hashers, .now_ms = w->now + 1};
     uint32_t ignored;
     struct error err;
     *start = (struct saga_start){.kind = SAGA_INGEST};

@@ -43,8 +43,7 @@ static void test_elements_leave_also_those_of_earlier_rules(void **state)
     struct world *w = *state;
     records_rules = 8;
     SEND("1 id=a ago=9 likes=a~b~c");
-    SEND("1 id=b ago=8 -likes=a !likes=d");
-    assert_int_equal(records_ignored, 2);
+    SEND("1 id=b ago=8 likes=d");
     assert_string_equal(likes(w, 1), "abcd");
     records_rules = 9;
     SEND("1 id=c ago=7 -likes=a likes=e");

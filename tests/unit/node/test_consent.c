@@ -342,15 +342,6 @@ static void test_words_of_many_sources_are_bounded(void **state)
     world_check(w);
 }
 
-static void test_a_list_needs_the_rules(void **state)
-{
-    struct world *w = *state;
-    records_rules = RULES_PROGRAMME - 1;
-    assert_int_equal(tell(w, "a1 listed +news").code, ERR_CONFLICT);
-    assert_int_equal(owner(w, "a1"), 0);
-    world_check(w);
-}
-
 static void test_a_line_that_has_lost_its_consent_is_refused(void **state)
 {
     struct world *w = *state;
@@ -358,8 +349,7 @@ static void test_a_line_that_has_lost_its_consent_is_refused(void **state)
     struct bytes note = bytes_of_str("unknown key 'consent'");
     struct event_message e = read_event(w, text);
     struct schema schema = *w->schema;
-    struct prepare_rules rules = {
-        .schema = &schema, .active_rules = RULES_NEWEST, .now_ms = w->now};
+    struct prepare_rules rules = {.schema = &schema, .now_ms = w->now};
     struct saga_ingest in;
     struct error err;
     e.ignored = &note;
@@ -387,7 +377,6 @@ static int setup_before_lists(void **state)
 
 static void test_a_shard_waits_for_the_rules_of_lists(void **state)
 {
-    records_rules = RULES_PROGRAMME;
     assert_int_equal(tell(*state, "a1 listed +news").code, ERR_BUSY);
     assert_int_equal(tell(*state, "a1 +news").code, ERR_OK);
 }
@@ -416,7 +405,6 @@ int main(void)
         CONSENT_TEST(test_tags_of_lists_share_the_limit),
         CONSENT_TEST(test_a_forgotten_removal_takes_the_yes_of_lists_along),
         CONSENT_TEST(test_words_of_many_sources_are_bounded),
-        CONSENT_TEST(test_a_list_needs_the_rules),
         CONSENT_TEST(test_a_withdrawal_with_a_bad_time_displaces_no_number),
         cmocka_unit_test_setup_teardown(test_a_shard_waits_for_the_rules_of_lists,
                                         setup_before_lists, world_teardown),

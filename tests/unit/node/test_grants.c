@@ -121,8 +121,7 @@ static struct saga_answer send_grant(struct world *w, struct sent s)
         e.message_id = arena_copy(&w->arena, buf_bytes(&id));
         buf_free(&id);
     }
-    struct prepare_rules rules = {
-        .schema = w->schema, .now_ms = w->now += 5000, .active_rules = records_rules};
+    struct prepare_rules rules = {.schema = w->schema, .now_ms = w->now += 5000};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     assert_int_equal(prepare_event(&e, &rules, &w->arena, &start.in.ingest, &records_ignored, &err),

@@ -286,14 +286,10 @@ static void test_a_first_order_that_comes_back_gets_no_second_gift(void **state)
     world_check(w);
 }
 
-static void test_the_marks_need_their_rules(void **state)
+static void test_an_unknown_mark_is_refused(void **state)
 {
     struct world *w = *state;
     assert_int_equal(send_event(w, "1 keeps=8 | no=A amount=1").code, ERR_INVALID);
-    records_rules = RULES_SPENDS - 1;
-    assert_int_equal(send_event(w, "1" KEEPS_LINES "| no=A amount=1").code, ERR_CONFLICT);
-    assert_int_equal(send_event(w, "1 id=m paid=1 spend=1").code, ERR_CONFLICT);
-    assert_int_equal(send_event(w, "1" ROW "| no=A amount=1").code, ERR_BUSY);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
@@ -310,7 +306,7 @@ int main(void)
         TEST(test_any_order_of_arrival_undo_and_unlink_gives_the_model),
         TEST(test_a_paid_spend_takes_the_lots_of_its_own_day),
         TEST(test_a_first_order_that_comes_back_gets_no_second_gift),
-        TEST(test_the_marks_need_their_rules),
+        TEST(test_an_unknown_mark_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,8 +76,7 @@ static struct saga_start gift(struct world *w, unsigned who, const char *level, 
                                                           .text = bytes_of_str(values[i])};
     }
     e.ts = ts;
-    struct prepare_rules rules = {
-        .schema = w->schema, .now_ms = ++w->now, .active_rules = records_rules};
+    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     assert_int_equal(prepare_event(&e, &rules, &w->arena, &start.in.ingest, &records_ignored, &err),

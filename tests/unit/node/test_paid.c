@@ -282,13 +282,11 @@ static void test_a_removal_loses_to_a_later_row_in_any_order(void **state)
     world_check(w);
 }
 
-static void test_a_removal_starts_no_automation_and_needs_its_rules(void **state)
+static void test_a_removal_starts_no_automation(void **state)
 {
     struct world *w = *state;
     assert_false(event_start(w, "1 | no=A void=true").in.ingest.is_backfill);
     assert_true(event_start(w, "1 | no=A void=removed").in.ingest.is_backfill);
-    records_rules = RULES_SENT_ROWS - 1;
-    assert_int_equal(send_event(w, "1 | no=A void=removed").code, ERR_CONFLICT);
 }
 
 static void test_only_changes_of_a_closed_month_are_told(void **state)
@@ -461,7 +459,7 @@ int main(void)
         TEST(test_a_void_order_follows_its_shop_and_day),
         TEST(test_a_removed_order_leaves_no_void_no_refund_and_no_entry),
         TEST(test_a_removal_loses_to_a_later_row_in_any_order),
-        TEST(test_a_removal_starts_no_automation_and_needs_its_rules),
+        TEST(test_a_removal_starts_no_automation),
         TEST(test_only_changes_of_a_closed_month_are_told),
         TEST(test_a_refund_outlasts_its_sale),
         TEST(test_a_huge_order_adds_up_without_a_replay),

@@ -269,10 +269,8 @@ static struct saga_ingest random_event(struct world *w, struct rng *rng, unsigne
     }
     (void)snprintf(text, sizeof text, "message-%u", (unsigned)rng_below(rng, 20));
     e.message_id = arena_copy(&w->arena, bytes_of_str(text));
-    struct prepare_rules rules = {.schema = w->schema,
-                                  .hashers = story % 2 ? hashers : NULL,
-                                  .active_rules = RULES_SPEED,
-                                  .now_ms = w->now};
+    struct prepare_rules rules = {
+        .schema = w->schema, .hashers = story % 2 ? hashers : NULL, .now_ms = w->now};
     struct saga_ingest in;
     uint32_t ignored;
     struct error err;

@@ -50,8 +50,7 @@ static struct saga_answer send_until(struct world *w, const char *last_day, bool
     struct event_message e = read_event(w, copy);
     e.last_day = bytes_of_str(last_day);
     e.is_opening = is_opening;
-    struct prepare_rules rules = {
-        .schema = w->schema, .now_ms = ++w->now, .active_rules = records_rules};
+    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     enum error_code rc =
@@ -291,8 +290,6 @@ static void test_a_last_day_is_never_dropped_unseen(void **state)
         SEND_UNTIL("2027-01-01", IDLE[i]);
         assert_int_equal(records_ignored, 1);
     }
-    records_rules = RULES_PROGRAMME - 1;
-    assert_int_not_equal(send_until(w, "2027-01-01", false, "2 id=d points=5").code, ERR_OK);
 }
 
 /* --- against a list of grants --- */

@@ -178,8 +178,7 @@ static void add_word_of_list(struct event_message *e)
 /* The router or the shard may refuse it. */
 static bool send(struct world *w, struct event_message *e)
 {
-    struct prepare_rules rules = {
-        .schema = w->schema, .active_rules = RULES_NEWEST, .now_ms = ++w->now};
+    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     uint32_t ignored;

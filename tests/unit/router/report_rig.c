@@ -22,7 +22,7 @@ int world_setup(void **state)
     struct error err;
     w->members = calloc(MEMBERS_MAX, sizeof *w->members);
     w->rng = rng_of_seed(32);
-    assert_int_equal(catalogue_take_rules(empty, RULES_MEASURES, &w->known, &err), ERR_OK);
+    assert_int_equal(catalogue_take_rules(empty, RULES_SERVED, &w->known, &err), ERR_OK);
     catalogue_drop(empty);
     for (int i = 0; i < SHARDS; i++) {
         void *rig;

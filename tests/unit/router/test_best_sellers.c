@@ -31,17 +31,6 @@ static struct line lines[LINES_MAX];
 static int n_lines;
 static struct error err;
 
-static void take_rules(struct world *w, uint32_t rules)
-{
-    struct catalogue *old = w->known;
-    assert_int_equal(catalogue_take_rules(old, rules, &w->known, &err), ERR_OK);
-    catalogue_drop(old);
-    for (int i = 0; i < SHARDS; i++) {
-        catalogue_drop(w->catalogues[i]);
-        w->catalogues[i] = catalogue_keep(w->known);
-    }
-}
-
 static void begin_again(struct world *w)
 {
     w->n_members = 0;
@@ -53,7 +42,7 @@ static void begin_again(struct world *w)
                   (struct member){.city = NONE, .nickname = NONE, .points = i});
 }
 
-static struct world *begin(void **state, uint32_t rules)
+static struct world *begin(void **state)
 {
     struct world *w = *state;
     for (int i = 0; i < SHARDS; i++) {
@@ -65,7 +54,6 @@ static struct world *begin(void **state, uint32_t rules)
         rig_renew(r);
         cluster_config_close(old);
     }
-    take_rules(w, rules);
     begin_again(w);
     return w;
 }
@@ -167,7 +155,7 @@ static void sell(struct world *w, int kind)
 static void test_random_lists_equal_the_model(void **state)
 {
     static const char *const SORTS[] = {NULL, "2", "3", "3"};
-    struct world *w = begin(state, RULES_TABLES);
+    struct world *w = begin(state);
     char expected[TABLE_MAX];
     for (int kind = 0; kind < 14; kind++, begin_again(w)) {
         sell(w, kind);
@@ -215,7 +203,7 @@ static void sell_apart(struct world *w, int32_t own, int32_t common)
 
 static void test_a_winner_need_lead_on_no_shard(void **state)
 {
-    struct world *w = begin(state, RULES_TABLES);
+    struct world *w = begin(state);
     sell_apart(w, 3, 2);
     assert_int_equal(world_report(w, BEST)->groups, 601);
     w->n_too_large = 1;
@@ -233,7 +221,7 @@ static bool sell_between_rounds(struct world *w, shard_id shard, unsigned n)
 
 static void test_a_sale_between_the_rounds_is_not_missed(void **state)
 {
-    struct world *w = begin(state, RULES_TABLES);
+    struct world *w = begin(state);
     sell_apart(w, 1, 100);
     w->before_query = sell_between_rounds;
     w->n_too_large = 1;
@@ -249,7 +237,7 @@ static bool silence_the_last(struct world *w, shard_id shard, unsigned n)
 
 static void test_a_silent_shard_makes_the_list_partial(void **state)
 {
-    struct world *w = begin(state, RULES_TABLES);
+    struct world *w = begin(state);
     sell_apart(w, 1, 100);
     w->before_query = silence_the_last;
     w->n_too_large = 1;
@@ -267,7 +255,7 @@ static bool refuse_late(struct world *w, shard_id shard, unsigned n)
 
 static void test_a_late_refusal_leaves_time_for_the_first_round(void **state)
 {
-    struct world *w = begin(state, RULES_TABLES);
+    struct world *w = begin(state);
     sell_apart(w, 1, 100);
     w->before_query = refuse_late;
     w->n_too_large = 1;
@@ -278,7 +266,7 @@ static void test_a_late_refusal_leaves_time_for_the_first_round(void **state)
 /* No shard has too many groups, but the router has. */
 static void test_even_sales_are_refused_beyond_the_candidates(void **state)
 {
-    struct world *w = begin(state, RULES_TABLES);
+    struct world *w = begin(state);
     for (int i = 0; i < 100100; i++)
         book(w, (struct line){i % SHARDS, i, 1}, 1);
     expect_too_large(w, BEST, "more than 100000 values may be among the best 1");
@@ -286,9 +274,9 @@ static void test_even_sales_are_refused_beyond_the_candidates(void **state)
     assert_string_equal(world_text(w, BEST), "k077777,4");
 }
 
-static void test_other_reports_and_older_rules_stay_refused(void **state)
+static void test_other_reports_stay_refused(void **state)
 {
-    struct world *w = begin(state, RULES_TABLES - 1);
+    struct world *w = begin(state);
     struct question others[] = {BEST, BEST, BEST, BEST, BEST, BEST};
     others[0].limit = 0;
     others[1].ascending = true;
@@ -296,9 +284,6 @@ static void test_other_reports_and_older_rules_stay_refused(void **state)
     others[3].measures = "people";
     others[4].measures = "avg(order.line.amount)";
     others[5].by = "order.line.sku, order.line.shop";
-    w->n_too_large = 1;
-    expect_too_large(w, BEST, "groups");
-    take_rules(w, RULES_TABLES);
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         w->n_too_large = 1;
         expect_too_large(w, others[i], "groups");
@@ -318,7 +303,7 @@ int main(void)
         TEST(test_a_silent_shard_makes_the_list_partial),
         TEST(test_a_late_refusal_leaves_time_for_the_first_round),
         TEST(test_even_sales_are_refused_beyond_the_candidates),
-        TEST(test_other_reports_and_older_rules_stay_refused),
+        TEST(test_other_reports_stay_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

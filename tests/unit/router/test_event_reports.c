@@ -33,17 +33,6 @@ struct order {
 static struct order orders[ORDERS_MAX];
 static size_t n_orders;
 
-static void take_rules(struct world *w, uint32_t rules)
-{
-    struct catalogue *old = w->known;
-    assert_int_equal(catalogue_take_rules(old, rules, &w->known, &err), ERR_OK);
-    catalogue_drop(old);
-    for (int i = 0; i < SHARDS; i++) {
-        catalogue_drop(w->catalogues[i]);
-        w->catalogues[i] = catalogue_keep(w->known);
-    }
-}
-
 static int setup(void **state)
 {
     (void)world_setup(state);
@@ -57,7 +46,6 @@ static int setup(void **state)
         rig_renew(r);
         cluster_config_close(old);
     }
-    take_rules(w, RULES_SALES);
     n_orders = 0;
     return 0;
 }
@@ -488,12 +476,6 @@ static void test_a_key_must_see_the_event_and_the_measures(void **state)
     assert_string_equal(world_text(w, ORDERS(.by = "order.shop")), "c2,3;c1,1");
 }
 
-static void test_older_rules_refuse_it(void **state)
-{
-    take_rules(*state, RULES_SALES - 1);
-    expect_error(*state, ORDERS(.by = "city"), ERR_CONFLICT, "a report over events");
-}
-
 static void test_heads_spell_out_sums_of_ratios(void **state)
 {
     static const char *const heads[][2] = {
@@ -533,7 +515,6 @@ int main(void)
         TEST(test_many_members_and_too_many_groups),
         TEST(test_refusals_say_what_to_do),
         TEST(test_a_key_must_see_the_event_and_the_measures),
-        cmocka_unit_test_setup_teardown(test_older_rules_refuse_it, world_setup, world_teardown),
         TEST(test_heads_spell_out_sums_of_ratios),
     };
     return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);

@@ -245,19 +245,16 @@ static void test_a_source_only_narrows_its_key(void **state)
     assert_int_equal(check(&q), ERR_DENIED);
 }
 
-static void test_a_scope_waits_for_its_rules(void **state)
+static void test_a_scope_waits_for_the_schema(void **state)
 {
     struct request q = {
         .type = REQUEST_LIST, .source = B("g1"), .permissions = B("scope=city = a\n")};
-    struct catalogue catalogue = {.rules = RULES_SCOPES - 1};
+    struct catalogue catalogue = {.rules = RULES_SERVED};
     (void)state;
     rig.name = "gateway-1";
     assert_int_equal(check(&q), ERR_BUSY);
     assert_int_equal(schema_version_open(1, config->schema_text, &catalogue.schema, &err), ERR_OK);
     rig.schemas.catalogue = &catalogue;
-    assert_int_equal(check(&q), ERR_DENIED);
-    assert_non_null(strstr(err.msg, "oneidctl upgrade"));
-    catalogue.rules = RULES_SCOPES;
     assert_int_equal(check(&q), ERR_OK);
     rig.schemas.catalogue = NULL;
     schema_version_drop(catalogue.schema);
@@ -333,23 +330,17 @@ static void test_only_feeds_and_admins_reach_the_sent_rows(void **state)
 static void test_an_old_gateway_cannot_take_the_lease_of_campaigns(void **state)
 {
     static const struct {
-        uint32_t cluster, library;
+        uint32_t library;
         uint64_t holder;
         bool is_taken;
-    } CASES[] = {{RULES_CAMPAIGNS - 1, 0, 7, true},
-                 {RULES_CAMPAIGNS, 0, 7, false},
-                 {RULES_CAMPAIGNS, 0, 0, true},
-                 {RULES_CAMPAIGNS, RULES_CAMPAIGNS, 7, true}};
-    struct catalogue catalogue = {0};
+    } CASES[] = {{0, 7, false}, {0, 0, true}, {RULES_SERVED, 7, true}};
     (void)state;
     rig.name = "gateway-1";
-    rig.schemas.catalogue = &catalogue;
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
         struct webhook_state lease = webhook_state_new(1, true);
         struct buf value = {0};
         lease.holder = CASES[i].holder;
         webhook_state_put(&lease, &value);
-        catalogue.rules = CASES[i].cluster;
         struct request q = {.type = REQUEST_BOOKMARK_SET,
                             .name = B(AUTOMATIONS_BOOKMARK),
                             .change = buf_bytes(&value),
@@ -358,7 +349,6 @@ static void test_an_old_gateway_cannot_take_the_lease_of_campaigns(void **state)
         buf_free(&value);
     }
     assert_non_null(strstr(err.msg, "upgrade"));
-    rig.schemas.catalogue = NULL;
 }
 
 static void test_an_effect_under_way_does_not_outlive_its_grant(void **state)
@@ -398,7 +388,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_small_groups_of_a_breakdown_count_as_people, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_source_only_narrows_its_key, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_scope_waits_for_its_rules, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_scope_waits_for_the_schema, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_old_gateway_cannot_take_the_lease_of_campaigns,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_idle_sources_make_room, setup, teardown),

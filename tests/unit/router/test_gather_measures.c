@@ -1,4 +1,4 @@
-/* Queries with measures and computed traits: the catalogue that they need, rules and permissions.
+/* Queries with measures and computed traits: the catalogue that they need, and permissions.
  */
 #include "proto/grant_rig.h"
 
@@ -35,12 +35,6 @@ static void define(bool is_trait, const char *name, const char *text)
           &next);
 }
 
-static void switch_rules(uint32_t rules)
-{
-    struct catalogue *next;
-    adopt(catalogue_take_rules(newest, rules, &next, &err), &next);
-}
-
 static void refresh_cache(void)
 {
     catalogue_drop(cached);
@@ -53,7 +47,7 @@ static int setup(void **state)
     key = "";
     is_away = false;
     newest = catalogue_new();
-    switch_rules(RULES_MEASURES - 1);
+    newest->rules = RULES_SERVED;
     cached = catalogue_keep(newest);
     return 0;
 }
@@ -148,45 +142,26 @@ static enum error_code breakdown(const char *by)
     return ask((struct request){.type = REQUEST_BREAKDOWN, .expr = B("true"), .by = B(by)});
 }
 
-static void test_new_forms_wait_for_the_rules(void **state)
+static void test_a_measure_has_the_time_and_needs_no_catalogue(void **state)
 {
     (void)state;
-    assert_int_equal(count("points > 1"), ERR_OK);
-    assert_true(got.now == 0 && got.fetches == 0);
-    assert_int_equal(export_page("count(order, 30d)", ""), ERR_OK);
-    assert_int_equal(count("points > growth"), ERR_CONFLICT);
-    assert_int_equal(export_page("points * 2", ""), ERR_CONFLICT);
-    assert_int_equal(
-        ask((struct request){.type = REQUEST_TRAIT_DEFINE, .name = B("a"), .expr = B("1")}),
-        ERR_CONFLICT);
-    switch_rules(RULES_MEASURES);
     assert_int_equal(count("points > growth"), ERR_OK);
-    assert_true(got.now == NOW && got.fetches == 1);
-    refresh_cache();
-    assert_int_equal(count("points > growth"), ERR_OK);
-    assert_true(got.fetches == 0 && got.catalogue == 0);
+    assert_true(got.now == NOW && got.fetches == 0 && got.catalogue == 0);
 }
 
-static void test_a_breakdown_by_a_measure_waits_for_the_rules(void **state)
+static void test_a_breakdown_names_the_catalogue_only_for_a_computed_trait(void **state)
 {
-    static const char *const OLD[] = {"city", "interests", "level", "order.category(30d)"};
-    static const char *const NEW[] = {"net", "count(order)", "\"interests\"", "\"tags\"", "(city)"};
+    static const char *const KEYS[] = {"city", "interests", "level", "order.category(30d)", "tags"};
+    static const char *const MEASURES[] = {"count(order)", "\"interests\"", "\"tags\"", "(city)"};
     (void)state;
-    switch_rules(RULES_GROUPING - 1);
     define(true, "net", "points");
     refresh_cache();
-    for (size_t i = 0; i < sizeof OLD / sizeof *OLD; i++) {
-        assert_int_equal(breakdown(OLD[i]), ERR_OK);
+    for (size_t i = 0; i < sizeof KEYS / sizeof *KEYS; i++) {
+        assert_int_equal(breakdown(KEYS[i]), ERR_OK);
         assert_true(got.fetches == 0 && got.catalogue == 0);
     }
-    assert_int_equal(breakdown("tags"), ERR_OK);
-    for (size_t i = 0; i < sizeof NEW / sizeof *NEW; i++) {
-        assert_int_equal(breakdown(NEW[i]), ERR_CONFLICT);
-        assert_non_null(strstr(got.text, "oneidctl upgrade"));
-    }
-    switch_rules(RULES_GROUPING);
-    for (size_t i = 0; i < sizeof NEW / sizeof *NEW; i++)
-        assert_int_equal(breakdown(NEW[i]), ERR_OK);
+    for (size_t i = 0; i < sizeof MEASURES / sizeof *MEASURES; i++)
+        assert_int_equal(breakdown(MEASURES[i]), ERR_OK);
     assert_int_equal(breakdown("net"), ERR_OK);
     assert_int_equal(got.catalogue, newest->version);
 }
@@ -199,8 +174,6 @@ static void test_an_unknown_key_keeps_the_parsers_error_only_with_a_hint(void **
                                           {"“city”", "(U+201C)"},
                                           {"city\xE2\x80\x8B", "(U+200B); remove it"}};
     (void)state;
-    switch_rules(RULES_GROUPING);
-    refresh_cache();
     for (size_t i = 0; i < sizeof KEYS / sizeof *KEYS; i++) {
         assert_int_not_equal(breakdown(KEYS[i][0]), ERR_OK);
         if (!strstr(got.text, KEYS[i][1]))
@@ -211,8 +184,6 @@ static void test_an_unknown_key_keeps_the_parsers_error_only_with_a_hint(void **
 static void test_a_stale_router_finds_new_definitions(void **state)
 {
     (void)state;
-    switch_rules(RULES_MEASURES);
-    refresh_cache();
     assert_int_equal(count("net > 1"), ERR_UNKNOWN_NAME);
     assert_int_equal(got.fetches, 1);
     define(true, "net", "city");
@@ -231,7 +202,6 @@ static void test_a_stale_router_finds_new_definitions(void **state)
 static void test_a_misspelt_trait_does_not_wait_for_shard_0(void **state)
 {
     (void)state;
-    switch_rules(RULES_MEASURES);
     define(true, "spend", "points");
     refresh_cache();
     is_away = true;
@@ -251,7 +221,6 @@ static void test_an_export_keeps_one_meaning_of_a_field(void **state)
 {
     char cursor[sizeof got.cursor];
     (void)state;
-    switch_rules(RULES_MEASURES);
     define(true, "net", "points");
     assert_int_equal(export_page("net + 1", ""), ERR_OK);
     memcpy(cursor, got.cursor, sizeof cursor);
@@ -276,7 +245,6 @@ static void test_each_measure_needs_its_field(void **state)
     };
     static char terms[40];
     (void)state;
-    switch_rules(RULES_MEASURES);
     key = terms;
     for (size_t i = 0; i < sizeof MEASURES / sizeof *MEASURES; i++) {
         (void)snprintf(terms, sizeof terms, "fields=%s", MEASURES[i][0]);
@@ -293,7 +261,6 @@ static void test_permissions_hold_through_definitions(void **state)
         "net > 1",      "tier = gold",   "tier = golt",    "tier > 1",
         "exists(tier)", "segment(rich)", "growth < bonus", "(case segment(rich): 1, else 0) = 1"};
     (void)state;
-    switch_rules(RULES_MEASURES);
     define(true, "net", "points + 1");
     define(true, "tier", "case net > 5: gold, else none");
     define(false, "rich", "tier = gold");
@@ -330,8 +297,8 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(test_new_forms_wait_for_the_rules),
-        TEST(test_a_breakdown_by_a_measure_waits_for_the_rules),
+        TEST(test_a_measure_has_the_time_and_needs_no_catalogue),
+        TEST(test_a_breakdown_names_the_catalogue_only_for_a_computed_trait),
         TEST(test_an_unknown_key_keeps_the_parsers_error_only_with_a_hint),
         TEST(test_a_stale_router_finds_new_definitions),
         TEST(test_a_misspelt_trait_does_not_wait_for_shard_0),

@@ -581,19 +581,6 @@ static void test_the_trait_is_always_that_of_the_version_in_use(void **state)
     world_replay(w);
 }
 
-static void test_models_need_their_rules(void **state)
-{
-    const struct command c = {.type = COMMAND_SCHEMA,
-                              .content = B("timezone: UTC\nidentities: [{name: id, limit: 1}]\n"),
-                              .rules = RULES_MODELS - 1};
-    (void)state;
-    assert_int_equal(world_run_at(w, 0, &c).status, REPLY_OK);
-    DONE(GET(""));
-    GIVES(ERR_CONFLICT, "rules 25", PREDICT("again", AGAIN));
-    GIVES(ERR_CONFLICT, "chance()", ASK(TRAIT_DEFINE, .name = B("t"), .expr = B("chance(1)")));
-    GIVES(ERR_CONFLICT, "chance()", ASK(COUNT, .expr = B("chance(1) > 1")));
-}
-
 int main(void)
 {
     assert_int_equal(clock_set_timezone("UTC"), 0);
@@ -614,6 +601,6 @@ int main(void)
         TEST(test_a_change_that_breaks_a_definition_is_refused),
         TEST(test_a_restricted_caller_gets_no_reports_or_hidden_predictions),
         TEST(test_the_trait_is_always_that_of_the_version_in_use),
-        TEST(test_models_need_their_rules)};
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

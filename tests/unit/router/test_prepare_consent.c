@@ -1,7 +1,6 @@
 /* The receipts of statements after the router's time has stepped back. */
 #include <prepare/prepare.h>
 
-#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <proto/consent.h>
 
@@ -22,7 +21,6 @@ static msec_t receipt_of(bool is_given, msec_t step_ms)
     struct error err;
     assert_int_equal(schema_version_open(1, bytes_of_str(SCHEMA), &schema, &err), ERR_OK);
     const struct prepare_rules rules = {.schema = schema_version_schema(schema),
-                                        .active_rules = RULES_NEWEST,
                                         .now_ms = NOW_MS,
                                         .receipt_us = (NOW_MS + step_ms) * 1000 + 1};
     struct named_identity id = {bytes_of_str("member"), bytes_of_str("m17")};

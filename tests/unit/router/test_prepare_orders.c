@@ -2,7 +2,6 @@
 #include <prepare/prepare.h>
 
 #include <base/rng.h>
-#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <proto/earning.h>
 
@@ -36,7 +35,7 @@ static struct schema_version *schema;
 static struct prepare_rules rules;
 static struct arena arena;
 
-static void use(const char *text, uint32_t active_rules)
+static void use(const char *text)
 {
     struct error err;
     schema_version_drop(schema);
@@ -44,7 +43,6 @@ static void use(const char *text, uint32_t active_rules)
         fail_msg("%s", err.msg);
     rules =
         (struct prepare_rules){.schema = schema_version_schema(schema),
-                               .active_rules = active_rules,
                                .now_ms = (msec_t)clock_day_of_date(2025, 12, 20) * MSEC_PER_DAY};
 }
 
@@ -120,7 +118,7 @@ static void test_random_orders_earn_by_the_rules(void **state)
 {
     (void)state;
     struct rng r = rng_of_seed(63);
-    use(EARNING, RULES_PROGRAMME);
+    use(EARNING);
     for (int i = 0; i < 1500; i++) {
         static const char *const SHOPS[] = {"", "main", "outlet"};
         int shop = (int)rng_below(&r, 3), mday = 1 + (int)rng_below(&r, 4),
@@ -151,7 +149,7 @@ static void test_own_numbers_and_public_sources_earn_nothing(void **state)
 {
     (void)state;
     int32_t day = clock_day_of_date(2025, 12, 20);
-    use(EARNING, RULES_PROGRAMME);
+    use(EARNING);
     for (int is_plain = 0; is_plain < 2; is_plain++) {
         struct event_message e =
             order(is_plain ? "| sku=milk amount=90" : "no=A1 | sku=milk amount=90");
@@ -168,11 +166,11 @@ static void test_a_copy_stays_one_under_new_rules_and_a_grown_key(void **state)
 {
     (void)state;
     struct event_message e = order("no=A1 amount=95 post=5 | sku=milk amount=90");
-    use(SCHEMA("key: no"), RULES_PROGRAMME - 1);
+    use(SCHEMA("key: no"));
     struct prepared was = prepared(e);
-    use(EARNING, RULES_PROGRAMME);
+    use(EARNING);
     struct prepared now = prepared(e);
-    assert_true(now.record.version.is_extended && !was.record.version.is_extended);
+    assert_int_equal(was.in.scope, UINT64_C(0xb05b83e5f957211c)); /* as in logs of rules 17 */
     assert_true(bytes_equal(was.record.key, now.record.key));
     assert_int_equal(was.in.scope, now.in.scope);
 }
@@ -180,7 +178,7 @@ static void test_a_copy_stays_one_under_new_rules_and_a_grown_key(void **state)
 static void test_a_key_needs_its_parts(void **state)
 {
     (void)state;
-    use(SCHEMA("key: [shop, no]"), RULES_PROGRAMME);
+    use(SCHEMA("key: [shop, no]"));
     assert_true(
         bytes_equal(prepared(order("shop=b no=A1 void=true")).record.key, bytes_of_str("b\037A1")));
     expect_refusal(order("shop= no=A1 amount=5"), "'shop' is a part of the key");
@@ -191,7 +189,7 @@ static void test_a_key_needs_its_parts(void **state)
 static void test_seq_tells_versions_apart(void **state)
 {
     (void)state;
-    use(SCHEMA("key: no"), RULES_PROGRAMME);
+    use(SCHEMA("key: no"));
     uint64_t without = prepared(order("no=A1 amount=5")).in.scope;
     assert_int_equal(prepared(order("no=A1 amount=5 seq=0")).in.scope, without);
     assert_int_not_equal(prepared(order("no=A1 amount=5 seq=1")).in.scope, without);
@@ -199,15 +197,12 @@ static void test_seq_tells_versions_apart(void **state)
                      INT64_MAX);
     assert_int_equal(prepared(order("no=A1 amount=5 seq=9223372036854775808")).n_ignored, 1);
     assert_int_equal(prepared(order("no=A1 amount=5 seq=-1")).n_ignored, 1);
-    use(SCHEMA("key: no"), RULES_PROGRAMME - 1);
-    assert_int_equal(prepared(order("no=A1 amount=5 seq=1")).in.scope, without);
-    assert_int_equal(prepared(order("no=A1 amount=5 seq=1")).n_ignored, 1);
 }
 
 static void test_a_declared_field_is_no_mark(void **state)
 {
     (void)state;
-    use(EARNING, RULES_PROGRAMME);
+    use(EARNING);
     struct event_message e = order("no=A1 exchange=NYSE seq=4");
     e.event = bytes_of_str("trade");
     struct version v = prepared(e).record.version;
@@ -219,7 +214,7 @@ static void test_an_exchange_must_say_what_moves(void **state)
 {
     (void)state;
 #define SWAP " | sku=s qty=-1 | sku=m qty=1 amount=20"
-    use(EARNING, RULES_PROGRAMME);
+    use(EARNING);
     struct event_message e = order("no=A1 exchange=E1" SWAP);
     assert_true(prepared(e).record.version.is_exchange);
     assert_int_equal(prepared(e).n_ignored, 0);
@@ -236,18 +231,15 @@ static void test_an_exchange_must_say_what_moves(void **state)
     expect_refusal(order("no=A1 exchange=E1 | sku=s qty=-1 | sku=m qty=1"), "would be free");
     e.counters = values_of("points=5", &e.n_counters);
     expect_refusal(e, "no 'counters'");
-    use(SCHEMA("key: no"), RULES_PROGRAMME - 1);
-    expect_refusal(order("no=A1 exchange=E1" SWAP), "rules 18");
 }
 
 static void test_an_undeclared_property_is_no_exchange(void **state)
 {
     (void)state;
     static const char *const ORDERS[] = {"no=A1 exchange=SSE amount=5",
-                                         "no=A1 exchange=true | amount=5",
-                                         "no=A1 exchange=SSE | amount=5"};
-    for (size_t i = 0; i < 3; i++) {
-        use(SCHEMA("key: no"), i < 2 ? RULES_PROGRAMME : RULES_PROGRAMME - 1);
+                                         "no=A1 exchange=true | amount=5"};
+    use(SCHEMA("key: no"));
+    for (size_t i = 0; i < sizeof ORDERS / sizeof *ORDERS; i++) {
         struct prepared p = prepared(order(ORDERS[i]));
         assert_int_equal(p.record.version.flags, 0);
         assert_int_equal(p.n_ignored, 1);
@@ -257,7 +249,7 @@ static void test_an_undeclared_property_is_no_exchange(void **state)
 static void test_an_exchange_with_0_points_keeps_its_terms(void **state)
 {
     (void)state;
-    use(EARNING, RULES_PROGRAMME);
+    use(EARNING);
     struct event_message e = order("no=A1 exchange=E1 | sku=milk qty=-1 | sku=milk amount=20");
     e.counters = values_of("growth=0", &e.n_counters);
     assert_true(prepared(e).record.version.terms.len > 0);

@@ -11,22 +11,6 @@
 
 #define ASK(...) ((struct question){__VA_ARGS__})
 
-static void take_rules(struct catalogue **c)
-{
-    struct catalogue *next = NULL;
-    struct error err;
-    assert_int_equal(catalogue_take_rules(*c, RULES_GROUPING, &next, &err), ERR_OK);
-    catalogue_drop(*c);
-    *c = next;
-}
-
-static void switch_rules(struct world *w)
-{
-    take_rules(&w->known);
-    for (int i = 0; i < SHARDS; i++)
-        take_rules(&w->catalogues[i]);
-}
-
 /* Each letter of `texts` is an interest, a tag, a channel, and the category of two orders. */
 static void add(struct world *w, shard_id shard, int city, int64_t points, const char *texts)
 {
@@ -55,21 +39,9 @@ static const char *const SETS[] = {"interests", "\"interests\"",  "tags",
                                    "channels",  "order.category", "order.category(30d)"};
 enum { N_SETS = sizeof SETS / sizeof *SETS };
 
-static void test_sets_wait_for_the_rules(void **state)
-{
-    struct world *w = *state;
-    add_four(w);
-    for (size_t i = 0; i < N_SETS; i++) {
-        assert_int_equal(world_ask(w, REQUEST_REPORT, ASK(.by = SETS[i]))->code, ERR_CONFLICT);
-        assert_int_equal(w->n_queries[0], 0);
-    }
-    assert_string_equal(world_text(w, ASK(.by = "city")), "c1,2;c2,1;-,1");
-}
-
 static void test_a_member_is_in_each_group_and_counts_once(void **state)
 {
     struct world *w = *state;
-    switch_rules(w);
     add_four(w);
     for (size_t i = 0; i < N_SETS; i++) {
         assert_string_equal(world_text(w, ASK(.by = SETS[i])), "a,3;b,2;c,1;-,1");
@@ -84,7 +56,6 @@ static void test_a_member_is_in_each_group_and_counts_once(void **state)
 static void test_sets_combine_with_each_other_and_with_measures(void **state)
 {
     struct world *w = *state;
-    switch_rules(w);
     add_four(w);
     assert_string_equal(world_text(w, ASK(.by = "points > 5, tags, city", .measures = "points")),
                         "0,a,c1,1;0,b,c1,1;1,a,c1,100;1,b,c1,100;1,c,c1,100;1,a,c2,10;1,-,-,1000");
@@ -105,7 +76,6 @@ static void test_a_group_equals_the_report_of_its_condition(void **state)
                                    "count(city), count(level = none)";
     static const char *const SEGMENTS[] = {"true", "points < 20"};
     struct world *w = *state;
-    switch_rules(w);
     for (int i = 0; i < 67000; i++)
         add(w, 0, (int)rng_below(&w->rng, 4) - 1, (int64_t)rng_below(&w->rng, 1000),
             i % 8 ? "" : TEXTS[rng_below(&w->rng, 5)]);
@@ -135,7 +105,6 @@ static void test_a_group_equals_the_report_of_its_condition(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_sets_wait_for_the_rules),
         TEST(test_a_member_is_in_each_group_and_counts_once),
         TEST(test_sets_combine_with_each_other_and_with_measures),
         TEST(test_a_group_equals_the_report_of_its_condition),

@@ -409,15 +409,6 @@ static void test_an_answer_has_one_catalogue(void **state)
     assert_int_equal(bytes_load_u64(w->answer->rows.data), w->members[0].id);
 }
 
-static void test_older_rules_refuse_both(void **state)
-{
-    struct world *w = *state;
-    w->known->rules = RULES_MEASURES - 1;
-    expect_error(w, REQUEST_REPORT, ASK(.by = "city"), ERR_CONFLICT, "a report");
-    expect_error(w, REQUEST_TOP, ASK(.sort = "points"), ERR_CONFLICT, "a sorted list");
-    assert_int_equal(w->n_queries[0], 0);
-}
-
 /* --- top lists --- */
 
 static bool is_ascending;
@@ -481,7 +472,6 @@ int main(void)
         TEST(test_a_split_in_any_round_begins_all_again),
         TEST(test_groups_beyond_the_limit_have_a_cost),
         TEST(test_an_answer_has_one_catalogue),
-        TEST(test_older_rules_refuse_both),
         TEST(test_top_lists_equal_the_model),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

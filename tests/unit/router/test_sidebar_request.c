@@ -18,27 +18,25 @@ static const char YAML[] =
 static const char GUIDE[] = "fields=points,order,member";
 
 static struct arena arena;
-static struct catalogue *early, *current;
+static struct catalogue *current;
 
 static int open_all(void **state)
 {
     (void)state;
-    struct catalogue *switched, *with_trait;
-    early = catalogue_new();
+    struct catalogue *empty = catalogue_new(), *with_trait;
+    empty->rules = RULES_SERVED;
     if (cluster_config_parse("test.yml", B(YAML), &config, &err) ||
-        catalogue_take_rules(early, RULES_MEASURES, &switched, &err) ||
-        catalogue_define_trait(switched, B("risk"), B("count(clinic)"), &config->schema,
-                               &with_trait, &err) ||
+        catalogue_define_trait(empty, B("risk"), B("count(clinic)"), &config->schema, &with_trait,
+                               &err) ||
         catalogue_define(with_trait, B("sick"), B("risk > 0"), &config->schema, &current, &err))
         return -1;
-    catalogue_drop(switched);
+    catalogue_drop(empty);
     catalogue_drop(with_trait);
     return 0;
 }
 
 static int close_all(void **state)
 {
-    catalogue_drop(early);
     catalogue_drop(current);
     arena_close(&arena);
     return grant_rig_close(state);
@@ -168,11 +166,9 @@ static void test_a_hidden_name_is_like_a_missing_one(void **state)
                 "query measure:count(order.line) some statement");
 }
 
-static void test_an_early_cluster_is_asked_only_for_the_profile(void **state)
+static void test_without_a_catalogue_only_the_profile_is_read(void **state)
 {
     (void)state;
-    assert_string_equal(plan_in(early, "", "points, ponts, count(order), segments"),
-                        "plain unknown:ponts~points failed:count(order) failed:segments");
     assert_string_equal(plan_in(NULL, "", "points"), "plain");
     assert_non_null(strstr(plan_in(NULL, "", "ponts"), "schema yet"));
 }
@@ -183,7 +179,7 @@ int main(void)
         cmocka_unit_test(test_fields_are_sorted),
         cmocka_unit_test(test_a_malformed_measure_has_its_column),
         cmocka_unit_test(test_a_hidden_name_is_like_a_missing_one),
-        cmocka_unit_test(test_an_early_cluster_is_asked_only_for_the_profile),
+        cmocka_unit_test(test_without_a_catalogue_only_the_profile_is_read),
     };
     return cmocka_run_group_tests(tests, open_all, close_all);
 }

@@ -97,8 +97,6 @@ bool router_takes_messages(const struct router *r);
  * knows is then wrong, and no node takes its commands. Close it, and open one of that generation.
  */
 uint32_t router_later_generation(const struct router *r);
-/* Rules that all nodes support; 0: not known yet. */
-uint32_t router_rules(const struct router *r);
 const struct router_figures *router_figures(const struct router *r);
 
 #endif

@@ -62,27 +62,27 @@ struct saga_ingest {
     struct bytes record;   /* proto/records.h */
     struct bytes barred;   /* as in a command */
     enum mandate mandate;
-    uint32_t schema;            /* the schema version that it was prepared with */
-    one_id profile;             /* not 0: the event names this One-ID in place of identities ... */
-    struct bytes namespaces;    /* ... and its person must have one of these, as in UPDATE */
-    bool want_effect;           /* needs rules 17 */
-    bool is_opening, is_relink; /* likewise; as in a command */
-    uint32_t import;            /* likewise; 0: none */
-    bool spares_erased;         /* needs rules 18; as in a command */
-    bool is_adjustment, is_trial; /* need rules 19; likewise */
-    bool peeks;                   /* begin with reads; needs rules 16 and saga_may_peek */
+    uint32_t schema;         /* the schema version that it was prepared with */
+    one_id profile;          /* not 0: the event names this One-ID in place of identities ... */
+    struct bytes namespaces; /* ... and its person must have one of these, as in UPDATE */
+    bool want_effect;
+    bool is_opening, is_relink;   /* likewise; as in a command */
+    uint32_t import;              /* likewise; 0: none */
+    bool spares_erased;           /* as in a command */
+    bool is_adjustment, is_trial; /* likewise */
+    bool peeks;                   /* begin with reads; needs saga_may_peek */
     msec_t clock_ms;              /* with `peeks`: the greatest that a shard has told */
     /* Not NULL: these are only the withdrawals of a refused event, and this is its answer. */
     const struct saga_answer *refusal;
-    const struct saga_within *within; /* needs rules 19; NULL: no scope */
+    const struct saga_within *within; /* NULL: no scope */
     /* With `profile`: the identity that gets the data, or else one of its hashes. May be NULL. */
     const struct saga_read *key;
-    /* Needs rules 19. `ids` are one value and its hashes. It is a duplicate if any is known. */
+    /* `ids` are one value and its hashes. It is a duplicate if any is known. */
     bool is_enrolment;
-    bool is_backfill, adds_balance; /* need rules 20; as in a command */
-    struct bytes gifts;             /* needs rules 25; likewise */
+    bool is_backfill, adds_balance; /* as in a command */
+    struct bytes gifts;             /* likewise */
     bool lacks_grants;              /* it gives a grant, and the schema has no event for that yet */
-    bool is_undated, earns_again;   /* need rules 25; likewise */
+    bool is_undated, earns_again;   /* likewise */
     /* Each of these ids, as bits, gets the facts `shared_no` alone if its link is refused. */
     uint64_t shared_ids;
     struct bytes shared_no;

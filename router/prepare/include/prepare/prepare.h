@@ -36,7 +36,6 @@ struct prepare_rules {
     const struct hashers *hashers; /* of the schema (hashes.h); NULL: it has none */
     struct coupon_kinds *kinds;    /* proto/coupon_kinds.h; NULL: there are none */
     struct judged_rows *rows;      /* proto/judged_rows.h; NULL: there are none */
-    uint32_t active_rules;         /* cluster/rules.h; 0: the oldest */
     bool is_strict;
     bool bars_coupons;       /* the sender's key may neither give nor use one */
     bool bars_grant;         /* it may give no level or card */

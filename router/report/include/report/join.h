@@ -38,7 +38,7 @@ enum error_code report_join_next_round(struct report_join *j, struct bytes *out,
 /* One shard's ReportShare for that round. ERR_TOO_LARGE, ERR_MALFORMED. */
 enum error_code report_join_take(struct report_join *j, struct bytes share, struct error *err);
 /* For a first round that was too large, at a shard or here. If the report asks for best sellers, it
- * begins again in a way that needs RULES_TABLES, and more rounds. False: it cannot. */
+ * begins again in a way that needs more rounds. False: it cannot. */
 bool report_join_narrow(struct report_join *j);
 bool report_join_is_narrow(const struct report_join *j);
 
