@@ -8,12 +8,15 @@ import pathlib
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COMMITS = {"0.1": "4aba13f", "0.2": "965eb69d", "0.3": "90c54376", "0.4": "4515f890", "0.5": "36bcb8f8"}
+COMMITS = {"0.1": "4aba13f", "0.2": "965eb69d", "0.3": "90c54376", "0.4": "4515f890", "0.5": "36bcb8f8",
+           "0.6": "5afb4bd4a"}
 PROGRAMS = {"0.1": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid"],
             "0.2": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway"],
             "0.3": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"],
             "0.4": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"],
-            "0.5": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"]}
+            "0.5": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"],
+            "0.6": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup",
+                    "oneid-feed"]}
 CONSOLE_LIBRARIES = ROOT / "gateway/console/node_modules"  # tools/packages installs them
 
 

@@ -1,8 +1,6 @@
-"""Reads a frozen table with a frozen mapping or a new guess, and sends nothing. freeze_mappings describes the files."""
-import difflib
+"""Reads a frozen table with a frozen mapping, and sends nothing. freeze_mappings describes the files."""
 import json
 import pathlib
-import re
 from typing import Any
 
 import answers
@@ -10,7 +8,8 @@ from harness import KEY, PATIENT
 from pinned import PinnedCluster
 
 BOUNDARY = "boundary-that-no-table-contains"
-VARIES = ["seconds", "rate", "text", "reason", "problem", "refused_parts"]  # times, and texts for people
+# Times, texts for people, and the lines that a note or a stop offers, which are guesses.
+VARIES = ["seconds", "rate", "text", "reason", "problem", "refused_parts", "choices"]
 ROW_PARTS = ("ids", "traits", "counters", "tags_add", "tags_remove", "event", "lines", "time", "waits", "left_out")
 
 
@@ -43,18 +42,6 @@ def guess(c: PinnedCluster, table: pathlib.Path) -> tuple[int, str]:
     saved.unlink(missing_ok=True)
     done = c.ctl("import", str(table), "--guess", "--preview", "--out", str(saved), *PATIENT, check=False)
     return done.returncode, saved.read_text("utf-8") if saved.exists() else ""
-
-
-def without_comments(mapping: str) -> list[str]:
-    """The lines that have an effect."""
-    bare = re.sub(r'("(?:[^"\\\n]|\\.)*")|(?:^| +)#.*', r"\1", mapping, flags=re.M)
-    return [line for line in bare.splitlines() if line]
-
-
-def guess_changes(frozen: tuple[int, str], today: tuple[int, str]) -> list[str]:
-    """The lines that a guess has lost (-) and gained (+). Its exit status counts as a line."""
-    old, new = ([f"exit status {status}", *without_comments(text)] for status, text in (frozen, today))
-    return [f"{line[0]} {line[1:].strip()}" for line in difflib.ndiff(old, new) if line[0] in "-+"]
 
 
 def reading(c: PinnedCluster, table: pathlib.Path, mapping: pathlib.Path) -> dict[str, Any]:

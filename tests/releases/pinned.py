@@ -105,7 +105,7 @@ class PinnedCluster(Cluster):
     def use(self, text):
         """Writes a cluster file: `text` with this cluster's ports."""
         if not self.gateway_ports:
-            text = re.sub(r"^(gateways|sources|webhooks|webhook_targets):.*\n(  .*\n)*", "", text, flags=re.M)
+            text = re.sub(r"^(gateways|sources|webhooks|webhook_targets|channels):.*\n(  .*\n)*", "", text, flags=re.M)
         for before, ports in ((r'listen: "tcp://127\.0\.0\.1:', self.node_ports + self.router_ports),
                               (r'listen: "http://127\.0\.0\.1:', self.gateway_ports),
                               (r'url: "http://127\.0\.0\.1:', itertools.repeat(self.receiver.server_port)),

@@ -35,6 +35,8 @@ class Questions:
     """Each method asks the release, and adds to `steps`."""
 
     exported = "true"  # the people of the full export
+    buyers = "count(order, ever) > 0"  # and those of the export of orders
+    rejected_later = 0  # lines of the story that are refused years later
 
     def __init__(self, c, story, cursor):
         self.c, self.story, self.is_first, self.cursor, self.steps = c, story, story.is_first, cursor, []
@@ -67,7 +69,7 @@ class Questions:
                  "--ids", "member,phone,openid,unionid,order,tmall,douyin,device")
         self.ctl("segment", "refresh", **more)
         if self.story.has_orders:
-            self.ctl("export", "count(order, ever) > 0", "--fields",
+            self.ctl("export", self.buyers, "--fields",
                      "net1,tier1,count(order, ever),sum(order.amount, ever),sum(order.line.qty, 365d)")
 
     def counts(self):
@@ -99,9 +101,9 @@ class Questions:
         """Returns the number of transitions."""
         return len(self.ctl("watch", "vips", "--from", self.cursor, "--once", **{"varies": CURSORS} | more)) - 1
 
-    def again(self):
-        out = self.ctl("import", "{folder}/events.jsonl", varies=IMPORTS)
-        assert out["duplicates"] == out["lines"] > 0, out
+    def again(self, rejected=0):
+        out = self.ctl("import", "{folder}/events.jsonl", status=int(rejected > 0), varies=IMPORTS)
+        assert out["duplicates"] == out["lines"] - rejected > 0, out
         if not self.is_first:
             out = self.ctl("import", "{folder}/barred.jsonl", status=1, varies=IMPORTS)
             assert out["rejected"] == out["lines"] > 0, out
@@ -324,7 +326,7 @@ class Questions:
         self.ctl("segment", "refresh")
         self.counts()
         self.people()
-        self.again()
+        self.again(self.rejected_later)
 
     def shipped(self):
         event = {"message_id": "1", "ids": {"phone": phone(1, 0)}, self.story.counters: {"points": 120}}

@@ -95,7 +95,8 @@ def kinds(rows):
     """Takes tuples that begin with key and value."""
     found = set()
     for key, value, *_ in rows:
-        kind = (key[:1] + key[9:10] if key[0] in b"PFDU" else key[:2] if key[:1] == b"K" else key[:1]).decode()
+        letters = 3 if key[:2] == b"Kc" else 2 if key[:1] == b"K" else 1
+        kind = (key[:1] + key[9:10] if key[0] in b"PFDU" else key[:letters]).decode()
         found.add(f"row {kind}")
         if kind == "P":
             found.update(kinds_in_record(value))
@@ -122,7 +123,7 @@ def documented_kinds(tree):
     """All kinds that the manual of a release lists. So a new kind of row cannot be left out of its folders."""
     formats, index = (next(tree.glob(f"docs/**/{name}.md")).read_text() for name in ("file-formats", "segment-index"))
     keys, record = (formats.split(f"\n## {title}\n")[1].split("\n## ")[0] for title in ("Keys", "Profile record"))
-    found = {"row " + "".join(re.findall(r"`(\w+)`", key))
+    found = {"row " + "".join(re.findall(r"`([\w#%]+)`", key))
              for cell in re.findall(r"^\| (`.*?) \|", keys, re.M) for key in cell.split(";")}
     found |= {f"state {n}" for n in re.findall(r"\d+", re.search(r"u8 state \((.*?)\)", record)[1])}
     found |= {f"section {n}" for n in re.findall(r"^\| (\d+) \|", record, re.M)}

@@ -4,7 +4,8 @@ The story has two chapters with different people. The stopped folder holds the f
 the second, which at least one replica of each shard has only in its log.
 
 From release 0.3 on, a shard splits in the first chapter, and an archive follows all of it.
-story_programme.py has the parts from release 0.4 on, and story_campaign.py those from 0.5 on.
+story_programme.py has the parts from release 0.4 on, story_campaign.py those from 0.5 on, and story_retail.py
+those from 0.6 on.
 """
 import contextlib
 import datetime

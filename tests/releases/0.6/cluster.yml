@@ -1,0 +1,237 @@
+# The cluster on this machine: one file for every process, the same everywhere.
+# Unknown keys, wrong types and contradictions are refused with file:line:column.
+
+cluster: retail-demo       # a-z 0-9 -; data from a cluster of another name is refused
+data: ./data               # one folder per node beneath it; relative to the folder of this file
+shards: 6                  # 1 to 1024, at the first start; later: oneidctl rebalance --shards
+replicas: 3                # copies of each shard at the first start: 1, 3 or 5; later: oneidctl rebalance --replicas
+
+# Processes that hold data. `id` is 1 to 65535 and stays with the data; `listen` is where routers
+# reach the node, so it must be an address that they can connect to. `metrics` is optional
+# (for routers, too): a port for Prometheus (/metrics) and health checks (/healthz); on loopback, or
+# "address:port" to be reached from elsewhere. It is not encrypted, and serves only metrics.
+# Each node plans with its share of the machine's memory, unless you give it a `memory_mb`.
+# Optional, for oneidctl rebalance: `zone` (nodes that fail together) and `weight` (default 100).
+nodes:
+  - {id: 1, listen: "tcp://127.0.0.1:7101"}   # , metrics: 9101
+  - {id: 2, listen: "tcp://127.0.0.1:7102"}
+  - {id: 3, listen: "tcp://127.0.0.1:7103"}
+
+# Stateless processes that clients talk to; any number. With `node: 1`, a router runs inside that
+# node instead (docs/inside.md).
+routers:
+  - {id: 1, listen: "tcp://127.0.0.1:7001"}
+
+# Optional. libzmq carries the traffic between routers and nodes and among nodes. `builtin` selects
+# our own carrier, which is cheaper and unaudited. The wire is the same, so processes may differ.
+# transport: libzmq
+# Optional, and advised beyond loopback: the only addresses that nodes accept connections from.
+# cluster_network: ["10.0.0.0/24"]
+
+# Optional: debug, info, warn or error. The flag -L of a server overrides it.
+# log_level: info
+
+# HTTP for applications (docs/gateway.md); any number. Beyond this machine, give each one TLS:
+# listen: "https://0.0.0.0:443", tls: {certificate: FILE, key: FILE}
+# `console` serves pages for people at /console/ (docs/console.md); leave it off towards the internet.
+# `train` keeps predictions and recommendations up to date (docs/recommending.md).
+gateways:
+  - {id: 1, listen: "http://127.0.0.1:7080", console: true, train: true}
+
+# The people who may sign in to the console; `oneidctl account add` edits this file (docs/accounts.md).
+accounts: ./keys/accounts.yml
+
+# The applications that may use the gateways: a list, or a file with that list. It holds only hashes
+# of keys; `oneidctl source-key` makes a line. `oneidctl keygen --all` creates a missing file.
+# A key in a web page or an app needs `public: true` (docs/public-keys.md).
+sources: ./keys/sources.yml
+
+# Authentication. `keys` is the folder with the secret keys of the processes that run here
+# (node-1.key, router-1.key, and admin.key for people). `allowed` (default: the file of that name in
+# the folder) lists all public keys with their roles, and is the same everywhere.
+# `oneidctl keygen --all` creates missing keys. See docs/reference/security.md.
+# `security: none` means no encryption and no authentication, on loopback addresses only.
+security:
+  keys: ./keys
+
+# The schema: from here to `levels`, plus some of `limits`. The file sets only the first
+# version; `oneidctl schema apply` changes it on the running cluster (docs/changing-the-schema.md).
+
+timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA name); fixed at the first start
+
+# Optional. A part of an event that does not fit the schema is ignored, counted and
+# listed by `oneidctl ignored`; `strict: true` refuses the whole event instead. An event
+# older than `earliest` is refused: this catches times in seconds, which land in 1970.
+# A counter or an amount that cannot be read refuses its event, so that the corrected one counts.
+# `unreadable: ignore` lets the rest count. That is the default after a switch from release 0.2.
+strict: false
+# unreadable: refuse
+earliest: 2000-01-01
+
+# Identity namespaces, strongest first. Put accounts before keys that change owners, such as phones
+# and devices, because an event's data is stored under its strongest identity. For each:
+#   name       a-z 0-9 _, a letter first
+#   limit      maximum per person, 1 to 100000; with 1, two values mean two people. An extra value
+#              is refused, and goes to the next person seen with it
+#   over_limit refuse (default), or newest: an extra value frees the oldest link (docs/reference/people.md)
+#   priority   1 is strongest; default: the position in this list
+#   normalize  none (default), lower, phone, or email: how spellings of the same value become one
+#   country    phone only: the country of numbers without a calling code, such as US; default CN
+#   block      values to ignore, besides the built-in ones (null, unknown, 0000, 138****5678, ...);
+#              * matches any characters, ? for one, \* and \? for themselves
+#   bridges    false: it belongs to a person but never joins two (a shared device); default true
+#   hash       its values are hashes of another namespace's, whose limit it takes (docs/reference/hashes.md)
+#   search     last4: the console also finds people by a value's last four digits
+identities:
+  - {name: member,   limit: 1}
+  - {name: user,     limit: 1}    # the login id of the Segment and Sensors SDKs
+  - {name: unionid,  limit: 5}
+  - {name: openid,   limit: 20}
+  - {name: tmall,    limit: 5}
+  - {name: douyin,   limit: 5}
+  - {name: customer, limit: 5}
+  - {name: order,    limit: 1000}
+  - {name: phone,    limit: 3, over_limit: newest, normalize: phone, country: CN, search: last4,
+     block: ["13800000000", "13888888888", "400*"]}
+  - {name: email,    limit: 5, over_limit: newest, normalize: email}
+  - {name: anon,     limit: 50}   # the anonymous ids of those SDKs
+  - {name: device,   limit: 10, bridges: false}
+  # Tmall's member programme. The key is in keys/mix_mobile.secret; `oneidctl hash key-check` prints its check.
+  # - name: mix_mobile
+  #   hash: {of: phone, recipe: "md5(md5('tmall' + national + key))", key_check: c8712499da49959d}
+
+# Traits of a person. For each:
+#   type     enum (few values; for breakdowns), string, date, number, counter (a sum),
+#            set (of strings, which events add and remove)
+#   merge    how values from several identities combine:
+#            latest (default) or first by time of the event, min, max, sum,
+#            union (set, its only one), source_priority; a counter is always a sum
+#   sources  source_priority only: best first; others come after all of them
+#   birthday date only. true: it also takes --12-31, lunar:1990-08-15 and lunar:--08-15
+#   search   string only. true: the console finds people by its whole value
+# A counter may have (docs/reference/points.md):
+#   min      0: a negative number in "counters" is a "spend", refused where the balance is too small
+#   expires  points last `months` months, and then until the end of the period `at`: day (default),
+#            month_end or year_end
+#   ledger   true: each change is kept for `oneidctl points`; such an event writes one more row
+#   pending_days  new points count only after so many days, such as the return period
+traits:
+  - {name: city,       type: enum}
+  - {name: gender,     type: enum}
+  - {name: birth,      type: date, merge: source_priority, sources: [desk, crm, tmall]}
+  - {name: birth_year, type: number, merge: latest}
+  - {name: name,       type: string, search: true}
+  - {name: points,     type: counter, min: 0, expires: {months: 12, at: month_end}, ledger: true}
+  - {name: growth,     type: counter}
+  - {name: interests,  type: set}
+  - {name: store,      type: enum}   # a member's own store and guide (docs/recipes/guides.md)
+  - {name: guide,      type: enum}
+
+# Tags are set and removed by events; they need no declaration.
+tags:
+  max_per_profile: 200     # 1 to 10000
+
+# Behaviour. For each:
+#   fields        up to 8, each number or enum: can be summed, or filtered on in count(... where ...);
+#                 and up to 8 of type text, which only the history shows
+#   metrics       count and sum(field), kept per day and answered at once
+#   keep_days     the longest window, 1 to 3660
+# Optional (docs/reference/orders.md):
+#   key           a text field. A later message with the same value corrects, refunds or voids the event.
+#                 Where shops share numbers, a list such as [shop, order_no]
+#   key_default   the shop of messages that name none, and of stored orders: {shop: main}
+#   search        true: the console finds people by that key
+#   passive       true: by One-ID, it keeps nobody through the undo of an import. For reports of deliveries
+#   history_days  how long each event is kept for `oneidctl history`, and can be changed
+#   lines         the fields of its lines, which segments know as order.line
+#   inherit       missing fields take the buyer's traits, such as the guide (docs/reference/commission.md)
+#   charges       money fields within `amount` that are not goods, and earn nothing: [shipping, tax]
+#   earn          rules that give points, unless the message brings its own (docs/reference/earning.md)
+events:
+  order:
+    key: order_no
+    search: true
+    history_days: 1100
+    fields: {order_no: text, amount: number, category: enum, shop: enum, channel: enum, guide: enum}
+    lines: {sku: enum, category: enum, qty: number, amount: number}
+    metrics: [count, sum(amount)]
+    keep_days: 1100
+    # spread: paid                   # order.line.paid: a line after the order's discount
+    # carry: [shop, channel, guide]  # lines, refunds, voids and entries get these fields
+    # entries: true                  # order.entry: a refund counts on its own day (docs/reference/paid.md)
+    # earn: [{counter: points, of: amount, rate: 1, from: 2025-01-01}]
+  view:
+    fields: {category: enum}
+    metrics: [count]
+    keep_days: 90
+  note:                    # guides and desks write these in the console
+    key: note_id
+    history_days: 1100
+    fields: {note_id: text, text: text, author: text}
+    metrics: [count]
+    keep_days: 1100
+
+# Optional. The currency of all amounts. An event with another `currency` is converted if that has a
+# rate, and refused if not.
+currency: CNY
+# rates: {USD: 7.1, HKD: 0.91}
+
+# Sources that number their own events and restart daily, such as tills with receipt numbers ("till-*":
+# a prefix match). Everywhere else a message_id names one event, whichever source sends it.
+# Let them send `ts`: without it, the same file imported on the next day is taken for new receipts.
+# own_message_ids: ["till-*"]
+
+# Optional. The purposes that people say yes or no to, each with its channels (docs/reference/consent.md).
+# consents: {marketing: [email, sms], profiling: []}
+
+# The level of a person is the highest step that the trait `by` (counter or number) has reached.
+levels:
+  by: growth
+  steps: {silver: 1000, gold: 5000, black: 20000}
+
+# Gateways post the members who enter and exit a saved segment, or whose fields change
+# (docs/reference/http-push.md).
+# webhooks:
+#   - {name: crm, segment: vips, url: "https://crm.example/vips", secret_file: crm.secret, ids: [phone], from: start}
+#   - {name: shops, fields: [points, level], url: "https://shop.example/points", secret_file: crm.secret}
+#   - {name: lake, segment: vips, topic: oneid.vips, feed: orders}   # oneid-feed writes it to Kafka
+
+# Webhooks from the console may post only here (docs/reference/http-webhooks.md).
+# webhook_targets:
+#   - {url: "https://crm.example/hooks/", networks: [10.0.3.0/24]}
+
+# oneid-feed reads a topic of Kafka, such as the changes of a database (docs/reference/feeds.md).
+# feeds:
+#   - {name: orders, brokers: "kafka1:9092", topic: shop.orders, format: canal, tables: {orders: orders.yml}}
+
+# Optional, and not part of the schema: the names that Segment and Sensors SDKs send, where the
+# defaults do not fit (docs/reference/http-events.md). "" leaves a name out without listing it.
+# mapping:
+#   identities: {userId: member, properties.order_id: order}
+#   traits: {hobbies: interests, "utm_*": ""}
+#   events: {"Checkout Done": order, "Sent Back": order refund}   # also: order update, order void
+#   fields: {order.paid: amount}
+
+# All optional. Each value is the default, unless its comment names one.
+limits:
+  dedup_hours: 72          # a message_id counts once per person within this time after its receipt
+  dedup_min: 4096          # ... and forever while the person has no more messages than this
+  dedup_max: 1000000       # maximum ids kept per person; ids dropped early are counted
+  # memory_mb: 4096        # memory budget of each node; default: its share of the machine or cgroup
+  # memtable_mb: 64        # a shard writes a checkpoint when this much has changed; default: by the budget
+  checkpoint_seconds: 60   # ... or when its oldest change is this old
+  # log_keep_mb: 64        # log always kept per replicated shard; default: 64 until all replicas have it
+  log_join_mb: 1024        # extra log kept while a snapshot is being sent
+  redirect_days: 400       # how long a One-ID that was merged away still leads to its person
+  # map_gb: 256            # largest size of a shard's state (address space); at most 65536 / shards
+  router_cache_mb: 256     # the most memory of a router for known identities
+  deadline_ms: 10000       # default deadline of a request
+  # loops: 2               # threads of a node that run shards; default: its share of the cores
+  # query_threads: 4       # of a node, for segment queries; default: by cores and memory
+  watch_transitions: 1000000   # transitions of watches that each shard keeps
+  watch_idle_days: 7       # a watch that nobody polls ends after this time
+  # import_undo_days: 7    # how long an import can be undone; 0: never
+  # audit_people_days: 1100   # how long a router keeps the One-IDs of an export or update
+  election_ms: 700         # election timeout, randomised up to twice this value
+  # leader_leases: true    # reads ask no follower, but trust the clocks' rates (docs/reference/leases.md); default: false
+  scrub_seconds: 43200     # an erased person is gone from all files of a running node within this time
