@@ -10,7 +10,7 @@ from typing import Any
 # A core has two places, as in tools/test.
 PLACES = 2 * len(os.sched_getaffinity(0))
 # The labels that land in each build (tests/support/cluster_test.cmake).
-LABELS = {"asan": "^land$", "optimised": "^(release|sample)$", "tsan": "^threads$"}
+LABELS = {"asan": "^land$", "optimised": "^(release|previous)$", "tsan": "^threads$"}
 SOURCE_STEPS = ("changed", "includers", "headers")  # they share build/dev, and so take turns
 STEPS = (*SOURCE_STEPS, "costs")
 # The step of tools/test that makes a build, for the builds that wait until a case needs them.

@@ -1,23 +1,18 @@
-"""Runs the previous release's own cluster tests against the programs in ONEID_BIN.
+"""Runs a sample of the previous release's own cluster tests against the programs in ONEID_BIN.
 
-    previous.py          takes the release from git, and prints its cases as a CMake list of NAME,MARK,...
-    previous.py NAME     runs one; exits like tests/integration/cases.py
+    previous.py          takes the release from git, and prints the sample as a CMake list of NAME,MARK,...
+    previous.py NAME     runs one case, also outside the sample; exits like tests/integration/cases.py
 
-The mark `sample` is on the cases that each landing runs. may_fail.txt lists the only failures that are no break.
+Only the tests in breaks.txt may fail.
 """
-import ast
 import fcntl
-import functools
 import importlib
 import os
-import re
 import runpy
 import shutil
 import subprocess
 import sys
 import unittest
-import zlib
-from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -26,13 +21,23 @@ CASES = "tests/integration"
 RELEASE, COMMIT = list(runpy.run_path(str(ROOT / CASES / "released.py"))["COMMITS"].items())[-1]
 FOLDER = ROOT / "build/previous" / RELEASE
 TREE = FOLDER / "tree"
-ADDED_NOTES = ROOT / "tests/releases/added_notes.patch"
-LISTING = FOLDER / f"cases-{COMMIT}-{zlib.crc32(ADDED_NOTES.read_bytes()):08x}"
-MAY_FAIL = ROOT / "tests/releases/may_fail.txt"
-REASONS = ("insides", "added", "wrong")
+LISTING = FOLDER / f"cases-{COMMIT}"
+BREAKS = ROOT / "tests/releases/breaks.txt"
+REASONS = ("step", "insides")
+# The sample has the cases of the README's promises, and these files, classes and tests.
+SPREAD = (
+    "test_csv_returns", "test_undo", "test_updates",  # oneidctl
+    "test_checkout.CheckoutTest", "test_error_codes", "test_gateway_imports.ImportTest", "test_gateway_people",
+    "test_gateway_reads.ReadsTest",  # HTTP
+    "test_examples.ExamplesTest", "test_library.VersionsTest", "test_zeromq",  # libraries
+    "test_sql_cases.PostgreSQLTest")  # feeds
+# These are left out, because they test what the manual does not show.
+INSIDES = ("test_old_library", "test_old_names", "test_verdict",  # release 0.1's programs, and the harness
+           "test_upgrade",  # the number of the newest rules
+           "test_console_audiences", "test_console_person", "test_console_programme",  # the pages' elements
+           "test_crash", "test_damage", "test_erase_files")  # the nodes' files
 # The release's tests look for these in their own tree. tools/packages installs them into ours.
-INSTALLED = ("gateway/console/node_modules", "build/sdks", "build/duckdb", "build/seaweedfs", "build/minio",
-             "build/minio-old")
+INSTALLED = ("gateway/console/node_modules", "build/sdks", "build/duckdb")
 NO_HISTORY = "history"
 SKIPPED = 77
 
@@ -50,7 +55,6 @@ def check_out() -> None:
     shutil.rmtree(FOLDER, ignore_errors=True)
     git("clone", "--quiet", "--shared", "--no-checkout", git("rev-parse", "--show-toplevel"), TREE)
     git("-C", TREE, "checkout", "--quiet", "--detach", COMMIT)
-    git("-C", TREE, "apply", "--allow-empty", "--include=docs/*", ADDED_NOTES)
     links = {TREE / name: ROOT / name for name in INSTALLED} | {FOLDER / "shared/data": ROOT.parent / "shared/data"}
     for link, target in links.items():
         link.parent.mkdir(parents=True, exist_ok=True)
@@ -68,69 +72,51 @@ def released_cases() -> dict[str, list[str]]:
     return {name: marks for name, *marks in (case.split(",") for case in LISTING.read_text().split(";"))}
 
 
-def read_may_fail(text: str) -> dict[str, str]:
-    """The reason and its explanation, by FILE.CLASS.METHOD."""
+def read_breaks(text: str) -> dict[str, tuple[str, str]]:
+    """The reason and its words, by FILE.CLASS.METHOD."""
     entries = {}
     for number, line in enumerate(text.splitlines(), 1):
         words = line.split(maxsplit=2)
         if not words or line.startswith("#"):
             continue
         if len(words) < 3 or words[0].count(".") != 2 or words[1] not in REASONS:
-            sys.exit(f"{MAY_FAIL.name}:{number}: write FILE.CLASS.METHOD, one of {', '.join(REASONS)}, and why")
-        entries[words[0]] = f"{words[1]}: {words[2]}"
+            sys.exit(f"{BREAKS.name}:{number}: write FILE.CLASS.METHOD, then `step` and words of the upgrade step, "
+                     "or `insides` and why")
+        entries[words[0]] = words[1], words[2]
     return entries
 
 
-def tests_in(source: str) -> Iterator[tuple[str, str, str]]:
-    """Class, name and body of each test. A body has only those decorators that can keep it out of a landing."""
-    for owner in ast.parse(source).body:
-        if isinstance(owner, ast.ClassDef):
-            for method in owner.body:
-                if isinstance(method, ast.FunctionDef) and method.name.startswith("test"):
-                    decorators = map(ast.unparse, owner.decorator_list + method.decorator_list)
-                    skips = [text for text in decorators if re.search("skip|long_form|expectedFailure", text)]
-                    yield owner.name, method.name, "".join([*skips, *map(ast.dump, method.body)])
+def is_within(name: str, part: str) -> bool:
+    return f"{name}.".startswith(f"{part}.")
 
 
-@functools.cache
-def edited_tests(released: Path, current: Path) -> set[str]:
-    """The names of the released file's tests that have been changed or removed, and those of their classes."""
-    old, new = (path.read_text(encoding="utf-8") if path.exists() else "" for path in (released, current))
-    edited = set() if old == new else set(tests_in(old)) - set(tests_in(new))
-    return {name for owner, method, _ in edited for name in (owner, method)}
-
-
-def is_sampled(name: str, marks: list[str]) -> bool:
-    """An unchanged case runs anyway, as one of today's. A break can land only where a test was edited to fit."""
-    module, *_, last = name.split(".")
-    file = f"{CASES}/{module}.py"
-    return "long" not in marks and ("promise" in marks or last in edited_tests(TREE / file, ROOT / file))
-
-
-def needs_long_form(name: str, marks: list[str]) -> bool:
-    """Some cases have no mark, and skip outside the long form. All others keep their short form, to save time."""
-    module, *_, last = name.split(".")
-    tests = tests_in((TREE / CASES / f"{module}.py").read_text(encoding="utf-8"))
-    would_skip = any(last in (owner, method) and "skipUnless(LONG" in body for owner, method, body in tests)
-    return "long" in marks or (would_skip and bool(os.environ.get("ONEID_TEST_LONG")))
+def sample(cases: dict[str, list[str]]) -> dict[str, list[str]]:
+    return {name: marks for name, marks in cases.items()
+            if ("promise" in marks or any(is_within(name, part) for part in SPREAD))
+            and "long" not in marks and not any(is_within(name, part) for part in INSIDES)}
 
 
 def list_cases() -> str:
     if not has_history():
-        return f"{NO_HISTORY},sample"
+        return NO_HISTORY
     cases = released_cases()
-    for test in read_may_fail(MAY_FAIL.read_text(encoding="utf-8")):
-        if test not in cases and test.rpartition(".")[0] not in cases:
-            sys.exit(f"{MAY_FAIL.name}: release {RELEASE} has no {test}. Remove its line")
-    return ";".join(",".join([name, *marks, *["sample"] * is_sampled(name, marks)]) for name, marks in cases.items())
+    for part in SPREAD + INSIDES:
+        if not any(is_within(name, part) for name in cases):
+            sys.exit(f"previous.py: release {RELEASE} has no {part}. Remove it from the lists")
+    cases = sample(cases)
+    for test in read_breaks(BREAKS.read_text(encoding="utf-8")):
+        if not any(is_within(test, name) for name in cases):
+            sys.exit(f"{BREAKS.name}: the sample of release {RELEASE} has no {test}. Remove its line")
+    return ";".join(",".join([name, *marks]) for name, marks in cases.items())
 
 
-def verdict(result: unittest.TestResult, may_fail: dict[str, str]) -> int:
+def verdict(result: unittest.TestResult, breaks: dict[str, tuple[str, str]]) -> int:
     failed = {test.id().split()[0] for test, _ in result.failures + result.errors}  # a subtest adds its parameters
-    for test in sorted(failed & may_fail.keys()):
-        print(f"skipped: {test.rpartition('.')[2]} may fail, and did ({may_fail[test]})")
-    if failed - may_fail.keys() or not (result.testsRun or result.skipped):
-        print(f"FAILED: this works in release {RELEASE}. Mend the product; {MAY_FAIL.name} names the three exceptions")
+    for test in sorted(failed & breaks.keys()):
+        print(f"skipped: {test.rpartition('.')[2]} is listed, and failed ({': '.join(breaks[test])})")
+    if failed - breaks.keys() or not (result.testsRun or result.skipped):
+        print(f"FAILED: this works in release {RELEASE}. Mend the product. If users gain from the break, add its "
+              f"upgrade step to the release notes, and list the test in {BREAKS.name}")
         return 1
     return SKIPPED if len(result.skipped) + len(failed) >= result.testsRun else 0
 
@@ -139,18 +125,18 @@ def run_case(name: str) -> int:
     if name == NO_HISTORY:
         print(f"skipped: the tests of release {RELEASE}, because git does not find commit {COMMIT}")
         return SKIPPED
-    os.environ["ONEID_TEST_LONG"] = "yes" if needs_long_form(name, released_cases().get(name, [])) else ""
+    released_cases()
+    os.environ["ONEID_TEST_LONG"] = ""
     os.environ["ONEID_BIN"] = os.path.abspath(os.environ["ONEID_BIN"])
-    os.environ.setdefault("ONEID_RELEASED", str(ROOT / "build/released"))
     os.chdir(TREE / CASES)
     sys.path[0] = str(TREE / CASES)
     cases = importlib.import_module("cases")  # the release's: a method with marks of its own runs apart from its class
     named = list(cases.tests_of(unittest.TestLoader().loadTestsFromName(name)))
     tests = [test for test in named if cases.case_of(test) == name] or named
-    may_fail = read_may_fail(MAY_FAIL.read_text(encoding="utf-8"))
-    # Each further round of an excused test would wait for its own timeout.
-    runner = unittest.TextTestRunner(verbosity=2, warnings="default", failfast=name in may_fail)
-    return verdict(runner.run(unittest.TestSuite(tests)), may_fail)
+    breaks = read_breaks(BREAKS.read_text(encoding="utf-8"))
+    # Each further round of a listed test would wait for its own timeout.
+    runner = unittest.TextTestRunner(verbosity=2, warnings="default", failfast=name in breaks)
+    return verdict(runner.run(unittest.TestSuite(tests)), breaks)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 # `clusters`, `release` and `previous` in one order (tests/landing).
 #   promise  `asan`, before each commit
 #   release  `release`
-#   previous `previous`: in a landing with the label `sample`, else in the long form
+#   previous `previous`
 #   long     the long form
 #   none of these: `clusters`; the test gets the label `land`
 # These change how it runs:

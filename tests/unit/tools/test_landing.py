@@ -39,7 +39,7 @@ case(test_unit promise)
 case(test_points.Case land)
 case(test_brand_year.Case release)
 case(test_large.Case release)
-case(previous/test_points.Case sample)
+case(previous/test_points.Case previous)
 case(test_threads threads)
 foreach(name release_tests oneid_proto_generated oneid_archive_generated oneid_plan_generated oneid_console_generated
         oneid_codes_generated oneid_progress_generated)

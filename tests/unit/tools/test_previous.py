@@ -2,19 +2,10 @@
 """The verdict and the sample of tests/releases/previous.py."""
 import pathlib
 import sys
-import tempfile
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "releases"))
 import previous  # noqa: E402
-
-SOURCE = """class Shop:
-    def test_keys(self):
-        assert answer()["accepted"] == 1
-
-    def test_status(self):
-        assert status() == 2
-"""
 
 
 def passes(test):
@@ -29,7 +20,7 @@ def fails(test):
 def verdict(listed, **methods):
     case = type("Shop", (unittest.TestCase,), {"__module__": "file", **methods})
     result = unittest.TestLoader().loadTestsFromTestCase(case).run(unittest.TestResult())
-    return previous.verdict(result, previous.read_may_fail("".join(f"file.Shop.{n} wrong why\n" for n in listed)))
+    return previous.verdict(result, previous.read_breaks("".join(f"file.Shop.{n} step why\n" for n in listed)))
 
 
 class VerdictTest(unittest.TestCase):
@@ -45,28 +36,26 @@ class VerdictTest(unittest.TestCase):
         self.assertEqual(verdict(["test_a"], test_a=passes, setUpClass=classmethod(lambda _: 1 / 0)), 1)
 
     def test_an_entry_needs_one_test_a_known_reason_and_words(self):
-        for line in ("file.Shop.test_a flaky why", "file.Shop.test_a wrong", "file.Shop wrong why"):
-            with self.assertRaisesRegex(SystemExit, "may_fail.txt:2: "):
-                previous.read_may_fail(f"# head\n{line}\n")
+        for line in ("file.Shop.test_a flaky why", "file.Shop.test_a step", "file.Shop step why"):
+            with self.assertRaisesRegex(SystemExit, "breaks.txt:2: "):
+                previous.read_breaks(f"# head\n{line}\n")
 
 
 class SampleTest(unittest.TestCase):
-    def edited(self, source):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (folder / "old").write_text(SOURCE)
-        if source:
-            (folder / "new").write_text(source)
-        return previous.edited_tests(folder / "old", folder / "new")
+    def test_it_has_the_promises_and_the_spread_without_insides_and_long_cases(self):
+        wanted = {"test_any.Case.test_a": ["promise"], "test_undo.Case": ["heavy"]}
+        others = {"test_any.Case.test_b": [], "test_undo_drill.Case": [], "test_undo.Slow": ["long"],
+                  "test_crash.Case": ["promise"]}
+        self.assertEqual(previous.sample(wanted | others), wanted)
 
-    def test_it_has_changed_and_removed_tests(self):
-        self.assertEqual(self.edited(SOURCE.replace("accepted", "taken")), {"Shop", "test_keys"})
-        self.assertEqual(self.edited(SOURCE.replace("test_status", "test_other")), {"Shop", "test_status"})
-        self.assertEqual(self.edited("@long_form\n" + SOURCE), {"Shop", "test_keys", "test_status"})
-        self.assertEqual(self.edited(None), {"Shop", "test_keys", "test_status"})
 
-    def test_marks_comments_and_new_tests_add_nothing(self):
-        more = SOURCE.replace("    def", "    @optimised  # why\n    def") + "    def test_new(self): pass\n"
-        self.assertEqual(self.edited(more), set())
+class NotesTest(unittest.TestCase):
+    def test_the_release_notes_have_each_listed_step(self):
+        major, minor = previous.RELEASE.split(".")
+        notes = previous.ROOT / f"docs/releases/{major}.{int(minor) + 1}.md"
+        for test, (reason, words) in previous.read_breaks(previous.BREAKS.read_text("utf-8")).items():
+            if reason == "step":
+                self.assertTrue(words in notes.read_text("utf-8"), f"{test}: {notes.name} lacks the words '{words}'")
 
 
 if __name__ == "__main__":
