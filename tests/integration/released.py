@@ -10,6 +10,7 @@ import subprocess
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMMITS = {"0.1": "4aba13f", "0.2": "965eb69d", "0.3": "90c54376", "0.4": "4515f890", "0.5": "36bcb8f8",
            "0.6": "5afb4bd4a"}
+PREVIOUS = list(COMMITS)[-1]  # its clients must run, and its rules are served before the switch
 PROGRAMS = {"0.1": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid"],
             "0.2": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway"],
             "0.3": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"],

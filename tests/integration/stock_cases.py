@@ -7,8 +7,7 @@ import sys
 import unittest
 
 import zmq
-from google.protobuf.descriptor import FieldDescriptor
-from oneid.v1 import client_pb2 as pb, cluster_pb2, envelope_pb2 as env, status_pb2
+from oneid.v1 import client_pb2 as pb, envelope_pb2 as env, status_pb2
 from zeromq_client import ENVELOPE, Client, Error, connect, now_ms
 
 ENDPOINT, *KEYS = sys.argv[1:4]
@@ -125,34 +124,6 @@ class Views(Case):
         status = self.client.ask(pb.Request(type=pb.REQUEST_STATUS))
         self.assertEqual(status_pb2.StatusRouter.FromString(status.router).router, 1)
         self.assertEqual([status_pb2.StatusNode.FromString(n.status).node for n in status.nodes], [1])
-
-
-class Release02(Case):
-    """Needs `oneid_pb2`, generated from the proto/oneid.proto of release 0.2."""
-
-    def test_every_message_and_field_is_still_there(self):
-        import oneid_pb2
-        now = {name: m for module in (pb, status_pb2, cluster_pb2)
-               for name, m in module.DESCRIPTOR.message_types_by_name.items()}
-
-        def fields(message):
-            return {(f.name, f.number, f.label, f.message_type and f.message_type.name,
-                     FieldDescriptor.TYPE_UINT32 if f.enum_type else f.type) for f in message.fields}
-
-        self.assertEqual(len(oneid_pb2.DESCRIPTOR.message_types_by_name), 43)
-        for name, old in oneid_pb2.DESCRIPTOR.message_types_by_name.items():
-            self.assertLessEqual(fields(old), fields(now[name]), name)
-
-    def test_a_program_generated_from_it_writes_and_removes_a_trait(self):
-        import oneid_pb2 as old
-        for i, (value, traits) in enumerate([(dict(type=3, text=b"Wuhan"), {b"city": b"Wuhan"}), ({}, {})]):
-            event = old.Event(message_id=b"old-%d" % i, ts=self.ts + i, traits=[old.NamedValue(name=b"city", **value)],
-                              ids=[old.NamedIdentity(ns=b"member", value=self.name.encode())])
-            body = old.RequestBatch(items=[old.Request(type=1, event=event)]).SerializeToString()
-            self.client.socket.send(ENVELOPE.pack(b"O1", 1, 1, 0, 0, 0, 100 + i, 1, len(body)) + body)
-            self.assertTrue(self.client.socket.poll(PATIENCE_MS))
-            self.assertEqual(old.ResponseBatch.FromString(self.client.socket.recv()[32:]).items[0].code, 0)
-            self.assertEqual(self.traits(), traits)
 
 
 if __name__ == "__main__":

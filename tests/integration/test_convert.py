@@ -387,9 +387,9 @@ class ConvertLongTest(unittest.TestCase):
             now = after["people"][member]
             wanted = was | {"identities": {ns: sorted(spelled_today(ns, v, stored) for v in values)
                                            for ns, values in was["identities"].items()}}
-            found = {key: now[key] for key in was} | {
+            found = {key: now[key] for key in was if key != "events"} | {
                 "identities": {ns: sorted(values) for ns, values in now["identities"].items()},
-                "events": {name: {key: e[key] for key in was["events"][name]} for name, e in now["events"].items()}}
+                "events": {name: {key: e[key] for key in was["events"][name]} for name, e in now["metrics"].items()}}
             self.assertEqual(found, wanted)
             self.assertTrue(all(e["first"] <= e["last"] for e in now["metrics"].values()))
         self.assertEqual(after | {"people": None}, before | {"people": None})
@@ -436,6 +436,7 @@ class ConvertLongTest(unittest.TestCase):
         report, stored = self.check_report(c)
         c.bin = BIN
         c.start()
+        c.wait(lambda: c.ctl("upgrade", "--yes", check=False).returncode == 0, "the cluster has switched")
         c.wait_clean()
         self.assert_same(before, self.answers(c, expressions), stored)
         self.assertEqual(self.refusals(c), refusals)

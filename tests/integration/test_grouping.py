@@ -3,10 +3,9 @@ import unittest
 
 from described import Described
 from harness import KEY, SCHEMA, ClusterTest
-from marks import heavy, long_form, unsanitized
+from marks import unsanitized
 from outsider import python_client
 from test_permissions import KeyedTest
-from test_upgrade import MixedCluster
 
 WITH_SET = SCHEMA.replace("traits:\n", "traits:\n  - {name: interests, type: set}\n")
 PEOPLE = [{"ids": {"member": f"m{i}"}, "source": "app" if i % 2 else "shop", "tags": ["all", "vip"][:i % 3],
@@ -81,42 +80,6 @@ class PermittedKeysTest(KeyedTest):
                             self.refused(self.as_key(name, request, "true", "--by", by), "may not see")
                         else:
                             self.assertEqual(counts_of(self.ask(name, request, "true", "--by", by)), COUNTS[by])
-
-
-@unsanitized
-@heavy
-@long_form
-class MixedKeysLongTest(unittest.TestCase):
-    OLD = [*(("breakdown", by) for by in ("city", "level", "points,interests", "birth", "tags,channels",
-                                          "order.category(30d),level")),
-           *(("report", by) for by in ("city, level", "tier", "ranges(points, 5)"))]
-    NEW = [("breakdown", "tier"), ("breakdown", "city,tag(vip)"), ("report", "interests"), ("report", "city, tags"),
-           ("report", "order.category")]
-
-    def answers(self, router):
-        return [self.cluster.json(request, "true", "--by", by, router=router) for request, by in self.OLD]
-
-    def test_old_keys_answer_alike_and_new_ones_wait_for_the_switch(self):
-        c = self.cluster = MixedCluster("0.3", schema=WITH_SET)
-        self.addCleanup(c.stop)
-        c.start()
-        c.events([*PEOPLE, {"ids": {"member": "m1"}, "traits": {"birth": "1990-05-01"}}])
-        c.ctl("trait", "define", "tier", TIER)
-        before = self.answers(1)
-        for key in ("router-1", "node-1", "node-2", "node-3", "router-2"):
-            c.replace(key, is_old=False)
-            for router in (1, 2):
-                self.assertEqual(self.answers(router), before, key)
-                for request, by in self.NEW:
-                    out = c.ctl(request, "true", "--by", by, router=router, check=False)
-                    self.assertEqual((out.returncode, out.stdout), (1, ""), (key, request, by))
-                    is_new = f"router-{router}" not in c.old
-                    self.assertEqual("run 'oneidctl upgrade'" in out.stderr, is_new, out.stderr)
-        c.ctl("upgrade", "--yes")
-        for router in (1, 2):
-            self.assertEqual(self.answers(router), before)
-            self.assertEqual(of_groups(c.json("breakdown", "true", "--by", "tier", router=router)), COUNTS["tier"])
-            self.assertEqual(of_rows(c.json("report", "true", "--by", "tags", router=router)), COUNTS["tags"])
 
 
 if __name__ == "__main__":

@@ -20,7 +20,7 @@ from world import ChangingCluster  # noqa: E402
 
 PEOPLE = 600
 # Recorded questions whose answers name shards, or are the first members of a listing.
-ABOUT_SHARDS = r"stats|status|node |probe\.c|list true --limit|watch loyal --from start"
+ABOUT_SHARDS = r"stats|status|node |list true --limit|watch loyal --from start"
 
 
 def reshape(cluster, *options):
@@ -239,9 +239,10 @@ class Release02Test(unittest.TestCase):
 
     def split(self, name, gateways=0):
         c = self.thaw(name, gateways=gateways)
-        c.serve()
+        c.start_leaders()
         self.assertIn("oneidctl upgrade", c.ctl("rebalance", "--shards", "6", "--yes", check=False).stderr)
-        c.ctl("upgrade", "--yes", *PATIENT)
+        c.upgrade()
+        c.settle()
         reshape(c, "--shards", "6")
         self.assertEqual(len(placement(c)), 6)
         return c
@@ -259,59 +260,6 @@ class Release02Test(unittest.TestCase):
 
     def test_the_stopped_folder_splits(self):
         self.expect(self.split("stopped", 1), self.recorded("stopped"))
-
-
-@unsanitized
-@heavy
-@long_form
-class OldClientLongTest(unittest.TestCase):
-    def test_oneidctl_and_library_of_release_0_2_use_a_grown_cluster(self):
-        self.use_a_grown_cluster(released.built("0.2") / "build/bin")
-
-    def test_oneidctl_and_library_of_release_0_3_use_a_grown_cluster(self):
-        self.use_a_grown_cluster(released.built("0.3") / "build/bin")
-
-    def test_oneidctl_and_library_of_release_0_4_use_a_grown_cluster(self):
-        self.use_a_grown_cluster(released.built("0.4") / "build/bin")
-
-    def test_oneidctl_and_library_of_release_0_5_use_a_grown_cluster(self):
-        self.use_a_grown_cluster(released.built("0.5") / "build/bin")
-
-    def use_a_grown_cluster(self, old):
-        c = Cluster(nodes=3, shards=1, replicas=1).start()
-        self.addCleanup(c.stop)
-
-        def ctl(*args, data=None):
-            done = subprocess.run([old / "oneidctl", *args, "-c", c.file, "--json", *PATIENT], input=data,
-                                  capture_output=True, text=True)
-            self.assertEqual(done.returncode, 0, f"{args}: {done.stdout}{done.stderr}")
-            return [json.loads(line) for line in done.stdout.splitlines()]
-
-        def tag(people):
-            events = ({"message_id": f"m{n}", "ids": {"member": f"m{n}"}, "tags": ["vip"]} for n in people)
-            ctl("import", "-", data="\n".join(map(json.dumps, events)) + "\n")
-
-        ctl("segment", "define", "vips", "tag(vip)")
-        cursor = ctl("watch", "vips", "--once")[-1]["cursor"]
-        tag(range(100))
-        reshape(c, "--replicas", "3", "--shards", "3")
-        tag(range(50, 200))
-        self.assertEqual(ctl("count", "segment(vips)")[0]["count"], 200)
-        members = ctl("list", "tag(vip)", "--limit", "1000")[0]["members"]
-        self.assertEqual(len(set(members)), 200)
-        self.assertCountEqual([t["one_id"] for t in ctl("watch", "vips", "--from", cursor, "--once") if "event" in t],
-                              members)
-        self.assertEqual(len(ctl("export", "true", "--fields", "tags")), 200)
-        self.assertIn(ctl("get", "member:m7")[0]["one_id"], members)
-        self.assertEqual([len(ctl(command)[0]["shards"]) for command in ("stats", "status")], [3, 3])
-        self.assertEqual(ctl("node", "list")[0]["replicas"], 3)
-        ctl("node", "tasks")
-        for n in range(8):
-            ctl("erase", f"member:m{n}", "--yes")
-        for n in range(8):
-            c.wait(lambda: ctl("erased", f"member:m{n}")[0]["files_clean"], "the receipt is clean")
-        wait_well(c)
-        self.assertTrue(ctl("check")[0]["ok"])
 
 
 if __name__ == "__main__":

@@ -3,17 +3,15 @@ import datetime
 import itertools
 import json
 import signal
-import subprocess
 import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import released
 from browser import ConsoleTest
 from described import Described
 from harness import ALL_RIGHTS, KEY, PATIENT, ClusterTest, SharedClusterTest
-from marks import long_form, promise, unsanitized
+from marks import promise
 from test_activity import zone_at_noon
 from test_restore import ArchiveCase
 
@@ -269,21 +267,6 @@ class UnlinkTest(ClusterTest):
         self.assertLessEqual(c.count("pen > 0"), 1)
         # A slow machine may answer 503.
         self.assertIn(sorted(statuses), ([200, 409], [200, 503], [409, 503], [503, 503]))
-
-
-@long_form
-@unsanitized
-class ReleasedTest(ClusterTest):
-    options = {"nodes": 1, "shards": 1, "schema": SCHEMA, "secure": False}
-
-    def test_release_0_4_rejects_the_line_and_goes_on(self):
-        lines = [{"message_id": "a", "ids": {"member": "m"}, "spend": {"off20": 1}},
-                 {"message_id": "b", "ids": {"member": "m"}}]
-        command = [released.built("0.4") / "build/bin/oneidctl", "--router", self.cluster.router_ends[0], "import", "-"]
-        out = subprocess.run([*command, *PATIENT], input="\n".join(map(json.dumps, lines)), cwd="/", text=True,
-                             capture_output=True, check=False)
-        self.assertIn("line 1: spend: the event does not meet the condition of the coupon 'off20'", out.stderr)
-        self.assertIn("accepted 1, duplicates 0, rejected 1", out.stdout)
 
 
 class RestoreTest(ArchiveCase):

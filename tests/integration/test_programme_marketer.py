@@ -8,7 +8,6 @@ from described import Described
 from harness import ALL_RIGHTS, KEY, Cluster
 from test_console_data import FileTest
 from test_gateway_imports import TYPE, form
-from test_upgrade import MixedCluster
 
 PLAIN = """identities:
   - {name: member, limit: 1}
@@ -112,18 +111,6 @@ class MarketerTest(unittest.TestCase):
                                ("only the role marketer", "--role", "admin", "--budget", "points=1")):
             self.assertIn(text, c.ctl(*change, *options, check=False).stderr)
         self.assertNotIn("budget", c.json(*change, "--role", "analyst"))
-
-
-class OlderRulesTest(unittest.TestCase):
-    def test_the_directory_takes_no_marketer(self):
-        c = MixedCluster("0.4")
-        self.addCleanup(c.stop)
-        c.old -= {"router-1", "router-2"}
-        c.start()
-        c.ctl("directory", "secret")
-        c.ctl("account", "add", "mei", "--role", "analyst", "--no-password", "--in-cluster")
-        refused = c.ctl("account", "set", "mei", "--role", "marketer", "--in-cluster", check=False)
-        self.assertIn("the role marketer needs rules 23", refused.stderr)
 
 
 class LevelsTest(test_csv_shops.ShopTest):

@@ -1,4 +1,4 @@
-"""Today's programs finish the work that a release has left open (story_programme.py and story_campaign.py)."""
+"""Today's programs finish the work that a release has left open (tests/releases/story_*.py)."""
 import base64
 import hmac
 import subprocess
@@ -8,14 +8,15 @@ import unittest
 from browser import confirmed, session_headers
 from harness import PATIENT, WAIT_S
 from marks import long_form, unsanitized
-from released import ROOT
-from test_releases import SINCE_04, SINCE_05, needs_clock
+from released import PREVIOUS, ROOT
+from test_releases import SINCE_04, SINCE_05, SINCE_06, needs_clock
 
 sys.path.append(str(ROOT / "tests/releases"))
 from pinned import HERE, OPENED_AT, PinnedCluster  # noqa: E402
 from story import PASSWORD, lines, phone  # noqa: E402
 from story_campaign import IMPORT_CHANGES, INVITED, SHOP_KEY, STOCK, invitation, item_row, order_row  # noqa: E402
 from story_programme import BULK, TILL_KEY, WAIT_DAYS  # noqa: E402
+from story_retail import KIND_STOCK, shop_feed  # noqa: E402
 
 
 class OpenWork:
@@ -127,8 +128,8 @@ class OpenWork:
         self.assert_posts([(name, "greet") for name in ("newcomer", *overdue)]
                           + [(name, "remind") for name in (*(f"joiner{n}" for n in chapters), *overdue)])
 
-    def before_the_upgrade(self, chapters, overdue):
-        """For the further work of later releases, under their own rules."""
+    def first_day(self, chapters, overdue):
+        """For the further work of later releases. The previous release still has its own rules."""
 
     def days_later(self, chapters, overdue):
         """For the rest of that work, after the upgrade and the wait."""
@@ -136,6 +137,9 @@ class OpenWork:
     def go_on(self, chapters, overdue=()):
         """`overdue`: members who have joined while no gateway ran."""
         c = self.cluster
+        if self.release != PREVIOUS:
+            c.upgrade()
+        c.wait_gateway(1)
         c.wait(lambda: self.till_status(chapters[-1]) == 200, "the gateway has the directory")
         for n in chapters:
             self.use_the_rest_of_the_allowance(n)
@@ -144,9 +148,9 @@ class OpenWork:
         c.wait(lambda: len(c.receiver.steps) >= len(overdue), "the overdue posts")
         self.wait_step("greet", 3 * len(chapters) + len(overdue))
         self.assertEqual((c.count("gifts > 100"), c.count("tag(bulk)")), (0, BULK))
-        self.before_the_upgrade(chapters, overdue)
+        self.first_day(chapters, overdue)
 
-        c.ctl("upgrade", "--yes", *PATIENT)
+        c.upgrade()
         c.halt()
         c.set_clock(OPENED_AT + WAIT_DAYS * 86400)
         c.serve()
@@ -163,11 +167,11 @@ class OpenWork:
 
     @long_form
     def test_the_stopped_folder_goes_on(self):
-        self.thaw("stopped").serve()
+        self.thaw("stopped").start_leaders()
         self.go_on([1])
 
     def test_the_killed_folder_goes_on(self):
-        self.thaw("killed").start()  # it works on while merges end and the killed gateway's lease runs out
+        self.thaw("killed").start_leaders()  # it works on while merges end and the killed gateway's lease runs out
         self.go_on([1, 2], ["overdue"])
 
     @long_form
@@ -214,7 +218,7 @@ class OpenWorkSince05(OpenWork):
         """The phones of those who get their first message from today's programs."""
         return [phone(1, 151), *[phone(2, 150)] * len(overdue)]
 
-    def before_the_upgrade(self, chapters, overdue):
+    def first_day(self, chapters, overdue):
         c = self.cluster
         for n in chapters:
             self.assertEqual(self.levels(n), [("gold", "2026-06-30"), ("plus", "2026-06-16"), ("black", "2026-06-16")])
@@ -265,7 +269,88 @@ class OpenWorkSince05(OpenWork):
         self.finish_the_campaign(chapters, overdue)
 
 
+class OpenWorkSince06(OpenWorkSince05):
+    def beans(self, member):
+        return self.figures(f"member:{member}", "beans")[0]
+
+    def unused_coupons(self, member):
+        answer = self.cluster.json("get", f"member:{member}", "--fields", "coupons", *PATIENT)
+        return sorted(coupon["name"] for coupon in answer["coupons"])
+
+    def change_order(self, n, member, number, **change):
+        self.assertTrue(self.send_from_till(n, ids={"member": member},
+                                            event={"name": "order", "order_no": number, **change}))
+
+    def claim(self, n, request_id):
+        answer = self.cluster.http("POST", "/v1/people/redeem", {
+            "key": f"member:shopper{n}", "coupon": f"save{n}", "request_id": request_id}, f"{SHOP_KEY}{n}")
+        return answer.status, answer.json.get("duplicate")
+
+    def first_day(self, chapters, overdue):
+        super().first_day(chapters, overdue)
+        for n in chapters:
+            self.assertEqual(self.get(f"member:granted{n}")["level"], "gold")
+            self.assertEqual(self.claim(n, "claim"), (200, True))
+
+    def return_the_card(self, n):
+        """Her later order is rated again, and loses the card's bonus."""
+        self.assertEqual(self.beans(f"cardholder{n}"), 299)
+        self.change_order(n, f"cardholder{n}", f"before{n}", refund="R")
+        self.assertEqual(self.beans(f"cardholder{n}"), 100)
+
+    def get_the_coupon_back(self, n):
+        """The ended kind's coupon has expired. The stock has one claim of the earlier release."""
+        self.assertEqual(self.unused_coupons(f"shopper{n}"), sorted(["save1", f"save{n}"]))
+        self.change_order(n, f"shopper{n}", f"cheaper{n}", void=True)
+        self.assertEqual([self.claim(n, f"later {i}")[0] for i in range(KIND_STOCK)], [200] * (KIND_STOCK - 1) + [409])
+        self.assertEqual(self.unused_coupons(f"shopper{n}"), sorted(["save1", *[f"save{n}"] * (KIND_STOCK + 1)]))
+
+    def lose_the_reward(self, n):
+        member = f"rewarded{n}"
+        self.assertEqual((self.beans(member), self.unused_coupons(member)), (200, ["save1"]))
+        self.change_order(n, member, f"salon{n}", refund="R")
+        self.cluster.wait(lambda: (self.beans(member), self.unused_coupons(member)) == (0, []), "the gifts are gone")
+
+    def claim_the_receipt(self, n):
+        self.assertTrue(self.send_from_till(n, message_id="own", ids={"member": f"claimant{n}", "receipt": f"R{n}-1"}))
+        self.assertEqual(self.figures(f"member:claimant{n}", "sum(order.amount)", "beans"), [120, 120])
+
+    def take_the_branch(self, n):
+        c = self.cluster
+        c.wait(lambda: c.json("campaign", "show", f"summer{n}", *PATIENT)["state"] == "ended", "the campaign has ended")
+        self.assertEqual([(self.get(f"member:{who}{n}").get("level"), self.beans(f"{who}{n}"),
+                           self.unused_coupons(f"{who}{n}")) for who in ("keen", "idle")],
+                         [("silver", 0, [f"save{n}"]), (None, 5, [f"save{n}"])])
+        self.assertEqual(c.count(f"tag(courted{n}) and count(message, 30d) = 1"), 2)
+
+    def go_on_feeding(self, n):
+        """Only the stored entries tell the feed which order a deleted row had, and which points it has booked."""
+        with shop_feed(self.cluster, n) as feed:
+            feed.db.run("DELETE FROM sales WHERE id = 0")
+            feed.db.update("sales", 3, yuan="5")
+            feed.db.update("ledger", 1, delta=9)
+            feed.start().full_pass()
+            self.cluster.wait(lambda: self.figures(f"member:online{n}", "sum(order.amount)", "beans") == [85, 9],
+                              "the cluster equals the database")
+        self.assertEqual(self.cluster.ctl("get", f"member:erased{n}-1", *PATIENT, check=False).returncode, 1)
+
+    def days_later(self, chapters, overdue):
+        super().days_later(chapters, overdue)
+        c = self.cluster
+        for n in chapters:
+            self.assertEqual(self.get(f"member:granted{n}")["level"], "silver")
+            self.return_the_card(n)
+            self.get_the_coupon_back(n)
+            self.lose_the_reward(n)
+            self.claim_the_receipt(n)
+            self.take_the_branch(n)
+        self.assertEqual(c.count("segment(brand1)"), len(chapters))
+        c.ctl("table", "set", "products", "T1", "brand=C", *PATIENT)
+        c.wait(lambda: c.count("segment(brand1)") == len(chapters) - 1, "the shards have the changed row")
+        self.go_on_feeding(chapters[-1])
+
+
 for name in SINCE_04:
-    work = OpenWorkSince05 if name in SINCE_05 else OpenWork
+    work = OpenWorkSince06 if name in SINCE_06 else OpenWorkSince05 if name in SINCE_05 else OpenWork
     case = f"Work{name.replace('.', '')}Test"
     globals()[case] = unsanitized(needs_clock(type(case, (work, unittest.TestCase), {"release": name})))

@@ -1,4 +1,4 @@
-"""Today's programs open the frozen folders of each release, and answer as that release did.
+"""Today's programs open the frozen folders of each release, switch them, and answer as that release did.
 
 tests/releases/freeze describes the files. The clocks are pinned, so the date of the run does not matter.
 """
@@ -11,7 +11,7 @@ import unittest
 from harness import BIN, PATIENT, SCHEMA, WAIT_S, Cluster, faketime_library
 from marks import unsanitized
 from outsider import PYTHON
-from released import COMMITS, ROOT
+from released import COMMITS, PREVIOUS, ROOT
 
 sys.path.append(str(ROOT / "tests/releases"))
 import answers  # noqa: E402
@@ -19,7 +19,7 @@ import rows  # noqa: E402
 from pinned import HERE, NODES, OPENED_AT, REPLAYED_AT, YEARS_LATER, PinnedCluster  # noqa: E402
 
 SINCE_04 = sorted(COMMITS.keys() - {"0.1", "0.2", "0.3"})
-SINCE_05 = SINCE_04[1:]
+SINCE_05, SINCE_06 = SINCE_04[1:], SINCE_04[2:]
 needs_clock = unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 
 
@@ -48,6 +48,16 @@ class ComparisonTest(unittest.TestCase):
             found = answers.differences({"role": role, "rights": ["read"]}, {"role": role, "rights": rights})
             self.assertEqual(len(list(found)), n, (role, rights))
 
+    def test_a_former_key_is_compared_under_its_name_of_today(self):
+        names, data = {"events": "metrics", "formerly": None}, {"traits": {"events": 1}}
+        self.assertEqual(answers.respelled([{"events": 1, "formerly": 2}, {"events": 1, "metrics": 3}, data], names),
+                         [{"metrics": 1}, {"metrics": 3}, data])
+
+
+def is_about_a_client(question):
+    """Other programs only write, and later answers have their data."""
+    return "follower" in question or "service" in question or question.get("program", [""])[0] == "probe.c"
+
 
 class EachRelease:
     release = None
@@ -57,26 +67,36 @@ class EachRelease:
         return HERE / self.release / name
 
     def recorded(self, name):
-        return json.loads(self.file(f"{name}.json").read_text("utf-8"))
+        return [step for step in answers.load(self.file(f"{name}.json"))
+                if self.release == PREVIOUS or not is_about_a_client(step["ask"])]
 
     def thaw(self, name, at=OPENED_AT, gateways=0):
         c = self.enterContext(PinnedCluster(at, gateways))
         c.thaw(self.file(f"{name}.tar.xz"))
-        answers.unpack_client(c, self.file("client.tar.xz"))
+        answers.unpack_client(c, HERE / PREVIOUS / "client.tar.xz")
         return c
 
     def open(self, c):
-        c.serve()
+        c.start_leaders()
+        if self.release != PREVIOUS:
+            for args in (["count", "true"], ["get", "member:c1-3"], ["segment", "define", "early_bird", "true"]):
+                refused = c.ctl(*args, *PATIENT, check=False)
+                self.assertEqual((refused.returncode, refused.stdout), (1, ""), args)
+                self.assertIn("run 'oneidctl upgrade'", refused.stderr)
+        c.upgrade()
+        c.settle()
 
     def expect(self, c, name):
-        if differences := answers.check(c, self.recorded(name)):
+        steps = self.recorded(name)
+        if c.switched_to:
+            steps = [step | {"answer": answers.switched(step["answer"], c.switched_to)} for step in steps]
+        if differences := answers.check(c, steps):
             self.fail("\n".join([f"the answers differ from {self.file(name)}.json:", *differences]))
 
-    def test_the_stopped_folder_answers_before_and_after_an_upgrade(self):
+    def test_the_stopped_folder_switches_and_answers(self):
         c = self.thaw("stopped", gateways=self.gateways)
         self.open(c)
         self.expect(c, "stopped")
-        c.ctl("upgrade", "--yes", *PATIENT)
         c.halt()
         c.serve()
         self.expect(c, "restarted")
@@ -97,20 +117,45 @@ class EachRelease:
 
 
 class EachReleaseAfter01(EachRelease):
-    python_schema = SCHEMA.replace(
-        "points, type: counter}", "points, type: counter, min: 0}\n  - {name: likes, type: set}")
-
     def test_the_killed_folder_ends_its_merges_and_has_all_acknowledged_events(self):
         c = self.thaw("killed")
-        c.serve()
+        self.open(c)
         self.expect(c, "killed")
 
     def test_the_killed_log_leads_to_the_recorded_rows(self):
         c = self.thaw("killed", REPLAYED_AT)
-        self.assertTrue(any(rows.digests(c.node_folder(i)) != self.recorded("digests") for i in NODES))
+        digests = json.loads(self.file("digests.json").read_text("utf-8"))
+        self.assertTrue(any(rows.digests(c.node_folder(i)) != digests for i in NODES))
         c.replay()
         for i in NODES:
-            self.assertEqual(rows.digests(c.node_folder(i)), self.recorded("digests"), f"node {i}")
+            self.assertEqual(rows.digests(c.node_folder(i)), digests, f"node {i}")
+
+
+class EachReleaseAfter02(EachReleaseAfter01):
+    def test_the_archive_restores(self):
+        c = self.thaw("archive")
+        self.expect(c, "archive")
+        c.serve()
+        if self.release != PREVIOUS:
+            c.switched_to = c.json("status")["rules"]  # by the restore
+        self.expect(c, "restored")
+
+
+class PreviousRelease(EachReleaseAfter02):
+    python_schema = SCHEMA.replace(
+        "points, type: counter}", "points, type: counter, min: 0}\n  - {name: likes, type: set}").replace(
+        "events:\n", "events:\n  sale: {key: order_no, fields: {order_no: text, amount: number}, keep_days: 9,\n"
+        "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n").replace(
+        "identities:\n", "identities:\n  - {name: mobile, limit: 2, over_limit: newest}\n")
+
+    def test_the_stopped_folder_answers_before_its_switch(self):
+        c = self.thaw("stopped", gateways=1)
+        c.serve()
+        self.expect(c, "stopped")
+        c.upgrade()
+        c.halt()
+        c.serve()
+        self.expect(c, "restarted")
 
     def test_the_python_package_passes_its_tests(self):
         c = Cluster(nodes=1, shards=2, secure=False, schema=self.python_schema)
@@ -123,19 +168,6 @@ class EachReleaseAfter01(EachRelease):
         self.assertEqual(done.returncode, 0, done.stderr)
 
 
-class EachReleaseAfter02(EachReleaseAfter01):
-    python_schema = EachReleaseAfter01.python_schema.replace(
-        "events:\n", "events:\n  sale: {key: order_no, fields: {order_no: text, amount: number}, keep_days: 9,\n"
-        "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n").replace(
-        "identities:\n", "identities:\n  - {name: mobile, limit: 2, over_limit: newest}\n")
-
-    def test_the_archive_restores(self):
-        c = self.thaw("archive")
-        self.expect(c, "archive")
-        c.serve()
-        self.expect(c, "restored")
-
-
 class OnlyRelease03(EachReleaseAfter02):
     def test_stored_orders_keep_their_arithmetic_after_a_new_refund(self):
         """A new order would lose the category of its returned line, and would earn by the rule."""
@@ -146,9 +178,9 @@ class OnlyRelease03(EachReleaseAfter02):
             return [n or 0 for n in answer["measures"].values()]
 
         c = self.thaw("stopped")
-        c.serve()
+        c.upgrade_and_serve()
         before = figures()
-        c.ctl("upgrade", "--yes", *PATIENT)
+        self.assertEqual(before, [12600, 0, 0, 0, 0])
         file, key = c.path / "cluster.yml", "    key: order_no\n"
         self.assertIn(key, file.read_text())
         file.write_text(file.read_text().replace(
@@ -164,7 +196,7 @@ class OnlyRelease03(EachReleaseAfter02):
 
 
 for name in COMMITS.keys() - {"0.1"}:
-    cases = {"0.2": EachReleaseAfter01, "0.3": OnlyRelease03}.get(name, EachReleaseAfter02)
+    cases = {"0.2": EachReleaseAfter01, "0.3": OnlyRelease03, PREVIOUS: PreviousRelease}.get(name, EachReleaseAfter02)
     case = f"Release{name.replace('.', '')}Test"
     globals()[case] = unsanitized(needs_clock(type(case, (cases, unittest.TestCase), {"release": name})))
 
@@ -230,8 +262,8 @@ class Release01Test(EachRelease, unittest.TestCase):
     def open(self, c):
         done = self.convert(c)
         self.assertEqual(done.returncode, 0, done.stderr)
-        c.serve()
-        self.cursor = c.json("watch", "vips", "--once", *PATIENT)["token"]
+        super().open(c)
+        self.cursor = c.json("watch", "vips", "--once", *PATIENT)["cursor"]
 
     def test_the_killed_folder_is_refused_and_stays_as_it_is(self):
         def contents():

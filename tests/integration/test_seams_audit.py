@@ -8,10 +8,8 @@ import unittest
 
 from browser import ConsoleTest
 from harness import ALL_RIGHTS, BIN, KEY, PATIENT, WAIT_S, SharedClusterTest, read_files
-from marks import long_form, unsanitized
 from test_activity import zone_at_noon
 from test_export_orders import begin_export
-from test_upgrade import MixedCluster
 
 SCHEMA = """identities:
   - {name: openid, limit: 10}
@@ -256,27 +254,6 @@ class RowTest(ConsoleTest):
         b.fill("搜索账号、操作或 One-ID", "g021")  # the job's last line lacks this text
         b.wait(lambda: b.text().count("任务编号") == 1, "one row is left")
         b.see("人数 943")
-
-
-@unsanitized
-@long_form
-class ReleaseTest(unittest.TestCase):
-    def test_tools_and_routers_of_0_4_work_with_todays(self):
-        c = MixedCluster("0.4", schema=SCHEMA, gateways=1, sources=JobsTest.options["sources"])
-        self.addCleanup(c.stop)
-        c.old.remove("gateway-1")
-        c.start()
-        c.events(customers("old", 5))
-        out = c.ctl("export", "true", "--ids", "phone", *PATIENT)
-        self.assertEqual((out.stdout.count("\n"), out.stderr), (5, ""))
-        self.assertEqual(c.json("update", "true", "--tag", "x", "--job", "j", *PATIENT)["changed"], 5)
-        self.assertEqual(c.http("POST", "/v1/people/enrol", {"key": "phone:13900190000"}, key="g1").status, 202)
-        self.assertIn("too old", c.ctl("audit", "person", "openid:old-0", check=False).stderr)
-        for router in "router-1", "router-2":
-            c.replace(router, is_old=False)
-        self.assertEqual(c.run_old("oneidctl", "export", "-c", c.file, "true", *PATIENT).stdout.count("\n"), 6)
-        c.ctl("export", "true", *PATIENT)
-        self.assertEqual([job["people"] for job in c.json("audit", "person", "openid:old-0")["jobs"]], [6])
 
 
 if __name__ == "__main__":

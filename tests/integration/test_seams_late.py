@@ -9,12 +9,9 @@ import unittest
 
 from automating import message
 from harness import BIN, PATIENT
-from marks import unsanitized
 from test_permissions import KeyedTest
-from test_releases import needs_clock
-from test_seams_imports import BALANCES, SCHEMA, points, table, welcome
+from test_seams_imports import BALANCES, SCHEMA, points, welcome
 from test_seams_rows import DAY, OPTIONS, RowsCase, doubts_of, order
-from test_seams_rules import HERE, OPENED_AT, PinnedCluster
 
 LEVELS = """identities: [{name: member, limit: 1}]
 traits: [{name: points, type: counter, min: 0}, {name: growth, type: %s}]
@@ -149,29 +146,6 @@ class HiddenTest(KeyedTest):
                              input=json.dumps(message("member:one") | {"message_id": "m"}), stdout=terminal[1],
                              stderr=subprocess.PIPE)
         self.assertRegex(out.stderr, "these rows are news.* welcome\n")
-
-
-@unsanitized
-@needs_clock
-class OwnIdsTest(unittest.TestCase):
-    def test_a_balance_from_before_rules_20_is_not_added_again(self):
-        c = self.enterContext(PinnedCluster(OPENED_AT))
-        c.thaw(HERE / "0.4/stopped.tar.xz")
-        c.serve()
-        file = pathlib.Path(c.file)
-        file.write_text(file.read_text("utf-8") + '\nown_message_ids: ["crm-*"]\n', "utf-8")
-        c.ctl("schema", "apply", "--yes", *PATIENT)
-        c.events([message("member:gifted", counters={"points": 5})])
-        listed = (c, "card,points\nopened,70\ngifted,70\n", f"source: crm-1\n{BALANCES}", "--json")
-        first = json.loads(table(*listed).stdout)["import"]["id"]
-        self.assertEqual(points(c, "opened", "gifted"), [70, 5])
-
-        c.ctl("upgrade", "--yes", *PATIENT)
-        self.assertEqual(json.loads(table(*listed, "--add-balances").stdout)["balances_opened_before"], 1)
-        self.assertEqual(points(c, "opened", "gifted"), [70, 75])
-        c.ctl("import", "undo", first, "--yes", *PATIENT)
-        table(*listed, "--add-balances")
-        self.assertEqual(points(c, "opened", "gifted"), [70, 75])
 
 
 if __name__ == "__main__":

@@ -1,14 +1,10 @@
 """Backfills, opening balances and first orders, where they meet an undo or an erase."""
 import json
-import pathlib
 import unittest
 
 from automating import message
 from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest
-from marks import unsanitized
-from test_releases import needs_clock
 from test_seams_imports import BALANCES, LONG_AGO, MEMBERS, ORDERS, members, points, table, welcome
-from test_seams_rules import HERE, OPENED_AT, PinnedCluster
 
 SCHEMA = """identities: [{name: member, limit: 1}, {name: openid, limit: 5}, {name: tel, limit: 1}]
 traits: [{name: city, type: enum}, {name: points, type: counter}]
@@ -93,26 +89,6 @@ class UndoneTest(SharedClusterTest):
         orders(more="12", turned="213", fewer="23", known="12")
         undo(self.cluster, monday)
         self.assertEqual(points(self.cluster, "more", "turned", "fewer", "known"), [503, 506, 505, 507])
-
-
-@unsanitized
-@needs_clock
-class OwnIdsTest(unittest.TestCase):
-    def test_the_copy_of_a_balance_from_before_rules_20_has_the_lasting_id(self):
-        c = self.enterContext(PinnedCluster(OPENED_AT))
-        c.thaw(HERE / "0.4/stopped.tar.xz")
-        c.serve()
-        file = pathlib.Path(c.file)
-        file.write_text(file.read_text("utf-8") + '\nown_message_ids: ["crm-*"]\n', "utf-8")
-        c.ctl("schema", "apply", "--yes", *PATIENT)
-        text, own = "card,points\nopened,70\n", f"source: crm-1\n{BALANCES}"
-        first = imported(c, text, own)
-        c.ctl("upgrade", "--yes", *PATIENT)
-        table(c, text, own)
-        undo(c, first)
-        self.assertEqual(points(c, "opened"), [70])
-        table(c, text, BALANCES, "--add-balances")
-        self.assertEqual(points(c, "opened"), [70])
 
 
 if __name__ == "__main__":

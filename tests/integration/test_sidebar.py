@@ -1,13 +1,11 @@
 """One read for a sidebar: through the gateway, oneidctl and Python, with a restricted key, and during an upgrade."""
 import json
 import subprocess
-import unittest
 from urllib.parse import quote
 
-import test_upgrade
 from described import Described
 from harness import PATIENT, WAIT_S, SharedClusterTest
-from marks import heavy, long_form, promise, unsanitized
+from marks import promise
 from outsider import PYTHON, python_environment
 from test_history import DAY, NOW, event, names, order, send
 
@@ -141,38 +139,3 @@ class SidebarTest(SharedClusterTest):
         self.assertEqual((names(sidebar["history"]["order"]), sidebar["unknown_fields"]),
                          (["A3", "A2"], {"spnt": "spent"}))
         self.assertEqual([entry["amount"] for entry in sidebar["statement"]["points"]["entries"]], [5, 5])
-
-
-@unsanitized
-@heavy
-@long_form
-class UpgradeLongTest(unittest.TestCase):
-    def test_fields_work_with_old_routers_and_before_the_switch(self):
-        sources = {"all": SOURCES["all"], "guide": ("key-of-guide", "read", None, "mask: [points]")}
-        c = test_upgrade.MixedCluster(gateways=1, sources=sources)
-        self.addCleanup(c.stop)
-        c.old.discard("gateway-1")
-        c.start()
-        c.events([{"ids": {"member": "ann"}, "counters": {"points": 7}}])
-
-        def notes():
-            answer = Described(c.gateway_ports[0], "key-of-all").get(
-                "/v1/profiles/member:ann?fields=points,pionts,count(order),segments")
-            self.assertEqual(answer["counters"], {"points": 7})
-            return [[note["field"] for note in answer.get(key, [])] for key in ("unknown_fields", "failed_fields")]
-
-        def as_guide(status):
-            return Described(c.gateway_ports[0], "key-of-guide").get("/v1/profiles/member:ann?fields=counters",
-                                                                     status=status)
-
-        self.assertEqual(notes(), [[], ["count(order)", "segments"]])
-        self.assertIn("too old", as_guide(503)["error"]["message"])
-        self.assertIn("release is too old", c.ctl("report", "true", check=False).stderr)
-        for key in ("router-1", "router-2"):
-            c.replace(key, False)
-        self.assertEqual(notes(), [["pionts"], ["count(order)", "segments"]])
-        self.assertEqual(as_guide(200)["counters"], {})
-        for key in ("node-1", "node-2", "node-3"):
-            c.replace(key, False)
-        c.ctl("upgrade", "--yes")
-        c.wait(lambda: notes() == [["pionts"], []], "each router has the new rules")

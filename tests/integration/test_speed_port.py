@@ -185,8 +185,8 @@ class BothCarriersTest(unittest.TestCase):
 
     @long_form
     @unsanitized
-    def test_the_library_of_release_0_4_writes_and_reads(self):
-        old = released.built("0.4") / "build/bin/oneidctl"
+    def test_the_library_of_the_previous_release_writes_and_reads(self):
+        old = released.built(released.PREVIOUS) / "build/bin/oneidctl"
         for cluster in self.clusters():
             cluster.command = lambda key, args: [old, *args[1:]]
             cluster.events([{"ids": {"member": f"m{i % 50}"}, "counters": {"points": 1}} for i in range(500)])

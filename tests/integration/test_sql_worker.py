@@ -13,7 +13,7 @@ from harness import BIN, PATIENT, WAIT_S, Cluster
 from marks import unsanitized
 from sql_feeding import ON_DEMAND, ShopDatabase, SqlFeed, ago, query
 from test_releases import needs_clock
-from test_seams_rules import FrozenCase
+from test_seams_rules import HERE, OPENED_AT, PinnedCluster
 
 SCHEMA = """identities:
   - {name: member, limit: 1}
@@ -403,9 +403,11 @@ class MariaDBTest(Dialect, unittest.TestCase):
 
 @unsanitized
 @needs_clock
-class UpgradeTest(FrozenCase):
-    def test_it_waits_for_rules_25(self):
-        self.thaw("0.5")
+class UpgradeTest(unittest.TestCase):
+    def test_it_waits_for_the_switch(self):
+        self.cluster = self.enterContext(PinnedCluster(OPENED_AT))
+        self.cluster.thaw(HERE / "0.5/stopped.tar.xz")
+        self.cluster.start_leaders()
         server = PostgreSQL().start()
         self.addCleanup(server.close)
         db = ShopDatabase(server, "mall")
@@ -413,7 +415,7 @@ class UpgradeTest(FrozenCase):
         db.script("CREATE TABLE users (id INT PRIMARY KEY); INSERT INTO users VALUES (987654)")
         feed = SqlFeed(self.cluster, db, {"members": query("users", 'SELECT id, id AS "id member" FROM users')})
         feed.start()
-        self.cluster.wait(lambda: "oneidctl upgrade" in feed.complaints().get("feed_fails", ""), "check tells why")
+        self.cluster.wait(lambda: "oneidctl upgrade" in feed.log(), "its log tells why")
         self.cluster.ctl("upgrade", "--yes", *PATIENT)
         feed.full_pass()
         self.assertIn("one_id", self.cluster.json("get", "member:987654", *PATIENT))

@@ -198,28 +198,11 @@ class NewClusterTest(ClusterTest):
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 @unsanitized
 class Release02Test(unittest.TestCase):
-    def test_its_cluster_keeps_the_rest_before_and_after_the_switch(self):
-        c = self.enterContext(PinnedCluster(OPENED_AT, 1))
+    def test_its_cluster_refuses_like_any_other_unless_the_schema_says_ignore(self):
+        c = self.enterContext(PinnedCluster(OPENED_AT))
         c.thaw(HERE / "0.2/stopped.tar.xz")
-        c.serve()
-
-        def expect_kept(name):
-            answer = c.http("POST", "/v1/track", track(name, "Order Completed", revenue="¥30.00"))
-            self.assertEqual((answer.json, orders(c, f"user:{name}")), ({"success": True}, (1, 30)))
-            answer = c.http("POST", "/v1/events", json.dumps(fractional_points(f"{name}-http")))
-            self.assertEqual(answer.status, 200, answer.body)
-            self.assertTrue(counts(c, fractional_points(name)))
-            self.assertEqual([orders(c, f"member:{name}{way}") for way in ("", "-http")], [(1, 125)] * 2)
-
-        expect_kept("before")
-        self.assertIn("needs rules 14", apply_key(c, "refuse").stderr)
-        stored = c.ctl("schema", "show").stdout
-        c.ctl("upgrade", "--yes", *PATIENT)
-        self.assertEqual(c.ctl("schema", "show").stdout, stored)
-        expect_kept("after")
-        self.assertEqual(apply_key(c, "refuse").returncode, 0)
+        c.upgrade_and_serve()
         self.assertFalse(counts(c, fractional_points("refused")))
-        self.assertEqual(apply_key(c, None).returncode, 0)
-        c.halt()
-        c.serve()
-        expect_kept("restarted")
+        self.assertEqual(apply_key(c, "ignore").returncode, 0)
+        self.assertTrue(counts(c, fractional_points("kept")))
+        self.assertEqual(orders(c, "member:kept"), (1, 125))

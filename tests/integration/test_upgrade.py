@@ -1,4 +1,4 @@
-"""Rules and releases of running processes. The long tests replace earlier releases process by process, under load."""
+"""Rules and releases of running processes. The previous release is replaced process by process, under load."""
 import glob
 import json
 import os
@@ -19,11 +19,17 @@ from test_watch import Consumer, listed, tagged, watch_once
 sys.path.insert(0, str(released.ROOT / "tests/fault"))
 from world import Ledger  # noqa: E402
 
+PREVIOUS_RULES, NEWEST_RULES = 25, 26
+
 
 def active_rules(cluster):
     """Those of all replicas; None stands for a replica that does not report."""
     status = json.loads(cluster.ctl("status", "--json", check=False).stdout)
     return {r.get("rules") for s in status["shards"] for r in s["replicas"] or [{}]}
+
+
+def wait_switched(cluster):
+    cluster.wait(lambda: active_rules(cluster) == {NEWEST_RULES}, "all replicas have the newest rules")
 
 
 class Watcher:
@@ -58,17 +64,18 @@ class NewClusterTest(ClusterTest):
         c = self.cluster
         release = subprocess.check_output([f"{BIN}/oneid-node", "--version"], text=True).split()[1]
         c.events([tagged(p, "vip") for p in range(20)])
-        c.wait(lambda: active_rules(c) == {25}, "all replicas have rules 25")
+        wait_switched(c)
         status = c.json("status")
         self.assertEqual([(p["release"], p["oldest_rules"], p["newest_rules"])
-                          for p in status["routers"] + status["nodes"]], [(release, 6, 25)] * 4)
+                          for p in status["routers"] + status["nodes"]], [(release, 6, NEWEST_RULES)] * 4)
         self.assertEqual(c.ctl("status").stdout.count(f"release {release}"), 6)
         c.kill("gateway-2")
         gateways = [{"gateway": 1, "endpoint": c.url(1), "release": release},
                     {"gateway": 2, "endpoint": c.url(2), "release": None}]
         c.wait(lambda: c.json("status")["gateways"] == gateways, "the router misses gateway 2")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
-        self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 25, "rules": 25, "pending": []})
+        self.assertEqual(c.json("upgrade", "--yes"),
+                         {"switched": False, "from": NEWEST_RULES, "rules": NEWEST_RULES, "pending": []})
 
 
 class RebuildTest(ClusterTest):
@@ -107,10 +114,10 @@ class RebuildTest(ClusterTest):
 
 
 class MixedCluster(Cluster):
-    """The processes in `old` run an earlier release."""
+    """The processes in `old` run the previous release."""
 
-    def __init__(self, release="0.2", **options):
-        self.old_bin = released.built(release) / "build/bin"
+    def __init__(self, **options):
+        self.old_bin = released.built(released.PREVIOUS) / "build/bin"
         self.old = set()
         super().__init__(nodes=3, shards=4, replicas=3, routers=2, secure=True, **options)
         self.keys = ["node-1", "node-2", "node-3", "router-1", "router-2"]
@@ -139,8 +146,7 @@ class MixedCluster(Cluster):
 
 @unsanitized
 @heavy
-@long_form
-class RollingLongTest(unittest.TestCase):
+class RollingTest(unittest.TestCase):
     def start(self, **options):
         self.seed = int(os.environ.get("ONEID_MODEL_SEED", 1))
         self.rng = random.Random(self.seed)
@@ -167,28 +173,17 @@ class RollingLongTest(unittest.TestCase):
             after_each()
             self.watcher.catch_up()
 
-    def assert_whole(self, oldest_activity=(None, None, None, None, 1)):
-        """Release 0.2 counts no activity, so the days before the switch are unknown."""
+    def assert_whole(self):
         c = self.cluster
         self.watcher.change()
         self.watcher.catch_up()
-        c.wait(lambda: active_rules(c) == {25}, "all replicas have rules 25")
+        wait_switched(c)
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
-        self.assertEqual(c.json("activity", "--days", "400")["rows"][0][1:], list(oldest_activity))
         end = self.ledger.ask("end")
         self.assertGreater(end["persons"], 0)
         self.assertEqual([end[k] for k in ("client_errors", "stale", "lost", "double", "unread")], [0] * 5, end)
         c.wait_well()
         c.ctl("check")  # also compares the replicas' digests
-
-    def assert_last_events(self):
-        """Segment's `events` path answers alike with and without histories."""
-        self.cluster.events([{"message_id": name, "ids": {"member": "ann"}, "ts": 1700000000000 + i,
-                              "event": {"name": name}} for i, name in enumerate(("order", "purchase"))])
-        path = "/v1/spaces/s/collections/users/profiles/member:ann/events?limit=1"
-        first = self.cluster.http("GET", path).json
-        second = self.cluster.http("GET", f"{path}&next={first['cursor']['next']}").json
-        self.assertEqual([e["event"] for e in first["data"] + second["data"]], ["purchase", "order"])
 
     def import_member(self, name):
         line = json.dumps({"message_id": name, "ids": {"member": name}})
@@ -210,71 +205,13 @@ class RollingLongTest(unittest.TestCase):
             self.assertEqual(answer.status, status, answer.body)
 
     def test_forward_back_forward_and_switch(self):
+        """Sessions, open imports, an automation and a webhook go on through each replacement."""
         receiver = Receiver()
         self.addCleanup(receiver.close)
         hook = {"name": "crm", "segment": "vips", "url": receiver.url, "secret_file": "secret", "from": "start"}
-        c = self.start(gateways=1, sections=f"webhooks: {json.dumps([hook])}")
-        c.replace("node-1", is_old=False)
-        early = c.ctl("upgrade", "--yes", check=False)
-        self.assertEqual(early.returncode, 1)
-        self.assertIn("node 2 runs release 0.2 or older", early.stderr)
-        self.assertNotIn("node 1 ", early.stderr)
-        c.kill("node-1")
-        shutil.rmtree(f"{c.folder}/data/node-1")
-        c.start_node(1)
-        c.wait_well()  # the old leaders have added the new folder
-        self.replace_all(is_old=False)
-        self.replace_all(is_old=True)
-        self.assertEqual(active_rules(c), {6})
-        self.replace_all(is_old=False)
-        self.assertIn("all processes support 25", c.ctl("status").stdout)
-        self.assertIn("oneidctl upgrade", c.ctl("history", "member:ann", check=False).stderr)
-        self.assertEqual(c.json("automation", "list")["automations"], [])
-        define = ("automation", "define", "hello", "-")
-        hello = "{when: tag(unused), steps: [{name: greet, tag: [greeted]}]}"
-        self.assertIn("needs rules 19", c.ctl(*define, data=hello, check=False).stderr)
-        self.assert_last_events()
-        self.assertEqual(c.json("upgrade", "--yes")["switched"], True)
-        self.assert_last_events()
-        c.ctl(*define, data=hello)
-        self.assertEqual(c.run_old("oneidctl", "count", "-c", c.file, "segment(vips)").returncode, 0)
-        c.terminate("node-2")
-        refused = c.run_old("oneid-node", "-c", c.file, "-n", "2")
-        self.assertEqual(refused.returncode, 1)
-        self.assertIn("was written by rules 25", refused.stderr)
-        c.start_node(2)
-        self.assert_whole()
-        c.terminate("router-2")
-        c.old.add("router-2")
-        c.start_router(2)
-        c.wait(lambda: "release_too_old" in c.ctl("check", "--quick", "--json", check=False).stdout, "it is found")
-        self.assertIn("runs release 0.2 or older", c.ctl("upgrade", check=False).stderr)
-        c.wait(lambda: receiver.told.members == self.watcher.told.members, "the webhook has all transitions")
-        self.assertEqual(receiver.told.mistakes, [])
-
-    def test_release_0_3_goes_forward_back_and_forward(self):
-        c = self.start(release="0.3", gateways=1, gateway_options="console: true", sections="accounts: ./accounts.yml")
-        self.assertEqual({node["release"] for node in c.json("status")["nodes"]}, {"0.3.0"})
-        self.assertIsNone(self.import_member("old"))
-        c.events([{"message_id": "own", "ids": {"member": "own"}, "traits": {"city": "lhasa"}}])
-        agent = self.new_session("li", "agent")
-        for is_old in (False, True, False):
-            self.replace_all(is_old, lambda: self.assert_reads(agent, own=200))
-        guide = self.new_session("g021", "guide", "--scope", "city = lhasa")
-        self.assert_reads(guide, own=403, old=403)
-        self.assertEqual(c.run_old("oneidctl", "count", "-c", c.file, "segment(vips)").returncode, 0)
-        self.assertIsNone(self.import_member("between"))
-        c.ctl("upgrade", "--yes")
-        undone = c.json("import", "undo", self.import_member("new")["id"], "--yes", *PATIENT)
-        self.assertEqual((undone["done"], undone["preview"]["people_gone"]), (True, 1))
-        self.assert_whole(oldest_activity=(None, 0, 0, 0, 0))
-        self.assert_reads(guide, own=200, old=404)
-        self.assert_reads(agent, own=200, old=200)
-
-    def go_forward_back_and_forward(self, release):
-        c = self.start(release=release, gateways=1, gateway_options="console: true",
-                       sections="accounts: ./accounts.yml")
-        self.assertEqual({node["release"] for node in c.json("status")["nodes"]}, {f"{release}.0"})
+        c = self.start(gateways=1, gateway_options="console: true",
+                       sections=f"accounts: ./accounts.yml\nwebhooks: {json.dumps([hook])}")
+        self.assertEqual({node["release"] for node in c.json("status")["nodes"]}, {f"{released.PREVIOUS}.0"})
         c.events([{"message_id": "own", "ids": {"member": "own"}, "traits": {"city": "lhasa"}}])
         guide = self.new_session("g021", "guide", "--scope", "city = lhasa")
         c.ctl("automation", "define", "hello", "-", data="{when: tag(joined), steps: [{name: gift, add: {qty: 7}}]}")
@@ -287,47 +224,44 @@ class RollingLongTest(unittest.TestCase):
 
         for is_old in (False, True, False):
             self.replace_all(is_old, go_on)
+        self.assertEqual(active_rules(c), {PREVIOUS_RULES})
+        self.assertIn(f"all processes support {NEWEST_RULES}", c.ctl("status").stdout)
+        self.assertEqual(c.json("upgrade", "--yes")["switched"], True)
         self.assertEqual(c.run_old("oneidctl", "count", "-c", c.file, "segment(vips)").returncode, 0)
-        c.ctl("upgrade", "--yes")
-        for begun in imports:
+        for begun in imports[0], imports[len(imports) // 2], imports[-1]:
             undone = c.json("import", "undo", begun["id"], "--yes", *PATIENT)
             self.assertEqual((undone["done"], undone["preview"]["people_gone"]), (True, 1))
         c.wait(lambda: c.count("tag(joined) and qty = 7") == len(imports) - 1, "each joiner has one gift")
-        self.assert_whole(oldest_activity=(None, 0, 0, 0, 0))
+        self.assert_whole()
+        c.wait(lambda: receiver.told.members == self.watcher.told.members, "the webhook has all transitions")
+        self.assertEqual(receiver.told.mistakes, [])
 
-    def test_release_0_4_goes_forward_back_and_forward(self):
-        self.go_forward_back_and_forward("0.4")
-
-    def test_release_0_5_goes_forward_back_and_forward(self):
-        self.go_forward_back_and_forward("0.5")
-
-    def test_a_watch_of_orders_notices_no_switch(self):
-        c = self.cluster = MixedCluster()
-        self.addCleanup(c.stop)
-        c.start()
-        told, cursor = Consumer(), os.path.join(c.folder, "cursor")
-
-        def buy(step, *options):
-            c.events([{"message_id": f"{step}-{p}", "ids": {"member": f"m{p}"},
-                       "event": {"name": "order", "amount": 10}} for p in range(10 * step)])
-            watch_once(c, told, "twice", cursor, *options)
-            self.assertEqual((told.events, told.repeated), (10 * (step - 1), 0))
-
-        c.ctl("segment", "define", "twice", "sum(order.amount, 30d) >= 20 and last(order) > 9d ago")
-        buy(1, "--from", "start")
-        buy(2)
-        for key in c.keys:
-            c.replace(key, is_old=False)
-        buy(3)
-        self.assertNotIn("index_rebuild", c.log("node-1"))
-        c.ctl("upgrade", "--yes")
-        c.wait(lambda: active_rules(c) == {25}, "all replicas have rules 25")
-        self.assertIn("the rules changed", c.log("node-1"))
-        buy(4)
+    @long_form
+    def test_the_switch_waits_for_old_processes_and_then_shuts_them_out(self):
+        c = self.start()
         c.replace("node-1", is_old=False)
-        buy(5)
-        self.assertNotIn("the saved index", c.log("node-1"))
-        c.ctl("check")
+        early = c.ctl("upgrade", "--yes", check=False)
+        self.assertEqual(early.returncode, 1)
+        self.assertIn(f"node 2 runs release {released.PREVIOUS}", early.stderr)
+        self.assertNotIn("node 1 ", early.stderr)
+        c.kill("node-1")
+        shutil.rmtree(f"{c.folder}/data/node-1")
+        c.start_node(1)
+        c.wait_well()  # the old leaders have added the new folder
+        self.replace_all(is_old=False)
+        c.ctl("upgrade", "--yes")
+        self.assert_whole()
+        self.assertNotIn("index_rebuild", c.log("node-2"))
+        c.terminate("node-2")
+        refused = c.run_old("oneid-node", "-c", c.file, "-n", "2")
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn(f"was written by rules {NEWEST_RULES}", refused.stderr)
+        c.start_node(2)
+        c.terminate("router-2")
+        c.old.add("router-2")
+        c.start_router(2)
+        c.wait(lambda: "release_too_old" in c.ctl("check", "--quick", "--json", check=False).stdout, "it is found")
+        self.assertIn(f"runs release {released.PREVIOUS}", c.ctl("upgrade", check=False).stderr)
 
     def kill_during_the_switch(self, victim):
         """Kills a process as soon as any node has recorded the rules."""
@@ -341,30 +275,16 @@ class RollingLongTest(unittest.TestCase):
         c.kill(victim)
         upgrade.wait()
         if "rules_recorded" in c.log(victim):
-            self.assertIn("was written by rules 25", c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
+            self.assertIn(f"was written by rules {NEWEST_RULES}",
+                          c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
         c.start_key(victim)
         c.wait(lambda: c.ctl("upgrade", "--yes", check=False).returncode == 0, "the switch is finished")
         self.assert_whole()
 
+    @long_form
     def test_a_node_is_killed_during_the_switch(self):
         self.kill_during_the_switch("node-1")  # it leads shard 0
 
+    @long_form
     def test_the_router_is_killed_during_the_switch(self):
         self.kill_during_the_switch("router-1")
-
-    def test_going_back_needs_a_clean_stop(self):
-        c = self.cluster = MixedCluster(limits="limits: {checkpoint_seconds: 1}")
-        self.addCleanup(c.stop)
-        c.start()
-        c.replace("node-1", is_old=False)
-        c.events([tagged(p, "vip") for p in range(200)])
-        c.wait(lambda: glob.glob(f"{c.folder}/data/node-1/shard-*/runs-*.mdb"), "a checkpoint has written a run")
-        c.kill("node-1")
-        refused = c.run_old("oneid-node", "-c", c.file, "-n", "1")
-        self.assertEqual(refused.returncode, 1)
-        self.assertIn("format 4 is newer", refused.stderr)
-        c.start_node(1)
-        c.wait_well()
-        c.replace("node-1", is_old=True)
-        c.ctl("check")
-        self.assertEqual(len(listed(c, "tag(vip)")), 200)

@@ -5,7 +5,6 @@ import shutil
 import time
 import unittest
 
-import test_upgrade
 from harness import KEY, PATIENT, Cluster
 from marks import heavy, long_form, promise, unsanitized
 from test_push import SECRET, Receiver, Stream
@@ -235,24 +234,6 @@ class LifeLongTest(ArchiveCase):
         earn_and_merge(c, 2)
         mirror.catch_up()
         self.assert_clean(c)
-
-    def test_fields_wait_for_the_switch(self):
-        c = test_upgrade.MixedCluster()
-        self.addCleanup(c.stop)
-        c.start()
-
-        def refusal():
-            return c.ctl("watch", "--fields", "points", "--once", check=False).stderr
-
-        self.assertIn("too old", refusal())
-        for key in reversed(c.keys):
-            c.replace(key, is_old=False)
-            if key != "router-2":
-                self.assertIn("oneidctl upgrade", refusal())
-        c.ctl("upgrade", "--yes")
-        mirror = self.begin(c)
-        earn_and_merge(c, 1)
-        mirror.catch_up()
 
 
 if __name__ == "__main__":

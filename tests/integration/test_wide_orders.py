@@ -7,9 +7,8 @@ import unittest
 
 import browser
 from harness import PATIENT, ClusterTest
-from marks import heavy, long_form, optimised, unsanitized
+from marks import optimised
 from test_console_sales import OTHERS, TABLE, TOTAL
-from test_upgrade import MixedCluster, active_rules
 
 NUMBERS, ENUMS = ["amount", *(f"n{i}" for i in range(1, 16))], [f"e{i}" for i in range(16)]
 
@@ -163,32 +162,6 @@ class BestSellersTest(browser.ConsoleTest):
             return names[:2] + names[-2:] == ["k29", "k28", OTHERS, TOTAL] and set(cells) <= set(table[0])
 
         self.b.wait(has_them, f"the best seller has {cells}")
-
-
-@unsanitized
-@heavy
-@long_form
-class SwitchLongTest(unittest.TestCase):
-    def test_carried_lines_and_wide_events_wait_for_the_switch(self):
-        c = MixedCluster("0.5", schema=LINES)
-        self.addCleanup(c.stop)
-        c.start()
-        sell(c, 1000)
-        question = "order.line", "order.line.shop", "count, sum(order.line.amount)", "--where", "sku in (k2, k600)"
-        for is_old in (False, True, False):
-            for key in c.keys:
-                c.replace(key, is_old)
-            self.assertEqual(rows(c, *question), [["north", 2, 4], ["south", 2, 6]])
-        self.assertNotIn("index_rebuild", c.log("node-1"))
-        file = pathlib.Path(c.file)
-        visit = f"  visit: {{fields: {{{declared(ENUMS[:9], 'enum')}}}, metrics: [count], keep_days: 9}}\n"
-        file.write_text(file.read_text("utf-8").replace("events:\n", "events:\n" + visit), "utf-8")
-        self.assertIn("more than 8 numbers and enums", c.ctl("schema", "apply", "--yes", check=False).stderr)
-        c.ctl("upgrade", "--yes")
-        c.wait(lambda: min(rules or 0 for rules in active_rules(c)) >= 25, "all replicas have switched")
-        self.assertIn("the rules changed", c.log("node-1"))
-        self.assertEqual(rows(c, *question), [["north", 2, 4], ["south", 2, 6]])
-        c.ctl("schema", "apply", "--yes")
 
 
 if __name__ == "__main__":

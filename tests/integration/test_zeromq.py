@@ -1,13 +1,10 @@
 """Stock ZeroMQ clients against a secured cluster: the example of docs/reference/zeromq.md, and stock_cases.py."""
-import pathlib
 import subprocess
 
 from abi import ROOT
 from contract import compile_contract
 from harness import WAIT_S, ClusterTest
 from outsider import PYTHON
-
-RELEASE_0_2 = "965eb69d"
 
 
 class ZeromqTest(ClusterTest):
@@ -29,11 +26,3 @@ class ZeromqTest(ClusterTest):
 
     def test_framing_slips_and_views(self):
         self.run_client("tests/integration/stock_cases.py", "Framing", "Slips", "Views")
-
-    def test_the_proto_file_of_release_0_2_still_holds(self):
-        old = subprocess.run(["git", "-C", ROOT, "show", f"{RELEASE_0_2}:proto/oneid.proto"], capture_output=True)
-        if old.returncode != 0:
-            self.skipTest("release 0.2 is unknown: this is no git clone with its whole history")
-        pathlib.Path(self.cluster.folder, "oneid.proto").write_bytes(old.stdout)
-        subprocess.run(["protoc", "--python_out=.", "oneid.proto"], cwd=self.cluster.folder, check=True)
-        self.run_client("tests/integration/stock_cases.py", "Release02")

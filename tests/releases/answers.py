@@ -18,6 +18,9 @@ from outsider import BUILD, PYTHON, setting
 DATA = {"identities", "ids", "current", "traits", "counters", "channels", "metrics", "events", "sums", "last_fields",
         "measures"}
 GAINED_RIGHTS = {"analyst": ["update"]}  # the release notes announce each one
+# By command: the keys that release 0.1 had, and the names that the manual has for them. None: it has no such key.
+FORMER_KEYS = {"get": {"events": "metrics"}, "watch": {"token": "cursor"}, "segment": {"carrying": "pending"},
+               "check": {"mend": "remedy", "formerly": None}, "fix": {"mend": "remedy", "formerly": None}}
 
 
 def parsed(text):
@@ -212,6 +215,40 @@ def name_of(question):
     kind, = ASKERS.keys() & question.keys()
     what = question[kind]
     return " ".join(what) if isinstance(what, list) else f"{kind} {what}"
+
+
+def respelled(value, names):
+    """An answer with today's keys. A person's own data keeps its keys."""
+    if isinstance(value, list):
+        return [respelled(item, names) for item in value]
+    if not isinstance(value, dict):
+        return value
+    former = {names[key]: item for key, item in value.items() if names.get(key)}
+    return former | {key: item if key in DATA else respelled(item, names)
+                     for key, item in value.items() if key not in names}
+
+
+def switched(value, rules):
+    """An answer after a switch to these rules, which raises the catalogue's version by one."""
+    if isinstance(value, list):
+        return [switched(item, rules) for item in value]
+    if not isinstance(value, dict):
+        return value
+    changed = {key: rules if key == "rules" else item + 1 for key, item in value.items()
+               if key in ("rules", "catalogue") and isinstance(item, int)}
+    return {key: switched(item, rules) for key, item in value.items()} | changed
+
+
+def load(path):
+    """The recorded steps, with today's spelling of flags and keys."""
+    steps = json.loads(path.read_text("utf-8"))
+    for step in steps:
+        if args := step["ask"].get("ctl"):
+            names = FORMER_KEYS.get(args[0], {})
+            args[:] = ["--cursor-file" if arg == "--token-file" else arg for arg in args]
+            step["ask"]["varies"] = [names.get(key) or key for key in step["ask"].get("varies", ())]
+            step["answer"] = respelled(step["answer"], names)
+    return steps
 
 
 def check(c, steps):

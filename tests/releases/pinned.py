@@ -11,7 +11,7 @@ import threading
 import time
 import urllib.parse
 
-from harness import BIN, KEY, Cluster, with_clock, write_clock
+from harness import BIN, KEY, PATIENT, Cluster, with_clock, write_clock
 
 HERE = pathlib.Path(__file__).resolve().parent
 FROZEN_AT = int(datetime.datetime.fromisoformat("2026-06-15T10:00:00+08:00").timestamp())
@@ -67,6 +67,8 @@ class Receiver(http.server.BaseHTTPRequestHandler):
 
 class PinnedCluster(Cluster):
     """Use it in a `with`. Its webhooks post to `receiver`."""
+
+    switched_to: int | None = None  # the rules, if they are not those of the frozen folder
 
     def __init__(self, at, gateways=0, shards=SHARDS, **options):
         super().__init__(nodes=len(NODES), shards=shards, replicas=3, metrics=True, secure=False, gateways=gateways,
@@ -166,8 +168,33 @@ class PinnedCluster(Cluster):
 
     def serve(self):
         """Starts all processes. Returns when the leaders stay where they are, and no merge is open."""
-        self.start()
+        self.start_leaders()
+        self.settle()
+
+    def upgrade_and_serve(self) -> None:
+        """Likewise, for a folder whose rules today's programs do not serve."""
+        self.start_leaders()
+        self.upgrade()
+        self.settle()
+
+    def start_leaders(self) -> None:
+        """Starts all processes. Under rules that are not served, a gateway stays unhealthy until the switch."""
+        for i in NODES:
+            self.start_node(i)
+        self.start_router(1)
+        self.wait_serving()
+        if self.gateway_ports:
+            self.start_gateway(1)
         self.wait(self.has_wanted_leaders, "the wanted leaders lead")
+
+    def upgrade(self) -> None:
+        rules = self.switched_to = self.json("upgrade", "--yes", *PATIENT)["rules"]
+        self.wait(lambda: {replica.get("rules") for shard in self.json("status", check=False)["shards"]
+                           for replica in shard["replicas"]} == {rules}, "all replicas have switched")
+
+    def settle(self) -> None:
+        if self.gateway_ports:
+            self.wait_gateway(1)
         self.wait(lambda: self.stats()["merging"] == 0, "no merge is open")
         if STEPS_PATH in pathlib.Path(self.file).read_text() and self.gateway_ports:
             self.wait(lambda: not self.finds("automation_unattended"), "the gateway runs the automations")
