@@ -111,9 +111,9 @@ static enum error_code load(struct machine *m, struct error *err)
 {
     struct bytes value;
     uint32_t rules;
-    bool is_from_oldest;
+    bool replay_mark;
     /* First: the rules decide all other formats. */
-    enum error_code rc = rules_row_load(m, &rules, &is_from_oldest, err);
+    enum error_code rc = rules_row_load(m, &rules, &replay_mark, err);
     if (rc != ERR_OK)
         return rc;
     split_load(m);
@@ -125,7 +125,7 @@ static enum error_code load(struct machine *m, struct error *err)
     if (rc != ERR_OK)
         return rc;
     m->catalogue->rules = rules;
-    m->catalogue->is_from_oldest = is_from_oldest;
+    m->catalogue->replay_mark = replay_mark;
     import_list_load_decisions(m);
     import_queue_load(m);
     rc = map_row_load(m, err);

@@ -578,7 +578,7 @@ void tables_version_load(struct machine *m);
 void tables_version_set(struct machine *m, const struct command *c, struct arena *arena,
                         struct reply *out);
 /* rules.c: the active rules ('r' row). */
-enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *is_from_oldest,
+enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *replay_mark,
                                struct error *err);
 void rules_row_put(struct machine *m);
 void rules_switch(struct machine *m, const struct command *c, struct arena *arena,

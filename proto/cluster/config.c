@@ -48,9 +48,8 @@ struct loaded {
  * @key timezone: An IANA name. Windows such as `30d` use its days. This key and the following ones
  * form the [schema](docs/reference/schema.md).
  * @key strict (false): If true, an event is refused if any part does not fit the schema.
- * @key unreadable (`refuse`; `ignore` if 0.4 or later upgraded the cluster from 0.2): `refuse`
- * rejects an event with an unreadable amount or counter. `ignore` applies the rest, and contradicts
- * `strict: true`.
+ * @key unreadable (`refuse`): `refuse` rejects an event with an unreadable amount or counter.
+ * `ignore` applies the rest, and contradicts `strict: true`.
  * @key earliest (2000-01-01): Older events are refused. This catches times in seconds.
  * @key identities: 1 to {CONFIG_NAMESPACES_MAX} namespaces, strongest first.
  * @key traits: Up to {CONFIG_TRAITS_MAX} traits.

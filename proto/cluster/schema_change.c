@@ -626,17 +626,12 @@ static void compare_intake(const struct comparing *c, const struct cluster_confi
             CODED_AROUND(strict_changed, (1), "strict: a field that does not fit %s."),
             now->is_strict ? CODED(word_refuses_event, "refuses its event")
                            : CODED(word_left_out, "is left out"));
-    static const char *const FATES[] = {
-        [UNREADABLE_REFUSE] = "refuses its event",
-        [UNREADABLE_IGNORE] = "is left out",
-        [UNREADABLE_UNSET] =
-            CODED(word_refuses_unless_upgraded,
-                  "refuses its event, unless the cluster has switched from release 0.2")};
     if (was->unreadable != now->unreadable)
         say(c, SCHEMA_CHANGES,
             CODED_AROUND(unreadable_changed, (1),
                          "unreadable: a counter or an amount that cannot be read %s."),
-            FATES[now->unreadable]);
+            now->unreadable == UNREADABLE_IGNORE ? CODED(word_left_out, "is left out")
+                                                 : CODED(word_refuses_event, "refuses its event"));
     if (was->earliest_ms != now->earliest_ms)
         say(c, SCHEMA_CHANGES,
             CODED(earliest_changed, "earliest: the oldest accepted event date changes."));

@@ -239,7 +239,7 @@ void catalogue_encode(const struct catalogue *c, struct buf *out)
     if (c->rules != RULES_OLDEST)
         buf_put_varint(out, c->rules);
     if (c->rules >= RULES_UNREADABLE)
-        buf_put_u8(out, c->is_from_oldest);
+        buf_put_u8(out, c->replay_mark);
     if (c->rules >= RULES_IMPORTS) {
         buf_put_u32(out, c->closed_import);
         buf_put_bytes(out, buf_bytes(&c->undone_imports));
@@ -317,7 +317,7 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
     struct schema_version *own = NULL;
     uint8_t form = reader_u8(&r);
     uint64_t rules = form == FORMAT_WITH_RULES ? reader_varint(&r) : RULES_OLDEST;
-    bool is_from_oldest = rules >= RULES_UNREADABLE && rules <= RULES_NEWEST && reader_u8(&r) != 0;
+    bool replay_mark = rules >= RULES_UNREADABLE && rules <= RULES_NEWEST && reader_u8(&r) != 0;
     bool has_imports = rules >= RULES_IMPORTS && rules <= RULES_NEWEST;
     uint32_t closed = has_imports ? reader_u32(&r) : 0;
     struct bytes undone = has_imports ? reader_bytes(&r) : bytes_of(NULL, 0);
@@ -342,7 +342,7 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
         rc = catalogue_of_rows(version, own, rows, n, schema, base, out, err);
     if (rc == ERR_OK) {
         (*out)->rules = (uint32_t)rules;
-        (*out)->is_from_oldest = is_from_oldest;
+        (*out)->replay_mark = replay_mark;
         (*out)->closed_import = closed;
         (*out)->relinks_from_ms = relinks_from_ms;
         buf_put(&(*out)->undone_imports, undone.data, undone.len);

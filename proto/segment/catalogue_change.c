@@ -51,7 +51,7 @@ static enum error_code build(const struct catalogue *c, const struct change *cha
     if (rc != ERR_OK)
         return rc;
     (*out)->rules = c->rules;
-    (*out)->is_from_oldest = c->is_from_oldest;
+    (*out)->replay_mark = c->replay_mark;
     (*out)->closed_import = c->closed_import;
     (*out)->relinks_from_ms = c->relinks_from_ms;
     buf_put(&(*out)->undone_imports, c->undone_imports.data, c->undone_imports.len);
@@ -577,7 +577,7 @@ enum error_code catalogue_take_rules(struct catalogue *c, uint32_t rules, struct
     if (rc != ERR_OK)
         return rc;
     (*out)->rules = rules;
-    (*out)->is_from_oldest |= c->rules == RULES_OLDEST && rules >= RULES_UNREADABLE;
+    (*out)->replay_mark |= c->rules == RULES_OLDEST && rules >= RULES_UNREADABLE;
     return ERR_OK;
 }
 
@@ -599,11 +599,4 @@ enum error_code catalogue_decide_imports(struct catalogue *c, uint32_t closed, u
     buf_put_u32(all, undone);
     buf_put(all, r.p, reader_left(&r));
     return ERR_OK;
-}
-
-bool catalogue_ignores_unreadable(const struct catalogue *c)
-{
-    if (c->schema && c->schema->config->unreadable != UNREADABLE_UNSET)
-        return c->schema->config->unreadable == UNREADABLE_IGNORE;
-    return c->rules == RULES_OLDEST || c->is_from_oldest;
 }

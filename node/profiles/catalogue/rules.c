@@ -1,7 +1,7 @@
 /* The shard's active rules (cluster/rules.h). They are part of the catalogue, so shard 0 switches
  * first and routers carry the switch to the others.
  *
- * Row 'r': varint rules; from RULES_UNREADABLE, u8 `is_from_oldest` of the catalogue. Missing:
+ * Row 'r': varint rules; from RULES_UNREADABLE, u8 `replay_mark` of the catalogue. Missing:
  * RULES_OLDEST. */
 #include "machine_internal.h"
 
@@ -10,21 +10,21 @@ void rules_row_put(struct machine *m)
     buf_reset(&m->row);
     buf_put_varint(&m->row, m->catalogue->rules);
     if (m->catalogue->rules >= RULES_UNREADABLE)
-        buf_put_u8(&m->row, m->catalogue->is_from_oldest);
+        buf_put_u8(&m->row, m->catalogue->replay_mark);
     store_put(m->o.store, kind_key(KIND_RULES), buf_bytes(&m->row));
 }
 
-enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *is_from_oldest,
+enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *replay_mark,
                                struct error *err)
 {
     struct bytes value;
     *out = RULES_OLDEST;
-    *is_from_oldest = false;
+    *replay_mark = false;
     if (!store_get(m->o.store, kind_key(KIND_RULES), &value))
         return ERR_OK;
     struct reader r = reader_of(value);
     uint64_t rules = reader_varint(&r);
-    *is_from_oldest = rules >= RULES_UNREADABLE && rules <= RULES_NEWEST && reader_u8(&r) != 0;
+    *replay_mark = rules >= RULES_UNREADABLE && rules <= RULES_NEWEST && reader_u8(&r) != 0;
     if (!r.ok)
         return error_set(err, ERR_CORRUPT, "the row of the rules is damaged");
     *out = (uint32_t)rules;

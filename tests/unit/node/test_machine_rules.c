@@ -64,32 +64,36 @@ static void test_the_catalogue_carries_the_switch(void **state)
     world_replay(w);
 }
 
-static void expect_unreadable(struct world *w, bool is_ignored)
+/* The row counts in the digests that replicas and archives compare. */
+static void expect_mark(struct world *w, uint8_t mark)
 {
     struct bytes catalogue = define(w, "later").content;
     for (unsigned i = 1; i < WORLD_SHARDS; i++)
         assert_int_equal(carry(w, i, catalogue).status, REPLY_OK);
     world_reopen(w);
-    for (unsigned i = 0; i < WORLD_SHARDS; i++)
-        assert_int_equal(catalogue_ignores_unreadable(machine_catalogue(w->machines[i])),
-                         is_ignored);
+    for (unsigned i = 0; i < WORLD_SHARDS; i++) {
+        const uint8_t expected[] = {RULES_NEWEST, mark};
+        struct bytes row;
+        assert_true(store_get(w->stores[i], bytes_of_str("r"), &row));
+        assert_true(bytes_equal(row, bytes_of(expected, sizeof expected)));
+    }
 }
 
-static void test_a_switch_from_the_oldest_rules_goes_on_ignoring(void **state)
+static void test_a_switch_from_the_oldest_rules_marks_the_row_for_good(void **state)
 {
     struct world *w = *state;
-    assert_true(catalogue_ignores_unreadable(machine_catalogue(w->machines[0])));
+    assert_int_equal(switch_to(w, 0, RULES_OPERATIONS, version(w)).status, REPLY_OK);
+    world_reopen(w);
     assert_int_equal(switch_to(w, 0, RULES_NEWEST, version(w)).status, REPLY_OK);
-    expect_unreadable(w, true);
+    expect_mark(w, 1);
 }
 
-static void test_a_switch_from_release_0_3_goes_on_refusing(void **state)
+static void test_a_switch_by_way_of_release_0_3_leaves_no_mark(void **state)
 {
     struct world *w = *state;
     assert_int_equal(switch_to(w, 0, RULES_GROWTH, version(w)).status, REPLY_OK);
-    assert_false(catalogue_ignores_unreadable(machine_catalogue(w->machines[0])));
     assert_int_equal(switch_to(w, 0, RULES_NEWEST, version(w)).status, REPLY_OK);
-    expect_unreadable(w, false);
+    expect_mark(w, 0);
 }
 
 static void test_a_catalogue_of_later_rules_names_them(void **state)
@@ -171,13 +175,14 @@ static void test_other_days_for_an_undo_need_the_switch(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(test_the_catalogue_carries_the_switch),
-                                       TEST(test_a_switch_from_the_oldest_rules_goes_on_ignoring),
-                                       TEST(test_a_switch_from_release_0_3_goes_on_refusing),
-                                       TEST(test_other_days_for_an_undo_need_the_switch),
-                                       TEST(test_a_catalogue_of_later_rules_names_them),
-                                       TEST(test_a_state_of_a_later_release_is_no_damage),
-                                       TEST(test_a_profile_of_a_later_release_is_no_damage),
-                                       TEST(test_a_feature_that_comes_too_early_names_the_command)};
+    const struct CMUnitTest tests[] = {
+        TEST(test_the_catalogue_carries_the_switch),
+        TEST(test_a_switch_from_the_oldest_rules_marks_the_row_for_good),
+        TEST(test_a_switch_by_way_of_release_0_3_leaves_no_mark),
+        TEST(test_other_days_for_an_undo_need_the_switch),
+        TEST(test_a_catalogue_of_later_rules_names_them),
+        TEST(test_a_state_of_a_later_release_is_no_damage),
+        TEST(test_a_profile_of_a_later_release_is_no_damage),
+        TEST(test_a_feature_that_comes_too_early_names_the_command)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

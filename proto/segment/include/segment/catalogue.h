@@ -47,9 +47,11 @@ struct catalogue_entry {
 };
 
 struct catalogue {
-    uint64_t version;    /* the initial, empty catalogue has 1 */
-    uint32_t rules;      /* cluster/rules.h */
-    bool is_from_oldest; /* one switch led from RULES_OLDEST to RULES_UNREADABLE or later */
+    uint64_t version; /* the initial, empty catalogue has 1 */
+    uint32_t rules;   /* cluster/rules.h */
+    /* Decides nothing. It is a byte of the row of the rules, so a replay needs it to reach the same
+     * digest: one switch led from RULES_OLDEST to RULES_UNREADABLE or later. */
+    bool replay_mark;
     struct schema_version *schema;   /* NULL: the log has none yet */
     struct catalogue_entry *entries; /* saved segments, sorted by name */
     size_t n;
@@ -81,10 +83,6 @@ void catalogue_drop(struct catalogue *c); /* accepts NULL */
 
 /* The catalogue's schema, or an empty schema if it has none. */
 const struct schema *catalogue_schema(const struct catalogue *c);
-
-/* Does an event count without a counter or an amount that cannot be read? Unless the schema says,
- * a cluster does what it did before it ran this release (docs/internals/rules.md). */
-bool catalogue_ignores_unreadable(const struct catalogue *c);
 
 bool catalogue_has_undone(const struct catalogue *c, uint32_t import);
 
