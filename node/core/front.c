@@ -57,26 +57,13 @@ static void subscribe(struct front *f, const struct mail *m)
     *place = (struct subscriber){m->peer, m->envelope.request_id, f->turn->now};
 }
 
-/* A subscription's `items` are the newest rules of its router. One from before generations would
- * take a restored cluster's map, and keep its caches. */
-static bool is_old_router(const struct front *f, const struct envelope *e)
-{
-    return f->peers.members.generation > 0 && e->flags & ENVELOPE_MAP_SUBSCRIBE &&
-           e->items < RULES_BACKUP;
-}
-
-/* @log router_refused: A router of a release without backups asked a restored cluster for the map.
- * Action: Start it with the new release. */
+/* A subscription's `items` are the newest rules of its router. */
 static void answer_map_request(struct front *f, struct mail *m)
 {
-    if (is_old_router(f, &m->envelope)) {
-        if (!f->has_met_old_router)
-            log_event(f->turn->board->log, LOG_LEVEL_ERROR, "router_refused",
-                      "text=\"a router of an earlier release gets no map of a restored cluster: "
-                      "start it with the new release\"");
-        f->has_met_old_router = true;
-        turn_refuse(f->turn, m, ERR_MISMATCH,
-                    "a restored cluster needs routers of a later release");
+    if (m->envelope.flags & ENVELOPE_MAP_SUBSCRIBE && m->envelope.items < RULES_SERVED) {
+        struct error why;
+        peers_refuse_release(f->turn, "a router", &f->old_router_ms, &why);
+        turn_refuse(f->turn, m, why.code, why.msg);
         return;
     }
     if (m->envelope.flags & ENVELOPE_MAP_SUBSCRIBE)
@@ -192,7 +179,7 @@ static void take_bundle(struct front *f, struct mail *m)
     struct reader r = reader_of(m->envelope.body);
     node_id from = reader_u16(&r);
     r.ok = from != 0 && from == m->node && from != f->turn->board->node &&
-           !is_foreign(f, m->envelope.epoch);
+           !is_foreign(f, m->envelope.epoch) && peers_admit(&f->peers, from);
     if (r.ok && f->loop->n_loops == 1) {
         m->envelope.body = reader_take(&r, reader_left(&r));
         give_to_loop(f, 0, MAIL_BUNDLE, m);
@@ -236,7 +223,8 @@ static void take_shard_request(struct front *f, struct mail *m)
 static void take_relay(struct front *f, struct mail *m)
 {
     struct reader r = reader_of(m->envelope.body);
-    bool is_proven = m->node != 0 && reader_u16(&r) == m->node && !is_foreign(f, m->envelope.epoch);
+    bool is_proven = m->node != 0 && reader_u16(&r) == m->node &&
+                     !is_foreign(f, m->envelope.epoch) && peers_admit(&f->peers, m->node);
     f->turn->board->refused += !is_proven;
     if (is_proven && has_shard(f, m))
         give_to_shard(f, MAIL_RELAY, m);

@@ -17,9 +17,9 @@ struct subscriber {
 struct front {
     struct loop *loop;
     struct turn *turn;
-    bool has_met_old_router;
-    bool is_ready;      /* see node_is_ready */
-    struct mails ended; /* LINK_ENDED that the shards have yet to hear of */
+    msec_t old_router_ms; /* monotonic: the next complaint about one */
+    bool is_ready;        /* see node_is_ready */
+    struct mails ended;   /* LINK_ENDED that the shards have yet to hear of */
     struct peers peers;
     struct follower follower;
     struct subscriber subscribers[FRONT_SUBSCRIBERS_MAX];

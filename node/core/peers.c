@@ -119,16 +119,10 @@ static struct buf hello_message(const struct peers *p)
     return message;
 }
 
-/* A hello's `items` are the newest rules that its sender supports. Release 0.2 refuses a longer
- * body, but ignores that field, and sends 0. */
+/* A hello's `items` are the newest rules that its sender supports. */
 static uint32_t hello_items(const struct peers *p)
 {
     return members_self(&p->members)->newest_rules;
-}
-
-static uint32_t newest_rules_of(const struct mail *m, const struct hello *g)
-{
-    return m->envelope.items > g->rules ? m->envelope.items : g->rules;
 }
 
 /* The request id is the time, so a reply shows when it was asked for. */
@@ -158,11 +152,11 @@ static void send_hellos(struct peers *p)
 static enum error_code compare_rules(struct peers *p, const struct mail *m, const struct hello *g,
                                      struct error *err)
 {
-    if (newest_rules_of(m, g) < p->members.rules)
+    if (m->envelope.items < p->members.rules)
         return error_set(err, ERR_MISMATCH,
                          "node %u supports rules up to %u, and the cluster has %u: start it with "
                          "the new release",
-                         m->node, newest_rules_of(m, g), p->members.rules);
+                         m->node, m->envelope.items, p->members.rules);
     char who[16];
     (void)snprintf(who, sizeof who, "node %u", m->node);
     return rules_check(g->rules, who, err);
@@ -195,7 +189,7 @@ static void learn(struct peers *p, const struct mail *m, const struct hello *g)
     node_id from = m->node;
     struct buf request = {0};
     struct member *sender = members_find(&p->members, from);
-    sender->newest_rules = newest_rules_of(m, g);
+    sender->newest_rules = m->envelope.items;
     sender->has_map = g->epoch > 0;
     sender->heard_ms = t->now;
     bool has_tables_news = sender->tables_newest != g->tables_newest;
@@ -288,13 +282,56 @@ static bool refuse_foreign(struct peers *p, const struct mail *m)
     return true;
 }
 
+/* @log release_refused: That node or a router runs release 0.5 or older, and cannot work with this
+ * one. Action: Stop all processes, start the new release everywhere, and run `oneidctl upgrade`. */
+void peers_refuse_release(struct turn *t, const char *who, msec_t *next_ms, struct error *why)
+{
+    (void)error_set(why, ERR_MISMATCH,
+                    "%s runs release 0.5 or older, which cannot work with later nodes: stop all "
+                    "processes, and start the new release everywhere",
+                    who);
+    t->board->refused++;
+    if (t->now < *next_ms)
+        return;
+    log_event(t->board->log, LOG_LEVEL_ERROR, "release_refused", "text=\"%s\"", why->msg);
+    *next_ms = t->now + FOREIGN_MS;
+}
+
+/* False: the release is not too old. Such a node counts as unknown, so that no group adds it. */
+static bool refuse_release(struct peers *p, const struct mail *m)
+{
+    struct hello g;
+    struct error why;
+    char who[16];
+    if (m->envelope.items >= RULES_SERVED || hello_decode(m->envelope.body, &g, NULL) != ERR_OK)
+        return false;
+    struct member *sender = members_find(&p->members, m->node);
+    if (sender && sender != members_self(&p->members)) {
+        sender->newest_rules = 0;
+        sender->folder = 0;
+        sender->agrees = false;
+        board_put_members(p->turn->board, &p->members);
+    }
+    (void)snprintf(who, sizeof who, "node %u", m->node);
+    peers_refuse_release(p->turn, who, &p->foreign_ms[sender ? sender - p->members.list : 0], &why);
+    return true;
+}
+
+bool peers_admit(struct peers *p, node_id node)
+{
+    if (p->members.rules >= RULES_SERVED)
+        return true;
+    const struct member *sender = members_find(&p->members, node);
+    return sender && sender->newest_rules >= RULES_SERVED;
+}
+
 /* @log hello_refused: A node that is forming the cluster got a greeting that does not fit. Action:
  * See the text. */
 void peers_hear(struct peers *p, const struct mail *m)
 {
     struct turn *t = p->turn;
     struct error err;
-    if (!refuse_foreign(p, m) && take_hello(p, m, &err) != ERR_OK) {
+    if (!refuse_foreign(p, m) && !refuse_release(p, m) && take_hello(p, m, &err) != ERR_OK) {
         t->board->refused++;
         if (p->members.state == MEMBERS_FORMING)
             log_event(t->board->log, LOG_LEVEL_WARN, "hello_refused", "text=\"%s\"", err.msg);

@@ -31,6 +31,11 @@ struct peers {
 void peers_init(struct peers *p, struct turn *t, const struct members *members);
 /* A HELLO, which it answers, or a HELLO_REPLY. */
 void peers_hear(struct peers *p, const struct mail *m);
+/* Do the node's Raft messages count? Before the switch to RULES_SERVED only its hello shows that it
+ * runs no release that is too old. */
+bool peers_admit(struct peers *p, node_id node);
+/* Fills `why` for a process that lacks RULES_SERVED, and logs it if `*next_ms` has come. */
+void peers_refuse_release(struct turn *t, const char *who, msec_t *next_ms, struct error *why);
 /* Takes a RECORD_RULES, and has it answered with the node's status once the record is durable. */
 void peers_record_rules(struct peers *p, struct mail *request);
 void peers_saved(struct peers *p, const struct mail *save);

@@ -1,7 +1,7 @@
 /* Tells the leader which followers have stored much more than they have applied. Such a one would
  * answer nobody for a while if it led, as after it has installed a state under load.
  *
- * The sign is a bit among the features of an append's result. Earlier releases ignore it. */
+ * The sign is a bit among the features of an append's result. */
 #ifndef RAFT_LAG_H
 #define RAFT_LAG_H
 

@@ -5,7 +5,6 @@
 
 #include <base/text.h>
 #include <cluster/generation.h>
-#include <cluster/rules.h>
 #include <net/security.h>
 
 #include <stdio.h>
@@ -186,7 +185,7 @@ static bool take(struct board *b, shard_id shard, msec_t now, struct sample *x)
     const struct cluster_map *map = board_hold_map(b);
     x->is_moving = map && map->shards[shard].is_moving;
     board_release_map(map);
-    x->needs_backup = x->st.rules >= RULES_BACKUP && !epoch_is_rehearsal(atomic_load(&b->epoch));
+    x->needs_backup = !epoch_is_rehearsal(atomic_load(&b->epoch));
     x->voters = 0;
     for (size_t i = 0; x->st.is_leader && i < x->st.n_members; i++)
         x->voters += x->report.members[i].role == ONEID__V1__STATUS_ROLE__STATUS_VOTER;

@@ -266,7 +266,6 @@ void host_close(struct host *h)
     log_writer_close(h->log_writer);
     workers_close(&h->workers);
     http_stop(h->http);
-    state_jobs_leave(&h->process);
     node_close(h->node);
     process_close(&h->process);
     shared_log_close(&h->log);

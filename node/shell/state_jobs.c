@@ -9,7 +9,6 @@
 #include "transfer/copy_files.h"
 
 #include <base/heap.h>
-#include <cluster/rules.h>
 #include <profiles/split.h>
 
 /* Entry by entry, because the state may turn out to be cold meanwhile. */
@@ -140,19 +139,4 @@ void state_jobs_find_foreign(struct process *p, struct mail *m)
     if (s)
         state_slot_release(&p->states[m->shard]);
     process_post(p, m);
-}
-
-void state_jobs_leave(struct process *p)
-{
-    for (shard_id i = 0; p->states && i < CLUSTER_SHARDS_MAX; i++) {
-        const struct state *s = p->states[i].state;
-        struct error err;
-        if (s && machine_rules(s->machine) == RULES_OLDEST &&
-            store_make_plain(s->store, &err) != ERR_OK)
-            log_event(
-                p->log, LOG_LEVEL_WARN, "fold_postponed",
-                "shard=%u action=\"to go back to release 0.2, start and stop this one again\" "
-                "text=\"%s\"",
-                i, err.msg);
-    }
 }

@@ -13,8 +13,4 @@ void state_jobs_retire(struct process *p, struct mail *m);
 void state_jobs_find_copies(struct process *p, struct mail *m);
 void state_jobs_find_foreign(struct process *p, struct mail *m);
 
-/* No job: when all threads have ended. Until the cluster is upgraded, it folds all runs, so that
- * release 0.2 can open the folder. */
-void state_jobs_leave(struct process *p);
-
 #endif

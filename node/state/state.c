@@ -1,7 +1,6 @@
 #include <state/state.h>
 
 #include <base/alloc.h>
-#include <cluster/rules.h>
 #include <profiles/split.h>
 #include <segment_index/watch.h>
 #include <segment/catalogue.h>
@@ -36,12 +35,6 @@ static void on_change(void *ctx, const struct index_op *op)
         index_apply(s->index, op);
 }
 
-static void allow_row_files(struct state *s)
-{
-    index_allow_row_files(
-        s->index, machine_rules(s->machine) > RULES_OLDEST ? INDEX_ROW_FILE_LEAST_BYTES : 0);
-}
-
 struct rebuild {
     struct index *index;
     const char *path; /* NULL: the index has no files */
@@ -63,7 +56,6 @@ static void fill_index(struct state *s, const char *path, const char *why)
         log_event(s->options.log, LOG_LEVEL_WARN, "index_rebuild", "shard=%u why=\"%s\"",
                   s->options.shard, why);
     s->index_loaded = s->applied;
-    allow_row_files(s);
     machine_rebuild(s->machine, on_rebuilt, &(struct rebuild){s->index, path});
 }
 
@@ -194,6 +186,7 @@ static enum error_code new_index(struct state *s, struct error *err)
     if (!s->index)
         return error_set(err, ERR_NOMEM, "index");
     (void)index_switch_rules(s->index, machine_rules(s->machine));
+    index_allow_row_files(s->index, INDEX_ROW_FILE_LEAST_BYTES);
     index_set_transitions_max(s->index, s->options.watch_transitions);
     if (s->tables)
         index_set_tables(s->index, s->tables);
@@ -451,7 +444,6 @@ enum error_code state_apply_all(struct state *s, struct committed *list, struct 
 
 void state_freeze(struct state *s, bool is_whole)
 {
-    allow_row_files(s);
     index_freeze(s->index, is_whole);
     store_freeze(s->store, s->applied);
 }

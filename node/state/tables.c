@@ -3,7 +3,6 @@
 #include <base/alloc.h>
 #include <base/order.h>
 #include <cluster/generation.h>
-#include <cluster/rules.h>
 #include <profiles/split.h>
 #include <profiles/tables.h>
 #include <proto/table_rows.h>
@@ -29,7 +28,7 @@ static void put_changes(struct machine *m, uint64_t after, uint64_t oldest, stru
 
 struct copy_range state_tables_of_rows(struct machine *m)
 {
-    uint64_t newest = machine_rules(m) >= RULES_TABLES ? machine_table_version(m) : 0;
+    uint64_t newest = machine_table_version(m);
     if (newest == 0)
         return (struct copy_range){0};
     return (struct copy_range){.oldest = machine_table_oldest(m),

@@ -376,7 +376,7 @@ bool stack_is_packed(const struct stack *s)
 
 /* --- checkpoints --- */
 
-/* The base gets a generation before it has runs, so that release 0.2 refuses it. */
+/* The base gets a generation before it has runs: without one it stands for the whole state. */
 static enum error_code make_young(struct fileset *f, const struct stack *s, struct error *err)
 {
     const struct level *below = stack_top(s, OLD);
@@ -492,10 +492,4 @@ bool fileset_retire(struct fileset *f)
         trickle_close(fd);
     }
     return is_none_left;
-}
-
-enum error_code fileset_make_plain(struct fileset *f, struct error *err)
-{
-    assert(!f->now.level[OLD].file && !f->now.level[YOUNG].file);
-    return restamp(&f->now.level[BASE], 0, err);
 }

@@ -95,7 +95,5 @@ bool fileset_seal(struct fileset *f);
 enum error_code fileset_take_fold(struct fileset *f, struct row_table *table, struct error *err);
 /* Closes and frees the replaced files, which may take long. False: some are still held. */
 bool fileset_retire(struct fileset *f);
-/* Stamps a base without runs with the oldest format. */
-enum error_code fileset_make_plain(struct fileset *f, struct error *err);
 
 #endif

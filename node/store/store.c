@@ -624,19 +624,6 @@ bool store_retire(struct store *s)
     return fileset_retire(s->files);
 }
 
-enum error_code store_make_plain(struct store *s, struct error *err)
-{
-    enum error_code rc = ERR_OK;
-    for (bool is_all = false; rc == ERR_OK && !is_all;) {
-        is_all = fileset_seal(s->files);
-        for (bool is_done = false; rc == ERR_OK && !is_done;)
-            rc = store_fold_step(s, STORE_FOLD_STEP_BYTES, &is_done, err);
-        store_refresh(s);
-        (void)store_retire(s); /* the next shard needs the space */
-    }
-    return rc == ERR_OK ? fileset_make_plain(s->files, err) : rc;
-}
-
 /* --- copies --- */
 
 enum error_code store_copy_to(struct store *s, const char *path, uint64_t *applied,

@@ -2,7 +2,6 @@
 
 #include <base/alloc.h>
 #include <base/order.h>
-#include <cluster/rules.h>
 #include <segment_index/watch.h>
 #include <segment/catalogue.h>
 
@@ -28,8 +27,7 @@ static void note_state(struct applier *a)
     const struct state *s = a->state;
     a->applied = s->applied;
     a->time_ms = machine_clock(s->machine);
-    if (machine_rules(s->machine) >= RULES_BACKUP)
-        raise_clock(a, a->time_ms > 0 ? a->time_ms : 1);
+    raise_clock(a, a->time_ms > 0 ? a->time_ms : 1);
     a->today = machine_today(s->machine);
     a->split = *machine_split(s->machine);
     a->mirror = *machine_mirror(s->machine);

@@ -65,7 +65,7 @@ void check_peers_answered(struct check_peers *k, const struct mail *reply)
         reply_decode(e->body, 1, &k->group->turn->scratch, &r, &n, &err) != ERR_OK)
         return;
     if (r->status == REPLY_BUSY) {
-        if (r->profile == 0 || r->profile != p->steps) /* an earlier release counts no steps */
+        if (r->profile != p->steps)
             p->worked_ms = p->heard_ms;
         p->steps = r->profile;
         return;

@@ -1,7 +1,6 @@
 #include "checkpoint.h"
 
 #include <base/hash.h>
-#include <cluster/rules.h>
 
 enum {
     STARVED_SHARE = 8,
@@ -178,9 +177,7 @@ void checkpoint_begin(struct checkpoint *c)
     struct applier *a = c->applier;
     if (c->phase != CHECKPOINT_IDLE || c->is_last || !a->is_published || !is_due(c))
         return;
-    /* Release 0.2 reads only a whole index. */
-    state_freeze(a->state,
-                 c->wants_whole_index || machine_rules(a->state->machine) == RULES_OLDEST);
+    state_freeze(a->state, c->wants_whole_index);
     c->wants_whole_index = false;
     /* That of a new index comes before a follower learns what it must replay. */
     c->has_ended_replay = c->has_ended_replay || (!a->backlog && !a->has_new_index);

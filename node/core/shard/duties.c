@@ -67,11 +67,10 @@ static void propose_for_cluster(struct duties *d, const struct cluster_map *map)
     struct proposals p;
     p.turn = w->group->turn;
     p.n = 0;
-    uint32_t rules = p.turn->board->rules; /* of the founders; release 0.2 knows no such field */
     if (!w->applier->has_schema)
         p.list[p.n++] = (struct command){.type = COMMAND_SCHEMA,
                                          .content = p.turn->board->config->schema_text,
-                                         .rules = rules > RULES_OLDEST ? rules : 0};
+                                         .rules = p.turn->board->rules /* of the founders */};
     if (map) {
         add_split(d, &p, map);
         add_settled(&p, map);

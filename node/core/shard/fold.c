@@ -92,9 +92,8 @@ static bool is_between_runs(const struct checkpoint *c)
 static enum store_packing choose_packing(struct fold *f, const struct store *store)
 {
     struct turn *t = turn_of(f);
-    uint32_t rules = machine_rules(f->checkpoint->applier->state->machine);
-    if (rules < RULES_PACKED)
-        return STORE_PACK_NONE;
+    if (machine_rules(f->checkpoint->applier->state->machine) < RULES_SERVED)
+        return STORE_PACK_NONE; /* until the switch, the files keep their format */
     bool is_wanted = store_wants_packing(store);
     uint64_t rows = store_reads(store).rows;
     if (!is_wanted || f->quiet_ms == 0 || rows - f->quiet_rows > QUIET_ROWS) {
@@ -109,7 +108,7 @@ static enum store_packing choose_packing(struct fold *f, const struct store *sto
         f->quiet_checkpoint = checkpoint_ask(f->checkpoint);
     if (f->quiet_checkpoint && f->checkpoint->done >= f->quiet_checkpoint)
         return STORE_PACK_ANY;
-    return rules >= RULES_RESTED ? STORE_PACK_RESTED : STORE_PACK_LARGE;
+    return STORE_PACK_RESTED;
 }
 
 static void begin_if_due(struct fold *f, struct store *store)

@@ -406,20 +406,6 @@ void group_shed(struct group *g, uint64_t durable)
 
 /* --- events --- */
 
-/* A node records rules only once all nodes support them. */
-static void use_witnesses(struct group *g)
-{
-    if (g->turn->board->rules >= RULES_OPERATIONS)
-        replica_use_witnesses(g->replica, g->turn->now - g->paused_ms);
-}
-
-static void use_leases(struct group *g)
-{
-    const struct board *b = g->turn->board;
-    if (b->config->has_leases && b->rules >= RULES_SPEED)
-        replica_use_leases(g->replica);
-}
-
 /* All shards share the disk, and the only witness of this one may be down. */
 static void heed_losses(struct group *g)
 {
@@ -459,7 +445,7 @@ void group_start(struct group *g, struct replica *replica)
     struct replica_effects effects;
     struct replica_status st;
     g->replica = replica;
-    use_witnesses(g);
+    replica_use_witnesses(replica, g->turn->now - g->paused_ms);
     (void)replica_start(replica, group_wake(g), &effects);
     replica_get_status(replica, &st);
     g->replay_bytes = st.cached_bytes;
@@ -545,9 +531,8 @@ void group_tick(struct group *g)
     struct replica_effects effects;
     heed_losses(g);
     tell_loss(g);
-    use_leases(g);
-    if (!g->is_quiet)
-        use_witnesses(g);
+    if (g->turn->board->config->has_leases)
+        replica_use_leases(g->replica);
     if (g->is_quiet || g->turn->now + 1 < timeout_ms(g))
         return; /* + 1: after an event in this turn, the replica names the next millisecond */
     if (g->role.leader && (!g->turn->is_tick || quiet_leader(g)))

@@ -44,12 +44,12 @@ void pulls_abandon(struct pulls *p)
 /* The folder records new rules before the shards get them. */
 static enum error_code check_rules(const struct turn *t, const struct state *s, struct error *err)
 {
-    if (machine_rules(s->machine) < RULES_BACKUP && t->board->rules >= RULES_BACKUP)
+    if (machine_rules(s->machine) < RULES_SERVED && t->board->rules >= RULES_SERVED)
         return error_set(err, ERR_UNAVAILABLE,
                          "the shard does not have rules %d yet: start a router, and finish "
                          "'oneidctl upgrade'",
-                         RULES_BACKUP);
-    return rules_require(machine_rules(s->machine), RULES_BACKUP, "a backup", err);
+                         RULES_SERVED);
+    return rules_require(machine_rules(s->machine), RULES_SERVED, "a backup", err);
 }
 
 /* A mark moves the clock even while that is ahead of the cluster's time. The marks of all shards

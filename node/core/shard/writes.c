@@ -11,14 +11,13 @@ enum {
     MEMTABLE_OVERFLOW = 4    /* times the limit: writes are refused until a checkpoint ends */
 };
 
-/* A router that has not heard a clock yet learns it from this answer, and asks again. One of an
- * older release never does, so it cannot log an effect before its cause. */
+/* A router that has not heard a clock yet learns it from this answer, and asks again. */
 static void refuse_without_clock(struct writes *w, struct mail *request)
 {
     struct turn *t = w->group->turn;
     struct reply again = {.status = REPLY_ERROR,
                           .error = ERR_BUSY,
-                          .text = bytes_of_str("the router has sent no clock: upgrade it")};
+                          .text = bytes_of_str("the router has sent no clock: retry")};
     struct batch *b = batch_take(&t->spare);
     struct error err;
     batch_begin_entry(b, 0);

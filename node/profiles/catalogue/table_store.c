@@ -178,7 +178,7 @@ struct table_state *table_state_of(struct tables_head *h, name_id table)
 void tables_load_summary(struct machine *m)
 {
     struct tables_head h = {0};
-    if (m->map && machine_rules(m) >= RULES_TABLES)
+    if (m->map)
         table_head_get(m, &h);
     summarize(m, &h);
 }

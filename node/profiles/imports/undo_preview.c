@@ -325,12 +325,10 @@ static void pack_figures(struct previewing *v, struct buf *out)
     generated_pack(&figures->base, out);
 }
 
-/* Returns the cursor of the next page. Under older rules a page ends only with a row, because the
- * next leader may know no other cursor. */
+/* Returns the cursor of the next page. */
 static uint64_t try_pages(struct previewing *v, const struct command *c)
 {
     struct import_page page = {.next = (uint32_t)c->cursor};
-    const bool may_end_in_row = machine_rules(v->m) >= RULES_BOUNDED;
     uint64_t done = c->cursor >> CURSOR_DONE_SHIFT;
     size_t n = 0;
     do {
@@ -338,7 +336,7 @@ static uint64_t try_pages(struct previewing *v, const struct command *c)
         page = import_queue_page(v->m, c->import, place);
         struct arena_mark mark = arena_mark(&v->m->scratch);
         for (; done < page.people.len / sizeof(one_id); done++, n++) {
-            if (may_end_in_row && v->bytes >= PAGE_BYTES)
+            if (v->bytes >= PAGE_BYTES)
                 return done << CURSOR_DONE_SHIFT | place;
             try_person(v, bytes_load_u64(page.people.data + done * sizeof(one_id)));
             arena_rewind(&v->m->scratch, mark);

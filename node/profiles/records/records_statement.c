@@ -105,7 +105,7 @@ static void tell_doubts(struct telling *t, const struct record_counter *c)
 {
     const struct standing *s = t->standing;
     struct record_counter own;
-    if (s->state != STANDING_STANDS || machine_rules(t->m) < RULES_SPENDS)
+    if (s->state != STANDING_STANDS)
         return;
     if (c->is_spent && standing_still_spent(s, c->id) > 0)
         put_entry(t, c, 0, s->refunds[s->n_refunds - 1].version, " (still spent)");
@@ -118,8 +118,7 @@ static void tell_doubts(struct telling *t, const struct record_counter *c)
 static bool is_second_gift(const struct telling *t, const struct sheet_group *g,
                            const struct sheet_version *v)
 {
-    return v > g->versions && v->owner != v[-1].owner && runs_is_step(t->m, t->sheet->event) &&
-           machine_rules(t->m) >= RULES_SPENDS;
+    return v > g->versions && v->owner != v[-1].owner && runs_is_step(t->m, t->sheet->event);
 }
 
 /* `told` is the amount at the record's first rating. */

@@ -171,7 +171,7 @@ static void check_imports(struct checking *c, const struct profile *p)
 {
     struct listing l = {&p->rec, false};
     bool lacks_queue = false;
-    if (machine_rules(c->m) < RULES_IMPORTS || profile_is_foreign(c->m, p->id))
+    if (profile_is_foreign(c->m, p->id))
         return;
     layers_each_import(c->m, &p->rec, seek_import, &l);
     for (size_t at = 0; at < p->rec.imports.len; at += RECORD_IMPORT_SIZE)
@@ -439,7 +439,7 @@ bool machine_check(struct machine *m, const struct machine_walk *walk, struct ar
                    struct reply *out)
 {
     struct checking c = {.m = m, .arena = arena, .walk = walk};
-    c.has_sums = walk && machine_rules(m) >= RULES_BACKUP;
+    c.has_sums = walk != NULL;
     *out = (struct reply){.status = REPLY_OK};
     store_view_on_damage(m->o.store, on_damaged, &c);
     walk_rows(&c);

@@ -378,11 +378,9 @@ static void take_refused(struct resharding *g)
     free(numbers);
 }
 
-/* Earlier releases leave them behind, and all machines of a restore must build the same rows. */
 static void take_allowances(struct resharding *g, struct bytes key, struct bytes value)
 {
-    if (machine_rules(g->to) >= RULES_KINDS && g->to->o.shard == MAP_AUTHORITY &&
-        g->from->o.shard == MAP_AUTHORITY)
+    if (g->to->o.shard == MAP_AUTHORITY && g->from->o.shard == MAP_AUTHORITY)
         store_put(g->to->o.store, key, value);
 }
 

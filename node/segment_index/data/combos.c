@@ -106,20 +106,6 @@ void combos_reuse(struct combos *c)
     c->first_free = 0;
 }
 
-void combos_close_gaps(struct mem *m, struct combos *c, uint32_t *numbers)
-{
-    const uint32_t old_n = c->n;
-    c->n = 0;
-    for (uint32_t i = 0; i < old_n; i++) {
-        if (c->marks[i] == COMBO_FREE)
-            continue;
-        memmove(tuple_of(c, c->n), tuple_of(c, i), tuple_bytes(c));
-        c->marks[c->n] = COMBO_USED;
-        numbers[i] = c->n++;
-    }
-    rehash(m, c, c->n_slots);
-}
-
 size_t combos_bytes(const struct combos *c)
 {
     return c->cap * (tuple_bytes(c) + 1) + c->n_slots * sizeof *c->slots;

@@ -27,8 +27,6 @@ void combos_skip(struct mem *m, struct combos *c);
 /* Likewise, its number is given again after combos_reuse. */
 void combos_free(struct combos *c, uint32_t combo);
 void combos_reuse(struct combos *c);
-/* Moves the combinations into the free numbers, and sets the new number of each old one. */
-void combos_close_gaps(struct mem *m, struct combos *c, uint32_t *numbers);
 size_t combos_bytes(const struct combos *c);
 void combos_close(struct mem *m, struct combos *c);
 

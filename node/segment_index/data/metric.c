@@ -590,17 +590,6 @@ uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped)
     return bytes;
 }
 
-void metric_chunk_renumber(struct metric_chunk *c, enum metric_side side, const uint32_t *numbers,
-                           uint32_t n)
-{
-    for (uint32_t k = 0; k < c->n; k++) {
-        for (uint32_t i = 0; i < c->blocks[k].n; i++) {
-            const uint32_t old = metric_combo_at(&c->blocks[k], side, i);
-            store_combo(&c->blocks[k], side, i, numbers[old < n ? old : 0]);
-        }
-    }
-}
-
 static void add_positions(struct mem *m, uint64_t **to, const uint64_t *positions)
 {
     if (!*to)

@@ -160,9 +160,6 @@ struct metric_chunk metric_partition_view(const struct metric_chunk *c, uint32_t
 void metric_chunk_drop_totals(struct mem *m, struct metric_chunk *c, uint32_t at, uint32_t n);
 /* May it have mapped rows that do not count? */
 bool metric_chunk_has_gone(const struct metric_chunk *c);
-/* Gives rows in RAM the combination `numbers[old]`, which is not greater. */
-void metric_chunk_renumber(struct metric_chunk *c, enum metric_side side, const uint32_t *numbers,
-                           uint32_t n);
 /* The bytes of its mapped rows, or of those in RAM. */
 uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped);
 /* One block in RAM with the rows that count; `n` > 0 blocks of one day. */

@@ -1,5 +1,4 @@
-/* Forgets the combinations and texts that no row uses. The others keep their numbers if
- * row files have them. Without row files no gap is left, because release 0.2 would refuse it. */
+/* Forgets the combinations and texts that no row uses. The others keep their numbers. */
 #include "metric.h"
 
 enum {
@@ -74,29 +73,6 @@ static void drop_unused_values(struct mem *m, const struct combos *c, uint32_t p
     (void)mem_resize(m, used, bytes, 0);
 }
 
-static bool is_all_in_ram(const struct metric *x)
-{
-    for (uint32_t i = 0; i < x->n_chunks; i++) {
-        const struct metric_chunk *c = &x->chunks[i];
-        bool has_file = metric_chunk_bytes(c, true) > 0;
-        for (uint32_t k = 0; k < c->n_partitions; k++)
-            has_file |= c->partitions[k].is_sealed;
-        if (has_file)
-            return false;
-    }
-    return true;
-}
-
-static void close_gaps(struct mem *m, struct metric *x, enum metric_side side)
-{
-    const uint32_t old_n = x->combos[side].n;
-    uint32_t *numbers = mem_resize_zero(m, NULL, 0, old_n * sizeof *numbers);
-    combos_close_gaps(m, &x->combos[side], numbers);
-    for (uint32_t i = 0; i < x->n_chunks; i++)
-        metric_chunk_renumber(&x->chunks[i], side, numbers, old_n);
-    (void)mem_resize(m, numbers, old_n * sizeof *numbers, 0);
-}
-
 static void drop_unseen(struct mem *m, struct metric *x, enum metric_side side)
 {
     struct combos *c = &x->combos[side];
@@ -108,8 +84,6 @@ static void drop_unseen(struct mem *m, struct metric *x, enum metric_side side)
     }
     c->n_unseen = 0;
     combos_reuse(c);
-    if (is_all_in_ram(x))
-        close_gaps(m, x, side);
     for (uint32_t place = c->first; place < c->first + c->width; place++)
         drop_unused_values(m, c, place, &x->values[place]);
 }

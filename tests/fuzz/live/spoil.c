@@ -136,7 +136,7 @@ static void put_forged_peer(struct hostile *h, const struct target *to, struct b
 static void put_hello(struct hostile *h, uint64_t cluster, node_id node, struct buf *out)
 {
     struct buf hello = {0};
-    struct envelope e = {.type = MESSAGE_HELLO, .request_id = h->request_id};
+    struct envelope e = {.type = MESSAGE_HELLO, .request_id = h->request_id, .items = RULES_NEWEST};
     size_t offset = envelope_begin(out);
     buf_put_u8(&hello, HELLO_VERSION);
     buf_put_u64(&hello, cluster);

@@ -258,6 +258,14 @@ void rig_pass(node_id node, enum mail_kind kind)
     rig_run(0);
 }
 
+static void found_earlier(struct members *m, uint32_t rules)
+{
+    m->state = MEMBERS_FOUNDER;
+    m->rules = rules;
+    for (size_t i = 0; i < m->n; i++)
+        m->list[i].founder = members_self(m)->folder;
+}
+
 static void make_nodes(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules,
                        const struct node_limits *limits)
 {
@@ -283,7 +291,10 @@ static void make_nodes(unsigned n_shards, unsigned n_replicas, uint16_t n_loops,
     rig.now = 1000;
     for (node_id id = 1; id <= RIG_NODES; id++) {
         members_init(&members, &rig.slots, id, 7);
-        members.list[0].newest_rules = rules;
+        if (rules >= RULES_SERVED)
+            members.list[0].newest_rules = rules;
+        else
+            found_earlier(&members, rules);
         rig.nodes[id].core = node_open(&(struct node_options){
             .config = rig.config,
             .slots = &rig.slots,

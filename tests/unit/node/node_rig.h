@@ -49,7 +49,8 @@ extern struct rig {
 
 /* Runs until all shards are quiet and led where the map says. */
 void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops);
-/* The same with founders that announce these rules as their newest. */
+/* The same with founders that announce these rules as their newest. Below RULES_SERVED, an earlier
+ * release has founded the folders with them. */
 void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules);
 /* The same with two loops and these limits. */
 void rig_open_with_limits(unsigned n_shards, unsigned n_replicas, struct node_limits limits);

@@ -360,8 +360,9 @@ static void live(uint64_t *durable)
         end_fold();
         (void)store_retire(store);
     }
-    while (store_make_plain(store, NULL) == ERR_DISK_FULL)
-        ;
+    (void)store_fold_begin(store);
+    end_fold();
+    (void)store_retire(store);
 }
 
 static void test_a_crash_at_every_step_loses_no_checkpoint(void **state)
@@ -428,7 +429,7 @@ static void test_a_fold_makes_room_for_a_checkpoint_that_failed(void **state)
     assert_rows(store);
 }
 
-static void test_only_a_plain_base_stands_for_the_state(void **state)
+static void test_a_base_with_runs_is_no_copy(void **state)
 {
     (void)state;
     struct store_options o = {.map_bytes = MAP_BYTES, .cluster_id = 1};
@@ -438,10 +439,6 @@ static void test_only_a_plain_base_stands_for_the_state(void **state)
     write_round();
     assert_int_equal(store_check_copy(&o, tempdir_path(dir, "data.mdb"), &applied, NULL),
                      ERR_CORRUPT);
-    assert_int_equal(store_make_plain(store, NULL), ERR_OK);
-    assert_int_equal(store_check_copy(&o, tempdir_path(dir, "data.mdb"), &applied, NULL), ERR_OK);
-    assert_int_equal(applied, 2);
-    assert_false(has_file("runs-2.mdb"));
 }
 
 static void move_file(const char *from, const char *to)
@@ -638,7 +635,7 @@ int main(void)
         TEST(test_a_full_disk_at_every_step_can_be_outwaited),
         TEST(test_a_crash_at_every_step_loses_no_checkpoint),
         TEST(test_a_fold_makes_room_for_a_checkpoint_that_failed),
-        TEST(test_only_a_plain_base_stands_for_the_state),
+        TEST(test_a_base_with_runs_is_no_copy),
         TEST(test_files_that_do_not_belong_together_are_refused),
         TEST(test_a_copy_replaces_base_and_runs_at_once),
         TEST(test_damage_is_not_folded_or_copied),

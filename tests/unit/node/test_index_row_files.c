@@ -191,22 +191,6 @@ static void test_a_forgotten_combination_gives_its_number_to_the_next(void **sta
     tempdir_remove(f.dir);
 }
 
-static void test_without_row_files_a_scrub_leaves_no_free_number(void **state)
-{
-    struct rig *r = *state;
-    uint32_t cursor = 0;
-    for (one_id m = 1; m <= 2; m++) {
-        rig_add(r, m);
-        rig_order(r, m, RIG_TODAY, 1, 0, m == 1 ? "secret" : "tea", NULL);
-    }
-    rig_remove(r, 1);
-    while (index_scrub(r->ix, &cursor, false) != INDEX_SCRUB_DONE)
-        continue;
-    rig_publish(r);
-    assert_int_equal(r->ix->core.events[0].metric.combos[METRIC_OWN].n, 1);
-    assert_int_equal(rig_count(r, "count(order where category = tea, 1d) = 1"), 1);
-}
-
 static void test_rows_that_watches_read_count_as_work(void **state)
 {
     struct folder f = begin(*state);
@@ -432,7 +416,6 @@ int main(void)
         TEST(test_rows_that_are_gone_stay_so_after_a_start),
         TEST(test_a_bad_or_missing_file_refuses_the_index),
         TEST(test_a_forgotten_combination_gives_its_number_to_the_next),
-        TEST(test_without_row_files_a_scrub_leaves_no_free_number),
         TEST(test_rows_that_watches_read_count_as_work),
         TEST(test_new_and_late_rows_leave_the_files_of_other_days_alone),
         TEST(test_a_partition_that_does_not_fit_the_disk_leaves_no_files),

@@ -401,19 +401,17 @@ static void test_restore_into_other_shards(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_a_restore_keeps_the_use_of_allowances_from_rules_25(void **state)
+static void test_a_restore_keeps_the_use_of_allowances(void **state)
 {
     const struct kind_info *k = &KINDS[KIND_PLACE_ALLOWANCES];
     (void)state;
-    for (uint32_t rules = RULES_KINDS - 1; rules <= RULES_KINDS; rules++) {
-        struct samples s = samples_open(rules);
-        struct store *one;
-        restore(s.w, 1, &one);
-        assert_int_equal(rows_in_world(k, s.w), 1);
-        assert_int_equal(rows_in(k, one), rules >= RULES_KINDS);
-        store_close(one);
-        samples_close(&s);
-    }
+    struct samples s = samples_open(RULES_SERVED);
+    struct store *one;
+    restore(s.w, 1, &one);
+    assert_int_equal(rows_in_world(k, s.w), 1);
+    assert_int_equal(rows_in(k, one), 1);
+    store_close(one);
+    samples_close(&s);
 }
 
 /* --- check --- */
@@ -531,7 +529,7 @@ int main(void)
         TEST(test_erase),
         TEST(test_split),
         TEST(test_restore_into_other_shards),
-        cmocka_unit_test(test_a_restore_keeps_the_use_of_allowances_from_rules_25),
+        cmocka_unit_test(test_a_restore_keeps_the_use_of_allowances),
         TEST(test_check_misses_rows_unless_it_only_verifies_checksums),
         TEST(test_check_finds_a_damaged_row_of_each_kind),
     };

@@ -81,16 +81,6 @@ static void test_a_write_without_a_clock_only_learns_it(void **state)
     assert_int_equal(ask(holder(0), 0, WRITE, a.clock_ms).reply.status, REPLY_OK);
 }
 
-static void test_older_rules_neither_tell_nor_need_a_clock(void **state)
-{
-    (void)state;
-    rig_open_with_rules(1, 3, 1, RULES_BACKUP - 1);
-    struct rig_answer a = ask(holder(0), 0, WRITE, 0);
-    assert_int_equal(a.reply.status, REPLY_OK);
-    assert_int_equal(a.clock_ms, 0);
-    assert_int_equal(ask(holder(0), 0, READ, 0).clock_ms, 0);
-}
-
 static msec_t time_at(size_t i)
 {
     return board_time_ms(node_board(rig.nodes[holder(i)].core), rig.now);
@@ -143,7 +133,6 @@ int main(void)
                                   rig_close),
         cmocka_unit_test_teardown(test_the_clock_rises_before_a_worker_applies, rig_close),
         cmocka_unit_test_teardown(test_a_write_without_a_clock_only_learns_it, rig_close),
-        cmocka_unit_test_teardown(test_older_rules_neither_tell_nor_need_a_clock, rig_close),
         cmocka_unit_test_teardown(test_a_write_waits_until_its_node_knows_the_time, rig_close),
         cmocka_unit_test_teardown(test_without_the_time_only_the_first_writes_wait, rig_close),
         cmocka_unit_test_teardown(test_hellos_that_have_waited_turn_no_time_back, rig_close),

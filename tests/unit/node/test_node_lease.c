@@ -1,13 +1,11 @@
 /* Leases in the node's core. Node 1 leads the only shard. */
 #include "node_rig.h"
 
-#include <cluster/rules.h>
-
 static const struct command STATS = {.type = COMMAND_STATS};
 
-static void open_with_leases(uint32_t rules)
+static void open_with_leases(void)
 {
-    rig_open_with_rules(1, 3, 1, rules);
+    rig_open(1, 3, 1);
     rig.config->has_leases = true;
     rig_write(1, 0);
     rig_run(100);
@@ -41,25 +39,17 @@ static unsigned read_steadily(void)
 static void test_steady_reads_cost_only_heartbeats(void **state)
 {
     (void)state;
-    open_with_leases(RULES_SPEED);
+    open_with_leases();
     assert_in_range(read_steadily(), 2 * 19, 2 * 22);
     assert_in_range(lease_reads(), 200, 201);
     rig_run(1000);
     assert_int_equal(metric_read(&node_board(rig.nodes[1].core)->shards[0].metrics.is_quiet), 1);
 }
 
-static void test_older_rules_have_no_leases(void **state)
-{
-    (void)state;
-    open_with_leases(RULES_SPEED - 1);
-    assert_true(read_steadily() >= 200);
-    assert_int_equal(lease_reads(), 0);
-}
-
 static void test_a_lease_ends_while_the_machine_is_suspended(void **state)
 {
     (void)state;
-    open_with_leases(RULES_SPEED);
+    open_with_leases();
     (void)read_steadily();
     rig.nodes[1].is_cut_off = true;
     assert_int_equal(read_once(), ERR_OK);
@@ -71,7 +61,7 @@ static void test_a_lease_ends_while_the_machine_is_suspended(void **state)
 static void test_a_lease_ends_while_the_shard_is_quiet(void **state)
 {
     (void)state;
-    open_with_leases(RULES_SPEED);
+    open_with_leases();
     (void)read_steadily();
     rig_run(5000);
     rig.nodes[1].is_cut_off = true;
@@ -81,7 +71,7 @@ static void test_a_lease_ends_while_the_shard_is_quiet(void **state)
 static void test_a_dead_leader_is_replaced_when_its_lease_is_over(void **state)
 {
     (void)state;
-    open_with_leases(RULES_SPEED);
+    open_with_leases();
     (void)read_steadily();
     rig.nodes[1].is_cut_off = true;
     for (node_id id = 2; id <= 3; id++) {
@@ -101,7 +91,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_steady_reads_cost_only_heartbeats, rig_close),
-        cmocka_unit_test_teardown(test_older_rules_have_no_leases, rig_close),
         cmocka_unit_test_teardown(test_a_lease_ends_while_the_machine_is_suspended, rig_close),
         cmocka_unit_test_teardown(test_a_lease_ends_while_the_shard_is_quiet, rig_close),
         cmocka_unit_test_teardown(test_a_dead_leader_is_replaced_when_its_lease_is_over, rig_close),

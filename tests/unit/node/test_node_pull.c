@@ -198,11 +198,11 @@ static void test_entries_on_the_disk_come_by_a_job_while_the_shard_serves(void *
 
 /* --- marks --- */
 
-static void test_a_mark_needs_rules_10_and_the_leader(void **state)
+static void test_a_mark_needs_served_rules_and_the_leader(void **state)
 {
     (void)state;
     Oneid__V1__ArchiveMark m = {GENERATED(archive_mark), .archive = 5, .is_claim = true};
-    rig_open_with_rules(1, 3, 1, RULES_BACKUP - 1);
+    rig_open_with_rules(1, 3, 1, RULES_SERVED - 1);
     uint64_t before = applied();
     assert_int_equal(refusal(1, (Oneid__V1__Pull){.mark = &m}), ERR_CONFLICT);
     assert_int_equal(refusal(2, (Oneid__V1__Pull){.mark = &m}), ERR_NOT_LEADER);
@@ -241,13 +241,23 @@ static msec_t mark_in_place(uint64_t archive, Oneid__V1__ArchivePrune prune)
         ->replaced_ms;
 }
 
-static void test_troubles_of_archives_need_rules_15(void **state)
+static void test_a_logged_mark_has_no_troubles_before_rules_15(void **state)
 {
     (void)state;
     struct bytes row;
+    struct buf content = {0};
+    Oneid__V1__ArchiveMark m = {GENERATED(archive_mark),
+                                .archive = 5,
+                                .writer = 1,
+                                .is_claim = true,
+                                .place = 77,
+                                .prune = ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_FAILED};
     rig_open_with_rules(1, 3, 1, RULES_OPERATIONS - 1);
-    (void)mark_in_place(5, ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_FAILED);
-    assert_int_equal(mark_in_place(6, ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_FAILED), 0);
+    generated_pack(&m.base, &content);
+    rig_send(1, 0, 0, (struct command){.type = COMMAND_ARCHIVE, .content = buf_bytes(&content)});
+    buf_free(&content);
+    rig_run(1000);
+    assert_int_equal(rig_answer().reply.status, REPLY_OK);
     assert_false(rig_status(1, 0).backup_deletion_fails);
     assert_true(store_get(rig.nodes[1].states[0]->store, bytes_of_str("A"), &row));
     assert_int_equal(row.data[0], 1);
@@ -420,9 +430,9 @@ int main(void)
         IN_RIG(test_every_replica_gives_its_applied_entries_and_their_point),
         IN_RIG(test_a_replica_without_a_majority_gives_uncommitted_entries_on_request),
         IN_RIG(test_entries_on_the_disk_come_by_a_job_while_the_shard_serves),
-        IN_RIG(test_a_mark_needs_rules_10_and_the_leader),
+        IN_RIG(test_a_mark_needs_served_rules_and_the_leader),
         IN_RIG(test_a_shard_takes_marks_from_one_writer_and_moves_its_clock),
-        IN_RIG(test_troubles_of_archives_need_rules_15),
+        IN_RIG(test_a_logged_mark_has_no_troubles_before_rules_15),
         IN_RIG(test_a_new_archive_is_news_for_a_week_and_the_old_one_is_given_up),
         IN_RIG(test_two_machines_may_follow_into_folders_of_one_name),
         IN_RIG(test_marks_do_not_drive_the_clock_ahead),

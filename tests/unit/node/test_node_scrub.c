@@ -261,7 +261,7 @@ static void begin_fold(uint32_t rules, bool has_plain_files)
     rig_open_with_rules(1, 1, 1, rules);
     wants_fold = true;
     wants_packing = has_plain_files;
-    packing = STORE_PACK_NONE;
+    packing = STORE_PACK_ANY;
     rig_write(1, 0);
     rig_run(1000);
     wants_fold = false;
@@ -276,11 +276,11 @@ static void test_folds_leave_rows_plain_until_the_shard_is_quiet(void **state)
     assert_int_equal(packing, STORE_PACK_ANY);
 }
 
-static void test_folds_leave_no_row_plain_under_the_rules_of_release_0_5(void **state)
+static void test_folds_begin_no_packing_before_the_switch(void **state)
 {
     (void)state;
     begin_fold(24, true);
-    assert_int_equal(packing, STORE_PACK_LARGE);
+    assert_int_equal(packing, STORE_PACK_NONE);
 }
 
 static void test_fold_of_packed_files_leaves_no_row_plain(void **state)
@@ -310,8 +310,7 @@ int main(void)
         cmocka_unit_test_teardown(test_a_second_shard_folds_once_the_shell_has_found_room,
                                   rig_close),
         cmocka_unit_test_teardown(test_folds_leave_rows_plain_until_the_shard_is_quiet, rig_close),
-        cmocka_unit_test_teardown(test_folds_leave_no_row_plain_under_the_rules_of_release_0_5,
-                                  rig_close),
+        cmocka_unit_test_teardown(test_folds_begin_no_packing_before_the_switch, rig_close),
         cmocka_unit_test_teardown(test_fold_of_packed_files_leaves_no_row_plain, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

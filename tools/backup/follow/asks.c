@@ -61,10 +61,8 @@ static bool has_type(const struct envelope *e, enum message_type type, struct er
         return true;
     if (e->type != MESSAGE_ERROR)
         (void)error_set(err, ERR_INTERNAL, "an answer has the wrong type");
-    else if (wire_error_decode(e->body, err) == ERR_MALFORMED)
-        (void)error_set(err, ERR_CONFLICT,
-                        "a node's release has no backups: install this one everywhere, and run "
-                        "'oneidctl upgrade'");
+    else
+        (void)wire_error_decode(e->body, err);
     return false;
 }
 

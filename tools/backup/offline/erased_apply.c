@@ -1,7 +1,6 @@
 /* Decides which data of the cut was erased later, erases it, and writes the barriers. */
 #include "erased_internal.h"
 
-#include <cluster/rules.h>
 #include <offline/settle.h>
 #include <profiles/split.h>
 #include <oneid/v1/cluster.pb-c.h>
@@ -516,11 +515,10 @@ static enum error_code check_cut(const struct offline *cut, struct error *err)
 {
     for (shard_id i = 0; i < cut->n_shards; i++) {
         const struct machine *m = cut->shards[i].machine;
-        if (!m || machine_in_flight(m) > 0 || machine_rules(m) < RULES_BACKUP)
+        if (!m || machine_in_flight(m) > 0)
             return error_set(err, ERR_CONFLICT,
-                             "erases cannot be repeated: shard %u is missing, has open merges, or "
-                             "has rules before %d",
-                             i, RULES_BACKUP);
+                             "erases cannot be repeated: shard %u is missing or has open merges",
+                             i);
     }
     return ERR_OK;
 }

@@ -282,17 +282,16 @@ bool replica_peek(const struct replica *r, uint64_t index, struct replica_entry 
 /* Term of the entry or of the snapshot at `index`; 0 = not known. */
 uint64_t replica_term_at(const struct replica *r, uint64_t index);
 
-/* Tells the replica that all others understand questions about a disk that went back. One without a
- * leader asks them before it takes part. Call it before replica_start, or between events; further
- * calls do nothing. */
+/* Guards against a disk that went back. A replica without a leader asks the others before it takes
+ * part. Call it before replica_start, or between events. */
 void replica_use_witnesses(struct replica *r, msec_t now);
 /* Another replica on the same disk has a proven loss. If this one still lacks an answer, it acts as
  * if it had one too. Call it between events. */
 void replica_assume_loss(struct replica *r);
 const struct replica_loss *replica_get_loss(const struct replica *r);
 
-/* From here on it asks for a lease as a leader, and promises one as a follower. All others must
- * understand those messages. Call it between events. */
+/* From here on it asks for a lease as a leader, and promises one as a follower. Call it between
+ * events. */
 void replica_use_leases(struct replica *r);
 /* Leases need a clock that never stops: the `now` of the following events, plus `lag_ms`. That sum
  * never falls, and is read after the event's message or read has arrived. */

@@ -350,7 +350,7 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
 
 /* Lets whole saves move event rows from RAM to mapped files beside the index file, with totals that
  * speed up long windows. A chunk's rows move once `least_bytes` of them are new. 0, as at first:
- * they stay, as release 0.2 needs it. No save may be running. */
+ * they stay. No save may be running. */
 enum { INDEX_ROW_FILE_LEAST_BYTES = 256 << 10 };
 void index_allow_row_files(struct index *ix, uint64_t least_bytes);
 /* Call it before each member of a rebuild. If a chunk has just become full, it moves that chunk's

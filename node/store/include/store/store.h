@@ -171,8 +171,6 @@ enum error_code store_fold_step(struct store *s, uint64_t bytes, bool *is_done, 
 void store_refresh(struct store *s);
 /* Frees the replaced files, which may take long. Any thread. False: some are still being read. */
 bool store_retire(struct store *s);
-/* Folds all runs, so that release 0.2 can open the folder. Only store_close may follow. */
-enum error_code store_make_plain(struct store *s, struct error *err);
 
 /* A copy is a fold of all runs into a file of format 3. Another node installs it. */
 

@@ -75,7 +75,7 @@ struct board_shard {
     _Atomic bool yields;      /* a task works on it, and that work may wait: shard/background.h */
     _Atomic uint64_t settled; /* the newest map_shard.changed that a leader has fulfilled */
     /* For the shard's replies: no entry that a read can see has a later time. It never falls. 0:
-     * the shard's rules have no such clock. */
+     * the replica has no state yet. */
     _Atomic msec_t clock_ms;
     /* The versions of the look-up tables that its state and its last checkpoint name. */
     _Atomic uint64_t tables, tables_durable;
@@ -143,7 +143,7 @@ void board_close(struct board *b);
 
 /* True while the log or a checkpoint cannot be written. */
 bool board_lacks_room(const struct board *b, msec_t now);
-/* Never 0, which stands for an earlier release. */
+/* Never 0: release 0.6 takes that for a node which counts no steps. */
 static inline uint64_t board_check_steps(const struct board *b)
 {
     return b->check_steps + 1;

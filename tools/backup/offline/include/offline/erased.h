@@ -58,7 +58,7 @@ struct erased_report {
 /* A person has one report or more. */
 typedef void (*erased_report_cb)(void *ctx, const struct erased_report *r);
 
-/* Repeats the erases in `cut`, which is settled, has RULES_BACKUP, and stays settled. Its `now_ms`
+/* Repeats the erases in `cut`, which is settled, has RULES_SERVED, and stays settled. Its `now_ms`
  * should be the latest known time. An erase that it has already changes nothing and is not
  * reported. `cb` may be NULL. The written entries name identities of erased people, as the log of
  * any erase does.
