@@ -30,8 +30,7 @@ struct oneid_call *oneid_allowances(struct oneid_client *c, const char *holder,
                                     uint32_t deadline_ms)
 {
     struct step s = {.request = {.type = REQUEST_ALLOWANCES, .name = bytes_of_str(holder)},
-                     .type = &DAY,
-                     .then = call_tell_old_router};
+                     .type = &DAY};
     return client_start(c, NULL, &s, deadline_ms);
 }
 
@@ -65,8 +64,7 @@ struct oneid_call *oneid_allowance_reserve(struct oneid_client *c, const char *h
     struct step s = {.request = {.type = REQUEST_ALLOWANCE_RESERVE,
                                  .name = bytes_of_str(holder),
                                  .change = pack(&in, id, charges, n)},
-                     .type = &DAY,
-                     .then = call_tell_old_router};
+                     .type = &DAY};
     return client_start(c, &in, &s, deadline_ms);
 }
 

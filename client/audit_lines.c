@@ -12,9 +12,7 @@ static enum error_code read_lines(struct oneid_result *out, const struct respons
 struct oneid_call *oneid_audit_lines(struct oneid_client *c, uint64_t end, uint32_t deadline_ms)
 {
     static const struct result_type LINES = {PART_AUDIT_LINES, read_lines};
-    struct step s = {.request = {.type = REQUEST_AUDIT_LINES, .fingerprint = end},
-                     .type = &LINES,
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = REQUEST_AUDIT_LINES, .fingerprint = end}, .type = &LINES};
     return client_start(c, NULL, &s, deadline_ms);
 }
 

@@ -41,15 +41,6 @@ static enum error_code read_list(struct oneid_result *out, const struct response
     return ERR_OK;
 }
 
-static struct oneid_result *tell_old_router(struct oneid_call *call, struct oneid_result *r)
-{
-    (void)call;
-    if (!call_is_unknown_type(r))
-        return r;
-    return result_fail(r, ONEID_ERR_CONFLICT,
-                       "the router's release has no automations; upgrade it");
-}
-
 static struct oneid_call *start(struct oneid_client *c, enum request_type type, const char *name,
                                 const char *text, uint32_t deadline_ms)
 {
@@ -57,8 +48,7 @@ static struct oneid_call *start(struct oneid_client *c, enum request_type type, 
     bool lists = type == REQUEST_AUTOMATIONS || type == REQUEST_AUTOMATION_CHECK;
     struct step s = {
         .request = {.type = type, .name = bytes_of_str(name), .change = bytes_of_str(text)},
-        .type = lists ? &LIST : &RESULT_CATALOGUE,
-        .then = tell_old_router};
+        .type = lists ? &LIST : &RESULT_CATALOGUE};
     return client_start(c, NULL, &s, deadline_ms);
 }
 
@@ -98,8 +88,7 @@ struct oneid_call *oneid_automation_begin(struct oneid_client *c, const char *na
     struct step s = {.request = {.type = REQUEST_AUTOMATION_BEGIN,
                                  .name = bytes_of_str(name),
                                  .fingerprint = created},
-                     .type = &RESULT_CATALOGUE,
-                     .then = tell_old_router};
+                     .type = &RESULT_CATALOGUE};
     return client_start(c, NULL, &s, deadline_ms);
 }
 

@@ -253,17 +253,3 @@ void calls_close(struct calls *t)
     arena_close(&t->scratch);
     free(t->places);
 }
-
-bool call_is_unknown_type(const struct oneid_result *r)
-{
-    return r->code == ONEID_ERR_INVALID && strcmp(r->text, "request 0: unknown type") == 0;
-}
-
-struct oneid_result *call_tell_old_router(struct oneid_call *call, struct oneid_result *r)
-{
-    (void)call;
-    if (!call_is_unknown_type(r))
-        return r;
-    return result_fail(r, ONEID_ERR_CONFLICT,
-                       "the router's release is too old for this read; upgrade it");
-}

@@ -14,10 +14,6 @@
 /* Takes the result of a step, also a failed one. Returns the call's result, which drops its other
  * open steps, or NULL while a step is open. It does not run for a cancelled call. */
 typedef struct oneid_result *(*step_cb)(struct oneid_call *call, struct oneid_result *r);
-/* Has a router of an earlier release refused the request? */
-bool call_is_unknown_type(const struct oneid_result *r);
-/* A step_cb for a request that an earlier release does not know: gives ONEID_ERR_CONFLICT then. */
-struct oneid_result *call_tell_old_router(struct oneid_call *call, struct oneid_result *r);
 
 /* Steps that are open together must have the same `type` and `then`. */
 struct step {

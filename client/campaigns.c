@@ -39,9 +39,7 @@ static struct oneid_call *start(struct oneid_client *c, struct input *in, enum r
 {
     static const struct result_type PAGE = {PART_CAMPAIGNS, read_page};
     uint8_t *packed = builder_array(&in->memory, protobuf_c_message_get_packed_size(message), 1);
-    struct step s = {.request = {.type = type, .name = bytes_of_str(name)},
-                     .type = &PAGE,
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = type, .name = bytes_of_str(name)}, .type = &PAGE};
     if (packed)
         s.request.change = bytes_of(packed, protobuf_c_message_pack(message, packed));
     return client_start(c, in, &s, deadline_ms);

@@ -50,23 +50,12 @@ static enum error_code read_consents(struct oneid_result *out, const struct resp
 
 static const struct result_type CONSENTS = {PART_CONSENTS, read_consents};
 
-/* An earlier router knows the request, but not its aspect. */
-static struct oneid_result *on_consents(struct oneid_call *call, struct oneid_result *r)
-{
-    (void)call;
-    if (r->code != ONEID_ERR_INVALID || strcmp(r->text, "unknown aspect") != 0)
-        return r;
-    return result_fail(r, ONEID_ERR_CONFLICT,
-                       "the router's release is too old for consent; upgrade it");
-}
-
 struct oneid_call *oneid_get_consents(struct oneid_client *c, const struct oneid_identity *id,
                                       uint64_t person, uint32_t deadline_ms)
 {
     struct input in = {0};
     struct step s = {.request = input_person(&in, ASPECT_CONSENT, id, person),
                      .type = &CONSENTS,
-                     .then = on_consents,
                      .needs_leader = true};
     return client_start(c, &in, &s, deadline_ms);
 }

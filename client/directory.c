@@ -70,7 +70,7 @@ static struct oneid_call *start(struct oneid_client *c, struct input *in, enum r
     static const struct result_type PAGE = {PART_ENTRIES, read_page};
     size_t len = message ? protobuf_c_message_get_packed_size(message) : 0;
     uint8_t *packed = builder_array(&in->memory, len, 1);
-    struct step s = {.request = {.type = type}, .type = &PAGE, .then = call_tell_old_router};
+    struct step s = {.request = {.type = type}, .type = &PAGE};
     if (packed)
         s.request.change = bytes_of(packed, protobuf_c_message_pack(message, packed));
     return client_start(c, in, &s, deadline_ms);

@@ -72,8 +72,6 @@ static enum error_code read_findings(struct oneid_result *out, const struct resp
         generated_unpack(&oneid__v1__cross_result__descriptor, r->rows, scratch, &err);
     if (!cross)
         return err.code;
-    const char *left_out =
-        r->n_rows > 0 || r->n_pending > 0 ? cross->left_out : "the router is of an earlier release";
     struct oneid_findings findings = {.findings = builder_texts(b, r->findings, r->n_findings),
                                       .n_findings = r->n_findings,
                                       .checked_rows = r->count,
@@ -81,7 +79,7 @@ static enum error_code read_findings(struct oneid_result *out, const struct resp
                                       .pending = builder_pending(b, r),
                                       .n_pending = r->n_pending,
                                       .n_across = (size_t)cross->found,
-                                      .left_out = builder_text(b, bytes_of_str(left_out))};
+                                      .left_out = builder_text(b, bytes_of_str(cross->left_out))};
     out->stats.findings = builder_copy(b, &findings, 1, sizeof findings);
     return read_figures(out, r, scratch);
 }

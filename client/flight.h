@@ -44,17 +44,13 @@ struct routing {
 /* One request, from its first attempt to its final answer. */
 struct exchange {
     enum exchange_state state;
-    unsigned rests;       /* retryable answers so far */
-    bool is_narrowed;     /* the request has a source's permissions */
-    bool is_imported;     /* its event has an import, or opening balances */
-    bool is_of_programme; /* its event has a part that needs rules 18 */
-    bool is_of_the_past;  /* or rules 20 */
-    bool is_point;        /* it is about one person, so only a queue makes it slow */
-    bool is_cut_off;      /* the connection of its last copy has ended */
-    bool is_in_doubt;     /* an earlier copy was not refused, so it may take effect */
-    bool is_steered;      /* it was last sent to a nearer router than the active one */
-    uint16_t slot;        /* of steering_slot */
-    void *owner;          /* this and the next two fields are the owner's */
+    unsigned rests;   /* retryable answers so far */
+    bool is_point;    /* it is about one person, so only a queue makes it slow */
+    bool is_cut_off;  /* the connection of its last copy has ended */
+    bool is_in_doubt; /* an earlier copy was not refused, so it may take effect */
+    bool is_steered;  /* it was last sent to a nearer router than the active one */
+    uint16_t slot;    /* of steering_slot */
+    void *owner;      /* this and the next two fields are the owner's */
     size_t tag;
     LIST_ENTRY(exchange) of_owner;
     struct buf item; /* the encoded request, ready for a batch */

@@ -71,7 +71,7 @@ const struct oneid_import *oneid_result_import(const struct oneid_result *r)
 static struct oneid_call *ask(struct oneid_client *c, struct request q,
                               const struct result_type *type, uint32_t deadline_ms)
 {
-    struct step s = {.request = q, .type = type, .then = call_tell_old_router};
+    struct step s = {.request = q, .type = type};
     return client_start(c, NULL, &s, deadline_ms);
 }
 
@@ -81,15 +81,6 @@ struct oneid_call *oneid_imports(struct oneid_client *c, uint32_t id, uint32_t d
 }
 
 /* --- a sender's calls --- */
-
-/* A router that does not know the request keeps no imports. */
-static struct oneid_result *on_begun(struct oneid_call *call, struct oneid_result *r)
-{
-    if (!call_is_unknown_type(r))
-        return r;
-    oneid_result_free(r);
-    return result_of_answer(&LIST, &(struct response){0}, bytes_of(NULL, 0), &call->table->scratch);
-}
 
 /* The end of a path says most. */
 static struct bytes tail_of(struct bytes text)
@@ -117,8 +108,7 @@ struct oneid_call *oneid_import_begin(struct oneid_client *c, const char *file,
     Oneid__V1__ImportEntry entry = {GENERATED(import_entry),
                                     .file = binary_of_bytes(tail_of(bytes_of_str(file)))};
     struct step s = {.request = {.type = REQUEST_IMPORT_BEGIN, .fingerprint = 1}, /* see call.c */
-                     .type = &LIST,
-                     .then = on_begun};
+                     .type = &LIST};
     return tell(c, s, &entry, deadline_ms);
 }
 
@@ -127,8 +117,7 @@ struct oneid_call *oneid_import_end(struct oneid_client *c, uint32_t id, uint64_
 {
     Oneid__V1__ImportEntry entry = {GENERATED(import_entry), .rows = rows,
                                     .is_complete = is_complete};
-    struct step s = {.request = {.type = REQUEST_IMPORT_END, .import = id},
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = REQUEST_IMPORT_END, .import = id}};
     return tell(c, s, &entry, deadline_ms);
 }
 

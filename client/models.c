@@ -32,17 +32,14 @@ static const struct result_type PAGE = {PART_MODELS, read_page};
 
 struct oneid_call *models_list(struct oneid_client *c, uint32_t deadline_ms)
 {
-    struct step s = {
-        .request = {.type = REQUEST_MODELS}, .type = &PAGE, .then = call_tell_old_router};
+    struct step s = {.request = {.type = REQUEST_MODELS}, .type = &PAGE};
     return client_start(c, NULL, &s, deadline_ms);
 }
 
 static struct oneid_call *start(struct oneid_client *c, struct input *in, enum request_type type,
                                 const char *name, const Oneid__V1__ModelChange *change)
 {
-    struct step s = {.request = {.type = type, .name = bytes_of_str(name)},
-                     .type = &PAGE,
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = type, .name = bytes_of_str(name)}, .type = &PAGE};
     uint8_t *packed =
         change ? builder_array(&in->memory, protobuf_c_message_get_packed_size(&change->base), 1)
                : NULL;

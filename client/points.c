@@ -111,8 +111,7 @@ struct oneid_call *client_ask_statement_rows(struct oneid_client *c, uint64_t pe
     struct step s = {.request = {.type = is_booked ? REQUEST_BOOKED_ROWS : REQUEST_STATEMENT_ROWS,
                                  .profile = person,
                                  .name = bytes_of_str(counter)},
-                     .type = &ROWS,
-                     .then = call_tell_old_router};
+                     .type = &ROWS};
     return client_start(c, NULL, &s, 0);
 }
 

@@ -157,8 +157,7 @@ struct oneid_call *oneid_reveal(struct oneid_client *c, const struct oneid_ident
                                 uint32_t deadline_ms)
 {
     struct input in = {0};
-    struct step s = {.request = {.type = REQUEST_REVEAL, .id = input_identity(&in, id)},
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = REQUEST_REVEAL, .id = input_identity(&in, id)}};
     return client_start(c, &in, &s, deadline_ms);
 }
 

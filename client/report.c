@@ -141,15 +141,13 @@ struct oneid_call *oneid_report(struct oneid_client *c, const char *expr,
     if (query)
         input_sized(&in, "query", query, SIZE_THROUGH(struct oneid_report_query, sort), &q,
                     sizeof q);
-    /* An older router would ignore these in a REPORT, and group the members. */
     bool is_of_events =
         (q.of && *q.of) || (q.during && *q.during) || (q.where && *q.where) || q.walk_ins;
     struct step s = {.request = {.type = is_of_events ? REQUEST_EVENT_REPORT : REQUEST_REPORT,
                                  .expr = bytes_of_str(expr),
                                  .change = pack_query(&in, &q),
                                  .limit = q.limit},
-                     .type = &REPORT,
-                     .then = call_tell_old_router};
+                     .type = &REPORT};
     return client_start(c, &in, &s, deadline_ms);
 }
 
@@ -159,17 +157,14 @@ struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const char *name,
     static const struct result_type SIZES = {PART_TABLE, read_report};
     struct input in = {0};
     struct step s = {.request = {.type = REQUEST_SIZES, .name = bytes_of_str(name), .limit = days},
-                     .type = &SIZES,
-                     .then = call_tell_old_router};
+                     .type = &SIZES};
     return client_start(c, &in, &s, deadline_ms);
 }
 
 struct oneid_call *oneid_activity(struct oneid_client *c, uint32_t days, uint32_t deadline_ms)
 {
     static const struct result_type ACTIVITY = {PART_TABLE, read_report};
-    struct step s = {.request = {.type = REQUEST_ACTIVITY, .limit = days},
-                     .type = &ACTIVITY,
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = REQUEST_ACTIVITY, .limit = days}, .type = &ACTIVITY};
     return client_start(c, NULL, &s, deadline_ms);
 }
 
@@ -240,8 +235,7 @@ struct oneid_call *oneid_top(struct oneid_client *c, const char *expr,
                                  .fields = input_texts(&in, "fields", q.fields, q.n_fields),
                                  .n_fields = q.n_fields,
                                  .limit = q.limit},
-                     .type = &TOP,
-                     .then = call_tell_old_router};
+                     .type = &TOP};
     return client_start(c, &in, &s, deadline_ms);
 }
 

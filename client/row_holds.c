@@ -15,9 +15,7 @@ static enum error_code read_answers(struct oneid_result *out, const struct respo
 struct oneid_call *client_put_rows(struct oneid_client *c, struct bytes request)
 {
     static const struct result_type ANSWERS = {PART_HELD_ROWS, read_answers};
-    struct step s = {.request = {.type = REQUEST_ROW_HOLDS, .change = request},
-                     .type = &ANSWERS,
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = REQUEST_ROW_HOLDS, .change = request}, .type = &ANSWERS};
     return client_start(c, NULL, &s, 0);
 }
 

@@ -32,9 +32,7 @@ static enum error_code read_history(struct oneid_result *out, const struct respo
 struct oneid_call *oneid_schema_history(struct oneid_client *c, uint32_t deadline_ms)
 {
     static const struct result_type HISTORY = {PART_SCHEMA_HISTORY, read_history};
-    struct step s = {.request = {.type = REQUEST_SCHEMA_HISTORY},
-                     .type = &HISTORY,
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = REQUEST_SCHEMA_HISTORY}, .type = &HISTORY};
     return client_start(c, NULL, &s, deadline_ms);
 }
 

@@ -50,9 +50,7 @@ struct oneid_call *oneid_search(struct oneid_client *c, const char *const *texts
                                 uint32_t deadline_ms)
 {
     struct bytes all[SEARCH_TEXTS_MAX];
-    struct step s = {.request = {.type = REQUEST_SEARCH, .exprs = all},
-                     .type = &MATCHES,
-                     .then = call_tell_old_router};
+    struct step s = {.request = {.type = REQUEST_SEARCH, .exprs = all}, .type = &MATCHES};
     s.request.n_exprs = texts && n <= SEARCH_TEXTS_MAX ? n : 0; /* the request's check refuses 0 */
     for (size_t i = 0; i < s.request.n_exprs; i++)
         all[i] = bytes_of_str(texts[i]);

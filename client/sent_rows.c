@@ -22,8 +22,7 @@ static struct oneid_call *start(struct oneid_client *c, const Oneid__V1__SentReq
     struct buf packed = {0};
     generated_pack(&q->base, &packed);
     struct step s = {.request = {.type = REQUEST_SENT_ROWS, .change = buf_bytes(&packed)},
-                     .type = &ANSWER,
-                     .then = call_tell_old_router};
+                     .type = &ANSWER};
     struct oneid_call *call = client_start(c, NULL, &s, 0);
     buf_free(&packed);
     return call;

@@ -166,8 +166,7 @@ struct oneid_call *oneid_get_sidebar(struct oneid_client *c, const struct oneid_
                                  .profile = id ? 0 : person,
                                  .fields = input_texts(&in, "fields", fields, n_fields),
                                  .n_fields = n_fields},
-                     .type = &SIDEBAR,
-                     .then = call_tell_old_router};
+                     .type = &SIDEBAR};
     if (id)
         s.request.id = input_identity(&in, id);
     return client_start(c, &in, &s, deadline_ms);

@@ -189,8 +189,7 @@ static struct oneid_call *start(struct oneid_client *c, struct input *in, const 
     struct step s = {
         .request = {.type = type == &WRITTEN ? REQUEST_TABLE_WRITE : REQUEST_TABLE_READ,
                     .name = bytes_of_str(table)},
-        .type = type,
-        .then = call_tell_old_router};
+        .type = type};
     if (packed)
         s.request.change = bytes_of(packed, protobuf_c_message_pack(message, packed));
     return client_start(c, in, &s, deadline_ms);
@@ -210,8 +209,7 @@ struct oneid_call *tables_ask(struct oneid_client *c, const char *table,
 
 struct oneid_call *tables_ask_sizes(struct oneid_client *c, uint32_t deadline_ms)
 {
-    const struct step s = {
-        .request = {.type = REQUEST_TABLES}, .type = &SIZES, .then = call_tell_old_router};
+    const struct step s = {.request = {.type = REQUEST_TABLES}, .type = &SIZES};
     return client_start(c, NULL, &s, deadline_ms);
 }
 

@@ -355,12 +355,6 @@ struct exchange *transport_start(struct transport *c, struct request *r, struct 
     struct exchange *x = flight_take(&c->flight);
     if (!x)
         return NULL;
-    /* A later type is unknown also to some routers that know permissions. */
-    x->is_narrowed = r->permissions.len > 0 && r->type <= REQUEST_MEND;
-    x->is_imported = r->event && (r->event->import || r->event->is_opening);
-    x->is_of_programme = r->event && (r->event->n_consents || r->event->last_day.len ||
-                                      r->event->is_listed || r->event->spares_erased);
-    x->is_of_the_past = r->event && event_tells_of_the_past(r->event);
     x->slot = steering_slot(&c->steering, r);
     x->routing = routing;
     x->start_ms = now;
@@ -486,14 +480,6 @@ static void rest(struct transport *c, struct exchange *x, const struct response 
     wake_at(c, until);
 }
 
-/* Such a router calls the request malformed, and a gateway would give the event up. */
-static bool lacks_fields(const struct exchange *x, const struct response *r)
-{
-    return (x->is_narrowed || x->is_imported || x->is_of_programme || x->is_of_the_past) &&
-           r->code == ERR_MALFORMED &&
-           bytes_equal(r->text, bytes_of_str("request 0: unknown type"));
-}
-
 /* The nearer router may have an older schema or list of keys, so the active one judges each
  * failure. False: the answer stands. */
 static bool ask_active_router(struct transport *c, struct exchange *x, const struct response *r,
@@ -562,21 +548,6 @@ static void end_as_duplicate(struct transport *c, struct exchange *x)
 static void take_answer(struct transport *c, struct exchange *x, const struct response *r,
                         msec_t now)
 {
-    struct response too_old;
-    if (lacks_fields(x, r)) {
-        too_old = (struct response){
-            .code = ERR_UNAVAILABLE,
-            .text = bytes_of_str(
-                x->is_of_the_past ? "the router's release is too old for a backfill, added "
-                                    "balances, paid or keeps; upgrade it"
-                : x->is_of_programme
-                    ? "the router's release is too old for consent, last_day or the "
-                      "rows of a list; upgrade it"
-                : x->is_imported
-                    ? "the router's release is too old for an import that can be undone; upgrade it"
-                    : "the router's release is too old for a source's permissions")};
-        r = &too_old;
-    }
     c->answers++;
     if (x->routing.is_on && defer_routed(c, x, r, now))
         return;

@@ -289,7 +289,7 @@ static struct oneid_result *on_batch(struct oneid_call *call, struct oneid_resul
 {
     struct lookup *l = call->state;
     if (r->code != ONEID_OK || r->watch.transitions.n_transitions == 0)
-        return call_tell_old_router(call, r);
+        return r;
     call->kept = r;
     l->n = r->watch.transitions.n_transitions;
     l->by_member = builder_array(&call->memory, l->n, sizeof *l->by_member);
@@ -344,7 +344,7 @@ static struct oneid_call *start(struct oneid_client *c, struct input *in, struct
     if (options)
         input_sized(in, "options", options, SIZE_THROUGH(struct oneid_watch_options, n_namespaces),
                     &o, sizeof o);
-    struct step s = {.request = request, .type = &TRANSITIONS, .then = call_tell_old_router};
+    struct step s = {.request = request, .type = &TRANSITIONS};
     s.request.limit = o.limit;
     if (!o.no_wait)
         s.request.wait_ms = o.wait_ms ? o.wait_ms : WAIT_DEFAULT_MS;

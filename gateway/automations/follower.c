@@ -263,10 +263,7 @@ static void pause_at_fault(struct follower *f, const struct agenda_lane *l)
 
 static void on_unwatched(void *ctx, const struct oneid_result *r)
 {
-    struct follower *f = ctx;
-    const enum oneid_code code = oneid_result_code(r);
-    /* A router of an earlier release denies it, and the watch then ends as an idle one. */
-    (void)end_asking(f, code == ONEID_ERR_DENIED ? ONEID_OK : code, oneid_result_text(r));
+    (void)end_asking(ctx, oneid_result_code(r), oneid_result_text(r));
 }
 
 /* @log automation_over: The last day of an automation has passed and nobody is under way, so the

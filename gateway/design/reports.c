@@ -1,7 +1,6 @@
 /* Saved reports: entries of the directory that hold a question, and never an answer. */
 #include <design/design.h>
 
-#include <cluster/rules.h>
 #include <formats/design.h>
 #include <http/mirror.h>
 #include <oneid/admin.h>
@@ -164,29 +163,6 @@ static void sync_and_save(struct saved *s)
     mirror_sync(s->x, save, s);
 }
 
-static void on_schema(void *ctx, const struct oneid_result *r)
-{
-    struct saved *s = ctx;
-    const struct oneid_schema *live = oneid_result_schema(r);
-    struct error err;
-    if (!live)
-        exchange_fail_call(s->x, oneid_result_code(r), oneid_result_text(r));
-    else if (rules_require(live->rules, RULES_CAMPAIGNS,
-                           CODED(word_a_pinned_report, "a pinned report"), &err) != ERR_OK)
-        exchange_fail(s->x, 409, "conflict", "%s", err.msg);
-    else
-        sync_and_save(s);
-}
-
-/* A gateway of release 0.5 cannot read a pinned report. */
-static void check_rules(struct saved *s)
-{
-    enum oneid_code code =
-        oneid_then(oneid_schema_get(exchange_gateway(s->x)->client, 0), on_schema, s);
-    if (code != ONEID_OK)
-        exchange_fail_call(s->x, code, oneid_error_text());
-}
-
 /* A report must be able to leave the dashboard when its audience has become invalid. */
 static bool only_unpins(const struct saved *s)
 {
@@ -202,7 +178,7 @@ void design_report_put(struct exchange *x)
     if (s && only_unpins(s))
         sync_and_save(s);
     else if (s)
-        check_audience(s, design_report_is_pinned(s->report.json) ? check_rules : sync_and_save);
+        check_audience(s, sync_and_save);
 }
 
 static void drop(void *x)

@@ -171,7 +171,7 @@ static void settle(struct purse *p, uint64_t left)
 
 bool purse_is_alone(const struct oneid_result *r)
 {
-    return oneid_result_code(r) == ONEID_ERR_CONFLICT || oneid_result_code(r) == ONEID_ERR_DENIED;
+    return oneid_result_code(r) == ONEID_ERR_DENIED;
 }
 
 static uint64_t reserved(const struct purse *p, const struct oneid_result *r)

@@ -145,7 +145,6 @@ enum error_code errand_reopen(struct errand *a)
 {
     table_close(&a->table);
     a->table.tally.memory_max = TALLY_MAX;
-    a->table.rules = a->rules;
     a->table.past = &a->past.found;
     if (grant_may_see(a->grant, DATUM_LEVEL, bytes_of_str(""))) /* a guess tells of their labels */
         a->table.labels = buf_bytes(&a->labels);
@@ -167,10 +166,6 @@ static void prepare(struct errand *a)
 {
     const struct oneid_schema *live = oneid_result_schema(a->schema);
     enum error_code rc = read_form(a, &a->err);
-    const struct feeder_plan wanted = {.is_backfill = a->is_backfill,
-                                       .adds_balances = a->adds_balances};
-    if (rc == ERR_OK)
-        rc = feeder_check_rules(&wanted, a->rules, &a->err);
     if (rc == ERR_OK)
         rc = schema_version_open(live->version, bytes_of_str(live->text), &a->version, &a->err);
     if (rc == ERR_OK) /* for the guess; the built-in event itself is no target of a mapping */
@@ -353,7 +348,6 @@ static void on_schema(void *errand, const struct oneid_result *r)
         return;
     }
     a->schema = oneid_result_copy(r);
-    a->rules = oneid_result_schema(r)->rules;
     if (a->into || !oneid_result_schema(r)->step_event[0] ||
         oneid_then(oneid_automations(exchange_gateway(a->x)->client, NULL, AUTOMATIONS_DEADLINE_MS),
                    on_automations, a) != ONEID_OK)

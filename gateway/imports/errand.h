@@ -34,7 +34,6 @@ struct errand {
     atomic_bool is_cancelled;
     bool is_working; /* a step runs */
     struct grant *grant;
-    uint32_t rules; /* the cluster's active ones */
     struct spellings_lookup spellings;
     const char *into;     /* the look-up table that the route names; may be NULL */
     bool outlasts_client; /* it is not cancelled when the client goes */

@@ -3,7 +3,6 @@
 #include "errand.h"
 
 #include <client/tables.h>
-#include <cluster/rules.h>
 #include <importer/phones.h>
 #include <importer/reconcile.h>
 #include <oneid/segments.h>
@@ -150,8 +149,7 @@ void errand_count_phones(struct errand *a, void (*then)(struct errand *a))
     struct oneid_call *call = NULL;
     a->then = then;
     if (a->table.reconcile && a->err.code == ERR_OK && !a->is_cancelled && errand_may_read(a))
-        call = phones_ask(a->table.reconcile, a->is_backfill && a->rules >= RULES_ACCOUNT, a->grant,
-                          exchange_client(a->x));
+        call = phones_ask(a->table.reconcile, a->is_backfill, a->grant, exchange_client(a->x));
     if (!start_if_asked(a, call, on_phone))
         then(a);
 }

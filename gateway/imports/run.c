@@ -388,8 +388,7 @@ static void start_sending(struct errand *a)
                                .adds_balances = a->adds_balances,
                                .writer = writer_of,
                                .on_room = turn_soon,
-                               .file = a->keeps_undo ? exchange_keep(a->x, a->file_name) : NULL,
-                               .rules = a->rules};
+                               .file = a->keeps_undo ? exchange_keep(a->x, a->file_name) : NULL};
     if (a->err.code == ERR_OK && !feeder_open(&r->feeder, &plan))
         (void)error_set(&a->err, ERR_NOMEM, "out of memory");
     if (a->err.code != ERR_OK) {

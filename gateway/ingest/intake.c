@@ -23,8 +23,7 @@ struct state {
     struct mapping mapping; /* readers point here, and so follow a reload */
     struct arena mapping_arena;
     struct schema_version *schema; /* NULL: none has arrived yet */
-    uint32_t active_rules;
-    bool has_spare_coupons; /* the event of coupons has its spare name */
+    bool has_spare_coupons;        /* the event of coupons has its spare name */
     struct sdk_places *places;
     msec_t checked_ms;
     msec_t quiet_until_ms; /* for the log of refusals */
@@ -114,7 +113,6 @@ static void ingest(struct state *s, struct intake *in)
                             .mapping = &s->mapping,
                             .source = exchange_source(in->exchange)->name,
                             .received_ms = in->received_ms,
-                            .active_rules = s->active_rules,
                             .is_strict = s->schema->config->is_strict,
                             .keeps_rest = !in->hears_refusals,
                             .keeps_anonymous = exchange_source(in->exchange)->is_public,
@@ -163,11 +161,9 @@ static void on_schema(void *ctx, const struct oneid_result *r)
                            !bytes_equal(schema_version_text(s->schema), bytes_of_str(live->text)));
     if (is_new && schema_version_open(live->version, bytes_of_str(live->text), &fresh, &err))
         why = err.msg;
-    if (live) {
-        s->active_rules = live->rules;
+    if (live)
         s->has_spare_coupons = live->built_in_events &&
                                strstr(live->built_in_events, BUILT_IN_NAMES[BUILT_IN_COUPON].spare);
-    }
     if (live || oneid_result_code(r) == ONEID_ERR_DENIED)
         s->is_restricted = !live;
     if (fresh) {

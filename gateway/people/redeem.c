@@ -273,14 +273,13 @@ static void refuse_name(struct job *j)
     job_fail(j, 400, "invalid", "coupon: expected a name that GET /v1/coupons lists");
 }
 
-/* A router of an earlier release answers ONEID_ERR_CONFLICT, and has no kinds. */
 static void on_kind(struct job *j, const struct oneid_result *r)
 {
     struct redeeming *d = j->ctx;
     const Oneid__V1__CouponKindPage *page = coupon_kinds_of(r);
-    if (oneid_result_code(r) != ONEID_ERR_CONFLICT && !job_check(j, r))
+    if (!job_check(j, r))
         return;
-    if (!page || page->n_kinds == 0) {
+    if (page->n_kinds == 0) {
         refuse_name(j);
         return;
     }

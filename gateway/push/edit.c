@@ -3,7 +3,6 @@
 
 #include <begin/begin.h>
 #include <cluster/provider.h>
-#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <push/stored.h>
 #include <base/coded.h>
@@ -184,15 +183,12 @@ static void store(void *ctx)
     }
 }
 
-static enum error_code check_provider(const struct editor *d, uint32_t rules, struct error *err)
+static enum error_code check_provider(const struct editor *d, struct error *err)
 {
-    const struct cluster_provider *p = d->edit.webhook.provider;
-    if (!p && is_for_channels(d->x))
+    if (!d->edit.webhook.provider && is_for_channels(d->x))
         return error_set(err, ERR_INVALID,
                          CODED(channel_needs_provider, "a channel needs a 'provider'"));
-    return p ? rules_require(rules, p->has_channel_keys ? RULES_CAMPAIGNS : RULES_MESSAGES,
-                             CODED(word_a_provider, "a provider"), err)
-             : ERR_OK;
+    return ERR_OK;
 }
 
 /* The cluster file's schema may be older than the cluster's. */
@@ -213,7 +209,7 @@ static void on_schema(void *x, const struct oneid_result *r)
     else if (webhook_parse_edit(exchange_param(x, "name"), exchange_body(x),
                                 schema_version_schema(v), exchange_arena(x), &d->edit,
                                 &err) != ERR_OK ||
-             check_provider(d, live->rules, &err) != ERR_OK)
+             check_provider(d, &err) != ERR_OK)
         exchange_fail(x, 400, "invalid", "%s", err.msg);
     else
         mirror_sync(x, store, d);

@@ -32,12 +32,11 @@ void coupons_emit_terms(struct emit *e, const char *key, const struct schema_tra
     emit_end(e);
 }
 
-/* `r` NULL: the router is of an earlier release, and has no kinds. */
 static void emit_kinds(struct emit *e, const struct oneid_result *r, const struct grant *g)
 {
-    const Oneid__V1__CouponKindPage *page = r ? coupon_kinds_of(r) : NULL;
+    const Oneid__V1__CouponKindPage *page = coupon_kinds_of(r);
     emit_array(e, "kinds");
-    for (size_t i = 0; page && i < page->n_kinds; i++) {
+    for (size_t i = 0; i < page->n_kinds; i++) {
         emit_object(e, NULL);
         coupon_kind_emit_offer(e, page->kinds[i]);
         if (!grant_is_scoped(g))
@@ -45,7 +44,7 @@ static void emit_kinds(struct emit *e, const struct oneid_result *r, const struc
         emit_end(e);
     }
     emit_end(e);
-    emit_string(e, "cursor", page ? oneid_result_coupon_kinds(r)->cursor : "");
+    emit_string(e, "cursor", oneid_result_coupon_kinds(r)->cursor);
 }
 
 static void write_coupons(struct emit *e, const struct oneid_result *r, const struct ask *a)
@@ -74,13 +73,6 @@ static void write_coupons(struct emit *e, const struct oneid_result *r, const st
     emit_end(e);
 }
 
-static bool answer_without_kinds(struct ask *a, enum oneid_code code)
-{
-    if (code == ONEID_ERR_CONFLICT)
-        ask_answer(a, NULL);
-    return code == ONEID_ERR_CONFLICT;
-}
-
 /* Keeps a copy of the stocks in `ctx`. Only the first page has the schema's coupons. */
 static void ask_kinds(struct ask *a, const struct oneid_result *r)
 {
@@ -102,7 +94,6 @@ static void ask_kinds(struct ask *a, const struct oneid_result *r)
     *stocks = (struct oneid_allowances){.uses = list, .n_uses = n};
     a->ctx = stocks;
     a->delay = NULL;
-    a->recover = answer_without_kinds;
     ask_call(a, coupon_kinds_ask(exchange_gateway(a->x)->client, &q, 0), write_coupons);
 }
 

@@ -70,30 +70,17 @@ static void write_profile(struct emit *e, const struct oneid_result *r, const st
         recommend_fields_emit(e, lists);
     } else {
         struct oneid_profile profile = mask_profile(mask_of(a->x), oneid_result_profile(r));
-        if (fields->is_given)
-            sidebar_emit_profile(e, &profile, fields);
+        if (fields->is_given) /* it names only the One-ID */
+            sidebar_emit(e, &(struct oneid_sidebar){.profile = &profile}, fields, NULL);
         else
             profile_emit(e, &profile, NULL);
     }
     emit_end(e);
 }
 
-/* A router of an earlier release gives only the profile. */
-static bool get_only_profile(struct ask *a, enum oneid_code code)
-{
-    struct person person;
-    if (code != ONEID_ERR_CONFLICT)
-        return false;
-    a->recover = NULL;
-    if (find_person(a, &person))
-        ask_call(a, start_get(a, &person), write_profile);
-    return true;
-}
-
 static struct oneid_call *start_sidebar(struct ask *a, const struct person *p)
 {
     const struct names *fields = &a->query.fields;
-    a->recover = get_only_profile;
     return oneid_get_sidebar(exchange_client(a->x), p->id.ns ? &p->id : NULL, p->one_id,
                              fields->names, fields->n, 0);
 }
@@ -352,12 +339,11 @@ static void write_events(struct emit *e, const struct oneid_result *r, const str
     buf_free(&url);
 }
 
-/* Before its upgrade a cluster has only the last events, and a router of an earlier release does
- * not know the request. */
+/* A history refuses the name of an event that the schema lacks. Segment's API takes any name. */
 static bool get_last_events(struct ask *a, enum oneid_code code)
 {
     struct person person;
-    if (code != ONEID_ERR_CONFLICT && code != ONEID_ERR_INVALID)
+    if (code != ONEID_ERR_INVALID)
         return false;
     a->recover = NULL;
     if (find_user(a, &person))

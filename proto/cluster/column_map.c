@@ -242,17 +242,6 @@ static void check_order_column(struct config_node n, const struct column_map *m,
                              "the schema names no currency; add it there, or skip the column"));
 }
 
-const char *column_map_programme_word(const struct column_map *m)
-{
-    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
-        if (c->role >= COLUMN_EXCHANGE)
-            return ROLES[c->role];
-        if (column_marks_exchanges(c))
-            return ROLES[COLUMN_EXCHANGE];
-    }
-    return NULL;
-}
-
 static bool has_column(const struct column_map *m, enum column_role role, const char *target)
 {
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {

@@ -498,7 +498,7 @@ static void emit_if_set(struct emit *e, const char *key, const char *text)
         emit_string(e, key, text);
 }
 
-/* Earlier releases can read a channel that has only the defaults. */
+/* A channel that has only the defaults is stored without them. */
 static void emit_provider(struct emit *e, const struct cluster_provider *p)
 {
     emit_string(e, "provider", p->name);

@@ -1,6 +1,5 @@
 /* Fuzzes the reader of CSV and of flat JSON, the guess, and the rows under a mapping. That is
  * the guessed one, or what the input has before a line "---". */
-#include <cluster/rules.h>
 #include <formats/csv_event.h>
 
 #include <cluster/schema_version.h>
@@ -97,7 +96,7 @@ static void guess_and_read(struct csv *csv, const struct csv_row *head, const st
     (void)csv_lacks_head(head, schema);
     struct csv_sample *sample = csv_sample_open(head);
     REQUIRE(sample && csv_sample_take(sample, csv) == CSV_END);
-    REQUIRE(csv_guess(sample, schema, RULES_NEWEST, bytes_of(NULL, 0), &text, NULL, problem));
+    REQUIRE(csv_guess(sample, schema, bytes_of(NULL, 0), &text, NULL, problem));
     csv_sample_close(sample);
     csv_rewind(csv);
     map_and_read(csv, head, schema, buf_bytes(&text));

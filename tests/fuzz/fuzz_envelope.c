@@ -1,5 +1,4 @@
 /* Fuzzes a file of messages in each format: the guess, the events and their reconciliation. */
-#include <cluster/rules.h>
 #include <formats/value.h>
 #include <importer/reconcile.h>
 
@@ -49,10 +48,7 @@ static void read_file(struct schema_version *schema, struct bytes text, enum env
 {
     struct envelope *envelope = envelope_open(format);
     struct table_stream stream = {0};
-    struct table t = {.rules = RULES_NEWEST,
-                      .envelope = envelope,
-                      .stream = &stream,
-                      .tally.memory_max = 1 << 20};
+    struct table t = {.envelope = envelope, .stream = &stream, .tally.memory_max = 1 << 20};
     struct unpack *input = NULL;
     struct buf guess = {0};
     struct error err;

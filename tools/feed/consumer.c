@@ -246,7 +246,7 @@ static bool needs_claim(const struct consumer *c)
 
 static bool needs_decoder(const struct consumer *c)
 {
-    return c->decoder.schema != c->contact.schema || c->decoder.rules != c->contact.rules;
+    return c->decoder.schema != c->contact.schema;
 }
 
 static bool may_read(const struct consumer *c)
@@ -300,8 +300,7 @@ static enum error_code resume(struct consumer *c, struct error *err)
         return err->code;
     if (needs_decoder(c) || needs_survey(c)) {
         decoder_close(&c->decoder);
-        if (decoder_open(&c->decoder, p->feed, &p->config->mapping, c->contact.schema,
-                         c->contact.rules, err))
+        if (decoder_open(&c->decoder, p->feed, &p->config->mapping, c->contact.schema, err))
             return err->code;
         consumer_open_monitor(c);
         c->has_claimed = false;

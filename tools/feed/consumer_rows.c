@@ -376,7 +376,6 @@ enum error_code consumer_open_rows(struct consumer *c, struct error *err)
                                      .on_doubts = on_doubts,
                                      .on_unmatched = consumer_watch_refund,
                                      .on_settled = on_settled,
-                                     .rules = c->contact.rules,
                                      .skips_erased = true};
     assert(c->window.n == 0 && c->feeder.n_pending == 0 && c->n_rejects == 0);
     c->counts = consumer_count(c);

@@ -185,7 +185,6 @@ static void on_schema(void *ctx, const struct oneid_result *r)
         c->schema = fresh;
         c->schema_hash = hash64(text);
     }
-    c->rules = live->rules;
     c->has_steps = live->step_event[0] != '\0';
     ask(c, oneid_bookmarks(c->process->client, FEED_NOTES_BOOKMARK, 0), on_notes);
 }

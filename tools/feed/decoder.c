@@ -3,7 +3,6 @@
 #include <base/coded.h>
 #include <base/file.h>
 #include <base/hash.h>
-#include <cluster/rules.h>
 #include <feed/offsets.h>
 #include <importer/balances.h>
 #include <proto/facts.h>
@@ -59,11 +58,8 @@ static enum error_code open_tables(struct decoder *d, struct error *err)
     enum envelope_format format = d->feed->format == FEED_CANAL      ? ENVELOPE_CANAL
                                   : d->feed->format == FEED_DEBEZIUM ? ENVELOPE_DEBEZIUM
                                                                      : ENVELOPE_ROWS;
-    if (d->feed->backfills_snapshots &&
-        rules_require(d->rules, RULES_BACKFILL, "snapshots: backfill", err) != ERR_OK)
-        return err->code;
-    enum error_code rc = messages_open(format, d->schema, d->rules, &d->tables, err);
-    return rc == ERR_OK ? add_tables(d->feed, d, err) : rc;
+    d->tables = messages_open(format, d->schema);
+    return add_tables(d->feed, d, err);
 }
 
 static bool open_reader(struct decoder *d, const struct mapping *mapping)
@@ -78,7 +74,6 @@ static bool open_reader(struct decoder *d, const struct mapping *mapping)
     d->calls = sdk_reader_new(&(struct sdk_rules){.schema = schema_version_schema(d->schema),
                                                   .mapping = mapping,
                                                   .source = d->feed->name,
-                                                  .active_rules = d->rules,
                                                   .is_strict = d->schema->config->is_strict,
                                                   .places = d->places});
     return d->places && d->calls;
@@ -86,12 +81,11 @@ static bool open_reader(struct decoder *d, const struct mapping *mapping)
 
 enum error_code decoder_open(struct decoder *d, const struct cluster_feed *feed,
                              const struct mapping *mapping, struct schema_version *schema,
-                             uint32_t rules, struct error *err)
+                             struct error *err)
 {
     enum error_code rc = ERR_OK;
     d->feed = feed;
     d->schema = schema_version_keep(schema);
-    d->rules = rules;
     if (feed->n_tables > 0)
         rc = open_tables(d, err);
     else if (!open_reader(d, mapping))

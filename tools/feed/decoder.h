@@ -18,8 +18,7 @@ struct decoder_message {
 struct decoder {
     const struct cluster_feed *feed;
     struct schema_version *schema; /* NULL: it is closed */
-    uint32_t rules;
-    struct messages *tables; /* one of these three reads */
+    struct messages *tables;       /* one of these three reads */
     struct event_line *events;
     struct sdk_reader *calls;
     struct sdk_places *places;
@@ -40,7 +39,7 @@ enum error_code decoder_check_files(const struct cluster_feed *feed, struct erro
 /* Keeps `schema`. After an error it is closed. */
 enum error_code decoder_open(struct decoder *d, const struct cluster_feed *feed,
                              const struct mapping *mapping, struct schema_version *schema,
-                             uint32_t rules, struct error *err);
+                             struct error *err);
 /* As key_notes_claim, for all its tables. `plan` has no claims. */
 enum error_code decoder_claim_keys(const struct decoder *d, struct oneid_client *client,
                                    struct key_notes_plan plan, struct key_notes *out,

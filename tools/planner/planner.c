@@ -167,17 +167,3 @@ enum error_code planner_make(const struct planner_cluster *c, const struct plann
     count_needs(c, aim->rate_kb, out);
     return ERR_OK;
 }
-
-void planner_follow(const struct planner_cluster *c, const struct cluster_map *after,
-                    struct planner_plan *out)
-{
-    open_plan(c, out);
-    for (size_t i = 0; i < c->n_shards; i++) {
-        struct planner_part *p = &out->shards[i];
-        p->changes = after->shards[i].is_moving;
-        p->step.n_nodes = after->shards[i].n_replicas;
-        for (size_t k = 0; k < p->step.n_nodes; k++)
-            p->step.nodes[k] = after->shards[i].holders[k].node;
-    }
-    count_needs(c, 0, out);
-}

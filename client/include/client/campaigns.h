@@ -4,7 +4,7 @@
  * with a scope reaches only the campaigns of that scope. The calls borrow their arguments.
  *
  * ONEID_ERR_NOT_FOUND: there is no such campaign. ONEID_ERR_CONFLICT: its state or its version
- * forbids the change, or the cluster lacks rules 25. Reads then give an empty page. */
+ * forbids the change. */
 #ifndef CLIENT_CAMPAIGNS_H
 #define CLIENT_CAMPAIGNS_H
 

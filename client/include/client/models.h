@@ -2,8 +2,7 @@
  * them. They borrow their arguments, and have the client's usual deadline.
  *
  * Each result is a ModelPage. That of a change has the model as it is afterwards.
- * ONEID_ERR_NOT_FOUND: there is no such model. ONEID_ERR_CONFLICT: its state forbids the change, or
- * the cluster lacks rules 25. The list is then empty. */
+ * ONEID_ERR_NOT_FOUND: there is no such model. ONEID_ERR_CONFLICT: its state forbids the change. */
 #ifndef CLIENT_MODELS_H
 #define CLIENT_MODELS_H
 

@@ -2,7 +2,7 @@
  * them: liboneid does not export them.
  *
  * All calls block, so the client must be one for oneid_wait. Each request has the client's default
- * deadline. The calls need a feed's or an admin's key (ERR_DENIED), and rules 25 (ERR_CONFLICT).
+ * deadline. The calls need a feed's or an admin's key (ERR_DENIED).
  * Any call may be repeated after an error, although a part of it may have been applied. Answers
  * live in `arena`. `err` must not be NULL. */
 #ifndef CLIENT_SENT_ROWS_H

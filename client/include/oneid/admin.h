@@ -14,7 +14,7 @@ extern "C" {
 struct oneid_schema {
     const char *text; /* the schema's sections of a cluster file */
     uint32_t version;
-    uint32_t rules; /* the active ones (docs/upgrades.md); 0: the router is too old to say */
+    uint32_t rules;         /* the active ones (docs/upgrades.md) */
     const char *step_event; /* the built-in event of automations, which `text` lacks; "": none */
     const char *built_in_events; /* the names of all such events, with commas between them */
 };
@@ -44,7 +44,7 @@ struct oneid_schema_history {
 };
 
 /* Gets the versions that the cluster keeps (docs/reference/schema.md). To go back to one, apply its
- * text. ONEID_ERR_CONFLICT before the cluster has rules 15. */
+ * text. */
 ONEID_CALL struct oneid_call *oneid_schema_history(struct oneid_client *c, uint32_t deadline_ms);
 ONEID_API const struct oneid_schema_history *
 oneid_result_schema_history(const struct oneid_result *r);
@@ -167,9 +167,9 @@ struct oneid_replica {
     uint32_t rules;    /* the active ones; 0: it has no state */
     int64_t restorable_ms;        /* the newest time that a backup restores; 0: there is none */
     bool is_followed;             /* that backup follows the log */
-    uint64_t events, profiles;    /* in its state; 0 from an older node */
+    uint64_t events, profiles;    /* in its state */
     uint64_t reads;               /* answered since its node started */
-    uint32_t first_slot, n_slots; /* that its state owns; 0 slots before rules 13 */
+    uint32_t first_slot, n_slots; /* that its state owns */
     uint64_t mirrored;            /* the child of a split, until it forks: the parent's log index */
     bool is_pruning;              /* it still has rows of the other side of a split */
     bool has_foreign_bytes;       /* its files may have such rows */
@@ -179,9 +179,9 @@ struct oneid_replica {
     uint64_t rollbacks;      /* times since its node started that its disk proved to be older */
     bool withholds_vote;     /* ... and it has not caught up since */
     int64_t behind_ms;       /* a new replica whose lag does not shrink: that lag; else 0 */
-    uint32_t pace;           /* of a task's work on it, in per cent; 0 from an older node */
+    uint32_t pace;           /* of a task's work on it, in per cent */
     bool holds_copy;         /* at the leader: a further copy waits until the load falls */
-    int64_t still_ms;        /* since it last applied an entry; 0 from an older node */
+    int64_t still_ms;        /* since it last applied an entry */
     uint64_t applied_before; /* what it had applied 10 s or more before this report */
     bool is_checking;        /* it checks its files or rows, or waits for its turn */
     uint64_t saved_bytes;    /* by packed rows: a copy has about that much more than disk_bytes */
@@ -244,17 +244,16 @@ struct oneid_node {
     uint32_t rules; /* that its folder has recorded; only programs that support them open it */
     int64_t disk_hang_ms; /* its log has waited so long for the disk; 0: less than 2 s */
     /* These are valid also if `answers` is false. */
-    const struct oneid_setup *setup; /* NULL: it is silent, or of release 0.2 */
+    const struct oneid_setup *setup; /* NULL: it is silent */
     bool is_forming; /* it runs, but has neither founded nor joined a cluster; `answers` is false */
     const struct oneid_link *const *awaited; /* that it then waits for, or finds foreign */
     size_t n_awaited;
-    /* None and 0 from an older node. */
     const struct oneid_fetch *const *fetches;
     size_t n_fetches;
     uint64_t memory_bytes, state_bytes_max; /* its memory budget; its `map_gb` */
     const char *zone;                       /* in its own cluster file; "": none */
-    uint32_t weight;                        /* likewise; 0 from an older node */
-    uint64_t check_steps; /* rises while it checks a shard; 0 from an older node */
+    uint32_t weight;                        /* likewise */
+    uint64_t check_steps;                   /* rises while it checks a shard */
 };
 
 /* Events that were refused, or parts that were left out; names, never values. */
@@ -262,17 +261,17 @@ struct oneid_ignored {
     struct oneid_str source, what; /* `what`: which part, and why */
     uint64_t count;
     int64_t last_ms;
-    int64_t first_ms; /* 0: from a router of release 0.2 */
+    int64_t first_ms;
 };
 
-/* A gateway that has asked this router within the last five seconds. Release 0.2 is not listed. */
+/* A gateway that has asked this router within the last five seconds. */
 struct oneid_gateway {
     uint16_t gateway;
     const char *release;
     const char
         *exposed; /* sources that may write, that browsers use, and that are not public: "a,b" */
-    /* The time in which the whole chain of certificates that it serves is valid. 0: it has no TLS,
-     * or it or the router is of release 0.3. */
+    /* The time in which the whole chain of certificates that it serves is valid. 0: it has no TLS.
+     */
     int64_t valid_from_ms, valid_until_ms;
 };
 
@@ -290,7 +289,7 @@ struct oneid_relay {
  *     oneid_count(oneid_relay(c, &relay), "tag(vip)", 0) */
 ONEID_API struct oneid_client *oneid_relay(struct oneid_client *c, const struct oneid_relay *relay);
 /* Only for oneid-gateway; role writer. As oneid_resolve, and the audit log notes that the identity
- * is shown unmasked. ONEID_ERR_CONFLICT: the router is of an earlier release. */
+ * is shown unmasked. */
 ONEID_CALL struct oneid_call *oneid_reveal(struct oneid_client *c, const struct oneid_identity *id,
                                            uint32_t deadline_ms);
 /* Only for oneid-gateway; role writer. An audited event by One-ID, with the relay's source, reason
@@ -325,9 +324,9 @@ struct oneid_router {
     size_t n_gateways;
     const struct oneid_setup *setup; /* NULL: it is of release 0.2 */
     const char *waits;               /* why it answers only oneid_status; "": it serves */
-    const struct oneid_traffic *const *traffic; /* none from an older router */
+    const struct oneid_traffic *const *traffic;
     size_t n_traffic;
-    uint64_t check_steps; /* rises while it compares the shards; 0 from an older router */
+    uint64_t check_steps; /* rises while it compares the shards */
     bool is_comparing;    /* it does so now */
     int audit_errno;      /* why it cannot write its audit log; 0: it can */
 };
@@ -350,7 +349,7 @@ struct oneid_ignored_list {
 
 /* Lists the refusals and ignored parts of all processes (docs/reference/ignored.md). The counts of
  * other processes than the asked router may be a second old. `source` NULL: all; "-": of events
- * without one. These three calls fail with ONEID_ERR_CONFLICT before the cluster has rules 9. */
+ * without one. */
 ONEID_CALL struct oneid_call *oneid_ignored_get(struct oneid_client *c, const char *source,
                                                 uint32_t deadline_ms);
 ONEID_API const struct oneid_ignored_list *oneid_result_ignored(const struct oneid_result *r);
@@ -508,8 +507,7 @@ struct oneid_task_plan {
     const struct oneid_step *const *steps;
     size_t n_steps;
 };
-/* Begins the task. ONEID_ERR_INVALID: a step does not fit the map. ONEID_ERR_CONFLICT: as above, or
- * the cluster does not have rules 13. */
+/* Begins the task. ONEID_ERR_INVALID: a step does not fit the map. ONEID_ERR_CONFLICT: as above. */
 ONEID_CALL struct oneid_call *
 oneid_task_begin(struct oneid_client *c, const struct oneid_task_plan *plan, uint32_t deadline_ms);
 
@@ -534,8 +532,7 @@ struct oneid_allowances {
     const char *exceeded; /* the name for which a reservation was refused; NULL: none */
 };
 
-/* Both need a key that is listed as gateway-N. `holder` is the `source` of a relay.
- * ONEID_ERR_CONFLICT: the cluster does not have rules 19. */
+/* Both need a key that is listed as gateway-N. `holder` is the `source` of a relay. */
 ONEID_CALL struct oneid_call *oneid_allowances(struct oneid_client *c, const char *holder,
                                                uint32_t deadline_ms);
 /* Makes all charges or none. A refusal is ONEID_OK with `exceeded`. `id` has

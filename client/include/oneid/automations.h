@@ -1,5 +1,5 @@
 /* Automations: steps that the cluster takes once for each person (docs/reference/automations.md).
- * A gateway runs them. Changes get ONEID_ERR_CONFLICT before the cluster has rules 19. */
+ * A gateway runs them. */
 #ifndef ONEID_AUTOMATIONS_H
 #define ONEID_AUTOMATIONS_H
 
@@ -58,7 +58,7 @@ ONEID_CALL struct oneid_call *oneid_automation_begin(struct oneid_client *c, con
  * the automation as it would be: `created` differs from `edited` if it changes another. */
 ONEID_CALL struct oneid_call *oneid_automation_check(struct oneid_client *c, const char *name,
                                                      const char *text, uint32_t deadline_ms);
-/* Gets one, or with NULL all. Before rules 19 there are none. */
+/* Gets one, or with NULL all. */
 ONEID_CALL struct oneid_call *oneid_automations(struct oneid_client *c, const char *name,
                                                 uint32_t deadline_ms);
 /* Of these two. */

@@ -27,8 +27,7 @@ struct oneid_consents {
     size_t n_statements;
 };
 
-/* Names the person as oneid_get does. ONEID_ERR_NOT_FOUND. ONEID_ERR_CONFLICT: the cluster needs
- * `oneidctl upgrade`, or the router is of an earlier release. */
+/* Names the person as oneid_get does. ONEID_ERR_NOT_FOUND. */
 ONEID_CALL struct oneid_call *oneid_get_consents(struct oneid_client *c,
                                                  const struct oneid_identity *id, uint64_t one_id,
                                                  uint32_t deadline_ms);

@@ -26,8 +26,8 @@ struct oneid_coupon_kinds {
 };
 
 /* Role admin. Defines or changes a kind, from YAML or JSON. ONEID_ERR_INVALID: a mistake in the
- * definition, or a limit. ONEID_ERR_CONFLICT: the change is not allowed any more, a counter with
- * `coupon` has the name, or the cluster lacks rules 25. */
+ * definition, or a limit. ONEID_ERR_CONFLICT: the change is not allowed any more, or a counter with
+ * `coupon` has the name. */
 ONEID_CALL struct oneid_call *oneid_coupon_define(struct oneid_client *c, const char *name,
                                                   const char *definition, uint32_t deadline_ms);
 /* Role admin. The kind gives no more coupons, for good. Those that people hold stay valid.

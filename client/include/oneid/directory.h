@@ -1,6 +1,5 @@
 /* The directory: accounts, sources, webhooks, labels and saved reports that the cluster keeps for
- * its gateways (docs/reference/directory.md). All calls need an unrestricted key, and get
- * ONEID_ERR_CONFLICT before the cluster has rules 19. */
+ * its gateways (docs/reference/directory.md). All calls need an unrestricted key. */
 #ifndef ONEID_DIRECTORY_H
 #define ONEID_DIRECTORY_H
 
@@ -17,7 +16,7 @@ enum oneid_entry_kind {
     ONEID_ENTRY_WEBHOOK = 3,
     ONEID_ENTRY_LABELS = 4,
     ONEID_ENTRY_REPORT = 5,
-    ONEID_ENTRY_TEMPLATE = 6 /* from rules 25 */
+    ONEID_ENTRY_TEMPLATE = 6
 };
 
 struct oneid_directory_entry {

@@ -40,16 +40,16 @@ struct oneid_imports {
 };
 
 /* Role writer. `file` is any name in UTF-8, or NULL; the list keeps its last 256 bytes.
- * ONEID_OK without an import: the cluster keeps none, so send plain events. That is so before
- * rules 17, and with `limits.import_undo_days: 0`. */
+ * ONEID_OK without an import: the cluster keeps none, so send plain events. That is so with
+ * `limits.import_undo_days: 0`. */
 ONEID_CALL struct oneid_call *oneid_import_begin(struct oneid_client *c, const char *file,
                                                  uint32_t deadline_ms);
 /* Role writer. Notes the figures for the list; the first ones stay. An import can be undone with or
  * without its end. ONEID_ERR_NOT_FOUND; ONEID_ERR_DENIED: it is of another sender. */
 ONEID_CALL struct oneid_call *oneid_import_end(struct oneid_client *c, uint32_t id, uint64_t rows,
                                                bool is_complete, uint32_t deadline_ms);
-/* Lists the import `id`, or with 0 all. A restricted key sees only its own. Before rules 17 there
- * are none. ONEID_ERR_NOT_FOUND. */
+/* Lists the import `id`, or with 0 all. A restricted key sees only its own.
+ * ONEID_ERR_NOT_FOUND. */
 ONEID_CALL struct oneid_call *oneid_imports(struct oneid_client *c, uint32_t id,
                                             uint32_t deadline_ms);
 ONEID_API const struct oneid_imports *oneid_result_imports(const struct oneid_result *r);

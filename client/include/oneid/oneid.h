@@ -317,12 +317,10 @@ struct oneid_event {
      * `oneidctl ignored` lists that part. `strict: true` still refuses it. */
     uint64_t keeps_rest;
     uint64_t want_effect; /* 1: asks for the `effect` of the outcome */
-    /* The id of oneid_import_begin (imports.h), with which the event can be undone; 0: none. This
-     * and the next one are ONEID_ERR_CONFLICT before rules 17. */
+    /* The id of oneid_import_begin (imports.h), with which the event can be undone; 0: none. */
     uint64_t import_id;
     /* 1: the counters are opening balances. The event is a duplicate if the person has one. */
     uint64_t is_opening;
-    /* These and the next three need rules 18. A router that does not know them refuses them. */
     const struct oneid_consent *consents;
     size_t n_consents;
     /* "YYYY-MM-DD": the last day of the points in `counters`. Empty: by the counter's rule. */
@@ -334,12 +332,10 @@ struct oneid_event {
     /* 1, for a program that passes on events which anybody can send: the event earns no points,
      * and gives no consent. */
     uint64_t is_public;
-    /* These four need rules 20. */
-    uint64_t is_backfill;  /* 1: it is history, and lets nobody enter an automation */
-    uint64_t adds_balance; /* 1, with is_opening: only the message id makes it a duplicate */
-    uint64_t is_paid;      /* 1: its spends have happened, so no balance is tested */
-    uint64_t keeps;        /* ONEID_KEEPS_*: the parts of its record that it leaves as they are */
-    /* The rest needs rules 25. */
+    uint64_t is_backfill;    /* 1: it is history, and lets nobody enter an automation */
+    uint64_t adds_balance;   /* 1, with is_opening: only the message id makes it a duplicate */
+    uint64_t is_paid;        /* 1: its spends have happened, so no balance is tested */
+    uint64_t keeps;          /* ONEID_KEEPS_*: the parts of its record that it leaves as they are */
     struct oneid_str coupon; /* it gives a coupon of this kind (docs/reference/coupons.md) */
     const struct oneid_str *coupons; /* its order uses the coupons with these numbers */
     size_t n_coupons;
@@ -378,10 +374,9 @@ struct oneid_effect {
     /* Less its refunds, in millionths of the schema's currency; 0 unless it counts. */
     int64_t amount_before, amount_after;
     uint32_t new_people, merges; /* people that it has added; merges of two people into one */
-    /* From rules 20. */
-    bool is_withheld; /* an opening balance that has not counted, now or before */
-    int64_t returned; /* spent points that a version has given back, over all counters */
-    int64_t debt;     /* the points of its paid spends that the balances did not cover */
+    bool is_withheld;            /* an opening balance that has not counted, now or before */
+    int64_t returned;            /* spent points that a version has given back, over all counters */
+    int64_t debt;                /* the points of its paid spends that the balances did not cover */
 };
 
 /* Signs that an event's result is not what its sender meant (docs/reference/doubts.md). */
@@ -416,9 +411,9 @@ struct oneid_outcome {
     size_t n_refused;
     const char *counter; /* with ONEID_ERR_SHORT: its name, and the balance */
     int64_t balance;
-    /* With want_effect and ONEID_OK. NULL before rules 17, and if the key may not see the data. */
+    /* With want_effect and ONEID_OK. NULL if the key may not see the data. */
     const struct oneid_effect *effect;
-    uint32_t doubts; /* ONEID_DOUBT_ bits. 0 before rules 20, and if the key may not see all data */
+    uint32_t doubts;    /* ONEID_DOUBT_ bits. 0 if the key may not see all data */
     const char *coupon; /* the number of the coupon that the event has issued; NULL: none */
 };
 

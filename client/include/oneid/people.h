@@ -207,7 +207,7 @@ ONEID_CALL struct oneid_call *oneid_link(struct oneid_client *c, const struct on
 ONEID_CALL struct oneid_call *
 oneid_link_hashes(struct oneid_client *c, const struct oneid_identity *id, uint32_t deadline_ms);
 
-/* Role writer, from rules 19. `e` has a message id, one identity, traits with `merge: latest`, and
+/* Role writer. `e` has a message id, one identity, traits with `merge: latest`, and
  * may have a source. Opens a profile unless the identity or a hash of it is known, and does not
  * tell which (docs/reference/enrolling.md). */
 ONEID_CALL struct oneid_call *oneid_enrol(struct oneid_client *c, const struct oneid_event *e,
@@ -240,8 +240,7 @@ struct oneid_matches {
 };
 
 /* The `matches` of any of 1 to 4 texts: a name, four digits, a name and four digits, or an order
- * number. The result is also partial while an index is filled. ONEID_ERR_CONFLICT before rules 19.
- */
+ * number. The result is also partial while an index is filled. */
 ONEID_CALL struct oneid_call *oneid_search(struct oneid_client *c, const char *const *texts,
                                            size_t n, uint32_t deadline_ms);
 ONEID_API const struct oneid_matches *oneid_result_matches(const struct oneid_result *r);

@@ -42,7 +42,7 @@ struct oneid_report_query {
 };
 
 /* Groups the members of `expr` or their events, and computes the measures of each group. `query`
- * may be NULL. ONEID_ERR_CONFLICT: the router or the cluster's rules are too old for `of`. */
+ * may be NULL. */
 ONEID_CALL struct oneid_call *oneid_report(struct oneid_client *c, const char *expr,
                                            const struct oneid_report_query *query,
                                            uint32_t deadline_ms);
@@ -69,7 +69,7 @@ ONEID_CALL struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const 
 
 /* Gets what happened on the last `days` days, with today (0: 30; at most 400). The columns are day,
  * channel (ONEID_NULL: all others), events, new_members, merges (ONEID_NULL: unknown or hidden) and
- * incomplete. ONEID_ERR_CONFLICT: the cluster lacks rules 12. */
+ * incomplete. */
 ONEID_CALL struct oneid_call *oneid_activity(struct oneid_client *c, uint32_t days,
                                              uint32_t deadline_ms);
 

@@ -163,7 +163,7 @@ struct oneid_computed_traits {
 };
 
 /* Role admin. Defines or replaces a computed trait. ONEID_ERR_CONFLICT: another definition would
- * stop fitting, or the cluster lacks rules 11. The result of this and the next is a catalogue. */
+ * stop fitting. The result of this and the next is a catalogue. */
 ONEID_CALL struct oneid_call *oneid_trait_define(struct oneid_client *c, const char *name,
                                                  const char *measure, uint32_t deadline_ms);
 /* Role admin. ONEID_ERR_INVALID: other definitions use it. */
@@ -179,7 +179,7 @@ oneid_result_computed_traits(const struct oneid_result *r);
 
 /* Why a member entered or left. A later library may have more values. */
 enum oneid_cause {
-    ONEID_CAUSE_NONE, /* an event, a new day or a new definition; any cause before rules 9 */
+    ONEID_CAUSE_NONE, /* an event, a new day or a new definition */
     ONEID_CAUSE_MERGE,
     ONEID_CAUSE_UNLINK,
     ONEID_CAUSE_FREE,
@@ -263,8 +263,7 @@ ONEID_CALL struct oneid_call *oneid_watch(struct oneid_client *c, const char *se
 ONEID_API const struct oneid_transitions *oneid_result_transitions(const struct oneid_result *r);
 /* As oneid_watch, for the segment's members who have a consent such as "marketing.sms". A
  * withdrawal is an exit, and a later yes an enter. It is a watch of its own, with its own cursors,
- * and ends with the segment or after `watch_idle_days`. It needs an unrestricted key, and rules 18.
- */
+ * and ends with the segment or after `watch_idle_days`. It needs an unrestricted key. */
 ONEID_CALL struct oneid_call *oneid_watch_consenting(struct oneid_client *c, const char *segment,
                                                      const char *consent, const char *cursor,
                                                      const struct oneid_watch_options *options,
@@ -276,7 +275,7 @@ ONEID_CALL struct oneid_call *oneid_unwatch(struct oneid_client *c, const char *
 /* As oneid_watch, for the changes of 1 to 16 fields: traits, counters, "level", computed traits,
  * "consent(NAME)" or "id(NAMESPACE)". For the last, the library reads profiles as for `namespaces`.
  * Their order does not matter. A batch has at most 8,000 values. A One-ID that was merged
- * away has no identities. ONEID_ERR_CONFLICT: the cluster lacks rules 11. */
+ * away has no identities. */
 ONEID_CALL struct oneid_call *oneid_watch_fields(struct oneid_client *c, const char *const *fields,
                                                  size_t n_fields, const char *cursor,
                                                  const struct oneid_watch_options *options,

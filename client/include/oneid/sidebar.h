@@ -77,8 +77,7 @@ struct oneid_sidebar {
 /* Reads the person of `id`, or of `one_id` if `id` is NULL. Each of `fields` has one field, or
  * several with commas between them, such as "tier, count(order, 30d), segments, history(order,
  * 10)"; at most 64 in all. A misspelt name is no error, so look at `unknown_fields`.
- * ONEID_ERR_NOT_FOUND. ONEID_ERR_SYNTAX, _INVALID or _DENIED for a measure, with its column.
- * ONEID_ERR_CONFLICT: the router is of an earlier release. */
+ * ONEID_ERR_NOT_FOUND. ONEID_ERR_SYNTAX, _INVALID or _DENIED for a measure, with its column. */
 ONEID_CALL struct oneid_call *oneid_get_sidebar(struct oneid_client *c,
                                                 const struct oneid_identity *id, uint64_t one_id,
                                                 const char *const *fields, size_t n_fields,

@@ -1,6 +1,5 @@
 /* The rows of look-up tables, such as products and shops (docs/reference/tables.md). All calls get
- * ONEID_ERR_NOT_FOUND for a table that the schema lacks, and ONEID_ERR_CONFLICT before the cluster
- * has rules 25. */
+ * ONEID_ERR_NOT_FOUND for a table that the schema lacks. */
 #ifndef ONEID_TABLES_H
 #define ONEID_TABLES_H
 

@@ -112,14 +112,6 @@ struct oneid_call *audited_list(struct oneid_client *c, const struct audited_job
     return client_start(c, &in, &s, 0);
 }
 
-static struct oneid_result *excuse_old_router(struct oneid_call *call, struct oneid_result *r)
-{
-    if (!call_is_unknown_type(r))
-        return r;
-    oneid_result_free(r);
-    return result_of_answer(NULL, &(struct response){0}, bytes_of(NULL, 0), &call->table->scratch);
-}
-
 struct oneid_call *audited_export_more(struct oneid_client *c, const struct audited_job *job,
                                        const char *expr, uint64_t *people, size_t n)
 {
@@ -127,8 +119,7 @@ struct oneid_call *audited_export_more(struct oneid_client *c, const struct audi
     Oneid__V1__AuditJob m = {GENERATED(audit_job), .n_more = n, .more = people};
     struct step s = {.request = {.type = REQUEST_EXPORT_MORE,
                                  .expr = bytes_of_str(expr),
-                                 .change = pack_job(&in, job, m)},
-                     .then = excuse_old_router};
+                                 .change = pack_job(&in, job, m)}};
     return client_start(c, &in, &s, 0);
 }
 
@@ -137,8 +128,7 @@ struct oneid_call *audited_end(struct oneid_client *c, const struct audited_job 
 {
     struct input in = {0};
     Oneid__V1__AuditJob m = {GENERATED(audit_job), .people = people, .is_complete = is_complete};
-    struct step s = {.request = {.type = REQUEST_JOB_END, .change = pack_job(&in, job, m)},
-                     .then = excuse_old_router};
+    struct step s = {.request = {.type = REQUEST_JOB_END, .change = pack_job(&in, job, m)}};
     return client_start(c, &in, &s, is_complete ? 0 : FAILED_END_MS);
 }
 
@@ -157,8 +147,7 @@ struct oneid_call *audited_people(struct oneid_client *c, uint64_t *jobs, size_t
     Oneid__V1__AuditPeopleQuery m = {GENERATED(audit_people_query), .n_jobs = n, .jobs = jobs,
                                      .offset = offset};
     struct step s = {.request = {.type = REQUEST_AUDIT_PEOPLE, .change = pack(&in, &m.base)},
-                     .type = &PACKED,
-                     .then = call_tell_old_router};
+                     .type = &PACKED};
     return client_start(c, &in, &s, 0);
 }
 
@@ -170,5 +159,5 @@ struct bytes audited_result_people(const struct oneid_result *r)
 
 struct oneid_call *audited_enrol_trial(struct oneid_client *c, const struct oneid_event *e)
 {
-    return event_send(c, REQUEST_ENROL_TRIAL, e, NULL, excuse_old_router, 0);
+    return event_send(c, REQUEST_ENROL_TRIAL, e, NULL, NULL, 0);
 }

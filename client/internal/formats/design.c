@@ -160,7 +160,7 @@ static enum error_code read_report(json_t *root, struct arena *arena, struct des
         return error_set(err, ERR_INVALID,
                          "expected the strings kind and expr, the object options, perhaps the "
                          "boolean pinned, and no more");
-    if (json_is_false(json_object_get(root, "pinned"))) /* release 0.5 would refuse to read it */
+    if (json_is_false(json_object_get(root, "pinned"))) /* an unpinned report has one form */
         (void)json_object_del(root, "pinned");
     if (keep(json_object_get(root, "expr"), arena, &expr, err) != ERR_OK ||
         keep(root, arena, &out->json, err) != ERR_OK)

@@ -4,7 +4,6 @@
 #include <base/coded.h>
 #include <base/iso_time.h>
 #include <cluster/generation.h>
-#include <cluster/rules.h>
 #include <health/releases.h>
 #include <health/status.h>
 
@@ -51,7 +50,7 @@ void health_warn_of_backups(const struct cluster_status *v, struct findings *f)
     const struct oneid_replica *r = status_newest_backup(v);
     const struct oneid_map *map = cluster_status_map(v);
     bool is_needed = map && !epoch_is_rehearsal(map->epoch);
-    if (!r && is_needed && releases_of(v).active >= RULES_BACKUP)
+    if (!r && is_needed && releases_of(v).active > 0) /* a shard has reported */
         warning_add(f, WARNING_NO_BACKUP,
                     bytes_of_str(generation_of_epoch(map->epoch)
                                      ? CODED(word_since_restore, "since its restore")

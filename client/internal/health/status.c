@@ -263,7 +263,7 @@ static void emit_holders(struct emit *e, const struct oneid_map *m, uint16_t sha
     emit_unsigned(e, "slots", m->shards[shard]->n_slots);
 }
 
-/* For a shard that does not answer, a replica's report stands in. An older node's has no counts. */
+/* For a shard that does not answer, a replica's report stands in. */
 static void emit_size(struct emit *e, const struct cluster_status *v, const struct oneid_shard *s)
 {
     const struct oneid_replica *r = s->reachable ? NULL : majority_witness(v, s->shard);

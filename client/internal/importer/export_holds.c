@@ -3,7 +3,6 @@
 #include "opt_out.h"
 
 #include <base/iso_time.h>
-#include <cluster/rules.h>
 
 #include <assert.h>
 #include <stdio.h>
@@ -19,11 +18,10 @@ enum error_code export_holds_check(const struct table *t, struct error *err)
         struct holding_table *bound = holding_bind(t->events);
         bool has_columns = bound != NULL;
         free(bound);
-        return has_columns ? rules_require(t->rules, RULES_ROW_IDS, "a mapping with 'row_id'", err)
-                           : error_set(err, ERR_CONFIG,
-                                       "the file lacks a column of 'row_id'; export it too");
+        if (!has_columns)
+            return error_set(err, ERR_CONFIG, "the file lacks a column of 'row_id'; export it too");
     }
-    return rules_require(t->rules, RULES_HOLDS, "a mapping with 'hold'", err);
+    return ERR_OK;
 }
 
 void export_holds_open(struct export_holds *x, struct table *t, struct envelope_cluster cluster)

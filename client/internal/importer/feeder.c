@@ -6,7 +6,6 @@
 
 #include <client/routes.h>
 #include <client/row_holds.h>
-#include <cluster/rules.h>
 #include <formats/imports.h>
 #include <formats/statement.h>
 #include <formats/codes.h>
@@ -347,7 +346,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
                    !oneid_find_value(e.fields, e.n_fields, "void");
     e.is_backfill |= f->plan.is_backfill;
     /* The sequel needs to know whether the person is new. */
-    e.want_effect |= parcel->sequel.n_balances > 0 && f->sequels.shard_adds_balances;
+    e.want_effect |= parcel->sequel.n_balances > 0;
     p->unrefunded = parcel->sequel.unrefunded;
     p->lacks_key = parcel->sequel.lacks_key;
     p->is_bare = parcel->sequel.is_bare;
@@ -435,7 +434,6 @@ static void on_begun(void *ctx, const struct oneid_result *r)
     } else if (import) {
         f->import.id = import->id;
         f->import.last_day = import->last_day;
-        feeder_know_rules(f, RULES_IMPORTS);
     }
     if (f->plan.on_begun)
         f->plan.on_begun(f->plan.ctx);
@@ -500,23 +498,6 @@ void feeder_end_import(struct feeder *f, bool is_complete)
         f->import.is_waiting = oneid_then(call, on_ended, f) == ONEID_OK;
     }
     f->n_pending += f->import.is_waiting;
-}
-
-void feeder_know_rules(struct feeder *f, uint32_t rules)
-{
-    f->sequels.shard_tests_balances |= rules >= RULES_IMPORTS;
-    f->sequels.shard_adds_balances |= rules >= RULES_BALANCES;
-}
-
-enum error_code feeder_check_rules(const struct feeder_plan *plan, uint32_t rules,
-                                   struct error *err)
-{
-    if (plan->is_backfill &&
-        rules_require(rules, RULES_BACKFILL, CODED(word_backfill, "a backfill"), err) != ERR_OK)
-        return err->code;
-    return plan->adds_balances ? rules_require(rules, RULES_BALANCES,
-                                               CODED(word_added_balance, "an added balance"), err)
-                               : ERR_OK;
 }
 
 /* --- rows --- */
@@ -592,7 +573,6 @@ bool feeder_open(struct feeder *f, const struct feeder_plan *plan)
                                   .on_withheld = on_withheld,
                                   .on_doubts = on_doubts,
                                   .adds_balances = plan->adds_balances};
-    feeder_know_rules(f, plan->rules);
     if (waves_open(&f->waves) &&
         window_open(&f->window,
                     (struct window_plan){plan->in_flight, plan->n_routers, plan->deadline_ms}))

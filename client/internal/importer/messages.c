@@ -4,7 +4,6 @@
 
 #include <base/alloc.h>
 #include <base/hash.h>
-#include <cluster/rules.h>
 
 #include <stdlib.h>
 
@@ -16,23 +15,18 @@ struct partition {
 struct messages {
     struct envelope *envelope;
     struct schema_version *schema;
-    uint32_t rules;
     struct buf tables;           /* struct table *, as the envelope numbers them */
     struct buf partitions;       /* struct partition */
     struct table_stream *stream; /* of the current message */
 };
 
-enum error_code messages_open(enum envelope_format format, struct schema_version *schema,
-                              uint32_t rules, struct messages **out, struct error *err)
+struct messages *messages_open(enum envelope_format format, struct schema_version *schema)
 {
-    *out = NULL;
-    if (rules_require(rules, RULES_PROGRAMME, "a feed of rows", err) != ERR_OK)
-        return err->code;
-    *out = zalloc_or_abort(sizeof **out);
-    **out = (struct messages){
-        .envelope = envelope_open(format), .schema = schema_version_keep(schema), .rules = rules};
-    messages_tag(*out, 0);
-    return ERR_OK;
+    struct messages *m = zalloc_or_abort(sizeof *m);
+    m->envelope = envelope_open(format);
+    m->schema = schema_version_keep(schema);
+    messages_tag(m, 0);
+    return m;
 }
 
 void messages_set_monitor(struct messages *m, struct envelope_monitor *monitor)
@@ -67,7 +61,6 @@ enum error_code messages_add_table(struct messages *m, const char *table, const 
     buf_put(&m->tables, (const void *)&t, sizeof(struct table *));
     envelope_add_table(m->envelope, table ? table : "*");
     t->schema = schema_version_keep(m->schema);
-    t->rules = m->rules;
     t->envelope = m->envelope;
     t->is_of_feed = true;
     t->head = envelope_head(m->envelope);

@@ -49,7 +49,6 @@
     ONE(u64, event.ends_grant)                                                                     \
     ONE(u64, event.voids_grant)                                                                    \
     MANY(value, sequel.balances, sequel.n_balances)                                                \
-    MANY(str, sequel.tags, sequel.n_tags)                                                          \
     MANY(value, sequel.sets, sequel.n_sets)                                                        \
     ONE(u64, sequel.sole_balances)                                                                 \
     ONE(u64, sequel.mapping)                                                                       \

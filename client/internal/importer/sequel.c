@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 struct listed {
-    const char *set; /* NULL: it is a tag */
+    const char *set;
     size_t len;
 };
 
@@ -19,15 +19,15 @@ struct listed {
 static void put_listed(struct sequel *s, const char *set, const struct oneid_str *texts, size_t n)
 {
     while (n-- > 0) {
-        buf_put(&s->tags, texts[n].data, texts[n].len);
-        buf_put(&s->tags, &(struct listed){set, texts[n].len}, sizeof(struct listed));
+        buf_put(&s->elements, texts[n].data, texts[n].len);
+        buf_put(&s->elements, &(struct listed){set, texts[n].len}, sizeof(struct listed));
     }
 }
 
 void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan *plan, void *ctx)
 {
     buf_reset(&s->balances);
-    buf_reset(&s->tags);
+    buf_reset(&s->elements);
     s->all = all;
     s->ctx = ctx;
     s->mapping = plan->mapping;
@@ -35,7 +35,7 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->counts = plan->counts;
     s->adds = plan->adds;
     s->has_seq = plan->has_seq;
-    s->tests_balances = !all->shard_tests_balances;
+    s->tests_balances = false;
     s->row_name = plan->row;
     s->refunded = plan->refunded;
     buf_reset(&s->returned);
@@ -52,7 +52,6 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->moment = plan->moment;
     s->sent_us = plan->sent_us;
     buf_put(&s->balances, plan->balances, plan->n_balances * sizeof *plan->balances);
-    put_listed(s, NULL, plan->tags, plan->n_tags);
     for (size_t i = 0; i < plan->n_sets; i++)
         put_listed(s, plan->sets[i].name, plan->sets[i].list, plan->sets[i].n_list);
 }
@@ -60,7 +59,7 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
 void sequel_close(struct sequel *s)
 {
     buf_free(&s->balances);
-    buf_free(&s->tags);
+    buf_free(&s->elements);
     buf_free(&s->returned);
 }
 
@@ -131,25 +130,25 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
 
 static void go_on(struct sequel *s);
 
-/* --- tags, and the elements of sets ---
+/* --- the elements of sets ---
  *
- * A list without times repeats its "yes" long after the person has unsubscribed. So a tag has one
- * message id for all lists. It has no source, because some sources begin their ids anew each day.
- * Under RULES_PROGRAMME the shard guards tags, and only elements come here.
+ * A list without times repeats its "yes" long after the person has unsubscribed. So an element has
+ * one message id for all lists. It has no source, because some sources begin their ids anew each
+ * day. The shard guards tags itself.
  */
 
-static void on_tag(void *ctx, const struct oneid_result *r)
+static void on_element(void *ctx, const struct oneid_result *r)
 {
     struct sequel *s = ctx;
     if (oneid_result_code(r) == ONEID_ERR_ERASED) { /* a list gave it before the erasure */
-        s->all->tags_withheld += s->lacks_tag;
+        s->all->tags_withheld += s->lacks_element;
         go_on(s);
         return;
     }
     const struct oneid_outcome *out = outcome_of(s, r);
     if (!out)
         return;
-    s->all->tags_withheld += out->duplicate && s->lacks_tag;
+    s->all->tags_withheld += out->duplicate && s->lacks_element;
     s->all->ignored += out->duplicate ? 0 : out->ignored;
     s->all->refused += out->duplicate ? 0 : out->n_refused;
     go_on(s);
@@ -175,39 +174,28 @@ static bool has_lost_tag(struct sequel *s, struct oneid_str tag)
     return false;
 }
 
-static void give_tag(struct sequel *s, struct oneid_str tag)
-{
-    char id[MESSAGE_ID_MAX];
-    s->lacks_tag = has_lost_tag(s, tag);
-    (void)snprintf(id, sizeof id, "listed-tag-%016" PRIx64, hash64(bytes_of_str_of(tag)));
-    send_part(s, (struct oneid_event){.tags_add = &tag, .n_tags_add = 1}, id, on_tag);
-}
-
 static void give_element(struct sequel *s, const char *set, struct oneid_str element)
 {
     const struct oneid_value *has = oneid_profile_value(oneid_result_profile(s->profile), set);
     struct oneid_value v = {.name = set, .type = ONEID_LIST, .list = &element, .n_list = 1};
     char id[MESSAGE_ID_MAX];
-    s->lacks_tag = !has || lacks(has->list, has->n_list, element);
+    s->lacks_element = !has || lacks(has->list, has->n_list, element);
     (void)snprintf(id, sizeof id, "listed-element-%016" PRIx64,
                    hash64_seed(bytes_of_str_of(element), hash64(bytes_of_str(set))));
-    send_part(s, (struct oneid_event){.traits = &v, .n_traits = 1}, id, on_tag);
+    send_part(s, (struct oneid_event){.traits = &v, .n_traits = 1}, id, on_element);
 }
 
 static void give_listed(struct sequel *s)
 {
     struct listed next;
-    s->tags.len -= sizeof next;
-    memcpy(&next, s->tags.data + s->tags.len, sizeof next);
-    s->tags.len -= next.len;
-    struct oneid_str text = {(const char *)s->tags.data + s->tags.len, next.len};
-    if (next.set)
-        give_element(s, next.set, text);
-    else
-        give_tag(s, text);
+    s->elements.len -= sizeof next;
+    memcpy(&next, s->elements.data + s->elements.len, sizeof next);
+    s->elements.len -= next.len;
+    struct oneid_str text = {(const char *)s->elements.data + s->elements.len, next.len};
+    give_element(s, next.set, text);
 }
 
-/* --- a list's yes and no, under RULES_PROGRAMME ---
+/* --- a list's yes and no ---
  *
  * A list that says yes, no and yes may repeat its first file, whose rows are then duplicates. So
  * their tags and consents follow under an id of this reading of the file.
@@ -282,8 +270,8 @@ static void count_withheld(struct sequel *s)
  * A balance is a total, and counters only add. So it is added only if the person lacks the counter,
  * and under one message id for all files: two rows or two imports of a person cannot both add.
  *
- * The shard tests that if it can. It then keeps a withheld balance, which counts if the import that
- * opened the counter is undone.
+ * The shard tests that. It keeps a withheld balance, which counts if the import that opened the
+ * counter is undone.
  *
  * With `adds_balance`, the message id alone decides. */
 
@@ -295,7 +283,7 @@ static bool adds_balance(const struct sequel *s)
     const size_t at = s->balances.len / sizeof s->balance;
     const bool is_sole = at < 64 && (s->sole_balances >> at & 1);
     const bool is_new = is_sole && e && e->new_people == 1 && e->merges == 0;
-    return s->all->shard_adds_balances && (s->all->adds_balances || is_new);
+    return s->all->adds_balances || is_new;
 }
 
 static void on_balance(void *ctx, const struct oneid_result *r)
@@ -341,7 +329,7 @@ static bool open_balance(struct sequel *s)
                                .n_counters = 1,
                                .is_opening = !s->tests_balances,
                                .adds_balance = adds_balance(s),
-                               .want_effect = s->all->shard_adds_balances,
+                               .want_effect = true,
                                .ts_ms = s->moment / MOMENTS_A_MS,
                                .order = s->moment ? 1 + (uint32_t)(s->moment % MOMENTS_A_MS) : 0};
     if (s->balances.len / sizeof balance < s->n_expiring)
@@ -446,8 +434,8 @@ static void on_profile(void *ctx, const struct oneid_result *r)
 static bool is_balance_urgent(const struct sequel *s)
 {
     const struct oneid_outcome *row = oneid_result_outcome(s->row);
-    return s->balances.len > 0 && s->all->shard_adds_balances && !s->tests_balances &&
-           !row->effect && !row->duplicate && !s->refunded.name;
+    return s->balances.len > 0 && !s->tests_balances && !row->effect && !row->duplicate &&
+           !s->refunded.name;
 }
 
 static void follow_with_values(struct sequel *s);
@@ -469,7 +457,7 @@ static void go_on(struct sequel *s)
         return;
     }
     if (!s->profile &&
-        (s->checks_words || s->tags.len > 0 || (s->tests_balances && s->balances.len > 0))) {
+        (s->checks_words || s->elements.len > 0 || (s->tests_balances && s->balances.len > 0))) {
         follow(s, oneid_get(client_route(s->all->client, 0), NULL, oneid_result_one_id(s->row), 0),
                on_profile);
         return;
@@ -480,7 +468,7 @@ static void go_on(struct sequel *s)
         if (open_balance(s))
             return;
     }
-    if (s->tags.len > 0)
+    if (s->elements.len > 0)
         give_listed(s);
     else
         end(s, NULL, ONEID_OK);
@@ -567,7 +555,7 @@ void sequel_run(struct sequel *s, const struct oneid_result *r)
     s->restating = is_duplicate || s->mapping ? s->restating : 0;
     s->checks_words = s->has_words && oneid_result_event(r) && says_yes(oneid_result_event(r));
     if (!s->owes_values && !s->refunded.name && !s->restating && !s->checks_words &&
-        s->balances.len + s->tags.len == 0) {
+        s->balances.len + s->elements.len == 0) {
         end(s, NULL, ONEID_OK);
         return;
     }

@@ -39,10 +39,10 @@ static bool has_record(const struct oneid_history_page *page, struct bytes key)
     return false;
 }
 
-/* The key, the rules or the schema do not allow the question, so a retry would not help. */
+/* The key or the schema does not allow the question, so a retry would not help. */
 static bool is_refusal(enum oneid_code code)
 {
-    return code == ONEID_ERR_DENIED || code == ONEID_ERR_CONFLICT || code == ONEID_ERR_INVALID;
+    return code == ONEID_ERR_DENIED || code == ONEID_ERR_INVALID;
 }
 
 static void on_answer(void *ctx, const struct oneid_result *r)

@@ -9,7 +9,6 @@
 #include <base/clock.h>
 #include <base/hash.h>
 #include <base/iso_time.h>
-#include <cluster/rules.h>
 #include <formats/csv_lookup.h>
 #include <formats/value.h>
 #include <importer/export_holds.h>
@@ -215,13 +214,7 @@ static void keep_best_level(struct table *t, struct table_event *out)
 static void hold_back_listed(struct table *t, struct table_event *out)
 {
     struct oneid_event *e = &out->event;
-    if (t->rules >= RULES_PROGRAMME) {
-        e->is_listed = true;
-    } else {
-        out->sequel.tags = e->tags_add;
-        out->sequel.n_tags = e->n_tags_add;
-        e->n_tags_add = 0;
-    }
+    e->is_listed = true;
     t->traits.len = t->sets.len = 0;
     for (size_t i = 0; i < e->n_traits; i++)
         buf_put(e->traits[i].type == ONEID_LIST ? &t->sets : &t->traits, &e->traits[i],
@@ -251,7 +244,7 @@ static void rank_export(struct table *t, struct table_event *out)
 {
     struct oneid_event *e = &out->event;
     msec_t ms;
-    if (t->rules < RULES_PROGRAMME || !t->map.event || column_map_find(&t->map, COLUMN_SEQ) ||
+    if (!t->map.event || column_map_find(&t->map, COLUMN_SEQ) ||
         schema_any_field_by_name(t->map.event, bytes_of_str("seq")) ||
         oneid_find_value(e->fields, e->n_fields, "original") ||
         !iso_time_parse(bytes_of_str(t->as_of), &ms))
@@ -388,7 +381,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
     bool doubts_zone =
         !is_early && csv_events_doubt_zone(t->events, row, t->stream ? t->stream->time_ms : 0);
     out->sequel.doubts = row->doubts | doubt_if(doubts_zone, DOUBT_WRONG_ZONE);
-    if (e->record && t->rules >= RULES_SPENDS)
+    if (e->record)
         out->event.keeps = keeps_of(&t->map);
     if (e->refunded.name)
         plan_refund(&t->map, &out->sequel);
@@ -416,8 +409,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
     if ((e->event.message_id.len == 0 && name_event(t, e, out, &err) != ERR_OK) ||
         change_name_per_table(t, out, &err) != ERR_OK)
         return fail(&err, why);
-    if (t->rules >= RULES_PROGRAMME)
-        plan_words(t, out);
+    plan_words(t, out);
     return CSV_ROW;
 }
 
@@ -523,9 +515,8 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
         csv_sample_tell_past(sample, t->past);
     enum error_code rc =
         sample ? draw_sample(t, is_whole, sample, err) : error_set(err, ERR_NOMEM, "out of memory");
-    if (rc == ERR_OK &&
-        !(t->into ? csv_lookup_guess(sample, schema, t->into, text, notes, problem)
-                  : csv_guess(sample, schema, t->rules, t->known, text, notes, problem)))
+    if (rc == ERR_OK && !(t->into ? csv_lookup_guess(sample, schema, t->into, text, notes, problem)
+                                  : csv_guess(sample, schema, t->known, text, notes, problem)))
         rc = error_set(err, ERR_NOMEM, "out of memory");
     csv_sample_close(sample);
     return rc;
@@ -600,37 +591,15 @@ static enum error_code check_as_of(const struct table *t, bool corrects, struct 
     return ERR_OK;
 }
 
-static enum error_code check_rules(const struct table *t, struct error *err)
-{
-    const char *word = column_map_programme_word(&t->map);
-    char feature[64];
-    if (column_map_find(&t->map, COLUMN_GRANT))
-        return rules_require(t->rules, RULES_ACCOUNT, "a mapping with 'grant'", err);
-    if (column_map_find(&t->map, COLUMN_COUPONS))
-        return rules_require(t->rules, RULES_ACCOUNT, "a mapping with 'coupons'", err);
-    if (column_map_has_spend(&t->map))
-        return rules_require(t->rules, RULES_SPENDS, "a mapping with 'spend'", err);
-    if (t->map.keeps_spend || t->map.keeps_lines)
-        return rules_require(t->rules, RULES_SPENDS, "a mapping with 'keeps'", err);
-    if (!word)
-        return ERR_OK;
-    (void)snprintf(feature, sizeof feature, "a mapping with '%s'", word);
-    return rules_require(t->rules, RULES_PROGRAMME, feature, err);
-}
-
 static enum error_code begin_changes(struct table *t, struct error *err)
 {
     envelope_bind(t->envelope, t->events);
-    if (t->map.n_row_id + t->map.refunds.match.n > 0 &&
-        rules_require(t->rules, RULES_ROW_IDS, "a mapping with 'row_id' or 'refunds'", err))
-        return err->code;
     if ((t->map.hold[0] || t->map.refunds.match.n > 0) &&
-        (rules_require(t->rules, RULES_HOLDS, "a mapping with 'hold'", err) ||
-         envelope_bind_hold(t->envelope, change_rank, t, err)))
+        envelope_bind_hold(t->envelope, change_rank, t, err))
         return err->code;
     if (!t->map.notation.decimal)
         t->map.notation.decimal = '.';
-    return rules_require(t->rules, RULES_PROGRAMME, "--envelope", err);
+    return ERR_OK;
 }
 
 /* A file of a table may come with the mapping of its changes. */
@@ -665,13 +634,11 @@ enum error_code table_begin(struct table *t, bool corrects, struct error *err)
         return err->code;
     if (t->envelope && begin_changes(t, err) != ERR_OK)
         return err->code;
-    if (check_rules(t, err) != ERR_OK || (t->as_of && check_as_of(t, corrects, err) != ERR_OK))
+    if (t->as_of && check_as_of(t, corrects, err) != ERR_OK)
         return err->code;
     if (t->earns_again && !column_map_has_key(&t->map))
         return error_set(err, ERR_USAGE,
                          "--earn-again finds orders by their key; map their number");
-    if (t->earns_again && rules_require(t->rules, RULES_ACCOUNT, "--earn-again", err) != ERR_OK)
-        return err->code;
     if (export_holds_check(t, err) != ERR_OK)
         return err->code;
     if (corrects && !t->envelope && column_map_find(&t->map, COLUMN_UPDATED))

@@ -98,7 +98,6 @@ void missed_take(struct review *r, const struct oneid_result *result)
     r->missed = NULL;
 }
 
-/* The cluster may lack the rules for the question. */
 bool missed_excuse(struct review *r, const struct oneid_result *result)
 {
     review_note(

@@ -68,7 +68,7 @@ void nameless_take(struct review *r, const struct oneid_result *result)
     r->param += !r->param_has_rows;
 }
 
-/* Some measures are no keys of a report, and an older cluster has no tables. */
+/* Some measures are no keys of a report. */
 bool nameless_excuse(struct review *r, const struct oneid_result *result)
 {
     const enum oneid_code code = oneid_result_code(result);

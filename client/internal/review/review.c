@@ -146,12 +146,9 @@ static bool review_needs_figures(const struct review *r)
 
 bool review_excuse_refusal(struct review *r, const struct oneid_result *result)
 {
-    /* A router that knows no automations answers with a conflict. */
     const enum oneid_code code = oneid_result_code(result);
-    const bool is_harmless = code == ONEID_ERR_CONFLICT && !r->change.is_dry_run;
     review_end(r);
-    return is_harmless ||
-           (!oneid_is_retryable(code) && code != ONEID_ERR_CANCELLED && !review_needs_figures(r));
+    return !oneid_is_retryable(code) && code != ONEID_ERR_CANCELLED && !review_needs_figures(r);
 }
 
 bool review_is_over(const struct review *r)

@@ -2,7 +2,6 @@
 
 #include <base/arena_must.h>
 #include <base/coded.h>
-#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <oneid/admin.h>
 #include <oneid/segments.h>
@@ -61,9 +60,7 @@ static void fail(struct specimen *s, enum oneid_code code, const char *text)
 static void take_schema(struct specimen *s, const struct oneid_schema *live)
 {
     struct schema_version *v = NULL;
-    if (rules_require(live->rules, RULES_CAMPAIGNS, CODED(word_a_template, "a template"),
-                      &s->error) != ERR_OK ||
-        letters_check(&s->template, s->config, &s->error) != ERR_OK ||
+    if (letters_check(&s->template, s->config, &s->error) != ERR_OK ||
         schema_version_open(live->version, bytes_of_str(live->text), &v, &s->error) != ERR_OK ||
         letters_check_schema(&s->template, schema_version_schema(v), &s->error) != ERR_OK) {
         s->code = ONEID_ERR_INVALID;

@@ -2,7 +2,6 @@
 #ifndef TESTS_FIRST_PASS_H
 #define TESTS_FIRST_PASS_H
 
-#include <cluster/rules.h>
 #include <importer/reconcile.h>
 
 #include <setjmp.h>
@@ -86,7 +85,6 @@ static inline void begin(struct run *run, const char *mapping, struct bytes file
     struct table *t = &run->table;
     open_input(run, file);
     t->tally.memory_max = run->memory_max;
-    t->rules = RULES_SPENDS;
     t->is_guessed = !run->is_saved;
     if (table_open(t, run->input, false, schema, &err) ||
         table_take_map(t, "map", bytes_of_str(mapping), true, &err) ||

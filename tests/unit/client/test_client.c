@@ -530,25 +530,6 @@ static void test_idle_client_survives_a_restart_of_its_only_router(void **state)
     }
 }
 
-static void test_router_without_permissions_is_passed_over(void **state)
-{
-    struct world *w = *state;
-    struct fake_message m, again;
-    struct oneid_relay till = {.size = sizeof till, .source = "till", .permissions = "write=phone"};
-    struct response old = {.code = ERR_MALFORMED, .text = bytes_of_str("request 0: unknown type")};
-    open_client(w, 2, PATIENT_MS, PATIENT_MS, 0);
-    (void)submit(oneid_relay(w->client, &till), "m", w->seen);
-    expect_message(w, 0, &m, 1);
-    fake_answer(&w->fakes[0], &m, &old, 1);
-    expect_message(w, 1, &again, 1);
-    assert_true(bytes_equal(again.requests[0].permissions, bytes_of_str(till.permissions)));
-    fake_answer(&w->fakes[1], &again, &(struct response){.profile = 4}, 1);
-    expect_callbacks(w, 1);
-    assert_int_equal(w->seen->code, ONEID_OK);
-    fake_forget(&m);
-    fake_forget(&again);
-}
-
 /* A router that has died is not asked after a retryable answer. */
 static void test_dead_router_is_passed_over(void **state)
 {
@@ -776,7 +757,6 @@ int main(void)
         T(test_router_that_shuts_down_is_left_at_once),
         T(test_router_that_died_is_left_at_once),
         T(test_dead_router_is_passed_over),
-        T(test_router_without_permissions_is_passed_over),
         T(test_idle_client_survives_a_restart_of_its_only_router),
         T(test_event_loop_is_woken_by_an_ended_connection),
         T(test_no_word_until_the_deadline_is_unavailable),

@@ -1,6 +1,5 @@
 /* The ranks and the warnings of one partition of Debezium. In the messages, ' stands for ". */
 #include <base/rng.h>
-#include <cluster/rules.h>
 #include <importer/messages.h>
 
 #include <inttypes.h>
@@ -50,9 +49,9 @@ static void open_with(const char *mapping)
     struct schema_version *schema = NULL;
     struct error err;
     (void)close_messages(NULL);
-    if (schema_version_open(1, bytes_of_str(SCHEMA), &schema, &err) ||
-        messages_open(ENVELOPE_DEBEZIUM, schema, RULES_NEWEST, &messages, &err) ||
-        messages_add_table(messages, "orders", "map", bytes_of_str(mapping), &err))
+    assert_int_equal(schema_version_open(1, bytes_of_str(SCHEMA), &schema, &err), ERR_OK);
+    messages = messages_open(ENVELOPE_DEBEZIUM, schema);
+    if (messages_add_table(messages, "orders", "map", bytes_of_str(mapping), &err))
         fail_msg("%s", err.msg);
     schema_version_drop(schema);
     latest_ms = 0;

@@ -1,5 +1,4 @@
 /* A feed's side of row holds, against holds in memory. */
-#include <cluster/rules.h>
 #include <formats/envelope_monitor.h>
 #include <importer/messages.h>
 #include <proto/doubt.h>
@@ -53,9 +52,9 @@ static void open_sender(struct sender *s, enum envelope_format format)
         .monitor = {.warn = warn,
                     .ctx = s,
                     .at = {.latest_ms = &s->latest_ms, .n_deletes = &s->n_deletes}}};
-    if (schema_version_open(1, bytes_of_str(SCHEMA), &schema, &err) ||
-        messages_open(format, schema, RULES_NEWEST, &s->messages, &err) ||
-        messages_add_table(s->messages, "orders", "map", bytes_of_str(MAPPING), &err))
+    assert_int_equal(schema_version_open(1, bytes_of_str(SCHEMA), &schema, &err), ERR_OK);
+    s->messages = messages_open(format, schema);
+    if (messages_add_table(s->messages, "orders", "map", bytes_of_str(MAPPING), &err))
         fail_msg("%s", err.msg);
     schema_version_drop(schema);
     messages_set_monitor(s->messages, &s->monitor);

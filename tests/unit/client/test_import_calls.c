@@ -12,12 +12,6 @@
 
 #include <cmocka.h>
 
-static struct response of_old_router(void)
-{
-    return (struct response){.code = ERR_MALFORMED,
-                             .text = bytes_of_str("request 0: unknown type")};
-}
-
 static void test_a_retry_of_a_beginning_keeps_its_token(void **state)
 {
     struct rig *g = *state;
@@ -32,19 +26,7 @@ static void test_a_retry_of_a_beginning_keeps_its_token(void **state)
     (void)rig_finish(g, ONEID_OK);
 }
 
-static void test_an_old_router_begins_no_import(void **state)
-{
-    struct rig *g = *state;
-    rig_start(g, oneid_import_begin(g->client, "a.csv", 0));
-    (void)rig_serve(g, REQUEST_IMPORT_BEGIN, of_old_router());
-    assert_int_equal(oneid_result_imports(rig_finish(g, ONEID_OK))->n_imports, 0);
-    rig_start(g, oneid_undo(g->client, 7, 0));
-    (void)rig_serve(g, REQUEST_UNDO, of_old_router());
-    (void)rig_finish(g, ONEID_ERR_CONFLICT);
-}
-
-/* The event is valid, so the library asks again, as it does after a fail-over. */
-static void test_an_old_router_cannot_take_an_imported_event(void **state)
+static void test_a_retry_keeps_the_import_of_an_event(void **state)
 {
     struct rig *g = *state;
     struct oneid_identity id = {"member", oneid_str_of("a")};
@@ -57,7 +39,7 @@ static void test_an_old_router_cannot_take_an_imported_event(void **state)
     struct buf wire = {0};
     struct error err;
     rig_start(g, oneid_ingest(g->client, &e, 0));
-    request_encode(rig_serve(g, REQUEST_INGEST, of_old_router()), &wire);
+    request_encode(rig_serve(g, REQUEST_INGEST, (struct response){.code = ERR_BUSY}), &wire);
     const Oneid__V1__RequestBatch *batch = generated_unpack(
         &oneid__v1__request_batch__descriptor, buf_bytes(&wire), &g->message.arena, &err);
     assert_int_equal(batch->items[0]->type, REQUEST_INGEST + 2000);
@@ -69,7 +51,7 @@ static void test_an_old_router_cannot_take_an_imported_event(void **state)
     assert_true(ends_with(oneid_ingest(g->client, &e, 0), ONEID_ERR_USAGE, "import"));
 }
 
-static void test_an_old_router_cannot_drop_a_withdrawal(void **state)
+static void test_a_retry_keeps_a_withdrawal(void **state)
 {
     struct rig *g = *state;
     struct oneid_identity id = {"member", oneid_str_of("a")};
@@ -81,7 +63,7 @@ static void test_an_old_router_cannot_drop_a_withdrawal(void **state)
                             .consents = &no,
                             .n_consents = 1};
     rig_start(g, oneid_ingest(g->client, &e, 0));
-    (void)rig_serve(g, REQUEST_INGEST, of_old_router());
+    (void)rig_serve(g, REQUEST_INGEST, (struct response){.code = ERR_BUSY});
     (void)rig_serve(g, REQUEST_INGEST, (struct response){0});
     const struct oneid_event *sent = oneid_result_event(rig_finish(g, ONEID_OK));
     assert_int_equal(sent->n_consents, 1);
@@ -123,9 +105,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_a_retry_of_a_beginning_keeps_its_token),
-        TEST(test_an_old_router_begins_no_import),
-        TEST(test_an_old_router_cannot_take_an_imported_event),
-        TEST(test_an_old_router_cannot_drop_a_withdrawal),
+        TEST(test_a_retry_keeps_the_import_of_an_event),
+        TEST(test_a_retry_keeps_a_withdrawal),
         TEST(test_the_progress_of_a_later_router),
         cmocka_unit_test(test_the_cause_of_an_undo_has_a_name),
     };

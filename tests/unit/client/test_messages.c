@@ -2,7 +2,6 @@
  * for '. */
 #include <base/iso_time.h>
 #include <base/rng.h>
-#include <cluster/rules.h>
 #include <cluster/zone.h>
 #include <formats/value.h>
 #include <importer/messages.h>
@@ -42,11 +41,10 @@ static const char SCHEMA[] =
 static struct messages *open_with(enum envelope_format format, const char *mapping)
 {
     struct schema_version *schema = NULL;
-    struct messages *m = NULL;
     struct error err;
-    if (schema_version_open(1, bytes_of_str(SCHEMA), &schema, &err) ||
-        messages_open(format, schema, RULES_NEWEST, &m, &err) ||
-        messages_add_table(m, "shop.t_*", "map", bytes_of_str(mapping), &err))
+    assert_int_equal(schema_version_open(1, bytes_of_str(SCHEMA), &schema, &err), ERR_OK);
+    struct messages *m = messages_open(format, schema);
+    if (messages_add_table(m, "shop.t_*", "map", bytes_of_str(mapping), &err))
         fail_msg("%s", err.msg);
     schema_version_drop(schema);
     return m;

@@ -1,6 +1,5 @@
 /* Tables of a member programme: from the guess to the stops and the events. */
 #include <base/rng.h>
-#include <cluster/rules.h>
 #include <importer/parcel.h>
 #include <importer/preview.h>
 #include <importer/reconcile.h>
@@ -45,7 +44,6 @@ struct trial {
     const char *expected; /* a line for each stop, or else for each event */
     const char *mapping;  /* NULL: the guess */
     const char *schema;   /* NULL: FULL */
-    uint32_t rules;       /* 0: the newest */
     const char *as_of;
 };
 
@@ -70,9 +68,7 @@ static bool begin(struct run *r, const struct trial *t)
     struct buf guess = {0};
     char problem[CSV_PROBLEM_MAX] = "";
     *r = (struct run){.unread = bytes_of_str(t->file),
-                      .table = {.rules = t->rules ? t->rules : RULES_NEWEST,
-                                .as_of = t->as_of,
-                                .tally.memory_max = 1 << 20}};
+                      .table = {.as_of = t->as_of, .tally.memory_max = 1 << 20}};
     struct unpack_plan plan = {.read = read_piece, .ctx = &r->unread};
     if (schema_version_open(1, bytes_of_str(t->schema ? t->schema : FULL), &schema, &r->err) ||
         unpack_open(&plan, &r->input, &r->err) ||
@@ -361,9 +357,6 @@ static void test_last_days(void **state)
               "m1," T1 ",8,2030/1/19\n"
               "m1," T2 ",-3,2030/1/19\n",
               " until 2030-01-19\n\n"),
-        TRIAL("会员号,可用积分,积分到期日\n"
-              "m1,800,2030/1/19\n",
-              "\n", .schema = PLAIN, .rules = RULES_IMPORTS),
     };
     (void)state;
     check(TRIALS, COUNT(TRIALS));
@@ -480,29 +473,22 @@ static void test_random_shops_keep_their_orders_apart(void **state)
     }
 }
 
-static void test_a_row_keeps_its_id_under_the_new_rules(void **state)
+static void test_a_listed_row_keeps_its_stored_id(void **state)
 {
-    char ids[2][64];
+    const struct trial t = {.file = "m,n,p\n"
+                                    "m1,yes,3\n",
+                            .mapping = "columns: {m: id member, n: tag news, p: add points}",
+                            .schema = PLAIN};
+    struct run r;
+    struct table_event e;
     (void)state;
-    for (size_t is_new = 0; is_new < 2; is_new++) {
-        struct trial t = {.file = "m,n,p\n"
-                                  "m1,yes,3\n",
-                          .mapping = "columns: {m: id member, n: tag news, p: add points}",
-                          .schema = PLAIN,
-                          .rules = is_new ? RULES_PROGRAMME : RULES_IMPORTS};
-        struct run r;
-        struct table_event e;
-        assert_true(begin(&r, &t));
-        assert_int_equal(table_next(&r.table, &(struct csv_row){0}, &e, &(struct complaint){0}),
-                         CSV_ROW);
-        assert_int_equal(e.event.is_listed, is_new);
-        assert_int_equal(e.event.spares_erased, is_new);
-        assert_int_equal(e.event.n_tags_add, is_new);
-        assert_int_equal(e.sequel.n_tags, !is_new);
-        (void)snprintf(ids[is_new], sizeof *ids, "%s", e.event.message_id.data);
-        end(&r);
-    }
-    assert_string_equal(ids[0], ids[1]);
+    assert_true(begin(&r, &t));
+    assert_int_equal(table_next(&r.table, &(struct csv_row){0}, &e, &(struct complaint){0}),
+                     CSV_ROW);
+    assert_true(e.event.is_listed && e.event.spares_erased);
+    assert_int_equal(e.event.n_tags_add, 1);
+    assert_string_equal(e.event.message_id.data, "csv-2cf76a807b7b8a5b-1");
+    end(&r);
 }
 
 #define WRONG(columns, ...)                                                                        \
@@ -518,7 +504,6 @@ static void test_mistakes_are_named(void **state)
         WRONG("x: calendar birth", "'trait birth'"),
         WRONG("x: last_day", "'expires'"),
         WRONG("x: exchange", "'line NAME'"),
-        WRONG("x: seq", "a mapping with 'seq'", .schema = PLAIN, .rules = RULES_IMPORTS),
         WRONG("x: skip", "expected a time", .as_of = "yesterday"),
         WRONG("x: skip", "in the future", .as_of = "2199-01-01"),
     };
@@ -541,7 +526,7 @@ int main(void)
         cmocka_unit_test(test_orders),
         cmocka_unit_test(test_totals_follow_seq_and_the_signs_of_an_exchange),
         cmocka_unit_test(test_random_shops_keep_their_orders_apart),
-        cmocka_unit_test(test_a_row_keeps_its_id_under_the_new_rules),
+        cmocka_unit_test(test_a_listed_row_keeps_its_stored_id),
         cmocka_unit_test(test_mistakes_are_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

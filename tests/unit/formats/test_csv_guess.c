@@ -1,4 +1,3 @@
-#include <cluster/rules.h>
 #include <formats/csv_event.h>
 
 #include <base/hash.h>
@@ -75,7 +74,7 @@ static void guess_for(const struct schema *schema, struct bytes file)
         feed(csv, &file);
     assert_int_equal(status, CSV_END);
     buf_reset(&mapping);
-    assert_true(csv_guess(sample, schema, RULES_NEWEST, known, &mapping, NULL, text));
+    assert_true(csv_guess(sample, schema, known, &mapping, NULL, text));
     problem = text[0] ? text : NULL;
     if (column_map_parse("guess", buf_bytes(&mapping), schema, &map, &err) != ERR_OK && !problem)
         fail_msg("%s\n%.*s", err.msg, (int)mapping.len, (const char *)mapping.data);
@@ -388,7 +387,7 @@ static void test_guess_only_a_list_of_members_sets_store_and_guide(void **state)
     LACKS("trait store");
 }
 
-static void test_guess_on_the_shipped_schema(void **state)
+static void test_guess_on_the_small_schema(void **state)
 {
 #define ITEMS "订单号,会员号,下单时间,商品编码,单价\n"
 #define ITEM(order, member) order "," member "," T ",N1,5\n"
@@ -450,7 +449,7 @@ int main(void)
         cmocka_unit_test(test_guess_ledger_is_no_list_of_totals),
         cmocka_unit_test(test_guess_joins_only_what_belongs_together),
         cmocka_unit_test(test_guess_identities),
-        cmocka_unit_test(test_guess_on_the_shipped_schema),
+        cmocka_unit_test(test_guess_on_the_small_schema),
         cmocka_unit_test(test_guess_shop_channel_and_guide),
         cmocka_unit_test(test_guess_only_a_list_of_members_sets_store_and_guide),
         cmocka_unit_test(test_guess_genders_get_one_word_each),

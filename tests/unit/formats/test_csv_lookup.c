@@ -1,7 +1,6 @@
 /* Mappings with `into`, `name_of` and `walk_ins`, and their guesses. */
 #include <formats/csv_lookup.h>
 
-#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 
 #include <inttypes.h>
@@ -150,7 +149,7 @@ static const char *guess_in(const struct schema_version *v, const char *table, c
     struct csv_sample *sample = csv_sample_open(&head);
     assert_int_equal(csv_sample_take(sample, csv), CSV_END);
     assert_true(t ? csv_lookup_guess(sample, s, t, &out, NULL, problem)
-                  : csv_guess(sample, s, RULES_TABLES, bytes_of(NULL, 0), &out, NULL, problem));
+                  : csv_guess(sample, s, bytes_of(NULL, 0), &out, NULL, problem));
     shown[0] = '\0';
     show("%.*s%s", (int)out.len, (const char *)out.data, problem);
     buf_free(&out);

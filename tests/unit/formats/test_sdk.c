@@ -1,5 +1,4 @@
 #include <cluster/config.h>
-#include <cluster/rules.h>
 #include <formats/sdk.h>
 
 #include <inttypes.h>
@@ -65,7 +64,6 @@ static enum error_code configure(struct world *w, const char *mapping, const cha
                                   .mapping = &w->config->mapping,
                                   .source = source,
                                   .received_ms = NOON_MS,
-                                  .active_rules = RULES_NEWEST,
                                   .places = sdk_places_new(1)};
     renew_reader(w);
     return rc;
@@ -289,9 +287,6 @@ static void test_wrong_clocks_are_corrected_but_delays_are_not(void **state)
     assert_int_equal(configure(w, "", "till"), ERR_OK);
     assert_int_equal(ms_before_noon(w, SLOW), 3000);
     assert_int_equal(w->event->sender_ts_ms, INT64_C(1577836800000));
-    w->rules.active_rules = RULES_RECORDS;
-    renew_reader(w);
-    assert_int_equal(NOON_MS - ms_before_noon(w, SLOW), INT64_C(1577836800000));
 }
 
 static void test_sensors_identities(void **state)
@@ -414,16 +409,6 @@ static void test_sets_are_replaced_and_identities_become_current(void **state)
     w->rules.is_strict = true;
     renew_reader(w);
     assert_string_equal(identify(w, "'email':null"), "user:u");
-}
-
-static void test_earlier_routers_get_only_what_they_know(void **state)
-{
-    struct world *w = *state;
-    w->rules.active_rules = 0;
-    renew_reader(w);
-    assert_string_equal(identify(w, "'interests':['a'],'phone':'13900080001','email':null,'"
-                                    "birthday':'1993-04-30T16:00:00Z'"),
-                        "user:u phone:13900080001 interests=[1] birth=1993-04-30");
 }
 
 static void test_a_blank_value_loses_to_another_name(void **state)
@@ -822,8 +807,6 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(test_cached_traits_give_only_identities, setup, teardown),
         cmocka_unit_test_setup_teardown(test_sets_are_replaced_and_identities_become_current, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_earlier_routers_get_only_what_they_know, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_blank_value_loses_to_another_name, setup, teardown),
         cmocka_unit_test_setup_teardown(test_no_call_is_later_than_its_arrival, setup, teardown),

@@ -1,8 +1,6 @@
 /* The words of oneidctl about a plan that it cannot begin. */
 #include "admin/plan.h"
 
-#include <cluster/rules.h>
-
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -14,18 +12,14 @@
 #define GIB (UINT64_C(1) << 30)
 
 static struct task_plan t;
-static struct oneid_router router;
 static char said[2048];
 
 /* One shard of 8 GiB on one node is to become two. */
 static int set_up(void **state)
 {
     (void)state;
-    static const struct oneid_reports REPORTS = {.router = &router};
     struct planner_cluster *c = &t.survey.cluster;
     memset(&t, 0, sizeof t);
-    router.rules = RULES_GROWTH;
-    t.survey.status.routers[t.survey.status.n_routers++].status = &REPORTS;
     t.aim = (struct planner_aim){.kind = NODE_TASK_RESHAPE, .n_shards = 2};
     c->n_replicas = 1;
     c->shards[c->n_shards++] = (struct planner_shard){{0, SLOT_COUNT}, 1, {1}, 8 * GIB, GIB, 0, 0};
@@ -69,19 +63,10 @@ static void test_a_plan_that_does_not_fit_names_what_would(void **state)
     assert_non_null(strstr(said, "more disk"));
 }
 
-static void test_growth_before_the_switch_names_the_upgrade(void **state)
-{
-    (void)state;
-    router.rules = RULES_GROWTH - 1;
-    assert_false(may_begin(true));
-    assert_non_null(strstr(said, "oneidctl upgrade"));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_a_plan_that_does_not_fit_names_what_would, set_up),
-        cmocka_unit_test_setup(test_growth_before_the_switch_names_the_upgrade, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,12 +7,8 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 POSITION = "a position, which all refusals of this reader write alike"
-EARLIER = "only an earlier release writes it"
 KEYWORDS = "these are keywords, and no sentence"
 ALLOWED = {
-    ("client/call.c", "request 0: unknown type"): EARLIER,
-    ("client/consent.c", "unknown aspect"): EARLIER,
-    ("client/transport.c", "request 0: unknown type"): EARLIER,
     ("client/internal/formats/json/document.c", " near '"): "it is jansson's text",
     ("client/internal/review/dry_run.c", " level today yesterday true false "): KEYWORDS,
     ("tools/feed/offsets.c", "oneid %23s %23s %23s %23s"): KEYWORDS,
@@ -96,7 +92,7 @@ class DecisionsTest(unittest.TestCase):
                 lists = [body for name in re.findall(r"\.\.\.(\w+)", call)
                          for body in re.findall(rf"const {name} = \[([^]]*)", source)]
                 used.update(re.findall(r"'(\w+)'", " ".join([call, *lists])))
-        self.assertLess({"needs_rules", "beyond_keep_days"}, used)
+        self.assertLess({"event_without_history", "beyond_keep_days"}, used)
         self.assertEqual(used - set((ROOT / "tests/unit/console/codes.txt").read_text().split()), set())
 
 

@@ -32,12 +32,10 @@ static void warns(const struct world *w, enum warning_kind kind, const char *tex
         assert_string_equal(f.warned[k], k == kind ? text : "");
 }
 
-static void test_a_cluster_that_can_have_a_backup_needs_one(void **state)
+static void test_a_cluster_needs_a_backup(void **state)
 {
     struct world *w = *state;
-    set_rules(w, RULES_BACKUP - 1);
-    warns(w, WARNING_NO_BACKUP, "");
-    set_rules(w, RULES_BACKUP);
+    set_rules(w, RULES_NEWEST);
     warns(w, WARNING_NO_BACKUP, "yet");
     (void)found(w, NULL, 0, FINDING_NODE_AWAY);
     w->map.epoch = generation_start(2000) + 2;
@@ -85,7 +83,7 @@ int main(void)
 {
 #define IN_WORLD(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
-        IN_WORLD(test_a_cluster_that_can_have_a_backup_needs_one),
+        IN_WORLD(test_a_cluster_needs_a_backup),
         IN_WORLD(test_silent_nodes_say_nothing_of_backups),
         IN_WORLD(test_a_backup_gets_stale_by_its_kind),
         IN_WORLD(test_the_troubles_of_an_archive_are_named),

@@ -59,9 +59,6 @@ static void test_a_deadline_ends_only_a_wait_for_which_nobody_works(void **state
     assert_int_equal(lasts_with(w, &f, &nothing, 1), 5);
     w->self[0].is_comparing = true;
     assert_int_equal(lasts_with(w, &f, &nothing, 1), 60);
-    w->self[0].is_comparing = false;
-    w->nodes[0][1].check_steps = 0; /* an earlier release does not say that it works */
-    assert_int_equal(lasts_with(w, &f, &nothing, 1), 1800);
 }
 
 static void test_a_request_without_an_answer_shows_no_standstill(void **state)
@@ -99,15 +96,6 @@ static void test_the_routers_work_counts_across_shards(void **state)
     assert_int_equal(lasts(w, &f, &w->self[0].check_steps), -1);
     assert_int_equal(lasts(w, NULL, &w->self[0].check_steps), -1);
     assert_int_equal(lasts(w, &f, &nothing), 60);
-}
-
-static void test_an_earlier_release_gets_more_time(void **state)
-{
-    struct world *w = *state;
-    struct oneid_findings f = pending(1, 0);
-    uint64_t nothing = 0;
-    w->nodes[0][1].check_steps = 0;
-    assert_int_equal(lasts(w, &f, &nothing), 1800);
 }
 
 static void test_within_ends_it_despite_progress(void **state)
@@ -162,7 +150,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_any_work_for_a_pending_shard_is_progress),
         T(test_the_routers_work_counts_across_shards),
-        T(test_an_earlier_release_gets_more_time),
         T(test_a_deadline_ends_only_a_wait_for_which_nobody_works),
         T(test_a_request_without_an_answer_shows_no_standstill),
         T(test_within_ends_it_despite_progress),

@@ -96,10 +96,10 @@ static int prepare(struct task_plan *t, struct session *s, const struct options 
     return plan_may_begin(t, o) ? EXIT_OK : EXIT_PROBLEM;
 }
 
-/* A cluster that is starting tells no rules yet, and a task by number would ignore the zones. */
-static int await_rules(struct task_plan *t, struct session *s, const struct options *o)
+/* A cluster that is starting has no reports yet, so a plan would lack its zones and sizes. */
+static int await_reports(struct task_plan *t, struct session *s, const struct options *o)
 {
-    if (survey_rules(&t->survey) > 0)
+    if (survey_replica(&t->survey, 0))
         return EXIT_OK;
     if (read_map(t, s) != EXIT_OK)
         return EXIT_PROBLEM;
@@ -110,12 +110,8 @@ static int await_rules(struct task_plan *t, struct session *s, const struct opti
 int node_begin(struct task_plan *t, struct session *s, const struct options *o,
                struct oneid_result **out)
 {
-    if (await_rules(t, s, o) != EXIT_OK)
+    if (await_reports(t, s, o) != EXIT_OK)
         return EXIT_PROBLEM;
-    if (!plan_has_steps(t)) {
-        *out = session_wait(plan_begin(t, s));
-        return EXIT_OK;
-    }
     int rc = read_map(t, s);
     for (int plans = 1; rc == EXIT_OK && (rc = prepare(t, s, o)) == EXIT_OK; plans++) {
         uint32_t last_task = t->survey.wanted.last_task;

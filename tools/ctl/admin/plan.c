@@ -1,8 +1,5 @@
 #include "plan.h"
 
-#include <cluster/listen.h>
-#include <cluster/rules.h>
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,11 +31,6 @@ bool plan_read_rate(struct task_plan *t, const struct options *o)
     return true;
 }
 
-bool plan_has_steps(const struct task_plan *t)
-{
-    return survey_rules(&t->survey) >= RULES_GROWTH;
-}
-
 uint16_t plan_joiner(const struct task_plan *t)
 {
     return t->aim.kind == NODE_TASK_ADD ? t->aim.node : t->aim.other;
@@ -54,24 +46,6 @@ static bool is_busy(const struct survey *v)
     return events >= EVENTS_MEASURED;
 }
 
-/* Runs the rules of shard 0 on a copy of the map. */
-static enum error_code plan_by_number(struct task_plan *t, struct error *err)
-{
-    static struct cluster_map after;
-    struct node_task_spec q = {.kind = t->aim.kind,
-                               .node = t->aim.node,
-                               .other = t->aim.other,
-                               .listen = bytes_of_str(t->endpoint),
-                               .last_task = t->survey.wanted.last_task};
-    uint32_t task;
-    after = t->survey.wanted;
-    t->aim.rate_kb = 0;
-    enum error_code rc = node_task_begin(&after, &q, 0, &task, err);
-    if (rc == ERR_OK)
-        planner_follow(&t->survey.cluster, &after, &t->plan);
-    return rc;
-}
-
 int plan_make(struct task_plan *t, struct session *s)
 {
     struct survey *v = &t->survey;
@@ -81,17 +55,10 @@ int plan_make(struct task_plan *t, struct session *s)
     if (joiner && !survey_add_node(v, joiner)) {
         rc = error_set(&err, ERR_CONFLICT, "the cluster has %d nodes, which is the most",
                        CLUSTER_NODES_MAX);
-    } else if (listen_is_ipv6(bytes_of_str(t->endpoint)) && survey_rules(v) < RULES_OPERATIONS) {
-        /* A node of release 0.3 would call the endpoint malformed. */
-        rc = rules_require(survey_rules(v), RULES_OPERATIONS, "a node with an IPv6 address", &err);
-    } else if (plan_has_steps(t)) {
+    } else {
         if (is_busy(v))
             survey_measure(v, s);
         rc = planner_make(&v->cluster, &t->aim, &t->plan, &err);
-    } else if (t->aim.kind == NODE_TASK_RESHAPE) {
-        rc = rules_require(survey_rules(v), RULES_GROWTH, "a change of shards or replicas", &err);
-    } else {
-        rc = plan_by_number(t, &err);
     }
     if (rc != ERR_OK)
         complain("%s", err.msg);
@@ -100,9 +67,7 @@ int plan_make(struct task_plan *t, struct session *s)
 
 bool plan_may_begin(const struct task_plan *t, const struct options *o)
 {
-    if (o->rate && !plan_has_steps(t))
-        complain("note: --rate counts only after oneidctl upgrade");
-    if (t->plan.fits || !plan_has_steps(t))
+    if (t->plan.fits)
         return true;
     plan_show_lacks(t);
     if (!o->force)
@@ -110,30 +75,8 @@ bool plan_may_begin(const struct task_plan *t, const struct options *o)
     return o->force;
 }
 
-static struct oneid_call *begin_by_number(const struct task_plan *t, struct oneid_client *c)
-{
-    const struct planner_aim *a = &t->aim;
-    switch (a->kind) {
-    case NODE_TASK_ADD:
-        return oneid_node_add(c, a->node, t->endpoint, 0);
-    case NODE_TASK_DRAIN:
-        return oneid_node_drain(c, a->node, 0);
-    case NODE_TASK_REMOVE:
-        return oneid_node_remove(c, a->node, 0);
-    case NODE_TASK_REPLACE:
-        return oneid_node_replace(c, a->node, a->other, t->endpoint, 0);
-    case NODE_TASK_REBALANCE:
-    case NODE_TASK_RESHAPE:
-    case NODE_TASK_KINDS:
-        break;
-    }
-    return oneid_rebalance(c, t->survey.wanted.last_task, 0);
-}
-
 struct oneid_call *plan_begin(const struct task_plan *t, struct session *s)
 {
-    if (!plan_has_steps(t))
-        return begin_by_number(t, s->client);
     struct oneid_step steps[CLUSTER_SHARDS_MAX];
     const struct oneid_step *pointers[CLUSTER_SHARDS_MAX];
     struct oneid_task_plan p = {.size = sizeof p,

@@ -19,8 +19,6 @@ struct task_plan {
 bool plan_option_given(const struct options *o);
 /* Reads --rate into the aim. False: it is invalid, and that was reported. */
 bool plan_read_rate(struct task_plan *t, const struct options *o);
-/* False: the cluster's rules are too old, so shard 0 places replicas by their number. */
-bool plan_has_steps(const struct task_plan *t);
 /* The node that comes in; 0: none. */
 uint16_t plan_joiner(const struct task_plan *t);
 /* Plans with the map that the survey has read. EXIT_PROBLEM: the reason was reported. */

@@ -252,9 +252,7 @@ void plan_note_zones(const struct task_plan *t)
         note_missing_zones(t);
     if (p->n_crowded == 0)
         return;
-    if (!plan_has_steps(t))
-        complain("note: zones count only after oneidctl upgrade");
-    else if (p->n_zones < p->n_replicas)
+    if (p->n_zones < p->n_replicas)
         complain("note: %u shard%s will have several replicas in one zone: %u replicas need as "
                  "many zones, and the nodes are in %u",
                  p->n_crowded, text_plural(p->n_crowded), p->n_replicas, p->n_zones);

@@ -121,8 +121,7 @@ int schema_history_is_edited(struct session *s, const struct schema_version *v, 
 {
     struct oneid_result *r = session_wait(oneid_schema_history(s->client, 0));
     const struct oneid_schema_history *h = oneid_result_schema_history(r);
-    bool has_no_history = oneid_result_code(r) == ONEID_ERR_CONFLICT; /* older rules or routers */
-    int rc = has_no_history ? EXIT_OK : result_check(r);
+    int rc = result_check(r);
     *out = false;
     /* The first automation makes a version too, with the text of the one before. */
     for (size_t i = 0; h && i < h->n_versions && !*out; i++)

@@ -4,18 +4,6 @@
 #include <string.h>
 #include <time.h>
 
-uint32_t survey_rules(const struct survey *v)
-{
-    uint32_t rules = 0;
-    for (size_t i = 0; i < v->status.n_routers; i++) {
-        const struct oneid_reports *r = v->status.routers[i].status;
-        if (r && r->router->rules > rules)
-            rules = r->router->rules;
-    }
-    const struct oneid_replica *keeper = survey_replica(v, 0);
-    return keeper && keeper->rules > rules ? keeper->rules : rules;
-}
-
 const struct oneid_replica *survey_replica(const struct survey *v, uint16_t shard)
 {
     const struct oneid_map *m = v->map ? v->map : cluster_status_map(&v->status);

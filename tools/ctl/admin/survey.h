@@ -16,8 +16,6 @@ struct survey {
     struct planner_cluster cluster;
 };
 
-/* The active rules; 0: nobody knows them. */
-uint32_t survey_rules(const struct survey *v);
 /* Takes a result with a map, and fills the rest. EXIT_PROBLEM: it has failed, which was reported.
  */
 int survey_read(struct survey *v, struct oneid_result *map);

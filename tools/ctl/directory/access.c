@@ -1,7 +1,6 @@
 #include "access.h"
 
 #include <cluster/password.h>
-#include <cluster/rules.h>
 #include <proto/source_check.h>
 
 #include <stdlib.h>
@@ -44,8 +43,6 @@ int directory_access_read(struct directory_access *d, struct oneid_client *clien
     for (const struct oneid_entries *page = NULL; !page || page->more;) {
         void *r = session_wait(oneid_directory_changes(client, page ? page->cursor : NULL, 0));
         buf_put(&d->pages, (const void *)&r, sizeof r);
-        if (oneid_result_code(r) == ONEID_ERR_CONFLICT) /* older rules have no entries */
-            return EXIT_OK;
         if (!(page = oneid_result_entries(r)))
             return result_check(r);
         if (page->from_start)
@@ -64,9 +61,8 @@ static int read_schema(struct directory_access *d)
     const struct oneid_schema *s = oneid_result_schema(r);
     int rc = result_check(r);
     if (s &&
-        (rules_require(s->rules, RULES_DIRECTORY, "the directory", &err) != ERR_OK ||
-         schema_version_open_with(s->version, bytes_of_str(s->text),
-                                  bytes_of_str(s->built_in_events), &d->schema, &err) != ERR_OK)) {
+        schema_version_open_with(s->version, bytes_of_str(s->text),
+                                 bytes_of_str(s->built_in_events), &d->schema, &err) != ERR_OK) {
         complain("%s", err.msg);
         rc = EXIT_PROBLEM;
     }

@@ -57,10 +57,8 @@ static bool note_steps(struct patience *p, const struct oneid_findings *f,
 {
     uint64_t steps = !f || patience_is_across(f, reports) ? reports->router->check_steps : 0;
     bool works = !f || reports->router->is_comparing;
-    p->is_blind |= reports->router->check_steps == 0;
     for (size_t i = 0; i < reports->n_nodes; i++) {
         const struct oneid_node *n = reports->nodes[i];
-        p->is_blind |= n->answers && n->check_steps == 0;
         steps += !f || is_awaited(f, n) ? n->check_steps : 0;
         works |= is_awaited(f, n) || catches_up(f, n);
     }
@@ -84,7 +82,7 @@ static void note_rows(struct patience *p, const struct oneid_findings *f, msec_t
 void patience_note(struct patience *p, const struct oneid_findings *f,
                    const struct oneid_reports *reports, msec_t now)
 {
-    bool is_idle = reports && !note_steps(p, f, reports, now) && !p->is_blind;
+    bool is_idle = reports && !note_steps(p, f, reports, now);
     if (f)
         note_rows(p, f, now);
     if (!p->is_idle || p->advanced_ms == now)
@@ -95,7 +93,7 @@ void patience_note(struct patience *p, const struct oneid_findings *f,
 
 static msec_t limit_ms(const struct patience *p, enum patience_verdict verdict)
 {
-    msec_t least_ms = p->is_blind ? PATIENCE_BLIND_MS : PATIENCE_STALL_MS;
+    msec_t least_ms = PATIENCE_STALL_MS;
     if (verdict == PATIENCE_IDLE && p->stuck_ms)
         least_ms = PATIENCE_IDLE_MS;
     return p->stuck_ms > least_ms ? p->stuck_ms : least_ms;

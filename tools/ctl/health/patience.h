@@ -9,9 +9,8 @@
 enum {
     PATIENCE_IDLE_MS = 5000, /* the least: the reports and the rounds of a check take seconds */
     PATIENCE_STALL_MS =
-        60000, /* a check has low priority, so a busy node may make no step for long */
-    PATIENCE_BLIND_MS = 30 * 60000, /* an earlier release reports only its leaders' rows */
-    PATIENCE_SETBACKS = 20          /* beyond two for each shard */
+        60000,             /* a check has low priority, so a busy node may make no step for long */
+    PATIENCE_SETBACKS = 20 /* beyond two for each shard */
 };
 
 enum patience_verdict {
@@ -31,7 +30,6 @@ struct patience {
     uint64_t rows, steps; /* as last heard */
     size_t n_pending, most_pending;
     size_t setbacks; /* the rows have fallen, as when a new leader begins again */
-    bool is_blind;   /* a process counts no steps */
 };
 
 /* `stuck_ms`: how long to wait while no process works on it; 0: PATIENCE_STALL_MS. */

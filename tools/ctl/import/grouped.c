@@ -18,7 +18,7 @@ int grouped_open(struct grouped *g, struct session *s, struct feeder *feeder)
 {
     g->feeder = feeder;
     g->wall_offset_us = clock_wall_us() - clock_mono_us();
-    int rc = table_fetch_schema(s, &g->schema, NULL);
+    int rc = table_fetch_schema(s, &g->schema);
     if (rc == EXIT_OK)
         row_keys_open(&g->keys, schema_version_schema(g->schema), s->config);
     return rc;

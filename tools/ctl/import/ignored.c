@@ -5,7 +5,6 @@
 #include "health/probe.h"
 
 #include <base/alloc.h>
-#include <cluster/rules.h>
 #include <formats/refused.h>
 #include <formats/value.h>
 
@@ -41,8 +40,7 @@ static const struct oneid_router *router_at(const struct cluster_status *v, size
     return v->routers[i].answers ? v->routers[i].status->router : NULL;
 }
 
-/* The routers' own counts since they started. They serve before the upgrade to rules 9, and
- * while shard 0 is down. */
+/* The routers' own counts since they started. They serve while shard 0 is down. */
 static void add_routers(const struct cluster_status *v, const char *source, struct ignored_rows *l)
 {
     size_t n = 0;
@@ -60,7 +58,7 @@ static void add_routers(const struct cluster_status *v, const char *source, stru
 }
 
 /* A router reports its own counts before it answers, so the last answer has those of all. NULL: no
- * router knows of a list in the cluster. */
+ * router answers. */
 static struct oneid_result *ask_each(const struct cluster_status *v, const struct options *o,
                                      const char *source)
 {
@@ -70,8 +68,7 @@ static struct oneid_result *ask_each(const struct cluster_status *v, const struc
         struct options mine = *o;
         mine.routers[0] = v->routers[i].endpoint;
         mine.n_routers = 1;
-        if (router_at(v, i) && router_at(v, i)->rules >= RULES_IGNORED &&
-            session_open(&s, &mine) == EXIT_OK) {
+        if (router_at(v, i) && session_open(&s, &mine) == EXIT_OK) {
             oneid_result_free(last);
             last = session_wait(oneid_ignored_get(s.client, source, 0));
         }

@@ -17,7 +17,6 @@
 #include "withheld.h"
 
 #include <base/text.h>
-#include <cluster/rules.h>
 #include <cluster/schema.h>
 #include <formats/event_line.h>
 #include <importer/feeder.h>
@@ -415,13 +414,11 @@ static void print_notes(const struct import *m)
                    "'add' in place of 'balance'. In a later list that would double the points");
     show_effects_balances(&m->feeder.balances, m->options->add_balances, show_place, m);
     if (s->tags_withheld > 0)
-        (void)printf("tags and elements: %" PRIu64
-                     " not given again, because the person has lost them %s%s; tags_again: true in "
-                     "the mapping gives them\n",
-                     s->tags_withheld,
-                     m->setup.rules >= RULES_PROGRAMME ? "by an event or another list"
-                                                       : "since an earlier list",
-                     s->may_have_lacked_room ? ", or had no room for them at first" : "");
+        (void)printf(
+            "tags and elements: %" PRIu64
+            " not given again, because the person has lost them by an event or another list%s; "
+            "tags_again: true in the mapping gives them\n",
+            s->tags_withheld, s->may_have_lacked_room ? ", or had no room for them at first" : "");
     if (s->consents_withheld > 0)
         (void)printf(
             "consents: %" PRIu64
@@ -654,7 +651,6 @@ static int import_open(struct import *m)
         status = grouped_open(&m->grouped, &m->session, &m->feeder);
     if (status == EXIT_OK && m->is_table)
         status = table_setup_open(&m->setup, m->options, &m->session);
-    feeder_know_rules(&m->feeder, m->setup.rules);
     const struct schema_version *v = m->setup.schema ? m->setup.schema : m->grouped.schema;
     if (v)
         window_know_schema(&m->feeder.window, schema_version_schema(v));

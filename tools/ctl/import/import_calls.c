@@ -17,14 +17,12 @@ static enum oneid_code open_reader(struct import_calls *c, const struct session 
         why = err.msg;
     }
     (void)snprintf(complaint->reason, sizeof complaint->reason, "%.190s", why);
-    uint32_t active_rules = live ? live->rules : 0;
     oneid_result_free(r);
     if (!c->schema)
         return code;
     c->reader = sdk_reader_new(&(struct sdk_rules){
         .schema = schema_version_schema(c->schema),
         .mapping = s->config ? &s->config->mapping : &DEFAULTS,
-        .active_rules = active_rules,
         .is_strict = c->schema->config->is_strict,
     });
     return c->reader ? ONEID_OK : ONEID_ERR_NOMEM;

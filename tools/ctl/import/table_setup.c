@@ -11,7 +11,6 @@
 #include <base/iso_time.h>
 #include <base/whole_file.h>
 #include <client/tables.h>
-#include <cluster/rules.h>
 #include <formats/clause.h>
 #include <importer/feeder.h>
 #include <importer/phones.h>
@@ -35,8 +34,7 @@ static int report(const struct error *err)
 }
 
 /* `has_steps`: the cluster has ever had an automation. */
-static int fetch_schema(struct session *s, struct schema_version **out, uint32_t *rules,
-                        bool *has_steps)
+static int fetch_schema(struct session *s, struct schema_version **out, bool *has_steps)
 {
     struct error err;
     struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
@@ -51,18 +49,16 @@ static int fetch_schema(struct session *s, struct schema_version **out, uint32_t
     } else {
         /* For the guess. The built-in event itself is no target of a mapping. */
         (*out)->config->schema.needs_coupons = strstr(schema->built_in_events, "coupon") != NULL;
-        if (rules)
-            *rules = schema->rules;
     }
     *has_steps = schema && schema->step_event[0];
     oneid_result_free(r);
     return rc;
 }
 
-int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t *rules)
+int table_fetch_schema(struct session *s, struct schema_version **out)
 {
     bool has_steps;
-    return fetch_schema(s, out, rules, &has_steps);
+    return fetch_schema(s, out, &has_steps);
 }
 
 void table_fetch_past(struct session *s, struct schema_version *schema,
@@ -201,7 +197,6 @@ static enum error_code open_table(struct table_setup *s, size_t file, struct tab
                                   struct input *in, struct error *err)
 {
     const struct options *o = s->options;
-    t->rules = s->rules;
     t->as_of = o->as_of;
     t->pattern = o->table;
     t->labels = buf_bytes(&s->labels);
@@ -347,9 +342,8 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
 
 static void count_changed_phones(const struct table_setup *s, const struct table *t)
 {
-    const bool only_current = s->options->backfill && s->rules >= RULES_ACCOUNT;
     for (struct oneid_call *call;
-         (call = phones_ask(t->reconcile, only_current, NULL, s->session->client));) {
+         (call = phones_ask(t->reconcile, s->options->backfill, NULL, s->session->client));) {
         struct oneid_result *r = oneid_wait(call);
         phones_take(t->reconcile, r);
         oneid_result_free(r);
@@ -677,14 +671,9 @@ int table_setup_open(struct table_setup *s, const struct options *o, struct sess
         return report(&err);
     }
     bool has_steps;
-    int rc = fetch_schema(session, &s->schema, &s->rules, &has_steps);
+    int rc = fetch_schema(session, &s->schema, &has_steps);
     if (rc != EXIT_OK)
         return rc;
-    const struct feeder_plan wanted = {.is_backfill = o->backfill,
-                                       .adds_balances = o->add_balances};
-    if (feeder_check_rules(&wanted, s->rules, &err) != ERR_OK ||
-        (o->withheld && rules_require(s->rules, RULES_BALANCES, "--withheld", &err) != ERR_OK))
-        return report(&err);
     if (has_steps)
         news_fetch(&s->news, session, o->backfill);
     if (clock_set_timezone(s->schema->config->timezone) != 0) {

@@ -26,7 +26,6 @@ struct table_setup {
     const struct options *options;
     struct session *session;
     struct schema_version *schema;
-    uint32_t rules;    /* the active ones */
     struct buf labels; /* the directory's entry */
     struct past past;
     bool has_new_guess; /* the check has added to it, and must run again */
@@ -64,8 +63,8 @@ void table_setup_emit(const struct table_setup *s, struct emit *e);
 
 /* Prints the first rows, and later ones that would be refused. Then it rewinds. */
 void table_show_preview(struct table *t);
-/* The schema and the rules in force. `rules` may be NULL. */
-int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t *rules);
+/* The schema in force. */
+int table_fetch_schema(struct session *s, struct schema_version **out);
 /* As past_ask. Later calls ask nothing. */
 void table_fetch_past(struct session *s, struct schema_version *schema,
                       const struct schema_table *into, struct past *out);

@@ -38,14 +38,12 @@ static void find_changes(struct resuming *r, const struct oneid_catalogue *segme
     free(running.list);
 }
 
-/* Rules without computed traits refuse the question. */
 static bool look(struct resuming *r)
 {
     struct oneid_client *c = r->session.client;
     struct oneid_result *segments = session_wait(oneid_segments(c, NULL, 0));
     struct oneid_result *traits = session_wait(oneid_computed_traits(c, NULL, 0));
-    bool ok = result_check(segments) == EXIT_OK &&
-              (oneid_result_code(traits) == ONEID_ERR_CONFLICT || result_check(traits) == EXIT_OK);
+    bool ok = result_check(segments) == EXIT_OK && result_check(traits) == EXIT_OK;
     if (ok)
         find_changes(r, oneid_result_catalogue(segments), oneid_result_computed_traits(traits));
     oneid_result_free(segments);
@@ -89,9 +87,7 @@ enum resume_state resume_pause_automations(struct resuming *r)
         return RESUME_NEEDLESS;
     struct oneid_result *listed = session_wait(oneid_automations(r->session.client, NULL, 0));
     const struct oneid_automations *all = oneid_result_automations(listed);
-    bool is_known =
-        oneid_result_code(listed) == ONEID_ERR_CONFLICT || result_check(listed) == EXIT_OK;
-    enum resume_state state = is_known ? RESUME_NEEDLESS : RESUME_FAILED;
+    enum resume_state state = result_check(listed) == EXIT_OK ? RESUME_NEEDLESS : RESUME_FAILED;
     for (size_t i = 0; all && i < all->n_automations && state != RESUME_FAILED; i++) {
         const struct oneid_automation *a = all->automations[i];
         if (!must_pause(r, a))

@@ -47,7 +47,7 @@ static bool is_recorded(enum resume_step step)
     return step <= RESUME_WITHDRAWALS;
 }
 
-/* "GENERATION STATE STATE", and a third state unless that is open. Release 0.4 reads only two. */
+/* "GENERATION STATE STATE", and a third state unless that is open. */
 void resume_record_put(const struct resume_record *r, uint32_t generation, struct buf *out)
 {
     char text[64];
@@ -121,8 +121,7 @@ bool resume_is_well_before(enum resume_step step, const enum resume_state states
     return true;
 }
 
-/* With --yes a failed backup or check keeps no hold, because scripts of release 0.4 know of none.
- */
+/* With --yes a failed backup or check keeps no hold: a script may not look for one. */
 bool resume_ends_hold(const struct resume_wishes *w, const struct resume_facts *f)
 {
     if (f->hold == HOLD_NONE || is_unfinished(f->states[RESUME_WITHDRAWALS]))
@@ -335,7 +334,7 @@ static void add_people(const struct listing *l)
     add_resend(l);
     if (l->f->has_spends)
         add(l, "spends",
-            "Send the spends that were paid with 'oneidctl import --paid', which needs rules 20. "
+            "Send the spends that were paid with 'oneidctl import --paid'. "
             "Otherwise one that comes before its points is refused.");
     if (l->f->has_coupons)
         add(l, "coupons",

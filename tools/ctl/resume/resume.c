@@ -183,8 +183,7 @@ static int look_at_features(struct resuming *r)
         return rc;
     struct oneid_result *kinds = session_wait(oneid_coupon_kinds(r->session.client, NULL, NULL, 0));
     const struct oneid_coupon_kinds *page = oneid_result_coupon_kinds(kinds);
-    r->facts.has_coupons =
-        page ? page->n_kinds > 0 : oneid_result_code(kinds) != ONEID_ERR_CONFLICT;
+    r->facts.has_coupons = !page || page->n_kinds > 0;
     oneid_result_free(kinds);
     struct oneid_result *listed = session_wait(oneid_automations(r->session.client, NULL, 0));
     const struct oneid_automations *all = oneid_result_automations(listed);

@@ -138,7 +138,7 @@ int webhook_edit(struct oneid_client *c, const char *name, webhook_edit_cb edit,
         oneid_result_free(r);
         r = edit_once(c, bookmark, edit, ctx);
     }
-    if (!r) { /* a gateway of release 0.4 advises a restart */
+    if (!r) {
         complain("the automations are held after a restore; end that with oneidctl resume");
         return EXIT_PROBLEM;
     }

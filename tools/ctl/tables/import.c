@@ -14,7 +14,6 @@ struct filling {
     const struct options *options;
     struct session *session;
     struct schema_version *schema;
-    uint32_t rules; /* the active ones */
     const struct schema_table *into;
     struct past past;
     struct buf mapping;
@@ -44,7 +43,6 @@ static enum error_code open_file(struct filling *f, const char *step, struct err
     f->input.progress = NULL;
     f->file.into = f->into;
     f->file.past = &f->past.found;
-    f->file.rules = f->rules;
     if (input_open(&f->input, o->args[2], o, err) != ERR_OK)
         return err->code;
     progress_init(&f->progress, f->input.size);
@@ -340,8 +338,7 @@ int table_import_run(struct session *s, const struct options *o)
     }
     f->options = o;
     f->session = s;
-    int rc = input_check(o->args[2], &err) ? report(f, &err)
-                                           : table_fetch_schema(s, &f->schema, &f->rules);
+    int rc = input_check(o->args[2], &err) ? report(f, &err) : table_fetch_schema(s, &f->schema);
     if (rc == EXIT_OK)
         rc = find_table(f);
     if (rc == EXIT_OK)

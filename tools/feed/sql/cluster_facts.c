@@ -2,7 +2,6 @@
 
 #include <base/hash.h>
 #include <cluster/generation.h>
-#include <cluster/rules.h>
 #include <oneid/admin.h>
 #include <oneid/report.h>
 
@@ -25,7 +24,6 @@ static enum error_code take_schema(struct cluster_facts *f, const struct oneid_s
 {
     struct bytes text = bytes_of_str(live->text);
     struct schema_version *fresh;
-    f->rules = live->rules;
     if (f->schema && hash64(text) == f->schema_hash)
         return ERR_OK;
     if (schema_version_open(live->version, text, &fresh, err) != ERR_OK)
@@ -59,13 +57,6 @@ enum error_code cluster_facts_admit(const struct cluster_facts *f, struct error 
         return error_set(err, ERR_CONFLICT,
                          CODED(sql_feed_in_rehearsal,
                                "the cluster is a rehearsal, which leaves the database alone"));
-    if (f->rules < RULES_SENT_ROWS)
-        return error_set(
-            err, ERR_CONFLICT,
-            CODED(sql_feed_needs_rules,
-                  "the feed waits for rules %d, and the cluster has %u; upgrade all its "
-                  "programs, and run oneidctl upgrade"),
-            RULES_SENT_ROWS, f->rules);
     return ERR_OK;
 }
 

@@ -1,4 +1,4 @@
-/* Asks the cluster for its generation, rules and schema. It blocks. */
+/* Asks the cluster for its generation and schema. It blocks. */
 #ifndef FEED_SQL_CLUSTER_FACTS_H
 #define FEED_SQL_CLUSTER_FACTS_H
 
@@ -7,7 +7,7 @@
 
 /* Zero it to start. The owner drops `schema` at the end. */
 struct cluster_facts {
-    uint32_t generation, rules;
+    uint32_t generation;
     struct schema_version *schema;
     uint64_t schema_hash; /* of its text */
 };

@@ -466,7 +466,7 @@ static enum error_code learn_numbers(struct preview *p, struct error *err)
                          sent->name);
     }
     arena_close(&arena);
-    return rc == ERR_CONFLICT ? ERR_OK : rc; /* under older rules, nothing has been sent */
+    return rc;
 }
 
 static enum error_code open_query(struct preview *p, size_t place, struct error *err)

@@ -2,7 +2,6 @@
  * one before has all its answers. */
 #include "sync_internal.h"
 
-#include <cluster/rules.h>
 #include <formats/csv_lookup.h>
 
 #include <stdio.h>
@@ -86,7 +85,6 @@ void sync_open_feeder(struct sync *s)
                                      .refuse = on_refusal,
                                      .on_answer = on_answer,
                                      .on_settled = on_settled,
-                                     .rules = RULES_SENT_ROWS,
                                      .skips_erased = true};
     if (!feeder_open(&s->feeder, &plan))
         abort();

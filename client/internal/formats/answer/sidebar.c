@@ -133,19 +133,3 @@ void sidebar_emit(struct emit *e, const struct oneid_sidebar *s, const struct na
     emit_notes(e, &FAILED_FIELDS, s->failed_fields, s->n_failed_fields);
     emit_notes(e, &FAILED_SEGMENTS, s->failed_segments, s->n_failed_segments);
 }
-
-void sidebar_emit_profile(struct emit *e, const struct oneid_profile *p, const struct names *fields)
-{
-    struct oneid_sidebar_note notes[NAMES_MAX];
-    const struct oneid_sidebar_note *failed[NAMES_MAX];
-    struct oneid_sidebar s = {.profile = p, .failed_fields = failed};
-    for (size_t i = 0; i < fields->n; i++) {
-        const char *name = fields->names[i];
-        bool is_section = sidebar_section_of(bytes_of_str(name)).kind != SIDEBAR_NO_SECTION;
-        notes[i] = (struct oneid_sidebar_note){
-            name, CODED(router_release_too_old, "the router's release is too old for it")};
-        if (sidebar_is_measure(bytes_of_str(name)) || (is_section && !oneid_profile_value(p, name)))
-            failed[s.n_failed_fields++] = &notes[i];
-    }
-    sidebar_emit(e, &s, fields, NULL);
-}

@@ -127,8 +127,7 @@ const Oneid__V1__TableQuery *value_names_next(struct value_names *v)
     return NULL;
 }
 
-/* A cluster before rules 25 answers CONFLICT. Some fields of a top list are no keys of a report,
- * and a masked one has no names. */
+/* Some fields of a top list are no keys of a report, and a masked one has no names. */
 bool value_names_take(struct value_names *v, const struct oneid_result *r)
 {
     const Oneid__V1__TablePage *page = tables_page_of(r);
@@ -142,8 +141,7 @@ bool value_names_take(struct value_names *v, const struct oneid_result *r)
     if (!page || page->total == 0)
         v->at = c->n;
     enum oneid_code code = oneid_result_code(r);
-    return page || code == ONEID_ERR_CONFLICT || code == ONEID_ERR_SYNTAX ||
-           code == ONEID_ERR_DENIED;
+    return page || code == ONEID_ERR_SYNTAX || code == ONEID_ERR_DENIED;
 }
 
 /* --- showing --- */

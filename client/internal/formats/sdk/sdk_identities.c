@@ -2,7 +2,6 @@
 #include "sdk_internal.h"
 
 #include <base/coded.h>
-#include <cluster/rules.h>
 
 #include <stdio.h>
 
@@ -167,10 +166,7 @@ static void set_current(struct sdk_reader *r, const char *to, const struct tree 
 bool sdk_take_as_identity(struct sdk_reader *r, enum sdk_use use, const char *key,
                           const struct tree *v)
 {
-    bool sets_current =
-        (use == SDK_SET || use == SDK_UNSET) && r->rules.active_rules >= RULES_ELEMENTS;
-    if (use == SDK_INCREMENT || use == SDK_APPEND || (use == SDK_UNSET && !sets_current) ||
-        sdk_is_in_line(r))
+    if (use == SDK_INCREMENT || use == SDK_APPEND || sdk_is_in_line(r))
         return false;
     struct sdk_path name = sdk_join(use == SDK_FIELDS ? "properties" : "traits", key);
     const char *to = mapping_find(r->rules.mapping, MAPPING_IDENTITIES, name.text);
@@ -178,7 +174,7 @@ bool sdk_take_as_identity(struct sdk_reader *r, enum sdk_use use, const char *ke
         to = namespace_of_trait(r, key);
     if (to && use != SDK_UNSET)
         sdk_add_identity(r, name.text, to, v);
-    if (to && sets_current)
+    if (to && (use == SDK_SET || use == SDK_UNSET))
         set_current(r, to, use == SDK_UNSET || tree_is_null(v) ? NULL : v);
     return to != NULL;
 }

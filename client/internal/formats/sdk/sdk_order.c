@@ -4,7 +4,6 @@
 
 #include <base/coded.h>
 #include <base/hash.h>
-#include <cluster/rules.h>
 
 const struct schema_field SDK_LINES = {.name = "lines"}, SDK_CURRENCY = {.name = "currency"},
                           SDK_REFUND = {.name = "refund", .type = FIELD_TEXT};
@@ -46,7 +45,7 @@ const struct schema_field *sdk_order_field(const struct sdk_reader *r, const cha
 const struct schema_field *sdk_mapped_field(const struct sdk_reader *r, const char *name)
 {
     const struct schema_field *f = sdk_order_field(r, name);
-    if (f || !r->declared->key || r->rules.active_rules < RULES_PROGRAMME)
+    if (f || !r->declared->key)
         return f;
     if (strcmp(name, SEQ.name) == 0)
         return &SEQ;

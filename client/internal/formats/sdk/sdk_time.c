@@ -3,7 +3,6 @@
 
 #include <base/hash.h>
 #include <base/iso_time.h>
-#include <cluster/rules.h>
 
 #include <stdlib.h>
 
@@ -18,14 +17,6 @@ enum {
 /* A time that is further ahead is in another unit, and the cluster says so. */
 static const msec_t AHEAD_MAX_MS = (msec_t)100 * 365 * MSEC_PER_DAY;
 
-/* The day is part of such a source's message ids, and earlier routers take the corrected one. */
-static bool may_correct(const struct sdk_rules *rules)
-{
-    return rules->received_ms != 0 &&
-           (rules->active_rules >= RULES_ELEMENTS ||
-            !schema_source_numbers_events(rules->schema, bytes_of_str(rules->source)));
-}
-
 static msec_t corrected(const struct sdk_rules *rules, msec_t ts_ms, msec_t sent_ms)
 {
     msec_t latest = rules->received_ms, behind = sent_ms ? latest - sent_ms : 0;
@@ -39,7 +30,7 @@ static msec_t corrected(const struct sdk_rules *rules, msec_t ts_ms, msec_t sent
 void sdk_set_time(struct sdk_reader *r, msec_t ts_ms, msec_t sent_ms)
 {
     r->event.ts_ms = r->sender_ms = r->corrected_ms = ts_ms;
-    if (ts_ms != 0 && may_correct(&r->rules))
+    if (ts_ms != 0 && r->rules.received_ms != 0)
         r->corrected_ms = corrected(&r->rules, ts_ms, sent_ms);
 }
 

@@ -3,7 +3,6 @@
 
 #include <base/coded.h>
 #include <base/iso_time.h>
-#include <cluster/rules.h>
 
 #include <limits.h>
 
@@ -135,13 +134,12 @@ static bool take_object(struct sdk_reader *r, const char *key, struct tree *v)
     return field == &SDK_LINES;
 }
 
-/* SDKs write dates with a time. The cluster reads it in its zone, but earlier routers take none. */
-static void cut_time(const struct sdk_reader *r, struct oneid_str *date)
+/* SDKs write dates with a time. The cluster reads it in its zone. */
+static void cut_time(struct oneid_str *date)
 {
     int32_t day;
     if (date->len > 10 && strchr("T ", date->data[10]) &&
-        (r->rules.active_rules < RULES_ELEMENTS ||
-         !iso_time_parse_day(bytes_of(date->data, date->len), &day)))
+        !iso_time_parse_day(bytes_of(date->data, date->len), &day))
         date->len = 10;
 }
 
@@ -167,7 +165,7 @@ static void add_trait(struct sdk_reader *r, enum sdk_use use, struct sdk_target 
             trait->name);
     } else {
         if (trait->type == TRAIT_DATE)
-            cut_time(r, &value.text);
+            cut_time(&value.text);
         r->replaces_sets |= use == SDK_SET && trait->type == TRAIT_SET;
         put_value(r, use == SDK_INCREMENT ? &r->counters : &r->traits, r->rules.schema->n_traits,
                   &value, rank_of(t, v));
@@ -241,7 +239,7 @@ bool sdk_ignores_property(struct sdk_reader *r, const char *call, const char *ke
 
 void sdk_finish_sets(struct sdk_reader *r)
 {
-    if (!r->replaces_sets || r->rules.active_rules < RULES_ELEMENTS)
+    if (!r->replaces_sets)
         return;
     struct oneid_str *names = sdk_allocate(r, r->traits.n, sizeof *names);
     r->event.traits_replace = names;

@@ -7,7 +7,6 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
-#include <cluster/rules.h>
 #include <formats/csv_look.h>
 #include <formats/labels.h>
 
@@ -560,7 +559,7 @@ static void propose(struct guess *g)
     translate_genders(g);
     if (g->event)
         guess_spends(g);
-    if (g->has_programme && !g->is_export)
+    if (!g->is_export)
         guess_companions(g);
 }
 
@@ -692,9 +691,8 @@ const struct schema_trait *csv_guess_trait(const struct schema *schema)
     return NULL;
 }
 
-bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uint32_t rules,
-               struct bytes known, struct buf *out, const char **notes,
-               char problem[CSV_PROBLEM_MAX])
+bool csv_guess(const struct csv_sample *sample, const struct schema *schema, struct bytes known,
+               struct buf *out, const char **notes, char problem[CSV_PROBLEM_MAX])
 {
     struct guess *g = calloc(1, sizeof *g);
     if (!g)
@@ -704,8 +702,6 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     g->known = known;
     g->past = sample->past;
     g->labels = sample->labels;
-    g->has_programme = rules >= RULES_PROGRAMME;
-    g->has_spends = rules >= RULES_SPENDS;
     g->is_restricted = sample->is_restricted;
     g->has_changes = sample->has_changes;
     g->rows = sample->rows;

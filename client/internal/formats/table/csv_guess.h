@@ -90,8 +90,6 @@ struct guess {
     size_t n_joins;
     char genders[2][8];      /* the file's first word for each */
     bool is_of_refunds;      /* each row is one */
-    bool has_programme;      /* the cluster has RULES_PROGRAMME */
-    bool has_spends;         /* and RULES_SPENDS */
     bool is_restricted;      /* as in the sample */
     const char *lunar_trait; /* its column's name says that all dates are lunar; may be NULL */
     bool has_changes;        /* as in the sample */

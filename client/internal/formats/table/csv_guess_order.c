@@ -497,8 +497,7 @@ void guess_order(struct guess *g)
     if (is_of_lines)
         find_line_counters(g);
     guess_take(g, "updated", guess_is_time, COLUMN_UPDATED, "");
-    if (g->has_programme)
-        guess_order_details(g);
+    guess_order_details(g);
     if (g->is_of_refunds) {
         guess_refunds(g);
         return;

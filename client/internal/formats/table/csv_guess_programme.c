@@ -1,4 +1,4 @@
-/* Finds the columns that need RULES_PROGRAMME, but for consents. */
+/* Finds the columns of a loyalty programme, but for consents. */
 #include "csv_cell.h"
 #include "csv_guess.h"
 #include "csv_internal.h"
@@ -167,9 +167,6 @@ static void take_spend(struct guess *g, struct proposal *p, const struct schema_
     if (g->is_restricted) {
         p->note = CODED(spend_restricted,
                         "not deducted, as that needs a source or an account without restrictions");
-    } else if (!g->has_spends) {
-        p->note = CODED(spend_before_upgrade,
-                        "spent points? they are not deducted before oneidctl upgrade");
     } else if (g->is_of_refunds) {
         p->note =
             CODED(maybe_refunded_spend, "write spend NAME if the refund gives these points back");

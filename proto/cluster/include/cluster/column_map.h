@@ -232,8 +232,6 @@ bool column_is_number(const struct column_map *m, const struct column *c);
 const struct schema_field *column_map_field(const struct column_map *m, const struct column *c);
 /* The field of a `field` or a `line`, if it is a number; else NULL. */
 const struct schema_field *column_number_field(const struct column_map *m, const struct column *c);
-/* The first of its words that needs RULES_PROGRAMME, or NULL. */
-const char *column_map_programme_word(const struct column_map *m);
 /* Changes with all that decides which values a row sets. */
 uint64_t column_map_hash(const struct column_map *m);
 /* "id", "trait", ... */

@@ -33,7 +33,7 @@ struct cluster_provider {
     uint32_t value_max;                   /* characters; 0: the provider's own limits */
     enum provider_receipts receipts;
     const char *receipt_queue, *reply_queue; /* Aliyun's SmsReport and SmsUp; NULL: none */
-    bool has_channel_keys;                   /* it needs RULES_CAMPAIGNS */
+    bool has_channel_keys;                   /* a term differs from its default */
 };
 
 /* `minute` counts from midnight in the cluster's zone. */

@@ -96,9 +96,6 @@ struct planner_plan {
  * REMOVE, unless it is the last. Otherwise it stays, and the map refuses the task. */
 enum error_code planner_make(const struct planner_cluster *c, const struct planner_aim *aim,
                              struct planner_plan *out, struct error *err);
-/* The plan that leads to the placement of `after`, which has the same shards. */
-void planner_follow(const struct planner_cluster *c, const struct cluster_map *after,
-                    struct planner_plan *out);
 
 /* Ways to an aim whose plan does not fit. 0: this one does not help. */
 struct planner_advice {

@@ -1,5 +1,5 @@
 /* The calls of jobs that the audit log follows (docs/reference/audit-jobs.md), and the trial of an
- * enrolment. oneid.h has the rules for calls. Routers of release 0.4 serve them, and note less. */
+ * enrolment. oneid.h has the rules for calls. */
 #ifndef AUDIT_CALLS_H
 #define AUDIT_CALLS_H
 
@@ -31,7 +31,7 @@ struct oneid_call *audited_export_more(struct oneid_client *c, const struct audi
 struct oneid_call *audited_end(struct oneid_client *c, const struct audited_job *job,
                                uint64_t people, bool is_complete);
 
-/* Sends an AuditPeopleQuery to the client's router. ONEID_ERR_CONFLICT: that is too old. */
+/* Sends an AuditPeopleQuery to the client's router. */
 struct oneid_call *audited_people(struct oneid_client *c, uint64_t *jobs, size_t n,
                                   uint64_t offset);
 /* The packed AuditPeople of its result. */

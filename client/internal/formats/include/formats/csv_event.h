@@ -215,12 +215,10 @@ const struct schema_trait *csv_guess_trait(const struct schema *schema);
 enum { CSV_PROBLEM_MAX = 500 };
 /* Appends the text of a mapping file to `out`. Of the cells, it has only known words for types and
  * enums. `known`: the cluster's values of csv_guess_trait, each with a NUL; may be empty.
- * `rules`: the cluster's active ones.
  * `problem`: empty, or why the file must not be imported like this, and what to do. `notes`
  * may be NULL; else it gets a static text or NULL for each cell of the head. False: out of memory.
  */
-bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uint32_t rules,
-               struct bytes known, struct buf *out, const char **notes,
-               char problem[CSV_PROBLEM_MAX]);
+bool csv_guess(const struct csv_sample *sample, const struct schema *schema, struct bytes known,
+               struct buf *out, const char **notes, char problem[CSV_PROBLEM_MAX]);
 
 #endif

@@ -21,7 +21,7 @@ struct imports_campaigns {
     char names[IMPORTS_CAMPAIGNS_NAMED][48]; /* of the latest that run */
 };
 struct oneid_call *imports_ask_campaigns(struct oneid_client *c);
-/* Takes its result. A failure, as at a router of an earlier release, counts as none. */
+/* Takes its result. A failure counts as none. */
 void imports_take_campaigns(const struct oneid_result *r, struct imports_campaigns *out);
 void imports_emit_preview(struct emit *e, const char *key, const struct oneid_undo_preview *p,
                           const struct imports_campaigns *campaigns);

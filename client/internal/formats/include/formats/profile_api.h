@@ -23,7 +23,7 @@ void profile_api_traits(struct emit *e, const struct oneid_profile *p,
                         struct profile_api_page *page);
 void profile_api_external_ids(struct emit *e, const struct oneid_profile *p,
                               struct profile_api_page *page);
-/* The last event of each name, newest first: all that a cluster without histories has. */
+/* The last event of each name, newest first. */
 void profile_api_events(struct emit *e, const struct oneid_profile *p,
                         struct profile_api_page *page);
 void profile_api_metadata(struct emit *e, const struct oneid_profile *p,

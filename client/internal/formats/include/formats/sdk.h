@@ -38,7 +38,6 @@ struct sdk_rules {
     const struct mapping *mapping;
     const char *source;        /* of the events; may be NULL */
     msec_t received_ms;        /* when the request came; 0: the sender's clock is not corrected */
-    uint32_t active_rules;     /* of the cluster (cluster/rules.h); 0: unknown */
     bool is_strict;            /* a part that is listed refuses its event */
     bool keeps_rest;           /* as in struct oneid_event: the sender cannot hear a refusal */
     struct sdk_places *places; /* NULL: calls with equal times have no order */

@@ -9,10 +9,6 @@
  * that is open. Histories and the statement have only the values that `show` names; NULL: all. */
 void sidebar_emit(struct emit *e, const struct oneid_sidebar *s, const struct names *fields,
                   const struct names *show);
-/* The same from only a profile, as an earlier router gives it. Fields that cannot be in a profile
- * have failed. */
-void sidebar_emit_profile(struct emit *e, const struct oneid_profile *p,
-                          const struct names *fields);
 /* Writes one item of `coupons` as an object. */
 void sidebar_emit_coupon(struct emit *e, const char *key, const struct oneid_sidebar_coupon *c);
 

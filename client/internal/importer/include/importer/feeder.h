@@ -47,9 +47,8 @@ struct feeder_plan {
     /* May be NULL. The cluster has answered the beginning: with an import, without, or a failure.
      */
     void (*on_begun)(void *ctx);
-    uint32_t rules;    /* the active ones; 0: not known */
     bool skips_erased; /* no line of an erased person is refused; all count in `erased` */
-    bool is_backfill, adds_balances; /* see feeder_check_rules */
+    bool is_backfill, adds_balances;
     /* May be NULL. Tells of a balance that has counted neither now nor before. */
     void (*withhold)(void *ctx, const struct balances_withheld *w);
 };
@@ -99,11 +98,6 @@ bool feeder_open(struct feeder *f, const struct feeder_plan *plan);
 /* No line may be pending. */
 void feeder_close(struct feeder *f);
 
-/* ERR_CONFLICT: the plan needs newer rules. */
-enum error_code feeder_check_rules(const struct feeder_plan *plan, uint32_t rules,
-                                   struct error *err);
-/* For an owner who learns them after feeder_open. */
-void feeder_know_rules(struct feeder *f, uint32_t rules);
 /* The first line begins the import, unless this has. False: `on_begun` is not called.
  * Until they are answered, this and the next count in `n_pending`, and leave no room. */
 bool feeder_begin_import(struct feeder *f);

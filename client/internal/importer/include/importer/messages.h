@@ -15,10 +15,8 @@ struct message_position {
 };
 
 struct messages;
-/* Keeps `schema`; after a change of it, open anew. `rules`: the cluster's active ones.
- * ERR_CONFLICT: they are too old. */
-enum error_code messages_open(enum envelope_format format, struct schema_version *schema,
-                              uint32_t rules, struct messages **out, struct error *err);
+/* Keeps `schema`; after a change of it, open anew. */
+struct messages *messages_open(enum envelope_format format, struct schema_version *schema);
 /* No event may be pending, because sequels borrow names. Takes NULL. */
 void messages_close(struct messages *m);
 /* As envelope_set_monitor. */

@@ -15,9 +15,8 @@ struct sequel_plan {
     uint64_t sole_balances; /* bit i: no event of the table changes the counter of balance i */
     size_t n_expiring;      /* these two are as in struct csv_event */
     struct oneid_str last_day;
-    const struct oneid_str *tags; /* a person gets each of them from one list only */
-    size_t n_tags;
-    const struct oneid_value *sets; /* and each of their elements; names as for balances */
+    /* A person gets each of their elements from one list only. Names are as for balances. */
+    const struct oneid_value *sets;
     size_t n_sets;
     /* Of the mapping, if the row's message id stays when that is corrected; else 0. */
     uint64_t mapping;
@@ -25,7 +24,7 @@ struct sequel_plan {
     bool counts;     /* the row has a plain event or a counter */
     bool adds;       /* it has a counter, and a message id that `event` or `key` would change */
     bool has_seq;    /* its `seq` is the key of events, not a declared field */
-    bool has_words;  /* it has consents, or is a list's row with tags under RULES_PROGRAMME */
+    bool has_words;  /* it has consents, or is a list's row with tags */
     bool lacks_key;  /* it counts, and nothing but its text or its position names it */
     bool is_bare;    /* it has only identities and amounts, so another text is another event */
     bool is_opt_out; /* the row is refused or left out, and the event has only its noes */
@@ -58,13 +57,11 @@ struct sequels {
     void (*on_effect)(void *ctx, const struct oneid_effect *e);
     /* Of a message that has some (proto/doubt.h). */
     void (*on_doubts)(void *ctx, const struct oneid_outcome *out);
-    bool shard_tests_balances; /* the cluster's rules know `is_opening` */
-    bool shard_adds_balances;  /* and `adds_balance` */
-    bool adds_balances;        /* also for people who have the counter */
+    bool adds_balances; /* also for people who have the counter */
     /* Of a balance that has counted neither now nor before. */
     void (*on_withheld)(void *ctx, uint64_t one_id, const struct oneid_value *balance);
     uint64_t balances_opened, balances_kept;
-    uint64_t balances_opened_before; /* among the kept ones, if the shard tells */
+    uint64_t balances_opened_before; /* among the kept ones */
     uint64_t tags_withheld;          /* or elements: the person has lost them in another way */
     uint64_t consents_withheld;      /* a yes that has not lifted a no */
     bool may_have_lacked_room; /* a withheld tag is of a row that only its first import has sent */
@@ -78,7 +75,7 @@ struct sequel {
     struct sequels *all;
     void *ctx;
     struct buf balances; /* struct oneid_value */
-    struct buf tags;     /* and elements: each is its text, and then a struct listed */
+    struct buf elements; /* of sets: each is its text, and then a struct listed */
     uint64_t mapping, row_name, sole_balances;
     uint32_t rank; /* of the mapping among those that the row has come with */
     struct oneid_value refunded;
@@ -89,7 +86,7 @@ struct sequel {
     uint64_t restating, tags_max;
     bool checks_words; /* a look-up is to tell whether the row's yes has counted */
     int64_t moment, sent_us;
-    bool counts, adds, has_seq, has_words, lacks_tag;
+    bool counts, adds, has_seq, has_words, lacks_element;
     bool owes_values;           /* the row's traits and tags are still to follow */
     bool tests_balances;        /* by a look-up, and not at the shard */
     struct oneid_value balance; /* the one that is being opened */

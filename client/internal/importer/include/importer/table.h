@@ -55,10 +55,9 @@ struct table {
     struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
     struct bytes labels;           /* likewise, and to a first pass; see csv_sample_tell */
     const struct csv_past *past;   /* likewise, and to a look-up table's trial; may be NULL */
-    uint32_t rules;     /* the cluster's active ones; the caller sets them. 0: the oldest */
-    bool is_restricted; /* the caller may set it; see csv_sample_tell */
-    bool earns_again;   /* equal orders get today's earning rules */
-    const char *as_of;  /* the caller may lend it: the `updated` of records that have none */
+    bool is_restricted;            /* the caller may set it; see csv_sample_tell */
+    bool earns_again;              /* equal orders get today's earning rules */
+    const char *as_of; /* the caller may lend it: the `updated` of records that have none */
     /* If the lines are messages, the caller lends both before table_open. */
     struct envelope *envelope;
     struct table_stream *stream;
@@ -123,7 +122,7 @@ enum error_code table_guess_whole(struct table *t, struct buf *text, const char 
 enum error_code table_take_map(struct table *t, const char *name, struct bytes text,
                                bool for_preview, struct error *err);
 /* `corrects`: the rows replace what their orders are. ERR_CONFIG: the mapping does not fit the
- * head. ERR_USAGE: it does not go with `corrects` or `as_of`. ERR_CONFLICT: it needs newer rules.
+ * head. ERR_USAGE: it does not go with `corrects` or `as_of`.
  */
 enum error_code table_begin(struct table *t, bool corrects, struct error *err);
 void table_close(struct table *t);
