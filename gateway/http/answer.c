@@ -145,6 +145,12 @@ static bool lacks_admin(const char *text)
            bytes_equal(c.args[1], bytes_of_str(role_name(ROLE_ADMIN)));
 }
 
+bool exchange_awaits_upgrade(enum oneid_code code, const char *text)
+{
+    return code == ONEID_ERR_CONFLICT && text &&
+           clause_find(bytes_of_str(text), CODE(cluster_needs_upgrade), NULL);
+}
+
 void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *text)
 {
     static const struct refusal BY_CODE[] = {
@@ -171,6 +177,8 @@ void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *te
         [ONEID_ERR_OVER_LIMIT] = {409, "over_limit", ""},
         [ONEID_ERR_UNDONE] = {410, "undone", ""}};
     struct refusal r = {500, "internal", ""};
+    if (exchange_awaits_upgrade(code, text))
+        code = ONEID_ERR_UNAVAILABLE;
     if ((size_t)code < sizeof BY_CODE / sizeof *BY_CODE && BY_CODE[code].status)
         r = BY_CODE[code];
     bool needs_admin = x->source && x->source->config.is_account && code == ONEID_ERR_DENIED &&

@@ -34,6 +34,7 @@ struct mirror {
     struct loop_timer timer;
     struct waiter *served, *waiting; /* by the running fetch; for the next */
     bool is_loaded, is_renewing, is_fetching, is_stale, is_stopped;
+    char awaited_upgrade[256]; /* the refusal of the last fetch; empty: it had none of that kind */
     bool has_tried, has_had_entries;
 };
 
@@ -47,6 +48,11 @@ bool mirror_is_loaded(const struct mirror *m)
 bool mirror_is_starting(const struct mirror *m)
 {
     return !m->has_tried;
+}
+
+const char *mirror_awaited_upgrade(const struct mirror *m)
+{
+    return m->awaited_upgrade[0] ? m->awaited_upgrade : NULL;
 }
 
 size_t mirror_count(const struct mirror *m, enum oneid_entry_kind kind)
@@ -145,7 +151,7 @@ static void take_page(struct mirror *m, const struct oneid_entries *page)
         m->changed(m->ctx, kinds);
 }
 
-/* The cluster has no directory, or none for this key. Revocations would no longer arrive, so an
+/* The cluster has no directory for this key. Revocations would no longer arrive, so an
  * earlier copy goes; its senders get 503 and keep their events. */
 static void take_absence(struct mirror *m)
 {
@@ -200,7 +206,7 @@ static void release(struct waiter **list, enum oneid_code code, const char *text
  * Action: Check shard 0. */
 static void end_fetch(struct mirror *m, enum oneid_code code, const char *text)
 {
-    bool is_absent = code == ONEID_ERR_CONFLICT || code == ONEID_ERR_DENIED;
+    bool is_absent = code == ONEID_ERR_DENIED;
     if (is_absent)
         take_absence(m);
     bool is_current = code == ONEID_OK || (is_absent && m->is_loaded);
@@ -208,11 +214,13 @@ static void end_fetch(struct mirror *m, enum oneid_code code, const char *text)
         log_event(m->gateway->log, is_current ? LOG_LEVEL_INFO : LOG_LEVEL_WARN,
                   is_current ? "directory_reached" : "directory_unreachable", "text=\"%s\"", text);
     m->is_stale = !is_current;
+    (void)snprintf(m->awaited_upgrade, sizeof m->awaited_upgrade, "%s",
+                   exchange_awaits_upgrade(code, text) ? text : "");
     m->has_tried = true;
     m->is_fetching = false;
-    msec_t pause = code == ONEID_ERR_DENIED && is_current ? DENIED_EVERY_MS
-                   : is_current || is_absent              ? EVERY_MS
-                                                          : RETRY_MS;
+    msec_t pause = is_absent && is_current   ? DENIED_EVERY_MS
+                   : is_current || is_absent ? EVERY_MS
+                                             : RETRY_MS;
     loop_timer_start(m->gateway->loop, &m->timer, m->waiting ? 0 : pause);
     release(&m->served, is_current ? ONEID_OK : code, text);
 }

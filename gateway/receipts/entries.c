@@ -188,7 +188,9 @@ static void call(struct entry *e, struct oneid_call *started, oneid_cb cb)
 static bool has_failed(struct entry *e, const struct oneid_result *r)
 {
     const bool is_over = oneid_result_code(r) != ONEID_OK || collector_of(e)->is_stopped;
-    if (is_over)
+    if (exchange_awaits_upgrade(oneid_result_code(r), oneid_result_text(r)))
+        put_off(e, ENTRIES_FAILED);
+    else if (is_over)
         fail(e, oneid_result_code(r));
     return is_over;
 }

@@ -32,12 +32,13 @@ static void keep_notes(struct health *h, const struct oneid_result *r)
 }
 
 /* @log cluster_reached: A router answers.
- * @log cluster_unreachable: No router answers, and `/healthz` is 503. Action: Start a router, or
- * check the gateway's line in `keys/allowed`. */
+ * @log cluster_unreachable: No router serves, and `/healthz` is 503. Action: Start a router, check
+ * the gateway's line in `keys/allowed`, or do as `text` says. */
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct health *h = ctx;
-    bool is_good = oneid_result_code(r) == ONEID_OK;
+    const char *upgrade = mirror_awaited_upgrade(h->gateway->mirror);
+    bool is_good = oneid_result_code(r) == ONEID_OK && !upgrade;
     if (h->is_stopped)
         return;
     /* A balancer should send nothing while the directory's keys are about to arrive. */
@@ -51,7 +52,7 @@ static void on_answer(void *ctx, const struct oneid_result *r)
     } else if (!h->is_known || is_good != h->is_good) {
         log_event(h->gateway->log, is_good ? LOG_LEVEL_INFO : LOG_LEVEL_WARN,
                   is_good ? "cluster_reached" : "cluster_unreachable", "text=\"%s\"",
-                  oneid_result_text(r));
+                  upgrade ? upgrade : oneid_result_text(r));
         h->is_known = true;
         h->is_good = is_good;
     }
@@ -80,10 +81,13 @@ bool health_is_good(const void *state)
 void health_get(struct exchange *x)
 {
     const struct health *h = exchange_module(x, &HEALTH_MODULE);
+    const char *upgrade = mirror_awaited_upgrade(h->gateway->mirror);
     struct buf json = {0};
     if (!health_is_good(h)) {
-        exchange_fail(x, 503, "unavailable",
-                      CODED(gateway_without_router, "no router answers; see the gateway's log"));
+        exchange_fail(
+            x, 503, "unavailable", "%s",
+            upgrade ? upgrade
+                    : CODED(gateway_without_router, "no router answers; see the gateway's log"));
         return;
     }
     struct emit e = emit_begin_buf(&json);

@@ -35,6 +35,21 @@ static void check_router_releases(struct look *l)
     }
 }
 
+static void check_rules(struct look *l)
+{
+    const uint32_t rules = releases_unserved_rules(l->v);
+    if (rules == 0)
+        return;
+    struct finding *f = finding_add(l, FINDING_UPGRADE_NEEDED);
+    finding_says(
+        f,
+        CODED(rules_unserved, "the cluster has rules %u, and serves nothing until it is upgraded"),
+        rules);
+    finding_remedy(f,
+                   CODED(run_upgrade,
+                         "start all its processes with the new release, and run oneidctl upgrade"));
+}
+
 /* --- shards --- */
 
 static size_t count_voters(const struct oneid_replica *r)
@@ -397,6 +412,7 @@ static void check_insides(struct look *l)
 
 static void check_cluster(struct look *l)
 {
+    check_rules(l);
     check_router_releases(l);
     health_check_nodes(l);
     health_check_links(l);

@@ -43,6 +43,18 @@ struct releases releases_of(const struct cluster_status *v)
     return all;
 }
 
+/* A router of an earlier release serves under all its rules. One without a catalogue has none. */
+uint32_t releases_unserved_rules(const struct cluster_status *v)
+{
+    for (size_t i = 0; i < v->n_routers; i++) {
+        const struct oneid_router *r = v->routers[i].status ? v->routers[i].status->router : NULL;
+        if (r && r->release && r->release->newest_rules > RULES_SERVED && r->rules > 0 &&
+            r->rules < RULES_SERVED)
+            return r->rules;
+    }
+    return 0;
+}
+
 const char *releases_of_gateway(const struct cluster_status *v, uint16_t gateway)
 {
     for (size_t i = 0; i < v->n_routers; i++) {

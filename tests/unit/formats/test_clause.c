@@ -7,13 +7,17 @@
 
 #define ADVICE "Expected milliseconds since 1970, or ISO 8601 such as 2026-12-15T10:00:00Z"
 
-/* A sentence of release 0.5 for each code that a program decides by, with its arguments. A server
- * of that release still sends it. So if you reword its format, keep the old one under a second
- * code, and decide by both. */
+/* A released sentence for each code that a program decides by, with its arguments. A server of the
+ * previous release still sends it. So if you reword its format, keep the old one under a second
+ * code for one release, and decide by both. */
 static const char *const RELEASED[][3] = {
     {"in_field", "field 12: column 1: unknown trait 'size'", "12|"},
     {"in_table_row", "row 12: column 'price': expected a list of keys", "12|"},
     {"needs_key_role", "export needs a key with the role admin", "export|admin|"},
+    {"cluster_needs_upgrade",
+     "the cluster has rules 24, which this release does not serve: run 'oneidctl upgrade' once all "
+     "its processes have the new release",
+     "24|"},
     {"conflict_outranked", "outranked: traits: 'a' keeps another value by its merge policy", ""},
     {"conflict_no_room", "no_room: the person has no room for another tag or element", ""},
     {"conflict_not_open", "not_open: task: the person has no open task of this name", ""},

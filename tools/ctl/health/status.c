@@ -150,8 +150,7 @@ static void show_router(const struct router_state *r)
 static void show_gateway(const struct cluster_status *v, const struct cluster_gateway *g)
 {
     const char *release = releases_of_gateway(v, g->id);
-    (void)printf("gateway %s  %s%s\n", g->listen,
-                 release ? "release " : "has not reported: down, or release 0.2",
+    (void)printf("gateway %s  %s%s\n", g->listen, release ? "release " : "has not reported",
                  release ? release : "");
 }
 
@@ -230,7 +229,11 @@ static void tell_full_disks(const struct cluster_status *v)
 
 static int judge(const struct cluster_status *v)
 {
+    const uint32_t unserved = releases_unserved_rules(v);
     tell_full_disks(v);
+    if (unserved)
+        complain("note: the cluster has rules %u, and serves nothing until 'oneidctl upgrade'",
+                 unserved);
     if (status_all_serve(v))
         return EXIT_OK;
     for (size_t i = 0; i < v->n_routers; i++) {

@@ -63,7 +63,8 @@ static const char WHOLE_FINDINGS[] =
     "leader_elsewhere map_behind map_differs merges_stuck no_leader node_away node_cut_off "
     "node_not_added node_not_named node_stopping not_served other_cluster release_too_old "
     "replica_damaged replica_differs replica_lags replica_lost replica_stuck replica_went_back "
-    "router_away router_waits scrub_late split_fails split_stuck standby task_waits thread_stuck ";
+    "router_away router_waits scrub_late split_fails split_stuck standby task_waits thread_stuck "
+    "upgrade_needed ";
 
 static bool is_listed(const char *list, const char *word, size_t len)
 {

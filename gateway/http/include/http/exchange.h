@@ -135,6 +135,9 @@ void exchange_send(struct exchange *x, unsigned status, const char *type);
  * exchange_stream it acts as exchange_abort. */
 void exchange_fail(struct exchange *x, unsigned status, const char *code, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+/* Is this the refusal of a cluster that waits for `oneidctl upgrade`? That is an outage, so the
+ * sender must repeat its request. `text` may be NULL. */
+bool exchange_awaits_upgrade(enum oneid_code code, const char *text);
 /* ENDS. As exchange_fail, with the status and code that suit an error of liboneid. */
 void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *text);
 /* ENDS. As exchange_fail, for an error in the request's input. */

@@ -45,6 +45,9 @@ struct mirror *mirror_open(const struct gateway *g, void (*changed)(void *ctx, u
                            void *ctx);
 /* True until the first fetch has ended, well or not. */
 bool mirror_is_starting(const struct mirror *m);
+/* The cluster's refusal, if the last fetch found that it waits for `oneidctl upgrade`; else NULL.
+ */
+const char *mirror_awaited_upgrade(const struct mirror *m);
 void mirror_metrics(const struct mirror *m, struct buf *out);
 /* As the hooks of a module. Both accept NULL. */
 void mirror_stop(struct mirror *m);

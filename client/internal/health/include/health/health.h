@@ -68,7 +68,8 @@
     X(HANDSHAKE_FAILS, "handshake_fails")                                                          \
     X(ADDRESS_REFUSED, "address_refused")                                                          \
     X(KEYS_DAMAGED, "keys_damaged")                                                                \
-    X(RELEASE_TOO_OLD, "release_too_old")
+    X(RELEASE_TOO_OLD, "release_too_old")                                                          \
+    X(UPGRADE_NEEDED, "upgrade_needed")
 
 enum finding_kind {
 #define X(name, text) FINDING_##name,

@@ -14,6 +14,8 @@ struct releases {
 };
 
 struct releases releases_of(const struct cluster_status *v);
+/* The rules under which a router of this release refuses to serve; 0: none refuses. */
+uint32_t releases_unserved_rules(const struct cluster_status *v);
 /* NULL: no router has heard of this gateway lately. */
 const char *releases_of_gateway(const struct cluster_status *v, uint16_t gateway);
 /* "0.3.0", or "0.2 or older". */

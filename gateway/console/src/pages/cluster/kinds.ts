@@ -6,6 +6,7 @@ export const kinds = texts({
   router_waits: ['A router serves nothing', '路由尚未提供服务'],
   router_refuses: ['A router refuses this gateway', '路由拒绝了本网关'],
   release_too_old: ['A router’s release is too old', '路由版本过旧'],
+  upgrade_needed: ['The cluster waits for its upgrade', '集群等待升级'],
   node_away: ['A node does not answer', '节点无响应'],
   node_cut_off: ['A router cannot reach a node', '路由与节点之间网络不通'],
   node_stopping: ['A node is shutting down', '节点正在关闭'],
