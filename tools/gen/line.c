@@ -146,7 +146,7 @@ static void put_adds(struct buf *out, const struct gen_event *e)
     if (e->points == 0 && e->growth == 0)
         return;
     put_text(out, ",\"add\":{");
-    if (e->points) {
+    if (e->points || e->kind == GEN_ORDER) {
         put_key(out, &first, "points");
         put_integer(out, e->points);
     }

@@ -56,8 +56,8 @@ static bool has_ns(const struct gen_profile *p, enum gen_ns ns)
       has_ns(p, GEN_PHONE) && !has_ns(p, GEN_OPENID))                                                 \
     X(channels, "channel(douyin) and channel(tmall)",                                                 \
       has_source(p, GEN_DOUYIN_SHOP) && has_source(p, GEN_TMALL_SHOP))                                \
-    X(gold, "level = gold", p->growth >= 5000 && p->growth < 20000)                                   \
-    X(level_member, "level >= silver and has(member)", p->growth >= 1000 && has_ns(p, GEN_MEMBER))    \
+    X(gold, "growth between 5000 and 19999", p->growth >= 5000 && p->growth < 20000)                  \
+    X(level_member, "growth >= 1000 and has(member)", p->growth >= 1000 && has_ns(p, GEN_MEMBER))     \
     X(born, "birth_year between 1980 and 1999 and gender = F",                                        \
       p->birth_year >= 1980 && p->birth_year <= 1999 && p->gender == GEN_FEMALE)                      \
     X(birth, "birth < 1985-01-01",                                                                    \
@@ -67,7 +67,7 @@ static bool has_ns(const struct gen_profile *p, enum gen_ns ns)
     X(ten,                                                                                            \
       "(tag(new) or tag(vip) or tag(t09)) and not tag(t11) and city in (上海, 杭州, 广州) and " \
       "points >= 50 and count(order, 30d) >= 1 and sum(order.amount, 90d) >= 200 and "                \
-      "not channel(pos) and not level = black",                                                       \
+      "not channel(pos) and not growth >= 20000",                                                     \
       (has_tag(p, GEN_TAG_NEW) || has_tag(p, GEN_TAG_VIP) || has_tag(p, 9)) && !has_tag(p, 11) &&     \
           (p->city == GEN_CITY_SHANGHAI || p->city == GEN_CITY_HANGZHOU || p->city == 3) &&           \
           p->points >= 50 && p->orders[GEN_30D] >= 1 && p->order_cents[GEN_90D] >= 20000 &&           \

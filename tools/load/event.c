@@ -54,9 +54,8 @@ static void fill_tags(const struct gen_event *e, struct load_event *out)
 
 static void add_counter(struct load_event *out, const char *name, int64_t v)
 {
-    if (v)
-        out->counters[out->event.n_counters++] =
-            (struct oneid_value){.name = name, .type = ONEID_INTEGER, .integer = v};
+    out->counters[out->event.n_counters++] =
+        (struct oneid_value){.name = name, .type = ONEID_INTEGER, .integer = v};
 }
 
 static void fill_behaviour(const struct gen_event *e, struct load_event *out)
@@ -92,7 +91,9 @@ void load_event_of(const struct gen_event *e, struct load_event *out)
             (struct oneid_identity){gen_ns_names[e->ids[i].ns], {e->ids[i].value, e->ids[i].len}};
     fill_traits(e, out);
     fill_tags(e, out);
-    add_counter(out, "points", e->points);
-    add_counter(out, "growth", e->growth);
+    if (e->points || e->kind == GEN_ORDER)
+        add_counter(out, "points", e->points);
+    if (e->growth)
+        add_counter(out, "growth", e->growth);
     fill_behaviour(e, out);
 }

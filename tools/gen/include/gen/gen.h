@@ -130,7 +130,7 @@ struct gen_event {
     int32_t birth;          /* GEN_NONE, or a day number > 0 */
     int interests[2], tags_add[2], tag_remove; /* GEN_NONE where there is none */
     unsigned n_interests, n_tags_add;
-    int32_t points, growth; /* 0: not named */
+    int32_t points, growth; /* 0: not named. But an order names its points, so that no rule does */
     enum gen_event_kind kind;
     int category;
     int64_t amount_cents; /* GEN_ORDER */
