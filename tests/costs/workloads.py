@@ -96,9 +96,9 @@ def with_six_rules(text: str, only: str) -> str:
 
 
 def cluster_file(only: str | None = None) -> str:
-    """The shipped schema and limits, on one node."""
-    shipped = (ROOT / "cluster.yml").read_text()
-    text = HEAD + shipped[shipped.index("\ntimezone:"):]
+    """The schema and limits of the benchmarks, on one node."""
+    measured = (ROOT / "tests/support/cluster.yml").read_text()
+    text = HEAD + measured[measured.index("\ntimezone:"):]
     for old, new in (*EDITS.items(), *(LEVEL_EDITS.items() if only in YEARS else ())):
         assert text.count(old) == 1, old
         text = text.replace(old, new)

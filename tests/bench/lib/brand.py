@@ -1,4 +1,4 @@
-"""A cluster with the shipped schema, and members and orders for it that cost almost nothing to generate."""
+"""A cluster with the small schema, and members and orders for it that cost almost nothing to generate."""
 import json
 import re
 from collections import Counter
@@ -66,7 +66,7 @@ class Brand(Oneid):
     cluster_text = ""  # a cluster file with another schema
 
     def schema(self) -> str:
-        text = self.cluster_text or (ROOT / "cluster.yml").read_text(encoding="utf-8")
+        text = self.cluster_text or (ROOT / "tests/support/cluster.yml").read_text(encoding="utf-8")
         return re.split(r"(?m)^(?:timezone|limits):.*\n", text)[1]
 
     def timed(self, *words: str) -> machine.Run:

@@ -104,7 +104,7 @@ def shipped_schema():
 
 
 class Growing(Oneid):
-    """One node with the shipped schema. It starts with the data that its folder has."""
+    """One node with the small schema. It starts with the data that its folder has."""
 
     def __init__(self, programs, folder, shards, node_prefix=(), limits=""):
         super().__init__(programs, folder, Layout(1, shards, limits=limits))

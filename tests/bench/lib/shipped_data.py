@@ -1,4 +1,4 @@
-"""The events of the suite `shipped`: those of lib/workload.py, fitted to the shipped schema, and their truth."""
+"""The events of the suite `shipped`: those of lib/workload.py, fitted to the small schema, and their truth."""
 import json
 import os
 import random

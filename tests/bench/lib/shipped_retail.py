@@ -1,4 +1,4 @@
-"""The events of the suite `shipped` for the schema of `oneidctl init --retail`, and their truth.
+"""The events of the suite `shipped` for the schema of `oneidctl init`, and their truth.
 
 They are those of shipped_data.py with discounts, refunds, walk-ins, coupons and consents. A profile's canonical line
 (lib/truth.py) has five more columns, which are empty in place of 0:

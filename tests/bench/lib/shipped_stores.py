@@ -102,9 +102,9 @@ class OneidCopies(OverHttp, Oneid):
 
 
 def retail_file(programs: str, members: int) -> str:
-    """The file that `oneidctl init --retail` writes for three nodes."""
+    """The file that `oneidctl init` writes for three nodes."""
     with tempfile.TemporaryDirectory() as folder:
-        machine.run([f"{programs}/oneidctl", "init", "--retail", "--nodes", "3", "--members", str(members)],
+        machine.run([f"{programs}/oneidctl", "init", "--nodes", "3", "--members", str(members)],
                     folder=folder)
         return Path(folder, "cluster.yml").read_text(encoding="utf-8")
 

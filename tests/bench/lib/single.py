@@ -13,7 +13,7 @@ from .oneid import Layout, Oneid, checked_load
 from .postgresql import HERE as SQL_FOLDER, PostgreSQL
 from .truth import Mismatch
 
-CLUSTER_FILE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../cluster.yml")
+CLUSTER_FILE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../support/cluster.yml")
 WARMUP_S = 1
 PROFILES_AN_EVENT = {"update": 0, "create": 1, "merge": -1}
 
@@ -65,7 +65,7 @@ def running(system, population):
 
 
 class Shipped(Oneid):
-    """The repository's cluster.yml on free ports."""
+    """The benchmarks' cluster.yml on free ports."""
 
     def __init__(self, programs, folder, shards=6, replicas=3, leases=False, inside=False, **options):
         super().__init__(programs, folder, Layout(3, shards, replicas, keys=True, inside=inside))

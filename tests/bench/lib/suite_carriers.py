@@ -1,4 +1,4 @@
-"""libzmq beside our own carrier: three clusters of the shipped cluster.yml, measured in alternating order."""
+"""libzmq beside our own carrier: three clusters of tests/support/cluster.yml, measured in alternating order."""
 from contextlib import ExitStack
 
 from .rows import per_round, ratio

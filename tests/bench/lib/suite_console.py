@@ -34,7 +34,7 @@ FILES = "return performance.getEntries().filter((e) => e.name.includes('/console
 
 
 class WithConsole(Oneid):
-    """The shipped schema, and a gateway with the console."""
+    """The small schema, and a gateway with the console."""
 
     def schema(self) -> str:
         with open(CLUSTER_FILE, encoding="utf-8") as f:

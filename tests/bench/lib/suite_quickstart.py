@@ -1,5 +1,6 @@
 """The quickstart's import, with its two rebalances, beside a plain import into three replicas."""
 import os
+import re
 import subprocess
 import time
 from pathlib import Path
@@ -7,6 +8,7 @@ from pathlib import Path
 from . import brand, machine
 from .context import Context
 from .oneid import Layout
+from .single import CLUSTER_FILE
 
 SHIPPED = Layout(3, 6, 3, keys=True)
 
@@ -17,7 +19,7 @@ def demo(*options: object) -> str:
 
 def load(ctx: Context, events: Path, n: int, is_copied: bool) -> tuple[float, float]:
     """CPU in µs an event, and seconds. The CPU includes a clean stop, so that no checkpoint is left owing."""
-    text = demo("--cluster-file", brand.ROOT / "cluster.yml")
+    text = re.sub(r"(?m)^( *)# (earn: |consents: )", r"\1\2", Path(CLUSTER_FILE).read_text(encoding="utf-8"))
     with brand.serving(ctx.programs, ctx.scratch("oneid"), SHIPPED, text) as system:
         ctx.quiet()
         before = machine.cpu_of(system.pids()) + sum(os.times()[2:4])
@@ -37,7 +39,8 @@ def load(ctx: Context, events: Path, n: int, is_copied: bool) -> tuple[float, fl
 
 def quickstart(ctx: Context) -> None:
     persons = 300 if ctx.size.is_trial else 100000 if ctx.size.full else 30000
-    events, lines = Path(ctx.scratch("demo.jsonl")), demo("--persons", persons, "--events", 5 * persons, "--programme")
+    events, lines = Path(ctx.scratch("demo.jsonl")), demo("--persons", persons, "--events", 5 * persons)
+    lines = re.sub(r'(?m)^.*"receipt":.*\n', "", lines)  # this schema has no walk-ins
     events.write_text(lines, encoding="utf-8")
     n = lines.count("\n")
     title = f"the quickstart's import of {n:,} events"

@@ -1,4 +1,4 @@
-"""The same events through /v1/events, Segment's batches and Sensors' /sa, into the shipped schema."""
+"""The same events through /v1/events, Segment's batches and Sensors' /sa, into the small schema."""
 import base64
 import dataclasses
 import datetime
@@ -112,7 +112,7 @@ ROUTES = [LINES,
 
 class Shop(Gateway):
     def schema(self) -> str:
-        with open(f"{ROOT}/cluster.yml", encoding="utf-8") as f:
+        with open(f"{ROOT}/tests/support/cluster.yml", encoding="utf-8") as f:
             text = f.read()
         return text[text.index("\nidentities:"):text.index("\nlimits:")]
 

@@ -1,6 +1,6 @@
 """The shape that users run, beside peers with three copies and beside the programs of --baseline.
 
-The part `retail` has the schema of `oneidctl init --retail`, and `example` that of cluster.yml, which the baseline
+The part `retail` has the schema of `oneidctl init`, and `example` that of tests/support/cluster.yml, which the baseline
 knows too. A round loads each system in turn, from nothing. The last round's clusters also serve the other rows.
 """
 import argparse
@@ -176,7 +176,7 @@ def retail(ctx: Context, persons: int, memory_mb: int) -> None:
     layouts = [Contender(OneidRetail(ctx.programs, ctx.scratch(f"oneid-{name}"), memory_mb, text, shards))
                for name, shards in (("chosen", None), ("six", 6))]
     peers = [Contender(p) for p in ctx.peers(PostgreSQLRetail)]
-    ctx.say(f"preparing the events of {persons:,} persons for the schema of init --retail")
+    ctx.say(f"preparing the events of {persons:,} persons for the schema of init")
     data = RetailData(ctx.scratch("retail"), persons, SEED, ctx.today)
     with contextlib.ExitStack() as stack:
         for c in peers + layouts:
@@ -192,7 +192,7 @@ def example(ctx: Context, persons: int, memory_mb: int, baseline: str | None) ->
         systems.append(OneidCopies(baseline, ctx.scratch("baseline"), memory_mb))
         systems[1].name = BASELINE
     builds, peers = [Contender(s) for s in systems], [Contender(p) for p in ctx.peers(PostgreSQLCopies, ValkeyCopies)]
-    ctx.say(f"preparing the events of {persons:,} persons for the schema of cluster.yml")
+    ctx.say(f"preparing the events of {persons:,} persons for the schema of tests/support/cluster.yml")
     data = ShippedData(ctx.scratch("shipped"), persons, SEED, ctx.today)
     with contextlib.ExitStack() as stack:
         for c in peers + builds:

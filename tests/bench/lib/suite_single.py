@@ -1,4 +1,4 @@
-"""Requests one by one on the shipped cluster.yml, beside PostgreSQL and the machine's floor. One system runs at a time."""
+"""Requests one by one on tests/support/cluster.yml, beside PostgreSQL and the machine's floor. One system runs at a time."""
 import itertools
 import os
 import time

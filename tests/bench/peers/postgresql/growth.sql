@@ -1,4 +1,4 @@
--- The suite `growth`: turns the empty tables of schema.sql into those of the shipped cluster.yml, and replaces
+-- The suite `growth`: turns the empty tables of schema.sql into those of tests/support/cluster.yml, and replaces
 -- ingest() with one that takes the events of oneid-load.
 TRUNCATE ns_dict;
 INSERT INTO ns_dict VALUES (0,'phone'),(1,'openid'),(2,'tmall'),(3,'douyin'),(4,'member'),(5,'unionid'),(6,'customer');

@@ -1,4 +1,4 @@
--- The suite `shipped`, with the work of `oneidctl init --retail`: extends the empty tables of schema.sql and
+-- The suite `shipped`, with the work of `oneidctl init`: extends the empty tables of schema.sql and
 -- live_indexes.sql, and replaces ingest(). Days count from 1970 in the cluster's zone, and months from the year 0.
 TRUNCATE ns_dict;
 INSERT INTO ns_dict VALUES (0,'phone'),(1,'openid'),(2,'tmall'),(3,'douyin'),(4,'unionid'),(5,'customer'),(6,'member');

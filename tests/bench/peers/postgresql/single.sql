@@ -1,4 +1,4 @@
--- The suite `single`: the shipped cluster.yml as tables, and one function that applies one event.
+-- The suite `single`: tests/support/cluster.yml as tables, and one function that applies one event.
 -- Standard input has the members, as oneid-load's samples.jsonl.
 CREATE TEMP TABLE sample(pid bigserial, line jsonb);
 \copy sample(line) from pstdin
