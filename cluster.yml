@@ -54,7 +54,7 @@ sources: ./keys/sources.yml
 security:
   keys: ./keys
 
-# The schema: from here to `levels`, plus some of `limits`. The file sets only the first
+# The schema: from here to `levels` (docs/reference/schema.md). The file sets only the first
 # version; `oneidctl schema apply` changes it on the running cluster (docs/changing-the-schema.md).
 
 timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA name); fixed at the first start
@@ -63,9 +63,7 @@ timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA 
 # listed by `oneidctl ignored`; `strict: true` refuses the whole event instead. An event
 # older than `earliest` is refused: this catches times in seconds, which land in 1970.
 # A counter or an amount that cannot be read refuses its event, so that the corrected one counts.
-# `unreadable: ignore` lets the rest count. That is the default after a switch from release 0.2.
 strict: false
-# unreadable: refuse
 earliest: 2000-01-01
 
 # Identity namespaces, strongest first. Put accounts before keys that change owners, such as phones
@@ -82,6 +80,8 @@ earliest: 2000-01-01
 #   bridges    false: it belongs to a person but never joins two (a shared device); default true
 #   hash       its values are hashes of another namespace's, whose limit it takes (docs/reference/hashes.md)
 #   search     last4: the console also finds people by a value's last four digits
+#   shared_opt_out  true: a no to SMS also reaches whoever else has that phone, as in a family
+#   walk_in    true: a receipt. An order with no other identity counts in the sales, but makes no member
 identities:
   - {name: member,   limit: 1}
   - {name: user,     limit: 1}    # the login id of the Segment and Sensors SDKs
@@ -92,10 +92,11 @@ identities:
   - {name: customer, limit: 5}
   - {name: order,    limit: 1000}
   - {name: phone,    limit: 3, over_limit: newest, normalize: phone, country: CN, search: last4,
-     block: ["13800000000", "13888888888", "400*"]}
+     shared_opt_out: true, block: ["13800000000", "13888888888", "400*"]}
   - {name: email,    limit: 5, over_limit: newest, normalize: email}
   - {name: anon,     limit: 50}   # the anonymous ids of those SDKs
   - {name: device,   limit: 10, bridges: false}
+  - {name: receipt,  limit: 1000, over_limit: newest, walk_in: true}
   # Tmall's member programme. The key is in keys/mix_mobile.secret; `oneidctl hash key-check` prints its check.
   # - name: mix_mobile
   #   hash: {of: phone, recipe: "md5(md5('tmall' + national + key))", key_check: c8712499da49959d}
@@ -122,17 +123,20 @@ traits:
   - {name: birth_year, type: number, merge: latest}
   - {name: name,       type: string, search: true}
   - {name: points,     type: counter, min: 0, expires: {months: 12, at: month_end}, ledger: true}
-  - {name: growth,     type: counter}
+  - {name: year_spend, type: counter, expires: {months: 12, at: month_end}, ledger: true}   # for the levels
+  - {name: growth,     type: counter}   # growth points, if a brand has them; the levels below do not read it
   - {name: interests,  type: set}
   - {name: store,      type: enum}   # a member's own store and guide (docs/recipes/guides.md)
   - {name: guide,      type: enum}
+  - {name: lat,        type: number}   # where a member lives, in degrees: for nearest(shops, lat, lon)
+  - {name: lon,        type: number}
 
 # Tags are set and removed by events; they need no declaration.
 tags:
   max_per_profile: 200     # 1 to 10000
 
 # Behaviour. For each:
-#   fields        up to 8, each number or enum: can be summed, or filtered on in count(... where ...);
+#   fields        up to 16, each number or enum: can be summed, or filtered on in count(... where ...);
 #                 and up to 8 of type text, which only the history shows
 #   metrics       count and sum(field), kept per day and answered at once
 #   keep_days     the longest window, 1 to 3660
@@ -146,7 +150,10 @@ tags:
 #   lines         the fields of its lines, which segments know as order.line
 #   inherit       missing fields take the buyer's traits, such as the guide (docs/reference/commission.md)
 #   charges       money fields within `amount` that are not goods, and earn nothing: [shipping, tax]
-#   earn          rules that give points, unless the message brings its own (docs/reference/earning.md)
+#   earn          rules that give points, unless the message brings its own, and coupons and cards
+#                 (docs/reference/earning.md)
+#   rated         from this day on, an order has the level, cards and guide of its own time, even if
+#                 it arrives late or its account is linked later
 events:
   order:
     key: order_no
@@ -156,10 +163,17 @@ events:
     lines: {sku: enum, category: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 1100
-    # spread: paid                   # order.line.paid: a line after the order's discount
-    # carry: [shop, channel, guide]  # lines, refunds, voids and entries get these fields
-    # entries: true                  # order.entry: a refund counts on its own day (docs/reference/paid.md)
-    # earn: [{counter: points, of: amount, rate: 1, from: 2025-01-01}]
+    spread: paid                   # order.line.paid: a line after the order's discount
+    carry: [shop, channel, guide]  # lines, refunds, voids and entries get these fields
+    entries: true                  # order.entry: a refund counts on its own day (docs/reference/paid.md)
+    rated: {from: 2025-01-01}
+    earn:
+      - {counter: points, of: amount, rate: 1, from: 2025-01-01}
+      - {counter: year_spend, of: amount, rate: 1, from: 2025-01-01}
+      # A gift of a coupon (docs/recipes/coupons.md). It goes back if refunds leave less than `at_least`.
+      # - {coupon: off20, at_least: 300, from: 2025-01-01}
+      # Each product PLUS brings a year of that card, which `cards` below must name.
+      # - {grant: {card: plus, months: 12}, of: line.qty, where: "sku = PLUS", from: 2025-01-01}
   view:
     fields: {category: enum}
     metrics: [count]
@@ -171,6 +185,21 @@ events:
     metrics: [count]
     keep_days: 1100
 
+# Look-up tables, which `oneidctl table import` fills. Each row has a key and a name. For each:
+#   for      the enum fields and traits that hold its keys. Queries then read sku.brand or store.region
+#   columns  each of type enum, number, date, text (which is only shown) or list
+#   place    the columns with a row's latitude and longitude
+tables:
+  products:
+    for: [order.line.sku]
+    columns: {category: enum, brand: enum, price: number}
+  shops:
+    for: [order.shop, store]
+    columns: {region: enum, city: enum, status: enum, address: text, lat: number, lon: number}
+    place: [lat, lon]
+  guides:
+    for: [order.guide, guide]
+
 # Optional. The currency of all amounts. An event with another `currency` is converted if that has a
 # rate, and refused if not.
 currency: CNY
@@ -181,13 +210,16 @@ currency: CNY
 # Let them send `ts`: without it, the same file imported on the next day is taken for new receipts.
 # own_message_ids: ["till-*"]
 
-# Optional. The purposes that people say yes or no to, each with its channels (docs/reference/consent.md).
-# consents: {marketing: [email, sms], profiling: []}
+# The purposes that people say yes or no to, each with its channels (docs/reference/consent.md).
+# Give each webhook that sends marketing its consent, such as `consent: marketing.sms`.
+consents: {marketing: [email, sms], profiling: []}
 
-# The level of a person is the highest step that the trait `by` (counter or number) has reached.
+# A member who spends a step's amount within 12 months has that level for 12 more (docs/recipes/levels.md).
 levels:
-  by: growth
+  by: year_spend
   steps: {silver: 1000, gold: 5000, black: 20000}
+  keep: rolling
+  # cards: [plus]   # membership cards, which are sold or given, and stand beside the level
 
 # Gateways post the members who enter and exit a saved segment, or whose fields change
 # (docs/reference/http-push.md).

@@ -4,7 +4,7 @@ import subprocess
 
 from harness import WAIT_S, Cluster
 from pages import ROOT
-from test_sdks import shipped_schema
+from test_sdks import small_schema
 
 HERE = ROOT / "tests/clients"
 INSTALLED = ROOT / "build/clients"
@@ -25,6 +25,6 @@ def run(*command, cwd):
 
 def make_cluster(test, **options):
     """It is not started yet."""
-    cluster = Cluster(nodes=1, shards=2, gateways=1, schema=shipped_schema(), **options)
+    cluster = Cluster(nodes=1, shards=2, gateways=1, schema=small_schema(), **options)
     test.addCleanup(cluster.stop)
     return cluster

@@ -32,11 +32,11 @@ class ChineseTest(FileTest):
     maxDiff = None
 
     def setUp(self):
-        shipped = demo("--cluster-file", ROOT / "cluster.yml")
+        shipped = (ROOT / "cluster.yml").read_text(encoding="utf-8")
         self.options = {"schema": shipped[shipped.index("\nidentities:"):]}
         super().setUp()
         self.cluster.ctl("import", "-", "--deadline", "60000",
-                         data=demo("--programme", "--persons", "150", "--events", "1200"))
+                         data=demo("--persons", "150", "--events", "1200"))
         self.cluster.ctl("segment", "define", "女会员", "gender = female and level >= silver and channel(wechat)")
         self.b = self.browser("admin", language="zh")
         self.found = {}

@@ -5,7 +5,7 @@ import unittest
 
 from browser import PASSWORD, Browser, ConsoleTest, needs_browser, session_headers
 from provider_mock import SECRET, ProviderMock
-from test_init import FolderTest, wait
+from test_init import FolderTest, wait, with_small_schema
 from test_message_risks import SCHEMA
 
 ADD_PURPOSE = "添加授权用途“营销 · 短信”"
@@ -69,7 +69,7 @@ class PlainInitTest(FolderTest):
         mock = ProviderMock()
         self.addCleanup(mock.close)
         self.init()
-        self.edit(lambda text: text + targets_of(mock))
+        self.edit(lambda text: with_small_schema(text) + targets_of(mock))
         for role in ("admin", "marketer"):
             add = f"oneidctl account add {role} --role {role} --password-stdin"
             self.run_command("sh", "-c", f"echo '{PASSWORD}' | {add}")
@@ -142,7 +142,7 @@ class OlderSchemaTest(ConsoleTest):
         self.mock = ProviderMock()
         self.addCleanup(self.mock.close)
         coupon = "  - {name: off30, type: counter, min: 0, ledger: true, coupon: {value: 30}}\n"
-        self.options = {"shards": 1, "schema": SCHEMA + coupon + "currency: CNY\n", "secure": False,
+        self.options = {"shards": 1, "rules": 25, "schema": SCHEMA + coupon + "currency: CNY\n", "secure": False,
                         "sections": "accounts: ./accounts.yml" + targets_of(self.mock)}
         super().setUp()
         self.b = self.browser("admin", language="zh")

@@ -1,11 +1,12 @@
-"""In Chinese, after a plain `oneidctl init`: the first-run list leads to a sent A/B campaign and its sales."""
+"""In Chinese, after `oneidctl init`: the first-run list leads to a sent A/B campaign and its sales."""
 import datetime
 import json
 import time
 import unittest
+import zoneinfo
 
 from browser import PASSWORD, Browser, needs_browser
-from test_console_consents import ADD_PURPOSE, LEVELS, give, phone
+from test_console_consents import LEVELS, give, phone
 from test_console_variants import WIDE, ZONE, look
 from test_init import FolderTest, wait
 
@@ -33,6 +34,9 @@ class FirstRunTest(FolderTest):
     def test_the_list_leads_to_the_sales_of_an_ab_campaign(self):
         self.init()
         self.edit(lambda text: text.replace("timezone: Asia/Shanghai", f"timezone: {ZONE}"))
+        # The members bring balances, so past orders must not earn points again (docs/first-import.md).
+        rule, today = "points, of: amount, rate: 1, from: ", datetime.datetime.now(zoneinfo.ZoneInfo(ZONE)).date()
+        self.edit(lambda text: text.replace(f"{rule}2025-01-01", f"{rule}{today}"))
         self.run_command("sh", "-c", f"echo '{PASSWORD}' | oneidctl account add admin --role admin --password-stdin")
         self.ctl("up")
         self.addCleanup(self.ctl, "down")
@@ -40,10 +44,11 @@ class FirstRunTest(FolderTest):
         self.addCleanup(b.close)
         b.sign_in("admin")
         b.actions = 0
-        for done, step in enumerate((self.programme, self.consent, self.members, self.orders, self.channel,
-                                     self.campaign)):
+        # The shipped schema has taken the first two steps.
+        for done, step in ((2, self.programme), (2, self.members), (3, self.orders), (4, self.channel),
+                           (5, self.campaign)):
             b.see(f"已完成 {done} 步")
-            if done in (0, 4):
+            if step in (self.programme, self.channel):
                 look(b, f"first-run-{done}")
             step(b)
         print(f"{b.actions} actions")
@@ -65,14 +70,12 @@ class FirstRunTest(FolderTest):
 
     def programme(self, b):
         b.click("设置积分和等级")
-        b.click("设为每消费 1 元得 1")
         b.click("积分规则")
         b.click("新建规则")
         b.choose("会员日", "每月指定日期")
         b.click("18")
         b.click("确定")
         b.click("等级")
-        b.choose("定级依据", "年消费额")
         b.click("预览变更…")
         look(b, "programme-preview")
         self.assertNotRegex(b.text(), "已有的订单|等级不保留|分片|索引|订阅")
@@ -89,10 +92,6 @@ class FirstRunTest(FolderTest):
         self.ctl("import", "hello.jsonl")
         wait(lambda: self.count("true") == 1)
         b.click("概览")
-
-    def consent(self, b):
-        b.find("a", "设置积分和等级")
-        b.click(ADD_PURPOSE)
 
     def bring(self, b, name, head, rows):
         path = self.folder / f"{name}.csv"

@@ -3,15 +3,13 @@ import datetime
 import json
 
 from browser import PASSWORD, Browser, needs_browser
-from test_init import FolderTest, first_of_free_ports, patient
+from test_init import FolderTest
 
 
 @needs_browser
 class HistoryTest(FolderTest):
     def test_old_orders_change_no_closed_month(self):
-        self.port = first_of_free_ports(3)
-        self.ctl("init", "--retail", "--port", str(self.port))
-        self.edit(patient)
+        self.init()
         self.run_command("sh", "-c", f"echo '{PASSWORD}' | oneidctl account add admin --role admin --password-stdin")
         self.ctl("up")
         self.addCleanup(self.ctl, "down")

@@ -7,7 +7,7 @@ import unittest
 from harness import PATIENT, Cluster
 from marks import promise
 from shop_exports import DAY, EXPORTS, T
-from test_sdks import CASES, shipped_schema
+from test_sdks import CASES, small_schema
 
 
 class ShopTest(unittest.TestCase):
@@ -15,7 +15,7 @@ class ShopTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(nodes=1, shards=2, schema=shipped_schema()).start()
+        cls.cluster = Cluster(nodes=1, shards=2, schema=small_schema()).start()
         cls.addClassCleanup(cls.cluster.stop)
 
     def run_import(self, text, mapping=None, *options):

@@ -20,9 +20,9 @@ class DatabaseGuideTest(PageTest):
 
     def page(self):
         """The page with free ports. Its SQL goes to the owner's client, and it hides how the cluster starts."""
-        start = f"oneidctl init --retail --port {first_of_free_ports(3)} >log && oneidctl up >>log"
+        start = f"oneidctl init --port {first_of_free_ports(3)} >log && oneidctl up >>log"
         page = read("database.md").replace("127.0.0.1:3306", self.server.address)
-        page = page.replace("```\noneidctl init --retail && oneidctl up\n", f"```sh\n{start}\n")
+        page = page.replace("```\noneidctl init && oneidctl up\n", f"```sh\n{start}\n")
         client = shlex.join(self.server.client())
         return re.sub(r"```sql\n(.*?)```", rf"```sh\n{client} <<'END'\n\1END\n```", page, flags=re.S)
 

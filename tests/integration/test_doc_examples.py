@@ -56,13 +56,12 @@ def heading_levels(page):
 
 
 class ExamplesTest(PageTest):
-    def start(self, replicas, programme=False, options=()):
+    def start(self, replicas, showcase=False):
         self.ports, self.top = {}, self.make_repository("cluster.yml")
         (self.top / "sample.py").symlink_to(ROOT / "docs/recipes/sample.py")
         shipped = read("../cluster.yml")
-        if programme:
-            shipped = subprocess.check_output([*DEMO, "--cluster-file", ROOT / "cluster.yml", "--retail", *options],
-                                              encoding="utf-8")
+        if showcase:
+            shipped = subprocess.check_output([*DEMO, "--cluster-file", ROOT / "cluster.yml"], encoding="utf-8")
         shipped = with_free_ports(shipped, self.ports)
         self.file = shipped.replace("\nreplicas: 3 ", f"\nreplicas: {replicas} ")
         (self.top / "cluster.yml").write_text(self.file, encoding="utf-8")
@@ -111,9 +110,8 @@ class ExamplesTest(PageTest):
         self.compare([steps[i] for i in shown], [outputs[i] for i in shown])
 
     def declare_programme(self):
-        """The shipped schema has consents and pending points only as comments, and no cards."""
-        text = self.file.replace("\n# consents:", "\nconsents:")
-        text = text.replace("{name: points,", "{name: points, pending_days: 14,")
+        """The shipped schema has no pending points and no cards."""
+        text = self.file.replace("{name: points,", "{name: points, pending_days: 14,")
         text = text.replace("\nlevels:\n", "\nlevels:\n  cards: [plus]\n")
         (self.top / "cluster.yml").write_text(text, encoding="utf-8")
         self.shell("oneidctl schema apply --yes\n")
@@ -135,7 +133,7 @@ class ExamplesTest(PageTest):
 
     @promise("segments")
     def test_the_recipes_after_the_quickstart(self):
-        self.start(replicas=3, programme=True, options=["--showcase"])
+        self.start(replicas=3, showcase=True)
         (self.top / "tools").mkdir()
         (self.top / "tools/demo").symlink_to(ROOT / "tools/demo")
         (self.top / "tools/quickstart").write_text(read("../tools/quickstart").replace("7080", self.ports["7080"]),
@@ -143,10 +141,8 @@ class ExamplesTest(PageTest):
         # With fewer people, chance could leave the campaign's control group empty.
         self.shell("ONEID_QUICKSTART_BIN=build/release/bin ONEID_QUICKSTART_PERSONS=600 ONEID_QUICKSTART_EVENTS=3000 "
                    "bash tools/quickstart\n")
-        demo = shlex.join(DEMO)
-        shown, labels = map(json.loads, self.shell("oneidctl get phone:13912340001 --json\n", f"{demo} --labels\n"))
+        shown = json.loads(self.shell("oneidctl get phone:13912340001 --json\n")[0])
         self.assertIn("--assign guide={guide},store={store} ".format(**shown["traits"]), read("../tools/quickstart"))
-        self.assertIn(f"guide.{shown['traits']['guide']}", labels["labels"])
         self.shell("until oneidctl count 'exists(guide.name)' | grep -v '^0 '; do sleep 0.2; done\n")  # the last table
         sales = json.loads(self.shell(
             "oneidctl report true --of order.line --during 1100d --walk-ins --names --json "
@@ -169,19 +165,19 @@ class ExamplesTest(PageTest):
 
         The pages' dates are a year older here, as they will be for a later reader.
         """
-        self.start(replicas=1, programme=True)
+        self.start(replicas=1)
         self.follow_recipes(RECIPES[::-1], years_later=1)
         self.assertEqual(self.refused_in_prose(RECIPES), {})
 
     def test_the_recipe_of_levels(self):
-        self.start(replicas=1, programme=True)
+        self.start(replicas=1)
         self.follow_recipe(self.page(NEEDS_OWN_CLUSTER), self.top)
         self.assert_nothing_crashed()
         self.assertNotRegex(self.shell("oneidctl ignored\n")[0], "doubt: |refused request: ", "check would warn")
 
     def test_the_birthday_message_with_a_mock_that_checks_signatures(self):
         mock = self.enterContext(contextlib.closing(ProviderMock()))
-        self.start(replicas=1, programme=True)
+        self.start(replicas=1)
         page = re.sub(r"<!-- test: \w+ mock_sms.*?```\n\n", "", self.page("recipes/birthday-message.md"), flags=re.S)
         self.follow_recipe(re.sub(r"http://127.0.0.1:\d+", mock.url, page), self.top)
         self.assertEqual([(r["to"], r["params"], r["code"]) for r in mock.requests()],
@@ -199,7 +195,7 @@ class ExamplesTest(PageTest):
         self.assert_nothing_crashed()
 
     def test_the_reference_of_tables_and_walk_ins(self):
-        self.start(replicas=1, programme=True)
+        self.start(replicas=1)
         for name in ("reference/tables.md", "reference/walk-ins.md"):
             with self.subTest(name):
                 self.follow_reference(self.page(name))

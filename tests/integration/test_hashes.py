@@ -59,7 +59,7 @@ class Hashes(People, ClusterTest):
         p = self.get(f"phone:{phone}")
         self.assertEqual(p["identities"],
                          {"phone": [f"+86{phone}"], "tmall": [f"ouid-{phone}"], "customer": [mixed(phone)]})
-        self.assertEqual((p["counters"]["points"], p["metrics"]["order"]["count"]), (900, 1))
+        self.assertEqual((p["counters"]["points"], p["metrics"]["order"]["count"]), (900 + 120, 1))
 
     def test_the_life_of_a_phone(self):
         c = self.cluster
@@ -77,7 +77,7 @@ class Hashes(People, ClusterTest):
         racing = [self.lines(f"139003{i:05}") for i in range(200)]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda k: c.events([pair[k] for pair in racing], router=k + 1), (0, 1)))
-        self.assertEqual((c.count("true"), c.count("points = 900 and has(tmall)")), (1300, 250))
+        self.assertEqual((c.count("true"), c.count("points = 1020 and has(tmall)")), (1300, 250))
 
         a, b, waiting = "13900280001", "13900280002", "13900280003"
         for line in self.lines(a) + self.lines(b)[::-1] + self.lines(waiting)[1:]:
@@ -91,7 +91,7 @@ class Hashes(People, ClusterTest):
         self.send("new", member="new")
         c.ctl("free", f"phone:{a}", "--to", "member:new", "--yes")
         c.events(self.lines(a))
-        self.assertEqual((self.points(f"tmall:ouid-{a}"), self.points("member:new")), (900, 0))
+        self.assertEqual((self.points(f"tmall:ouid-{a}"), self.points("member:new")), (900 + 120, 0))
         self.assertEqual(self.get("member:new")["identities"]["customer"], [mixed(a)])
 
         c.ctl("unlink", f"phone:{b}", f"tmall:ouid-{b}", "--yes")
@@ -145,7 +145,7 @@ class Hashes(People, ClusterTest):
         self.declare()
         self.apply()
         self.cluster.events([json.loads(line) for line in text.splitlines()])
-        self.assertEqual((self.points("tmall:ouid-c18"), self.cluster.count("true")), (900, 1))
+        self.assertEqual((self.points("tmall:ouid-c18"), self.cluster.count("true")), (900 + 120, 1))
 
 
 class Sources(test_public.SourceTest):

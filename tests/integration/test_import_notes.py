@@ -6,7 +6,7 @@ import test_console_data as data
 from browser import session_headers
 from harness import ALL_RIGHTS, KEY, PATIENT
 from test_console_data import DAY
-from test_sdks import shipped_schema
+from test_sdks import small_schema
 
 YEAR = int(DAY[:4]) - 1
 USED_POINTS = f"订单号,会员号,下单时间,实付金额,使用积分\nP1,A,{DAY} 10:00,100,500\nP2,B,{DAY} 10:00,100,0\n"
@@ -18,7 +18,7 @@ SHOPS = 2000
 
 
 class ImportNotesTest(data.FileTest):
-    options = {"schema": shipped_schema(), "sources": {"test": (KEY, ALL_RIGHTS)}}
+    options = {"schema": small_schema(), "sources": {"test": (KEY, ALL_RIGHTS)}}
     accounts = [("admin", "admin")]
 
     def run_import(self, text, *options):

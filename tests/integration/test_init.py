@@ -33,6 +33,13 @@ def first_of_free_ports(n):
             return first
 
 
+def with_small_schema(text):
+    """Gives a cluster file a schema without earning rules, consents and tables."""
+    schema = re.compile(r"^timezone:.*^limits:", re.M | re.S)
+    small = schema.search((ROOT / "tests/support/cluster.yml").read_text(encoding="utf-8"))[0]
+    return schema.sub(lambda _: small, text)
+
+
 def wait(condition):
     end = time.monotonic() + WAIT_S
     while not condition():
@@ -81,10 +88,10 @@ class FolderTest(unittest.TestCase):
         return self.enterContext(subprocess.Popen(command, cwd=self.folder, env=ENV, encoding="utf-8",
                                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE))
 
-    def init(self, nodes=1):
+    def init(self, nodes=1, shards=1):
         self.port = first_of_free_ports(2 + nodes)
         self.ctl("init", "--port", str(self.port), "--nodes", str(nodes))
-        self.edit(patient)
+        self.edit(lambda text: patient(text).replace("\nshards: 1 ", f"\nshards: {shards} "))
 
     def edit(self, change):
         file = self.folder / "cluster.yml"
@@ -107,6 +114,13 @@ class InitTest(FolderTest):
         self.assertEqual(re.findall(r"^  - .*memory_mb: (\d+)", ours, re.M), [])
         self.assertEqual([p for p in (self.folder / "keys").iterdir() if p.stat().st_mode & 0o077], [])
 
+    def test_retail_changes_nothing_and_the_help_leaves_it_out(self):
+        (self.folder / "other").mkdir()
+        self.assertEqual(self.ctl("init", "--retail", cwd=self.folder / "other").stdout.partition("\n\n")[2],
+                         self.ctl("init").stdout.partition("\n\n")[2])
+        self.assertEqual((self.folder / "other/cluster.yml").read_bytes(), (self.folder / "cluster.yml").read_bytes())
+        self.assertNotIn("--retail", self.ctl("init", "--help").stdout)
+
     def test_its_gateway_trains_and_has_the_key_for_it(self):
         self.ctl("init")
         file = self.folder / "cluster.yml"
@@ -126,6 +140,7 @@ class InitTest(FolderTest):
     def test_bad_arguments_write_nothing(self):
         for args, status, says in ((["--port", "0"], 2, "--port"), (["--port", "65534"], 2, "at most 65533"),
                                    (["--nodes", "1025"], 2, "1 to 1024"), (["--router", "x"], 2, "takes no --router"),
+                                   (["--programme"], 2, "--programme"),
                                    (["-c", "nowhere/c.yml"], 1, "nowhere/c.yml")):
             self.assertIn(says, self.ctl("init", *args, status=status).stderr)
         self.assertEqual(list(self.folder.iterdir()), [])
@@ -159,6 +174,18 @@ class UpTest(FolderTest):
         self.assert_nothing_runs()
         self.ctl("up")
         self.assertEqual(self.ctl("count", "true").stdout, "2 of 2 members\n")
+
+    def test_an_opt_out_is_stored_and_an_order_earns_points(self):
+        self.init()
+        self.ctl("up")
+        ids = {"member": "M1", "phone": "13900010001"}
+        events = ({"message_id": "m1", "ids": ids, "consent": {"marketing.sms": False}},
+                  {"ids": ids, "event": {"name": "order", "order_no": "A", "amount": 120}})
+        (self.folder / "events.jsonl").write_text("\n".join(map(json.dumps, events)))
+        self.assertIn("accepted 2, duplicates 0, rejected 0, refused links 0, ignored fields 0",
+                      self.ctl("import", "events.jsonl").stdout)
+        profile = json.loads(self.ctl("get", "member:M1", "--json").stdout)
+        self.assertEqual((profile["consents"]["marketing.sms"], profile["counters"]["points"]), (False, 120))
 
     def test_three_nodes_and_two_starts_at_once(self):
         self.init(nodes=3)
@@ -225,7 +252,7 @@ class FailedStartTest(FolderTest):
             self.assert_nothing_runs()
 
     def test_a_damaged_shard_does_not_stop_the_others(self):
-        self.init()
+        self.init(shards=4)
         self.ctl("up")
         self.ctl("segment", "define", "all", "true")  # so that each shard has something to write
         self.ctl("down")
@@ -246,7 +273,7 @@ class FailedStartTest(FolderTest):
         self.assertIn("node-1", self.servers())
 
     def test_a_damaged_log_does_not_stop_the_other_nodes(self):
-        self.init(nodes=2)
+        self.init(nodes=2, shards=4)
         self.ctl("up")
         self.ctl("down")
         for file in (self.folder / "data/node-2/log").iterdir():

@@ -18,9 +18,9 @@ class ChoiceTest(FolderTest):
 
     def test_the_shards_follow_the_members_and_the_nodes(self):
         for members, nodes, shards, why in (
-                ("1", 1, 1, "1 shard for 1 member: up to 3 million fit"), ("3M", 3, 1, "fit into one"),
+                ("1", 1, 1, "1 shard for 1 member: up to 3 million members fit"), ("3M", 3, 1, "fit into one"),
                 ("3000001", 3, 6, "two for each node"), ("3000001", 1, 4, "at least four"),
-                ("3M", 2, 4, "would leave nodes empty"), ("50k", 5, 10, "would leave nodes empty"),
+                ("3M", 2, 1, "fit into one"), ("50k", 5, 1, "fit into one"),
                 ("6M", 3, 6, "two for each node"), ("6000001", 3, 9, "one for each million"),
                 ("10M", 4, 12, "12 shards for 10000000 members"), ("100M", 14, 112, "the same number for each node"),
                 ("1500M", 3, 1024, "cannot have more")):
@@ -36,10 +36,18 @@ class ChoiceTest(FolderTest):
             said = self.written("--members", members, "--nodes", str(nodes))[1]
             self.assertEqual(re.findall(r"need more nodes: about (\d+) ", said), needed, (members, nodes))
 
-    def test_it_changes_only_the_shards(self):
-        (usual, said), (chosen, _) = self.written("--retail"), self.written("--retail", "--members", "2M")
-        self.assertEqual(re.sub(r"# 1 shard .*\nshards: 1", "shards: 4", chosen), usual)
-        self.assertNotIn("shard", said)
+    def test_the_default_is_one_shard_and_members_change_only_the_shards(self):
+        (usual, said), (chosen, _) = self.written(), self.written("--members", "4M")
+        shards = re.compile(r"# \d+ shard.*\nshards: (\d+)")
+        self.assertEqual([shards.search(text)[1] for text in (usual, chosen)], ["1", "4"])
+        self.assertEqual(shards.sub("", chosen), shards.sub("", usual))
+        self.assertIn("\n1 shard: up to 3 million members fit", said)
+
+    def test_empty_nodes_are_named_with_the_command_that_fills_them(self):
+        for nodes, members, advice in ((1, "1M", []), (2, "1M", [("1", "4")]), (3, "1M", []), (5, "1M", [("3", "10")]),
+                                       (5, "4M", [])):
+            said = self.written("--nodes", str(nodes), "--members", members)[1]
+            self.assertEqual(re.findall(rf"Only (\d) of the {nodes} nodes .* rebalance --shards (\d+)\n", said), advice)
 
     def test_a_number_is_read_as_people_write_it(self):
         for typed in ("2500000", "2,500,000", "2_500_000", "2.5M", "2.5m", "2.5 million", "2,500k", "250万", "250w",
@@ -63,7 +71,7 @@ class OneShardTest(FolderTest):
         self.assertEqual(json.loads(self.ctl("count", "true", "--json").stdout)["count"], members)
 
     def test_three_replicas_of_one_shard_are_healthy_and_split(self):
-        self.ctl("init", "--retail", "--members", "2M", "--nodes", "3", "--port", str(first_of_free_ports(5)))
+        self.ctl("init", "--nodes", "3", "--port", str(first_of_free_ports(5)))
         self.edit(patient)
         self.ctl("up")
         ids = [x for i in range(50) for x in ({"member": f"m{i}"}, {"openid": f"o{i}"},

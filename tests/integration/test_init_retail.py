@@ -1,6 +1,5 @@
-"""One schema for a brand: oneidctl init --retail, the quickstart, the Helm chart and Compose."""
+"""One schema for a brand: cluster.yml, oneidctl init, the quickstart, the Helm chart and Compose."""
 import contextlib
-import hashlib
 import http.server
 import json
 import os
@@ -39,15 +38,6 @@ traits:
 events:
   order: {fields: {amount: number}, metrics: [count, sum(amount)], keep_days: 1100}
 """
-# The quickstart of 0.5 put these after those texts of the cluster file.
-SHOWCASE_0_5 = {
-    "{name: growth,     type: counter": ", expires: {months: 12, at: month_end}",
-    "\n  by: growth\n": "  keep: true\n",
-    "{name: interests,  type: set}\n": """\
-  - {name: joined,     type: date, merge: min}
-  - {name: baby_coupon, type: counter, min: 0, ledger: true, expires: {days: 30}, coupon: {event: order, value: 30}}
-""",
-}
 
 
 def from_timezone(cluster_file):
@@ -81,8 +71,12 @@ class SchemaTest(FolderTest):
     def assert_serves_a_brand(self, cluster_file):
         mock = self.enterContext(contextlib.closing(ProviderMock()))
         (self.folder / "sms.secret").write_text(SECRET)
-        webhook = mock.webhook("aliyun_sms", name="sms", secret_file="sms.secret")
-        self.write(f"webhooks: [{json.dumps(webhook)}]\n{from_timezone(cluster_file)}")
+        channel = mock.webhook("aliyun_sms", name="sms", secret_file="sms.secret", consent="marketing.sms",
+                               hours="00:00..24:00")
+        (self.folder / "crm.secret").write_text("whsec_" + "a1B2" * 8)
+        webhook = {"name": "crm", "url": mock.url, "secret_file": "crm.secret", "ids": ["phone"]}
+        self.write(f"channels: [{json.dumps(channel)}]\nwebhooks: [{json.dumps(webhook)}]\n"
+                   f"{from_timezone(cluster_file)}")
         self.ctl("up")
         self.assert_a_refund_lowers_revenue()
         self.assert_a_text_goes_to_the_newest_phone_and_to_no_refuser(mock)
@@ -132,41 +126,29 @@ class SchemaTest(FolderTest):
                   {"ids": {"member": "M2"}, "consent": {"marketing.sms": False}},
                   {"ids": {"member": "M3", "phone": "13900000033"}})
 
-        def define(name, when, **step):
-            definition = {"when": when, "from": "start",
-                          "steps": [{"name": "text", "post": "sms", "template": "SMS_1", **step}]}
+        def define(kind, name, definition):
             (self.folder / "sale.yml").write_text(json.dumps(definition))
-            done = self.ctl("automation", "define", name, "sale.yml")
+            done = self.ctl(kind, "define", name, "sale.yml")
             return done.stdout + done.stderr
 
+        def automate(name, when, **step):
+            return define("automation", name, {"when": when, "from": "start", "steps": [{"name": "text", **step}]})
+
+        define("template", "sale", {"channel": "sms", "code": "SMS_1", "text": "新品上市。拒收请回复R"})
         warning = "also post to people who have opted out"
-        self.assertIn(warning, define("careless", "tag(nobody)"))
-        self.assertNotIn(warning, define("sale", "true", consent="marketing.sms"))
+        self.assertIn(warning, automate("careless", "tag(nobody)", post="crm"))
+        self.assertNotIn(warning, automate("sale", "true", send="sale"))
         wait(lambda: self.ctl("count", "count(step where outcome != unknown, 7d) = 1").stdout == "3 of 3 members\n")
         self.assertEqual([request["to"] for request in mock.requests()], ["13900000099"])
 
 
 class InitTest(SchemaTest):
-    def init_in(self, name, *options):
-        (self.folder / name).mkdir()
-        said = self.ctl("init", *options, cwd=self.folder / name).stdout
-        return (self.folder / name / "cluster.yml").read_text(encoding="utf-8"), said
-
-    def test_the_other_forms_write_the_files_of_release_0_5_and_point_to_it(self):
-        for options, digest in (([], "653119c5e295b740"), (["--programme"], "2ff65a51be34d08c")):
-            text, said = self.init_in(digest, *options)
-            before, after = re.sub(r"\s*#.*", "", text).split(", train: true")  # the only addition
-            settings = before + after
-            self.assertEqual(hashlib.sha256(settings.encode()).hexdigest()[:16], digest,
-                             "cluster.yml stays as it is: add new keys to tools/packaging/helm/retail.yml")
-            self.assertIn("oneidctl init --retail", said.partition("Then:")[0])
-
-    def test_only_the_schema_differs_and_it_serves_a_brand(self):
-        (plain, _), (retail, said) = self.init_in("plain"), self.init_in("retail", "--retail")
-        before, after = retail.split(RETAIL)
-        self.assertEqual((before, after), re.fullmatch(r"(?s)(.*)# The schema: .*(\n# Gateways .*)", plain).groups())
-        self.assertNotIn("--retail", said)
-        self.assertEqual(self.init_in("both", "--programme", "--retail")[0], retail)
+    def test_its_schema_is_the_one_and_serves_a_brand(self):
+        self.assertIn(f"\n\n{RETAIL}\n# Gateways post ", (ROOT / "cluster.yml").read_text(encoding="utf-8"),
+                      "run tools/packaging/copy-schema")
+        self.ctl("init", "-c", "written.yml")
+        retail = (self.folder / "written.yml").read_text(encoding="utf-8")
+        self.assertIn(RETAIL, retail)
         self.assert_serves_a_brand(retail)
         self.assert_knows_goods_shops_and_walk_ins()
         (self.folder / "members.csv").write_text("会员号,成长值\nG1,6000\n", encoding="utf-8")
@@ -180,9 +162,9 @@ class QuickstartTest(SchemaTest):
     def setUp(self):
         super().setUp()
         self.top = self.folder / "top"
-        self.copy, self.retail = self.top / "data/quickstart/cluster.yml", self.top / "tools/packaging/helm/retail.yml"
-        self.retail.parent.mkdir(parents=True)
-        for name in ("cluster.yml", "tools/quickstart", "tools/demo", "tools/packaging/helm/retail.yml"):
+        self.copy = self.top / "data/quickstart/cluster.yml"
+        (self.top / "tools").mkdir(parents=True)
+        for name in ("cluster.yml", "tools/quickstart", "tools/demo"):
             shutil.copy(ROOT / name, self.top / name)
         (self.top / "oneidctl").write_text(f'#!/bin/sh\n[ "$1" = init ] || exit 9\n'
                                            f'exec "{shutil.which("oneidctl", path=ENV["PATH"])}" "$@"\n')
@@ -198,26 +180,14 @@ class QuickstartTest(SchemaTest):
         text = self.copy.read_text(encoding="utf-8")
         on_port = (self.top / "data/quickstart-7200/cluster.yml").read_text(encoding="utf-8")
         self.assertEqual(from_timezone(on_port), from_timezone(text))
+        for file in text, on_port:
+            self.assertRegex(file, r"\n.+ folder of this file\nshards: 6 .*\nreplicas: 3 ")
         self.assertIn("\n  cards: [plus]\n", text)
         self.assert_serves_a_brand(text)
-
-    def test_a_folder_of_release_0_5_keeps_its_schema(self):
-        text = self.run_command(ROOT / "tools/demo", "--cluster-file", ROOT / "cluster.yml").stdout
-        for place, addition in SHOWCASE_0_5.items():
-            self.assertIn(place, text)
-            text = text.replace(place, place + addition)
-        text = text.replace("\ndata: ./data ", "\ndata: ..     ")
-        self.assertIn("# spread: paid", text)
-        self.copy.parent.mkdir(parents=True)
-        for name in ("cluster.yml", ".unedited.yml"):
-            self.copy.with_name(name).write_text(text, encoding="utf-8")
-        self.assertEqual(self.quickstart(), "")
-        self.assertEqual(self.copy.read_text(encoding="utf-8"), text)
 
     def test_a_folder_keeps_its_first_schema(self):
         self.quickstart()
         text = self.copy.read_text(encoding="utf-8")
-        self.retail.write_text(RETAIL + "rates: {USD: 7}\n", encoding="utf-8")
         self.assertEqual(self.quickstart(), "")
         self.edit_top("\nstrict: false", "\nstrict: true")
         self.assertIn("make the same changes there", self.quickstart())
@@ -226,7 +196,7 @@ class QuickstartTest(SchemaTest):
     def test_a_schema_that_was_edited_before_the_first_run_is_taken(self):
         self.edit_top("Asia/Shanghai", "Asia/Tokyo")
         self.quickstart()
-        self.assertRegex(self.copy.read_text(encoding="utf-8"), "(?s)\ntimezone: Asia/Tokyo.*\nconsents:")
+        self.assertRegex(self.copy.read_text(encoding="utf-8"), "(?s)\ntimezone: Asia/Tokyo.*\n  cards:")
 
     def edit_top(self, old, new):
         file = self.top / "cluster.yml"
@@ -235,7 +205,7 @@ class QuickstartTest(SchemaTest):
 
 class ComposeTest(SchemaTest):
     def test_its_schema_is_the_one_and_serves_a_brand(self):
-        self.assertTrue(COMPOSE.endswith("\n\n" + RETAIL), "run tools/packaging/compose-schema")
+        self.assertTrue(COMPOSE.endswith("\n\n" + RETAIL), "run tools/packaging/copy-schema")
         self.ctl("config", "-c", ROOT / "tools/packaging/docker/cluster.yml")
         self.assert_serves_a_brand(COMPOSE)
 

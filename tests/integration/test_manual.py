@@ -47,13 +47,13 @@ class CompletionTest(unittest.TestCase):
         sources = "".join(path.read_text() for path in (ROOT / "tools/ctl").rglob("*.[ch]"))
         parsed = re.findall(r'OPTION_[A-Z]+\(\s*"([a-z-]+)",', sources)
         handed_over = described_options("backup") | described_options("restore")
-        self.assertEqual(offered, {f"--{name}" for name in parsed} | handed_over)
+        self.assertEqual(offered, {f"--{name}" for name in parsed} - {"--retail"} | handed_over)  # it changes nothing
         theirs = set(re.findall(r"^  (--[a-z-]+)", output("oneid-backup", "--help"), re.M))
         self.assertEqual(handed_over - {"--config"}, theirs)
 
     def test_bash_offers_only_what_fits(self):
         for line, words in (("era", "erase erased"), ("-c status --json era", "erase erased"),
-                            ("init --p", "--port --programme"),
+                            ("init --p", "--port"),
                             ("count --p", ""), ("schema ", "show diff apply history revert"),
                             ("node re", "remove replace"), ("import und", "undo"),
                             ("schema show ", ""), ("import ", ""), ("-c ", ""), ("count -- -", ""),

@@ -49,7 +49,7 @@ class Cases(People, SharedClusterTest):
 
     def test_01_unmerge(self):
         self.load("01-unmerge")
-        self.assertEqual(self.points("tmall:c01-a"), 580)
+        self.assertEqual(self.points("tmall:c01-a"), 580 + 59)  # an order earns 59
         self.cluster.ctl("unlink", "tmall:c01-a", "tmall:c01-b", "--yes")
         self.load("01-unmerge")
         self.send("c01-later", tmall="c01-b", phone="13900010001")
@@ -57,7 +57,7 @@ class Cases(People, SharedClusterTest):
         self.assertEqual(a["identities"], {"phone": ["+8613900010001"], "tmall": ["c01-a"]})
         self.assertEqual(b["identities"], {"phone": ["+8613900010002"], "tmall": ["c01-b"], "order": ["c01-o9"]})
         self.assertEqual((a["counters"]["points"], a["traits"], a["metrics"]), (500, {"city": "上海"}, {}))
-        self.assertEqual((b["counters"]["points"], b["traits"], b["metrics"]["order"]["count"]), (80, {"city": "杭州"}, 1))
+        self.assertEqual((b["counters"]["points"], b["traits"], b["metrics"]["order"]["count"]), (139, {"city": "杭州"}, 1))
 
     def test_02_erase(self):
         self.load("02-erase")
@@ -135,7 +135,7 @@ class Changes(People, SharedClusterTest):
         self.assertEqual(([e["message_id"] for e in seen["cut"]], seen["shared"]), (["pre3"], ["phone:+8613900120001"]))
         self.assertEqual(self.points(b), 583)
         left = c.json("unlink", a, b, "--yes")["one_id"]
-        after = [{k: v for k, v in self.get(key).items() if k != "events"} for key in (a, b)]  # an older name
+        after = [self.get(key) for key in (a, b)]
         self.assertEqual(after, [seen["stays"], dict(seen["leaves"], one_id=left)])
         self.assertEqual([e["one_id"] for e in map(json.loads, c.ctl(*watch).stdout.splitlines()) if "one_id" in e], [left])
 

@@ -13,7 +13,7 @@ import time
 import unittest
 
 from harness import KEY, PATIENT, WAIT_S, Cluster, source_line
-from test_sdks import MODULES, ROOT, form, shipped_schema
+from test_sdks import MODULES, ROOT, form, small_schema
 
 WEB, SECRET = "key-in-every-page", "the-secret-of-the-brands-own-server"
 PUBLIC = "public: true, write: [view, order, city, points, interests, 'tag:seen'], token_secret_file: web.secret"
@@ -36,7 +36,7 @@ class SourceTest(unittest.TestCase):
     options = {}
 
     def setUp(self):
-        self.cluster = Cluster(nodes=1, shards=2, schema=shipped_schema(), gateways=1, sources=self.sources,
+        self.cluster = Cluster(nodes=1, shards=2, schema=small_schema(), gateways=1, sources=self.sources,
                                secure=True, **self.options)
         self.addCleanup(self.cluster.stop)
         self.set_secrets(SECRET)

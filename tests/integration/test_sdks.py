@@ -24,10 +24,15 @@ FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 MINI_PROGRAM = {"Content-Type": "text/plain"}
 
 
-def shipped_schema():
-    with open(os.path.join(ROOT, "cluster.yml"), encoding="utf-8") as f:
+def shipped_schema(file="cluster.yml"):
+    with open(os.path.join(ROOT, file), encoding="utf-8") as f:
         text = f.read()
     return text[text.index("\nidentities:"):text.index("\nlimits:")]
+
+
+def small_schema():
+    """It has no earning rules, consents, tables or walk-ins."""
+    return shipped_schema("tests/support/cluster.yml")
 
 
 def form(records, name="data_list"):
@@ -41,9 +46,10 @@ def order(user, message_id, **more):
 
 class SdkTest(unittest.TestCase):
     options = {"nodes": 1, "shards": 2}
+    schema = small_schema()
 
     def setUp(self):
-        self.cluster = Cluster(schema=shipped_schema(), gateways=1, sources=SOURCES, **self.options).start()
+        self.cluster = Cluster(schema=self.schema, gateways=1, sources=SOURCES, **self.options).start()
         self.addCleanup(self.cluster.stop)
         self.port = self.cluster.gateway_ports[0]
         self.url = self.cluster.url()
@@ -74,6 +80,8 @@ class SdkTest(unittest.TestCase):
 
 
 class ProtocolTest(SdkTest):
+    schema = shipped_schema()
+
     def test_segment_paths_keys_and_answers(self):
         for path in ["track", "t"]:
             call = order("u", path)
@@ -120,7 +128,7 @@ class ProtocolTest(SdkTest):
         for minute in range(3):
             self.ok(self.segment("/v1/batch", {"batch": [call], "sentAt": f"2020-01-01T00:0{minute}:00Z"}))
             self.ok(self.sensors([{**record, "_flush_time": 5000 + minute * 60000}]))
-        self.assertEqual(self.get("user:u")["counters"], {"points": 7})
+        self.assertEqual(self.get("user:u")["counters"], {"points": 7 + 10, "year_spend": 10})  # the order earns 10
         self.assertEqual(self.cluster.count("count(order, 2d) = 1"), 1)
 
         self.ok(self.segment("/v1/track", {"anonymousId": "tablet", "event": "Product Viewed"}))
@@ -241,6 +249,7 @@ class Sender:
 
 @unittest.skipUnless(os.path.isdir(MODULES), "the SDKs are not installed: tools/packages test")
 class RealSdkTest(SdkTest):
+    schema = shipped_schema()
     options = {"nodes": 3, "shards": 3, "replicas": 3}
 
     def test_each_event_counts_once_while_processes_are_killed(self):

@@ -8,7 +8,7 @@ import test_csv_shops
 from feeding import ZONE, Feed
 from harness import Cluster
 from kafka_broker import Broker, needs_kafka
-from test_sdks import shipped_schema
+from test_sdks import small_schema
 
 DAY = date.today() - timedelta(days=11)
 ORDERS = "reconcile: true\nevent: order\ncolumns: {n: field order_no, m: id member, a: field amount}\n"
@@ -22,7 +22,7 @@ def canal(row, old=None, *, ago=60, **types):
 class ChangesTest(test_csv_shops.ShopTest):
     @classmethod
     def setUpClass(cls):
-        schema = shipped_schema().replace("limit: 3, over_limit", "limit: 1, over_limit")
+        schema = small_schema().replace("limit: 3, over_limit", "limit: 1, over_limit")
         cls.cluster = Cluster(nodes=1, shards=2, schema=schema + "\nconsents: {marketing: [sms]}\n").start()
         cls.addClassCleanup(cls.cluster.stop)
 

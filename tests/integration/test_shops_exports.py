@@ -7,7 +7,7 @@ from datetime import date
 from pathlib import Path
 
 from harness import PATIENT, Cluster
-from test_sdks import shipped_schema
+from test_sdks import small_schema
 
 CASES = Path(__file__).resolve().parents[1] / "cases/exports"
 YEAR = date.today().year - 1
@@ -42,7 +42,7 @@ class ExportsTest(unittest.TestCase):
     def start(self):
         """An empty cluster: the files have the same people and products."""
         self.doCleanups()
-        self.cluster = Cluster(nodes=1, shards=1, schema=shipped_schema() + "\nrates: {USD: 1}\n").start()
+        self.cluster = Cluster(nodes=1, shards=1, schema=small_schema() + "\nrates: {USD: 1}\n").start()
         self.addCleanup(self.cluster.stop)
         self.folder = Path(self.cluster.folder)
         self.mapping = self.folder / "map.yml"

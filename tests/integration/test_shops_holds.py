@@ -460,7 +460,7 @@ class HoldsTest(Importing, SharedClusterTest):
 class RestoreTest(Importing, test_init.FolderTest):
     def test_holds_survive_a_restore_and_a_split_without_the_erased(self):
         names = [f"r{i}" for i in range(8)]
-        self.init()
+        self.init(shards=4)
         self.ctl("up")
         self.send([m for name in names for m in basket(name)[:2]] + basket("gone", buyer="erased-buyer"))
         self.run_command("oneid-backup", "run", "archive", "--plain")

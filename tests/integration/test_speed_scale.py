@@ -87,7 +87,6 @@ class FirstImportTest(PageTest):
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertIn(text, done.stdout)
             self.assertNotIn("one replica", done.stderr)
-            self.assertNotIn("lacks the recipes", done.stdout)
             self.assertEqual(self.replicas(), [3] * 6)
         self.assertGreater(self.ask("stats")["events"], 400)
         self.assertGreater(self.ask("count 'consent(marketing.sms)'")["count"], 0)
@@ -105,16 +104,9 @@ class FirstImportTest(PageTest):
         _, schema = self.shell("oneidctl up\n", "oneidctl schema show\n")
         done = self.quickstart()
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("lacks the recipes' earning rule", done.stdout)
+        self.assertGreater(self.ask("count 'consent(marketing.sms)'")["count"], 0)
         self.assertEqual(self.shell("oneidctl schema show\n"), [schema])
         self.assertFalse((self.top / "data/quickstart").exists())
-
-    def test_the_quickstart_adds_no_coupons_to_an_earlier_copy(self):
-        self.install_quickstart()
-        self.shell("mkdir -pm 700 keys data data/quickstart; cd data/quickstart\n",
-                   "../../tools/demo --cluster-file ../../cluster.yml | tee cluster.yml >.unedited.yml\n")
-        self.assertEqual(self.quickstart(STOP_AT="--persons").returncode, 130)
-        self.assertNotIn("joined", (self.top / "data/quickstart/cluster.yml").read_text(encoding="utf-8"))
 
     @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
     def test_the_quickstart_after_edits_and_after_its_data_was_deleted(self):
@@ -135,7 +127,7 @@ class FirstImportTest(PageTest):
         self.assertNotIn("schema_differs", plain)
         self.assertIn("schema_differs", named)
 
-        shipped.write_text(self.file.replace("\n  by: growth\n", "\n  by: points\n"), encoding="utf-8")
+        shipped.write_text(self.file.replace("\n  by: year_spend\n", "\n  by: points\n"), encoding="utf-8")
         self.assertIn("make the same changes there", self.quickstart().stderr)
         self.assertIn("name: joined", copy.read_text(encoding="utf-8"))
 

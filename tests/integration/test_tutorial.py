@@ -5,12 +5,14 @@ import unittest
 
 from marks import heavy, optimised, promise
 from pages import PageTest, read, with_free_ports
+from test_init import first_of_free_ports
 
 
 class TutorialTest(PageTest):
     @promise("connected")
     def test_the_commands_print_what_the_page_shows(self):
-        self.follow(with_free_ports(read("tutorial.md"), {}), self.make_repository("build/tutorial/cluster.yml"))
+        page = with_free_ports(read("tutorial.md"), {"7090": str(first_of_free_ports(5))})
+        self.follow(page, self.make_repository("build/tutorial/cluster.yml"))
 
     @optimised
     @heavy

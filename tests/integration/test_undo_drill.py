@@ -9,7 +9,7 @@ import unittest
 
 from harness import PATIENT, Cluster
 from marks import heavy, optimised
-from test_sdks import shipped_schema
+from test_sdks import small_schema
 from undoing import Asked, assert_same, lines, people
 
 REAL, MERGES, FALSE, WRONG_LINES = 1500, 300, 1000, 5000
@@ -85,7 +85,7 @@ class DrillTest(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
-        self.cluster = Cluster(nodes=4, shards=4, replicas=3, schema=shipped_schema()).start()
+        self.cluster = Cluster(nodes=4, shards=4, replicas=3, schema=small_schema()).start()
         self.addCleanup(self.cluster.stop)
         self.good = []
 
@@ -154,7 +154,7 @@ class DrillTest(unittest.TestCase):
         c.finish([self.begin_good(copies[:200]), self.begin_good(copies[200:], "--no-undo")])
         self.undo_while_a_node_dies(import_id, shop)
 
-        twin = Cluster(nodes=1, shards=2, schema=shipped_schema()).start()
+        twin = Cluster(nodes=1, shards=2, schema=small_schema()).start()
         self.addCleanup(twin.stop)
         twin.ctl("import", "-", "--no-undo", *PATIENT, data=lines(self.good))
         assert_same(self, people(c), people(twin))

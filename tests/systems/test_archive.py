@@ -171,7 +171,7 @@ class Life:
         self.write("/etc/pki/tls/certs/ca-bundle.crt", self.authorities)
         self.write("kafka.options", "security.protocol=SSL\nclient.id=from-the-archive\n", 0o600)
         self.write("crm.secret", "whsec_" + "a1B2" * 8, 0o600)
-        self.sh("oneidctl init --retail")
+        self.sh("oneidctl init")
         self.sh("echo a-long-password-4711 | oneidctl account add anna --role admin --password-stdin")
         with open(self.root / "home/shop/cluster.yml", "a") as file:
             file.write(f"feeds:\n{feeds}  - {{name: kafka, brokers: '{HOST}:{self.broker.server_address[1]}', "

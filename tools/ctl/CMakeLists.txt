@@ -1,17 +1,11 @@
 # oneidctl: one folder for each group of commands; the files on top are shared. main.c only wires.
 
-# `oneidctl init` edits a copy of the repository's cluster file, and --retail replaces its schema.
-function(read_bytes variable file)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${file})
-    file(READ ${PROJECT_SOURCE_DIR}/${file} bytes HEX)
-    string(REGEX REPLACE "(..)" "0x\\1,\n" bytes "${bytes}")
-    set(${variable} "${bytes}" PARENT_SCOPE)
-endfunction()
-read_bytes(cluster_bytes cluster.yml)
-read_bytes(retail_bytes tools/packaging/helm/retail.yml)
+# `oneidctl init` edits a copy of the repository's cluster file.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cluster.yml)
+file(READ ${PROJECT_SOURCE_DIR}/cluster.yml cluster_bytes HEX)
+string(REGEX REPLACE "(..)" "0x\\1,\n" cluster_bytes "${cluster_bytes}")
 file(CONFIGURE OUTPUT shipped.c CONTENT "#include \"local/shipped.h\"
-const unsigned char SHIPPED_CLUSTER_FILE[] = {\n${cluster_bytes}0};
-const unsigned char SHIPPED_RETAIL_SCHEMA[] = {\n${retail_bytes}0};\n")
+const unsigned char SHIPPED_CLUSTER_FILE[] = {\n${cluster_bytes}0};\n")
 
 add_library(oneid_ctl STATIC
     child.c commands.c complete.c interrupt.c lines.c options.c session.c show.c terminal.c usage.c

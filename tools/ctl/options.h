@@ -136,7 +136,7 @@ struct options {
     uint32_t interval;         /* of top, in seconds; 0: not given */
     uint32_t replicas, shards; /* of rebalance; 0: not given */
     uint32_t port, nodes;      /* of init; 0: not given */
-    bool programme, retail;    /* of init */
+    bool retail;               /* of init; it changes nothing */
     const char *members;       /* of init */
 };
 

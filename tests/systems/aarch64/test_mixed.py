@@ -74,8 +74,8 @@ class MixedTest(unittest.TestCase):
         scratch = Cluster()
         self.addCleanup(scratch.stop)
         file = f"{scratch.folder}/retail.yml"
-        output_of(f"{BIN}/oneidctl", "init", "--retail", "-c", file)
-        text = demo("--cluster-file", file, "--showcase")
+        output_of(f"{BIN}/oneidctl", "init", "-c", file)
+        text = demo("--cluster-file", file)
         schema = re.search(r"^timezone:[^\n]*\n(.*)^limits:", text, re.M | re.S)[1]
         limits = f"{SMALL_MAPS}, election_ms: 3000, checkpoint_seconds: 3, deadline_ms: 60000"
         c = MixedCluster(f"{schema}limits: {{{limits}}}")
@@ -92,7 +92,7 @@ class MixedTest(unittest.TestCase):
         c.ctl("segment", "define", "loyal", "count(order, 365d) >= 2 and sum(order.amount, 365d) >= 1000", *PATIENT)
         c.ctl("trait", "define", "stage", "case first(order) > 30d ago: 新客, last(order) > 90d ago: 活跃, else 沉睡",
               *PATIENT)
-        text = demo("--persons", str(PERSONS), "--events", "10000", "--programme", "--showcase", "--goods")
+        text = demo("--persons", str(PERSONS), "--events", "10000", "--showcase")
         events = text.splitlines(keepends=True)
         for router, part in (1, events[:4000]), (2, events[4000:-500]):
             c.ctl("import", "--backfill", "-", *PATIENT, router=router, data="".join(part))

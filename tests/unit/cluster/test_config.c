@@ -280,9 +280,9 @@ static void test_config_default_file_is_sound(void **state)
     assert_string_equal(c->name, "retail-demo");
     assert_int_equal(c->n_nodes, 3);
     assert_int_equal(c->n_shards, 6);
-    assert_int_equal(c->schema.n_namespaces, 12);
-    assert_int_equal(c->schema.n_traits, 10);
-    assert_int_equal(c->schema.n_events, 8); /* with lines, refunds and voids */
+    assert_int_equal(c->schema.n_namespaces, 13);
+    assert_int_equal(c->schema.n_traits, 13);
+    assert_int_equal(c->schema.n_events, 9); /* with lines, refunds, voids and entries */
     assert_int_equal(c->schema.n_levels, 3);
     const struct schema_namespace *device =
         schema_namespace_by_name(&c->schema, bytes_of_str("device"));

@@ -12,7 +12,7 @@ oneid_test(NAME test_table_json SOURCES test_table_json.c USES oneid_formats)
 
 oneid_test(NAME test_csv SOURCES test_csv.c USES oneid_formats)
 oneid_test(NAME test_csv_guess SOURCES test_csv_guess.c USES oneid_formats)
-target_compile_definitions(test_csv_guess PRIVATE DEFAULT_CLUSTER_FILE="${CMAKE_SOURCE_DIR}/cluster.yml")
+target_compile_definitions(test_csv_guess PRIVATE DEFAULT_CLUSTER_FILE="${CMAKE_SOURCE_DIR}/tests/support/cluster.yml")
 oneid_test(NAME test_csv_mapping SOURCES test_csv_mapping.c USES oneid_formats)
 oneid_test(NAME test_csv_lookup SOURCES test_csv_lookup.c USES oneid_formats)
 oneid_test(NAME test_unpack SOURCES test_unpack.c USES oneid_unpack)

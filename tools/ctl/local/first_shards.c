@@ -81,11 +81,10 @@ struct first_shards first_shards_choose(uint32_t members, unsigned nodes, unsign
     unsigned by_size = (members + MEMBERS_A_SHARD - 1) / MEMBERS_A_SHARD;
     const char *why = "two for each node and at least four, to share the work";
     s.n = s.n < SHARDS_MIN ? SHARDS_MIN : s.n;
-    if (members && members <= ONE_SHARD_MEMBERS && nodes == replicas) {
+    if (members <= ONE_SHARD_MEMBERS) {
+        s.n_to_spread = nodes <= replicas ? 0 : s.n < CLUSTER_SHARDS_MAX ? s.n : CLUSTER_SHARDS_MAX;
         s.n = 1;
-        why = "up to 3 million fit into one, where new people and merges cost least";
-    } else if (members <= ONE_SHARD_MEMBERS) {
-        why = "one would be enough, but would leave nodes empty";
+        why = "up to 3 million members fit into one, where new people and merges cost least";
     } else if (by_size > s.n) {
         s.n = (by_size + nodes - 1) / nodes * nodes;
         why = "one for each million, rounded up to the same number for each node";
@@ -99,5 +98,7 @@ struct first_shards first_shards_choose(uint32_t members, unsigned nodes, unsign
     if (members)
         (void)snprintf(s.reason, sizeof s.reason, "%u shard%s for %u member%s: %s", s.n,
                        s.n == 1 ? "" : "s", members, members == 1 ? "" : "s", why);
+    else
+        (void)snprintf(s.reason, sizeof s.reason, "1 shard: %s", why);
     return s;
 }

@@ -7,8 +7,9 @@
 
 struct first_shards {
     unsigned n;
+    unsigned n_to_spread;  /* shards that would use all nodes; 0: no node stays empty */
     unsigned nodes_needed; /* with three replicas; 0: the given ones are enough */
-    char reason[160];      /* a sentence without its full stop; empty if the members are unknown */
+    char reason[160];      /* a sentence without its full stop */
 };
 
 /* Reads 2000000, 2,000,000, 2.5M, 500k or 200万. False: it is no such number, or more members than

@@ -19,10 +19,7 @@
 enum { GATEWAY_PORT = 7080, ROUTER_PORT = 7001, FIRST_NODE_PORT = 7101 };
 
 struct layout {
-    unsigned nodes, gateway_port, router_port, first_node_port;
-    bool has_programme; /* the commented earning rule and consents are in force */
-    bool is_retail;     /* the schema for a brand replaces that of the file */
-    unsigned replicas;
+    unsigned nodes, replicas, gateway_port, router_port, first_node_port;
     struct first_shards shards;
 };
 
@@ -48,13 +45,6 @@ static void put_number(FILE *out, const char *line, unsigned value)
     put_value(out, line, text);
 }
 
-static void put_uncommented(FILE *out, const char *line)
-{
-    int indent = (int)strspn(line, " ");
-    const char *text = line + indent + strlen("# ");
-    (void)fprintf(out, "%*s%.*s", indent, "", (int)strcspn(text, "\n"), text);
-}
-
 static void put_processes(FILE *out, const char *section, const struct layout *l)
 {
     static const char ITEM[] = "  - {id: %u, listen: \"%s://127.0.0.1:%u\"%s}\n";
@@ -73,14 +63,10 @@ static void put_line(FILE *out, const char *line, const struct layout *l)
     if (starts_with(line, "cluster: ")) {
         put_value(out, line, "oneid");
     } else if (starts_with(line, "shards: ")) {
-        if (l->shards.reason[0])
-            (void)fprintf(out, "# %s (docs/growing.md).\n", l->shards.reason);
+        (void)fprintf(out, "# %s (docs/growing.md).\n", l->shards.reason);
         put_number(out, line, l->shards.n);
     } else if (starts_with(line, "replicas: ")) {
         put_number(out, line, l->replicas);
-    } else if (l->has_programme &&
-               (starts_with(line, "    # earn: ") || starts_with(line, "# consents: "))) {
-        put_uncommented(out, line);
     } else {
         (void)fwrite(line, 1, strcspn(line, "\n"), out);
     }
@@ -88,19 +74,10 @@ static void put_line(FILE *out, const char *line, const struct layout *l)
     put_processes(out, line, l);
 }
 
-/* The file's schema lies between two comments, by which tools/demo also finds it. */
 static void put_file(FILE *out, const struct layout *l)
 {
-    bool is_replaced = false;
     for (const char *line = (const char *)SHIPPED_CLUSTER_FILE; *line;) {
-        if (l->is_retail && starts_with(line, "# The schema: ")) {
-            (void)fprintf(out, "%s\n", (const char *)SHIPPED_RETAIL_SCHEMA);
-            is_replaced = true;
-        } else if (starts_with(line, "# Gateways post ")) {
-            is_replaced = false;
-        }
-        if (!is_replaced)
-            put_line(out, line, l);
+        put_line(out, line, l);
         line += strcspn(line, "\n");
         line += *line == '\n';
     }
@@ -172,18 +149,16 @@ static void print_command(const char *command, const char *file)
 
 static void print_next(const char *file, const struct layout *l)
 {
-    if (l->shards.reason[0])
-        (void)printf("\n%s.\n", l->shards.reason);
+    (void)printf("\n%s.\n", l->shards.reason);
+    if (l->shards.n_to_spread)
+        (void)printf("Only %u of the %u nodes will hold data. To use all, run later: oneidctl "
+                     "rebalance --shards %u\n",
+                     l->replicas, l->nodes, l->shards.n_to_spread);
     if (l->shards.nodes_needed)
         (void)printf(
             "So many members need more nodes: about %u of 64 GB, for three replicas and 20 "
             "orders each.\nSee --nodes, and docs/reference/capacity.md.\n",
             l->shards.nodes_needed);
-    if (!l->is_retail)
-        (void)printf("\nThis schema has no %s.\n"
-                     "For a brand, run oneidctl init --retail in an empty folder instead.\n",
-                     l->has_programme ? "keys for revenue after discounts, or for closed months"
-                                      : "consents, so it cannot record who refuses messages");
     (void)printf("\nRead %s first: its timezone is fixed at the first start. "
                  "Then:\n\n",
                  file);
@@ -207,8 +182,6 @@ static int run_init(const struct options *o)
                        .gateway_port = o->port ? o->port : GATEWAY_PORT,
                        .router_port = o->port ? o->port + 1 : ROUTER_PORT,
                        .first_node_port = o->port ? o->port + 2 : FIRST_NODE_PORT,
-                       .has_programme = o->programme,
-                       .is_retail = o->retail,
                        .replicas = o->nodes < 3 ? 1 : 3};
     uint32_t members = 0;
     struct cluster_config *c = NULL;
@@ -250,15 +223,10 @@ static const struct command_option INIT_OPTIONS[] = {
                   "oneidctl rebalance adds replicas and shards later"),
     OPTION_ONCE("members", "N", members,
                 "the members that you expect, such as 2M or 200万; it chooses the shards\n"
-                "(default: two shards for each node, and at least 4)"),
-    OPTION_FLAG("retail", retail,
-                "write the schema for a brand, which the manual teaches: with consents,\n"
-                "an earning rule, revenue after discounts, and closed months"),
-    OPTION_FLAG("programme", programme,
-                "turn on the example's earning rule for points, and its consents"),
-    OPTIONS_END};
+                "(default: one shard, which holds up to 3 million)"),
+    OPTION_FLAG("retail", retail, NULL), OPTIONS_END};
 static const char INIT_ABOUT[] =
-    "The file (-c FILE) has an example schema, small nodes, a router and a gateway, all on\n"
+    "The file (-c FILE) has the shipped schema, small nodes, a router and a gateway, all on\n"
     "loopback. The keys go into the folder keys beside it. Nothing is overwritten.";
 COMMAND(INIT_COMMAND, "init", "", "Write a cluster file and its keys into this folder",
         .run = run_init, .is_local = true, .about = INIT_ABOUT, .options = INIT_OPTIONS);

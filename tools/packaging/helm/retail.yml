@@ -1,4 +1,4 @@
-# The schema: that of `oneidctl init --retail` (docs/reference/schema.md). The file sets only the first
+# The schema: from here to `levels` (docs/reference/schema.md). The file sets only the first
 # version; `oneidctl schema apply` changes it on the running cluster (docs/changing-the-schema.md).
 
 timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA name); fixed at the first start
@@ -7,9 +7,7 @@ timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA 
 # listed by `oneidctl ignored`; `strict: true` refuses the whole event instead. An event
 # older than `earliest` is refused: this catches times in seconds, which land in 1970.
 # A counter or an amount that cannot be read refuses its event, so that the corrected one counts.
-# `unreadable: ignore` lets the rest count.
 strict: false
-# unreadable: refuse
 earliest: 2000-01-01
 
 # Identity namespaces, strongest first. Put accounts before keys that change owners, such as phones

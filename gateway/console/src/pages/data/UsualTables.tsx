@@ -1,4 +1,4 @@
-/** Gives a cluster the tables of `oneidctl init --retail`, for the fields that it has. */
+/** Gives a cluster the tables of `oneidctl init`, for the fields that it has. */
 import type { SchemaEdit } from 'openapi';
 import type { JSX } from 'preact';
 import { orderOf } from '../../core/guesses';
