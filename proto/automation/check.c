@@ -159,26 +159,23 @@ enum error_code automation_check(const struct automation *a, const struct expr_s
     return rc;
 }
 
-const char *automation_messages_feature(const struct automation *a)
+bool automation_has_message_keys(const struct automation *a)
 {
     for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
         if (s->template || s->n_params > 0)
-            return s->template ? "'template'" : "'params'";
+            return true;
     }
-    return a->starts ? "'starts'" : a->ends ? "'ends'" : NULL;
+    return a->starts || a->ends;
 }
 
-const char *automation_campaigns_feature(const struct automation *a)
+bool automation_is_wide(const struct automation *a)
 {
     for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
         if (s->fork || s->send)
-            return s->send ? "'send'" : s->branch ? "'branch'" : "'variants'";
+            return true;
     }
-    if (a->is_campaign || a->title)
-        return a->is_campaign ? "'audience'" : "'title'";
-    return a->n_steps > FORMER_STEPS_MAX || a->text.len > FORMER_TEXT_MAX
-               ? CODED(word_long_definition, "a definition of more than 16 steps or 16 KiB")
-               : NULL;
+    return a->is_campaign || a->title || a->n_steps > NARROW_STEPS_MAX ||
+           a->text.len > NARROW_TEXT_MAX;
 }
 
 /* Each step leads only to later ones, so one pass from the end finds the best way from each. */

@@ -14,7 +14,7 @@
 
 /* The digits of a due value are RRRRRRRR DDDDD PP F: the run, the definition's digest, the place,
  * and the flags. Steps have the places from 1, choices those from PLACE_CHOICES, and marks those
- * after PLACE_MARKS. A definition that needs RULES_CAMPAIGNS has DDDD PPP instead. */
+ * after PLACE_MARKS. A wide definition has DDDD PPP instead. */
 enum { UNIT_PLACE = 10, UNIT_RUN = 100000000, PLACE_CHOICES = 50, PLACE_MARKS = 90 };
 enum { FLAG_SKIPPED = 1, FLAG_CONTROL = 2, FLAG_BEGINS = 4 };
 /* The place of a skipped message or gift is higher by `place_skip` times its cause. */
@@ -47,8 +47,8 @@ struct writer {
 
 static struct digits digits_of(const struct automation *a)
 {
-    struct digits d = automation_campaigns_feature(a) ? (struct digits){10000, 100, 0}
-                                                      : (struct digits){1000, 20, 0};
+    struct digits d =
+        automation_is_wide(a) ? (struct digits){10000, 100, 0} : (struct digits){1000, 20, 0};
     d.digest = (int)(hash64(a->text) % (uint64_t)(UNIT_RUN / d.unit_digest)) * d.unit_digest;
     return d;
 }

@@ -5,8 +5,8 @@
 #include <automation/automation.h>
 
 enum { WEEKDAYS = 7, DAY_MINUTES = 24 * 60 };
-/* The limits of a definition before RULES_CAMPAIGNS. */
-enum { FORMER_STEPS_MAX = 16, FORMER_TEXT_MAX = 16 * 1024 };
+/* A definition beyond these is wide (automation_is_wide). */
+enum { NARROW_STEPS_MAX = 16, NARROW_TEXT_MAX = 16 * 1024 };
 
 extern const char *const AUTOMATION_ONCE_WORDS[AUTOMATION_ORDER + 1];
 extern const char *const AUTOMATION_WEEKDAY_WORDS[WEEKDAYS]; /* from Monday */

@@ -149,8 +149,7 @@ static void emit_dry_run(struct emit *e, const struct review *r)
         }
         emit_end(e);
     }
-    if (!automation_messages_feature(&r->definition) &&
-        !automation_campaigns_feature(&r->definition))
+    if (!automation_has_message_keys(&r->definition) && !automation_is_wide(&r->definition))
         return;
     emit_array(e, "messages");
     for (size_t i = 0; i < r->definition.n_steps; i++) {

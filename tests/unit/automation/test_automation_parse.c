@@ -324,7 +324,7 @@ static void test_older_definitions_compile_as_they_did(void **state)
         assert_int_equal(automation_parse(bytes_of_str("w"), bytes_of_str(CASES[i].text),
                                           &scope.arena, &a, NULL),
                          ERR_OK);
-        assert_null(automation_campaigns_feature(&a));
+        assert_false(automation_is_wide(&a));
         for (enum automation_expr which = 0; which <= AUTOMATION_EXITED; which++)
             automation_compile(&a, which, &all);
         assert_int_equal(hash64(buf_bytes(&all)), CASES[i].hash);
@@ -360,7 +360,7 @@ static void test_a_tree_has_one_text_and_counts_its_best_way(void **state)
     /* The canonical text has no space after its keys. */
     assert_string_equal(parsed("{title: '甲，乙', when: true, steps: [" POST(a) "]}").title,
                         "甲，乙");
-    assert_string_equal(automation_campaigns_feature(&a), "'variants'");
+    assert_true(automation_is_wide(&a));
 }
 
 /* The error's text; "": the definition is accepted. */

@@ -118,7 +118,8 @@ struct automation_step {
     uint32_t weekdays;                    /* `days`; bit 0 is Monday; 0: all */
     uint32_t rate, rate_seconds;          /* so many people in so many seconds; 0: no limit */
     const char *post;                     /* a webhook */
-    bool is_message; /* a post that needs RULES_MESSAGES; only it records why it is skipped */
+    bool is_message; /* a `send`, or a post with `template`, `params` or `ends`; only a message
+                        records why it is skipped */
     const char *template;
     struct automation_param *params;
     size_t n_params;
@@ -185,14 +186,10 @@ enum error_code automation_check(const struct automation *a, const struct expr_s
  * that has not. */
 enum error_code automation_check_edit(const struct automation *old, const struct automation *a,
                                       struct error *err);
-/* The first key that needs RULES_RUNS, in quotes; NULL: none. */
-const char *automation_runs_feature(const struct automation *a);
-/* The same for RULES_MESSAGES. */
-const char *automation_messages_feature(const struct automation *a);
-/* The same for RULES_ACCOUNT. */
-const char *automation_account_feature(const struct automation *a);
-/* The same for RULES_CAMPAIGNS. */
-const char *automation_campaigns_feature(const struct automation *a);
+/* It has `template`, `params`, `starts` or `ends`. */
+bool automation_has_message_keys(const struct automation *a);
+/* Its due values have three digits for the place. Stored definitions depend on this test. */
+bool automation_is_wide(const struct automation *a);
 /* The most that one person can get on any path: the sum of `of` over its steps. */
 int64_t automation_most(const struct automation *a,
                         int64_t (*of)(const struct automation_step *s, const void *ctx),
