@@ -109,8 +109,7 @@ static enum error_code read_schema(struct oneid_result *out, const struct respon
 {
     out->saved.schema = (struct oneid_schema){
         builder_text(&out->memory, r->schema), r->schema_number, r->rules,
-        builder_text(&out->memory, r->step_event),
-        builder_text(&out->memory, r->built_in_events.len ? r->built_in_events : r->step_event)};
+        builder_text(&out->memory, r->step_event), builder_text(&out->memory, r->built_in_events)};
     return read_catalogue(out, r, scratch);
 }
 
