@@ -1,6 +1,7 @@
 /* Corrupts messages, and decides which ones a key makes legitimate. */
 #include "hostile.h"
 
+#include <cluster/rules.h>
 #include <core/transfer/message.h>
 #include <core/turn/bundle.h>
 #include <proto/batch_clock.h>

@@ -32,7 +32,8 @@ static const char WHOLE_EVENTS[] =
     "fold_failed fold_postponed generation_differs hello_refused index_damaged index_kernels "
     "index_rebuild index_save_failed journals_lost journals_save_failed link_open_failed "
     "link_refused log_damaged log_reopen_failed log_write_failed map_refused replica_went_back "
-    "rules_mismatch scrub_failed scrub_postponed shard_delete_failed shard_open_failed "
+    "release_refused rules_mismatch scrub_failed scrub_postponed shard_delete_failed "
+    "shard_open_failed "
     "shard_unreachable split_copy_dropped split_step state_damaged state_fetch_failed "
     "state_fetch_started state_fetched state_lost store_failed store_overwrites ";
 
