@@ -62,7 +62,7 @@ enum request_flag {
     REQUEST_IS_PERSON_CHANGE = 1 << 7,  /* an operator's change of a person */
     REQUEST_IS_ALL_OR_NOTHING = 1 << 8, /* fails if an identity is refused */
     REQUEST_IS_SCOPED = 1 << 14,        /* callers with a scope may send it: it applies that */
-    REQUEST_IS_OF_DIRECTORY = 1 << 20,  /* only for admins and gateways, from rules 19 */
+    REQUEST_IS_OF_DIRECTORY = 1 << 20,  /* only for admins and gateways */
     REQUEST_IS_ADJUSTMENT = 1 << 21,    /* only for gateways (router/core/adjustments.h) */
     REQUEST_IS_ENROLMENT = 1 << 25,     /* only the audit log learns whom it has met */
     REQUEST_IS_OF_HOLDER = 1 << 26,     /* only for gateways, which run the campaigns */

@@ -14,7 +14,7 @@ enum column_role {
     COLUMN_TRAIT,
     COLUMN_BALANCE, /* a counter's total */
     COLUMN_ADD,     /* a counter's change */
-    COLUMN_SPEND,   /* points that were spent; needs RULES_SPENDS */
+    COLUMN_SPEND,   /* points that were spent */
     COLUMN_TAG,     /* yes or no */
     COLUMN_LINE,    /* a field of the event's lines */
     COLUMN_FIELD,
@@ -33,16 +33,15 @@ enum column_role {
     COLUMN_REFUND_AMOUNT, /* the `amount` of a refund's row */
     COLUMN_LINE_REFUNDED, /* the sum of a line's refunds so far */
     COLUMN_AFTER_REFUNDS, /* what they have left of the order; 0: it has none */
-    /* These need RULES_PROGRAMME. */
     COLUMN_EXCHANGE,
-    COLUMN_COUPONS, /* the numbers that the order has used; needs RULES_ACCOUNT */
+    COLUMN_COUPONS, /* the numbers that the order has used */
     COLUMN_SEQ,
     COLUMN_LAST_DAY, /* of the row's points */
     COLUMN_CONSENT,
     COLUMN_CONSENT_AT,
     COLUMN_OPTOUT,
     COLUMN_CALENDAR, /* of a date trait */
-    COLUMN_GRANT,    /* `level` or `until`; needs RULES_ACCOUNT */
+    COLUMN_GRANT,    /* `level` or `until` */
     /* These need a look-up table in the schema. The last three go only with `into`. */
     COLUMN_NAME_OF, /* its target is the role of the column with the keys */
     COLUMN_CELL,    /* `column` */
@@ -188,9 +187,9 @@ struct column_map {
     bool has_head_rows;       /* `first_row: order` */
     const char **accepted;    /* the stops that `accept` calls false alarms */
     size_t n_accepted;
-    bool keeps_spend, keeps_lines; /* the list `keeps`; needs RULES_SPENDS */
+    bool keeps_spend, keeps_lines; /* the list `keeps` */
     struct column_items items;
-    const char *hold; /* may be ""; needs RULES_HOLDS */
+    const char *hold; /* may be "" */
     /* For the changes of a database. */
     const char **row_id; /* the columns by which refunds name an order */
     size_t n_row_id;

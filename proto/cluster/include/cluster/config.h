@@ -57,7 +57,7 @@ enum cluster_transport { TRANSPORT_LIBZMQ, TRANSPORT_BUILTIN };
 enum { IMPORT_UNDO_DAYS_DEFAULT = 7 }; /* any other number needs rules 17 */
 
 /* `unreadable:` says whether a counter or an amount that cannot be read refuses its event. Without
- * the key, the catalogue decides (catalogue_ignores_unreadable). */
+ * the key, it does. */
 enum unreadable { UNREADABLE_REFUSE, UNREADABLE_IGNORE, UNREADABLE_UNSET };
 
 struct cluster_config {
