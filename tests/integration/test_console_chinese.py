@@ -35,7 +35,7 @@ class ChineseTest(FileTest):
         shipped = (ROOT / "cluster.yml").read_text(encoding="utf-8")
         self.options = {"schema": shipped[shipped.index("\nidentities:"):]}
         super().setUp()
-        self.cluster.ctl("import", "-", "--deadline", "60000",
+        self.cluster.ctl("import", "-", "--backfill", "--deadline", "60000",
                          data=demo("--persons", "150", "--events", "1200"))
         self.cluster.ctl("segment", "define", "女会员", "gender = female and level >= silver and channel(wechat)")
         self.b = self.browser("admin", language="zh")
