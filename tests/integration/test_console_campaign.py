@@ -13,7 +13,7 @@ from provider_mock import SECRET, ProviderMock
 AUTOMATIONS_MAX = 128
 NOON = datetime(2027, 3, 1, 12)
 MORE_FIELDS = """  - {name: openid_mp, limit: 1}
-  - {name: phone, limit: 1, normalize: phone}
+  - {name: phone, limit: 1, normalize: phone, over_limit: newest}
 traits:
   - {name: name, type: string}"""
 PROVIDERS = {
@@ -23,6 +23,8 @@ PROVIDERS = {
     "mp": ("微信公众号模板消息", {"AppID": "wx2", "AppSecret": SECRET}),
 }
 TEXT = '徐汇店 "A"'
+VALUES = {"name": {"of": "name", "default": "会员"}, "shop": {"of": json.dumps(TEXT, ensure_ascii=False), "max": 9},
+          "city": {"of": "city"}}
 ROWS = "return [...document.querySelectorAll('dialog :is(tbody, tfoot) tr')].map((row) => row.innerText.split('\\t'))"
 
 
@@ -77,12 +79,16 @@ class CampaignTest(ConsoleTest):
         self.b.wait(lambda: not self.b.peek("footer button"), "the dialog closes")
         self.b.settle()
 
-    def begin(self, audience):
+    def template(self, name, channel, values):
+        definition = {"channel": channel, "code": "1", "text": "好" + "".join(f"${{{v}}}" for v in values)}
+        self.cluster.ctl("template", "define", name, "-",
+                         data=json.dumps(definition | ({"values": values} if values else {})))
+
+    def begin(self, audience, template):
         self.b.open("audiences", "saved", audience)
         self.b.click("发起活动")
         self.b.click("消息1")
-        self.b.choose("发送方式", "ali（无预览）")
-        self.b.fill("模板编号", "SMS_1")
+        self.b.choose("消息模板", template)
 
     def start(self, button, *notes):
         """Returns the cost that was shown, and keeps the name that the console has made up."""
@@ -147,20 +153,16 @@ class CampaignTest(ConsoleTest):
         b.click("发起活动")
         b.see("请联系会员运营或管理员")
         self.sign_in()
-        self.begin("老客")
-        values = {"name": "姓名（没有则填“会员”）", "level": "等级", "city": "城市", "shop": "固定文字"}
-        for i, (name, value) in enumerate(values.items(), 1):
-            b.click("添加变量")
-            b.fill(f"变量 {i} 的名称", name)
-            b.choose("填入内容", value)
-        b.fill("固定文字", TEXT)
-        b.click("上移变量")
+        for name in PROVIDERS:
+            self.template(name, name, VALUES)
+        self.template("plain", "ali", {})
+        self.begin("老客", "ali")
         self.fits("form")
         self.try_message(b, "M0", "未发送：未授权或已退订")
         for name in reversed(PROVIDERS):
-            b.choose("发送方式", f"{name}（无预览）")
+            b.choose("消息模板", name)
             self.try_message(b, phone(10), "已提交发送")
-        params = {"name": "会员", "level": "无等级", "shop": TEXT, "city": "上海"}
+        params = {"name": "会员", "shop": TEXT, "city": "上海"}
         self.assertEqual([(r["to"], r["params"]) for r in self.mock.requests()], [
             ("p10", params), ("o10", params), (f"+86{phone(10)}", list(params.values())), (phone(10), params)])
         self.mock.reset()
@@ -189,7 +191,7 @@ class CampaignTest(ConsoleTest):
     def send_on_a_date(self, b):
         c = self.cluster
         c.define("past", "false", [{"name": "mark", "tag": ["seen"]}], ends="2027-03-01")
-        self.begin("全部")
+        self.begin("全部", "plain")
         b.click("人群和时间")
         b.choose("开始方式", "指定日期")
         b.set_date("开始日期", "2027-03-03")
@@ -235,7 +237,8 @@ class CampaignTest(ConsoleTest):
     def skip_a_code(self, b):
         self.name = "odd"
         self.mock.answer("FailedOperation.Odd")
-        step = {"name": "send", "post": "tencent", "template": "1", "consent": "marketing.sms"}
+        self.template("odd", "tencent", {})
+        step = {"name": "send", "send": "odd"}
         self.cluster.ctl("campaign", "define", "odd", "-",
                          data=json.dumps({"audience": "not tag(first)", "at": "now", "steps": [step]}))
         self.cluster.wait(lambda: self.shown()["state"] == "paused", "the refusals pause it")

@@ -3,10 +3,12 @@ import json
 import pathlib
 import unittest
 
+from automating import StepReceiver
 from browser import PASSWORD, Browser, ConsoleTest, needs_browser, session_headers
 from provider_mock import SECRET, ProviderMock
 from test_init import FolderTest, wait, with_small_schema
 from test_message_risks import SCHEMA
+from test_push import SECRET as SIGNING_SECRET
 
 ADD_PURPOSE = "添加授权用途“营销 · 短信”"
 LEVELS = ("普通会员", "银卡", "金卡")
@@ -58,8 +60,7 @@ class PlainInitTest(FolderTest):
         b.click("发起活动")
         b.fill("对照组比例（%）", "0")
         b.click("消息1")
-        b.choose("发送方式", "ali（无预览）")
-        b.fill("模板编号", "SMS_1")
+        b.choose("发送方式", "sms")
         b.click("更多选项")
         b.click("限定时段")
         b.click("检查并启动…")
@@ -68,8 +69,12 @@ class PlainInitTest(FolderTest):
     def test_nobody_who_said_no_gets_the_campaign(self):
         mock = ProviderMock()
         self.addCleanup(mock.close)
+        receiver = StepReceiver()
+        self.addCleanup(receiver.close)
+        own = {"name": "sms", "url": receiver.url, "secret_file": "secret", "ids": ["phone"]}
         self.init()
-        self.edit(lambda text: with_small_schema(text) + targets_of(mock))
+        (self.folder / "secret").write_text(SIGNING_SECRET)
+        self.edit(lambda text: f"{with_small_schema(text)}{targets_of(mock)}webhooks: {json.dumps([own])}\n")
         for role in ("admin", "marketer"):
             add = f"oneidctl account add {role} --role {role} --password-stdin"
             self.run_command("sh", "-c", f"echo '{PASSWORD}' | {add}")
@@ -106,7 +111,7 @@ class PlainInitTest(FolderTest):
         self.begin_campaign("admin")
         b.check_access()
         b.click(ADD_PURPOSE)
-        b.see("未授权或已退订\t-97", "还没有会员授权“营销 · 短信”", "有 270 位会员只有标签 sms")
+        b.see("还没有会员授权“营销 · 短信”", "有 270 位会员只有标签 sms")
 
         b.click("导入授权列")
         give(b, members)
@@ -120,7 +125,7 @@ class PlainInitTest(FolderTest):
 
         b.driver.back()
         b.click("检查并启动…")
-        b.see("未授权或已退订\t-10", "预计发送条数\t87")
+        b.see("当前符合条件 97 人")
         self.assertNotRegex(b.text(), "也会收到|也会发给|只有标签")
         b.click("启动")
         b.see("各步骤人数")
@@ -131,7 +136,7 @@ class PlainInitTest(FolderTest):
             return step["done"] + step["skipped"] == 97
 
         wait(has_ended)
-        self.assertEqual(sorted(r["to"] for r in mock.requests()), [phone(i) for i in range(97) if i % 10])
+        self.assertEqual([who[-11:] for who in receiver.reached("")], [phone(i) for i in range(97) if i % 10])
         self.assertEqual(b.faults(), [])
 
 

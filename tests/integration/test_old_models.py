@@ -3,7 +3,7 @@ import json
 import pathlib
 import unittest
 
-from browser import add_account, confirmed, session_headers
+from browser import ConsoleTest, add_account, confirmed, session_headers
 from harness import ALL_RIGHTS, KEY, PATIENT, Cluster
 from marks import optimised
 from provider_mock import ProviderMock
@@ -200,3 +200,42 @@ class PostTest(unittest.TestCase):
         self.assertCountEqual([r["template"] for r in self.mock.sent()], ["SMS_1", "SMS_2"])
         c.automation("drop", "old_automation")
         self.assert_refused("automation", "old_automation", [SEND])
+
+
+class PagesTest(ConsoleTest):
+    accounts = [("admin", "admin")]
+    schema = with_models(*MODELS).replace("traits:", "  - {name: phone, limit: 1, normalize: phone}\ntraits:")
+    options = {"shards": 1, "rules": 25, "schema": schema,
+               "sections": "accounts: ./accounts.yml\nchannels: [{name: sms, provider: trial, ids: [phone]}]"}
+
+    def test_the_forms_show_the_stored_models_and_keep_them(self):
+        c, step = self.cluster, SEND | {"params": {"z": "points", "a": '"示例"'}}
+        c.ctl("automation", "define", "old", "-", data=json.dumps({"when": "tag(a)", "steps": [step]}))
+        c.upgrade()
+        schema, definition = c.ctl("schema", "show").stdout, c.json("automation", "show", "old")["definition"]
+        b = self.browser("admin")
+        b.open("programme", "coupons")
+        b.see("≥ 9 · Price in points 1 · Stock 1", "release 0.5")
+        b.click("Levels")
+        b.see("Keep a level until it is reviewed", "Levels can be imported or given", "Paid · Valid for 12 months")
+        b.check_access()
+        for _ in range(2):
+            b.click("Keep a level for 12 months after each purchase that reaches it")
+        b.fill("From", "4000", b.find("[role=group]", "gold"))
+        b.click("Preview changes…")
+        b.click("Save")
+        b.wait(lambda: not b.peek("h2", "Preview"), "the programme is saved")
+        self.assertEqual(c.ctl("schema", "show").stdout.splitlines()[1:],
+                         schema.replace("5000", "4000").splitlines()[1:])
+
+        b.open("automations", "saved", "old")
+        b.click("Edit")
+        b.fill("Control group, in percent", "10")
+        b.click("send")
+        b.see("Template ID\nSMS_1\nz\npoints")
+        b.check_access()
+        b.click("Check and save…")
+        b.click("Save the changes")
+        b.find("button", "Pause")
+        saved = c.json("automation", "show", "old")["definition"]
+        self.assertEqual((json.dumps(saved["steps"]), saved["control"]), (json.dumps(definition["steps"]), 10))

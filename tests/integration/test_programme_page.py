@@ -6,7 +6,7 @@ import unittest
 import zoneinfo
 
 from browser import PASSWORD, Browser, needs_browser
-from test_init import ENV, FolderTest
+from test_init import ENV, FolderTest, with_small_schema
 
 PLAIN = "订单金额每 1 元得 1 积分"
 # The page takes its day from the cluster, whose clock a test cannot set.
@@ -19,23 +19,12 @@ window.fetch = async (url, options) => {
 """
 
 
-def with_older_keys(text):
-    """The forms for `keep: true`, `given` and coupons on counters show only if the schema has them."""
-    text = text.replace("growth,     type: counter", "growth, type: counter, expires: {months: 12, at: month_end}")
-    return text.replace("\ntraits:\n", """
-traits:
-  - {name: given_level, type: enum}
-  - {name: given_until, type: date}
-  - {name: off5, type: counter, min: 0, coupon: {value: 5}}
-""").replace("\nlevels:\n", "\nlevels:\n  keep: true\n  given: {level: given_level, until: given_until}\n")
-
-
 @needs_browser
 class PageTest(FolderTest):
     def setUp(self):
         super().setUp()
         self.init()
-        self.edit(with_older_keys)
+        self.edit(with_small_schema)
         for role in ("admin", "marketer"):
             subprocess.run(["oneidctl", "account", "add", role, "--role", role, "--password-stdin"], cwd=self.folder,
                            env=ENV, input=PASSWORD + "\n", text=True, capture_output=True, check=True)
@@ -54,18 +43,15 @@ class PageTest(FolderTest):
         b.check_access()
         self.set_up_rules()
         b.check_access()
-        self.set_up_a_coupon()
-        b.check_access()
         b.click("预览变更…")
         b.see("至尊卡 ≥ 10000")
         self.assertNotIn("已有的订单不会计入年消费额", b.text())  # an empty cluster has none
         self.save()
         levels = self.ctl("schema", "show").stdout.partition("\nlevels:")[2]
-        for key in ("by: year_spend", "keep: true", "level: given_level", "until: given_until"):
+        for key in ("by: year_spend", "keep: rolling"):
             self.assertIn(key, levels)
         self.import_members()
         self.earn()
-        self.spend_the_coupon()
         self.edit_over_midnight()
         self.preview_as_a_marketer()
         self.assertEqual(b.faults(), [])
@@ -115,11 +101,6 @@ class PageTest(FolderTest):
         b = self.b
         b.click("等级")
         b.choose("定级依据", "年消费额")
-        b.click("保级：有效期内不降级，到期重新评定")
-        given = b.find("label", "允许导入原有等级或手动指定").find_element("css selector", "input")
-        for is_on in (False, True):
-            b.click("允许导入原有等级或手动指定")
-            b.wait(lambda is_on=is_on: given.is_selected() == is_on, "the box follows the click")
         b.click("删除", self.group("黑卡"))
         b.click("添加等级")
         b.fill("名称", "至尊卡", self.group("新等级"))
@@ -138,19 +119,6 @@ class PageTest(FolderTest):
             b.click(str(day.day))
         b.click("确定")
         b.see(f"金卡，{PLAIN}", "日，订单金额每满 100 元得 10 积分")
-
-    def set_up_a_coupon(self):
-        b = self.b
-        b.click("计数型优惠券")
-        b.click("新建优惠券")
-        b.click("订单条件")
-        for name, text in (("名称", "满100减20"), ("面值", "20"), ("有效期（天）", "7"), ("兑换所需积分", "500"),
-                           ("兑换库存", "100"), ("取值", "100")):
-            b.fill(name, text)
-        b.click("收银系统对接示例")
-        self.till = [json.loads(line) for line in b.find("pre").text.splitlines()]
-        b.click("确定")
-        b.see("金额 ≥ 100，7 天内有效，面值 20，兑换所需积分 500，兑换库存 100")
 
     def import_members(self):
         b, until, file = self.b, str(self.today + datetime.timedelta(200)), self.folder / "会员.csv"
@@ -171,12 +139,6 @@ class PageTest(FolderTest):
         self.assertEqual(self.order("M1", 199)["counters"], {"points": 408, "year_spend": 199})
         b.set_date("下单日期", self.today + datetime.timedelta(2))
         b.find("b", "398")
-
-    def spend_the_coupon(self):
-        self.till[1]["event"]["amount"] = 150
-        self.send({"message_id": "gift", "ids": {"member": "M1"}, "counters": {"coupon_1": 2}}, *self.till)
-        counters = self.profile("M1")["counters"]
-        self.assertEqual((counters["coupon_1"], counters["year_spend"]), (1, 199 + 150))
 
     def edit_over_midnight(self):
         b = self.b

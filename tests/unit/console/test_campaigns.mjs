@@ -17,11 +17,6 @@ const SCHEMA = { consents: ['service.sms', 'marketing', 'marketing.sms', 'market
 const copy = (value) => JSON.parse(JSON.stringify(value));
 const campaign = (title = 'VIP day') =>
   draftOf('', { title, audience: 'segment(vips)', control: 10, steps: [{ name: 'message', send: 'hello' }] });
-const withParams = (...pairs) => {
-  const draft = campaign();
-  draft.steps[0].params = pairs.map(([name, measure]) => ({ name, measure }));
-  return draft;
-};
 
 test('who may not read a title reads the name without its made-up suffix', () => {
   const names = [nameOf(campaign(), '0308_7de9a'), 'sale_2027_march', 'march8'];
@@ -118,11 +113,11 @@ test('an edit keeps the dates, the template, the order of the values and a stepâ
   assert.deepEqual(Object.keys(definitionOf(draft).steps[0].params), ['z', 'a', 'page']);
 });
 
-test('variables without names are numbered, and none is lost or reordered unseen', () => {
-  assert.deepEqual(definitionOf(withParams(['', 'b'], ['', 'a'])).steps[0].params, { p1: 'b', p2: 'a' });
-  for (const second of [['p1', 'b'], ['1', 'b'], ['x', ' '], ['x', '""']]) {
-    assert.match(faultsOf(withParams(['', 'a'], second), [], []).join(), /each variable/);
-  }
+test('a step whose numbered variables would be reordered cannot be saved', () => {
+  const faults = (params) =>
+    faultsOf(draftOf('old', { when: 'true', steps: [{ name: 'a', post: 'ten', template: '1', params }] }), [], []);
+  assert.match(faults({ b: 'city', 1: 'points' }).join(), /numbered variables/);
+  assert.deepEqual(faults({ 1: 'points' }), []);
 });
 
 test('a new campaign needs a day that is not past, and an automation days that are in order', () => {

@@ -143,6 +143,7 @@ export const REQUESTS = {
   password_too_long: '密码不能超过 256 字节',
   password_has_control: '密码不能包含控制字符',
   password_too_short: '密码至少需要 10 个字符',
+  cluster_needs_upgrade: '集群的规则版本为 $1，本版本不再为其提供服务：请在所有进程都换用新版本后执行 oneidctl upgrade',
   needs_rules: '$1需要规则版本 $2，而集群当前为 $3：请在所有进程都换用新版本后执行 oneidctl upgrade',
   bad_entry_name: '名称须为 1 至 $1 字节，且不含控制字符',
   doubt_undated_version: '缺少 updated 的订单版本未被采用，且与已有订单不一致',

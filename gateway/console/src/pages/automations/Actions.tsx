@@ -6,11 +6,12 @@ import { canBeGiven, useKinds } from '../../core/kinds';
 import { href } from '../../core/route';
 import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
-import { sentences, textOf, texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { consentName, menuName, valueName } from '../../core/words';
 import { type Names, traitOf } from '../../editor/names';
 import { Button, Field } from '../../ui/controls';
-import { type Choices, Entry } from '../../ui/fields';
+import { Facts } from '../../ui/data';
+import type { Choices } from '../../ui/fields';
 import { LengthInputs } from '../../ui/gifts';
 import { Failure, Notice } from '../../ui/states';
 import { DateInput, NumberInput, Select } from '../audiences/inputs';
@@ -22,7 +23,6 @@ import { TemplateDialog, templateWords } from '../messages/TemplateDialog';
 import type { Webhook } from './answers';
 import { amountFor, type Change, CHANGES, type StepDraft, withName } from './draft';
 import { Guards, webhookOf } from './Guards';
-import { Params } from './Params';
 import { quantityText } from './parts';
 import { countersOf, pointsOf, postingOf } from './templates';
 import { TestDialog } from './TestMessage';
@@ -48,7 +48,6 @@ const t = texts({
   remove: ['Remove the change', '删除操作'],
   webhook: ['Send by', '发送方式'],
   byTemplate: ['A template', '使用消息模板'],
-  direct: [(name: string) => `${name}, without a preview`, (name: string) => `${name}（无预览）`],
   send: ['Template', '消息模板'],
   edit: ['Edit the template', '编辑模板'],
   noChannel: ['Messages need a channel, which an admin adds.', '发送消息需要先由管理员开通通道。'],
@@ -57,12 +56,9 @@ const t = texts({
   consent: ['Required consent', '所需授权'],
   noConsent: ['None', '不要求'],
   outside: ['Your messaging service chooses the text by the step’s name.', '消息文案由您的消息服务按步骤名称选择。'],
+  stored: ['The template and the values stay as they are saved.', '模板编号和变量保持不变。'],
   template: ['Template ID', '模板编号'],
   test: ['Send a test…', '发送测试…'],
-  aliyun_sms: ['Name the variables as in the approved template.', '变量名称须与审核通过的模板一致。'],
-  tencent_sms: ['The variables fill {1}, {2}… in their order, and need no names.', '变量按顺序填入 {1}、{2}…，无需填写名称。'],
-  wechat_subscribe: ['Name the variables as in the template. “page” is the link.', '变量名称须与模板一致；名为 page 的变量是跳转页面。'],
-  wechat_template: ['Name the variables as in the template. “url” is the link.', '变量名称须与模板一致；名为 url 的变量是跳转链接。'],
   always: [(name: string) => `It always requires ${name}.`, (name: string) => `该通道始终要求授权：${name}。`],
   cap: [
     (posts: number, time: string) => `A member gets at most ${posts} in ${time}, from all campaigns and automations.`,
@@ -192,21 +188,17 @@ function Hints({ step, coupon, once, webhook: { consent, cap, provider }, first 
   );
 }
 
-/** A step with `post`, which names the provider's template and its values itself. */
-function Post(props: StepProps): JSX.Element {
-  const { step, names: { schema }, webhooks, onSchema, onChange } = props;
-  const webhook = webhookOf(webhooks, step.post);
+/** A step with `post`. Its `template` and `params` are only shown. */
+function Post({ step, names: { schema }, webhooks, onSchema, onChange }: StepProps): JSX.Element {
+  const stored = Object.entries({ ...(step.template && { [t.template]: step.template }), ...step.params });
   const demand = (name: string): void => onChange({ consent: name || undefined });
   const consents = (schema.consents ?? []).map((name): [string, string] => [name, consentName(name)]);
   return (
     <>
-      <div class="row">
-        {consents.length > 0 && menu(t.consent, step.consent, [['', t.noConsent], ...consents], demand)}
-        <Entry label={t.template} value={step.template ?? ''} onChange={(template) => onChange({ template })} />
-      </div>
+      {consents.length > 0 && menu(t.consent, step.consent, [['', t.noConsent], ...consents], demand)}
+      {stored.length > 0 && <Facts facts={stored} />}
       <Guards {...{ step, schema, webhooks, onSchema }} onConsent={demand} />
-      <Params {...props} />
-      <Hints step={step} webhook={webhook} first={webhook.provider ? textOf(t, webhook.provider) : t.outside} />
+      <Hints step={step} webhook={webhookOf(webhooks, step.post)} first={stored.length > 0 ? t.stored : t.outside} />
     </>
   );
 }
@@ -264,11 +256,11 @@ export function Message(props: StepProps): JSX.Element {
   const choose = (post: string): void => {
     const usual = postingOf(schema, { ...webhookOf(webhooks, post), consent: undefined });
     const hours = step.send === undefined ? step.hours : (step.hours ?? usual.hours);
-    if (post) onChange({ post, consent: usual.consent ?? step.consent, hours, send: undefined });
-    else onChange({ send: '', post: undefined, template: undefined, params: undefined, consent: undefined });
+    const to = post ? { post, consent: usual.consent ?? step.consent, hours } : { send: '', consent: undefined };
+    onChange({ post: undefined, send: undefined, template: undefined, params: undefined, ...to });
   };
   const others: Choices = webhooks.flatMap(({ name, provider }) =>
-    provider === 'trial' ? [] : [[name, provider ? t.direct(name) : name]]);
+    (provider && name !== step.post ? [] : [[name, name]]));
   return (
     <div class="stack tight">
       {others.length > 0 && menu(t.webhook, step.post, [['', t.byTemplate], ...others], choose)}

@@ -39,7 +39,10 @@ const t = texts({
   amount: ['The amount is a whole number above 0.', '数量须为正整数。'],
   dates: ['Choose days that are not past.', '请选择活动日期，且不能早于今天。'],
   order: ['The last day is before the first.', '截止日期不能早于开始日期。'],
-  param: ['Give each variable its own name, with a letter first, and a value.', '请补全每个变量：名称不能重复，也不能以数字开头。'],
+  param: [
+    'The console cannot keep the order of numbered variables. Edit this definition with oneidctl.',
+    '控制台无法保持以数字命名的变量的顺序，请用 oneidctl 修改。',
+  ],
   gifts: ['A step gives at most one coupon, and one level or card.', '每个步骤最多发放一张优惠券，以及一个等级或一张会员卡。'],
   twice: ['Change each trait or tag only once.', '同一属性或标签只能修改一次。'],
 });
@@ -67,13 +70,6 @@ export function withName(change: Change, name: string, schema: Schema): Change {
   return { ...change, name, ...(!keeps && { value: change.before ?? amountFor(schema, name), before: change.value }) };
 }
 
-export interface Param {
-  name: string;
-  measure: string;
-}
-
-const entryOf = ({ name, measure }: Param, i: number): [string, string] => [name.trim() || `p${i + 1}`, measure.trim()];
-
 /** A list of steps within a step: `then`, `else` or a variant. */
 export interface Lane {
   name: string;
@@ -82,13 +78,12 @@ export interface Lane {
   steps: StepDraft[];
 }
 
-type Reshaped = Change['kind'] | 'grant' | 'params' | 'send' | 'then' | 'else' | 'variants';
+type Reshaped = Change['kind'] | 'grant' | 'send' | 'then' | 'else' | 'variants';
 
 export interface StepDraft extends Omit<Step, Reshaped> {
   /** Follows the step when it is renamed or moved. */
   id: string;
   changes: Change[];
-  params?: Param[];
   /** The template's name; empty until one is chosen. */
   send?: string;
   /** The template as a saved step has it. */
@@ -133,11 +128,10 @@ export function stepDraftOf({ add, coupon, grant, tag, untag, set, unset, send, 
   const gifts = Object.entries({ coupon, level, card }).flatMap(([kind, name]) =>
     name ? [{ kind, name, value: '', grant: length } as Change] : []);
   const changes = [valued('add', add), gifts, named('tag', tag), named('untag', untag), valued('set', set)].flat();
-  const params = Object.entries(step.params ?? {}).map(([name, measure]) => ({ name, measure }));
   const copy = typeof send === 'object' ? (send as unknown as TemplateDefinition & { name: string }) : undefined;
   return {
     ...step,
-    ...{ id: step.name, params, then: undefined, else: undefined, variants: undefined },
+    ...{ id: step.name, then: undefined, else: undefined, variants: undefined },
     copy: copy && { ...copy, ...{ name: undefined } },
     send: typeof send === 'string' ? send : copy?.name,
     lanes: lanesOf(step),
@@ -164,15 +158,14 @@ export const draftOf = (name: string, { audience, ...definition }: Definition): 
 });
 
 /** A key that the form does not know stays. */
-export function stepOf({ changes, params = [], lanes, ...rest }: StepDraft): Step {
+export function stepOf({ changes, lanes, ...rest }: StepDraft): Step {
   const step: Step = { ...rest, ...{ id: undefined, copy: undefined }, name: rest.name.trim() };
   for (const { name, share, steps: inner } of lanes ?? []) {
     const steps = inner.length > 0 ? inner.map(stepOf) : undefined;
     if (share === undefined) step[name as 'then' | 'else'] = steps;
     else step.variants = { ...step.variants, [name]: { share: Number(share), steps } };
   }
-  for (const key of ['if', 'template'] as const) step[key] = rest[key]?.trim() || undefined;
-  if (params.length > 0) step.params = Object.fromEntries(params.map(entryOf));
+  step.if = rest.if?.trim() || undefined;
   for (const change of changes) {
     const [kind, key] = [change.kind, change.name.trim()];
     if (kind === 'add') step.add = { ...step.add, [key]: Number(change.value) };
@@ -255,9 +248,8 @@ export function partsOf(quantity: string): [amount: string, unit: string] {
 const isCount = (text: string): boolean => /^[1-9]\d*$/.test(text);
 const targetOf = ({ kind, name }: Change): string => `${/tag|coupon|level|card/.exec(kind)?.[0]} ${name.trim()}`;
 
-export function faultsOfStep({ changes, params = [], lanes, ...step }: StepDraft, earlier: StepDraft[]): string[] {
-  // An object would sort names that are numbers.
-  const usable = params.map(entryOf).filter(([name, measure]) => !/^\d/.test(name) && measure && measure !== '""');
+export function faultsOfStep({ changes, lanes, ...step }: StepDraft, earlier: StepDraft[]): string[] {
+  const params = Object.keys(step.params ?? {});
   const shares = lanes?.flatMap(({ share }) => share ?? []) ?? [];
   const sum = shares.reduce((all, share) => all + (/^\d+$/.test(share) ? Number(share) : NaN), 0);
   return [
@@ -272,7 +264,7 @@ export function faultsOfStep({ changes, params = [], lanes, ...step }: StepDraft
     shares.length > 0 && sum !== 100 && t.shares,
     Boolean(lanes?.every(({ steps }) => steps.length === 0)) && t.lanes,
     step.send === '' && t.send,
-    new Map(usable).size < params.length && t.param,
+    params.length > 1 && params.some((name) => /^\d+$/.test(name)) && t.param, // an object sorts such names
     (step.post ?? step.send ?? lanes) === undefined && changes.length === 0 && t.changes,
     changes.some(({ kind, name, value, grant }) => !name.trim() || (kind === 'set' && !value) || lacksLength(grant)) &&
       t.change,

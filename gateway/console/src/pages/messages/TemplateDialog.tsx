@@ -14,12 +14,12 @@ import { Dialog, Field } from '../../ui/controls';
 import { Check, Choice, type Choices, Entry } from '../../ui/fields';
 import { toast } from '../../ui/states';
 import { nameFrom } from '../automations/naming';
-import { measureOf, usualValues, ValueInputs } from '../automations/Params';
 import { pointsOf } from '../automations/templates';
 import { words } from '../settings/words';
 import { type Messaging, type Template, type TemplateDefinition, templatePath } from './answers';
 import { channelName } from './ChannelDialog';
 import { Phone } from './Phone';
+import { measureOf, usualValues, ValueInputs } from './Values';
 import { withOwnMarks, withValues } from './variables';
 
 const t = texts({

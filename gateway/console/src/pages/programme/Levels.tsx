@@ -18,14 +18,12 @@ const t = texts({
   at: ['After 12 months', '满 12 个月后'],
   from: ['From', '门槛'],
   add: ['Add a level', '添加等级'],
-  paid: ['Add a paid level', '添加付费等级'],
   card: ['Add a card', '添加会员卡'],
   cardHint: [
     'A card stands beside the level. Its buyers get it. Empty: it is only given.',
     '会员卡与等级并存，购买该商品即可获得；留空表示只能赠送。',
   ],
   sku: ['The card’s SKU', '会员卡的商品编码'],
-  skuHint: ['Its buyers rank above all other levels.', '购买该商品即获得此等级，高于其他等级。'],
 });
 
 const CARDS_MAX = 8;
@@ -52,48 +50,40 @@ export function StoredOrders({ saved, draft, isEmpty }: drafts.Work): JSX.Elemen
   );
 }
 
-function CardDialog(props: FormProps & { name: string; isPaid: boolean; onClose: () => void }): JSX.Element {
-  const { name, isPaid, today, change, onClose } = props;
+function CardDialog(props: FormProps & { name: string; onClose: () => void }): JSX.Element {
+  const { name, today, change, onClose } = props;
   const [label, setLabel] = useState('');
   const [sku, setSku] = useState('');
   const [months, setMonths] = useState<number | undefined>(12);
   const add = ({ draft }: drafts.Work): void => {
-    const counter = `${name}_card`;
     if (sku) {
       const order = drafts.declareOrder(draft);
       const where = textOfTest({ field: 'sku', sign: 'in', values: [sku] });
-      const gift = isPaid ? { counter } : { grant: { card: name, months } };
       order.lines = { sku: 'enum', qty: 'number', ...order.lines };
-      drafts.addRule(draft, { ...gift, of: 'line.qty', rate: 1, from: today, where });
+      drafts.addRule(draft, { grant: { card: name, months }, of: 'line.qty', rate: 1, from: today, where });
     }
-    if (isPaid) {
-      drafts.declare(draft, { name: counter, type: 'counter', expires: { months } });
-      if (draft.levels) (draft.levels.paid ??= {})[name] = counter;
-      rename(draft, counter, label);
-    } else if (draft.levels) {
-      (draft.levels.cards ??= []).push(name);
-    }
-    rename(draft, `${isPaid ? 'level' : 'card'}.${name}`, label);
+    if (draft.levels) (draft.levels.cards ??= []).push(name);
+    rename(draft, `card.${name}`, label);
     onClose();
   };
   return (
-    <Dialog title={isPaid ? t.paid : t.card} confirm={{ text: w.ok, run: () => change(add) }} onClose={onClose}>
+    <Dialog title={t.card} confirm={{ text: w.ok, run: () => change(add) }} onClose={onClose}>
       <Entry required label={common.name} value={label} onChange={setLabel} />
       <div class="field">
         <span class="field-label">{t.sku}</span>
-        <Picker required={isPaid} label={t.sku} choices={{ by: `${drafts.orderOf(props.draft)}.line.sku` }}
+        <Picker label={t.sku} choices={{ by: `${drafts.orderOf(props.draft)}.line.sku` }}
           value={sku} onInput={setSku} />
-        <span class="muted small">{isPaid ? t.skuHint : t.cardHint}</span>
+        <span class="muted small">{t.cardHint}</span>
       </div>
-      {(isPaid || sku) && <Figure required min={1} label={w.months} value={months} onChange={setMonths} />}
+      {sku && <Figure required min={1} label={w.months} value={months} onChange={setMonths} />}
     </Dialog>
   );
 }
 
 export function Levels(props: FormProps): JSX.Element {
   const { saved, draft, change } = props;
-  const [adding, setAdding] = useState<'card' | 'level'>();
-  const { by = '', steps = {}, keep, cards = [], given, paid } = draft.levels ?? {};
+  const [adding, setAdding] = useState(false);
+  const { by = '', steps = {}, keep, cards = [], given, paid = {} } = draft.levels ?? {};
   const { expires, type } = drafts.traitOf(draft, by) ?? {};
   const taken = [saved, draft].flatMap((d) => drafts.levelsOf(d).concat(d.levels?.cards ?? []));
   const fresh = freshName('level', taken);
@@ -104,18 +94,14 @@ export function Levels(props: FormProps): JSX.Element {
     setStep(fresh, 2 * Math.max(500, ...Object.values(steps).map((n) => n ?? 0)));
     setName(fresh, say('New level', '新等级'));
   };
-  const rows = drafts.levelsOf(draft).map((name) => {
-    const card = drafts.traitOf(draft, paid?.[name]);
-    return (
-      <div key={name} class="row settings-pair" role="group" aria-label={levelName(draft, name)}>
-        <Entry label={common.name} value={levelName(draft, name)} onChange={(text) => setName(name, text)} />
-        {card && <p class="field muted">{say('Paid · ', '付费，') + counterWords(draft, card)}</p>}
-        {!card && <Figure label={t.from} value={steps[name]} onChange={(n) => setStep(name, n)} />}
-        <Button kind="quiet" icon={X} label={common.delete} disabled={!card && Object.keys(steps).length < 2}
-          onClick={() => change((work) => drafts.removeLevel(work, name))} />
-      </div>
-    );
-  });
+  const rows = Object.keys(steps).map((name) => (
+    <div key={name} class="row settings-pair" role="group" aria-label={levelName(draft, name)}>
+      <Entry label={common.name} value={levelName(draft, name)} onChange={(text) => setName(name, text)} />
+      <Figure label={t.from} value={steps[name]} onChange={(n) => setStep(name, n)} />
+      <Button kind="quiet" icon={X} label={common.delete} disabled={Object.keys(steps).length < 2}
+        onClick={() => change((work) => drafts.removeLevel(work, name))} />
+    </div>
+  ));
   const cardRows = cards.map((name) => (
     <div key={name} class="row settings-pair" role="group" aria-label={cardName(draft, name)}>
       <Entry label={w.card} value={cardName(draft, name)}
@@ -124,6 +110,11 @@ export function Levels(props: FormProps): JSX.Element {
         onClick={() => change((work) => drafts.removeCard(work, name))} />
     </div>
   ));
+  const paidLines = Object.entries(paid).map(([name, counter]) => {
+    const card = drafts.traitOf(draft, counter);
+    return levelName(draft, name) + say(' · Paid · ', '，付费，') + (card ? counterWords(draft, card) : '');
+  });
+  const stored = [keep === true && w.keep, given && w.given, ...paidLines].flatMap((line) => line || []);
   const bases = [...new Set([saved.levels?.by ?? by, 'growth', 'year_spend'])];
   return (
     <Card title={w.levels} hint={t.hint}>
@@ -137,30 +128,22 @@ export function Levels(props: FormProps): JSX.Element {
       </div>
       {drafts.canKeep(draft) && (
         <Check label={w.rolling} checked={keep === 'rolling'}
-          onChange={(on) => set({ keep: on ? 'rolling' : undefined })} />
-      )}
-      {drafts.canKeep(draft) && saved.levels?.keep === true && (
-        <Check label={w.keep} checked={keep === true} onChange={(isOn) => set({ keep: isOn || undefined })} />
-      )}
-      {saved.levels?.given && (
-        <Check label={w.given} checked={!!given}
-          onChange={(on) => set({ given: on ? saved.levels?.given : undefined })} />
+          onChange={(on) => set({ keep: on ? 'rolling' : saved.levels?.keep === true || undefined })} />
       )}
       {type === 'counter' && <FirstRule {...props} counter={by} />}
       <StoredOrders {...props} />
       {rows}
       {cardRows}
+      {stored.length > 0 && (
+        <Notice tone="plain">{[...stored, w.stored].map((line) => <p key={line}>{line}</p>)}</Notice>
+      )}
       <div class="row">
         <Button icon={Plus} disabled={!by} onClick={add}>{t.add}</Button>
-        <Button icon={Plus} disabled={!by || cards.length >= CARDS_MAX} onClick={() => setAdding('card')}>
+        <Button icon={Plus} disabled={!by || cards.length >= CARDS_MAX} onClick={() => setAdding(true)}>
           {t.card}
         </Button>
-        {saved.levels?.paid && <Button icon={Plus} onClick={() => setAdding('level')}>{t.paid}</Button>}
       </div>
-      {adding && (
-        <CardDialog {...props} name={freshName(adding, taken)} isPaid={adding === 'level'}
-          onClose={() => setAdding(undefined)} />
-      )}
+      {adding && <CardDialog {...props} name={freshName('card', taken)} onClose={() => setAdding(false)} />}
     </Card>
   );
 }

@@ -154,7 +154,7 @@ export const altersRules = ({ saved, draft }: Work): boolean =>
   rulesOf(saved).some((old) => !rulesOf(draft).some((rule) => isSame(rule, old)));
 
 /** Takes back a trait that was never saved, with its rules and its label. */
-export function withdraw({ saved, draft }: Work, name = ''): void {
+function withdraw({ saved, draft }: Work, name = ''): void {
   if (traitOf(saved, name)) return;
   draft.traits = draft.traits.filter((trait) => trait.name !== name);
   for (const event of Object.values(draft.events)) event.earn &&= event.earn.filter((rule) => rule.counter !== name);
@@ -199,14 +199,9 @@ export function removeCard({ draft }: Work, name: string): void {
   removeFromRules(draft, 'card', name);
 }
 
-export function removeLevel(work: Work, name: string): void {
-  const { levels } = work.draft;
-  if (!levels) return;
-  withdraw(work, levels.paid?.[name]);
-  delete levels.steps[name];
-  delete levels.paid?.[name];
-  if (isSame(levels.paid, {})) delete levels.paid;
-  removeFromRules(work.draft, 'level', name);
+export function removeLevel({ draft }: Work, name: string): void {
+  delete draft.levels?.steps[name];
+  removeFromRules(draft, 'level', name);
 }
 
 /** The `set` of a preview or a save. */

@@ -13,6 +13,10 @@ export const w = texts({
   rules: ['Earning rules', '积分规则'],
   levels: ['Levels', '等级'],
   coupons: ['Coupons on counters', '计数型优惠券'],
+  stored: [
+    'These settings of release 0.5 keep working. An admin changes them in the schema’s text.',
+    '这些 0.5 版的设置继续有效，可由管理员在数据模型的文本中修改。',
+  ],
   card: ['Card', '会员卡'],
   rated: ['Rate each order by the level and cards of its own time', '按下单时的等级和会员卡计算积分'],
   rolling: ['Keep a level for 12 months after each purchase that reaches it', '滚动保级：每次消费达标后，等级保留 12 个月'],

@@ -1,33 +1,24 @@
-/** The values that a message gives to its template, in their order. */
-import { ArrowUp, Plus, X } from 'lucide-preact';
+/** The inputs for a value of a message's template. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { type List, useLists } from '../../core/models';
+import type { List } from '../../core/models';
 import { tableOf } from '../../core/tables';
 import { texts } from '../../core/texts';
 import { fieldName, labelledValues, valueName } from '../../core/words';
 import { Editor } from '../../editor/Editor';
 import { levelsOf, type Names, shownColumnsOf, traitsOf } from '../../editor/names';
 import { inQuotes, quoted, tokensOf } from '../../editor/tokens';
-import { Button } from '../../ui/controls';
 import { Choice, type Choices, Entry } from '../../ui/fields';
-import type { StepProps } from './Actions';
-import type { Param } from './draft';
-import type { Input } from './times';
+import type { Input } from '../automations/times';
 
 const t = texts({
-  name: [(n: number) => `Variable ${n}`, (n: number) => `变量 ${n} 的名称`],
   value: ['Filled with', '填入内容'],
-  greeting: ['Name, or else “会员”', '姓名（没有则填“会员”）'],
   expiring: [(name: string) => `${name} that expire this month`, (name: string) => `本月到期的${name}`],
   product: [(list: string) => `First product of “${list}”`, (list: string) => `“${list}”的第一件商品`],
   code: [' (the code, not its name)', '（发送编码，而非名称）'],
   choose: ['Choose…', '请选择…'],
   fixed: ['A fixed text', '固定文字'],
   formula: ['A formula', '自定义表达式'],
-  add: ['Add a variable', '添加变量'],
-  up: ['Move the variable up', '上移变量'],
-  remove: ['Remove the variable', '删除变量'],
 });
 
 /** Among a message's values, a text in quotes is fixed, and names no trait. */
@@ -71,37 +62,5 @@ export function ValueInputs({ choices, value, onChange }: Input & { choices: Cho
       {kind === FIXED && <Entry label={t.fixed} value={text} onChange={(to) => set(inQuotes(to), false)} />}
       {kind === FORMULA && <Editor label={t.formula} kind="measure" value={value} onChange={(to) => set(to, true)} />}
     </>
-  );
-}
-
-export function Params({ step: { params = [] }, names, onChange }: StepProps): JSX.Element {
-  const choices = usualValues(names, useLists().data);
-  if (choices.some(([measure]) => measure === 'name')) choices.unshift(['coalesce(name, "会员")', t.greeting]);
-  const add = (): void => onChange({ params: [...params, { name: '', measure: choices[0]?.[0] ?? '' }] });
-  const rows = params.map((param, i) => {
-    const { name, measure } = param;
-    const others = params.filter((other) => other !== param);
-    const put = (part: Partial<Param>, at = i): void =>
-      onChange({ params: [...others.slice(0, at), { ...param, ...part }, ...others.slice(at)] });
-    return (
-      <div key={i} class="audiences-row">
-        <div class="audiences-inputs">
-          <Entry label={t.name(i + 1)} placeholder={`p${i + 1}`} value={name} onChange={(to) => put({ name: to })} />
-          <ValueInputs choices={choices} value={measure} onChange={(to) => put({ measure: to })} />
-        </div>
-        <Button kind="quiet" little icon={ArrowUp} label={t.up} disabled={i === 0} onClick={() => put({}, i - 1)} />
-        <Button kind="quiet" little icon={X} label={t.remove} onClick={() => onChange({ params: others })} />
-      </div>
-    );
-  });
-  return (
-    <div class="audiences-group">
-      {rows}
-      <div>
-        <Button kind="quiet" little icon={Plus} onClick={add}>
-          {t.add}
-        </Button>
-      </div>
-    </div>
   );
 }
