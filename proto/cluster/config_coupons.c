@@ -5,7 +5,7 @@
 #include <cluster/coupon.h>
 #include <cluster/earn_where.h>
 
-/* @keys traits[].coupon: See [coupons](docs/reference/schemas-from-0.5.md).
+/* @keys traits[].coupon: Only [stored ones](docs/releases/models-of-0.5.md#coupons-on-counters) work.
  * @key event (any message): Only this event may spend the coupon.
  * @key where: A condition on that event's fields, as in an earning rule.
  * @key value: A positive number that is shown with the coupon. oneid computes no prices.

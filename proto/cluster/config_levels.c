@@ -223,12 +223,12 @@ void config_read_levels(struct config_node n, struct cluster_config *c)
      * @key steps: Up to {SCHEMA_LEVELS_MAX} names with thresholds, such as `{silver: 1000, gold:
      * 5000}`.
      * @key keep (false): With `rolling`, each purchase keeps the level that it reaches for as long
-     * as its points last. With `true`, a level is reviewed at the end of that time.
+     * as its points last.
      * @key cards: The names of up to {LEVELS_CARDS_MAX} membership cards, such as `[plus]`.
-     * @key given: Two traits that give a level, in [schemas from
-     * 0.5](docs/reference/schemas-from-0.5.md#levels-from-traits).
-     * @key paid: Up to {LEVELS_PAID_MAX} levels above the steps, each with the
-     * counter of its cards, such as `{plus: plus_card}`. */
+     * @key given: A [model of release 0.5](docs/releases/models-of-0.5.md#given-levels), which
+     * cannot be added.
+     * @key paid: A [model of release 0.5](docs/releases/models-of-0.5.md#paid-levels), which cannot
+     * be added. It has up to {LEVELS_PAID_MAX} levels. */
     static const struct config_key KEYS[] = {{"by", true},     {"steps", true},  {"keep", false},
                                              {"cards", false}, {"given", false}, {"paid", false}};
     if (!config_map(n, KEYS, sizeof KEYS / sizeof *KEYS))

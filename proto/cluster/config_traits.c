@@ -23,7 +23,8 @@
  * that earns.
  * @key pending_days (0): New points cannot be spent for 0 to {PENDING_DAYS_MAX} days. It must be
  * less than 28 for each month of `expires`, or less than its `days`.
- * @key coupon: Makes a counter with `min: 0` a [coupon](docs/reference/schemas-from-0.5.md). */
+ * @key coupon: A [model of release 0.5](docs/releases/models-of-0.5.md#coupons-on-counters), which
+ * cannot be added. */
 static const struct config_key TRAIT_KEYS[] = {
     {"name", true},      {"type", true},     {"merge", false},        {"sources", false},
     {"min", false},      {"expires", false}, {"ledger", false},       {"pending_days", false},

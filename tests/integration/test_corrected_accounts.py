@@ -1,4 +1,4 @@
-"""Debts, refunds without an order, old phones and --earn-again (docs/reference/doubts.md, schemas-from-0.5.md)."""
+"""Debts, refunds without an order, old phones and --earn-again (docs/reference/doubts.md, models-of-0.5.md)."""
 import datetime
 import itertools
 import json

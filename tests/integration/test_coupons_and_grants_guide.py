@@ -1,4 +1,4 @@
-"""A brand follows docs/releases/coupons-and-grants.md on the folder that release 0.5 has frozen."""
+"""A brand follows docs/releases/models-of-0.5.md on the folder that release 0.5 has frozen."""
 import json
 import os
 import shlex
@@ -13,7 +13,8 @@ sys.path.append(str(ROOT / "tests/releases"))
 from pinned import HERE, OPENED_AT, PinnedCluster  # noqa: E402
 from story_campaign import SALE  # noqa: E402
 
-COUPONS, GRANTS = read("releases/coupons-and-grants.md").split("\n## From given levels to grants\n")
+GUIDE = read("releases/models-of-0.5.md").partition("\n## From counters to coupons\n")[2]
+COUPONS, GRANTS = GUIDE.split("\n## From given levels to grants\n")
 SALE_FILE = "".join(["steps:\n  - {name: coupon, add: {off20: 1}}\n",
                      *(f"  - {json.dumps(step)}\n" for step in SALE["steps"][1:]),
                      *(f"{key}: {json.dumps(value)}\n" for key, value in SALE.items() if key != "steps")])
@@ -25,8 +26,7 @@ class CouponsAndGrantsGuideTest(PageTest):
     def setUp(self):
         c = self.cluster = self.enterContext(PinnedCluster(OPENED_AT, gateways=1))
         c.thaw(HERE / "0.5/stopped.tar.xz")
-        c.serve()
-        c.ctl("upgrade", "--yes", *PATIENT)
+        c.upgrade_and_serve()
 
     def follow_part(self, page):
         """The page's oneidctl gets the cluster's clock."""
