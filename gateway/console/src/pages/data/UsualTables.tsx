@@ -19,8 +19,8 @@ const t = texts({
   declare: ['Set up the tables', '启用资料表'],
   adds: [(names: string) => `It adds: ${names}`, (names: string) => `将添加：${names}`],
   ask: [
-    'This needs a finished upgrade, and a field such as sku, shop or guide. Tables can also be declared in the schema.',
-    '须先完成升级，并且有商品编码、店铺或导购字段。也可以在“设置 > 数据模型”中声明资料表。',
+    'This needs a field such as sku, shop or guide. Tables can also be declared in the schema.',
+    '须有商品编码、店铺或导购字段。也可以在“设置 > 数据模型”中声明资料表。',
   ],
 });
 
