@@ -168,7 +168,6 @@ export const EXPRESSIONS = {
   step_changes_list: '步骤“$1”不能移到其他分支：已执行过它的会员会走错分支，请保持原位',
   too_many_steps: '最多 $1 个步骤；条件分支算两个，每个方案算一个',
   variant_removed: '步骤“$1”须保留原有方案及其顺序，否则会员会被重新分组。可把比例设为 0，新方案请加在最后',
-  word_long_definition: '超过 16 个步骤或 16 KiB 的定义',
   word_variant: '方案',
   automation_key_fixed: '已有执行记录，不能修改“$1”；请另建一个自动化',
   budget_counter_fixed: '预算须沿用“$1”；如需更换，请另建一个自动化',

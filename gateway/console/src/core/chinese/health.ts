@@ -11,6 +11,8 @@ export const HEALTH = {
   span_days: '$1 天',
   at_partition: '分区 $1：',
   router_lacks_rules: '路由 $1 的版本 $2 不支持集群的规则 $3',
+  rules_unserved: '集群的规则版本为 $1，升级之前不提供任何服务',
+  run_upgrade: '请用新版本启动集群的所有进程，然后运行 oneidctl upgrade',
   restart_new_release: '请用新版本重启',
   shard_unreached: '分片 $1 有主副本，但经路由 $2 访问无响应',
   check_leader_network: '请检查路由与主副本所在节点之间的网络',
@@ -301,7 +303,6 @@ export const HEALTH = {
     'Unix 时间戳请选出 FROM_UNIXTIME(t) 或 to_timestamp(t)，并把 t 与 UNIX_TIMESTAMP(:since) 或 extract(epoch from :since) 比较',
   sql_changed_finds_nothing: 'changed 把数字与日期时间 :since 比较，因此找不到任何变更；请写成 UNIX_TIMESTAMP(:since)',
   sql_feed_in_rehearsal: '本集群是演练集群，不会读取数据库',
-  sql_feed_needs_rules: '数据流在等待规则版本 $1，而集群当前为 $2；请升级所有程序，然后运行 oneidctl upgrade',
   sql_former_query:
     '它可能就是原来的查询“$1”（$2 行），因此暂不开始；请以该名称作为 OLD，运行 oneid-feed 的 --rename OLD=NEW、--forget OLD 或 --remove OLD',
   sql_former_feed: '数据流可能已改名，因此暂不开始；请运行 oneid-feed --rename $1=$2，其余查询同理；否则请用 --forget 或 --remove',

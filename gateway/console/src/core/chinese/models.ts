@@ -26,6 +26,5 @@ export const MODELS: Record<string, string> = {
   too_many_lists: '所有推荐模型合计最多有 $1 个推荐列表',
   too_many_predictions: '预测已达 $1 个上限，请先删除一个',
   too_many_recommenders: '推荐模型已达 $1 个上限，请先删除一个',
-  word_a_model: '预测或推荐模型',
   word_pastless_chance: '概率，其权重已经用到了之后的数据',
 };

@@ -33,7 +33,6 @@ export const SCHEMA = {
   word_no_charge: '非附加费用',
   word_refuses_event: '拒绝整条事件',
   word_left_out: '将其忽略',
-  word_refuses_unless_upgraded: '拒绝整条事件（从 0.2 升级的集群除外）',
   word_nothing: '空',
   word_a_list: '列表',
   word_a_mapping: '键值映射',
