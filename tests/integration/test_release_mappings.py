@@ -11,7 +11,7 @@ import unittest
 
 from marks import unsanitized
 from released import ROOT
-from test_releases import SINCE_04, needs_clock
+from test_releases import SINCE_04, SINCE_06, needs_clock
 
 sys.path.append(str(ROOT / "tests/releases"))
 import answers  # noqa: E402
@@ -31,7 +31,9 @@ class SavedMappingsTest(unittest.TestCase):
                 with self.subTest(release=release, mapping=saved["mapping"]):
                     reading = mappings.reading(c, folder / saved["table"], folder / saved["mapping"])
                     corrected_readings.correct(release, saved["mapping"], saved["reading"])
-                    recorded = answers.masked(saved["reading"], ["choices"])
+                    recorded = saved["reading"]
+                    if release not in SINCE_06:  # its offers were recorded
+                        recorded = answers.masked(recorded, ["choices"])
                     self.assertEqual(list(answers.differences(recorded, reading)), [])
 
     def test_each_reads_its_table_as_its_release_did(self):

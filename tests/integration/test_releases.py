@@ -180,7 +180,7 @@ class OnlyRelease03(EachReleaseAfter02):
         c = self.thaw("stopped")
         c.upgrade_and_serve()
         before = figures()
-        self.assertEqual(before, [12600, 0, 0, 0, 0])
+        self.assertEqual(before, [12600, 300, 2700, 30, 90])
         file, key = c.path / "cluster.yml", "    key: order_no\n"
         self.assertIn(key, file.read_text())
         file.write_text(file.read_text().replace(
