@@ -184,6 +184,8 @@ class OpenWork:
         c.ctl("directory", "resume", "--yes", *PATIENT)
         c.ctl("webhook", "restart", "crm", "now", "--yes", *PATIENT)
         c.ctl("resume", "--release", *PATIENT)
+        if self.release in SINCE_06:
+            c.ctl("campaign", "resume", "summer1", *PATIENT)  # a restore pauses it
         self.go_on([1])
 
 

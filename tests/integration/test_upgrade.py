@@ -20,6 +20,7 @@ sys.path.insert(0, str(released.ROOT / "tests/fault"))
 from world import Ledger  # noqa: E402
 
 PREVIOUS_RULES, NEWEST_RULES = 25, 26
+RECORDED = f"rules_recorded rules={NEWEST_RULES}"
 
 
 def active_rules(cluster):
@@ -185,6 +186,11 @@ class RollingTest(unittest.TestCase):
         c.wait_well()
         c.ctl("check")  # also compares the replicas' digests
 
+    def assert_old_node_refuses(self, node):
+        refused = self.cluster.run_old("oneid-node", "-c", self.cluster.file, "-n", node)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn(f"has rules {NEWEST_RULES}, and release {released.PREVIOUS}", refused.stderr)
+
     def import_member(self, name):
         line = json.dumps({"message_id": name, "ids": {"member": name}})
         return self.cluster.json("import", "-", *PATIENT, data=line + "\n")["import"]
@@ -253,9 +259,7 @@ class RollingTest(unittest.TestCase):
         self.assert_whole()
         self.assertNotIn("index_rebuild", c.log("node-2"))
         c.terminate("node-2")
-        refused = c.run_old("oneid-node", "-c", c.file, "-n", "2")
-        self.assertEqual(refused.returncode, 1)
-        self.assertIn(f"was written by rules {NEWEST_RULES}", refused.stderr)
+        self.assert_old_node_refuses("2")
         c.start_node(2)
         c.terminate("router-2")
         c.old.add("router-2")
@@ -270,13 +274,12 @@ class RollingTest(unittest.TestCase):
             c.replace(key, is_old=False)
         upgrade = subprocess.Popen([f"{BIN}/oneidctl", "upgrade", "-c", c.file, "--yes"],
                                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        while upgrade.poll() is None and not any("rules_recorded" in c.log(f"node-{i}") for i in (1, 2, 3)):
+        while upgrade.poll() is None and not any(RECORDED in c.log(f"node-{i}") for i in (1, 2, 3)):
             time.sleep(0.0005)
         c.kill(victim)
         upgrade.wait()
-        if "rules_recorded" in c.log(victim):
-            self.assertIn(f"was written by rules {NEWEST_RULES}",
-                          c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
+        if RECORDED in c.log(victim):
+            self.assert_old_node_refuses(victim[-1])
         c.start_key(victim)
         c.wait(lambda: c.ctl("upgrade", "--yes", check=False).returncode == 0, "the switch is finished")
         self.assert_whole()

@@ -26,7 +26,8 @@ BREAKS = ROOT / "tests/releases/breaks.txt"
 REASONS = ("step", "insides")
 # The sample has the cases of the README's promises, and these files, classes and tests.
 SPREAD = (
-    "test_csv_returns", "test_undo", "test_updates",  # oneidctl
+    "test_campaign_commands", "test_csv_returns", "test_issued_coupons", "test_undo", "test_updates",
+    "test_walk_ins",  # oneidctl
     "test_checkout.CheckoutTest", "test_error_codes", "test_gateway_imports.ImportTest", "test_gateway_people",
     "test_gateway_reads.ReadsTest",  # HTTP
     "test_examples.ExamplesTest", "test_library.VersionsTest", "test_zeromq",  # libraries
@@ -110,11 +111,17 @@ def list_cases() -> str:
     return ";".join(",".join([name, *marks]) for name, marks in cases.items())
 
 
+def listed_name(test_id: str) -> str:
+    """A subtest's id adds its parameters, and a failed set-up has the id `setUpClass (FILE.CLASS)`."""
+    name, _, rest = test_id.partition(" ")
+    return f"{rest.strip('()')}.{name}" if name == "setUpClass" else name
+
+
 def verdict(result: unittest.TestResult, breaks: dict[str, tuple[str, str]]) -> int:
-    failed = {test.id().split()[0] for test, _ in result.failures + result.errors}  # a subtest adds its parameters
+    failed = {listed_name(test.id()) for test, _ in result.failures + result.errors}
     for test in sorted(failed & breaks.keys()):
         print(f"skipped: {test.rpartition('.')[2]} is listed, and failed ({': '.join(breaks[test])})")
-    if failed - breaks.keys() or not (result.testsRun or result.skipped):
+    if failed - breaks.keys() or not (result.testsRun or result.skipped or failed):
         print(f"FAILED: this works in release {RELEASE}. Mend the product. If users gain from the break, add its "
               f"upgrade step to the release notes, and list the test in {BREAKS.name}")
         return 1

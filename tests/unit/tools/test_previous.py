@@ -35,6 +35,10 @@ class VerdictTest(unittest.TestCase):
         self.assertEqual(verdict([]), 1)
         self.assertEqual(verdict(["test_a"], test_a=passes, setUpClass=classmethod(lambda _: 1 / 0)), 1)
 
+    def test_a_listed_set_up_may_fail(self):
+        self.assertEqual(verdict(["setUpClass"], test_a=passes, setUpClass=classmethod(lambda _: 1 / 0)),
+                         previous.SKIPPED)
+
     def test_an_entry_needs_one_test_a_known_reason_and_words(self):
         for line in ("file.Shop.test_a flaky why", "file.Shop.test_a step", "file.Shop step why"):
             with self.assertRaisesRegex(SystemExit, "breaks.txt:2: "):
