@@ -10,6 +10,7 @@ import importlib
 import os
 import runpy
 import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -128,6 +129,12 @@ def verdict(result: unittest.TestResult, breaks: dict[str, tuple[str, str]]) -> 
     return SKIPPED if len(result.skipped) + len(failed) >= result.testsRun else 0
 
 
+def end_children() -> None:
+    """A shared cluster that fails to start leaves its other processes running."""
+    for pid in subprocess.run(["pgrep", "-P", str(os.getpid())], capture_output=True, text=True).stdout.split():
+        os.kill(int(pid), signal.SIGTERM)
+
+
 def run_case(name: str) -> int:
     if name == NO_HISTORY:
         print(f"skipped: the tests of release {RELEASE}, because git does not find commit {COMMIT}")
@@ -143,7 +150,9 @@ def run_case(name: str) -> int:
     breaks = read_breaks(BREAKS.read_text(encoding="utf-8"))
     # Each further round of a listed test would wait for its own timeout.
     runner = unittest.TextTestRunner(verbosity=2, warnings="default", failfast=name in breaks)
-    return verdict(runner.run(unittest.TestSuite(tests)), breaks)
+    result = runner.run(unittest.TestSuite(tests))
+    end_children()
+    return verdict(result, breaks)
 
 
 if __name__ == "__main__":
