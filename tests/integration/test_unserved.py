@@ -7,7 +7,7 @@ import unittest
 
 from databases import MariaDB
 from feeding import Feed
-from harness import KEY, PATIENT
+from harness import KEY, PATIENT, free_ports
 from kafka_broker import Broker, needs_kafka
 from marks import unsanitized
 from released import ROOT
@@ -29,6 +29,7 @@ CHANNEL = """webhooks:
 
 
 class UnservedCase(unittest.TestCase):
+    release = "0.5"
     gateways = 0
 
     def opened_at(self):
@@ -36,7 +37,7 @@ class UnservedCase(unittest.TestCase):
 
     def setUp(self):
         c = self.cluster = self.enterContext(PinnedCluster(self.opened_at(), gateways=self.gateways))
-        c.thaw(HERE / "0.5/stopped.tar.xz")
+        c.thaw(HERE / self.release / "stopped.tar.xz")
         for i in NODES:
             c.start_node(i)
         c.start_router(1)
@@ -96,6 +97,26 @@ class CommandTest(UnservedCase):
         for words in imports:
             self.assertEqual(c.json("import", *words, *PATIENT)["accepted"], 5)
         self.wait_count("city = Oslo", 10)
+
+
+@unsanitized
+@needs_clock
+class DeadNodeTest(UnservedCase):
+    release = "0.2"
+
+    def test_a_dead_node_is_replaced_before_the_switch(self):
+        c, endpoint = self.cluster, f"tcp://127.0.0.1:{free_ports(1)[0]}"
+        people = c.stats()["profiles"]
+        c.kill("node-3")
+        self.assertIn("node 3 does not answer", c.ctl("upgrade", "--yes", *PATIENT, check=False).stderr)
+        file = pathlib.Path(c.file)
+        file.write_text(file.read_text().replace("nodes:\n", f'nodes:\n  - {{id: 4, listen: "{endpoint}"}}\n', 1))
+        c.start_node(4)
+        c.wait_serving()
+        c.ctl("node", "replace", "3", "4", endpoint, "--wait", *PATIENT)
+        self.switch()
+        self.assertEqual([n["node"] for n in c.json("node", "list")["nodes"]], [1, 2, 4])
+        self.wait_count("true", people)
 
 
 @unsanitized

@@ -1,5 +1,7 @@
 #include "plan.h"
 
+#include <cluster/rules.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,6 +79,14 @@ bool plan_may_begin(const struct task_plan *t, const struct options *o)
 
 struct oneid_call *plan_begin(const struct task_plan *t, struct session *s)
 {
+    /* The switch needs all nodes, so a dead one must be able to go under rules that log no plan. */
+    const struct oneid_replica *first = survey_replica(&t->survey, 0);
+    const bool takes_no_plan = first && first->rules > 0 && first->rules < RULES_GROWTH;
+    if (takes_no_plan && t->aim.kind == NODE_TASK_REMOVE)
+        return oneid_node_remove(s->client, t->aim.node, 0);
+    if (takes_no_plan && t->aim.kind == NODE_TASK_REPLACE)
+        return oneid_node_replace(s->client, t->aim.node, t->aim.other, t->endpoint, 0);
+
     struct oneid_step steps[CLUSTER_SHARDS_MAX];
     const struct oneid_step *pointers[CLUSTER_SHARDS_MAX];
     struct oneid_task_plan p = {.size = sizeof p,
