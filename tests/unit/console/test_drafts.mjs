@@ -62,6 +62,13 @@ test('a basis brings its counter and rule, and a change of mind takes them back'
   assert.deepEqual(sent(work), { traits: [], events: {} });
 });
 
+test('another basis leaves reviewed levels reviewed', () => {
+  const work = workOf([RULE]);
+  work.saved.levels = { ...work.saved.levels, keep: true };
+  chooseBasis(work, 'year_spend');
+  assert.equal(sent(work).levels.keep, true);
+});
+
 test('the bonus of a deleted level does not go to everybody', () => {
   const work = workOf([RULE, { ...RULE, level: ['gold'] }, { ...RULE, level: ['gold', 'silver'] }]);
   removeLevel(work, 'gold');

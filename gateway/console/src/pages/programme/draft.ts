@@ -172,7 +172,8 @@ export function chooseBasis(work: Work, by: string): void {
     addRule(draft, plainRule(draft, by, isYear ? `${parseInt(today) - 1}-01-01` : today));
   }
   draft.levels = { ...(draft.levels ?? { steps: { silver: 1000, gold: 5000 } }), by };
-  draft.levels.keep = by === saved.levels?.by ? saved.levels.keep : canKeep(draft) ? 'rolling' : undefined;
+  const keep = saved.levels?.keep === true || 'rolling'; // a stored `true` could not be added again
+  draft.levels.keep = by === saved.levels?.by ? saved.levels.keep : canKeep(draft) ? keep : undefined;
   if (eventOf(draft).rated) dateBasis(draft);
 }
 
