@@ -145,11 +145,10 @@ static void send_message(struct world *w, struct archiver *a, node_id to, struct
     packet_send(w, p, EVENT_TO_NODE);
 }
 
-/* Faults may end a single run. Only a rival or old rules may end one that follows. */
+/* Faults may end a single run. Only a rival may end one that follows. */
 static void check_end(struct world *w, const struct archiver *a, const struct error *why)
 {
     bool is_excused = why->code == ERR_OK || why->code == ERR_BUSY ||
-                      (why->code == ERR_CONFLICT && w->plan.switches_rules) ||
                       (!a->is_following && why->code != ERR_MISMATCH && why->code != ERR_CORRUPT);
 
     if (!is_excused)
@@ -309,7 +308,7 @@ void archivers_heal(struct world *w)
             all->goal_ms = machine_clock(w->shards[s].machine);
     }
     end_process(w, &all->all[1]);
-    if (w->plan.archiver_dies || machine_rules(w->shards[0].machine) < RULES_BACKUP)
+    if (w->plan.archiver_dies)
         archivers_end(w);
     else if (!all->all[0].core)
         start(w, &all->all[0], true);

@@ -8,7 +8,6 @@
 #include "rewards.h"
 #include "wishes.h"
 
-#include <cluster/rules.h>
 #include <segment/measure.h>
 
 #include <inttypes.h>
@@ -149,7 +148,7 @@ static void check_last_fields(struct world *w, const struct ghost *g, struct byt
         world_fail(w, "%" PRIx64 " shows another kind than that of its last sale (31)", g->id);
 }
 
-/* Two of one time are copies, or one of them has retired or counted before the switch. */
+/* Two of one time are copies, or one of them has retired or counted before it had a key. */
 static bool is_alone_at_its_time(const struct basket *b, const struct sale_outcome *o)
 {
     size_t n = 0;
@@ -390,8 +389,7 @@ static void check_index(struct world *w, const struct ghost *g)
     else
         check_window(&q, &b, c, days);
     uint64_t turn = rng_below(&dice, 6);
-    if (turn == 0 && schema_of(w, g)->has_records &&
-        machine_rules(w->shards[g->shard].machine) >= RULES_PROGRAMME)
+    if (turn == 0 && schema_of(w, g)->has_records)
         check_reversed(&q, &b, rng_below(&dice, 2), days);
     else if (turn == 1 && w->plan.has_programme)
         check_pending(w, g, &b);

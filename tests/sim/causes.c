@@ -4,8 +4,8 @@
 
 #include <base/alloc.h>
 #include <base/hash.h>
-#include <cluster/rules.h>
 #include <proto/batch_clock.h>
+#include <segment/catalogue.h>
 #include <state/batch.h>
 
 #include <assert.h>
@@ -225,7 +225,7 @@ void causes_on_entry(struct world *w, uint32_t shard, struct bytes data)
         l->entries = realloc(l->entries, l->cap * sizeof *l->entries);
         assert(l->entries);
     }
-    if (!l->begins && machine_rules(m) >= RULES_BACKUP)
+    if (!l->begins && machine_catalogue(m)->schema)
         l->begins = l->n;
     if (l->fork.len > 0 && entry_mirror(data, &w->scratch)) /* a late one does nothing */
         data.len = 0;

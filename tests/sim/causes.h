@@ -24,7 +24,7 @@ struct history {
     struct shard_log {
         struct logged *entries; /* by model_slot */
         size_t n, cap;
-        uint64_t begins;      /* the entry that brought RULES_BACKUP; 0: none has */
+        uint64_t begins;      /* the entry that brought the first schema; 0: none has */
         uint64_t last_unlink; /* 0: none */
         /* Of a child: the parent's FORK, and its state before. Entries up to `begins` are empty. */
         struct bytes fork;

@@ -314,7 +314,7 @@ void client_send(struct world *w, uint32_t message)
     struct message *m = &w->messages[message];
     uint32_t copies = rng_below(&w->rng, 10) == 0 ? 2 : 1;
 
-    if (m->acked || imports_is_held(w, m))
+    if (m->acked || imports_is_held(m))
         return;
     if (!imports_may_send(w, m)) {
         world_schedule(w, world_between(w, 50, 600), EVENT_SEND)->a = message;

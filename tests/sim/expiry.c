@@ -84,8 +84,7 @@ bool expiry_is_done(struct world *w)
 {
     for (size_t i = 0; i < w->n_ghosts; i++) {
         const struct ghost *g = &w->ghosts[i];
-        if (g->exists && g->state == PROFILE_LIVE &&
-            machine_rules(w->shards[g->shard].machine) > RULES_OLDEST && held_by(w, g, 0).visits)
+        if (g->exists && g->state == PROFILE_LIVE && held_by(w, g, 0).visits)
             return false;
     }
     return true;

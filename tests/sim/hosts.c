@@ -312,7 +312,6 @@ void hosts_start(struct sim_node *n)
     }
     o.tables = n->copy = copies_open(n, members_self(&members)->folder);
     n->core = node_open(&o);
-    rollback_on_start(n);
     n->up = true;
     n->life++;
     for (uint16_t i = 0; i < n->n_loops; i++)

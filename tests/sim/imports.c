@@ -2,7 +2,6 @@
 
 #include "drill.h"
 
-#include <cluster/rules.h>
 #include <import_list.h>
 #include <proto/imports.h>
 #include <segment/catalogue.h>
@@ -23,12 +22,6 @@ static bool has_equal(const struct world *w, const struct message *m)
     return false;
 }
 
-/* Older rules refuse an opening balance, and an import shows that they have gone. */
-static bool may_open(const struct world *w, uint32_t import)
-{
-    return import != 0 || w->plan.first_rules >= RULES_IMPORTS;
-}
-
 static void append(struct world *w)
 {
     world_schedule(w, world_between(w, 0, (uint32_t)w->plan.issue_ms), EVENT_SEND)->a =
@@ -42,7 +35,7 @@ static void repeat(struct world *w, struct message *of, uint32_t import)
     uint32_t k = w->plan.n_messages;
     struct message *m = &w->messages[k];
 
-    if (k == ROWS_MAX || of->mandate || (of->is_opening && !may_open(w, import)))
+    if (k == ROWS_MAX || of->mandate)
         return;
     *m = *of;
     m->import = import;
@@ -61,7 +54,7 @@ static void add_opening(struct world *w, uint32_t import)
 {
     uint32_t k = w->plan.n_messages, id = world_between(w, 0, w->plan.n_ids - 1);
 
-    if (k == ROWS_MAX || !may_open(w, import))
+    if (k == ROWS_MAX)
         return;
     w->messages[k] = (struct message){.text = "opening",
                                       .ids = {id},
@@ -188,9 +181,9 @@ bool imports_may_send(const struct world *w, const struct message *m)
     return m->import == 0 || w->imports[m->import].id != 0;
 }
 
-bool imports_is_held(const struct world *w, const struct message *m)
+bool imports_is_held(const struct message *m)
 {
-    return m->import >= IMPORT_OF_DRILL ? m->attempts == 0 : w->imports[m->import].is_given_up;
+    return m->import >= IMPORT_OF_DRILL && m->attempts == 0;
 }
 
 uint32_t imports_find(const struct world *w, uint32_t id)
@@ -227,7 +220,7 @@ sender_set imports_closed_at(const struct world *w, const struct machine *m)
 
 static bool has_request(const struct import *i)
 {
-    return i->token && !i->is_given_up && (!i->id || (i->wants_undo && !i->is_undo_answered));
+    return i->token && (!i->id || (i->wants_undo && !i->is_undo_answered));
 }
 
 bool imports_are_done(struct world *w)
@@ -303,7 +296,6 @@ void imports_put(struct world *w, uint32_t call, struct buf *out)
     request_encode(&q, out);
 }
 
-/* Without the rules for imports there is none. The rules may still come while faults last. */
 static void take_id(struct world *w, struct import *i, const struct response *a)
 {
     struct error err;
@@ -311,11 +303,9 @@ static void take_id(struct world *w, struct import *i, const struct response *a)
         generated_unpack(&oneid__v1__import_list__descriptor, a->rows, &w->scratch, &err);
 
     if (!l || l->n_imports == 0) {
-        i->is_given_up = w->healed && !i->id;
+        world_fail(w, "an import begins, and gets no id");
         return;
     }
-    if (i->is_given_up)
-        return;
     for (const struct import *o = w->imports; o < w->imports + IMPORTS_MAX; o++) {
         if (o->id && (o == i) != (o->id == l->imports[0]->id))
             world_fail(w, "two imports have one id, or a retry gets another");

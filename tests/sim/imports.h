@@ -18,8 +18,8 @@ void imports_on_answer(struct world *w, uint32_t call, const struct response *a)
 
 /* Has the message's import begun, if it has one? */
 bool imports_may_send(const struct world *w, const struct message *m);
-/* Its import has not begun, and will not before the cluster is at rest. */
-bool imports_is_held(const struct world *w, const struct message *m);
+/* A row of the drill, which waits until the cluster is at rest. */
+bool imports_is_held(const struct message *m);
 /* All requests are answered, all undos are over, and no shard has a step left. */
 bool imports_are_done(struct world *w);
 bool imports_are_decided(struct world *w);

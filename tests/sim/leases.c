@@ -43,13 +43,10 @@ const struct cluster_config *leases_config(struct sim_node *n, const struct clus
     return c;
 }
 
-/* The wait after a start would give kept seeds and older mutations other runs. */
 void leases_set_guards(const struct world *w, struct replica *r)
 {
-    bool waits = w->mutation == MUTATION_NONE ? !seed_is_kept(w->seed) : w->plan.has_leases;
-
     unguard_leases(r, w->mutation == MUTATION_PROMISE_BROKEN,
-                   !waits || w->mutation == MUTATION_START_FORGETS_PROMISE,
+                   w->mutation == MUTATION_START_FORGETS_PROMISE,
                    w->mutation == MUTATION_LEASE_OUTLIVES_TRANSFER);
 }
 

@@ -26,76 +26,13 @@ enum { MUTATION_SEEDS = 1500, LIVELY_FROM_SEEDS = 1000 };
 /* Each node has a table for all possible shards. Fresh pages spare clearing it. */
 enum { FRESH_FROM_BYTES = 2 << 20 };
 
-/* Seeds that once found bugs. They run first when there are no arguments. tests/planted shows
- * whether they would still catch those bugs. */
-static const uint64_t KEPT_SEEDS[] = {
-    72,           86,           361,     1177,    2744,      3344,         3867,
-    30000,        1001871,      1006071, 1006931, 1086106,   1088579,      10201,
-    21132,        1001741,      2006429, 5001140, 6004764,   6006689,      7004061,
-    56644,        89940,        16309,   18757,   101972,    123650010189, 190900003941,
-    297030015132, 297030017629, 364140,  407349,  452885,    400071,       400477,
-    453526,       845852,       712716,  1060124, 777056274, 30240};
-
-/* These found their bugs under rules 16 and with all guards. They run under rules 17. */
-static const uint64_t KEPT_AS_NEW[] = {610021011, 610022539, 610038898, 610043254, 610046701};
-
-/* These found their bugs in runs with imports, under rules 17. */
-static const uint64_t KEPT_WITH_IMPORTS[] = {
-    24,      176,     240,     580,     1842,    7147,    7259,   9299,   9509,
-    10258,   15166,   24990,   202572,  352006,  555629,  555666, 705453, 1004061,
-    1258462, 2054724, 2301903, 2507028, 2801617, 2856665, 2902925};
-
-/* These found their bugs in runs with a programme, under rules 18. */
-static const uint64_t KEPT_WITH_PROGRAMMES[] = {631, 1165, 22164};
+/* Seeds that reach the states of faults that the simulation once found. They run first when there
+ * are no arguments. tests/planted shows whether they would still catch those faults. */
+static const uint64_t KEPT_SEEDS[] = {1889};
 
 /* These run like new seeds. The first stalled an election after a disk went back. The others relink
  * a former One-ID (`returned`), as only about one seed in 700 does. */
 static const uint64_t RARE_SEEDS[] = {790017973, 790001886, 790008651};
-
-bool seed_is_kept(uint64_t seed)
-{
-    for (size_t i = 0; i < sizeof KEPT_SEEDS / sizeof *KEPT_SEEDS; i++) {
-        if (KEPT_SEEDS[i] == seed)
-            return true;
-    }
-    return false;
-}
-
-bool seed_is_before_imports(uint64_t seed)
-{
-    for (size_t i = 0; i < sizeof KEPT_AS_NEW / sizeof *KEPT_AS_NEW; i++) {
-        if (KEPT_AS_NEW[i] == seed)
-            return true;
-    }
-    return seed_is_kept(seed);
-}
-
-bool seed_is_before_programmes(uint64_t seed)
-{
-    for (size_t i = 0; i < sizeof KEPT_WITH_IMPORTS / sizeof *KEPT_WITH_IMPORTS; i++) {
-        if (KEPT_WITH_IMPORTS[i] == seed)
-            return true;
-    }
-    return seed_is_before_imports(seed);
-}
-
-bool seed_is_before_automations(uint64_t seed)
-{
-    for (size_t i = 0; i < sizeof KEPT_WITH_PROGRAMMES / sizeof *KEPT_WITH_PROGRAMMES; i++) {
-        if (KEPT_WITH_PROGRAMMES[i] == seed)
-            return true;
-    }
-    return seed_is_before_programmes(seed);
-}
-
-bool seed_is_before_slow_nodes(uint64_t seed)
-{
-    for (size_t i = 0; i < sizeof RARE_SEEDS / sizeof *RARE_SEEDS; i++) {
-        if (RARE_SEEDS[i] == seed)
-            return true;
-    }
-    return seed_is_before_automations(seed);
-}
 
 /* Totals over all seeds. Each of these must have happened. */
 #define COUNTS(X)                                                                                  \
@@ -124,9 +61,10 @@ bool seed_is_before_slow_nodes(uint64_t seed)
     X(trained_traits)                                                                              \
     X(table_versions) X(joins) X(older_joins) X(lost_copies) X(rewritten_copies) X(awaited_copies)
 #define SLOW_COUNTS(X) X(slow_nodes) X(delayed) X(outlasted)
+#define CATALOGUE_COUNTS(X) X(schemas) X(switches) X(missed_switches) TABLE_COUNTS(X)
 #define ROUTER_COUNTS(X)                                                                           \
     PEEK_COUNTS(X)                                                                                 \
-    TABLE_COUNTS(X) SLOW_COUNTS(X) X(schemas) X(moves) X(maps) X(denials) X(timeouts) X(failovers)
+    CATALOGUE_COUNTS(X) SLOW_COUNTS(X) X(moves) X(maps) X(denials) X(timeouts) X(failovers)
 #define GUIDE_COUNTS(X)                                                                            \
     X(enrolments)                                                                                  \
     X(known_enrolments) X(scoped_writes) X(outside_writes) X(overtaken_writes) X(reassignments)
@@ -134,7 +72,7 @@ bool seed_is_before_slow_nodes(uint64_t seed)
     GUIDE_COUNTS(X)                                                                                \
     X(unlinks)                                                                                     \
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
-#define BOOK_COUNTS(X) X(blocks) X(retirements) X(too_old) X(too_large) X(switches) X(debts)
+#define BOOK_COUNTS(X) X(blocks) X(retirements) X(too_old) X(too_large) X(late_keys) X(debts)
 #define PROGRAMME_COUNTS(X)                                                                        \
     X(earnings)                                                                                    \
     X(bonuses) X(exchanges) X(held_spends) X(statements) X(refused_withdrawals) X(lost_withdrawals)
@@ -310,14 +248,34 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
 /* Few seeds notice these mutations, so the search tries a known one first. A stale entry only costs
  * time. */
 static const uint64_t LIKELY_SEEDS[MUTATION_END] = {
-    [MUTATION_GATE_OPEN] = 201,        [MUTATION_ANSWER_BY_INDEX] = 122,
-    [MUTATION_INSTALL_NOTHING] = 47,   [MUTATION_LEADER_CLOCK] = 77,
-    [MUTATION_MATCH_STAYS] = 33,       [MUTATION_FIRST_SCHEMA] = 64,
-    [MUTATION_MAP_UNSAVED] = 147,      [MUTATION_NEVER_WAKES] = 53,
-    [MUTATION_AGE_STANDS] = 228,       [MUTATION_TRIM_IGNORES_CHILD] = 31,
-    [MUTATION_FAILED_PUT_COUNTS] = 89, [MUTATION_EPOCH_OPEN] = 88,
-    [MUTATION_FORCE_ALL] = 89,         [MUTATION_NO_WITNESS] = 73,
-    [MUTATION_LEFTOVER_STAYS] = 120,   [MUTATION_QUEUED_COPIES] = 18,
+    [MUTATION_GATE_OPEN] = 195,
+    [MUTATION_NO_FENCE] = 15,
+    [MUTATION_ANSWER_BY_INDEX] = 46,
+    [MUTATION_READ_NO_QUORUM] = 33,
+    [MUTATION_SEND_EARLY] = 15,
+    [MUTATION_INSTALL_NOTHING] = 47,
+    [MUTATION_LEADER_CLOCK] = 77,
+    [MUTATION_MATCH_STAYS] = 35,
+    [MUTATION_START_FORGETS_PROMISE] = 30,
+    [MUTATION_QUEUED_COPIES] = 18,
+    [MUTATION_NEVER_WAKES] = 37,
+    [MUTATION_AGE_STANDS] = 256,
+    [MUTATION_STATS_NO_RANGE] = 137,
+    [MUTATION_CURSOR_DOES_NOT_WAIT] = 377,
+    [MUTATION_TRIM_IGNORES_CHILD] = 30,
+    [MUTATION_CHILD_ANSWERS_EARLY] = 25,
+    [MUTATION_LOSSES_UNREPORTED] = 23,
+    [MUTATION_EPOCH_OPEN] = 23,
+    [MUTATION_FORCE_ALL] = 89,
+    [MUTATION_NO_WITNESS] = 189,
+    [MUTATION_LEFTOVER_STAYS] = 120,
+    [MUTATION_COPY_IS_FILED] = 42,
+    [MUTATION_NO_GRACE] = 18,
+    [MUTATION_NOTES_STAY_BEHIND] = 19,
+    [MUTATION_BORROWED_VERSION_UNFILED] = 22,
+    [MUTATION_MERGING_LEAVES_QUEUE] = 97,
+    [MUTATION_DEVICE_BRIDGES] = 22,
+    [MUTATION_PREVIEW_NO_SPARES] = 19,
 };
 
 static bool is_noticed(enum mutation m)
@@ -421,19 +379,6 @@ int main(int argc, char **argv)
     }
     for (size_t i = 0; argc == 1 && i < sizeof KEPT_SEEDS / sizeof *KEPT_SEEDS; i++) {
         if (!run_checked(KEPT_SEEDS[i], false, false, NULL))
-            return 1;
-    }
-    for (size_t i = 0; argc == 1 && i < sizeof KEPT_AS_NEW / sizeof *KEPT_AS_NEW; i++) {
-        if (!run_checked(KEPT_AS_NEW[i], false, false, NULL))
-            return 1;
-    }
-    for (size_t i = 0; argc == 1 && i < sizeof KEPT_WITH_IMPORTS / sizeof *KEPT_WITH_IMPORTS; i++) {
-        if (!run_checked(KEPT_WITH_IMPORTS[i], false, false, NULL))
-            return 1;
-    }
-    for (size_t i = 0; argc == 1 && i < sizeof KEPT_WITH_PROGRAMMES / sizeof *KEPT_WITH_PROGRAMMES;
-         i++) {
-        if (!run_checked(KEPT_WITH_PROGRAMMES[i], false, false, NULL))
             return 1;
     }
     return (mutations ? run_mutations() : run_seeds(first, seeds, trace)) != 0;

@@ -3,7 +3,6 @@
 #include "hosts.h"
 #include "wrap.h"
 
-#include <cluster/rules.h>
 #include <proto/batch_clock.h>
 
 #include <writes.h>
@@ -29,7 +28,7 @@ static void answer_early(struct hosted *h, const struct packet *p)
         machine_apply(machine, world_wall(w), &list[i], &w->scratch, &r);
         reply_encode(&r, &out);
     }
-    batch_clock_put(&out, machine_rules(machine) >= RULES_BACKUP ? machine_clock(machine) : 0);
+    batch_clock_put(&out, machine_clock(machine));
     lies_answer(w, p, MESSAGE_SHARD_REPLY, &out);
     machine_close(machine);
     store_close(store);

@@ -65,7 +65,7 @@ static void tick_off(struct world *w, const struct ghost *g, const struct histor
 
 static bool must_be_shown(const struct world *w, const struct sale_outcome *o)
 {
-    bool is_kept = o->winner->key || (!w->plan.book_bytes_max && !w->plan.switches_rules);
+    bool is_kept = o->winner->key || (!w->plan.book_bytes_max && !w->plan.gains_key);
 
     return is_kept && w->plan.history_days > SALE_KEEP_DAYS;
 }

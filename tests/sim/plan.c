@@ -37,7 +37,6 @@ static bool is_of_backups(enum mutation m)
            (m >= MUTATION_SCRUB_WAITS_FOR_ARCHIVE && m < MUTATION_KEY_HIDES_VERSIONS);
 }
 
-/* By the seed's number, which no kept seed from before splits has. */
 bool plan_seed_reshapes(uint64_t seed)
 {
     return seed % 11 == 1 || seed % 11 == 4 || seed % 11 == 7;
@@ -109,8 +108,7 @@ static void plan_routers(struct world *w)
 {
     struct router_limits *l = &w->plan.limits;
 
-    /* The runs of kept seeds and of mutations depend on when routers repeat a command. */
-    l->doublings = w->mutation == MUTATION_NONE && !seed_is_before_automations(w->seed) ? 3 : 0;
+    l->doublings = 3;
     l->tasks = PICK(w, 32, 256, 256, 256);
     l->batches = PICK(w, 64, 512);
     l->first_sets = PICK(w, 1, 1, 1, 16);
@@ -128,15 +126,14 @@ static bool is_of_slow_nodes(enum mutation m)
     return m == MUTATION_QUEUED_COPIES || m == MUTATION_NEWEST_FIRST;
 }
 
-/* By the seed's number, so that it changes no other choice. Kept seeds and older mutations have
- * lanes without a window. */
+/* By the seed's number, so that it changes no other choice. */
 static void plan_slow_nodes(struct world *w)
 {
     static const uint32_t WINDOWS[] = {1, 2, 4, 8, 32};
     struct plan *p = &w->plan;
-    const bool is_new = w->mutation == MUTATION_NONE && !seed_is_before_slow_nodes(w->seed);
 
-    p->has_slow_nodes = is_new ? w->seed % 29 < 6 : is_of_slow_nodes(w->mutation);
+    p->has_slow_nodes =
+        w->mutation == MUTATION_NONE ? w->seed % 29 < 6 : is_of_slow_nodes(w->mutation);
     p->is_only_slow = p->has_slow_nodes && w->seed % 29 % 2 == 0 && p->n_replicas == 1 &&
                       !p->reshapes && !p->generation && !p->has_laggard;
     p->idle_ms += p->has_slow_nodes ? 3000 : 0;
@@ -145,10 +142,6 @@ static void plan_slow_nodes(struct world *w)
     p->limits.stall_ms = 60000;
     if (p->is_only_slow) /* a ring that is too small loses answers */
         p->limits.batches = 512;
-    if (is_new || p->has_slow_nodes)
-        return;
-    p->limits.late_ms = UINT32_MAX;
-    p->limits.stall_ms = 3000;
 }
 
 static void plan_chaos(struct world *w)
@@ -257,10 +250,10 @@ static void plan_sales(struct world *w)
     p->n_messages += 10;
     p->n_keys = PICK(w, 2, 4, 6, SALE_KEYS);
     p->spends_miles = world_chance(w, 400);
-    p->switches_rules = world_chance(w, 150) || w->mutation == MUTATION_PLAIN_ID_UNKNOWN ||
-                        w->mutation == MUTATION_LAGGARD_ABSORBS;
-    p->has_laggard = p->switches_rules && w->seed % 4 < 2;
-    p->changes_schema = p->switches_rules || world_chance(w, 200);
+    p->gains_key = world_chance(w, 150) || w->mutation == MUTATION_PLAIN_ID_UNKNOWN ||
+                   w->mutation == MUTATION_LAGGARD_ABSORBS;
+    p->has_laggard = p->gains_key && w->seed % 4 < 2;
+    p->changes_schema = p->gains_key || world_chance(w, 200);
     p->book_block_bytes = PICK(w, 1, 150, 400, 0);
     p->book_bytes_max = PICK(w, 600, 0, 0, 0, 0);
     p->history_days = PICK(w, SALE_KEEP_DAYS, 3000, 3000);
@@ -274,7 +267,7 @@ static bool has_imports(const struct world *w)
 {
     if (w->mutation != MUTATION_NONE)
         return w->mutation >= MUTATION_NO_SPARE && w->mutation < MUTATION_RULE_NEVER_ENDS;
-    return w->plan.changes_people && w->seed % 17 < 8 && !seed_is_before_imports(w->seed);
+    return w->plan.changes_people && w->seed % 17 < 8;
 }
 
 /* Copies and opening balances come on top of the messages. */
@@ -283,13 +276,12 @@ static void plan_imports(struct world *w)
     struct plan *p = &w->plan;
 
     p->n_imports = world_between(w, 1, IMPORT_OF_DRILL - 2);
-    if (p->first_rules >= RULES_IMPORTS && !p->generation)
+    if (!p->generation)
         p->undo_days = PICK(w, 2, IMPORT_UNDO_DAYS_DEFAULT, 30);
     p->has_drill = world_chance(w, 300);
     p->n_ids += world_between(w, 0, (IDS_MAX - p->n_ids) / 4);
     p->n_messages -= p->n_messages / 4;
     p->issue_ms += 500;
-    /* By the seed's number, which no earlier kept seed has. */
     p->steps_lag = w->seed % 13 == 12 || (w->seed % 13 < 4 && w->seed % 13 != 1);
     p->n_strangers = p->steps_lag && p->n_ids + STRANGERS <= IDS_MAX ? STRANGERS : 0;
     p->n_ids += p->n_strangers;
@@ -326,7 +318,7 @@ static void plan_archives(struct world *w)
     p->archiver_dies = p->changes_people && world_chance(w, 500);
     if (p->archiver_dies || world_chance(w, 500))
         p->node_limits.log_join = 1 << 20;
-    else if (w->mutation == MUTATION_NONE && !seed_is_kept(w->seed) && p->n_shards <= 3)
+    else if (w->mutation == MUTATION_NONE && p->n_shards <= 3)
         invite_gaps(p);
     if (p->n_shards > 3)
         let_bases_finish(p);
@@ -372,20 +364,11 @@ void plan_books(const struct world *w, struct machine_options *o)
     o->book_bytes_max = w->plan.book_bytes_max;
 }
 
-/* Kept seeds run under the rules in which they found their bugs. Some other seeds begin there, and
- * switch under load. */
 static void plan_rules(struct world *w)
 {
-    struct plan *p = &w->plan;
-    bool upgrades = w->mutation == MUTATION_NONE && w->seed % 11 < 2;
+    bool upgrades = w->plan.gains_key || (w->mutation == MUTATION_NONE && w->seed % 11 < 2);
 
-    p->last_rules = seed_is_kept(w->seed)                 ? RULES_OPERATIONS
-                    : seed_is_before_programmes(w->seed)  ? RULES_IMPORTS
-                    : seed_is_before_automations(w->seed) ? RULES_PROGRAMME
-                                                          : RULES_NEWEST;
-    p->first_rules = upgrades ? RULES_OPERATIONS : p->last_rules;
-    if (p->switches_rules)
-        p->first_rules = w->seed % 2 ? RULES_OLDEST : RULES_RECORDS - 1;
+    w->plan.first_rules = upgrades ? RULES_SERVED : RULES_NEWEST;
 }
 
 /* By the seed's number, so that it changes no other choice. */
@@ -395,34 +378,30 @@ static void plan_programme(struct world *w)
     bool is_chosen =
         w->mutation == MUTATION_NONE ? w->seed % 19 < 13 : w->mutation >= MUTATION_RULE_NEVER_ENDS;
 
-    p->has_programme = is_chosen && p->has_sales && p->first_rules >= RULES_PROGRAMME;
+    p->has_programme = is_chosen && p->has_sales && !p->gains_key;
     p->rates_people = p->has_programme && w->seed % 19 % 2 == 0;
-    p->has_bonuses = p->has_programme && p->first_rules >= RULES_BONUSES &&
-                     w->mutation == MUTATION_NONE && w->seed % 19 < 9;
+    p->has_bonuses = p->has_programme && w->mutation == MUTATION_NONE && w->seed % 19 < 9;
 }
 
-/* No kept seed has the rules for them. */
 static void plan_guides(struct world *w)
 {
     struct plan *p = &w->plan;
 
     if (w->mutation == MUTATION_NONE)
-        p->has_guides = p->changes_people && p->first_rules >= RULES_SCOPES && !p->has_sales &&
-                        !p->n_imports && !p->restores;
+        p->has_guides = p->changes_people && !p->has_sales && !p->n_imports && !p->restores;
     else
         p->has_guides =
             w->mutation >= MUTATION_SCOPE_DROPPED && w->mutation <= MUTATION_ENROLMENT_WINS;
     p->n_messages += p->has_guides ? 25 : 0;
 }
 
-/* By the seed's number, which no rare seed has. A shard logs a version every five seconds. */
+/* A shard logs a version every five seconds. */
 static void plan_tables(struct world *w)
 {
     struct plan *p = &w->plan;
 
     p->has_tables =
-        p->first_rules >= RULES_TABLES &&
-        (w->mutation == MUTATION_NONE ? w->seed % 23 >= 19 : w->mutation == MUTATION_NEWEST_TABLES);
+        w->mutation == MUTATION_NONE ? w->seed % 23 >= 19 : w->mutation == MUTATION_NEWEST_TABLES;
     if (!p->has_tables)
         return;
     p->issue_ms += 6000;
@@ -445,7 +424,6 @@ void plan_make(struct world *w)
 
     p->changes_people =
         w->mutation == MUTATION_NONE ? world_chance(w, 500) : w->mutation >= MUTATION_EPOCH_OPEN;
-    /* By the seed's number, which no kept seed has. */
     p->restores = w->mutation == MUTATION_NONE ? w->seed % 8 / 2 == 2 : is_of_backups(w->mutation);
     plan_groups(w);
     plan_routers(w);
@@ -466,7 +444,6 @@ void plan_make(struct world *w)
         (w->mutation == MUTATION_NONE && world_chance(w, p->changes_people ? 100 : 600));
     if (p->changes_people)
         plan_people(w);
-    /* By the seed's number, so that the kept seeds of other faults play the same runs. */
     p->has_sales = w->mutation == MUTATION_NONE || has_imports(w)
                        ? p->changes_people && w->seed % 10 < 7
                        : w->mutation >= MUTATION_KEY_HIDES_VERSIONS;
@@ -474,7 +451,7 @@ void plan_make(struct world *w)
         plan_sales(w);
     plan_rules(w);
     plan_programme(w);
-    if (is_restored(w) && !p->switches_rules)
+    if (is_restored(w) && !p->gains_key)
         p->generation = GENERATION;
     p->undo_days = IMPORT_UNDO_DAYS_DEFAULT;
     if (has_imports(w))
@@ -484,9 +461,8 @@ void plan_make(struct world *w)
         plan_archives(w);
     if (reshapes(w))
         plan_reshapes(w);
-    p->has_leases = w->mutation == MUTATION_NONE
-                        ? p->n_replicas > 1 && w->seed % 13 < 5 && !seed_is_kept(w->seed)
-                        : leases_are_mutated(w->mutation);
+    p->has_leases = w->mutation == MUTATION_NONE ? p->n_replicas > 1 && w->seed % 13 < 5
+                                                 : leases_are_mutated(w->mutation);
     plan_tables(w);
     if (p->reshapes && !faults)
         plan_unaware(w);
@@ -559,7 +535,7 @@ void plan_faults(struct world *w)
         world_schedule(w, 1, EVENT_TABLES);
     if (p->reshapes)
         world_schedule(w, world_between(w, 1, 500), EVENT_RESHAPE);
-    if (!p->switches_rules && p->first_rules < p->last_rules)
+    if (p->first_rules < RULES_NEWEST)
         world_schedule(w, world_between(w, 1, (uint32_t)p->issue_ms), EVENT_RULES);
     world_schedule(w, 50, EVENT_CHAOS);
 }

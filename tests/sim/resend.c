@@ -3,7 +3,6 @@
 #include "imports.h"
 
 #include <base/alloc.h>
-#include <cluster/rules.h>
 #include <import_list.h>
 
 #include <stdlib.h>
@@ -153,11 +152,10 @@ static bool has_open_work(const struct offline *o)
     return n > 0 || resend_has_undos(o);
 }
 
-/* Not the rows of an import that never began, or that needs later rules. */
-static bool may_send(const struct world *w, const struct offline *o, const struct message *m)
+/* Not the rows of an import that never began. */
+static bool may_send(const struct world *w, const struct message *m)
 {
-    return !m->withdraws && imports_may_send(w, m) &&
-           (m->import == 0 || machine_rules(o->shards[0].machine) >= RULES_IMPORTS);
+    return !m->withdraws && imports_may_send(w, m);
 }
 
 void resend_all(struct world *w, struct offline *o, enum error_code *codes)
@@ -175,7 +173,7 @@ void resend_all(struct world *w, struct offline *o, enum error_code *codes)
     ports.send_client = send_client;
     r.last = &r.shell.inbox;
     for (uint32_t k = 0; k < w->plan.n_messages; k++)
-        codes[k] = may_send(w, o, &w->messages[k]) ? ERR_TIMEOUT : ERR_UNDONE;
+        codes[k] = may_send(w, &w->messages[k]) ? ERR_TIMEOUT : ERR_UNDONE;
     if (router_open(&options, time_of(&r), &r.shell.core, NULL) != ERR_OK)
         abort();
     begin_turn(&r);

@@ -16,7 +16,7 @@ enum { CROSS_CHECKED = 200, RESUMED = 5, RESUMED_IF_OPEN = 40, GONE_BACK = 150, 
 
 /* --- the times --- */
 
-/* Backups begin once all shards have their rules. 0: that never happened. */
+/* Backups begin once all shards have a schema. 0: that never happened. */
 static msec_t first_time(const struct cut *c)
 {
     msec_t at_ms = 1;

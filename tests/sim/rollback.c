@@ -30,28 +30,16 @@ static uint32_t below(uint32_t n)
     return (uint32_t)rng_below(&run.rng, n);
 }
 
-static bool has_guards(const struct world *w)
-{
-    return w->mutation == MUTATION_NONE
-               ? !seed_is_kept(w->seed)
-               : w->mutation == MUTATION_NO_WITNESSES || w->mutation == MUTATION_MATCH_STAYS;
-}
-
 void rollback_set_guards(const struct world *w, struct replica *r)
 {
-    unguard_rollbacks(r, !has_guards(w) || w->mutation == MUTATION_NO_WITNESSES,
-                      !has_guards(w) || w->mutation == MUTATION_MATCH_STAYS);
-}
-
-void rollback_on_start(const struct sim_node *n)
-{
-    if (!has_guards(&the_world))
-        node_board(n->core)->is_map_confirmed = true;
+    unguard_rollbacks(r, w->mutation == MUTATION_NO_WITNESSES, w->mutation == MUTATION_MATCH_STAYS);
 }
 
 void rollback_open(struct world *w)
 {
-    bool is_chosen = has_guards(w) && (w->mutation != MUTATION_NONE || w->seed % 3 == 1);
+    bool is_chosen = w->mutation == MUTATION_NONE ? w->seed % 3 == 1
+                                                  : w->mutation == MUTATION_NO_WITNESSES ||
+                                                        w->mutation == MUTATION_MATCH_STAYS;
 
     memset(&run, 0, sizeof run);
     run.stage = is_chosen && w->plan.n_replicas >= 3 ? NO_SNAPSHOT : OFF;
@@ -113,7 +101,7 @@ static void take_snapshot(struct world *w)
 {
     const struct sim_node *n = &w->nodes[below(w->plan.n_nodes)];
 
-    if (n->rules < RULES_OPERATIONS || !is_calm(w, n->number) || has_abandoned_child(w, n))
+    if (!is_calm(w, n->number) || has_abandoned_child(w, n))
         return;
     world_trace(w, "snapshot of n%u", n->number);
     copy_disk(&run.disk, n);

@@ -11,11 +11,8 @@ void rollback_close(void);
 /* At each strike of the chaos. True: a rollback is under way, and no other fault may begin. */
 bool rollback_strike(struct world *w);
 bool rollback_is_under_way(void);
-/* Kept seeds and other mutations run without witnesses, as under rules 14: the further messages
- * would change their runs. */
+/* Disables the guard that the mutation names, if any. */
 void rollback_set_guards(const struct world *w, struct replica *r);
-/* In the same runs, the founder of a child does not wait to hear the other nodes. */
-void rollback_on_start(const struct sim_node *n);
 /* Fails the run if a replica blames a disk that never went back. */
 void rollback_check_loss(const struct hosted *h, const struct replica *r);
 

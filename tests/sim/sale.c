@@ -49,8 +49,8 @@ static bool is_newer(const struct sale *a, const struct sale *b)
 
 uint32_t sale_copy_rank(const struct sale *s)
 {
-    return 10000U * s->is_extended + 1000U * s->edition + 100U * s->stamp.exists +
-           10U * s->stamp.is_silver + s->stamp.birthday;
+    return 1000U * s->edition + 100U * s->stamp.exists + 10U * s->stamp.is_silver +
+           s->stamp.birthday;
 }
 
 /* The same content is a duplicate for good. */
@@ -305,7 +305,7 @@ static void list_refunds(const struct sale *const *list, size_t n, const struct 
                          const struct net *net, struct sale_outcome *o)
 {
     for (uint32_t id = 1; id <= SALE_EXCHANGE; id++) {
-        if (!p->of[id] || !p->of[id]->is_extended)
+        if (!p->of[id])
             continue;
         struct sale_reversal r = {.ts = ts_of(list, n, id), .amount = net->paid};
         for (uint32_t other = 1; other <= SALE_EXCHANGE; other++) {
@@ -333,14 +333,14 @@ struct sale_outcome sale_outcome_of(const struct sale *const *list, size_t n)
     }
     struct net net = net_of(&p);
     list_refunds(list, n, &p, &net, &o);
-    if (order.voided && order.voided->is_extended)
+    if (order.voided)
         o.reversals[o.n_reversals++] =
             (struct sale_reversal){true, time_of(order.voided), net.left.amount};
     o.counts = !order.voided && (net.left.amount > 0 || net.paid == 0);
     if (!o.counts)
         return o;
     o.is = net.left;
-    if (order.best->is_extended && !order.best->says.kind && count_lines(&order.best->says))
+    if (!order.best->says.kind && count_lines(&order.best->says))
         o.is.kind = kind_of_lines(&o.is);
     for (enum sale_counter c = 0; c < SALE_COUNTERS && net.bought > 0; c++) {
         o.is.earned[c] = earned_of(p, &net, c, o.ts);

@@ -50,7 +50,6 @@ struct sale {
     int32_t last_day; /* of the miles that it names */
     struct sale_state says;
     /* The rest depends on when it arrives. */
-    bool is_extended; /* under rules 18 */
     uint32_t edition; /* of the earning rules (rewards.h); 0: it earns by none */
     struct sale_stamp stamp;
 };

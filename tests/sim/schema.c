@@ -70,7 +70,7 @@ WRAP(uint32_t, members_common_rules, const struct members *m)
 {
     uint32_t common = __real_members_common_rules(m), first = the_world.plan.first_rules;
 
-    return the_world.plan.switches_rules || first < common ? first : common;
+    return first < common ? first : common;
 }
 
 /* Parsing would take a quarter of the time. Parsed schemas are immutable, so all replicas and seeds
@@ -123,7 +123,7 @@ static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool 
                                     : "",
                  SALE_KEEP_DAYS, history_days,
                  p->has_programme ? ", charges: [shipping], earn: " : "", rules,
-                 p->first_rules >= RULES_PAID ? PAID_TEXTS[(history_days + p->n_shards) % 3] : "",
+                 PAID_TEXTS[(history_days + p->n_shards) % 3],
                  inherits ? ", inherit: {fields: {town: city}, from: 2000-01-01}" : "");
     else if (p->has_sales)
         snprintf(sale, sizeof sale, PLAIN_SALE_TEXT, SALE_KEEP_DAYS);
@@ -145,7 +145,7 @@ void schema_open(struct world *w)
 {
     uint32_t phones = w->plan.keeps_newest ? 2 : 3;
 
-    w->config = parse(&w->plan, phones, false, w->plan.switches_rules ? 0 : w->plan.history_days);
+    w->config = parse(&w->plan, phones, false, w->plan.gains_key ? 0 : w->plan.history_days);
     for (uint32_t i = 0; i < SCHEMAS_MAX && w->plan.changes_schema; i++)
         w->schemas[i] = parse(&w->plan, i + 1, false, w->plan.history_days + i);
     if (w->mutation == MUTATION_BRIDGE_ALL)
@@ -162,17 +162,12 @@ void schema_close(struct world *w)
     cluster_config_close(w->config);
 }
 
-static bool lacks_records(const struct world *w)
-{
-    return w->plan.switches_rules && machine_rules(w->shards[0].machine) < RULES_RECORDS;
-}
-
 /* The last step of `oneidctl upgrade`. The steps before it need the nodes' statuses. */
 static void switch_rules(struct world *w)
 {
     const struct hosted *leader = groups_leader(w, 0);
     struct command c = {.type = COMMAND_RULES,
-                        .rules = w->plan.last_rules,
+                        .rules = RULES_NEWEST,
                         .catalogue = machine_catalogue(w->shards[0].machine)->version};
 
     if (leader)
@@ -183,7 +178,11 @@ void schema_raise_rules(struct world *w)
 {
     const struct catalogue *c = machine_catalogue(w->shards[0].machine);
 
-    if (w->healed || c->rules == w->plan.last_rules)
+    if (c->rules == RULES_NEWEST) {
+        w->seen.switches++;
+        return;
+    }
+    if (w->healed)
         return;
     if (c->schema)
         switch_rules(w);
@@ -195,12 +194,11 @@ void schema_visit(struct world *w)
     uint32_t router = world_between(w, 0, w->plan.n_routers - 1);
 
     if (w->plan.changes_schema && !w->healed) {
-        bool has_schema = w->has_begun && machine_catalogue(w->shards[0].machine)->schema;
-        if (has_schema && lacks_records(w))
-            switch_rules(w);
-        else if (has_schema)
+        const struct schema_version *now = machine_catalogue(w->shards[0].machine)->schema;
+        bool lacks_key = w->plan.gains_key && !(now && now->config->schema.has_records);
+        if (w->has_begun && now)
             calls_send(w, router, CALL_SCHEMA, world_between(w, 0, SCHEMAS_MAX - 1));
-        world_schedule(w, world_between(w, 20, lacks_records(w) ? 200 : 1200), EVENT_SCHEMA);
+        world_schedule(w, world_between(w, 20, lacks_key ? 200 : 1200), EVENT_SCHEMA);
     }
 }
 
@@ -233,6 +231,8 @@ bool schema_is_held_back(struct world *w, struct packet *p)
         abort();
     while (n > 0 && list[n - 1].type != COMMAND_SEGMENT_SYNC)
         n--;
+    w->seen.missed_switches +=
+        n > 0 && machine_rules(w->shards[p->e.shard].machine) < machine_rules(w->shards[0].machine);
     return n > 0;
 }
 
@@ -254,7 +254,7 @@ void schema_check_history(struct world *w)
     struct reply r;
     struct error err;
 
-    if (machine_rules(m) < RULES_OPERATIONS)
+    if (w->mutation == MUTATION_LAGGARD_ABSORBS) /* its false number also spoils the history */
         return;
     machine_read(m, world_wall(w), &(struct command){.type = COMMAND_SCHEMA_HISTORY}, &w->scratch,
                  &r);

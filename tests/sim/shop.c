@@ -332,6 +332,6 @@ void shop_put(struct world *w, const struct message *m, struct event_message *e)
     put_counters(w, s, e);
     /* A record needs no message id, and one that is used again hides nothing. That of a spend
      * tells attempts apart. */
-    if (s->key && e->n_spends == 0 && !w->plan.switches_rules && (m - w->messages) % 3 > 0)
+    if (s->key && e->n_spends == 0 && !w->plan.gains_key && (m - w->messages) % 3 > 0)
         e->message_id = bytes_of_str((m - w->messages) % 3 == 1 ? "" : m->key);
 }

@@ -250,7 +250,6 @@ struct import {
     uint32_t after; /* it repeats the rows of this import, once that is undone; 0: none */
     msec_t began_ms, undo_ms;
     bool wants_undo, is_undo_answered;
-    bool is_given_up;    /* the cluster's rules are too old */
     uint64_t decided_at; /* number of the command that decided its undo; 0: none has */
     struct bytes cursor; /* of a preview */
 };
@@ -536,10 +535,10 @@ struct plan {                      /* the seed's choices */
     bool has_programme, rates_people; /* the second: by level and birthday */
     bool has_bonuses; /* `inherit`, and rules with `per`, `days`, `weekdays` and `if` */
     bool has_tables;
-    bool expires_tables; /* a week may pass during the faults; then no file or folder is lost */
-    bool switches_rules; /* the cluster begins before records */
-    uint32_t first_rules, last_rules;
-    bool has_laggard; /* the last shard misses the switch until the faults end */
+    bool expires_tables;  /* a week may pass during the faults; then no file or folder is lost */
+    bool gains_key;       /* sales are plain events in the first schema */
+    uint32_t first_rules; /* older ones switch to the newest under load */
+    bool has_laggard;     /* the last shard misses the key and the switch until the faults end */
     uint32_t n_keys, history_days, jump_days;
     uint32_t book_block_bytes, book_bytes_max;
     uint32_t wipe;         /* of 1000 */
@@ -551,14 +550,6 @@ struct plan {                      /* the seed's choices */
     uint32_t deadline_ms; /* of requests */
     uint32_t coalesce_ms;
 };
-
-/* True: it once found a bug (main.c), so it must go on playing the same run. */
-bool seed_is_kept(uint64_t seed);
-/* The same for all kept seeds from before imports, whatever their rules. */
-bool seed_is_before_imports(uint64_t seed);
-bool seed_is_before_programmes(uint64_t seed);
-bool seed_is_before_automations(uint64_t seed);
-bool seed_is_before_slow_nodes(uint64_t seed);
 
 struct world {
     uint64_t seed;
@@ -634,7 +625,7 @@ struct world {
         uint64_t unlinks, frees, displaced, erases, relinks, rebirths, replays, spends, shorts,
             old_ids, discards;
         uint64_t corrections, refunds, voids, reunions, partings, blocks, retirements, too_old,
-            too_large, switches, debts;
+            too_large, late_keys, switches, missed_switches, debts;
         uint64_t undos, second_undos, closed, undone_events, late_rows, parted, emptied, released,
             cut_devices, spares, spare_sales, spare_openings, stale_absorbs, retried_links,
             returned, previews, second_imports, undone_restores;
@@ -862,8 +853,7 @@ void till_open(struct world *w);
 void till_note(struct world *w, uint32_t shard, const struct message *m, const struct command *c,
                const struct reply *r);
 /* The message may become a spare; an undo takes it away; its spare counts for this person. */
-void till_keep_spare(struct world *w, uint32_t shard, const struct message *m,
-                     const struct command *c);
+void till_keep_spare(struct world *w, uint32_t shard, const struct message *m);
 void till_take_back(struct world *w, uint32_t message);
 void till_count_spare(struct world *w, const struct message *m, const struct ghost *g);
 /* Is its record retired there, or may the book be full? */

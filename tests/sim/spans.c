@@ -88,7 +88,7 @@ static void check_span(struct world *w, struct archive *a, const struct archive_
         ends[s] = b.copies[s].at.index;
         if (logged_at(w, s, ends[s])->clock_ms > span->from_ms || !begins ||
             model_slot(&w->shards[s], ends[s]) < begins)
-            world_fail(w, "s%zu: a listed time is before its copy or its rules (B5)", s);
+            world_fail(w, "s%zu: a listed time is before its copy or its schema (B5)", s);
         rc = archive_get_copy(a, &b, (shard_id)s, NULL, NULL, &err);
     }
     if (rc != ERR_OK || find_forks(w, a, &b, ends, &err) != ERR_OK ||

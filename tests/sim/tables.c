@@ -192,9 +192,10 @@ static bool is_count(uint32_t number)
     return number % 3 == 0;
 }
 
+/* The model knows only the tables of the first schema. */
 static int table_of(const struct world *w, uint32_t number)
 {
-    return w->plan.has_sales && number % 2 ? GOODS : CITIES;
+    return w->plan.has_sales && !w->plan.gains_key && number % 2 ? GOODS : CITIES;
 }
 
 void tables_visit(struct world *w)

@@ -9,7 +9,6 @@
 #include "wishes.h"
 
 #include <base/hash.h>
-#include <cluster/rules.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -228,22 +227,19 @@ static void follow_retirements(struct world *w, const struct ghost *g, const str
 static bool has_outlived(const struct world *w, const struct sheet *s)
 {
     int32_t today = (int32_t)(world_wall(w) / MSEC_PER_DAY);
-    bool has_data = false, is_extended = false;
-    msec_t reversed = s->place.ts; /* from rules 18, it waits for its refunds and voids */
+    bool has_data = false;
+    msec_t reversed = s->place.ts; /* it waits for its refunds and voids */
 
     for (size_t i = 0; i < s->n; i++) {
         const struct version *v = &s->versions[i].v;
-        msec_t ts = v->is_extended && !(v->flags & VERSION_IS_REFUND) ? v->updated / 1000 : v->ts;
+        msec_t ts = v->flags & VERSION_IS_REFUND ? v->ts : v->updated / 1000;
         has_data = has_data || !(v->flags & VERSION_IS_RETIRED);
         if (!(v->flags & (VERSION_IS_REFUND | VERSION_IS_VOID)))
             continue;
-        is_extended = is_extended || v->is_extended;
         reversed = ts > reversed ? ts : reversed;
     }
     return has_data && s->received + GRACE_DAYS < today &&
-           (is_extended ? reversed : s->place.ts) / MSEC_PER_DAY + w->plan.history_days +
-                   SCHEMAS_MAX + 1 <
-               today;
+           reversed / MSEC_PER_DAY + w->plan.history_days + SCHEMAS_MAX + 1 < today;
 }
 
 bool till_is_retired(struct world *w)
@@ -275,18 +271,8 @@ struct visit {
     bool is_spare;
 };
 
-/* A router may hear of new rules after the shard. */
-static bool is_extended(const struct world *w, const struct command *c)
-{
-    struct record_message r;
-
-    return w->plan.first_rules >= RULES_PROGRAMME ||
-           (record_message_decode(c->record, &r) && r.version.is_extended);
-}
-
-/* The schema before the switch knows no key and no lines. */
-static const struct sale *as_read(struct world *w, uint32_t shard, const struct sale *s,
-                                  const struct command *c)
+/* The first schema of some seeds knows no key and no lines. */
+static const struct sale *as_read(struct world *w, uint32_t shard, const struct sale *s)
 {
     const struct schema *schema = machine_schema(w->shards[shard].machine);
     struct sale *read = world_alloc(w, sizeof *read);
@@ -297,8 +283,7 @@ static const struct sale *as_read(struct world *w, uint32_t shard, const struct 
         return read;
     }
     *read = *s;
-    read->is_extended = is_extended(w, c);
-    if (read->is_extended && s->refund && s->updated && !sale_is_dated(s))
+    if (s->refund && s->updated && !sale_is_dated(s))
         read->ts = s->updated;
     if (w->plan.has_programme && !(s->says.earned[COINS] && s->says.earned[MILES]))
         read->edition = 1 + schema_event_by_name(schema, bytes_of_str("sale"))->history_days -
@@ -459,15 +444,14 @@ static void count(struct world *w, uint32_t shard, const struct visit *v)
     w->seen.earnings += s->edition && !s->refund && !s->is_void;
     w->seen.exchanges += s->refund == SALE_EXCHANGE;
     w->seen.voids += s->is_void;
-    w->seen.switches += w->plan.switches_rules && s->key;
+    w->seen.late_keys += w->plan.gains_key && s->key;
 }
 
 /* --- undos --- */
 
-void till_keep_spare(struct world *w, uint32_t shard, const struct message *m,
-                     const struct command *c)
+void till_keep_spare(struct world *w, uint32_t shard, const struct message *m)
 {
-    w->till->spares[m - w->messages] = as_read(w, shard, m->sale, c);
+    w->till->spares[m - w->messages] = as_read(w, shard, m->sale);
 }
 
 void till_take_back(struct world *w, uint32_t message)
@@ -536,7 +520,7 @@ static const struct sale *note_answer(struct world *w, uint32_t shard, const str
                                       const struct command *c, const struct reply *r)
 {
     struct visit v = {
-        .message = m, .sale = as_read(w, shard, m->sale, c), .person = ghost_find(w, r->profile)};
+        .message = m, .sale = as_read(w, shard, m->sale), .person = ghost_find(w, r->profile)};
 
     look_up(w, &v);
     if (r->status == REPLY_SHORT)

@@ -141,8 +141,7 @@ static void note_counted(struct world *w, const struct message *m, const struct 
     c->waits_under = NULL;
 }
 
-static void note_duplicate(struct world *w, uint32_t shard, const struct message *m,
-                           const struct command *command)
+static void note_duplicate(struct world *w, uint32_t shard, const struct message *m)
 {
     struct copy *c = &w->undos->copies[m - w->messages];
 
@@ -156,7 +155,7 @@ static void note_duplicate(struct world *w, uint32_t shard, const struct message
     c->waits_since = w->commands;
     const struct ghost *g = c->waits_under ? ghost_find(w, c->waits_under->holder) : NULL;
     if (m->sale)
-        till_keep_spare(w, shard, m, command);
+        till_keep_spare(w, shard, m);
     if (m->cash) /* its spare withholds an opening balance, as it would without the import */
         c->may_know |= bit(m->ids[0]) | (g ? g->ever : 0);
     world_trace(w, "m%td of import %u is a duplicate", m - w->messages, m->import);
@@ -596,7 +595,7 @@ void undos_before_holders(struct world *w, uint32_t shard, const struct message 
     follow_discard(w, c, r);
     relinks_note(w, shard, m, c, r);
     if (m && r->status == REPLY_DUP) {
-        note_duplicate(w, shard, m, c);
+        note_duplicate(w, shard, m);
     } else if (m) {
         note_counted(w, m, ghost_find(w, r->profile));
         check_opening(w, m, ghost_find(w, r->profile));

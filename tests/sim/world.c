@@ -366,7 +366,7 @@ static bool has_state(const struct world *w, uint8_t state)
 static bool is_all_acked(const struct world *w)
 {
     for (uint32_t i = 0; i < w->plan.n_messages; i++) {
-        if (!w->messages[i].acked && !imports_is_held(w, &w->messages[i]))
+        if (!w->messages[i].acked && !imports_is_held(&w->messages[i]))
             return false;
     }
     return operator_is_done(w);
