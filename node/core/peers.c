@@ -319,7 +319,8 @@ static bool refuse_release(struct peers *p, const struct mail *m)
 
 bool peers_admit(struct peers *p, node_id node)
 {
-    if (p->members.rules >= RULES_SERVED)
+    /* A forming node has no replicas yet, and a founder's messages may overtake its hello. */
+    if (p->members.rules >= RULES_SERVED || p->members.state == MEMBERS_FORMING)
         return true;
     const struct member *sender = members_find(&p->members, node);
     return sender && sender->newest_rules >= RULES_SERVED;
