@@ -20,7 +20,7 @@ static void save_journals(struct process *p, const struct mail *m)
  * of the state is valid. One that is behind must be rebuilt from the profiles.
  * @log index_save_failed: The index file could not be written. The next start rebuilds it. Action:
  * Free space. */
-static bool save_index(struct process *p, const struct mail *m)
+static enum error_code save_index(struct process *p, const struct mail *m)
 {
     struct error err;
     struct shard_folder f = shard_folder_of(p, m->shard);
@@ -30,10 +30,10 @@ static bool save_index(struct process *p, const struct mail *m)
     if (rc != ERR_OK && rc != ERR_BUSY) /* it can be made again from the profiles */
         log_event(p->log, LOG_LEVEL_WARN, "index_save_failed", "shard=%u text=\"%s\"", m->shard,
                   err.msg);
-    return rc == ERR_OK;
+    return rc;
 }
 
-bool index_jobs_save(struct process *p, const struct mail *m)
+enum error_code index_jobs_save(struct process *p, const struct mail *m)
 {
     save_journals(p, m);
     return save_index(p, m);

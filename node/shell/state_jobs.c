@@ -52,7 +52,7 @@ static enum error_code write_checkpoint(struct process *p, const struct mail *m)
 void state_jobs_checkpoint(struct process *p, struct mail *m)
 {
     usec_t began = clock_mono_us();
-    m->flag = index_jobs_save(p, m);
+    m->index_code = index_jobs_save(p, m);
     m->code = write_checkpoint(p, m);
     heap_trim_soon();
     if (m->code == ERR_OK)

@@ -204,7 +204,7 @@ bool jobs_are_members_saved(const struct sim_node *n)
 static void checkpoint(struct hosted *h, struct mail *m)
 {
     m->code = store_write_frozen(m->state->store, NULL);
-    m->flag = h->world->healed || world_chance(h->world, 950);
+    m->index_code = h->world->healed || world_chance(h->world, 950) ? ERR_OK : ERR_DISK_FULL;
     image_move(&h->saved, &h->live.frozen);
     h->world->seen.checkpoints++;
 }

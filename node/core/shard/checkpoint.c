@@ -57,7 +57,7 @@ void checkpoint_written(struct checkpoint *c, const struct mail *job)
     c->phase = job->code == ERR_OK ? CHECKPOINT_WRITTEN : CHECKPOINT_FAILED;
     if (job->code != ERR_OK)
         g->turn->board->no_room_ms = g->turn->now;
-    c->is_index_saved = job->flag;
+    c->index_code = job->index_code;
     c->retry_ms = g->turn->now + RETRY_MS;
     /* The log has everything. A follower would never be done, since entries keep coming. */
     c->is_last = g->turn->stopping_ms && (job->code != ERR_OK || !group_is_alone(g));

@@ -19,12 +19,13 @@ enum checkpoint_phase {
 struct checkpoint {
     struct applier *applier;
     enum checkpoint_phase phase;
+    /* Of the last one. ERR_BUSY: the index was being rebuilt, so it was not saved. */
+    enum error_code index_code;
     uint64_t begun, done;   /* so many */
     uint64_t wanted;        /* one begins as long as `begun` is less */
     uint64_t hurried;       /* they are written at full speed as long as `done` is less */
     uint64_t frozen_bytes;  /* of the memtable that is being written */
     bool wants_whole_index; /* of the next one, see state_freeze */
-    bool is_index_saved;    /* by the last one */
     bool is_behind;         /* half a memtable has filled during the last one */
     bool has_ended_replay;  /* one has begun without a backlog */
     bool is_last;           /* the node stops: no other one begins */

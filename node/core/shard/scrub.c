@@ -116,7 +116,11 @@ static void await_checkpoint(struct scrub *k)
 {
     if (k->checkpoint->done < k->awaited)
         return;
-    if (!k->checkpoint->is_index_saved) {
+    if (k->checkpoint->index_code == ERR_BUSY) {
+        scrub_abandon(k);
+        return;
+    }
+    if (k->checkpoint->index_code != ERR_OK) {
         fail(k);
         return;
     }

@@ -131,6 +131,7 @@ static void do_job(struct rig_node *n, struct mail *m)
         return;
     m->code = n->results[m->kind];
     m->flag = true;
+    m->index_code = n->index_code;
     m->work_us = n->work_us;
     if (m->kind == MAIL_OPEN && m->code == ERR_OK)
         open_replica(n, m);

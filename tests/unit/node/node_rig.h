@@ -23,6 +23,7 @@ struct rig_node {
     bool is_stalled[RIG_LOOPS_MAX];      /* the loop takes no turns */
     bool holds[MAIL_FATAL];              /* jobs of these kinds wait in `held` */
     enum error_code results[MAIL_FATAL]; /* of checkpoints and scrub jobs */
+    enum error_code index_code;          /* of checkpoints */
     usec_t work_us;                      /* that each job reports */
     struct mails held;
     struct buf log;        /* of shard 0 and its child: each entry as u64 index and a text */

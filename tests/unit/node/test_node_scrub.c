@@ -115,6 +115,32 @@ static void test_scrub_is_late_and_goes_on_after_a_failed_fold(void **state)
     end_failures(50000);
 }
 
+static bool is_late_without_saved_index(enum error_code code)
+{
+    open_node();
+    erased = node->states[3]->machine;
+    node->states[3]->erased_at = node->states[3]->applied;
+    node->index_code = code;
+    rig_run(3000);
+    assert_int_equal(rig_status(1, 3).scrubbed, 0);
+    const bool is_late = rig_status(1, 3).is_scrub_late;
+    node->index_code = ERR_OK;
+    end_failures(50000);
+    return is_late;
+}
+
+static void test_scrub_is_late_after_a_failed_save_of_the_index(void **state)
+{
+    (void)state;
+    assert_true(is_late_without_saved_index(ERR_DISK_FULL));
+}
+
+static void test_scrub_waits_for_an_index_that_is_being_rebuilt(void **state)
+{
+    (void)state;
+    assert_false(is_late_without_saved_index(ERR_BUSY));
+}
+
 static void test_scrub_saves_the_index_until_no_row_file_is_stale(void **state)
 {
     (void)state;
@@ -297,6 +323,8 @@ int main(void)
         cmocka_unit_test_teardown(test_urgent_scrub_claims_the_files_until_they_are_gone,
                                   rig_close),
         cmocka_unit_test_teardown(test_scrub_is_late_and_goes_on_after_a_failed_fold, rig_close),
+        cmocka_unit_test_teardown(test_scrub_is_late_after_a_failed_save_of_the_index, rig_close),
+        cmocka_unit_test_teardown(test_scrub_waits_for_an_index_that_is_being_rebuilt, rig_close),
         cmocka_unit_test_teardown(test_scrub_saves_the_index_until_no_row_file_is_stale, rig_close),
         cmocka_unit_test_teardown(test_stop_does_not_wait_for_readers, rig_close),
         cmocka_unit_test_teardown(test_failed_folds_pause_and_leave_the_turn_to_all_shards,

@@ -52,7 +52,7 @@ enum mail_kind {
 
     /* effects.work: jobs, in any order. */
     MAIL_APPLY, /* state (lent), committed, flag (it may wait): state_apply_all → code, error */
-    MAIL_CHECKPOINT, /* state; number: 1 if it is behind → flag: index saved; code: DISK_FULL */
+    MAIL_CHECKPOINT, /* state; number: 1 if it is behind → index_code; code: DISK_FULL */
     MAIL_FOLD,   /* state: store_fold_step; number: 1 if a scrub waits → code: any but CORRUPT;
                     flag: it is done */
     MAIL_RETIRE, /* state: store_retire → code: BUSY */
@@ -120,7 +120,7 @@ struct mail {
     uint16_t age_ms; /* of the state that a query sees; 0: the leader's */
     bool flag;
     bool yields; /* APPLY, FOLD: it is background work (yield.h) */
-    enum error_code code;
+    enum error_code code, index_code;
     uint32_t rate_kb; /* KiB a second, for all of the node's fetches that have a rate; 0: any */
     uint64_t number;
     size_t n;
