@@ -48,7 +48,7 @@ void config_read_consents(struct config_node n, struct cluster_config *c)
         return;
     }
     struct config_names names = config_names_of(n.doc, NAME_CONSENT, total);
-    s->programme_key = "a schema with the key 'consents'";
+    schema_needs(s, RULES_PROGRAMME);
     s->consents = config_doc_alloc(n.doc, total + 1, sizeof *s->consents);
     for (size_t i = 0; s->consents && i < config_count(n); i++)
         read_purpose(config_pair_key(n, i), config_pair_value(n, i), &names, s);

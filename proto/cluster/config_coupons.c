@@ -5,7 +5,8 @@
 #include <cluster/coupon.h>
 #include <cluster/earn_where.h>
 
-/* @keys traits[].coupon: Only [stored ones](docs/releases/models-of-0.5.md#coupons-on-counters) work.
+/* @keys traits[].coupon: Only [stored ones](docs/releases/models-of-0.5.md#coupons-on-counters)
+ * work.
  * @key event (any message): Only this event may spend the coupon.
  * @key where: A condition on that event's fields, as in an earning rule.
  * @key value: A positive number that is shown with the coupon. oneid computes no prices.
@@ -83,7 +84,7 @@ static void read_coupon(struct config_node traits, size_t i, struct schema *s)
     c->stock = config_int(config_get(n, "stock"), 0, COUPON_NUMBER_MAX, -1);
     t->coupon = c;
     s->has_coupons = true;
-    s->loyalty_key = "a schema with the key 'coupon'";
+    s->has_loyalty = true;
 }
 
 void config_read_coupons(struct config_node traits, struct cluster_config *c)

@@ -344,19 +344,20 @@ static void read_rules(struct config_node n, struct schema *s, struct schema_eve
     if (!config_list(n, "rule", 0, EARN_RULES_MAX))
         return;
     struct schema_earn *rules = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *rules);
-    s->programme_key = "a schema with the key 'earn'";
+    schema_needs(s, RULES_PROGRAMME);
     if (config_count(n) > RULES_BEFORE_ACCOUNT_MAX)
-        s->account_key = "an event with more than 32 earning rules";
+        schema_needs(s, RULES_ACCOUNT);
     e->earn = rules;
     for (size_t i = 0; rules && i < config_count(n); i++) {
         struct schema_earn rule = {.basis = EARN_FIXED};
         if (!read_rule(config_item(n, i), s, e, &rule))
             return;
-        s->has_first_key |= config_exists(config_get(config_item(n, i), "first"));
+        if (config_exists(config_get(config_item(n, i), "first")))
+            schema_needs(s, RULES_RUNS);
         if (needs_bonus_rules(&rule))
-            s->loyalty_key = "an earning rule with 'per', 'days', 'weekdays', 'if' or 'once'";
+            s->has_loyalty = true;
         if (rule.gift || rule.at_least || rule.n_cards > 0)
-            s->account_key = "an earning rule with 'coupon', 'grant', 'card' or 'at_least'";
+            schema_needs(s, RULES_ACCOUNT);
         s->needs_coupons |= rule.gift && rule.gift->kind == GIFT_COUPON;
         s->needs_grants |= rule.gift && rule.gift->kind != GIFT_COUPON;
         rule.id = id_of_rule(config_item(n, i), e, &rule);

@@ -178,7 +178,7 @@ static void read_key(struct events_reading *r, struct config_node n, struct sche
     static const char *const RESERVED[] = {"updated", "void", "refund", "original", NULL};
     struct config_node key = config_get(n, "key");
     if (config_is_list(key)) {
-        r->schema->programme_key = "a schema with a list as 'key'";
+        schema_needs(r->schema, RULES_PROGRAMME);
         key = read_scopes(key, e);
     }
     const char *name = config_name(key);
@@ -214,7 +214,7 @@ static void read_charges(struct events_reading *r, struct config_node n, struct 
     const struct schema_field *amount = schema_field_by_name(e, bytes_of_str("amount"));
     if (!config_list(n, "field", 0, EVENT_FIELDS_MAX - 1) || !config_doc_ok(n.doc))
         return;
-    r->schema->programme_key = "a schema with the key 'charges'";
+    schema_needs(r->schema, RULES_PROGRAMME);
     if (!amount || !amount->is_money)
         config_fail(n, CODED(schema_charges_need_amount,
                              "expected the field 'amount: money' too: charges are a part of it"));
@@ -287,7 +287,8 @@ static void read_event(struct events_reading *r, struct config_node key, struct 
     read_history(r, n, e);
     e->is_searched = config_read_search(n, NAME_EVENT, e->key != 0, r->schema);
     e->is_passive = config_bool(config_get(n, "passive"), false);
-    r->schema->has_passive_key |= config_exists(config_get(n, "passive"));
+    if (config_exists(config_get(n, "passive")))
+        schema_needs(r->schema, RULES_WITHDRAWALS);
     read_charges(r, config_get(n, "charges"), e);
     config_read_inherit(config_get(n, "inherit"), r->schema, e);
     if (config_exists(config_get(n, "lines")))
@@ -366,6 +367,6 @@ void config_read_events(struct config_node n, struct cluster_config *c)
     }
     for (size_t i = 0; s->events && i < s->n_events; i++) {
         if (schema_n_indexed(&s->events[i]) > EVENT_FIELDS_FORMER_MAX)
-            s->tables_key = "an event with more than 8 numbers and enums";
+            schema_needs(s, RULES_TABLES);
     }
 }

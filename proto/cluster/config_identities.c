@@ -206,7 +206,7 @@ static void read_walk_in(struct config_node item, struct schema_namespace *ns, s
     struct config_node n = config_get(item, "walk_in");
     if (!config_exists(n))
         return;
-    s->tables_key = "a schema with the key 'walk_in'";
+    schema_needs(s, RULES_TABLES);
     ns->is_walk_in = config_bool(n, false);
     s->has_walk_ins |= ns->is_walk_in;
     if (ns->is_walk_in && ns->keeps_newest) {
@@ -222,7 +222,8 @@ static void read_walk_in(struct config_node item, struct schema_namespace *ns, s
 static void read_opt_out(struct config_node item, struct schema_namespace *ns, struct schema *s)
 {
     struct config_node n = config_get(item, "shared_opt_out");
-    s->has_opt_out_key |= config_exists(n);
+    if (config_exists(n))
+        schema_needs(s, RULES_CAMPAIGNS);
     ns->shares_opt_out = config_bool(n, false);
     if (ns->shares_opt_out && ns->normalize != NORMALIZE_PHONE)
         config_fail(n, CODED(opt_out_needs_phone, "expected 'normalize: phone' beside it"));

@@ -57,5 +57,5 @@ void config_read_inherit(struct config_node n, struct schema *s, struct schema_e
     for (size_t i = 0; i < rule->n; i++)
         rule->pairs[i] = read_pair(config_pair_key(fields, i), config_pair_value(fields, i), s, e);
     e->inherit = rule;
-    s->loyalty_key = "a schema with the key 'inherit'";
+    s->has_loyalty = true;
 }

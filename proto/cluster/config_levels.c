@@ -187,10 +187,10 @@ static void read_rules(struct config_node n, struct config_names *names, struct 
     bool rolls = is_rolling(keep), keeps = rolls || config_bool(keep, false);
     bool has_others = config_exists(given) || config_exists(paid) || config_exists(cards);
     if (rolls || config_exists(cards))
-        s->account_key = "a schema with 'keep: rolling' or 'cards'";
+        schema_needs(s, RULES_ACCOUNT);
     s->needs_grants |= rolls || config_exists(cards);
     if (config_exists(keep) || has_others)
-        s->loyalty_key = "a schema with kept, given or paid levels";
+        s->has_loyalty = true;
     struct level_rules *rules =
         keeps || has_others ? config_doc_alloc(n.doc, 1, sizeof *rules) : NULL;
     if (!rules)

@@ -9,7 +9,7 @@ bool config_read_search(struct config_node owner, enum name_kind kind, bool is_p
     struct config_node n = config_get(owner, "search");
     if (!config_exists(n))
         return false;
-    s->has_search_key = true;
+    schema_needs(s, RULES_SEARCH);
     if (kind == NAME_NAMESPACE)
         (void)config_choice(n, WAYS, 1, 0);
     else if (!config_bool(n, false))

@@ -164,7 +164,7 @@ void config_read_tables(struct config_node n, struct cluster_config *c)
     struct config_names names = config_names_of(n.doc, NAME_TABLE, config_count(n));
     struct schema_table *tables = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *tables);
     s->tables = tables;
-    s->tables_key = "a schema with the key 'tables'";
+    schema_needs(s, RULES_TABLES);
     for (size_t i = 0; tables && i < config_count(n); i++) {
         struct schema_table *t = &tables[s->n_tables++];
         t->name = config_name(config_pair_key(n, i));

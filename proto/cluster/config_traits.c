@@ -141,7 +141,7 @@ static struct schema_expiry read_expiry(struct config_node n, struct schema *s)
         return e;
     struct config_node days = config_get(n, "days");
     if (config_exists(days) && config_count(n) == 1) {
-        s->loyalty_key = "a schema with an expiry in 'days'";
+        s->has_loyalty = true;
         return (struct schema_expiry){(uint32_t)config_int(days, 1, EXPIRY_MONTHS_MAX, 1),
                                       EXPIRY_IN_DAYS};
     }
@@ -184,12 +184,12 @@ static void read_pending(struct config_node n, struct schema_trait *t, struct sc
     struct config_node from = counter_key(n, t, "pending_from");
     t->waits_from_earned = config_choice(from, STARTS, 2, 0) == 1;
     if (config_exists(from))
-        s->loyalty_key = "a schema with the key 'pending_from'";
+        s->has_loyalty = true;
     if (config_exists(from) && !config_exists(days))
         config_fail(from, CODED(pending_from_needs_days, "expected 'pending_days' too"));
     if (!config_exists(days))
         return;
-    s->programme_key = "a schema with the key 'pending_days'";
+    schema_needs(s, RULES_PROGRAMME);
     t->pending_days = (uint32_t)config_int(days, 0, PENDING_DAYS_MAX, 0);
     s->has_pending = s->has_pending || t->pending_days > 0;
     uint32_t life = t->expires.months * (t->expires.at == EXPIRY_IN_DAYS ? 1 : SHORTEST_MONTH);
@@ -204,7 +204,7 @@ static void read_birthday(struct config_node n, struct schema_trait *t, struct s
 {
     if (!config_exists(n))
         return;
-    s->programme_key = "a schema with the key 'birthday'";
+    schema_needs(s, RULES_PROGRAMME);
     t->is_birthday = config_bool(n, false);
     if (t->type != TRAIT_DATE && config_doc_ok(n.doc))
         config_fail(

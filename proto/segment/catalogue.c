@@ -199,38 +199,6 @@ enum error_code catalogue_check_measure(const struct catalogue *c, const struct 
     return check(c, NULL, m, err);
 }
 
-static enum error_code require_forms(uint32_t rules, const struct expr *e, const struct measure *m,
-                                     struct error *err)
-{
-    const char *feature = rules < RULES_CAMPAIGNS ? measure_campaigns_feature(e, m) : NULL;
-    if (feature)
-        return rules_require(rules, RULES_CAMPAIGNS, feature, err);
-    feature = rules < RULES_TABLES ? measure_tables_feature(e, m) : NULL;
-    if (feature)
-        return rules_require(rules, RULES_TABLES, feature, err);
-    feature = rules < RULES_RUNS ? measure_runs_feature(e, m) : NULL;
-    if (feature)
-        return rules_require(rules, RULES_RUNS, feature, err);
-    feature = rules < RULES_PROGRAMME ? measure_programme_feature(e, m) : NULL;
-    return feature ? rules_require(rules, RULES_PROGRAMME, feature, err) : ERR_OK;
-}
-
-enum error_code catalogue_require_measure_rules(uint32_t rules, const struct measure *m,
-                                                struct error *err)
-{
-    return require_forms(rules, NULL, m, err);
-}
-
-enum error_code catalogue_require_rules(uint32_t rules, const struct expr *e, struct error *err)
-{
-    if (require_forms(rules, e, NULL, err) != ERR_OK)
-        return ERR_CONFLICT;
-    return expr_is_new(e)
-               ? rules_require(rules, RULES_MEASURES,
-                               CODED(word_measure_expression, "an expression with measures"), err)
-               : ERR_OK;
-}
-
 /* --- digests --- */
 
 /* Hashes the texts of all referenced definitions, recursively. The depth and node limits of

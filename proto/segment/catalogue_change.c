@@ -87,7 +87,8 @@ static enum error_code check_kept(const struct catalogue *next, const struct seg
             return ERR_OK;
     }
     if (segment_error(now, &why) != ERR_OK ||
-        (now->expr && catalogue_require_rules(next->rules, now->expr, &why) != ERR_OK))
+        (now->expr &&
+         rules_require(next->rules, expr_least_rules(now->expr), "it", &why) != ERR_OK))
         return refuse_unfit(now, why.msg, is_of_schema, err);
     if (was->uses.names == now->uses.names)
         return ERR_OK;
@@ -282,8 +283,9 @@ static enum error_code check_parsed(const struct catalogue *c, const struct segm
             s->error.msg);
     if (segment_code(s) != ERR_OK)
         return segment_error(s, err);
-    enum error_code rc = s->is_trait ? catalogue_require_measure_rules(c->rules, s->measure, err)
-                                     : catalogue_require_rules(c->rules, s->expr, err);
+    const uint32_t least =
+        s->is_trait ? measure_least_rules(s->measure) : expr_least_rules(s->expr);
+    enum error_code rc = rules_require(c->rules, least, "the expression", err);
     return rc == ERR_OK ? check_references(c, s, err) : rc;
 }
 
@@ -340,8 +342,7 @@ enum error_code catalogue_define_trait(struct catalogue *c, struct bytes name, s
                                        const struct schema *schema, struct catalogue **out,
                                        struct error *err)
 {
-    enum error_code rc = rules_require(c->rules, RULES_MEASURES,
-                                       CODED(word_a_computed_trait, "a computed trait"), err);
+    enum error_code rc = rules_require(c->rules, RULES_MEASURES, "a computed trait", err);
     return rc == ERR_OK
                ? define(c, &(struct catalogue_row){name, text, true, {0}}, schema, out, err)
                : rc;
@@ -499,8 +500,7 @@ enum error_code catalogue_take_built_in(struct catalogue *c, enum built_in kind,
 
 enum error_code catalogue_take_steps(struct catalogue *c, struct catalogue **out, struct error *err)
 {
-    if (rules_require(c->rules, RULES_AUTOMATIONS, CODED(word_an_automation, "an automation"),
-                      err) != ERR_OK)
+    if (rules_require(c->rules, RULES_AUTOMATIONS, "an automation", err) != ERR_OK)
         return ERR_CONFLICT;
     return catalogue_take_built_in(c, BUILT_IN_STEP, out, err);
 }
@@ -535,9 +535,7 @@ enum error_code catalogue_set_automation(struct catalogue *c, struct bytes field
     if (is_new && count_automations(c) >= catalogue_automations_max(c->rules))
         return error_set(
             err, ERR_TOO_LARGE,
-            c->rules < RULES_CAMPAIGNS
-                ? CODED(too_many_automations, "there are %d automations already: drop one first")
-                : CODED(end_an_automation, "there are %d automations already: end one first"),
+            CODED(end_an_automation, "there are %d automations already: end one first"),
             (int)catalogue_automations_max(c->rules));
     struct catalogue *base = NULL;
     enum error_code rc = catalogue_take_steps(c, &base, err);

@@ -131,7 +131,7 @@ static bool term_of_events(const struct measure_events *e, struct expr *out)
            (e->period.kind == PERIOD_KEPT || out->window_days);
 }
 
-bool term_of_measure(const struct measure *m, struct expr *out)
+static bool term_of_measure(const struct measure *m, struct expr *out)
 {
     *out = (struct expr){.column = m->column, .lo = INT64_MIN, .hi = INT64_MAX};
     if (m->kind == MEASURE_EVENTS)

@@ -126,7 +126,6 @@ enum error_code measure_parse(struct bytes text, const struct expr_scope *scope,
 {
     struct parser p = {.schema = scope->schema, .scope = scope, .arena = arena, .err = err};
     struct measure *m = NULL;
-    struct expr term;
     struct buf canonical = {0};
     *out = NULL;
     enum error_code rc = begin(&p, text);
@@ -138,7 +137,6 @@ enum error_code measure_parse(struct bytes text, const struct expr_scope *scope,
         rc = audit_measure(&p, &(struct audit){0}, m);
     if (rc)
         return parser_end(&p, rc);
-    m->is_new = p.is_new || !term_of_measure(m, &term);
     m->has_bare_keyword = p.has_bare_keyword;
     measure_format(m, &canonical);
     rc = check_canonical_size(&canonical, err);

@@ -26,7 +26,7 @@ struct parser {
     size_t n_terms;        /* terms, `where` conditions and measures so far */
     size_t depth;          /* open parentheses, `not`s, cases and number lists around the token */
     struct measure *spare; /* its memory is used again */
-    bool is_new;           /* expr_is_new */
+    bool is_new;           /* as in struct expr */
     bool has_bare_keyword; /* as in struct expr */
     bool has_null_advice;  /* the error says already how to write "no value" */
     bool takes_totals;     /* the text is a column of a report */
@@ -148,8 +148,6 @@ enum error_code parse_field_to_end(struct parser *p, struct expr_field *out);
 enum error_code parse_compared(struct parser *p, struct operand *o);
 /* A comparison with literals only. */
 enum error_code parse_field_comparison(struct parser *p, struct comparison *cmp);
-/* The term that compares this measure with literals, with open bounds; false if there is none. */
-bool term_of_measure(const struct measure *m, struct expr *out);
 /* Makes a first(EVENT) or last(EVENT) count by the second, and refuses any other measure. */
 enum error_code measure_to_time(struct parser *p, struct measure *m);
 /* The condition that a date is today or later. */

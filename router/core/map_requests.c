@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Libraries of earlier releases read only the plain form, and that of 0.2 no unknown task. */
+/* `Response.map` has the plain form, which knows no RESHAPE. */
 static void put_plain(struct cluster_map *map, struct buf *out)
 {
     for (struct node_task *t = map->tasks; t < map->tasks + map->n_tasks; t++)

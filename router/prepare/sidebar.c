@@ -75,8 +75,6 @@ static enum error_code check_tree(struct planning *p, const struct measure *m)
 {
     /* Permissions first, because they tell no hidden segment from a missing one. */
     enum error_code rc = permit_measure(&p->view, m, &p->err);
-    if (rc == ERR_OK)
-        rc = catalogue_require_measure_rules(p->rules->catalogue->rules, m, &p->err);
     return rc == ERR_OK ? catalogue_check_measure(p->rules->catalogue, m, &p->err) : rc;
 }
 

@@ -59,7 +59,7 @@ static void check_condition(struct bytes text, const struct expr_scope *scope, s
     check_tree(e, 1);
     expr_format(e, &once);
     REQUIRE(!expr_parse_in(buf_bytes(&once), scope, arena, &again, &err));
-    REQUIRE(expr_is_new(e) || !expr_is_new(again));
+    REQUIRE(e->is_new || !again->is_new);
     expr_format(again, &twice);
     REQUIRE(bytes_equal(buf_bytes(&once), buf_bytes(&twice)));
     expr_format_full(e, &full);

@@ -345,8 +345,7 @@ static enum error_code apply_change(struct machine *m, const Oneid__V1__Director
     if (old && (old->nonce == c->nonce || old->first_nonce == c->nonce))
         return ERR_OK;
     if (c->kind == DIRECTORY_TEMPLATE &&
-        rules_require(machine_rules(m), RULES_CAMPAIGNS, CODED(word_a_template, "a template"),
-                      err) != ERR_OK)
+        rules_require(machine_rules(m), RULES_CAMPAIGNS, "a template", err) != ERR_OK)
         return err->code;
     struct directory_head h = get_head(m);
     Oneid__V1__DirectoryEntry e = changed(m, &h, live, c);

@@ -125,6 +125,20 @@ void schema_take_grants(struct machine *m, const struct command *c, struct arena
 
 /* --- the command --- */
 
+static uint32_t least_rules(const struct cluster_config *c)
+{
+    const struct schema *s = &c->schema;
+    const uint32_t flagged = s->has_rated                                      ? RULES_ACCOUNT
+                             : s->has_loyalty                                  ? RULES_LOYALTY
+                             : s->has_paid_key                                 ? RULES_PAID
+                             : c->import_undo_days != IMPORT_UNDO_DAYS_DEFAULT ? RULES_IMPORTS
+                             : c->unreadable != UNREADABLE_UNSET               ? RULES_UNREADABLE
+                             : s->n_hashed > 0                                 ? RULES_HASHES
+                             : s->has_records                                  ? RULES_RECORDS
+                                                                               : RULES_OLDEST;
+    return flagged > s->least_rules ? flagged : s->least_rules;
+}
+
 /* `out`: the catalogue with the new schema; the current catalogue if the text is unchanged. */
 static enum error_code take(struct machine *m, const struct command *c, struct catalogue **out,
                             struct error *err)
@@ -143,34 +157,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
     enum error_code rc =
         catalogue_open_schema(m->catalogue, was ? was->number + 1 : 1, text, 0, &next, err);
     uint32_t rules = was ? machine_rules(m) : c->rules ? c->rules : RULES_OLDEST;
-    if (rc == ERR_OK && next->config->schema.has_records)
-        rc = rules_require(rules, RULES_RECORDS, "a schema with records, lines or a currency", err);
-    if (rc == ERR_OK && next->config->schema.n_hashed > 0)
-        rc = rules_require(rules, RULES_HASHES, "a schema with a hashed identity", err);
-    if (rc == ERR_OK && next->config->unreadable != UNREADABLE_UNSET)
-        rc = rules_require(rules, RULES_UNREADABLE, "a schema with the key 'unreadable'", err);
-    if (rc == ERR_OK && next->config->import_undo_days != IMPORT_UNDO_DAYS_DEFAULT)
-        rc = rules_require(rules, RULES_IMPORTS, "a schema that sets 'import_undo_days'", err);
-    if (rc == ERR_OK && next->config->schema.has_search_key)
-        rc = rules_require(rules, RULES_SEARCH, "a schema with the key 'search'", err);
-    if (rc == ERR_OK && next->config->schema.has_passive_key)
-        rc = rules_require(rules, RULES_WITHDRAWALS, "a schema with the key 'passive'", err);
-    if (rc == ERR_OK && next->config->schema.loyalty_key)
-        rc = rules_require(rules, RULES_LOYALTY, next->config->schema.loyalty_key, err);
-    if (rc == ERR_OK && next->config->schema.has_rated)
-        rc = rules_require(rules, RULES_ACCOUNT, "a schema with the key 'rated'", err);
-    if (rc == ERR_OK && next->config->schema.account_key)
-        rc = rules_require(rules, RULES_ACCOUNT, next->config->schema.account_key, err);
-    if (rc == ERR_OK && next->config->schema.tables_key)
-        rc = rules_require(rules, RULES_TABLES, next->config->schema.tables_key, err);
-    if (rc == ERR_OK && next->config->schema.has_opt_out_key)
-        rc = rules_require(rules, RULES_CAMPAIGNS, "a schema with the key 'shared_opt_out'", err);
-    if (rc == ERR_OK && next->config->schema.has_paid_key)
-        rc = rules_require(rules, RULES_PAID, "a schema with 'spread', 'carry' or 'entries'", err);
-    if (rc == ERR_OK && next->config->schema.has_first_key)
-        rc = rules_require(rules, RULES_RUNS, "an earning rule with the key 'first'", err);
-    if (rc == ERR_OK && next->config->schema.programme_key)
-        rc = rules_require(rules, RULES_PROGRAMME, next->config->schema.programme_key, err);
+    if (rc == ERR_OK)
+        rc = rules_require(rules, least_rules(next->config), "the schema", err);
     if (rc == ERR_OK)
         rc = old_models_check(rules, was ? &was->config->schema : NULL, &next->config->schema, err);
     if (rc == ERR_OK && rules >= RULES_ACCOUNT)

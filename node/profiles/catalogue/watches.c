@@ -155,7 +155,7 @@ static enum error_code check_names(const struct machine *m, const struct command
         struct measure *field;
         code = measure_parse_watched(c->fields[i], &scope, &arena, &field, err);
         if (code == ERR_OK)
-            code = catalogue_require_measure_rules(machine_rules(m), field, err);
+            code = rules_require(machine_rules(m), measure_least_rules(field), "the field", err);
         if (code == ERR_OK && !is_name(field))
             code = error_set(
                 err, ERR_INVALID,

@@ -68,7 +68,7 @@ static bool inherits_later_value(struct machine *m, const struct effect_event *e
 {
     const struct version *v = &e->record->version;
     const struct schema_event *event =
-        m->o.schema->loyalty_key ? schema_event_by_id(m->o.schema, e->record->event) : NULL;
+        m->o.schema->has_loyalty ? schema_event_by_id(m->o.schema, e->record->event) : NULL;
     const struct inherit *rule = event ? event->inherit : NULL;
     struct record_value room[RECORD_VALUES_MAX];
     struct record_values named = {0};
@@ -146,7 +146,7 @@ uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct prof
         doubts |= doubt_bit(DOUBT_TAKEN_BACK);
     if (m->o.schema->n_consents > 0 && repeats_lifted_no(m->o.schema, p->view, c->facts))
         doubts |= doubt_bit(DOUBT_REPEATED_NO);
-    if (m->o.schema->loyalty_key && bonuses_missed_facts(m, c, p, facts))
+    if (m->o.schema->has_loyalty && bonuses_missed_facts(m, c, p, facts))
         doubts |= doubt_bit(DOUBT_LATE);
     return doubts;
 }
@@ -597,7 +597,7 @@ static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
         doubts |= doubt_if(is_late(m, e, &plan->now.versions[0].v), DOUBT_LATE);
     }
     doubts |= doubt_if(lacks_order(m, plan), DOUBT_UNMATCHED);
-    doubts |= doubt_if(m->o.schema->loyalty_key && bonuses_are_late(plan), DOUBT_LATE);
+    doubts |= doubt_if(m->o.schema->has_loyalty && bonuses_are_late(plan), DOUBT_LATE);
     doubts |= doubt_if(spends_before_opening(m, e), DOUBT_OLD_SPEND);
     doubts |= doubt_if(refunds_across_opening(m, e), DOUBT_OLD_REFUND);
     return doubts | doubt_if(earns_before_opening(m, e), DOUBT_EARNED_BEFORE_OPENING);

@@ -1,5 +1,5 @@
 /* The answers of a stamp to `if`, `once: year` and `pending_from: earned`, and their doubts. Only a
- * schema with a `loyalty_key` asks for them. */
+ * schema that `has_loyalty` asks for them. */
 #ifndef PROFILES_BONUSES_H
 #define PROFILES_BONUSES_H
 

@@ -317,10 +317,10 @@ static void stamp_version(struct machine *m, const struct profile *p, const stru
                               c->facts);
     if (is_walk_in)
         v->stamp = stamp_as_walk_in(m, v);
-    if (m->o.schema->loyalty_key && v->is_extended)
+    if (m->o.schema->has_loyalty && v->is_extended)
         v->stamp = bonuses_stamp(m, plan, v, view, c->facts);
     v->takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
-    if (was || m->o.schema->loyalty_key)
+    if (was || m->o.schema->has_loyalty)
         v->inherited = inherited_make(m, s, was, view, c->facts);
     if (m->o.schema->has_rated)
         v->stamp = inherited_note_named(m, s);

@@ -123,7 +123,7 @@ static void test_each_new_key_needs_the_rules(void **state)
                                       TRAIT("type: counter, pending_days: 0")};
     for (size_t i = 0; i <= COUNT(NEW); i++) {
         struct schema_version *v = stored(i < COUNT(NEW) ? NEW[i] : ORDER("key: no"));
-        assert_int_equal(v->config->schema.programme_key != NULL, i < COUNT(NEW));
+        assert_int_equal(v->config->schema.least_rules == RULES_PROGRAMME, i < COUNT(NEW));
         schema_version_drop(v);
     }
 }

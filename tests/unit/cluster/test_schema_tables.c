@@ -46,9 +46,9 @@ static void test_copies_of_a_field_are_bound_with_it(void **state)
     const struct schema_table *shops = schema_trait_by_name(s, bytes_of_str("store"))->table;
     assert_string_equal(shops->columns[TABLE_NAME_COLUMN].name, "name");
     assert_string_equal(shops->lon->name, "lon");
-    assert_true(shops->is_copied && s->has_copied_tables && s->tables_key);
+    assert_true(shops->is_copied && s->has_copied_tables && s->least_rules == RULES_TABLES);
     assert_false(schema_table_by_name(s, bytes_of_str("related"))->is_copied);
-    assert_null(schema_version_schema(bare)->tables_key);
+    assert_true(schema_version_schema(bare)->least_rules < RULES_TABLES);
     assert_false(schema_changes_index(schema_version_schema(bare), s, true));
     assert_false(schema_changes_index(s, schema_version_schema(bare), true));
     schema_version_drop(v);

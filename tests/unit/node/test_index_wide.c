@@ -277,7 +277,7 @@ static void test_each_of_16_numbers_is_kept_or_lacking(void **state)
     struct rig *r = begin(state, NUMBERS);
     char *folder = tempdir_make(), text[256];
     const char *path = tempdir_path(folder, "index");
-    assert_non_null(r->schema->tables_key);
+    assert_int_equal(r->schema->least_rules, RULES_TABLES);
     for (one_id member = 1; member <= 17; member++) {
         add_numbers(r, member);
         if (member >= 15)

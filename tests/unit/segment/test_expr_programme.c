@@ -152,8 +152,7 @@ static void test_the_functions_of_runs_wait_for_their_rules(void **state)
     for (size_t i = 0; i < sizeof TEXTS / sizeof *TEXTS; i++) {
         struct expr *e = NULL;
         assert_int_equal(expr_parse_in(bytes_of_str(TEXTS[i]), &scope, &arena, &e, &err), ERR_OK);
-        assert_int_equal(catalogue_require_rules(RULES_RUNS - 1, e, &err), ERR_CONFLICT);
-        assert_int_equal(catalogue_require_rules(RULES_RUNS, e, &err), ERR_OK);
+        assert_int_equal(expr_least_rules(e), RULES_RUNS);
     }
 }
 
@@ -163,8 +162,7 @@ static void test_a_window_after_an_event_waits_for_its_rules(void **state)
     const struct bytes text = bytes_of_str("count(order, after first(order) + 7d) > 0");
     struct expr *e = NULL;
     assert_int_equal(expr_parse_in(text, &scope, &arena, &e, &err), ERR_OK);
-    assert_int_equal(catalogue_require_rules(RULES_CAMPAIGNS - 1, e, &err), ERR_CONFLICT);
-    assert_int_equal(catalogue_require_rules(RULES_CAMPAIGNS, e, &err), ERR_OK);
+    assert_int_equal(expr_least_rules(e), RULES_CAMPAIGNS);
 }
 
 static void test_days_since_a_birthday_rise_until_the_next(void **state)
@@ -234,12 +232,11 @@ static void test_a_field_may_be_a_bare_keyword(void **state)
     struct expr *e;
     (void)state;
     assert_string_equal(parsed("top(order.channel)")->events.field->name, "channel");
-    assert_non_null(measure_programme_feature(NULL, parsed("top(order.channel)")));
-    assert_null(measure_programme_feature(NULL, parsed("top(order.\"channel\")")));
+    assert_int_equal(measure_least_rules(parsed("top(order.channel)")), RULES_PROGRAMME);
+    assert_int_equal(measure_least_rules(parsed("top(order.\"channel\")")), RULES_OLDEST);
     struct bytes text = bytes_of_str("channel(app) and count(order where channel = app, 9d) > 0");
     assert_int_equal(expr_parse_in(text, &scope, &arena, &e, &err), ERR_OK);
-    assert_int_equal(catalogue_require_rules(17, e, &err), ERR_CONFLICT);
-    assert_int_equal(catalogue_require_rules(18, e, &err), ERR_OK);
+    assert_int_equal(expr_least_rules(e), 18);
     text = bytes_of_str("count(order where level = a, 9d) > 0");
     assert_int_equal(expr_parse_in(text, &scope, &arena, &e, &err), ERR_SYNTAX);
 }

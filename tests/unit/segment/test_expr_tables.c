@@ -230,12 +230,8 @@ static void test_like_waits_for_its_rules(void **state)
     (void)state;
     static const char *const texts[] = {"city like \"a*\"", "days(view where page like \"a*\")",
                                         "count(view where page like \"a*\") > 0"};
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        const struct measure *m = parsed(texts[i]);
-        assert_int_equal(catalogue_require_measure_rules(RULES_TABLES, m, &err), ERR_OK);
-        assert_refused(catalogue_require_measure_rules(RULES_TABLES - 1, m, &err), texts[i],
-                       "like");
-    }
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        assert_int_equal(measure_least_rules(parsed(texts[i])), RULES_TABLES);
 }
 
 static bool is_like_by_definition(const char *text, const char *pattern)

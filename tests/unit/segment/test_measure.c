@@ -76,7 +76,7 @@ static void check_canonical(struct measures_scope *s, const char *const (*cases)
     for (size_t i = 0; i < n; i++) {
         const char *canonical = cases[i][cases[i][1] != NULL];
         const struct expr *e = condition(s, cases[i][0]);
-        if (expr_is_new(e) != is_new)
+        if (e->is_new != is_new)
             fail_msg("%s: is %s", cases[i][0], is_new ? "old" : "new");
         expr_format(e, &text);
         assert_string_equal(taken(), canonical);
@@ -145,7 +145,7 @@ static void test_weeks_own_windows_and_ranks_need_new_rules(void **state)
     check_canonical(&plain, cases, N_OF(cases), true);
     check_canonical(&awkward, cases, N_OF(cases), true);
     for (size_t i = 0; i < N_OF(cases); i++)
-        assert_non_null(measure_programme_feature(condition(&plain, cases[i][0]), NULL));
+        assert_true(expr_least_rules(condition(&plain, cases[i][0])) >= RULES_PROGRAMME);
 }
 
 static void test_a_window_after_an_event_takes_no_other_form(void **state)
@@ -161,7 +161,8 @@ static void test_a_window_after_an_event_takes_no_other_form(void **state)
         {"count(order, after first(order) + 99999d)", "the retention of event 'order'"}};
     static struct measures_scope s;
     assert_int_equal(measures_open(&s, YAML, &err), ERR_OK);
-    assert_null(measure_campaigns_feature(NULL, measure(&s, "count(order, after..after + 7d)")));
+    assert_int_equal(measure_least_rules(measure(&s, "count(order, after..after + 7d)")),
+                     RULES_PROGRAMME);
     for (size_t i = 0; i < N_OF(cases); i++) {
         struct measure *m;
         assert_int_not_equal(measure_parse(bytes_of_str(cases[i][0]), &s.scope, &s.arena, &m, &err),
@@ -180,8 +181,9 @@ static void test_their_words_stay_free_as_names(void **state)
         "  call: {fields: {line: enum}, lines: {sku: enum}, metrics: [count], keep_days: 9}\n");
     static struct measures_scope s;
     assert_int_equal(measures_open(&s, YAML, &err), ERR_OK);
-    assert_null(measure_programme_feature(
-        condition(&s, "this_week > month_of and median > 1 and city = last_week"), NULL));
+    assert_int_equal(
+        expr_least_rules(condition(&s, "this_week > month_of and median > 1 and city = last_week")),
+        RULES_MEASURES);
     assert_int_equal(measure(&s, "first(call.line)")->type, AS_DATE);
     assert_int_equal(measure(&s, "count(call, this_week)")->events.period.kind, PERIOD_WEEK);
     assert_int_equal(measure(&s, "count(call, this_week..month_of)")->events.period.kind,
@@ -323,42 +325,38 @@ static void test_measures_have_types(void **state)
     static const struct {
         const char *text;
         enum measure_type type;
-        bool is_new;
         const char *canonical;
     } cases[] = {
-        {"city", AS_TEXT, false, NULL},
-        {"level", AS_TEXT, false, NULL},
-        {"count(order where shop = \"a\", 30d)", AS_WHOLE, false, NULL},
-        {"sum(order.line.amount)", AS_DECIMAL, false, NULL},
-        {"expiring(points, next_month)", AS_WHOLE, false, NULL},
-        {"first(order)", AS_DATE, false, NULL},
-        {"first(order, 30d)", AS_DATE, true, NULL},
-        {"count(order, today)", AS_WHOLE, true, "count(order, 1d)"},
-        {"(city)", AS_TEXT, true, "city"},
-        {"net", AS_DECIMAL, true, NULL},
-        {"tag(a) or points >= 1", AS_TRUTH, true, NULL},
-        {"points * growth - abs(growth)", AS_WHOLE, true, NULL},
-        {"points / 1", AS_DECIMAL, true, NULL},
-        {"floor(score)", AS_WHOLE, true, NULL},
-        {"greatest(points, score)", AS_DECIMAL, true, NULL},
-        {"birth - birth", AS_WHOLE, true, NULL},
-        {"points + birth", AS_DATE, true, NULL},
-        {"case tag(a): \"points\", else other", AS_TEXT, true,
-         "case tag(a): \"points\", else \"other\""},
-        {"case tag(a): today, else none", AS_TEXT, true, "case tag(a): \"today\", else \"none\""},
-        {"case tag(a): (city), else \"city\"", AS_TEXT, true, NULL},
-        {"case tag(a): points, else 0.5", AS_DECIMAL, true, "case tag(a): (points), else 0.5"},
-        {"case tag(a): points, else growth", AS_WHOLE, true,
-         "case tag(a): (points), else (growth)"},
-        {"case tag(a): (net), else none", AS_DECIMAL, true, NULL},
-        {"case tag(a): today, else birth + 1", AS_DATE, true,
-         "case tag(a): 0d ago, else birth + 1"},
-        {"case loyal: tag(a)", AS_TRUTH, true, "case loyal = true: (tag(a))"},
+        {"city", AS_TEXT, NULL},
+        {"level", AS_TEXT, NULL},
+        {"count(order where shop = \"a\", 30d)", AS_WHOLE, NULL},
+        {"sum(order.line.amount)", AS_DECIMAL, NULL},
+        {"expiring(points, next_month)", AS_WHOLE, NULL},
+        {"first(order)", AS_DATE, NULL},
+        {"first(order, 30d)", AS_DATE, NULL},
+        {"count(order, today)", AS_WHOLE, "count(order, 1d)"},
+        {"(city)", AS_TEXT, "city"},
+        {"net", AS_DECIMAL, NULL},
+        {"tag(a) or points >= 1", AS_TRUTH, NULL},
+        {"points * growth - abs(growth)", AS_WHOLE, NULL},
+        {"points / 1", AS_DECIMAL, NULL},
+        {"floor(score)", AS_WHOLE, NULL},
+        {"greatest(points, score)", AS_DECIMAL, NULL},
+        {"birth - birth", AS_WHOLE, NULL},
+        {"points + birth", AS_DATE, NULL},
+        {"case tag(a): \"points\", else other", AS_TEXT, "case tag(a): \"points\", else \"other\""},
+        {"case tag(a): today, else none", AS_TEXT, "case tag(a): \"today\", else \"none\""},
+        {"case tag(a): (city), else \"city\"", AS_TEXT, NULL},
+        {"case tag(a): points, else 0.5", AS_DECIMAL, "case tag(a): (points), else 0.5"},
+        {"case tag(a): points, else growth", AS_WHOLE, "case tag(a): (points), else (growth)"},
+        {"case tag(a): (net), else none", AS_DECIMAL, NULL},
+        {"case tag(a): today, else birth + 1", AS_DATE, "case tag(a): 0d ago, else birth + 1"},
+        {"case loyal: tag(a)", AS_TRUTH, "case loyal = true: (tag(a))"},
     };
     for (size_t i = 0; i < N_OF(cases); i++) {
         const struct measure *m = measure(&plain, cases[i].text);
-        if (m->type != cases[i].type || measure_is_new(m) != cases[i].is_new)
-            fail_msg("%s: type %d, new %d", cases[i].text, m->type, m->is_new);
+        if (m->type != cases[i].type)
+            fail_msg("%s: type %d", cases[i].text, m->type);
         measure_format(m, &text);
         assert_string_equal(taken(), cases[i].canonical ? cases[i].canonical : cases[i].text);
     }

@@ -38,9 +38,6 @@ export async function readTitles(signal?: AbortSignal): Promise<void> {
   await readKinds(signal).catch(() => undefined);
 }
 
-export const kindTitle = (kinds: Kind[] | undefined, name: string): string =>
-  kinds?.find((kind) => kind.name === name)?.definition.title ?? name;
-
 export const canBeGiven = ({ ended, definition: { valid } }: Kind): boolean =>
   !ended && (valid.until ?? format.today()) >= format.today();
 

@@ -9,6 +9,7 @@
 #include <base/arena.h>
 #include <base/bytes.h>
 #include <base/decimal.h>
+#include <cluster/rules.h>
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -353,36 +354,35 @@ struct schema {
     size_t n_levels;
     struct schema_consent *consents; /* as in the file */
     size_t n_consents;
-    const char *programme_key; /* a key in use that needs RULES_PROGRAMME; NULL: none */
-    const char *currency;      /* of all money, such as "CNY"; NULL: none is named */
+    const char *currency; /* of all money, such as "CNY"; NULL: none is named */
     struct schema_rate *rates;
     size_t n_rates;
-    bool has_records;   /* it uses a key of the cluster file that needs RULES_RECORDS */
-    bool has_first_key; /* in an earning rule, also as `false`; it needs RULES_RUNS */
-    bool has_pending;   /* a counter has pending_days */
-    uint32_t tags_max;  /* tags a profile may hold */
+    bool has_records;  /* it uses a key of the cluster file that needs RULES_RECORDS */
+    bool has_pending;  /* a counter has pending_days */
+    uint32_t tags_max; /* tags a profile may hold */
     /* Sources that number their own events; a trailing * matches any suffix. */
     struct bytes *own_message_ids;
     size_t n_own_message_ids;
     /* Filled by schema_seal; while NULL, look-ups scan. */
     const struct schema_entry *namespace_index, *trait_index, *event_index;
-    uint32_t n_searched;  /* namespaces, traits and events */
-    bool has_search_key;  /* also as `false`; it needs RULES_SEARCH */
-    bool has_passive_key; /* likewise RULES_WITHDRAWALS */
-    bool has_paid_key;    /* `spread`, `carry` or `entries`; likewise RULES_PAID */
-    bool has_rated;       /* an event is; that needs RULES_ACCOUNT */
+    uint32_t n_searched; /* namespaces, traits and events */
+    bool has_paid_key;   /* `spread`, `carry` or `entries`; they need RULES_PAID */
+    bool has_rated;      /* an event is; that needs RULES_ACCOUNT */
     bool has_coupons;
-    const char *loyalty_key;               /* as `programme_key`, for RULES_LOYALTY */
-    const char *account_key;               /* likewise, for RULES_ACCOUNT */
+    bool has_loyalty;                      /* it uses a key that needs RULES_LOYALTY */
     bool needs_grants, needs_coupons;      /* a key of its text needs that built-in event */
     const struct level_rules *level_rules; /* NULL: the balance of `level_by` alone decides */
     const struct schema_table *tables;     /* as in the file */
     size_t n_tables;
     bool has_copied_tables;
-    bool has_walk_ins;      /* a namespace has */
-    const char *tables_key; /* as `programme_key`, for RULES_TABLES */
-    bool has_opt_out_key;   /* `shared_opt_out`, also as `false`; it needs RULES_CAMPAIGNS */
+    bool has_walk_ins;    /* a namespace has */
+    uint32_t least_rules; /* for its keys that have no flag above; 0: any */
 };
+
+static inline void schema_needs(struct schema *s, uint32_t rules)
+{
+    s->least_rules = rules > s->least_rules ? rules : s->least_rules;
+}
 
 /* Is it the event of the steps of automations, or of campaigns? `e` may be NULL. */
 static inline bool schema_is_of_steps(const struct schema *s, const struct schema_event *e)

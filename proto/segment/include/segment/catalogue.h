@@ -117,11 +117,6 @@ enum error_code catalogue_check_measure(const struct catalogue *c, const struct 
 /* A hash of its text and of all definitions it refers to, directly or indirectly. */
 uint64_t catalogue_digest(const struct catalogue *c, const struct expr *e);
 uint64_t catalogue_digest_measure(const struct catalogue *c, const struct measure *m);
-/* ERR_CONFLICT: the expression has a form that `rules` lack, so that some nodes may not know it. */
-enum error_code catalogue_require_rules(uint32_t rules, const struct expr *e, struct error *err);
-/* The same for a measure, where `rules` are at least RULES_MEASURES. */
-enum error_code catalogue_require_measure_rules(uint32_t rules, const struct measure *m,
-                                                struct error *err);
 
 /* --- changes: a new catalogue with the next version; `c` stays as it is ---
  *

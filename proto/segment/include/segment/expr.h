@@ -98,7 +98,7 @@ struct expr {
     bool negate;
     bool is_next_month;    /* EXPR_EXPIRING without window_days; false: this month */
     bool is_pending;       /* EXPR_EXPIRING: pending(), which has no period */
-    bool is_new;           /* only in the root: expr_is_new */
+    bool is_new;           /* only in the root: the text needs RULES_MEASURES */
     bool has_bare_keyword; /* only in the root: a field is named by an unquoted keyword */
     struct expr **children;
     size_t n_children;
@@ -171,11 +171,5 @@ void expr_format(const struct expr *e, struct buf *out);
 /* The same with computed traits written out, so that it parses without them and means the same. The
  * text may exceed SEGMENT_TEXT_MAX. */
 void expr_format_full(const struct expr *e, struct buf *out);
-
-/* Does the text that was parsed into `e` need RULES_MEASURES? An older node cannot read it. */
-static inline bool expr_is_new(const struct expr *e)
-{
-    return e->is_new;
-}
 
 #endif

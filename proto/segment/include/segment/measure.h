@@ -112,7 +112,6 @@ struct measure {
     enum measure_kind kind;
     enum measure_type type;
     uint32_t column;       /* where it begins, from 1 */
-    bool is_new;           /* only in the root: measure_is_new */
     bool has_bare_keyword; /* as in struct expr */
     bool is_of_birthday;   /* a function of a date, whose operand is measure_is_birthday */
     const struct measure **operands;
@@ -141,22 +140,10 @@ bool measure_equal(const struct measure *a, const struct measure *b);
 /* The same without the ends of a PERIOD_OWN. */
 bool measure_events_equal(const struct measure_events *a, const struct measure_events *b);
 
-/* Does the text that was parsed into `m` need RULES_MEASURES? An older node exports only a trait,
- * the level, and the count, sum, expiring, first and last that its conditions have. */
-static inline bool measure_is_new(const struct measure *m)
-{
-    return m->is_new;
-}
-
-/* The first form in `e`, or in `m` if that is NULL, that needs rules 18; NULL: none.
- * It leaves out consent() and pending(), which no schema of older rules lets parse. */
-const char *measure_programme_feature(const struct expr *e, const struct measure *m);
-/* The same for RULES_RUNS. */
-const char *measure_runs_feature(const struct expr *e, const struct measure *m);
-/* The same for RULES_TABLES. It leaves out joins, which need a schema with tables. */
-const char *measure_tables_feature(const struct expr *e, const struct measure *m);
-/* The same for RULES_CAMPAIGNS. */
-const char *measure_campaigns_feature(const struct expr *e, const struct measure *m);
+/* The oldest rules under which a shard takes the parsed text. They leave out the forms that need a
+ * schema of newer rules, such as consent() and joins. */
+uint32_t expr_least_rules(const struct expr *e);
+uint32_t measure_least_rules(const struct measure *m);
 
 /* Can its value be a reserved number (base/birthday.h)? The parser puts solar() around such a
  * measure wherever dates are compared, ordered or added. */

@@ -64,12 +64,6 @@ static inline bool period_splits_at_today(const struct schema_event *e)
     return e->reversal == REVERSAL_UNUSED || e->reversal == REVERSAL_EXPIRED;
 }
 
-/* Does it need RULES_SALES? */
-static inline bool period_needs_sales(const struct period *p)
-{
-    return p->kind >= PERIOD_WEEK;
-}
-
 /* The first day of the week, month, quarter or year that has `day`, of the years 1 to 9999. */
 int32_t period_first_day(enum period_kind kind, int32_t day);
 

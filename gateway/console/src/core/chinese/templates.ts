@@ -53,5 +53,4 @@ export const TEMPLATES: Record<string, string> = {
   offer_never_fits: '优惠券“$1”的名称需要 $2 个字，但变量“$3”最多只能有 $4 个；请缩短名称，或在服务商允许时提高字数上限（max）',
   numbers_out_of_order: '腾讯云把第一个变量填入 {1}，请按 1、2、3 的顺序排列编号变量',
   values_out_of_order: '腾讯云按顺序填入变量，请按正文中的顺序排列变量，且每个只用一次',
-  word_a_template: '消息模板',
 };
