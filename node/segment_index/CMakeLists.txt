@@ -11,8 +11,8 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
     PARTS data query measure report watch file
     SOURCES index.c
             data/apply.c data/changes.c data/channels.c data/column.c data/combos.c data/core.c data/dict.c
-            data/dict_packed.c data/digest.c
-            data/expiry.c data/facets.c data/gate.c data/ids.c data/mem.c data/memory.c data/metric.c
+            data/dict_packed.c
+            data/expiry.c data/facets.c data/gate.c data/ids.c data/mem.c data/metric.c
             data/metric_saved.c data/metric_totals.c data/metric_unused.c data/narrow.c data/recency.c data/refill.c
             data/joined.c data/pairs.c data/set.c data/sparse.c
             file/changes_file.c file/checkpoint.c file/draft.c file/fileio.c file/load.c file/recency_file.c

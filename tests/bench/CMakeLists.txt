@@ -1,6 +1,6 @@
 # Measurements, not tests: every build compiles them, and tests/bench/run runs them.
 add_executable(index_bench index_bench.c index_bench_files.c)
-target_link_libraries(index_bench PRIVATE oneid_warnings oneid_test_support oneid_segment_index oneid_segment oneid_cluster Threads::Threads)
+target_link_libraries(index_bench PRIVATE oneid_warnings oneid_probes oneid_test_support oneid_segment_index oneid_segment oneid_cluster Threads::Threads)
 
 # The measuring clients. A peer's client is built only if its library is installed (tools/packages bench).
 add_library(oneid_bench_common STATIC clients/common.c clients/pace.c)
@@ -17,7 +17,7 @@ target_link_libraries(billion_bench PRIVATE oneid_warnings oneid_bench_common on
     oneid_report oneid_segment_wire)
 
 add_executable(aggregates_bench aggregates_bench.c)
-target_link_libraries(aggregates_bench PRIVATE oneid_warnings oneid_bench_common oneid_test_support oneid_segment_index oneid_segment oneid_cluster)
+target_link_libraries(aggregates_bench PRIVATE oneid_warnings oneid_probes oneid_bench_common oneid_test_support oneid_segment_index oneid_segment oneid_cluster)
 
 add_executable(measures_bench measures_bench.c)
 target_link_libraries(measures_bench PRIVATE oneid_warnings oneid_bench_common oneid_segment_index oneid_segment oneid_cluster)

@@ -3,6 +3,7 @@
  * them while events arrive. It prints CPU times of its thread, as JSON rows of the benchmark. */
 #include "common.h"
 
+#include <index_probes.h>
 #include <base/rng.h>
 #include <cluster/config.h>
 #include <cluster/rules.h>

@@ -7,6 +7,7 @@
  * little. Saving, loading and the changes beside readers use wall-clock time. */
 #include "index_bench.h"
 
+#include <index_probes.h>
 #include <segment_index/report.h>
 
 #include <retail_yaml.h>

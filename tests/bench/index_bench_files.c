@@ -1,6 +1,7 @@
 /* The rows of index_bench about saving and loading. */
 #include "index_bench.h"
 
+#include <index_probes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -13,7 +13,7 @@ add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c hosts.c j
 target_include_directories(sim PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS> ${PROJECT_SOURCE_DIR}/node/core/shard
     ${PROJECT_SOURCE_DIR}/node/raft ${PROJECT_SOURCE_DIR}/node/shell ${PROJECT_SOURCE_DIR}/router/watch)
 set_source_files_properties(lanes.c PROPERTIES INCLUDE_DIRECTORIES ${PROJECT_SOURCE_DIR}/router/core)
-target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica
+target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica oneid_probes
     oneid_archive_inside oneid_follow oneid_restore oneid_offline oneid_node_core oneid_raft oneid_router_core oneid_watch oneid_count oneid_segment_index oneid_profiles oneid_store oneid_proto
     oneid_segment_wire oneid_cluster oneid_base PkgConfig::RAFT)
 # See wrap.h.

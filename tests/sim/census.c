@@ -1,5 +1,6 @@
 #include "census.h"
 
+#include <machine_probes.h>
 #include <base/alloc.h>
 #include <proto/facts.h>
 

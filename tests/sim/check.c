@@ -1,5 +1,6 @@
 #include "wishes.h"
 
+#include <machine_probes.h>
 #include <proto/facts.h>
 #include <record.h>
 

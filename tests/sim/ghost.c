@@ -3,6 +3,7 @@
 #include "imports.h"
 #include "wishes.h"
 
+#include <machine_probes.h>
 #include <base/hash.h>
 #include <marks.h>
 

@@ -7,6 +7,7 @@
 #include "tables.h"
 #include "undos.h"
 
+#include <index_probes.h>
 #include <base/hash.h>
 #include <cluster/schema_version.h>
 #include <segment/catalogue.h>

@@ -13,3 +13,10 @@ target_link_libraries(oneid_fake_replica PRIVATE oneid_warnings oneid_test_relax
 add_library(oneid_test_witness OBJECT witness.c)
 target_link_libraries(oneid_test_witness PRIVATE oneid_warnings)
 target_compile_definitions(oneid_test_witness PRIVATE _GNU_SOURCE) # program_invocation_short_name
+
+add_library(oneid_probes STATIC index_digest.c index_memory.c machine_probes.c)
+target_include_directories(oneid_probes PUBLIC .)
+set_source_files_properties(index_digest.c index_memory.c
+    PROPERTIES INCLUDE_DIRECTORIES $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
+set_source_files_properties(machine_probes.c PROPERTIES INCLUDE_DIRECTORIES $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
+target_link_libraries(oneid_probes PRIVATE oneid_warnings oneid_profiles)

@@ -3,7 +3,6 @@
 #include "tables.h"
 
 #include <base/arena_must.h>
-#include <cluster/rules.h>
 #include <profiles/tables.h>
 
 enum { ROW_VERSION = 1, ANSWERS_KEPT = 1024, CHANGE_OVERHEAD = 24, ROW_OVERHEAD = 64 };

@@ -5,7 +5,6 @@
 #include "points.h"
 #include "undo.h"
 
-#include <cluster/rules.h>
 #include <proto/consent.h>
 #include <proto/imports.h>
 

@@ -10,7 +10,6 @@
 #include "stamp.h"
 #include "taken.h"
 
-#include <cluster/rules.h>
 #include <proto/earning.h>
 
 #include <assert.h>

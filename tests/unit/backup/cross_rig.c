@@ -1,5 +1,6 @@
 #include "cross_rig.h"
 
+#include <machine_probes.h>
 #include <cluster/rules.h>
 #include <prepare/hashes.h>
 #include <prepare/people.h>

@@ -3,6 +3,7 @@
  * ONEID_SIM_FIRST and ONEID_SIM_SEEDS choose other histories. */
 #include "cross_rig.h"
 
+#include <machine_probes.h>
 #include <base/rng.h>
 #include <cross/cross.h>
 

@@ -1,6 +1,7 @@
 /* The guards of offline/erased.h, one by one. People 1, 2 and 3 are on different shards. */
 #include "erased_steps.h"
 
+#include <machine_probes.h>
 #include <cluster/rules.h>
 #include <oneid/v1/cluster.pb-c.h>
 #include <oneid/v1/cross.pb-c.h>

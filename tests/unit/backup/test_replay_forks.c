@@ -2,6 +2,7 @@
 #include "archive_rig.h"
 #include "node/split_rig.h"
 
+#include <machine_probes.h>
 #include <cluster/rules.h>
 #include <cluster/split.h>
 #include <proto/generated.h>

@@ -3,6 +3,7 @@
 #include "node/imports_rig.h"
 #include "node/split_rig.h"
 
+#include <machine_probes.h>
 #include <base/hash.h>
 #include <cluster/rules.h>
 #include <offline/cross_check.h>

@@ -1,6 +1,7 @@
 #include "machine_rig.h"
 
 #include <retail_yaml.h>
+#include <index_probes.h>
 #include <base/hash.h>
 #include <cluster/schema_version.h>
 #include <cluster/rules.h>

@@ -1,5 +1,6 @@
 #include "index_rig.h"
 
+#include <index_probes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -4,6 +4,7 @@
 #include "watch_rig.h"
 
 #include <errno.h>
+#include <index_probes.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -2,6 +2,7 @@
 #include "match.h"
 #include "watch_rig.h"
 
+#include <index_probes.h>
 #include <effort.h>
 #include <lines_yaml.h>
 

@@ -1,6 +1,7 @@
 /* INDEX_NARROW: both sides of a fork in an index, its watches, its listings and its files. */
 #include "watch_rig.h"
 
+#include <index_probes.h>
 #include <cluster/split.h>
 
 /* Members 1 to 3 stay with the parent, and 9001 to 9003 go to the child. */

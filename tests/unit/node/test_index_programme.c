@@ -2,6 +2,7 @@
 #include "index_rig.h"
 #include "tempdir.h"
 
+#include <index_probes.h>
 #include <cluster/rules.h>
 
 #include <setjmp.h>

@@ -5,6 +5,7 @@
 #include "index_internal.h"
 #include "tempdir.h"
 
+#include <index_probes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

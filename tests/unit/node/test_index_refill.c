@@ -2,6 +2,8 @@
  * ends like one that never did. */
 #include "watch_rig.h"
 
+#include <index_probes.h>
+
 enum { PEOPLE = 60, DAYS = 4, ENTRIES = 80 };
 
 struct person {

@@ -2,6 +2,7 @@
 #include "metric_totals.h"
 #include "watch_rig.h"
 
+#include <index_probes.h>
 #include <cluster/rules.h>
 
 #include <glob.h>

@@ -1,6 +1,7 @@
 #include "index_rig.h"
 #include "tempdir.h"
 
+#include <index_probes.h>
 #include <segment_index/watch.h>
 
 #include <fcntl.h>

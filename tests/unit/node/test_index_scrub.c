@@ -1,6 +1,7 @@
 /* Erased members leave listings at once, and the saved index after a scrub. */
 #include "index_rig.h"
 
+#include <index_probes.h>
 #include <file_search.h>
 #include <tempdir.h>
 

@@ -1,5 +1,6 @@
 #include "machine_rig.h"
 
+#include <machine_probes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

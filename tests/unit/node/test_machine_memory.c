@@ -1,6 +1,7 @@
 /* Message ids: an event counts once for a person, in whatever form it comes. */
 #include "machine_rig.h"
 
+#include <machine_probes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -2,6 +2,7 @@
  * docs/internals/protocol.md names the guards; each that concerns merges has its test here. */
 #include "machine_rig.h"
 
+#include <machine_probes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

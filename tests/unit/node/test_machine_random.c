@@ -3,6 +3,7 @@
  * once. */
 #include "machine_rig.h"
 
+#include <machine_probes.h>
 #include <base/hash.h>
 #include <base/rng.h>
 

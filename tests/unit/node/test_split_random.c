@@ -3,6 +3,7 @@
 #include "saga_race.h"
 #include "split_rig.h"
 
+#include <machine_probes.h>
 #include <base/hash.h>
 #include <base/rng.h>
 #include <cluster/rules.h>

@@ -4,6 +4,8 @@
  * world. ONEID_SIM_SEEDS sets the number of stories. */
 #include "imports_rig.h"
 
+#include <index_probes.h>
+#include <machine_probes.h>
 #include <base/hash.h>
 #include <base/rng.h>
 

@@ -3,6 +3,7 @@
 #include "records_rig.h"
 #include "tempdir.h"
 
+#include <machine_probes.h>
 #include <base/rng.h>
 #include <cluster/rules.h>
 #include <segment/catalogue.h>

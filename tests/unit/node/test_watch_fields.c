@@ -4,6 +4,7 @@
 #include "records_rig.h"
 #include "tempdir.h"
 
+#include <index_probes.h>
 #include <base/hash.h>
 #include <base/rng.h>
 #include <cluster/rules.h>

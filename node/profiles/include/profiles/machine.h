@@ -158,28 +158,6 @@ void machine_rebuild(struct machine *m, machine_emit_cb emit, void *ctx);
 /* The same for one member, to the machine's own callback. */
 void machine_emit_member(struct machine *m, one_id member);
 
-/* For tests and the simulation: walks the state. Not for the hot path. */
-struct machine_profile {
-    one_id id;
-    enum {
-        PROFILE_LIVE = 1,
-        PROFILE_MERGING,
-        PROFILE_REDIRECT,
-        PROFILE_ERASING,
-        PROFILE_ERASED
-    } state;
-    uint32_t epoch;
-    one_id target;
-    const struct holder *ids;
-    size_t n_ids;
-    const one_id *absorbed;
-    size_t n_absorbed;
-    struct bytes view; /* join of its fragments, recomputed */
-};
-typedef void (*machine_profile_cb)(void *ctx, const struct machine_profile *p);
-void machine_each_profile(struct machine *m, struct arena *arena, machine_profile_cb cb, void *ctx);
-bool machine_index_entry(struct machine *m, struct identity i, one_id *profile, uint32_t *version);
-/* Whether the live or merging profile `p` remembers the message. */
-bool machine_has_message(struct machine *m, one_id p, struct bytes message_id);
+enum { PROFILE_LIVE = 1, PROFILE_MERGING, PROFILE_REDIRECT, PROFILE_ERASING, PROFILE_ERASED };
 
 #endif

@@ -1,4 +1,5 @@
 #include "index_internal.h"
+#include "index_probes.h"
 
 #include <base/hash.h>
 

@@ -1,4 +1,5 @@
 #include "index_internal.h"
+#include "index_probes.h"
 
 /* Breaks down the bytes that struct mem counts by walking the whole index. */
 
