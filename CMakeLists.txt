@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(oneid VERSION 0.7.0 LANGUAGES C)
 
 option(ONEID_PROGRAMS "build the servers and tools, not only liboneid" ${PROJECT_IS_TOP_LEVEL})
@@ -11,7 +11,7 @@ option(ONEID_WITNESS "let the programs report their crashes to the tests" OFF)
 set(ONEID_PROFILE "" CACHE STRING "generate or use a profile that guides the optimiser (gcc); see tools/packaging/guide")
 set(ONEID_SANITIZE "" CACHE STRING "sanitizers, as for -fsanitize=")
 
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)

@@ -21,7 +21,7 @@ for file; do
     expect "stack protector" __stack_chk_fail
     [ "$is_fortified" = 0 ] || expect _FORTIFY_SOURCE '__v?snprintf_chk'
     # Stack probes leave no symbol, but gcc records its options in the debug information.
-    if facts=$(readelf --string-dump=.debug_str "$file" 2>/dev/null | grep 'GNU C11.*-std=c11'); then
+    if facts=$(readelf --string-dump=.debug_str "$file" 2>/dev/null | grep 'GNU C2[3X] .*-std=c2[3x]'); then
         expect "stack clash protection" -fstack-clash-protection
     fi
 done
