@@ -31,8 +31,8 @@ add_custom_target(threaded_tests DEPENDS oneidctl oneid-gateway oneid-load oneid
 function(oneid_test)
     cmake_parse_arguments(T "THREADS" "NAME;TIMEOUT" "SOURCES;USES;LABELS" ${ARGN})
     add_executable(${T_NAME} ${T_SOURCES})
-    target_link_libraries(${T_NAME} PRIVATE oneid_warnings oneid_test_relaxed oneid_test_support oneid_probes
-        PkgConfig::CMOCKA ${T_USES})
+    target_link_libraries(${T_NAME} PRIVATE oneid_warnings oneid_test_relaxed oneid_test_support PkgConfig::CMOCKA ${T_USES}
+        oneid_probes) # last, because names in the node recur in the tools
     set_target_properties(${T_NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     if(ONEID_SANITIZE)
         target_compile_options(${T_NAME} PRIVATE -O0) # most of a test's own code runs only once
