@@ -232,15 +232,6 @@ static uint32_t strongest_of(const struct world *w, const struct record *r, id_s
     return IDS_MAX;
 }
 
-static bool has_move(const struct record *r, uint64_t digest, one_id to)
-{
-    for (size_t i = 0; i < r->n_moved; i++) {
-        if (r->moved[i].digest == digest && r->moved[i].to == to)
-            return true;
-    }
-    return false;
-}
-
 static void load_graph(struct world *w, struct ghost *g, const struct record *r)
 {
     uint8_t room[IDENTITY_DIGEST_SIZE];
@@ -262,8 +253,6 @@ static void load_graph(struct world *w, struct ghost *g, const struct record *r)
         uint32_t id = world_id_of(w, identity_of_digest(r->moved[i].digest, room));
         if (id == IDS_MAX || r->moved[i].is_earlier)
             continue;
-        if (g->moved_to[id] && !has_move(r, r->moved[i].digest, g->moved_to[id]))
-            w->left_twice |= UINT64_C(1) << id;
         g->moved_to[id] = r->moved[i].to;
     }
     g->strongest = strongest_of(w, r, ~(id_set)0);

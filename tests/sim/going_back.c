@@ -37,30 +37,22 @@ static bool may_lack_tombstones(const struct cut *c, const struct cut *end)
     return end->at_ms - c->at_ms >= MSEC_PER_DAY;
 }
 
-/* The limit of docs/internals/backup.md: before rules 20, a record keeps only the last move. */
-static bool has_left_twice(const struct world *w, uint32_t message)
-{
-    return w->left_twice >> w->messages[message].ids[0] & 1;
-}
-
 /* The trail of a freed identity may lead to its next owner. */
 static bool may_be_mistaken(const struct cut *c, const struct cut *end, uint32_t message)
 {
     const struct world *w = c->world;
     uint32_t id = w->messages[message].ids[0];
 
-    return (has_left_twice(w, message) || may_lack_tombstones(c, end)) &&
-           people_owner_of(w, message) != w->ids[id].digest;
+    return may_lack_tombstones(c, end) && people_owner_of(w, message) != w->ids[id].digest;
 }
 
-static void check_erased(const struct cut *c, const struct cut *end, bool has_warned,
-                         bool is_resent)
+static void check_erased(const struct cut *c, const struct cut *end, bool is_resent)
 {
     for (uint32_t k = 0; k < c->world->plan.n_messages; k++) {
         bool is_erased = cut_has(end, c->history->commits[k]) && cut_has_erased(end, k);
         if (!census_can_count(&c->world->messages[k]))
             continue;
-        if (is_erased && c->census->counted[k] > 0 && !(has_warned && has_left_twice(c->world, k)))
+        if (is_erased && c->census->counted[k] > 0)
             world_fail(c->world, "%s: m%u was erased later, and counts%s (B7)", c->name, k,
                        is_resent ? " when it is sent again" : "");
         if (!is_erased && cut_has(c, c->history->commits[k]) && c->history->n_turns[k] == 0 &&
@@ -87,12 +79,12 @@ static void go_back(struct cut *c, const struct cut *end)
     bool has_warned = repeat_erases(c, end);
     cut_take_census(c);
     if (!has_warned || !may_lack_tombstones(c, end))
-        check_erased(c, end, has_warned, false);
+        check_erased(c, end, false);
     if (has_warned || c->world->failed)
         return;
     resend_all(c->world, c->offline, codes);
     cut_take_census(c);
-    check_erased(c, end, false, true);
+    check_erased(c, end, true);
 }
 
 /* The archive ends during the erase, soon after it, or with the run. */

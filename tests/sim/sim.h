@@ -577,7 +577,6 @@ struct world {
     size_t n_heap, cap_heap;
     uint64_t n_events;
     struct universe_id ids[IDS_MAX];
-    id_set left_twice;        /* the same record */
     id_set of_namespace[4];   /* in the schema's order */
     id_set evidence[IDS_MAX]; /* others that an ABSORB or an unfinished copy has linked with it */
     struct model shards[SHARDS_MAX]; /* `n_shards`, and perhaps a child that has not forked */
