@@ -160,12 +160,14 @@ class LevelsTest(test_csv_shops.ShopTest):
         self.load(text)
         self.assertEqual(self.level("c1"), ("top", END))
 
-    def test_without_given_a_note_names_the_column(self):
+    def test_without_given_the_guess_takes_grants_and_a_note_names_a_skipped_column(self):
         self.cluster = Cluster(nodes=1, shards=1, schema=PLAIN).start()
         self.addCleanup(self.cluster.stop)
+        self.load(f"{HEAD}e1,金卡,{END}\ne2,普通会员,\n")
+        self.assertEqual([self.get(f"member:{member}").get("level") for member in ("e1", "e2")], ["gold", None])
         text = f"{HEAD}d1,金卡,\nd2,普通会员,\nd3,V2,\n"
-        self.assertIn("会员等级: skip  # to import these levels, write grant level", self.preview(text))
-        (note,) = self.load(text)["reconciliation"]["notes"]
+        mapping = "columns: {会员号: id member, 会员等级: skip, 等级有效期: skip}"
+        (note,) = self.load(text, mapping)["reconciliation"]["notes"]
         self.assertEqual((note["kind"], note["column"], note["rows"]), ("skipped_level", "会员等级", 2))
 
 

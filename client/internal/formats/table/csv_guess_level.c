@@ -48,12 +48,6 @@ static struct column column_of(const struct schema_trait *t, const char *part)
              : (struct column){.role = COLUMN_GRANT, .target = part};
 }
 
-/* For a schema that an earlier release could have, the guess stays, and a note offers grants. */
-static bool expects_grants(const struct schema *s)
-{
-    return s->level_rules && (s->level_rules->rolls || s->level_rules->n_cards > 0);
-}
-
 /* NULL: no level has such a label, or several have. */
 static const char *find_labelled(const struct schema *s, const json_t *labels, struct bytes word)
 {
@@ -76,8 +70,7 @@ static const char *find_labelled(const struct schema *s, const json_t *labels, s
 /* A list without levels may have the growth points that decided them in the old system. */
 static void note_growth(struct guess *g)
 {
-    const struct schema_trait *by = g->schema->level_by;
-    if (!expects_grants(g->schema) || guess_find_role(g, COLUMN_BALANCE, by->name))
+    if (guess_find_role(g, COLUMN_BALANCE, g->schema->level_by->name))
         return;
     for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
         if (csv_name_means(&p->name, "growth") && p->column.role == COLUMN_BALANCE)
@@ -89,6 +82,8 @@ static void note_growth(struct guess *g)
 
 void guess_levels(struct guess *g)
 {
+    if (g->schema->n_levels == 0)
+        return;
     const struct schema_trait *given = csv_level_trait(g->schema);
     /* An export's earned levels must not become given ones. */
     if (g->is_export &&
@@ -98,10 +93,6 @@ void guess_levels(struct guess *g)
     struct bytes words[WORDS_MAX];
     if (!p) {
         note_growth(g);
-        return;
-    }
-    if (!given && !expects_grants(g->schema)) {
-        p->note = CODED(levels_need_given, "to import these levels, write grant level");
         return;
     }
     p->column = column_of(given, "level");

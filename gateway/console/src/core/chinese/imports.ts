@@ -286,7 +286,6 @@ export const IMPORTS = {
   level_in_earlier_row: 'grant：另一行给了该会员更高的等级或更晚的有效期，以其为准；请为每位会员只保留一行',
   level_end_lost: '这不是有效的等级到期日；请填写日期，长期有效的等级请留空',
   level_cell_unclear: '没有这个会员等级，请指定它对应的等级',
-  levels_need_given: '如需导入这些等级，请将该列指定为会员等级',
   growth_gives_no_level: '等级不按这一项计算，导入后会员不会因此获得等级；请导入历史订单，或带有会员等级的列',
   levels_never_end: '未指定有效期列时，这些等级将长期有效',
   budget_nearly_spent: '预算仅剩 $1 积分（优惠券按张计），可能在全部发完之前自动暂停。',
