@@ -53,7 +53,7 @@ class CloudTest(RenderingTest):
         del self.api.others["StatefulSet", "shop-router"]
         self.assertEqual(self.claims(nodes=SSD), [("100Gi", "ssd"), ("20Gi", "ssd")])
 
-    def test_without_a_view_of_the_cluster_the_claims_and_settings_are_those_of_0_5(self):
+    def test_without_a_view_of_the_cluster_the_claims_are_those_of_0_5_and_consoles_train(self):
         def rendered(chart, *values):
             text = self.run_command(HELM, "template", "shop", chart, "--set", "image=oneid,nodes.storage.class=ssd",
                                     *(f"--set={value}" for value in values), env={"HOME": str(self.folder)}).stdout
@@ -63,8 +63,9 @@ class CloudTest(RenderingTest):
 
         former = self.chart_0_5()
         for values in [], ["routers.storage.size=25Gi"], ["routers.storage.class=slow"]:
-            self.assertEqual(rendered(CHART, *values), rendered(former, *values))
-        self.assertEqual([one["train"] for one in rendered(CHART, "gateways.config.train=true")[1]], [True, True])
+            self.assertEqual(rendered(CHART, *values)[0], rendered(former, *values)[0])
+        self.assertEqual([one["train"] for one in rendered(CHART)[1]], [True, True])
+        self.assertEqual([one["train"] for one in rendered(CHART, "gateways.config.train=false")[1]], [False, False])
 
     def test_servers_prefer_other_zones_unless_the_values_have_a_spread(self):
         key = "topologySpreadConstraints"

@@ -46,7 +46,7 @@ gateways:
   service: {type: ClusterIP, annotations: {}}
   proxies: []             # the addresses or subnets of your Ingress: a console believes their X-Forwarded-For
   resources: {requests: {cpu: 250m, memory: 256Mi}, limits: {memory: 2Gi}}
-  config: {console: true}                # plain HTTP, unless it has `tls`. A new installation adds `train: true` to a console
+  config: {console: true}                # plain HTTP, unless it has `tls`. A console gets `train: true`
   secrets: []
   pod: {}
 feeds:

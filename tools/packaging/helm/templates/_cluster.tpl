@@ -4,7 +4,7 @@
 {{ $.Release.Name }}-{{ index . 1 }}-{{ last . }}.{{ $.Release.Name }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
 {{- end }}
 
-{{/* Empty under `helm template` and Argo CD. They cannot tell a new release from one of 0.5, so they keep 0.5's defaults.
+{{/* Empty under `helm template` and Argo CD. They cannot see the installed claims, which Kubernetes cannot change.
      Helm itself must be allowed to list Secrets, and even an empty list is an answer. */}}
 {{- define "oneid.seesCluster" }}{{ if lookup "v1" "Secret" .Release.Namespace "" }}true{{ end }}{{ end }}
 
@@ -76,10 +76,6 @@
 {{/* The files of /etc/oneid. The schema stays text, because Helm would sort its keys. */}}
 {{- define "oneid.files" -}}
 {{- $own := dict "data" "/var/lib/oneid" "security" (dict "keys" "./keys" "allowed" "./trust/allowed") }}
-{{- /* A console without `roles` has an admin's key, so it can train. Pods of 0.5 refuse `train`, so an upgrade adds none, and `false` is left out. */}}
-{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace .Release.Name | dig "data" "cluster.yml" "" }}
-{{- $trains := contains " train: true" $installed }}
-{{- if not $installed }}{{ $trains = include "oneid.seesCluster" . }}{{ end }}
 {{- range $component, $port := dict "node" 7101 "router" 7001 "gateway" 7080 }}
   {{- $values := get $.Values (print $component "s") }}
   {{- $config := $values.config | default dict }}
@@ -99,9 +95,9 @@
       {{- /* With `user_header` a proxy can be any account, so such a console must list its own. */}}
       {{- if not $console.user_header }}{{ $_ := set $entry "console" (merge dict $console (pick $values "proxies")) }}{{ end }}
     {{- end }}
+    {{- /* A console without `roles` has an admin's key, so it can train. */}}
     {{- $isAdmin := and $entry.console (not (contains "\"roles\":" (toJson $entry.console))) }}
-    {{- if and $trains $isAdmin (not (hasKey $entry "train")) }}{{ $_ := set $entry "train" true }}{{ end }}
-    {{- if not $entry.train }}{{ $_ := unset $entry "train" }}{{ end }}
+    {{- if and $isAdmin (not (hasKey $entry "train")) }}{{ $_ := set $entry "train" true }}{{ end }}
     {{- $list = append $list $entry }}
   {{- end }}
   {{- if $list }}{{ $_ := set $own (print $component "s") $list }}{{ end }}
