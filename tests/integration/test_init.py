@@ -217,7 +217,9 @@ class UpTest(FolderTest):
         self.ctl("down")
         allowed.write_text(listed)
         (self.folder / "keys/admin.key").unlink()
-        self.assertEqual(self.ctl("up").stderr, "")
+        done = self.ctl("up")
+        self.assertEqual(done.stderr, "")
+        self.assertEqual(done.stdout.splitlines()[-1], "running; oneidctl status --key FILE tells whether it serves")
         self.assertEqual(len(self.servers()), 3)
 
     def test_stale_pid_files_and_a_copied_folder_harm_no_other_process(self):

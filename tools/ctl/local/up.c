@@ -333,6 +333,14 @@ static bool start_feeds(const struct start *cluster, struct process *feeds, size
     return ok && !interrupted();
 }
 
+static const char *state_of(const struct start *s)
+{
+    if (s->is_spread)
+        return "running; the cluster serves once its other machines are up too: see oneidctl "
+               "status";
+    return can_ask(s) ? "serving" : "running; oneidctl status --key FILE tells whether it serves";
+}
+
 /* Keys that one of several machines made for itself would be unknown to the others. */
 static int start_all(struct start *s, enum process_kind last)
 {
@@ -355,10 +363,7 @@ static int start_all(struct start *s, enum process_kind last)
         complain("the other shards and processes go on; oneidctl check names the remedy");
         return EXIT_PROBLEM;
     }
-    (void)printf("logs and pid files: %s\n%s\n", s->config->data,
-                 s->is_spread ? "running; the cluster serves once its other machines are up too: "
-                                "see oneidctl status"
-                              : "serving");
+    (void)printf("logs and pid files: %s\n%s\n", s->config->data, state_of(s));
     return EXIT_OK;
 }
 
