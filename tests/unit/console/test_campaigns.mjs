@@ -23,6 +23,14 @@ test('who may not read a title reads the name without its made-up suffix', () =>
   assert.deepEqual(names.map(withoutSuffix), ['VIP_day', 'sale_2027_march', 'march8']);
 });
 
+test('the values of a stored post return after a change of mind, and no template is sent with them', () => {
+  const post = { name: 'text', post: 'crm', template: 'T1', params: { name: 'name' } };
+  const draft = draftOf('', { title: 'Day', audience: '', steps: [post] });
+  const stepsWith = (change) => copy(definitionOf({ ...draft, steps: [{ ...draft.steps[0], ...change }] })).steps;
+  assert.deepEqual(stepsWith({ post: undefined, send: 'hello' }), [{ name: 'text', send: 'hello' }]);
+  assert.deepEqual(stepsWith({ post: 'crm', send: undefined }), [post]);
+});
+
 test('a campaign has an audience and a start, and no key of an automation', () => {
   const steps = [{ name: 'gift', coupon: 'off20' }];
   assert.deepEqual(copy(definitionOf({ ...draftOf('', { title: 'Day', audience: '', steps }), control: '10' })),

@@ -257,8 +257,7 @@ export function Message(props: StepProps): JSX.Element {
     const usual = postingOf(schema, { ...webhookOf(webhooks, post), consent: undefined });
     const hours = step.send === undefined ? step.hours : (step.hours ?? usual.hours);
     const to = post ? { post, consent: usual.consent ?? step.consent, hours } : { send: '', consent: undefined };
-    const values = post ? {} : { template: undefined, params: undefined };
-    onChange({ post: undefined, send: undefined, ...values, ...to });
+    onChange({ post: undefined, send: undefined, ...to });
   };
   const others: Choices = webhooks.flatMap(({ name, provider }) =>
     (provider && name !== step.post ? [] : [[name, name]]));

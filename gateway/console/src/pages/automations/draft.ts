@@ -160,6 +160,8 @@ export const draftOf = (name: string, { audience, ...definition }: Definition): 
 /** A key that the form does not know stays. */
 export function stepOf({ changes, lanes, ...rest }: StepDraft): Step {
   const step: Step = { ...rest, ...{ id: undefined, copy: undefined }, name: rest.name.trim() };
+  // The draft keeps a post's values, so that a change of mind does not lose them.
+  if (rest.send !== undefined) step.template = step.params = undefined;
   for (const { name, share, steps: inner } of lanes ?? []) {
     const steps = inner.length > 0 ? inner.map(stepOf) : undefined;
     if (share === undefined) step[name as 'then' | 'else'] = steps;
@@ -249,7 +251,7 @@ const isCount = (text: string): boolean => /^[1-9]\d*$/.test(text);
 const targetOf = ({ kind, name }: Change): string => `${/tag|coupon|level|card/.exec(kind)?.[0]} ${name.trim()}`;
 
 export function faultsOfStep({ changes, lanes, ...step }: StepDraft, earlier: StepDraft[]): string[] {
-  const params = Object.keys(step.params ?? {});
+  const params = step.send === undefined ? Object.keys(step.params ?? {}) : [];
   const shares = lanes?.flatMap(({ share }) => share ?? []) ?? [];
   const sum = shares.reduce((all, share) => all + (/^\d+$/.test(share) ? Number(share) : NaN), 0);
   return [

@@ -114,7 +114,7 @@ export function Levels(props: FormProps): JSX.Element {
     const card = drafts.traitOf(draft, counter);
     return levelName(draft, name) + say(' · Paid · ', '，付费，') + (card ? counterWords(draft, card) : '');
   });
-  const stored = [keep === true && w.keep, given && w.given, ...paidLines].flatMap((line) => line || []);
+  const stored = [saved.levels?.keep === true && w.keep, given && w.given, ...paidLines].flatMap((line) => line || []);
   const bases = [...new Set([saved.levels?.by ?? by, 'growth', 'year_spend'])];
   return (
     <Card title={w.levels} hint={t.hint}>

@@ -14,8 +14,8 @@ export const w = texts({
   levels: ['Levels', '等级'],
   coupons: ['Coupons on counters', '计数型优惠券'],
   stored: [
-    'These settings of release 0.5 keep working. An admin changes them in the schema’s text.',
-    '这些 0.5 版的设置继续有效，可由管理员在数据模型的文本中修改。',
+    'These settings of release 0.5 keep working. An admin changes them in the schema’s text. Removing one is final.',
+    '这些 0.5 版的设置继续有效，可由管理员在数据模型的文本中修改。移除后无法再添加。',
   ],
   card: ['Card', '会员卡'],
   rated: ['Rate each order by the level and cards of its own time', '按下单时的等级和会员卡计算积分'],
