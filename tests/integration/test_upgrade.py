@@ -234,7 +234,7 @@ class RollingTest(unittest.TestCase):
         self.assertIn(f"all processes support {NEWEST_RULES}", c.ctl("status").stdout)
         self.assertEqual(c.json("upgrade", "--yes")["switched"], True)
         self.assertEqual(c.run_old("oneidctl", "count", "-c", c.file, "segment(vips)").returncode, 0)
-        for begun in imports[0], imports[len(imports) // 2], imports[-1]:
+        for begun in imports:
             undone = c.json("import", "undo", begun["id"], "--yes", *PATIENT)
             self.assertEqual((undone["done"], undone["preview"]["people_gone"]), (True, 1))
         c.wait(lambda: c.count("tag(joined) and qty = 7") == len(imports) - 1, "each joiner has one gift")
