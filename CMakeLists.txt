@@ -74,7 +74,7 @@ if(RDKAFKA_FOUND AND MARIADB_FOUND AND PQ_FOUND)
     add_dependencies(programs oneid-feed)
     install(TARGETS oneid-feed COMPONENT feed)
 elseif(RDKAFKA_FOUND)
-    # librdkafka was enough for release 0.5, and tools/build shows only warnings.
+    # Its librdkafka shows that the builder wants feeds, and tools/build shows only warnings.
     message(WARNING "oneid-feed is not built: it also needs libmariadb-dev and libpq-dev. Run tools/packages feed")
 else()
     message(STATUS "oneid-feed is not built: it needs librdkafka-dev, libmariadb-dev and libpq-dev")

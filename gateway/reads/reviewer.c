@@ -118,7 +118,7 @@ void reviewer_run(struct ask *a, const struct review *started)
                     NULL);
 }
 
-/* Sources are exempt, because programs of earlier releases expect their edits to let people in. */
+/* A source's edit leaves people out only on request (docs/reference/automation-commands.md). */
 static bool may_let_in(const struct cluster_source *s)
 {
     return !s->is_account || (s->rights & SOURCE_AUTOMATE) != 0;

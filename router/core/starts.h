@@ -72,7 +72,7 @@ struct starts {
 
 /* Fills the kind and input of `w->start`, and the keys of its hints, in the saga's arena. Audits
  * the beginning of a change. Errors of prepare/; ERR_BUSY without a schema; ERR_IO of the audit
- * log; ERR_CONFLICT for a history before the upgrade. */
+ * log. */
 enum error_code starts_prepare(struct starts *s, struct starting *w, const struct request *q,
                                struct error *err);
 

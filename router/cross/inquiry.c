@@ -228,8 +228,7 @@ static void on_sums(struct inquiry *q, const struct reply *r)
         (void)error_set(&q->x->outcome.error, ERR_DISK_FULL,
                         "the leader of shard %u has a full disk", q->shard);
     else if (r->version == 0 || !link_sums_merge(&q->x->sums, r->content))
-        (void)error_set(&q->x->outcome.error, ERR_CONFLICT,
-                        "shard %u is damaged, or was checked before the upgrade", q->shard);
+        (void)error_set(&q->x->outcome.error, ERR_CONFLICT, "shard %u is damaged", q->shard);
     close_inquiry(q);
 }
 

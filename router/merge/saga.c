@@ -254,7 +254,7 @@ bool saga_confirms_scope(struct saga *s, struct bytes within, const struct reply
 {
     if (r->within == within_digest(within))
         return true;
-    s->answer.text = bytes_of_str("the person's shard has not applied the scope; upgrade its node");
+    s->answer.text = bytes_of_str("the person's shard has not applied the scope");
     saga_fail(s, ERR_INTERNAL);
     return false;
 }

@@ -69,7 +69,7 @@ struct oneid_history_page {
 
 /* Gets a page of the history of `id`, or of `one_id` if `id` is NULL. `query` may be NULL. Large
  * items make a page shorter than the limit, so go on until oneid_result_cursor is "".
- * ONEID_ERR_NOT_FOUND. ONEID_ERR_CONFLICT: the cluster needs `oneidctl upgrade`. */
+ * ONEID_ERR_NOT_FOUND. */
 ONEID_CALL struct oneid_call *oneid_history(struct oneid_client *c, const struct oneid_identity *id,
                                             uint64_t one_id,
                                             const struct oneid_history_query *query,

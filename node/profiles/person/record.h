@@ -80,7 +80,7 @@ struct record_count {
 };
 
 struct record {
-    uint8_t state; /* machine_profile's states */
+    uint8_t state; /* PROFILE_LIVE or another state */
     bool born_merging;
     bool too_large;  /* an earlier attempt found it too large to move */
     bool is_undone;  /* ERASED: by the undo of an import, so nobody has asked for it */

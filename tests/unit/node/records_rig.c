@@ -205,6 +205,8 @@ static struct bytes without_extension(struct world *w, struct bytes record)
     return keep(w, &out);
 }
 
+enum { RULES_ELEMENTS = 9 };
+
 /* Logs from before RULES_ELEMENTS can only add to a set. */
 static struct bytes with_unions(struct world *w, struct bytes facts)
 {

@@ -68,7 +68,7 @@ enum error_code layout_check(const struct cluster_map *layout, const struct clus
                      layout->n_shards, c->path, c->n_shards, layout->n_shards, c->n_shards);
 }
 
-/* The map keeps the form that older releases read, if it can. */
+/* A cluster that has never grown gets the map of a new one. */
 void layout_place(const struct cluster_map *layout, const struct cluster_config *c,
                   uint32_t generation, struct cluster_map *out)
 {

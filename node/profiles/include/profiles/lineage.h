@@ -32,7 +32,7 @@ struct lineage_move {
 
 struct lineage_record {
     one_id id, target;
-    uint8_t state;  /* of machine_profile; 0: there is no record */
+    uint8_t state;  /* PROFILE_LIVE or another state; 0: there is no record */
     bool is_undone; /* ERASED: an undo has emptied it, and nobody was erased */
     uint32_t epoch;
     struct lineage_id *ids; /* these three are sorted, by digest or One-ID */

@@ -66,7 +66,7 @@ struct saga_ingest {
     one_id profile;          /* not 0: the event names this One-ID in place of identities ... */
     struct bytes namespaces; /* ... and its person must have one of these, as in UPDATE */
     bool want_effect;
-    bool is_opening, is_relink;   /* likewise; as in a command */
+    bool is_opening, is_relink;   /* as in a command */
     uint32_t import;              /* likewise; 0: none */
     bool spares_erased;           /* as in a command */
     bool is_adjustment, is_trial; /* likewise */
@@ -82,7 +82,7 @@ struct saga_ingest {
     bool is_backfill, adds_balance; /* as in a command */
     struct bytes gifts;             /* likewise */
     bool lacks_grants;              /* it gives a grant, and the schema has no event for that yet */
-    bool is_undated, earns_again;   /* likewise */
+    bool is_undated, earns_again;   /* as in a command */
     /* Each of these ids, as bits, gets the facts `shared_no` alone if its link is refused. */
     uint64_t shared_ids;
     struct bytes shared_no;
