@@ -4,6 +4,7 @@ Each function fills one layout. Its number keeps its identities apart from those
 """
 import csv
 import io
+import math
 import time
 
 from test_files import number, sheet, workbook
@@ -28,6 +29,7 @@ class Layout:
         self.form = form
         self.rows = [[title] for title in titles] + [head.split(",")]
         self.before, self.people, self.owners = [], {}, {}
+        self.last_paid = {}
 
     def card(self, i):
         return f"VK{self.serial:02}{i:04}"
@@ -41,6 +43,16 @@ class Layout:
     def order_no(self, i, prefix=""):
         return f"{prefix}77{self.serial:02}{i:07}"
 
+    def earn(self, who, orders, money):
+        """The points that a row earns in the shipped schema: one for each full yuan of an order.
+
+        A row that starts no order belongs to the person's last one, or refunds whole yuan of any.
+        """
+        assert money >= 0 or money % 1 == 0
+        before = 0 if orders else self.last_paid.get(who, 0)
+        self.last_paid[who] = round(before + money, 2)
+        return math.floor(self.last_paid[who]) - math.floor(before)
+
     def row(self, *cells, who=None, orders=0, money=0, points=0, **facts):
         """Adds a row, and its true effect on `who`. Other facts: tags, traits, and `last`, the time of an order."""
         self.rows.append(cells)
@@ -48,7 +60,7 @@ class Layout:
             self.owners[len(self.rows)] = who
             person = self.people.setdefault(who, {"orders": 0, "money": 0, "points": 0})
             person.update(facts, orders=person["orders"] + orders, money=round(person["money"] + money, 2),
-                          points=person["points"] + points)
+                          points=person["points"] + points + self.earn(who, orders, money))
 
     def sale(self, *cells, who, money, stands=True, **facts):
         self.row(*cells, who=who, orders=int(stands), money=money if stands else 0, **facts)
@@ -185,8 +197,10 @@ def bakery_items(f):
                   who=f"member:{f.card(i % 6)}", orders=int(item == 0), money=count * each * rate)
 
 
-@layout("Member ID,Email,City,Points Balance,Tier,Home Store,Enrolled Via,Enrolled By,Last Visit,Notes")
+@layout("Member ID,Email,City,Points Balance,Tier,Home Store,Enrolled Via,Enrolled By,Last Visit,Notes", "Bronze",
+        settle="values: {Tier: {Bronze: none}}")
 def loyalty_members(f):
+    """The one question among these files: the shipped schema has no level Bronze."""
     for i in range(25):
         points, city = i * 53 % 700, turn(i, "Leeds", "York", "Hull", "Derby")
         f.row(f.card(i), f.email(i), city, points, turn(points // 250, "Bronze", "Silver", "Gold"),

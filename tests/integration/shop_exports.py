@@ -1,4 +1,4 @@
-"""The layouts of shops' exports, with invented rows, and what they must give.
+"""The layouts of shops' exports, with invented rows, and what they must give in the shipped schema.
 
 The names of the columns are those of real exports. Long lists are shortened by columns that nothing could take for
 a person, a time, an amount or a state. Only the marketplaces' members have names that are made up.
@@ -22,6 +22,7 @@ class Export:
     columns: str
     orders: dict[str, tuple[int, float]] = dataclasses.field(default_factory=dict)  # count and sum, by identity
     stops: str = ""  # a part of the reason why nothing is imported
+    settle: str = ""  # a line that its stop must offer, and with which it then comes in
     more: str = ""  # a line of the mapping below its columns
 
     def parts(self) -> list[tuple[str, list[str], str]]:
@@ -71,12 +72,14 @@ EXPORTS = {
         物流单号 = No:7001
         宝贝总数量 = 2
         店铺Id = 1001 -> field shop
-        买家留言,运送方式,物流公司,订单备注,店铺名称,订单关闭原因,卖家服务费,发票抬头,是否手机订单,修改后的sku
+        买家留言,运送方式,物流公司,订单备注
+        店铺名称 = -> name_of field shop
+        订单关闭原因,卖家服务费,发票抬头,是否手机订单,修改后的sku
         """, {"tmall:爱喝茶": (2, 99.9), "tmall:tb8802": (0, 0)}),
     "jd": Export(f"""
         订单号 = 281000000001|281000000001|281000000002|281000000003 -> field order_no
         商品ID = 100001|100002|100001|100001 -> line sku
-        商品名称 = 茶
+        商品名称 = 茶 -> name_of line sku
         订购数量 = 1|2|1|1 -> line qty
         支付方式 = 在线支付
         下单时间 = {T} -> time
@@ -96,7 +99,7 @@ EXPORTS = {
     "douyin": Export(f"""
         主订单编号 = 6917000000000000001|6917000000000000001|6917000000000000003|6917000000000000004 -> field order_no
         子订单编号 = 6917000000000000001|6917000000000000002|6917000000000000003|6917000000000000004
-        选购商品 = 茶
+        选购商品 = 茶 -> name_of line sku
         商品数量 = 1 -> line qty
         商品ID = 3600001|3600002|3600001|3600001
         商家编码 = T1|T2|T1|T1 -> line sku
@@ -162,7 +165,8 @@ EXPORTS = {
         笔单价 = 150.00
         上次消费时间 = {T}
         成为客户时间 = {T}
-        免费等级,权益卡,分销员,导购员,来源渠道,来源方式,成为会员时间,成为会员店铺,最近浏览时间,微信地域
+        免费等级 = -> grant level
+        权益卡,分销员,导购员,来源渠道,来源方式,成为会员时间,成为会员店铺,最近浏览时间,微信地域
         """, {"phone:13900310001": (0, 0)}),
     "shopify orders": Export(f"""
         Name = EU1001|EU1001|EU1002|EU1003|EU1004|EU1005 -> field order_no
@@ -178,7 +182,7 @@ EXPORTS = {
         Discount Amount = 0.00
         Created at = {T} +0100 -> time
         Lineitem quantity = 2|1|1|1|1|1 -> line qty
-        Lineitem name = Tee|Zine|Zine|Zine|Zine|Zine
+        Lineitem name = Tee|Zine|Zine|Zine|Zine|Zine -> name_of line sku
         Lineitem price = 25.00|8.00|8.00|8.00|8.00|8.00 -> line price
         Lineitem compare at price = 30.00
         Lineitem sku = T1|Z1|Z1|Z1|Z1|Z1 -> line sku
@@ -201,11 +205,11 @@ EXPORTS = {
         First Name = Mei|Li
         Last Name = Hu|Wu
         Email = mei@example.com|li@example.com -> id email
-        Accepts Email Marketing = yes|no -> tag newsletter
+        Accepts Email Marketing = yes|no -> consent marketing.email
         Default Address City = Utrecht|Leiden -> trait city
         Default Address Phone = '+31612345671|'+31612345672
         Phone = '+31612345678| -> id phone
-        Accepts SMS Marketing = no -> tag sms
+        Accepts SMS Marketing = no -> consent marketing.sms
         Total Spent = 79.80
         Total Orders = 2
         Tags = vip, new| -> tags
@@ -228,7 +232,7 @@ EXPORTS = {
         Order Total Tax Amount = 0
         SKU = A|B|A|A|A -> line sku
         Item # = 1|2|1|1|1
-        Item Name = Soap
+        Item Name = Soap -> name_of line sku
         Quantity (- Refund) = 1|2|1|1|1 -> line qty
         Item Cost = 10 -> line price
         Customer Note,Payment Method Title,Shipping Method Title,Coupon Code,Discount Amount
@@ -308,7 +312,9 @@ EXPORTS = {
         收货人电话 = 13900330003|13900330004
         收货地址-市 = 杭州
         实名姓名 = 甲|乙
-        赠品订单号,活动订单编号,预售定金支付时间,快递费,账号明细,商品名称,CPS达人昵称,团长ID,快赚客ID,快递单号
+        赠品订单号,活动订单编号,预售定金支付时间,快递费,账号明细
+        商品名称 = -> name_of line sku
+        CPS达人昵称,团长ID,快赚客ID,快递单号
         """, stops="names no buyer"),
     "loyverse items": Export(f"""
         Date = {T} -> time
@@ -316,7 +322,7 @@ EXPORTS = {
         Receipt type = Sale
         Category = Bakery -> line category
         SKU = 10001|10002|10001|10001|10001|10001 -> line sku
-        Item = Bun
+        Item = Bun -> name_of line sku
         Quantity = 2 -> line qty
         Gross sales = 7.00|9.00|7.00|7.00|7.00|7.00
         Net sales = 6.00|8.00|6.00|6.00|6.00|6.00 -> line amount
@@ -331,7 +337,7 @@ EXPORTS = {
         Date = {DAY}
         Time = 10:15:00
         Category = Nails -> line category
-        Item = Gel
+        Item = Gel -> name_of line sku
         Qty = 1 -> line qty
         SKU = G1|G2|G1 -> line sku
         Gross Sales = 45.00|20.00|45.00
@@ -390,7 +396,7 @@ EXPORTS = {
         buyer-name = Ni U -> trait name
         buyer-phone-number = +12125550123 -> id phone
         sku = A|B|A -> line sku
-        product-name = Pen
+        product-name = Pen -> name_of line sku
         quantity-purchased = 2|1|1 -> line qty
         currency = CNY -> currency
         item-price = 20.00|5.00|10.00 -> line amount
@@ -404,7 +410,7 @@ EXPORTS = {
         买家昵称 = 爱喝咖啡|tb8811 -> id tmall
         ouid = AAEx1kQzAAbc01|AAEx1kQzAAbc02 -> id tmall
         混淆手机号 = 0cc175b9c0f1b6a831c399e269772661|92eb5ffee6ae2fec3ad71c777531578f
-        会员等级 = 普通会员
+        会员等级 = 普通会员 -> grant level
         入会时间 = {T}
         交易总额 = 300.00
         交易笔数 = 2
@@ -420,26 +426,26 @@ EXPORTS = {
         """, {"tmall:AAEx1kQzAAbc03": (0, 0)}),
     "members with only a nickname": Export(f"""
         客户昵称 = 小鱼|小虾
-        会员等级 = 普通会员
+        会员等级 = 普通会员 -> grant level
         入会时间 = {T}
         """, stops="no column is an identity"),
     "jd members": Export(f"""
         用户PIN = jd_5a1|jd_5a9 -> id customer
         手机号 = 13900350001|13900350002 -> id phone
-        会员等级 = 一星会员
+        会员等级 = 一星会员 -> grant level
         开卡时间 = {T}
         订单金额 = 140.00
         最近下单时间 = {T}
         会员积分 = 14|0 -> balance points
-        """, {"phone:13900350001": (1, 140)}),
+        """, {"phone:13900350001": (1, 140)}, settle='values: {"会员等级": {"一星会员": "none"}}'),
     "douyin members": Export(f"""
         用户昵称 = 小*|大*
         用户openid = _000a1|_000a9 -> id douyin
         抖店名称 = 茶店
         手机号 = 13900360001|13900360002 -> id phone
-        会员等级 = V1
+        会员等级 = V1 -> grant level
         入会时间 = {T}
-        """, {"phone:13900360001": (1, 57.8)}),
+        """, {"phone:13900360001": (1, 57.8)}, settle='values: {"会员等级": {"V1": "none"}}'),
     "a till's members": Export(f"""
         会员ID = 7001|7002 -> id member
         会员卡号 = 00101|00102

@@ -7,15 +7,17 @@ import unittest
 from harness import PATIENT, Cluster
 from marks import promise
 from shop_exports import DAY, EXPORTS, T
-from test_sdks import CASES, small_schema
+from test_sdks import CASES, shipped_schema, small_schema
 
 
 class ShopTest(unittest.TestCase):
     """The tests share a cluster, and each has its own people."""
 
+    schema = small_schema()
+
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(nodes=1, shards=2, schema=small_schema()).start()
+        cls.cluster = Cluster(nodes=1, shards=2, schema=cls.schema).start()
         cls.addClassCleanup(cls.cluster.stop)
 
     def run_import(self, text, mapping=None, *options):
@@ -42,20 +44,29 @@ class ShopTest(unittest.TestCase):
         return metric.get("count", 0), metric.get("sums", {}).get("amount", 0)
 
 
-class GuessTest(ShopTest):
+class ExportsTest(ShopTest):
+    schema = shipped_schema()
+
     @promise("connected")
     def test_exports_come_in_as_they_are(self):
         self.maxDiff = None
         for name, export in EXPORTS.items():
             with self.subTest(name):
                 out = self.run_import(export.text())
-                roles = dict(re.findall(r'^  "?([^:]*?)"?: (?!skip|\{)(.*?)(?:  # .*)?$', out.stdout, re.MULTILINE))
+                mapping = out.stdout.partition("\nsent ")[0]
+                roles = dict(re.findall(r'^  "?([^:]*?)"?: (?!skip|\{)(.*?)(?:  # .*)?$', mapping, re.MULTILINE))
                 self.assertEqual(roles, export.roles())
                 self.assertIn(export.more, out.stdout)
+                if export.settle:
+                    self.assertIn("nothing was sent: 1 stop is open", out.stderr)
+                    self.assertIn(export.settle, out.stdout)
+                    out = self.run_import(export.text(), f"{mapping}{export.settle}\n")
                 self.assertEqual(out.returncode, 1 if export.stops else 0, out.stderr)
                 self.assertIn(export.stops, out.stderr)
                 self.assertEqual({key: self.figures(key) for key in export.orders}, export.orders)
 
+
+class GuessTest(ShopTest):
     def test_it_stops_where_it_would_make_empty_people(self):
         before = self.cluster.stats()["profiles"]
         for text, reason in (

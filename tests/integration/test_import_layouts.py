@@ -13,7 +13,7 @@ from harness import PATIENT, Cluster
 from import_layouts import PLAIN_LAYOUTS
 from import_layouts_cells import CELL_LAYOUTS
 from import_layouts_rows import ROW_LAYOUTS
-from test_sdks import small_schema
+from test_sdks import shipped_schema
 
 ACCOUNTS = ("member", "user", "customer", "openid")
 SHANGHAI = datetime.timezone(datetime.timedelta(hours=8))
@@ -46,7 +46,7 @@ class LayoutsTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(nodes=1, shards=2, schema=small_schema()).start()
+        cls.cluster = Cluster(nodes=1, shards=2, schema=shipped_schema()).start()
         cls.addClassCleanup(cls.cluster.stop)
 
     def counts(self):

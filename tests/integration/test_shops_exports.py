@@ -7,7 +7,7 @@ from datetime import date
 from pathlib import Path
 
 from harness import PATIENT, Cluster
-from test_sdks import small_schema
+from test_sdks import shipped_schema, small_schema
 
 CASES = Path(__file__).resolve().parents[1] / "cases/exports"
 YEAR = date.today().year - 1
@@ -39,10 +39,10 @@ def redated(data):
 
 
 class ExportsTest(unittest.TestCase):
-    def start(self):
+    def start(self, schema=shipped_schema):
         """An empty cluster: the files have the same people and products."""
         self.doCleanups()
-        self.cluster = Cluster(nodes=1, shards=1, schema=small_schema() + "\nrates: {USD: 1}\n").start()
+        self.cluster = Cluster(nodes=1, shards=1, schema=schema() + "\nrates: {USD: 1}\n").start()
         self.addCleanup(self.cluster.stop)
         self.folder = Path(self.cluster.folder)
         self.mapping = self.folder / "map.yml"
@@ -162,8 +162,9 @@ class ExportsTest(unittest.TestCase):
                 if products:
                     self.assertEqual(self.products(), products)
                 walk_ins = 4 if name == "meituan.xlsx" else 0
-                figures = f"amount={sales[1] + 58 * walk_ins},orders={sales[0] + walk_ins}"
-                out, stops = self.attempt(path, "--expect", figures)
+                orders, money = sales[0] + walk_ins, sales[1] + 58 * walk_ins
+                self.assertEqual(self.report("order", "count, sum(order.amount)", "--walk-ins"), [[orders, money]])
+                out, stops = self.attempt(path, "--expect", f"amount={money},orders={orders}")
                 self.assertEqual((out.returncode, stops, self.sales()), (0, [], sales))
                 self.assertNotIn("kept_refund", out.stdout)
 
@@ -180,13 +181,22 @@ class ExportsTest(unittest.TestCase):
     def test_lists_of_people(self):
         self.start()
         path = self.guess("mailchimp-unsub.csv")
-        self.assertEqual(self.settle(path), ["skipped_opt_out"])
+        self.assertEqual(self.settle(path), [])
         self.assertIn("'birthday: true'", self.attempt(path)[0].stderr)
-        self.assertEqual(self.cluster.count("tag(opted_out)"), 9)
+        consents = [self.cluster.json("get", f"email:test{i}@example.com")["consents"] for i in range(1, 10)]
+        self.assertEqual(consents, [{"marketing": False, "marketing.email": False}] * 9)
         self.start()
         encoding = "--encoding", "windows-1252"
         self.assertEqual(self.settle(self.guess("shopify-customers.csv", *encoding), *encoding), [])
         self.assertEqual(self.cluster.count("true"), 9)
+
+    def test_without_consents_a_yes_or_an_opt_out_becomes_a_tag(self):
+        self.start(small_schema)
+        self.assertEqual(self.settle(self.guess("mailchimp-unsub.csv")), ["skipped_opt_out"])
+        self.assertEqual(self.cluster.count("tag(opted_out)"), 9)
+        self.guess("shopify-customers.csv", "--encoding", "windows-1252")
+        self.assertRegex(self.mapping.read_text("utf-8"),
+                         r'(?s)"Accepts Email Marketing": tag newsletter.*"Accepts SMS Marketing": tag sms')
 
     def test_orders_under_the_numbers_of_their_parts_do_not_count_again(self):
         self.start()
