@@ -128,6 +128,49 @@ static void test_each_new_key_needs_the_rules(void **state)
     }
 }
 
+/* An old log may hold such a schema, which its shard refused. The numbers are release 0.6's. */
+static void test_later_keys_need_later_rules(void **state)
+{
+    (void)state;
+#define TWICE(text) text text
+#define POINT "{counter: growth, from: 2025-01-01, gives: 1}"
+#define POINTS_32 TWICE(TWICE(TWICE(TWICE(TWICE(POINT ", ")))))
+#define GIFT(keys) ORDER("key: no, earn: [{from: 2025-01-01, " keys "}]")
+#define LEVELS(keys) "levels: {by: growth, steps: {gold: 50}, " keys "}\n"
+    static const char HEAD[] =
+        "timezone: UTC\nidentities: [{name: a, limit: 1}]\n"
+        "traits: [{name: growth, type: counter, expires: {months: 12, at: month_end}},\n"
+        "         {name: mug, type: counter, min: 0, coupon: {}}]\n";
+    static const struct {
+        const char *text;
+        uint32_t rules;
+    } CASES[] = {
+        {ORDER("key: no, earn: [" POINTS_32 "]"), 18},
+        {ORDER("key: no, earn: [" POINTS_32 POINT "]"), 25},
+        {RULE("gives: 1, first: true"), 20},
+        {RULE("gives: 1, first: false"), 20},
+        {RULE("gives: 1, at_least: 300"), 25},
+        {GIFT("coupon: mug"), 25},
+        {GIFT("grant: {level: gold, months: 12}") LEVELS(""), 25},
+        {RULE("gives: 1, card: [plus]") LEVELS("cards: [plus]"), 25},
+        {ORDER("passive: true"), 20},
+        {ORDER("passive: false"), 20},
+        {LEVELS("keep: rolling"), 25},
+        {LEVELS("cards: [plus]"), 25},
+    };
+    for (size_t i = 0; i < COUNT(CASES); i++) {
+        char text[4096];
+        struct schema_version *v = NULL;
+        struct error err;
+        (void)snprintf(text, sizeof text, "%s%s", HEAD, CASES[i].text);
+        if (schema_version_open(1, bytes_of_str(text), &v, &err) != ERR_OK)
+            fail_msg("%sgave: %s", CASES[i].text, err.msg);
+        if (v->config->schema.least_rules != CASES[i].rules)
+            fail_msg("%sneeds rules %u", CASES[i].text, v->config->schema.least_rules);
+        schema_version_drop(v);
+    }
+}
+
 static void test_conditions_hold_as_written(void **state)
 {
     (void)state;
@@ -291,6 +334,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_mistakes_are_named),
         cmocka_unit_test(test_each_new_key_needs_the_rules),
+        cmocka_unit_test(test_later_keys_need_later_rules),
         cmocka_unit_test(test_conditions_hold_as_written),
         cmocka_unit_test(test_a_damaged_schema_is_refused_or_can_be_stored),
         cmocka_unit_test(test_reversals_count_towards_no_limit),

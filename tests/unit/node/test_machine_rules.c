@@ -171,6 +171,35 @@ static void test_other_days_for_an_undo_need_the_switch(void **state)
     buf_free(&text);
 }
 
+static void test_the_key_unreadable_needs_rules_14(void **state)
+{
+    struct world *w = *state;
+    struct command first = {
+        .type = COMMAND_SCHEMA,
+        .content =
+            bytes_of_str("timezone: UTC\nidentities: [{name: id, limit: 1}]\nunreadable: ignore\n"),
+        .rules = 13};
+    assert_int_equal(world_run_at(w, 0, &first).error, ERR_CONFLICT);
+    first.rules = 14;
+    assert_int_equal(world_run_at(w, 0, &first).status, REPLY_OK);
+}
+
+static void test_models_need_rules_25(void **state)
+{
+    struct world *w = *state;
+    const struct command first = {
+        .type = COMMAND_SCHEMA, .content = w->config->schema_text, .rules = 24};
+    const struct command get = {.type = COMMAND_MODELS};
+    const struct command set = {
+        .type = COMMAND_MODEL_SET, .name = bytes_of_str("m"), .content = bytes_of_str("\xff")};
+    assert_int_equal(world_run_at(w, 0, &first).status, REPLY_OK);
+    assert_int_equal(world_run_at(w, 0, &get).error, ERR_CONFLICT);
+    assert_int_equal(world_run_at(w, 0, &set).error, ERR_CONFLICT);
+    assert_int_equal(switch_to(w, 0, 25, version(w)).status, REPLY_OK);
+    assert_int_equal(world_run_at(w, 0, &get).status, REPLY_OK);
+    assert_int_equal(world_run_at(w, 0, &set).error, ERR_INVALID); /* only now is it read */
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -180,6 +209,8 @@ int main(void)
         TEST(test_a_switch_from_the_oldest_rules_marks_the_row_for_good),
         TEST(test_a_switch_by_way_of_release_0_3_leaves_no_mark),
         TEST(test_other_days_for_an_undo_need_the_switch),
+        TEST(test_the_key_unreadable_needs_rules_14),
+        TEST(test_models_need_rules_25),
         TEST(test_a_catalogue_of_later_rules_names_them),
         TEST(test_a_state_of_a_later_release_is_no_damage),
         TEST(test_a_profile_of_a_later_release_is_no_damage),

@@ -148,6 +148,12 @@ static void test_weeks_own_windows_and_ranks_need_new_rules(void **state)
         assert_true(expr_least_rules(condition(&plain, cases[i][0])) >= RULES_PROGRAMME);
 }
 
+static void test_a_chance_needs_rules_25(void **state)
+{
+    (void)state;
+    assert_int_equal(expr_least_rules(condition(&plain, "chance(1) > 1")), 25);
+}
+
 static void test_a_window_after_an_event_takes_no_other_form(void **state)
 {
     (void)state;
@@ -703,6 +709,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_questions_of_a_brand_can_be_written),
         cmocka_unit_test(test_weeks_own_windows_and_ranks_need_new_rules),
+        cmocka_unit_test(test_a_chance_needs_rules_25),
         cmocka_unit_test(test_a_window_after_an_event_takes_no_other_form),
         cmocka_unit_test(test_their_words_stay_free_as_names),
         cmocka_unit_test(test_their_mistakes_say_what_to_write),
