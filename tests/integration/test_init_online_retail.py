@@ -20,7 +20,7 @@ class OnlineRetailTest(FolderTest):
 
     def test_the_file_comes_in_and_a_segment_is_exact(self):
         with gzip.open(retail.find(), "rt", encoding="utf-8-sig", newline="") as f:
-            head, *lines = f
+            _, *lines = f
         invoices, spent = collections.defaultdict(set), collections.defaultdict(Decimal)
         for invoice, _, _, quantity, _, price, customer, _ in csv.reader(lines):
             if customer:
@@ -35,13 +35,11 @@ class OnlineRetailTest(FolderTest):
         self.assertIn(f"Add {accept}", guess.stdout)
         with open(self.folder / "map.yml", "a", encoding="utf-8") as mapping:
             print(accept, file=mapping)
-        first = self.ctl("import", retail.find(), "--map", "map.yml", "--backfill", status=1)
-        self.assertIn("sort the file by order number and import it again", first.stderr)
-        self.assertEqual(self.count("true"), len(invoices))
-        (self.folder / "sorted.csv").write_text(head + "".join(sorted(lines, key=lambda line: line.partition(",")[0])),
-                                                encoding="utf-8")
-        self.assertIn("accepted 1, duplicates 25899, rejected 0",
-                      self.ctl("import", "sorted.csv", "--map", "map.yml", "--backfill").stdout)
+        self.assertIn("give --sort", guess.stdout)
+        self.ctl("import", retail.find(), "--map", "map.yml", "--backfill", status=1)
+        self.assertEqual(self.count("true"), 0)
+        self.assertIn("accepted 25900, duplicates 0, rejected 0",
+                      self.ctl("import", retail.find(), "--map", "map.yml", "--backfill", "--sort").stdout)
 
         self.assertEqual(self.count("true"), len(invoices))
         busiest = max(invoices, key=lambda customer: len(invoices[customer]))

@@ -141,6 +141,12 @@ static const struct layout LAYOUTS[] = {
      "no,m,t,sku,p,门店\n1,m1," T ",S,5,一店\n1,m1," T2 ",S,7,二店\n"},
     {"", ITEMS ", p: line price}\n", "no,m,t,sku,p\n1,m1," T ",S,5\n1,m1,2024-12-01 10:01,S,7\n"},
     {"", ORDERS, "no,m,t,sum\n1,m1," T ",5\n1,m2," T2 ",7\n"},
+    {"scattered_rows no ;", ITEMS ", p: line price}\n",
+     "no,m,t,sku,p\n1,m1," T ",S1,5\n2,m2," T ",S1,6\n1,m1," T ",S2,5\n"},
+    {"scattered_rows no ;", ITEMS ", p: line price}\n",
+     "no,m,t,sku,p\n1,m1," T ",S1,5\n2,m2," T ",S1,6\n1,m1," T ",S1,5\n1,m1," T ",S2,7\n"},
+    {"", ITEMS ", p: line price}\n",
+     "no,m,t,sku,p\n1,m1," T ",S1,5\n2,m2," T ",S1,6\n1,m1," T ",S1,5\n"},
     {"return_key no ;", ORDERS, "no,m,t,sum\nXS1,m1," T ",5\nTH1,m1," T2 ",5\n"},
 
     {"total_row m 一店 汇总;", ORDERS, "no,m,t,sum\nA1,m1," T ",5\nA2,一店 汇总," T ",5\n"},

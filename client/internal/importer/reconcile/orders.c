@@ -17,8 +17,12 @@ enum {
 struct record {
     struct seen_entry seen; /* its weight is 1 + its outcome */
     unsigned rows : 15, is_walk_in : 1;
-    uint16_t seq;              /* its low bits */
-    uint32_t seconds, updated; /* their low bits */
+    uint16_t seq;     /* its low bits */
+    uint32_t seconds; /* likewise */
+    union {
+        uint32_t updated; /* likewise */
+        uint32_t content; /* the hash of a file's order with lines, which has only one version */
+    };
     decimal_t money, refunded;
 };
 
@@ -103,16 +107,19 @@ void orders_compare(struct reconcile *r, struct order *o)
         is_older = updated < old->updated ||
                    (updated == old->updated && c->op == ENVELOPE_FORMER && seq == old->seq);
     }
-    bool is_new = old->seen.weight == 0;
+    bool is_new = old->seen.weight == 0, has_one_version = r->has_lines && !c;
     /* A refusal of a sound event says that its key came before, also if that is forgotten here. */
     if (is_keyed && !o->e->is_refund &&
         (!c || (c->op == ENVELOPE_INSERT && old->seen.weight != 1 + RECONCILED_CANCELLED)) &&
         (is_new ? o->why && r->records.has_forgotten
                 : seconds && old->seconds && is_apart((int32_t)(seconds - old->seconds))))
         share_add(&r->reused, o->n_rows, o->account.money, o->rows->line);
+    else if (o->why && !is_new && has_one_version &&
+             (old->content != (uint32_t)o->e->hash || old->money != o->account.money))
+        share_add(&r->scattered, o->n_rows, o->account.money, o->rows->line);
     if (o->why)
         return;
-    if (!is_new && (!is_keyed || (r->has_lines && !c) || is_older)) {
+    if (!is_new && (!is_keyed || has_one_version || is_older)) {
         o->outcome = RECONCILED_DUPLICATE;
         return;
     }
@@ -125,7 +132,10 @@ void orders_compare(struct reconcile *r, struct order *o)
     old->money = o->account.money;
     old->refunded = o->account.refunded;
     old->seconds = seconds;
-    old->updated = updated;
+    if (has_one_version)
+        old->content = (uint32_t)o->e->hash;
+    else
+        old->updated = updated;
 }
 
 /* --- rows of totals --- */

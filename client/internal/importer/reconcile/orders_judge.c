@@ -467,6 +467,12 @@ static void judge_keys(struct reconcile *r)
         stop_end(r, true);
     }
     judge_reused_key(r, role);
+    if (r->scattered.rows > 0) {
+        stop_begin(r, "scattered_rows", r->key, NO_VALUE, &r->scattered,
+                   "names an order whose other rows are further up, so these rows would be lost; "
+                   "give --sort, or sort the file by this column");
+        stop_end(r, true);
+    }
     if (r->returns.rows > 0 && r->returns.rows < r->sales.rows) {
         stop_begin(r, "return_key", r->key, NO_VALUE, &r->returns,
                    "has numbers that begin like those of returns; remove the rows, or give them a "

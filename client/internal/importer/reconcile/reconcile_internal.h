@@ -318,7 +318,7 @@ struct reconcile {
 
     /* orders.c; of the orders that count. */
     struct seen records;
-    struct share sales, keyless, reused, negative, returns, repeated;
+    struct share sales, keyless, reused, scattered, negative, returns, repeated;
     struct share echoes; /* with the person, the time and the amount of the order above */
     uint64_t n_sales, n_repeated, n_continued, n_echoes;
     uint64_t n_numbered; /* of the repeated ones: their items are numbered 1, 2, 3 */

@@ -67,6 +67,7 @@ const kinds = texts({
   head_rows: ['An order’s first row is the sum of its items', '订单的第一行是其下各商品的合计'],
   empty_key: ['Some rows have no order number', '部分行没有订单号'],
   reused_key: ['One order number has several times or shops', '同一订单号对应多个时间或店铺'],
+  scattered_rows: ['The rows of an order are apart, so some would be lost', '同一订单的各行不相邻，部分行将丢失'],
   reused_receipt: [
     'One order number has several buyers, shops or times. Walk-ins need numbers that never repeat',
     '同一订单号对应多位买家、多个店铺或时间。导入散客订单要求订单号从不重复',
@@ -138,6 +139,7 @@ const advice = texts({
   no_shop: ['Add a column with the shop’s name to the file.', '请在文件中增加一列店铺名称。'],
   empty_key: ['Fill in the order numbers in the file.', '请在文件中补全订单号。'],
   reused_key: ['Give each order a number of its own in the file.', '请在文件中为不同的订单使用不同的订单号。'],
+  scattered_rows: ['Sort the file by order number.', '请将文件按订单号排序。'],
   empty_amount: ['Fill in the amounts in the file.', '请在文件中补全金额。'],
   negative_amount: RETURNS,
   repeated_amount: [
