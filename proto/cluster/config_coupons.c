@@ -72,9 +72,9 @@ static void read_coupon(struct config_node traits, size_t i, struct schema *s)
         !(c = config_doc_alloc(n.doc, 1, sizeof *c)))
         return;
     if (!t->has_min)
-        config_fail(n,
-                    CODED(coupon_needs_minimum,
-                          "expected a counter with 'min: 0', or the coupon could be used twice"));
+        config_fail(n, CODED(coupon_needs_minimum,
+                             "expected a counter with 'min: 0', or the coupon could be used twice. "
+                             "Define a new coupon with 'oneidctl coupon define' instead"));
     require_beside(n, "where", "event");
     require_beside(n, "stock", "price");
     read_condition(n, s, c);

@@ -76,7 +76,8 @@ static const struct schema_trait *read_given_trait(struct config_node n, const s
         return t;
     config_fail(n,
                 CODED(given_needs_trait,
-                      "expected a declared trait of type %s, without 'merge' or 'birthday'"),
+                      "expected a declared trait of type %s, without 'merge' or 'birthday'. Only a "
+                      "stored 'given' can be edited; otherwise give levels with grants"),
                 type == TRAIT_ENUM ? "enum" : "date");
     return NULL;
 }
@@ -153,7 +154,7 @@ static bool is_rolling(struct config_node keep)
                       (word.len == 5 && strncasecmp((const char *)word.data, "false", 5) == 0);
     if (!is_boolean && !bytes_equal(word, bytes_of_str("rolling"))) {
         char shown[CONFIG_SHOW_MAX];
-        config_fail(keep, CODED(keep_needs_word, "expected true or false, or rolling, found %s"),
+        config_fail(keep, CODED(keep_needs_word, "expected false or rolling, found %s"),
                     config_show(keep, shown));
     }
     return !is_boolean;

@@ -94,6 +94,15 @@ class SchemaTest(SchemaCase):
         self.apply(STEPS, STEPS + "  keep: rolling\n  cards: [plus]\n")
         self.assert_edit_refused("keep: rolling", "keep: true", MODELS["reviewed_levels_closed"][2])
 
+    def test_a_half_written_one_names_todays_model(self):
+        c = self.cluster_of(PLAIN).start()
+        for old, new, advice in ((MUG, "name: mug, type: counter, coupon: {}", "'oneidctl coupon define' instead"),
+                                 (STEPS, STEPS + "  given: {level: x, until: y}\n", "give levels with grants"),
+                                 (STEPS, STEPS + "  keep: forever\n", "expected false or rolling")):
+            self.edit(old, new)
+            self.assertIn(advice, c.ctl("schema", "apply", "--yes", check=False).stderr)
+            self.edit(new, old)
+
     def test_stored_ones_can_be_changed_and_removed_but_do_not_come_back(self):
         c = self.cluster_of(PLAIN, rules=25).start()
         self.apply(PLAIN, with_models(*MODELS))
