@@ -28,6 +28,7 @@ class GivenTest(test_csv_shops.ShopTest):
     def test_another_skipped_date_is_named(self):
         text = "会员卡号,会员等级,终止日\nH,金卡,2025-03-31\n"
         self.assertRegex(self.run_import(text).stdout, "check: .*'终止日' is skipped, so the levels never end")
+        self.assertNotIn("'终止日' is skipped", self.preview(text.replace("金卡", "无名卡")))  # no row would count
         (note,) = self.load(text)["reconciliation"]["notes"]
         self.assertEqual((note["kind"], self.level("H")), ("skipped_level_end", ("gold", None)))
         self.load(text, "columns: {会员卡号: id member, 会员等级: trait given_level}\n" + note["choices"][0]["yaml"])
@@ -62,7 +63,7 @@ class GrantsTest(test_csv_shops.ShopTest):
 
     def test_a_note_offers_grants(self):
         text = f"会员号,会员等级,有效期至\na1,金卡,{END}\na2,银卡,永久\na3,金卡,2025-03-31\na4,普通会员,\n"
-        (note,) = self.load(text)["reconciliation"]["notes"]
+        (note,) = self.load(text, "reconcile: true\ncolumns: {会员号: id member}")["reconciliation"]["notes"]
         self.assertEqual(self.level("a1"), (None, None))
         mapping = "columns: {会员号: id member}\n" + note["choices"][0]["yaml"]
         self.assertIn(f"grant gold until {END}", " ".join(self.preview(text, mapping).split()))
