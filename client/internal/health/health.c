@@ -35,11 +35,28 @@ static void check_router_releases(struct look *l)
     }
 }
 
+/* The old nodes may still have a majority, so that nothing else shows the new one's absence. */
+static void check_skipped_release(struct look *l)
+{
+    const struct releases all = releases_of(l->v);
+    if (!all.has_too_old || !all.has_new || all.recorded >= RULES_SERVED)
+        return;
+    struct finding *f = finding_add(l, FINDING_UPGRADE_NEEDED);
+    finding_says(
+        f, CODED(release_skipped, "some processes run a release that is too old to work with the "
+                                  "new ones, so replacing one more can stop the cluster"));
+    finding_remedy(
+        f, CODED(stop_and_upgrade,
+                 "stop all processes, start the new release everywhere, and run oneidctl upgrade"));
+}
+
 static void check_rules(struct look *l)
 {
     const uint32_t rules = releases_unserved_rules(l->v);
-    if (rules == 0)
+    if (rules == 0) {
+        check_skipped_release(l);
         return;
+    }
     struct finding *f = finding_add(l, FINDING_UPGRADE_NEEDED);
     finding_says(
         f,

@@ -8,6 +8,8 @@ static void add_process(struct releases *all, const struct oneid_release *r)
     uint32_t newest = r ? r->newest_rules : 0;
     all->common = newest < all->common ? newest : all->common;
     all->newest = newest > all->newest ? newest : all->newest;
+    all->has_too_old |= r && newest < RULES_SERVED;
+    all->has_new |= newest > RULES_SERVED;
 }
 
 /* A shard has switched once any replica has applied that entry. */

@@ -1,6 +1,8 @@
 /* Each way in which a cluster is not as it should be is found, and a healthy one has none. */
 #include "health_rig.h"
 
+#include <cluster/rules.h>
+
 static void test_a_healthy_cluster_has_no_findings(void **state)
 {
     (void)found(*state, NULL, 0, FINDING_ROUTER_AWAY);
@@ -18,6 +20,26 @@ static void test_routers_that_are_away(void **state)
     w->cluster_status.routers[0].status = NULL;
     w->cluster_status.routers[0].stats = NULL;
     (void)found(w, NULL, 2, FINDING_ROUTER_AWAY);
+}
+
+static void test_a_rolling_upgrade_that_skips_a_release_is_found_at_its_first_node(void **state)
+{
+    static const struct oneid_release TOO_OLD = {"0.5.0", RULES_OLDEST, RULES_SERVED - 1},
+                                      PREVIOUS = {"0.6.0", RULES_OLDEST, RULES_SERVED},
+                                      THIS = {"0.7.0", RULES_OLDEST, RULES_NEWEST};
+    struct world *w = *state;
+    for (size_t r = 0; r < 2; r++) {
+        w->self[r].release = &TOO_OLD;
+        for (size_t i = 0; i < NODES; i++) {
+            w->nodes[r][i].release = &TOO_OLD;
+            w->nodes[r][i].rules = TOO_OLD.newest_rules;
+        }
+    }
+    (void)found(w, NULL, 0, FINDING_UPGRADE_NEEDED);
+    w->nodes[0][0].release = w->nodes[1][0].release = &PREVIOUS;
+    (void)found(w, NULL, 0, FINDING_UPGRADE_NEEDED);
+    w->nodes[0][0].release = w->nodes[1][0].release = &THIS;
+    assert_non_null(strstr(found(w, NULL, 1, FINDING_UPGRADE_NEEDED).remedy, "stop all processes"));
 }
 
 static void test_nodes_that_are_away_or_cut_off(void **state)
@@ -448,6 +470,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_a_healthy_cluster_has_no_findings),
         T(test_routers_that_are_away),
+        T(test_a_rolling_upgrade_that_skips_a_release_is_found_at_its_first_node),
         T(test_nodes_that_are_away_or_cut_off),
         T(test_shards_without_a_leader_and_why),
         T(test_the_leader_of_the_newest_term_counts),

@@ -11,6 +11,8 @@ struct releases {
     uint32_t recorded; /* the newest in any node's folder; above `active` during a switch */
     uint32_t common;   /* the newest that all processes support; 0: one does not answer */
     uint32_t newest;   /* the newest that any supports, this program too */
+    /* Some process is older than the previous release, and some is of this one or later. */
+    bool has_too_old, has_new;
 };
 
 struct releases releases_of(const struct cluster_status *v);

@@ -12,6 +12,8 @@ export const HEALTH = {
   at_partition: '分区 $1：',
   router_lacks_rules: '路由 $1 的版本 $2 不支持集群的规则 $3',
   rules_unserved: '集群的规则版本为 $1，升级之前不提供任何服务',
+  release_skipped: '部分进程的版本过旧，无法与新版本的进程协同工作，继续替换可能导致集群停止服务',
+  stop_and_upgrade: '请停止所有进程，全部用新版本启动，然后运行 oneidctl upgrade',
   run_upgrade: '请用新版本启动集群的所有进程，然后运行 oneidctl upgrade',
   restart_new_release: '请用新版本重启',
   shard_unreached: '分片 $1 有主副本，但经路由 $2 访问无响应',
