@@ -63,6 +63,38 @@ static void compare_levels(const struct comparing *c, const struct schema *was,
     }
 }
 
+static void say_removed(const struct comparing *c, const char *text, const char *held_by)
+{
+    char advice[TEXT_MAX];
+    (void)snprintf(
+        advice, sizeof advice,
+        CODED(move_old_levels_first, "It cannot be added again. Keep it, or first move these "
+                                     "people as docs/releases/models-of-0.5.md says: %s"),
+        held_by);
+    c->cb(c->ctx, &(struct schema_change){SCHEMA_REMOVES, text, held_by, advice});
+}
+
+/* No later change could give the members these levels back. */
+static void compare_removed(const struct comparing *c, const struct schema *was,
+                            const struct schema *now)
+{
+    char text[TEXT_MAX], held_by[TEXT_MAX / 2];
+    if (is_given(was) && !is_given(now)) {
+        (void)snprintf(held_by, sizeof held_by, "exists(%s)", was->level_rules->given->name);
+        say_removed(c, CODED(given_levels_removed, "levels: 'given' goes for good."), held_by);
+    }
+    for (size_t i = 0; was->level_rules && i < was->level_rules->n_paid; i++) {
+        const char *name = was->levels[levels_n_steps(was) + i].name;
+        if (is_paid(now, name))
+            continue;
+        (void)snprintf(text, sizeof text,
+                       CODED(paid_level_removed, "The paid level %s goes for good."), name);
+        (void)snprintf(held_by, sizeof held_by, "level = \"%s\" or %s > 0", name,
+                       was->level_rules->paid[i]->name);
+        say_removed(c, text, held_by);
+    }
+}
+
 void old_models_compare(uint32_t rules, const struct schema *was, const struct schema *now,
                         schema_change_cb cb, void *ctx)
 {
@@ -72,12 +104,13 @@ void old_models_compare(uint32_t rules, const struct schema *was, const struct s
         return;
     compare_coupons(&c, was ? was : &NONE, now);
     compare_levels(&c, was ? was : &NONE, now);
+    compare_removed(&c, was ? was : &NONE, now);
 }
 
 static void keep_first(void *ctx, const struct schema_change *c)
 {
     struct error *first = ctx;
-    if (first->code == ERR_OK)
+    if (c->effect == SCHEMA_REFUSED && first->code == ERR_OK)
         (void)error_set(first, ERR_CONFLICT, "%s", c->text);
 }
 

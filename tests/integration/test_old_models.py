@@ -117,6 +117,16 @@ class SchemaTest(SchemaCase):
         self.assert_edit_refused(pen, pen + ", coupon: {}", "trait pen: 'coupon'")
         self.assert_edit_refused("plus: plus_card", "plus: plus_card, max: max_card", "level max: 'paid'")
 
+        for code, held_by in (("given_levels_closed", "exists(given_level)"), ("paid_level_closed", "plus_card > 0")):
+            self.edit(MODELS[code][1], "")
+            out = c.ctl("schema", "apply", "--yes", *PATIENT, check=False)
+            self.assertEqual(out.returncode, 1)
+            self.assertIn(held_by, out.stdout + out.stderr)
+            self.edit(STEPS, STEPS + MODELS[code][1])
+        self.assertEqual([c.json("get", f"member:{m}")["level"] for m in ("ann", "bo")], ["gold", "plus"])
+        c.events([{"ids": {"member": "ann"}, "traits": {"given_level": None}},
+                  {"ids": {"member": "bo"}, "counters": {"plus_card": -1}}])
+
         version = str(c.json("schema", "show")["version"])
         self.edit("amount >= 20", "amount >= 9")
         self.edit("stock: 5", "stock: 1")

@@ -5,10 +5,11 @@
 
 #include <cluster/schema_change.h>
 
-/* Reports each addition as a change that is refused. `was` NULL: `now` is a cluster's first. */
+/* Reports each addition as a change that is refused, and the removal of `given` or of a paid level
+ * as one that needs nobody to hold it. `was` NULL: `now` is a cluster's first. */
 void old_models_compare(uint32_t rules, const struct schema *was, const struct schema *now,
                         schema_change_cb cb, void *ctx);
-/* ERR_CONFLICT with the first of them. */
+/* ERR_CONFLICT with the first addition. */
 enum error_code old_models_check(uint32_t rules, const struct schema *was, const struct schema *now,
                                  struct error *err);
 
