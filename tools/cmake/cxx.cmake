@@ -1,6 +1,7 @@
 # C++ for the one file that calls simdjson. It takes the flags of C, and the C compiler links the programs.
 enable_language(CXX)
 set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX23_STANDARD_COMPILE_OPTION -std=c++2b) # clang-tidy 14 knows only this spelling
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)

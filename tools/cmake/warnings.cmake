@@ -31,9 +31,10 @@ elseif(ONEID_PROFILE)
     message(FATAL_ERROR "ONEID_PROFILE is '${ONEID_PROFILE}': give generate, use, or nothing")
 endif()
 # GCC 14.2 (Debian 13) swaps the arms of `mask >> n & 1 ? a : b` when it uses the instruction `bt`.
-# GCC 12 does not. tests/unit/base/test_compiler.c shows the fault.
+# GCC 12 does not. tests/unit/base/test_compiler.c shows the fault. The plain debug build is not optimised,
+# and clang's tools, which read its commands, refuse this option.
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 13
-   AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+   AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND (ONEID_SANITIZE OR NOT CMAKE_BUILD_TYPE STREQUAL "Debug"))
     target_compile_options(oneid_flags INTERFACE -mtune-ctrl=^use_bt)
     target_link_options(oneid_flags INTERFACE -mtune-ctrl=^use_bt)
 endif()
