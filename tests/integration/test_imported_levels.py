@@ -28,7 +28,7 @@ class GivenTest(test_csv_shops.ShopTest):
     def test_another_skipped_date_is_named(self):
         text = "会员卡号,会员等级,终止日\nH,金卡,2025-03-31\n"
         self.assertRegex(self.run_import(text).stdout, "check: .*'终止日' is skipped, so the levels never end")
-        self.assertNotIn("'终止日' is skipped", self.preview(text.replace("金卡", "无名卡")))  # no row would count
+        self.assertIn("WARNING: '终止日' is skipped", self.preview(text.replace("金卡", "无名卡")))  # it has no line
         (note,) = self.load(text)["reconciliation"]["notes"]
         self.assertEqual((note["kind"], self.level("H")), ("skipped_level_end", ("gold", None)))
         self.load(text, "columns: {会员卡号: id member, 会员等级: trait given_level}\n" + note["choices"][0]["yaml"])

@@ -90,7 +90,7 @@ static void note_level_end(struct reconcile *r, const struct evidence *c)
     const struct schema *s = r->map->schema;
     const struct evidence *level = find_mapped(r, false);
     if (!level || find_mapped(r, true) || cells_filled(c) == 0 ||
-        r->outcomes[RECONCILED_COUNTED].rows == 0 || !cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT))
+        !cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT))
         return;
     stop_begin(r, "skipped_level_end", c, (struct bytes){0}, &r->outcomes[RECONCILED_COUNTED],
                "is skipped, so the levels never end; map it if it has their last days");

@@ -195,7 +195,9 @@ void stop_begin(struct reconcile *r, const char *kind, const struct evidence *c,
                                 .text = what};
     const char *more =
         rows->rows > 1 ? reconcile_print(r, " and %" PRIu64 " more", rows->rows - 1) : "";
-    if (c)
+    if (c && s.line == 0) /* no row counts */
+        s.text = reconcile_print(r, "'%.*s' %s", NAME_OF(c), what);
+    else if (c)
         s.text =
             reconcile_print(r, "line %" PRIu64 "%s: '%.*s' %s", s.line, more, NAME_OF(c), what);
     buf_put(&r->stops, &s, sizeof s);
