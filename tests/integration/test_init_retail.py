@@ -329,8 +329,9 @@ class ChartTest(RenderingTest):
     @needs_helm
     def test_only_a_whole_console_trains_by_default(self):
         self.assertEqual(self.render().count(" train: true"), 2)
-        for config in {"console": False}, {"console": {"roles": ["guide"]}}, {"train": False}:
+        for config in {"console": False}, {"console": {"roles": ["guide"]}}:
             self.assertNotIn(" train:", self.render(gateways={"config": config}))
+        self.assertEqual(self.render(gateways={"config": {"train": False}}).count(" train: false"), 2)
         text = self.render(gateways={"byId": {"2": {"console": {"roles": ["guide"]}}}})
         self.assertEqual([g.get("train") for g in yaml.safe_load(text)["gateways"]], [True, None])
 
@@ -368,7 +369,9 @@ class ChartTest(RenderingTest):
         installed = self.render(chart=self.chart_0_5(), config={**config, "transport": "libzmq"})
         upgraded = self.render(installed, config=config)
         self.assertEqual(from_timezone(upgraded), SCHEMA_0_5)
-        self.assertEqual(re.sub(r"(?m)^#.*\n", "", upgraded), installed.replace("transport: libzmq\n", ""))
+        self.assertEqual(upgraded.count("  train: true\n"), 2)
+        self.assertEqual(re.sub(r"(?m)^(#.*|  train: true)\n", "", upgraded),
+                         installed.replace("transport: libzmq\n", ""))
         self.assertEqual(self.render(upgraded, config=config), upgraded)
 
 
