@@ -6,6 +6,7 @@ from datetime import timedelta
 import test_take_back
 from automating import message
 from harness import PATIENT
+from marks import unsanitized
 from test_programme_coupons import edit_file
 from test_take_back import order
 
@@ -33,6 +34,7 @@ events:
 PLUS = [{"sku": "PLUS", "qty": 1, "amount": 99}]
 
 
+@unsanitized
 class GiftsTest(test_take_back.TakingTest):
     schema = SCHEMA
 

@@ -40,7 +40,6 @@ def order(who, number, amount=None, **more):
             "event": {"name": "order", "order_no": number, **fields, **more}}
 
 
-@unsanitized
 @unittest.skipUnless(faketime_library(), "skipped: needs Debian's libfaketime")
 class TakingTest(SharedClusterTest):
     """Each case has its own people and automations, and leaves the index in step with the books."""
@@ -85,6 +84,7 @@ class TakingTest(SharedClusterTest):
         return preview.get("lost_gifts", 0), preview.get("regained_gifts", 0)
 
 
+@unsanitized
 class PointsTest(TakingTest):
     def test_a_tree_takes_back_the_gifts_of_its_path_and_gives_none_for_a_backfill(self):
         c = self.cluster
@@ -320,6 +320,7 @@ class PointsTest(TakingTest):
         self.assertEqual(c.points(*people), [0, 0])
 
 
+@unsanitized
 class CauseTest(TakingTest):
     """A gift for a level follows all that changes the history up to its entry."""
     schema = LEVELS
