@@ -66,11 +66,11 @@ static void compare_levels(const struct comparing *c, const struct schema *was,
 static void say_removed(const struct comparing *c, const char *text, const char *held_by)
 {
     char advice[TEXT_MAX];
-    (void)snprintf(
-        advice, sizeof advice,
-        CODED(move_old_levels_first, "It cannot be added again. Keep it, or first move these "
-                                     "people as docs/releases/models-of-0.5.md says: %s"),
-        held_by);
+    (void)snprintf(advice, sizeof advice,
+                   CODED(move_old_levels_first,
+                         "It cannot be added again. Keep it, or first move these "
+                         "people as docs/releases/models-of-0.5.md says: %s"),
+                   held_by);
     c->cb(c->ctx, &(struct schema_change){SCHEMA_REMOVES, text, held_by, advice});
 }
 

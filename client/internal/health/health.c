@@ -42,9 +42,9 @@ static void check_skipped_release(struct look *l)
     if (!all.has_too_old || !all.has_new || all.recorded >= RULES_SERVED)
         return;
     struct finding *f = finding_add(l, FINDING_UPGRADE_NEEDED);
-    finding_says(
-        f, CODED(release_skipped, "some processes run a release that is too old to work with the "
-                                  "new ones, so replacing one more can stop the cluster"));
+    finding_says(f, CODED(release_skipped,
+                          "some processes run a release that is too old to work with the "
+                          "new ones, so replacing one more can stop the cluster"));
     finding_remedy(
         f, CODED(stop_and_upgrade,
                  "stop all processes, start the new release everywhere, and run oneidctl upgrade"));
