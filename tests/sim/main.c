@@ -28,11 +28,11 @@ enum { FRESH_FROM_BYTES = 2 << 20 };
 
 /* Seeds that reach the states of faults that the simulation once found. They run first when there
  * are no arguments. tests/planted shows whether they would still catch those faults. */
-static const uint64_t KEPT_SEEDS[] = {1889};
+static const uint64_t KEPT_SEEDS[] = {1889, 2581, 4346};
 
-/* These run like new seeds. The first stalled an election after a disk went back. The others relink
- * a former One-ID (`returned`), as only about one seed in 700 does. */
-static const uint64_t RARE_SEEDS[] = {790017973, 790001886, 790008651};
+/* These run like new seeds. They relink a former One-ID (`returned`), as only about one seed in
+ * 700 does. */
+static const uint64_t RARE_SEEDS[] = {790001886, 790008651};
 
 /* Totals over all seeds. Each of these must have happened. */
 #define COUNTS(X)                                                                                  \
