@@ -57,11 +57,29 @@ static void test_a_version_keeps_its_data_while_the_later_one_may_be_a_copy(void
     assert_int_equal(data_left_beside(VERSION_HAS_UPDATED), 0);
 }
 
+/* An owner has a version twice if it came again while its import was open. The first one counts. */
+static void test_a_version_keeps_its_data_beside_its_equal_of_a_closed_import(void **state)
+{
+    (void)state;
+    struct arena arena;
+    arena_init(&arena, 1 << 20);
+    struct sheet_version equals[] = {version_of(1, 7, 2000, VERSION_HAS_UPDATED),
+                                     version_of(1, 7, 2000, VERSION_HAS_UPDATED)};
+    struct sheet_version older = version_of(1, 8, 1000, VERSION_HAS_UPDATED);
+    struct sheet a = sheet_of(equals, 2), b = sheet_of(&older, 1);
+    struct sheet united = sheet_unite(&a, &b, &arena);
+    const struct version *best = &sheet_group_at(&united, &(size_t){0}).best->v;
+    assert_int_equal(best->digest, 7);
+    assert_int_equal(best->fields.len, 1);
+    arena_close(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_late_copy_does_not_give_the_record_its_time),
         cmocka_unit_test(test_a_version_keeps_its_data_while_the_later_one_may_be_a_copy),
+        cmocka_unit_test(test_a_version_keeps_its_data_beside_its_equal_of_a_closed_import),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -109,6 +109,19 @@ static void test_the_same_order_under_another_message_id_is_kept(void **state)
     assert_summary(1, "1 orders of 9, 2 to 2 days ago, 5 points");
 }
 
+static void test_a_spend_s_question_does_not_take_the_place_of_its_copy(void **state)
+{
+    struct world *w = *state;
+    uint32_t import = import_begin(w, 7);
+    FIRM("a2 points=9"); /* the older one, so a spare of it would count first */
+    FIRM("m1 points=1");
+    IMPORT(import, "a2 id=m spend=5");
+    FIRM("m1 a2 id=m spend=5"); /* m1 is short, so a2 is asked, and knows the message */
+    assert_int_equal(balance(w, 2), 5);
+    import_undo(w, import);
+    assert_int_equal(balance(w, 2), 5);
+}
+
 static void test_a_copy_of_a_refused_spend_stays_refused(void **state)
 {
     struct world *w = *state;
@@ -160,6 +173,7 @@ int main(void)
         IMPORTS_TEST(test_a_copy_travels_and_counts_for_its_own_primary),
         IMPORTS_TEST(test_a_copy_under_a_freed_identity_counts_for_its_owner),
         IMPORTS_TEST(test_the_same_order_under_another_message_id_is_kept),
+        IMPORTS_TEST(test_a_spend_s_question_does_not_take_the_place_of_its_copy),
         IMPORTS_TEST(test_a_copy_of_a_refused_spend_stays_refused),
         IMPORTS_TEST(test_of_withheld_opening_balances_only_the_first_counts),
         IMPORTS_TEST(test_a_copy_with_points_withholds_a_later_opening_balance),

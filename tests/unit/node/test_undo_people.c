@@ -102,6 +102,21 @@ static void test_a_device_stays_with_its_first_firm_edge(void **state)
     assert_int_equal(count_people(w), 3);
 }
 
+static void test_a_freed_device_holds_nobody_together(void **state)
+{
+    struct world *w = *state;
+    uint32_t import = import_begin(w, 7);
+    IMPORT(import, "a1 a2");
+    FIRM("a1 d1");
+    FIRM("a2 d1");
+    FIRM("d1 growth=1");
+    assert_int_equal(change_person(w, COMMAND_FREE, "d1").code, ERR_OK);
+    import_undo(w, import);
+    assert_person("a1", "a1");
+    assert_person("a2", "a2");
+    assert_true(growth(w, "a1") == 1 && growth(w, "a2") == 0);
+}
+
 static void test_an_undo_parts_nobody_whom_an_unlink_has_left_together(void **state)
 {
     struct world *w = *state;
@@ -115,6 +130,21 @@ static void test_an_undo_parts_nobody_whom_an_unlink_has_left_together(void **st
     IMPORT(import, "a1 a9");
     import_undo(w, import);
     assert_person("a1", "a1 a2 d1");
+}
+
+static void test_a_skip_that_the_person_holds_stays_linked(void **state)
+{
+    struct world *w = *state;
+    uint32_t import = import_begin(w, 7);
+    IMPORT(import, "a1 d1");
+    struct saga_start start = import_start(w, 0, "a1 growth=1");
+    struct skip skip = {named(w, "d1"), REFUSAL_NON_BRIDGING}; /* as before a concurrent merge */
+    start.in.ingest.skips = &skip;
+    start.in.ingest.n_skips = 1;
+    struct saga_answer a = run_saga(w, &start);
+    assert_true(a.code == ERR_OK && a.n_refused == 0);
+    import_undo(w, import);
+    assert_person("a1", "a1 d1");
 }
 
 static void test_a_hash_stays_with_its_value_or_for_its_own_messages(void **state)
@@ -289,6 +319,24 @@ static void test_an_erased_person_does_not_return(void **state)
     assert_int_equal(import_event(w, 0, "a2 id=m growth=1").code, ERR_ERASED);
 }
 
+static void test_a_relink_does_not_bring_an_erased_identity_back(void **state)
+{
+    struct world *w = *state;
+    FIRM("m2 id=old growth=1");
+    assert_int_equal(change_person(w, COMMAND_ERASE, "m2").code, ERR_OK);
+    pass_days(w, 1);
+    uint32_t import = import_begin(w, 7);
+    FIRM("a1");
+    IMPORT(import, "a1 m1");
+    struct saga_start replay = import_start(w, 0, "a1 m2 id=old growth=1");
+    replay.in.ingest.ids = (struct identity[]){named(w, "a1"), named(w, "m2")};
+    assert_int_equal(run_saga(w, &replay).code, ERR_OK); /* the limit refuses m2, not its barrier */
+    assert_int_equal(count_refused(w), 1);
+    import_undo(w, import);
+    assert_person("a1", "a1");
+    assert_int_equal(owner(w, "m2"), 0);
+}
+
 static void test_an_undo_keeps_the_barrier_of_an_earlier_erase(void **state)
 {
     struct world *w = *state;
@@ -338,7 +386,9 @@ int main(void)
         IMPORTS_TEST(test_old_one_ids_follow_their_people),
         IMPORTS_TEST(test_any_other_message_backs_a_link_also_in_the_table),
         IMPORTS_TEST(test_a_device_stays_with_its_first_firm_edge),
+        IMPORTS_TEST(test_a_freed_device_holds_nobody_together),
         IMPORTS_TEST(test_an_undo_parts_nobody_whom_an_unlink_has_left_together),
+        IMPORTS_TEST(test_a_skip_that_the_person_holds_stays_linked),
         IMPORTS_TEST(test_a_hash_stays_with_its_value_or_for_its_own_messages),
         IMPORTS_TEST(test_a_hash_that_stays_for_its_value_does_not_turn_firm),
         IMPORTS_TEST(test_links_that_the_import_has_hindered_are_made),
@@ -350,6 +400,7 @@ int main(void)
         IMPORTS_TEST(test_people_of_one_phone_get_it_back_after_a_wrong_merge),
         IMPORTS_TEST(test_unlinks_and_frees_stay_and_their_sides_are_undone),
         IMPORTS_TEST(test_an_erased_person_does_not_return),
+        IMPORTS_TEST(test_a_relink_does_not_bring_an_erased_identity_back),
         IMPORTS_TEST(test_an_undo_keeps_the_barrier_of_an_earlier_erase),
         IMPORTS_TEST(test_a_write_by_one_id_keeps_its_person),
         IMPORTS_TEST(test_a_parted_person_has_only_its_own_imports),
