@@ -48,6 +48,7 @@ static bool pull(void *ctx, struct batch_item *item)
     item->position = in->n_items++;
     item->event = in->read(in, text);
     item->token = sdk_reader_token(in->reader);
+    item->is_mini_program = sdk_reader_is_mini_program(in->reader);
     item->reason = in->complaint.reason;
     item->column = in->complaint.column;
     return true;

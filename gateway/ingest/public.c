@@ -142,8 +142,9 @@ static void guard_anonymous(struct public_call *c, const struct public_rules *ru
                             const struct schema_namespace *anonymous)
 {
     for (size_t i = 0; i < c->event.n_ids; i++) {
-        if (sdk_joins_anonymous(&rules->sdk, schema_namespace_by_name(rules->sdk.schema,
-                                                                      bytes_of_str(c->ids[i].ns))))
+        const struct schema_namespace *ns =
+            schema_namespace_by_name(rules->sdk.schema, bytes_of_str(c->ids[i].ns));
+        if (sdk_joins_anonymous(&rules->sdk, ns, rules->is_mini_program))
             return;
     }
     if (c->event.n_ids == 0 || !c->anonymous.ns || !anonymous->bridges)

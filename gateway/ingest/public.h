@@ -16,6 +16,7 @@ struct public_rules {
     const struct cluster_source *source;
     const struct source_limits *limits;
     msec_t now_ms;
+    bool is_mini_program; /* it has sent the call */
 };
 
 /* Zero it to start. Each public_admit replaces all. */

@@ -13,7 +13,8 @@ static struct bytes token_of(const struct exchange *x, const struct batch_item *
 void visit_admit(struct visit *v, struct batch_item *item)
 {
     const struct public_rules rules = {intake_rules(v->x), exchange_source(v->x),
-                                       exchange_limits(v->x), clock_wall_ms()};
+                                       exchange_limits(v->x), clock_wall_ms(),
+                                       item->is_mini_program};
     if (!public_admit(&v->call, &rules, item->event, token_of(v->x, item))) {
         *item = (struct batch_item){.position = item->position, .reason = v->call.refusal};
         return;

@@ -14,8 +14,8 @@ enum { RULES_MAX = 1024, PATTERN_MAX = 200 };
  * @key traits: Up to {RULES_MAX} rules such as `{hobbies: interests}`.
  * @key events: Up to {RULES_MAX} rules such as `{"Sent Back": order refund}`.
  * @key fields: Up to {RULES_MAX} rules such as `{order.paid: amount}`.
- * @key anonymous_joins (login ids of limit 1, `openid`, `unionid`): An anonymous id is linked only
- * together with one of these namespaces. */
+ * @key anonymous_joins (login ids of limit 1; in a mini-program also `openid` and `unionid`): An
+ * anonymous id is linked only together with one of these namespaces. */
 static const struct config_key KEYS[] = {{"identities", false},
                                          {"traits", false},
                                          {"events", false},

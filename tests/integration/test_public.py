@@ -189,16 +189,18 @@ class PublicTest(SourceTest):
         self.assertNotIn("'oneid_token'", seen)
 
     def test_later_calls_of_a_batch_see_its_login(self):
-        def login(openid):
-            return {"ids": {"openid": openid, "anon": "tablet"}, "traits": {"city": openid},
-                    "oneid_token": sign({"ids": {"openid": openid}})}
+        def login(name, namespace="user"):
+            return {"ids": {namespace: name, "anon": "tablet"}, "traits": {"city": name},
+                    "oneid_token": sign({"ids": {namespace: name}})}
 
-        answer = self.send(login("first"), {"ids": {"anon": "other"}}, login("second"),
+        answer = self.send(login("wechat", "openid"), login("first"), {"ids": {"anon": "other"}}, login("second"),
                            {"ids": {"anon": "tablet"}, "traits": {"city": "guest"}})
-        self.assertEqual(answer["accepted"], 4)
-        self.assertEqual([(p["identities"], p["traits"]) for p in map(self.get, ("openid:first", "openid:second"))],
-                         [({"openid": ["first"], "anon": ["tablet"]}, {"city": "first"}),
-                          ({"openid": ["second"]}, {"city": "second"})])
+        self.assertEqual(answer["accepted"], 5)
+        people = map(self.get, ("openid:wechat", "user:first", "user:second"))
+        self.assertEqual([(p["identities"], p["traits"]) for p in people],
+                         [({"openid": ["wechat"]}, {"city": "wechat"}),
+                          ({"user": ["first"], "anon": ["tablet"]}, {"city": "first"}),
+                          ({"user": ["second"]}, {"city": "second"})])
 
     def test_tokens_and_their_secrets(self):
         def is_taken(token):

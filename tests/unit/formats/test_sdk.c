@@ -229,6 +229,24 @@ static void test_anonymous_id_joins_only_a_login(void **state)
                            "customer:u (ids: 'anon' is not linked"));
 }
 
+static void test_only_a_mini_programs_anonymous_id_joins_an_open_id(void **state)
+{
+    assert_string_equal(
+        call(*state, "{'type':'identify','anonymousId':'a','traits':{'openid':'o'}}"),
+        "openid:o (ids: 'anon' is not linked to 'openid' without a login; see anonymous_joins)");
+    assert_non_null(
+        strstr(record(*state, "{'type':'profile_set','identities':{'$identity_cookie_id':'a',"
+                              "'$identity_mp_wx1_openid':'o'},'properties':{'$lib':'js'}}"),
+               "openid:o (ids: 'anon' is not linked"));
+    assert_string_equal(record(*state, "{'type':'profile_set','identities':{'$identity_mp_id':'a',"
+                                       "'$identity_mp_wx1_openid':'o'}}"),
+                        "anon:a openid:o");
+    assert_string_equal(
+        record(*state, "{'type':'track_id_bind','anonymous_id':'a','identities':{"
+                       "'$identity_mp_wx1_openid':'o'},'properties':{'$lib':'MiniProgram'}}"),
+        "openid:o anon:a");
+}
+
 static bool have_one_id(struct world *w, const char *(*read)(struct world *, const char *),
                         const char *a, const char *b)
 {
@@ -792,6 +810,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_phones_of_others_are_not_identities, setup, teardown),
         cmocka_unit_test_setup_teardown(test_mapping_wins_over_defaults, setup, teardown),
         cmocka_unit_test_setup_teardown(test_anonymous_id_joins_only_a_login, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_only_a_mini_programs_anonymous_id_joins_an_open_id,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(test_content_stands_for_a_missing_message_id, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_wrong_clocks_are_corrected_but_delays_are_not, setup,

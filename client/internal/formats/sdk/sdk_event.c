@@ -46,6 +46,11 @@ void sdk_reader_set_batch(struct sdk_reader *r, const struct sdk_batch *b)
     arena_reset(&r->context_arena);
 }
 
+bool sdk_reader_is_mini_program(const struct sdk_reader *r)
+{
+    return r->is_mini_program;
+}
+
 struct bytes sdk_reader_token(const struct sdk_reader *r)
 {
     return r->token.len > 0 || !r->context ? r->token : r->context_token;
@@ -238,7 +243,7 @@ bool sdk_begin(struct sdk_reader *r, const struct sdk_slimming *how, struct byte
     r->declared = NULL;
     r->effect = EFFECT_NONE;
     r->skipped = NULL;
-    r->replaces_sets = false;
+    r->replaces_sets = r->is_mini_program = false;
     r->sender_ms = r->corrected_ms = 0;
     r->lines.len = 0;
     r->has_lost_figures = r->has_vague_line = false;

@@ -38,14 +38,17 @@ const char *sdk_namespace_of(struct sdk_reader *r, const char *name)
 {
     if (strcmp(name, "user_id") == 0 || strcmp(name, "login_id") == 0)
         return r->user;
-    if (strcmp(name, "anonymous_id") == 0 || strcmp(name, "cookie_id") == 0 ||
-        strcmp(name, "mp_id") == 0)
+    if (strcmp(name, "anonymous_id") == 0 || strcmp(name, "cookie_id") == 0)
         return r->anonymous;
     const struct schema_namespace *ns = sdk_find_by_default(r, MAPPING_IDENTITIES, name).found;
-    if (ns)
+    if (ns && strcmp(name, "mp_id") != 0)
         return ns->name;
     /* Sensors names the anonymous id of a mini-program after its platform. */
-    return ends_with(name, "_mp_id") || strcmp(name, "taobao_uuid") == 0 ? r->anonymous : name;
+    if (strcmp(name, "mp_id") != 0 && !ends_with(name, "_mp_id") &&
+        strcmp(name, "taobao_uuid") != 0)
+        return name;
+    r->is_mini_program = true;
+    return r->anonymous;
 }
 
 const char *sdk_sensors_namespace(struct sdk_reader *r, const char *key)
@@ -179,13 +182,16 @@ bool sdk_take_as_identity(struct sdk_reader *r, enum sdk_use use, const char *ke
     return to != NULL;
 }
 
-/* A limit of 1 keeps two logins on one device apart. WeChat has one storage for each account. */
-bool sdk_joins_anonymous(const struct sdk_rules *rules, const struct schema_namespace *ns)
+/* A limit of 1 keeps two logins on one device apart. A mini-program has one storage for each
+ * account, but a browser or an app has one for all who sign in there. */
+bool sdk_joins_anonymous(const struct sdk_rules *rules, const struct schema_namespace *ns,
+                         bool is_mini_program)
 {
     const struct mapping *m = rules->mapping;
     if (!m->anonymous_joins)
         return (ns->limit == 1 && strcmp(ns->name, sdk_user_namespace(rules)) == 0) ||
-               strcmp(ns->name, "openid") == 0 || strcmp(ns->name, "unionid") == 0;
+               (is_mini_program &&
+                (strcmp(ns->name, "openid") == 0 || strcmp(ns->name, "unionid") == 0));
     for (size_t i = 0; i < m->n_anonymous_joins; i++) {
         if (strcmp(ns->name, m->anonymous_joins[i]) == 0)
             return true;
@@ -224,7 +230,7 @@ void sdk_guard_anonymous(struct sdk_reader *r)
         const struct schema_namespace *ns = r->namespaces[i];
         if (ns == anonymous || !ns->bridges || !is_usable(r, ns, r->ids[i].value))
             continue;
-        if (sdk_joins_anonymous(&r->rules, ns))
+        if (sdk_joins_anonymous(&r->rules, ns, r->is_mini_program))
             return;
         other = ns;
     }

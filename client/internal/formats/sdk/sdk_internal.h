@@ -67,7 +67,7 @@ struct sdk_reader {
     const char *user, *anonymous;   /* the namespaces of login ids and of anonymous ids */
     const char *const *skipped;     /* keys that are no values; see sdk_is_among */
     msec_t sender_ms, corrected_ms; /* 0: the call has no time that can be read here */
-    bool replaces_sets;
+    bool replaces_sets, is_mini_program;
     size_t room_bytes; /* left for identities and values */
     bool is_out_of_memory;
     struct sdk_values traits, counters, fields;

@@ -133,7 +133,10 @@ static void read_identities(struct sdk_reader *r, const struct tree *record, boo
 {
     const struct tree *who = find_person(r, record), *id = tree_object_get(who, "distinct_id");
     struct tree *identities = tree_object_get(who, "identities"), *v;
-    const char *key;
+    const char *key,
+        *library =
+            tree_string_value(tree_object_get(tree_object_get(record, "properties"), "$lib"));
+    r->is_mini_program = library && strstr(library, "Mini"); /* MiniProgram, AlipayMini, ... */
     tree_object_foreach(identities, key, v)
     {
         if (strcmp(key, "$identity_distinct_id") == 0)
@@ -282,7 +285,7 @@ static bool is_unused_preset(struct sdk_reader *r, struct bytes event, struct by
     if (verdict && *verdict == UNKNOWN) {
         bool is_unused = copy_name(bytes_of(event.data + 1, event.len - 2), call) &&
                          copy_name(key, name) && strcmp(name, "$is_login_id") != 0 &&
-                         sdk_ignores_property(r, call, name);
+                         strcmp(name, "$lib") != 0 && sdk_ignores_property(r, call, name);
         *verdict = is_unused ? UNUSED : USED;
     }
     return verdict && *verdict == UNUSED;

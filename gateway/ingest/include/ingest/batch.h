@@ -16,6 +16,7 @@ struct batch_item {
     const char *reason;              /* of a refusal, without personal data; borrowed likewise */
     size_t column;                   /* of a refusal; 0: none */
     struct bytes token;              /* of the event (formats/token.h); borrowed likewise */
+    bool is_mini_program;            /* it has sent the event */
     const char *fields; /* of a checkout (client/checkout.h), whose batch has no other item */
 };
 

@@ -50,7 +50,8 @@ struct sdk_rules {
 const char *sdk_user_namespace(const struct sdk_rules *rules);
 const char *sdk_anonymous_namespace(const struct sdk_rules *rules);
 /* May an anonymous id be linked to an identity of this namespace? */
-bool sdk_joins_anonymous(const struct sdk_rules *rules, const struct schema_namespace *ns);
+bool sdk_joins_anonymous(const struct sdk_rules *rules, const struct schema_namespace *ns,
+                         bool is_mini_program);
 /* The schema's name for an event of the SDKs; `name` itself if the schema has none. */
 const char *sdk_event_name(const struct sdk_rules *rules, const char *name);
 
@@ -64,6 +65,8 @@ void sdk_reader_free(struct sdk_reader *r);
 void sdk_reader_set_batch(struct sdk_reader *r, const struct sdk_batch *b);
 /* The token of the event that was just read (formats/token.h); empty: none. */
 struct bytes sdk_reader_token(const struct sdk_reader *r);
+/* Did the event that was just read come from a mini-program? */
+bool sdk_reader_is_mini_program(const struct sdk_reader *r);
 /* True if any item so far was too large, or not a JSON object. */
 bool sdk_reader_met_garbage(const struct sdk_reader *r);
 
