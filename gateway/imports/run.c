@@ -395,6 +395,7 @@ static void start_sending(struct errand *a)
         errand_fail(a);
         return;
     }
+    waves_know_schema(&r->feeder.waves, schema_version_schema(a->version));
     r->has_begun = true;
     r->began_ms = loop_now(loop_of(r));
     r->turn = (struct loop_timer){.fire = take_turn, .ctx = r};

@@ -383,7 +383,7 @@ enum error_code consumer_open_rows(struct consumer *c, struct error *err)
     if (!feeder_open(&c->feeder, &plan))
         return error_set(err, ERR_NOMEM, "out of memory");
     if (c->contact.schema)
-        window_know_schema(&c->feeder.window, schema_version_schema(c->contact.schema));
+        feeder_know_schema(&c->feeder, schema_version_schema(c->contact.schema));
     return consumer_open_rejects(c, err);
 }
 

@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+enum { WAVES_WITHOUT_SCHEMA = 8 };
 enum { END_DEADLINE_MS = 2000 }; /* after a failure, which has taken a deadline already */
 
 /* A line whose event has no answer yet. */
@@ -305,6 +306,19 @@ static struct oneid_client *writer_of(void *pending)
 {
     const struct pending *p = pending;
     return client_route(sender_of(p->feeder), p->row.route);
+}
+
+void feeder_know_schema(struct feeder *f, const struct schema *schema)
+{
+    window_know_schema(&f->window, schema);
+    if (schema)
+        waves_know_schema(&f->waves, schema);
+}
+
+bool feeder_needs_schema(const struct feeder *f, const struct oneid_event *e)
+{
+    return window_needs_schema(&f->window, e) ||
+           (!f->window.knows_schema && f->waves.oldest >= WAVES_WITHOUT_SCHEMA);
 }
 
 bool feeder_has_room(const struct feeder *f)

@@ -40,6 +40,16 @@ static uint16_t bit_of(struct waves *w, const char *ns)
     return (uint16_t)(1U << i);
 }
 
+void waves_know_schema(struct waves *w, const struct schema *schema)
+{
+    const uint16_t shared = 1U << (WAVES_NAMESPACES - 1);
+    w->single = 0;
+    for (size_t i = 0; i < schema->n_namespaces; i++) {
+        if (schema->namespaces[i].limit == 1)
+            w->single |= bit_of(w, schema->namespaces[i].name) & (uint16_t)~shared;
+    }
+}
+
 /* A One-ID counts as a namespace without a name. */
 static uint16_t read_namespaces(struct waves *w, const struct oneid_event *e)
 {
@@ -52,13 +62,15 @@ static uint16_t read_namespaces(struct waves *w, const struct oneid_event *e)
 }
 
 /* The greatest mark of the groups that may be the same person as one with these namespaces. */
-static uint64_t mark_of_other_shapes(const struct waves *w, uint16_t namespaces)
+static uint64_t mark_of_others(const struct waves *w, uint16_t namespaces, bool is_spend)
 {
     uint64_t mark = w->shapeless_mark;
     for (const struct waves_shape *s = w->shapes; s < w->shapes + w->n_shapes; s++) {
         const uint16_t both = s->namespaces & namespaces;
         if (both != s->namespaces && both != namespaces)
             mark = max_u64(mark, s->mark);
+        else if (is_spend && !(both & w->single))
+            mark = max_u64(mark, s->plain_mark);
     }
     return mark;
 }
@@ -72,6 +84,8 @@ static void mark_shape(struct waves *w, uint16_t namespaces, uint64_t mark)
         w->shapes[w->n_shapes++].namespaces = namespaces;
     uint64_t *greatest = i < WAVES_SHAPES ? &w->shapes[i].mark : &w->shapeless_mark;
     *greatest = max_u64(*greatest, mark);
+    if (i < WAVES_SHAPES && mark % 2 == 0)
+        w->shapes[i].plain_mark = max_u64(w->shapes[i].plain_mark, mark);
 }
 
 /* --- groups --- */
@@ -150,7 +164,7 @@ static uint64_t place(struct waves *w, const struct oneid_event *e)
     if (!mark || !has_marks)
         return w->oldest;
     if (is_spend || is_refund(e))
-        *mark = max_u64(*mark, mark_of_other_shapes(w, namespaces));
+        *mark = max_u64(*mark, mark_of_others(w, namespaces, is_spend));
     uint64_t wave = max_u64(wave_after(*mark), w->oldest);
     if (is_spend && w->n_flying[0] > 0)
         wave = max_u64(*mark / 2, w->oldest + (w->n_flying[1] > 0)) + 1;

@@ -11,6 +11,10 @@
 
 enum { ROWS = 400000 };
 
+static struct schema_namespace namespaces[] = {{.name = "member", .limit = 1},
+                                               {.name = "phone", .limit = 3}};
+static const struct schema SCHEMA = {.namespaces = namespaces, .n_namespaces = 2};
+
 struct sample {
     struct waves_row row;
     size_t person;
@@ -32,6 +36,7 @@ static struct run *open_run(void)
     struct run *r = calloc(1, sizeof *r);
     assert_non_null(r);
     assert_true(waves_open(&r->waves));
+    waves_know_schema(&r->waves, &SCHEMA);
     for (size_t i = 0; i < ROWS; i++)
         TAILQ_INIT(&r->open[i]);
     return r;
@@ -164,11 +169,38 @@ static void test_spends_and_refunds_wait_for_rows_in_other_namespaces(void **sta
     waves_close(&w);
 }
 
+/* Returns the wave of a spend under a second value, after an earning that waits. */
+static uint64_t place_spend_of_other_value(const char *ns)
+{
+    const struct oneid_identity first = {ns, oneid_str_of("1")}, second = {ns, oneid_str_of("2")};
+    const struct oneid_event events[] = {{.ids = &first, .n_ids = 1},
+                                         {.ids = &first, .n_ids = 1, .n_spends = 1},
+                                         {.ids = &first, .n_ids = 1},
+                                         {.ids = &second, .n_ids = 1, .n_spends = 1}};
+    struct waves_row rows[4];
+    struct waves w;
+    assert_true(waves_open(&w));
+    waves_know_schema(&w, &SCHEMA);
+    for (size_t i = 0; i < 4; i++)
+        (void)waves_enter(&w, &rows[i], &events[i], &rows[i]);
+    assert_int_equal(rows[2].wave, 2);
+    waves_close(&w);
+    return rows[3].wave;
+}
+
+static void test_a_spend_waits_for_another_phone_but_not_for_another_card(void **state)
+{
+    (void)state;
+    assert_int_equal(place_spend_of_other_value("phone"), 3);
+    assert_int_equal(place_spend_of_other_value("member"), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_no_row_passes_a_spend_of_its_person_or_is_passed_by_one),
         cmocka_unit_test(test_spends_of_different_people_share_their_round_trips),
+        cmocka_unit_test(test_a_spend_waits_for_another_phone_but_not_for_another_card),
         cmocka_unit_test(test_spends_and_refunds_wait_for_rows_in_other_namespaces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

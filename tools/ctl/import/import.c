@@ -174,7 +174,7 @@ static void fetch_schema(struct import *m)
     const struct oneid_schema *live = oneid_result_schema(r);
     if (live)
         (void)schema_version_open(live->version, bytes_of_str(live->text), &v, &err);
-    window_know_schema(&m->feeder.window, v ? schema_version_schema(v) : NULL);
+    feeder_know_schema(&m->feeder, v ? schema_version_schema(v) : NULL);
     schema_version_drop(v);
     oneid_result_free(r);
 }
@@ -192,7 +192,7 @@ static void take_parcel(struct import *m, struct parcel *p)
         show_progress(m);
         return;
     }
-    if (window_needs_schema(&m->feeder.window, &p->event) && make_room(m, NULL))
+    if (feeder_needs_schema(&m->feeder, &p->event) && make_room(m, NULL))
         fetch_schema(m);
     if (make_room(m, &p->event))
         (void)feeder_send_parcel(&m->feeder, place_of(m, m->line), p, NULL);
@@ -653,7 +653,7 @@ static int import_open(struct import *m)
         status = table_setup_open(&m->setup, m->options, &m->session);
     const struct schema_version *v = m->setup.schema ? m->setup.schema : m->grouped.schema;
     if (v)
-        window_know_schema(&m->feeder.window, schema_version_schema(v));
+        feeder_know_schema(&m->feeder, schema_version_schema(v));
     return status;
 }
 

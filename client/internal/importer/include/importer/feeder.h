@@ -98,6 +98,11 @@ bool feeder_open(struct feeder *f, const struct feeder_plan *plan);
 /* No line may be pending. */
 void feeder_close(struct feeder *f);
 
+/* `schema` NULL: it cannot be read. */
+void feeder_know_schema(struct feeder *f, const struct schema *schema);
+/* True: call feeder_know_schema before this event is sent. Never for a small import. */
+bool feeder_needs_schema(const struct feeder *f, const struct oneid_event *e);
+
 /* The first line begins the import, unless this has. False: `on_begun` is not called.
  * Until they are answered, this and the next count in `n_pending`, and leave no room. */
 bool feeder_begin_import(struct feeder *f);

@@ -6,10 +6,13 @@
  *
  * Two groups may be one person in the cluster, as a card and a phone often are. That is assumed if
  * each names a namespace that the other lacks. A spend or a refund then also waits for the other
- * group. Other rows never wait. No I/O and no clock; one thread. */
+ * group. Any two groups may be one person, as two phones are, unless both name a namespace with
+ * `limit: 1`. A spend then waits for the other group's earnings. Other rows never wait. No I/O and
+ * no clock; one thread. */
 #ifndef IMPORTER_WAVES_H
 #define IMPORTER_WAVES_H
 
+#include <cluster/schema.h>
 #include <importer/groups.h>
 #include <oneid/oneid.h>
 
@@ -25,6 +28,7 @@ enum {
 struct waves_shape {
     uint16_t namespaces; /* a bit for each */
     uint64_t mark;       /* the greatest of theirs */
+    uint64_t plain_mark; /* the greatest of their rows that are no spends */
 };
 
 struct waves_row {
@@ -43,6 +47,7 @@ struct waves {
     uint64_t least_mark, last_mark;   /* the first stands in for groups that are forgotten */
     uint16_t *namespaces;             /* by the root of a group */
     uint64_t names[WAVES_NAMESPACES]; /* hashes of the namespaces, in the order of their bits */
+    uint16_t single;                  /* the namespaces in which a person has one value */
     struct waves_shape shapes[WAVES_SHAPES];
     size_t n_names, n_shapes;
     uint64_t shapeless_mark; /* of the groups that found no room in `shapes` */
@@ -52,6 +57,8 @@ struct waves {
 bool waves_open(struct waves *w);
 /* Accepts a zeroed one. */
 void waves_close(struct waves *w);
+/* Without this, a spend waits for the earnings of all groups. */
+void waves_know_schema(struct waves *w, const struct schema *schema);
 
 /* Fills `row`, and keeps it until it leaves. False: it must wait until waves_take gives `owner`. */
 bool waves_enter(struct waves *w, struct waves_row *row, const struct oneid_event *e, void *owner);
