@@ -22,6 +22,7 @@ enum {
 struct run {
     struct errand errand;
     struct feeder feeder;
+    struct reconciled_losses losses;
     struct loop_timer turn;
     msec_t began_ms, progress_ms;
     uint64_t line, left_out; /* the last one read; told */
@@ -157,8 +158,11 @@ static void conclude(struct run *r)
     struct emit e = begin_line(r, "summary");
     feeder_emit_counts(&e, &r->feeder, summary);
     errand_emit_automations(&r->errand, &e);
-    if (found)
-        reconciliation_emit(&e, "reconciliation", found);
+    if (found) {
+        struct reconciliation taken = *found;
+        reconciliation_lose(&taken, &r->losses);
+        reconciliation_emit(&e, "reconciliation", &taken);
+    }
     end_line(&e);
     errand_close(&r->errand);
     exchange_end(r->errand.x);
@@ -370,6 +374,12 @@ static struct oneid_client *writer_of(void *run)
     return exchange_client(((struct run *)run)->errand.x);
 }
 
+static struct reconciled_losses *losses_of(void *run, uint64_t line)
+{
+    (void)line;
+    return &((struct run *)run)->losses;
+}
+
 static void start_sending(struct errand *a)
 {
     struct run *r = (struct run *)a;
@@ -383,6 +393,7 @@ static void start_sending(struct errand *a)
                                .ctx = r,
                                .refuse = tell_refusal,
                                .leave_out = tell_left_out,
+                               .losses_of = losses_of,
                                .withhold = tell_withheld,
                                .is_backfill = a->is_backfill,
                                .adds_balances = a->adds_balances,

@@ -25,6 +25,7 @@ struct pending {
     struct waves_row wave;
     struct buf packed; /* its parcel, if it had to wait; the sequel borrows from it */
     decimal_t unrefunded;
+    struct reconciled_share share;
     bool spares_erased, is_refund, lacks_key, is_bare;
     bool is_duplicate; /* of another line or import, not of its own copy */
     uint32_t doubts;   /* those that are counted, or do not apply */
@@ -228,12 +229,22 @@ static void erase_held(struct pending *p)
         on_end(p, NULL, code);
 }
 
+static void lose(const struct pending *p, enum oneid_code code)
+{
+    const struct feeder_plan *plan = &p->feeder->plan;
+    if (plan->losses_of && p->share.rows > 0 &&
+        (is_refusal(code) || code == ONEID_ERR_SHORT || code == ONEID_ERR_ERASED))
+        reconciled_losses_add(plan->losses_of(plan->ctx, p->line), p->share,
+                              code == ONEID_ERR_ERASED && p->spares_erased);
+}
+
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct pending *p = ctx;
     window_hear(&p->feeder->window, &p->row, client_was_resent(r), clock_mono_ms());
     if (p->feeder->plan.on_answer)
         p->feeder->plan.on_answer(p->feeder->plan.ctx, p->line, r);
+    lose(p, oneid_result_code(r));
     if (p->spares_erased && oneid_result_code(r) == ONEID_ERR_ERASED)
         effects_tally_line(&p->feeder->erased, p->line);
     else
@@ -362,6 +373,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     /* The sequel needs to know whether the person is new. */
     e.want_effect |= parcel->sequel.n_balances > 0;
     p->unrefunded = parcel->sequel.unrefunded;
+    p->share = parcel->sequel.share;
     p->lacks_key = parcel->sequel.lacks_key;
     p->is_bare = parcel->sequel.is_bare;
     p->hold_id = parcel->sequel.hold_id;
@@ -386,6 +398,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     struct complaint c = {0};
     (void)snprintf(c.reason, sizeof c.reason, "%s", why);
     feeder_refuse(f, p->line, &c, text);
+    lose(p, rc);
     doubt_unsent(p, &e);
     return false;
 }

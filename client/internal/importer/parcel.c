@@ -77,6 +77,10 @@
     ONE(name, sequel.scopes[1])                                                                    \
     ONE(name, sequel.scopes[2])                                                                    \
     ONE(name, sequel.key)                                                                          \
+    ONE(u64, sequel.share.rows)                                                                    \
+    ONE(signed, sequel.share.money)                                                                \
+    ONE(signed, sequel.share.refunded)                                                             \
+    ONE(u32, sequel.share.outcome)                                                                 \
     ONE(signed, sequel.moment)                                                                     \
     ONE(signed, sequel.sent_us)
 

@@ -387,6 +387,8 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         plan_refund(&t->map, &out->sequel);
     else if (e->record && !is_early)
         out->sequel.unrefunded = csv_events_unrefunded(t->events, row);
+    if (!is_early && !t->stream && !table_foresees_refusal(t, e, why))
+        out->sequel.share = reconcile_share_of(t->events, row);
     if (row->change)
         return finish_change(t, row, e, out, why);
     out->sequel.row =

@@ -539,7 +539,7 @@ static void put_bracketed_money(FILE *out, const struct reconciliation *r, decim
     (void)fputs(")", out);
 }
 
-static void summarize_totals(FILE *out, const char *path, const struct reconciliation *r)
+void findings_summarize_totals(FILE *out, const char *path, const struct reconciliation *r)
 {
     put_label(out, "totals", path);
     put_rows(out, r->file.rows);
@@ -563,7 +563,7 @@ void findings_summarize(FILE *out, const char *path, const struct reconciliation
                         bool are_enforced)
 {
     if (are_enforced)
-        summarize_totals(out, path, r);
+        findings_summarize_totals(out, path, r);
     put_notes(out, "", path, r);
     size_t first = are_enforced ? r->n_stops : 0, n = r->n_stops + r->n_notes, told = 0;
     if (first == n)

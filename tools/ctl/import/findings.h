@@ -15,5 +15,7 @@ void findings_show_stops(FILE *out, const struct reconciliation *r, bool are_enf
 /* The lines for an import's summary, without any cell. `path` may be NULL. */
 void findings_summarize(FILE *out, const char *path, const struct reconciliation *r,
                         bool are_enforced);
+/* The lines with which that summary begins. It follows no pointer of `r`. */
+void findings_summarize_totals(FILE *out, const char *path, const struct reconciliation *r);
 
 #endif

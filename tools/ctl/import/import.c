@@ -13,6 +13,7 @@
 #include "show.h"
 #include "show_effects.h"
 #include "table_setup.h"
+#include "totals.h"
 #include "undo.h"
 #include "withheld.h"
 
@@ -126,6 +127,11 @@ static void withhold(void *ctx, const struct balances_withheld *w)
     struct import *m = ctx;
     if (m->withheld.out)
         withheld_add(&m->withheld, path_at(m, w->line), line_at(w->line), w);
+}
+
+static struct reconciled_losses *losses_of(void *import, uint64_t place)
+{
+    return &((struct import *)import)->setup.files[place >> LINE_BITS].losses;
 }
 
 /* --- lines in --- */
@@ -493,7 +499,7 @@ static void print_summary(const struct import *m, bool is_complete)
                      s->uncertain);
     if (s->further_rows > 0)
         (void)printf("rows: %" PRIu64 "; the line above counts orders, not rows\n", s->rows);
-    table_setup_summarize(&m->setup, s->erased.rows > 0);
+    table_setup_summarize(&m->setup);
     print_notes(m);
     /* Programs read the summary of JSON lines as one line. */
     if (s->accepted > 0)
@@ -550,6 +556,7 @@ static int conclude(struct import *m, int status)
         feeder_fail(&m->feeder, grouped_first_unsent(&m->grouped), m->feeder.failure, "");
     progress_clear(&m->progress);
     int rc = m->rejects.n > 0 && !m->options->rejects ? EXIT_PROBLEM : status;
+    totals_restate(&m->setup);
     print_summary(m, status == EXIT_OK);
     if (rejects_keep(&m->rejects, &err) != ERR_OK) {
         complain("%s", err.msg);
@@ -633,6 +640,7 @@ static int import_open(struct import *m)
                                .ctx = m,
                                .refuse = refuse,
                                .leave_out = leave_out,
+                               .losses_of = losses_of,
                                .withhold = withhold,
                                .is_backfill = m->options->backfill,
                                .adds_balances = m->options->add_balances,

@@ -324,6 +324,7 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
     FILE *out = r ? open_memstream(&f->findings, &f->findings_len) : NULL;
     if (!out)
         return NULL;
+    f->checked = *r;
     tell_mixture(s, t);
     tell_skipped_key(t);
     tell_assumed_times(t);
@@ -729,16 +730,10 @@ void table_setup_end(struct table_setup *s, size_t file, struct table *t)
         (void)keep_findings(s, file, t);
 }
 
-void table_setup_summarize(const struct table_setup *s, bool has_erased)
+void table_setup_summarize(const struct table_setup *s)
 {
-    bool has_totals = false;
-    for (size_t i = 0; s->files && i < s->options->n_args; i++) {
-        const char *text = s->files[i].findings ? s->files[i].findings : "";
-        has_totals |= strncmp(text, "totals", strlen("totals")) == 0;
-        (void)fputs(text, stdout);
-    }
-    if (has_totals && has_erased)
-        (void)puts("  These are the file's totals, before the rows of erased people were left out");
+    for (size_t i = 0; s->files && i < s->options->n_args; i++)
+        (void)fputs(s->files[i].findings ? s->files[i].findings : "", stdout);
     if (s->totals && !s->expected.has_amount)
         (void)puts("expected total: not checked; compare the totals with your shop's own report");
     show_skipped(s);

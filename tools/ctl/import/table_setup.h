@@ -18,6 +18,8 @@ struct table_file {
     /* Its findings for the summary: a JSON object with --json, else lines. NULL: there are none. */
     char *findings;
     size_t findings_len;
+    struct reconciliation checked; /* its pointers are stale */
+    struct reconciled_losses losses;
     struct tally best_levels; /* of its last pass, until it is sent; see struct table */
 };
 
@@ -58,7 +60,7 @@ int table_setup_begin(struct table_setup *s, size_t file, struct table *t, struc
 void table_setup_end(struct table_setup *s, size_t file, struct table *t);
 
 /* The findings of all files, as lines of the summary; or into an object that is open. */
-void table_setup_summarize(const struct table_setup *s, bool has_erased);
+void table_setup_summarize(const struct table_setup *s);
 void table_setup_emit(const struct table_setup *s, struct emit *e);
 
 /* Prints the first rows, and later ones that would be refused. Then it rewinds. */

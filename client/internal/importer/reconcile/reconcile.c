@@ -205,6 +205,16 @@ static enum reconciled_outcome outcome_of(enum csv_outcome outcome)
     return RECONCILED_COUNTED;
 }
 
+struct reconciled_share reconcile_share_of(struct csv_events *events, const struct csv_row *rows)
+{
+    const struct csv_account a = csv_events_account(events, rows);
+    struct reconciled_share s = {0, a.money, a.refunded, outcome_of(a.outcome)};
+    for (const struct csv_row *row = rows; row; row = row->next)
+        s.rows +=
+            s.outcome != RECONCILED_COUNTED || !rows->next || !csv_is_dropped(events, rows, row);
+    return s;
+}
+
 static void note_refusal(struct reconcile *r, uint64_t line, const struct complaint *why)
 {
     if (r->n_refusals < SHOWN_MAX)

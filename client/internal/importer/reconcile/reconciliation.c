@@ -1,5 +1,7 @@
 #include <importer/reconciliation.h>
 
+#include <base/order.h>
+#include <base/wide.h>
 #include <formats/codes.h>
 
 const char *reconciled_outcome_name(enum reconciled_outcome outcome)
@@ -23,6 +25,48 @@ size_t reconciled_count_enforced(const struct reconciliation *r, bool reconciles
     return n;
 }
 
+void reconciled_losses_add(struct reconciled_losses *l, struct reconciled_share s, bool is_erased)
+{
+    struct reconciled_loss *loss = &(is_erased ? l->erased : l->refused)[s.outcome];
+    loss->rows += s.rows;
+    loss->events += s.rows > 0;
+    loss->money = wide_bounded((wide_t)loss->money + s.money);
+    loss->refunded = wide_bounded((wide_t)loss->refunded + s.refunded);
+}
+
+static void move_sum(struct reconciled_sum *from, struct reconciled_sum *to,
+                     struct reconciled_sum s)
+{
+    *from =
+        (struct reconciled_sum){from->rows - s.rows, wide_bounded((wide_t)from->money - s.money)};
+    *to = (struct reconciled_sum){to->rows + s.rows, wide_bounded((wide_t)to->money + s.money)};
+}
+
+/* The check may have taken some of the rows for duplicates, so nothing falls below zero. */
+static void move_losses(struct reconciliation *r, const struct reconciled_loss *losses,
+                        enum reconciled_outcome to, decimal_t *refunds)
+{
+    for (enum reconciled_outcome o = 0; o < RECONCILED_OUTCOMES; o++) {
+        struct reconciled_sum lost = {losses[o].rows, losses[o].money};
+        if (lost.rows == 0)
+            continue;
+        lost = lost.rows < r->outcomes[o].rows ? lost : r->outcomes[o];
+        move_sum(&r->outcomes[o], &r->outcomes[to], lost);
+        if (o == RECONCILED_REFUNDS)
+            *refunds = wide_bounded((wide_t)*refunds + lost.money);
+        if (o == RECONCILED_COUNTED) {
+            r->events -= min_u64(r->events, losses[o].events);
+            r->refunded -= min_i64(r->refunded, losses[o].refunded);
+        }
+    }
+}
+
+void reconciliation_lose(struct reconciliation *r, const struct reconciled_losses *l)
+{
+    move_losses(r, l->refused, RECONCILED_REFUSED, &r->refused_refunds);
+    move_losses(r, l->erased, RECONCILED_LEFT_OUT, &r->left_out_refunds);
+}
+
 static void emit_money(struct emit *e, const char *key, decimal_t money)
 {
     char text[DECIMAL_TEXT_MAX];
@@ -35,8 +79,13 @@ static void emit_sum(struct emit *e, struct reconciled_sum sum)
     emit_money(e, "money", sum.money);
 }
 
-static void emit_totals(struct emit *e, const struct reconciliation *r)
+void reconciliation_emit_sums(struct emit *e, const char *key, const struct reconciliation *r)
 {
+    emit_object(e, key);
+    emit_bool(e, "whole", r->is_whole);
+    emit_bool(e, "partial", r->is_partial);
+    if (r->has_unchecked_formats)
+        emit_bool(e, "unchecked_formats", true);
     emit_object(e, "totals");
     emit_object(e, "file");
     emit_sum(e, r->file);
@@ -54,6 +103,10 @@ static void emit_totals(struct emit *e, const struct reconciliation *r)
         emit_money(e, "refused_refunds", r->refused_refunds);
     if (r->left_out_refunds != 0)
         emit_money(e, "left_out_refunds", r->left_out_refunds);
+}
+
+static void end_totals(struct emit *e, const struct reconciliation *r)
+{
     emit_array(e, "columns");
     for (const struct reconciled_column *c = r->columns; c < r->columns + r->n_columns; c++) {
         if (!c->is_money)
@@ -270,12 +323,8 @@ static void emit_items(struct emit *e, const struct csv_join_counts *n)
 
 void reconciliation_emit(struct emit *e, const char *key, const struct reconciliation *r)
 {
-    emit_object(e, key);
-    emit_bool(e, "whole", r->is_whole);
-    emit_bool(e, "partial", r->is_partial);
-    if (r->has_unchecked_formats)
-        emit_bool(e, "unchecked_formats", true);
-    emit_totals(e, r);
+    reconciliation_emit_sums(e, key, r);
+    end_totals(e, r);
     if (r->expected.stated.has_amount)
         emit_expected(e, &r->expected);
     if (r->old.orders > 0)

@@ -29,6 +29,8 @@ struct feeder_plan {
     void (*refuse)(void *ctx, uint64_t line, const struct complaint *c, struct bytes text);
     /* Tells of a cell whose row comes in without it. */
     void (*leave_out)(void *ctx, uint64_t line, const struct complaint *c);
+    /* May be NULL. Gives the losses of a line's file, for a row that the cluster has not taken. */
+    struct reconciled_losses *(*losses_of)(void *ctx, uint64_t line);
     /* These two may be NULL. The client for one event, in place of `client`. */
     struct oneid_client *(*writer)(void *ctx);
     /* A line is settled, or has failed. It must not close the feeder. */

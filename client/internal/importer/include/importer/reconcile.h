@@ -60,5 +60,7 @@ bool reconcile_list_values(const struct oneid_result *breakdown, struct buf *out
 /* Takes some milliseconds. Later rows are ignored, and later calls give the same result, which
  * lives until reconcile_close. NULL: out of memory. */
 const struct reconciliation *reconcile_result(struct reconcile *r);
+/* Of rows that were just read, and that the check does not refuse. */
+struct reconciled_share reconcile_share_of(struct csv_events *events, const struct csv_row *rows);
 
 #endif

@@ -28,6 +28,21 @@ enum reconciled_outcome {
     RECONCILED_OUTCOMES
 };
 
+/* What one order or row adds to the totals. */
+struct reconciled_share {
+    uint64_t rows; /* 0: nothing */
+    decimal_t money, refunded;
+    enum reconciled_outcome outcome;
+};
+
+/* The shares that a check has expected to come in, and that the cluster did not take. */
+struct reconciled_losses {
+    struct reconciled_loss {
+        uint64_t rows, events;
+        decimal_t money, refunded;
+    } refused[RECONCILED_OUTCOMES], erased[RECONCILED_OUTCOMES]; /* by the expected outcome */
+};
+
 struct reconciled_value {
     struct bytes value;
     struct reconciled_sum sum;
@@ -166,5 +181,11 @@ size_t reconciled_count_enforced(const struct reconciliation *r, bool reconciles
 /* "counted", "left_out", ... */
 const char *reconciled_outcome_name(enum reconciled_outcome outcome);
 void reconciliation_emit(struct emit *e, const char *key, const struct reconciliation *r);
+/* The beginning of that text, with all that reconciliation_lose changes. It follows no pointer. */
+void reconciliation_emit_sums(struct emit *e, const char *key, const struct reconciliation *r);
+
+void reconciled_losses_add(struct reconciled_losses *l, struct reconciled_share s, bool is_erased);
+/* Moves the losses to the refused rows; those of erased people are left out. */
+void reconciliation_lose(struct reconciliation *r, const struct reconciled_losses *l);
 
 #endif

@@ -3,6 +3,7 @@
 #ifndef IMPORTER_SEQUEL_H
 #define IMPORTER_SEQUEL_H
 
+#include <importer/reconciliation.h>
 #include <base/bytes.h>
 #include <base/decimal.h>
 #include <cluster/schema.h>
@@ -41,6 +42,7 @@ struct sequel_plan {
     uint64_t hold_id, hold_check, hold_revision;
     struct bytes number_eraser; /* as in struct envelope_held */
     bool is_emptied; /* the database has removed all its items, so the lines are meant to go */
+    struct reconciled_share share; /* of the file's totals */
     /* Stamps for the balances (proto/facts.h) and for the refund; 0: the client stamps them. */
     int64_t moment, sent_us;
 };
