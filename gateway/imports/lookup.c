@@ -111,9 +111,10 @@ static void answer(struct errand *a)
         char why[sizeof l->why + 120];
         enum oneid_code code = l->failure;
         (void)snprintf(why, sizeof why, "%s%s", l->why,
-                       l->is_writing ? CODED(table_file_in_part, "; the table may have a part of "
-                                                                 "the file, so import it again")
-                                     : "");
+                       lookup_load_may_have_changed(l)
+                           ? CODED(table_file_in_part, "; the table may have a part of "
+                                                       "the file, so import it again")
+                           : "");
         errand_close(a);
         exchange_fail_call(a->x, code, why);
     } else if (l->refused > 0) {

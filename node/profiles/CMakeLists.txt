@@ -7,7 +7,8 @@ oneid_layer(profiles
             catalogue/allowances.c catalogue/stocks.c
             catalogue/activity.c catalogue/archives.c catalogue/bookmarks.c catalogue/directory.c
             catalogue/campaign_rows.c catalogue/campaigns.c
-            catalogue/kind_rows.c catalogue/table_pages.c catalogue/table_store.c catalogue/tables.c
+            catalogue/kind_rows.c catalogue/table_pages.c catalogue/table_stages.c
+            catalogue/table_store.c catalogue/tables.c
             catalogue/ignored.c catalogue/map.c
             catalogue/rules.c catalogue/schema.c catalogue/schema_history.c catalogue/segments.c catalogue/sizes.c
             catalogue/tables_version.c catalogue/watches.c

@@ -84,7 +84,7 @@ class ProgrammeTest(test_csv_shops.ShopTest):
         self.cluster.ctl("erase", "member:gone1", "--yes")
         text = "会员号,订阅\nstay1,是\ngone1,是\n"
         self.assertIn("erased: 1 left out, because the person was erased: line 3", self.summary(text, NEWS))
-        self.assertIn("2 counted\n  These are the file's totals, before", self.summary(text, NEWS + "reconcile: true"))
+        self.assertIn("= 1 counted + 1 left out\n", self.summary(text, NEWS + "reconcile: true"))
         summary = self.post("/v1/imports", file=text, mapping=NEWS)[-1]["summary"]
         self.assertEqual((summary["erased"], summary["rejected"]), (1, 0))
         self.assertEqual(self.cluster.ctl("get", "member:gone1", check=False).returncode, 1)

@@ -164,8 +164,8 @@ void lookup_load_read(struct lookup_load *l)
 
 /* --- requests --- */
 
-/* The number of the file follows from its rows. So if an import is interrupted, the next one of
- * these rows ends it, and queries need not wait for its time to run out. */
+/* The number of the file follows from its rows, so that the next import of these rows ends one that
+ * was stored in part. */
 struct oneid_call *lookup_load_ask(struct lookup_load *l, struct oneid_client *c)
 {
     assert(!lookup_load_rests(l) && !lookup_load_must_read(l));
@@ -186,6 +186,10 @@ struct oneid_call *lookup_load_ask(struct lookup_load *l, struct oneid_client *c
     write.trial = !l->is_writing;
     write.more = l->is_writing && !l->has_read_all;
     write.file = l->is_writing ? l->hash | 1 : 0;
+    write.stage = l->is_writing ? hash_u64(l->file->run) | 1 : 0;
+    write.staged_before = l->written;
+    write.awaits = l->stage == LOOKUP_AWAITING;
+    write.n_rows = write.awaits ? 0 : write.n_rows;
     return tables_ask_write(c, l->into->name, &write, 0);
 }
 
@@ -290,7 +294,7 @@ static void end_batch(struct lookup_load *l)
     if (!l->has_read_all)
         l->stage = LOOKUP_READING;
     else if (l->is_writing)
-        l->stage = LOOKUP_RESTING;
+        l->stage = l->is_staged ? LOOKUP_AWAITING : LOOKUP_RESTING;
     else if (l->replaces)
         l->stage = LOOKUP_LISTING;
     else
@@ -343,6 +347,8 @@ static void take_written(struct lookup_load *l, const Oneid__V1__TableWritten *w
         return;
     }
     count(l, w);
+    l->written += l->is_writing;
+    l->is_staged = w->staged > 0;
     if (l->stage == LOOKUP_REMOVING)
         end_page(l);
     else if (!l->is_writing && w->added > 0)

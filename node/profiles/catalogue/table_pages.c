@@ -1,4 +1,5 @@
 /* Reads the look-up tables: rows by key, pages, sizes, and the changes that copies follow. */
+#include "table_stages.h"
 #include "table_store.h"
 #include "tables.h"
 
@@ -140,6 +141,12 @@ void tables_read(struct machine *m, msec_t now_ms, const struct command *c, stru
     if (!q || q->n_keys > TABLE_READ_MAX || (q->cursor.len != 0 && q->cursor.len != sizeof next)) {
         reply_fail(out, ERR_INVALID,
                    CODED(table_bad_cursor, "cursor: expected that of the table's previous page"));
+        return;
+    }
+    if (q->n_keys == 0 && r.table->id != 0 && table_stages_are_storing(m, r.table->id)) {
+        reply_fail(
+            out, ERR_BUSY,
+            CODED(table_file_being_stored, "the file of a table is being stored: try again"));
         return;
     }
     for (size_t i = 0; i < q->n_columns; i++) {

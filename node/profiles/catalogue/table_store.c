@@ -7,6 +7,7 @@
 
 enum { ROW_VERSION = 1, ANSWERS_KEPT = 1024, CHANGE_OVERHEAD = 24, ROW_OVERHEAD = 64 };
 enum { BY_KEY = 'k', BY_PLACE = 'p', BY_NUMBER = 'v', BY_NONCE = 'w' };
+enum { STAGES = 's', BY_STAGE = 't' };
 enum { IS_JOINING = 1, IS_BUILT_IN = 2 };
 
 static struct buf *begin_key(struct machine *m, uint8_t letter, name_id table)
@@ -53,6 +54,72 @@ static bool is_whole(struct machine *m, const struct reader *r)
     if (!r->ok)
         machine_damaged(m, "look-up tables");
     return r->ok;
+}
+
+/* --- files that are set aside --- */
+
+void table_stages_get(struct machine *m, struct table_stages *s)
+{
+    struct reader r;
+    s->n = 0;
+    if (!open_row(m, buf_bytes(begin_key(m, STAGES, 0)), &r))
+        return;
+    while (r.ok && reader_left(&r) > 0 && s->n < TABLE_FILES_MAX) {
+        struct table_stage *stage = &s->all[s->n++];
+        stage->id = reader_u64(&r);
+        stage->first = reader_varint(&r);
+        stage->end = reader_varint(&r);
+        stage->table = reader_u32(&r);
+        stage->heard_ms = reader_zigzag(&r);
+        stage->state = (enum stage_state)reader_u8(&r);
+    }
+    s->n = is_whole(m, &r) ? s->n : 0;
+}
+
+void table_stages_put(struct machine *m, const struct table_stages *s)
+{
+    struct buf *out = begin_row(m);
+    for (const struct table_stage *stage = s->all; stage < s->all + s->n; stage++) {
+        buf_put_u64(out, stage->id);
+        buf_put_varint(out, stage->first);
+        buf_put_varint(out, stage->end);
+        buf_put_u32(out, stage->table);
+        buf_put_zigzag(out, stage->heard_ms);
+        buf_put_u8(out, (uint8_t)stage->state);
+    }
+    store_put(m->o.store, buf_bytes(begin_key(m, STAGES, 0)), buf_bytes(out));
+    tables_load_summary(m);
+}
+
+/* A dropped file stays for a while without its batches, so that its sender hears of it. */
+msec_t table_stage_due(const struct table_stage *s)
+{
+    return s->state != STAGE_FILLING && s->first < s->end ? 0 : s->heard_ms + TABLE_HOLD_MS;
+}
+
+static struct bytes key_of_batch(struct machine *m, uint64_t stage, uint64_t number)
+{
+    buf_put_be64(begin_key(m, BY_STAGE, 0), stage);
+    buf_put_be64(&m->key, number);
+    return buf_bytes(&m->key);
+}
+
+void table_stage_push(struct machine *m, struct table_stage *s, struct bytes batch)
+{
+    buf_put(begin_row(m), batch.data, batch.len);
+    store_put(m->o.store, key_of_batch(m, s->id, s->end++), buf_bytes(&m->row));
+}
+
+struct bytes table_stage_pop(struct machine *m, struct table_stage *s)
+{
+    struct reader r;
+    struct bytes batch = {0};
+    if (open_row(m, key_of_batch(m, s->id, s->first), &r))
+        batch = arena_must_copy(&m->scratch, reader_take(&r, reader_left(&r)));
+    else
+        machine_damaged(m, "batch of a look-up table");
+    store_del(m->o.store, key_of_batch(m, s->id, s->first++));
+    return batch;
 }
 
 /* --- the head --- */
@@ -127,12 +194,17 @@ static msec_t earlier(msec_t a, msec_t b)
 static void summarize(struct machine *m, const struct tables_head *h)
 {
     struct table_summary *s = &m->table_summary;
+    struct table_stages stages = {0};
     *s = (struct table_summary){.version = h->version,
                                 .oldest = h->oldest,
                                 .bytes = h->changes_bytes,
                                 .expiry_ms = h->expiry_ms + TABLE_KEPT_MS,
                                 .due_ms =
                                     h->last > h->version ? h->held_ms + TABLE_HOLD_MS : INT64_MAX};
+    if (m->map)
+        table_stages_get(m, &stages);
+    for (size_t i = 0; i < stages.n; i++)
+        s->due_ms = earlier(s->due_ms, table_stage_due(&stages.all[i]));
     for (size_t i = 0; i < h->n_files; i++)
         s->due_ms = earlier(s->due_ms, h->files[i].heard_ms + TABLE_HOLD_MS);
     for (size_t i = 0; i < h->n_tables; i++) {

@@ -5,6 +5,8 @@
  *   'Y' 'k' u32 table, key          a row
  *   'Y' 'p' u32 table, be64 place   u8 1, the key; or u8 0, varint next free place
  *   'Y' 'v' be64 number             a change
+ *   'Y' 's'                         the files that are set aside (table_stages.h)
+ *   'Y' 't' be64 stage, be64 number a batch of such a file: a TableWrite
  *   'Y' 'w' be64 bucket             u64 nonce and TableWritten of a recent write */
 #ifndef CATALOGUE_TABLE_STORE_H
 #define CATALOGUE_TABLE_STORE_H
@@ -99,6 +101,28 @@ uint64_t table_change_bytes(struct bytes key, struct bytes cells);
 /* The packed answer that a recent write has had. */
 bool table_answer_get(struct machine *m, uint64_t nonce, struct bytes *out);
 void table_answer_put(struct machine *m, uint64_t nonce, struct bytes answer);
+
+/* A file whose batches are set aside. Those from `first` to before `end` are still there. */
+struct table_stage {
+    uint64_t id, first, end;
+    name_id table;
+    msec_t heard_ms;
+    enum stage_state { STAGE_FILLING, STAGE_WHOLE, STAGE_DROPPED } state;
+};
+
+struct table_stages {
+    size_t n;
+    struct table_stage all[TABLE_FILES_MAX];
+};
+
+void table_stages_get(struct machine *m, struct table_stages *s);
+void table_stages_put(struct machine *m, const struct table_stages *s);
+/* From this time on, the upkeep has work with it. */
+msec_t table_stage_due(const struct table_stage *s);
+/* Adds a batch at its end. */
+void table_stage_push(struct machine *m, struct table_stage *s, struct bytes batch);
+/* Removes its first batch, and gives a copy in the scratch arena. */
+struct bytes table_stage_pop(struct machine *m, struct table_stage *s);
 
 /* False: there is no further cell. */
 bool table_cell_next(struct reader *r, struct stored_cell *out);

@@ -2,6 +2,7 @@
  * rows fit. */
 #include "tables.h"
 
+#include "table_stages.h"
 #include "table_store.h"
 
 #include <base/arena_must.h>
@@ -388,7 +389,7 @@ static enum error_code make_plan(struct plan *p, struct error *err)
         if (plan_row(p, w->rows[i], err) != ERR_OK)
             return error_wrap(err, CODED(in_table_row, "row %zu"), i + 1);
     }
-    return check_room(p, err);
+    return ERR_OK;
 }
 
 static void drop_rows(struct table_state *t, uint64_t version)
@@ -439,6 +440,37 @@ static void pack_answer(struct plan *p, struct buf *out)
     generated_pack(&w.base, out);
 }
 
+enum error_code tables_store_batch(struct machine *m, const struct schema_table *t,
+                                   const Oneid__V1__TableWrite *w, struct error *err)
+{
+    struct plan p = {.m = m, .table = t, .write = w, .out = {GENERATED(table_written)}};
+    if (make_plan(&p, err) != ERR_OK || check_room(&p, err) != ERR_OK)
+        return err->code;
+    (void)store_plan(&p);
+    return ERR_OK;
+}
+
+/* The room for a file is judged as its batches are stored, because its removals come first. */
+static enum error_code take_write(struct plan *p, struct bytes packed, bool *has_stored,
+                                  struct error *err)
+{
+    if (make_plan(p, err) != ERR_OK)
+        return err->code;
+    if (!table_stages_wants(p->m, p->write)) {
+        if (check_room(p, err) != ERR_OK)
+            return err->code;
+        *has_stored = !p->write->trial && store_plan(p);
+        return ERR_OK;
+    }
+    if (table_stages_take(p->m, p->table, p->write, packed, &p->out, err) != ERR_OK)
+        return err->code;
+    struct tables_head h;
+    table_head_get(p->m, &h);
+    p->head.last = h.last;
+    *has_stored = true;
+    return ERR_OK;
+}
+
 void tables_write(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out)
 {
@@ -453,11 +485,11 @@ void tables_write(struct machine *m, const struct command *c, struct arena *aren
     } else {
         p.write =
             generated_unpack(&oneid__v1__table_write__descriptor, c->content, &m->scratch, &err);
-        if (!p.write || make_plan(&p, &err) != ERR_OK) {
+        bool has_stored = false;
+        if (!p.write || take_write(&p, c->content, &has_stored, &err) != ERR_OK) {
             reply_fail_copy(out, err.code, err.msg, arena);
             return;
         }
-        bool has_stored = !p.write->trial && store_plan(&p);
         pack_answer(&p, &rows);
         if (has_stored)
             table_answer_put(m, c->other, buf_bytes(&rows));
@@ -543,6 +575,7 @@ void tables_upkeep(struct machine *m, const struct command *c, struct arena *are
     *out = (struct reply){.status = REPLY_OK};
     if (m->clock < machine_tables_due(m))
         return;
+    table_stages_upkeep(m);
     table_head_get(m, &h);
     size_t i = 0;
     while (i < h.n_tables && h.tables[i].unadapted == 0)
@@ -587,6 +620,10 @@ enum error_code tables_check_schema(struct machine *m, const struct schema *next
     struct tables_head h;
     if (was->n_tables == 0)
         return ERR_OK;
+    if (table_stages_are_storing(m, 0))
+        return error_set(
+            err, ERR_CONFLICT,
+            CODED(table_file_being_stored, "the file of a table is being stored: try again"));
     table_head_get(m, &h);
     for (const struct schema_table *old = was->tables; old < was->tables + was->n_tables; old++) {
         const struct schema_table *t = schema_table_by_id(next, old->id);
@@ -619,6 +656,7 @@ void tables_take_schema(struct machine *m, const struct schema *next)
     struct tables_head h;
     if (was->n_tables == 0)
         return;
+    table_stages_take_schema(m, next);
     table_head_get(m, &h);
     for (struct table_state *state = h.tables; state < h.tables + h.n_tables; state++) {
         const struct schema_table *old = schema_table_by_id(was, state->id),

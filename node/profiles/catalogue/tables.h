@@ -5,6 +5,7 @@
 #include "machine_internal.h"
 
 #include <cluster/tables.h>
+#include <proto/table_rows.h>
 
 void tables_load_summary(struct machine *m);
 /* Both fill the reply if they fail. */
@@ -16,6 +17,9 @@ name_id tables_id_of(const struct schema_table *t, struct bytes part);
 /* Hides the recommender's rows of RELATED_TABLE at once. The upkeep deletes them. */
 void tables_drop_related(struct machine *m, struct bytes recommender);
 
+/* Stores all of a batch that was set aside, or nothing. */
+enum error_code tables_store_batch(struct machine *m, const struct schema_table *t,
+                                   const Oneid__V1__TableWrite *w, struct error *err);
 void tables_write(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);
 void tables_upkeep(struct machine *m, const struct command *c, struct arena *arena,

@@ -637,6 +637,53 @@ static void test_tables_need_their_rules(void **state)
     assert_non_null(strstr(WRITE("N1"), "rules 25"));
 }
 
+#define STAGE(rows, id, before, ...)                                                               \
+    WRITE_WITH("goods", rows, .file = 7, .stage = id, .staged_before = before, __VA_ARGS__)
+
+static void keep_up(void)
+{
+    while (machine_tables_due(w->machines[0]) <= w->now)
+        assert_int_equal(run((struct command){.type = COMMAND_TABLE_UPKEEP}), ERR_OK);
+}
+
+static void test_an_unfinished_file_changes_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(declare_under(GOODS, RULES_ONE_MODEL), ERR_OK);
+    assert_string_equal(WRITE("N1 brand=A"), "+1");
+    assert_string_equal(STAGE("N1 brand=B;N2", 1, 0, .more = true), "+1 ~1");
+    assert_string_equal(WRITE("N3"), "+1");
+    assert_int_equal(machine_table_version(w->machines[0]), 2);
+    w->now += 11 * MINUTE;
+    keep_up();
+    assert_non_null(strstr(STAGE("N4", 1, 1, .more = false), "ten minutes"));
+    assert_string_equal(ALL(), "N1 A;N3;");
+
+    assert_string_equal(STAGE("N1 note=x", 2, 0, .more = true), "~1");
+    assert_int_equal(declare_under("goods: {for: [sku], columns: {brand: enum}}", RULES_ONE_MODEL),
+                     ERR_OK);
+    keep_up();
+    assert_non_null(strstr(STAGE("N4", 2, 1, .more = false), "has changed"));
+    assert_string_equal(ALL(), "N1 A;N3;");
+}
+
+static void test_a_whole_file_is_stored_without_its_sender(void **state)
+{
+    (void)state;
+    assert_int_equal(declare_under(GOODS, RULES_ONE_MODEL), ERR_OK);
+    assert_string_equal(WRITE("N1 brand=A;N2"), "+2");
+    assert_string_equal(STAGE("-N2", 1, 0, .more = true), "-1");
+    assert_string_equal(STAGE("N1 brand=B", 1, 1, .more = true), "~1");
+    assert_string_equal(STAGE("N3", 1, 2, .more = false), "+1");
+    assert_string_equal(STAGE("", 1, 3, .awaits = true), "");
+    assert_int_equal(machine_table_version(w->machines[0]), 2);
+    assert_int_equal(declare_under(GOODS ", " PLAIN, RULES_ONE_MODEL), ERR_CONFLICT);
+    keep_up();
+    assert_int_equal(machine_table_version(w->machines[0]), 5);
+    assert_string_equal(ALL(), "N1 B;N3;");
+    assert_string_equal(STAGE("", 1, 4, .awaits = true), "");
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -644,6 +691,8 @@ int main(void)
                                        TEST(test_older_and_outrun_writes_lose),
                                        TEST(test_a_row_that_is_too_large_refuses_its_batch),
                                        TEST(test_nobody_sees_half_a_file),
+                                       TEST(test_an_unfinished_file_changes_nothing),
+                                       TEST(test_a_whole_file_is_stored_without_its_sender),
                                        TEST(test_a_router_sees_the_rows_of_an_open_file),
                                        TEST(test_a_table_of_places_has_its_own_limit),
                                        TEST(test_pages_keep_their_order_while_rows_change),

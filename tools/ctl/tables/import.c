@@ -199,9 +199,8 @@ static void show_failure(const struct lookup_load *l)
         complain("line %" PRIu64 ": %s", l->refusals[i].line, l->refusals[i].why.reason);
     if (l->failure != ONEID_OK)
         complain("%s", l->why);
-    if (l->is_writing)
-        complain("the table may have a part of the file, which queries see after ten minutes; "
-                 "import it again");
+    if (lookup_load_may_have_changed(l))
+        complain("the table may have the file's rows, or some of them; import it again");
     else if (l->refused > 0)
         complain("nothing was changed: %" PRIu64 " row%s refused", l->refused,
                  l->refused == 1 ? " is" : "s are");
@@ -218,9 +217,8 @@ void table_tell_delay(struct session *s, const struct options *o, uint64_t versi
     const Oneid__V1__TableSizes *sizes = tables_sizes_of(r);
     (void)fflush(stdout);
     if (sizes && sizes->version < version)
-        complain("note: queries do not see these rows yet. They wait up to ten minutes for another "
-                 "import of a table, or for a change of the schema; if an import was interrupted, "
-                 "run it again");
+        complain("note: queries do not see these rows yet. They wait for another import of a "
+                 "table, or for a change of the schema");
     else if (has_changed && !o->json)
         complain("note: queries see this within ten seconds");
     oneid_result_free(r);

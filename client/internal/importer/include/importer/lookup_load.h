@@ -17,7 +17,7 @@ enum { LOOKUP_REFUSALS_MAX = 20 };
 /*  MEASURING -> [READING <-> SENDING] -> [LISTING <-> REMOVING] -> RESTING    the trial
  *               [LISTING <-> REMOVING] -> [READING <-> SENDING] -> RESTING    the writing
  *
- * In the trial, PROBING may follow SENDING. */
+ * In the trial, PROBING may follow SENDING. A writing of several batches ends with AWAITING. */
 enum lookup_stage {
     LOOKUP_MEASURING,
     LOOKUP_READING,
@@ -25,6 +25,7 @@ enum lookup_stage {
     LOOKUP_PROBING,
     LOOKUP_LISTING,
     LOOKUP_REMOVING,
+    LOOKUP_AWAITING,
     LOOKUP_RESTING
 };
 
@@ -63,8 +64,10 @@ struct lookup_load {
     const struct csv_lookup *overflow; /* the row that the batch had no room for; may be NULL */
     uint64_t overflow_line;
     bool has_read_all;
-    size_t probed;   /* the column whose gaps are tried, to learn how many are in new rows */
-    struct buf gaps; /* pointers to the rows of the batch that have no value there */
+    uint32_t written; /* batches */
+    bool is_staged;   /* the cluster has set them aside */
+    size_t probed;    /* the column whose gaps are tried, to learn how many are in new rows */
+    struct buf gaps;  /* pointers to the rows of the batch that have no value there */
     struct buf packed, cursor;
     uint64_t old_rows;
     int64_t bytes, copied_bytes; /* of all tables, before the file */
@@ -88,6 +91,12 @@ static inline bool lookup_load_must_read(const struct lookup_load *l)
 static inline bool lookup_load_is_good(const struct lookup_load *l)
 {
     return lookup_load_rests(l) && l->failure == ONEID_OK && l->refused == 0;
+}
+
+/* After a failure: may the table have changed? */
+static inline bool lookup_load_may_have_changed(const struct lookup_load *l)
+{
+    return l->is_writing && (l->has_read_all || (l->written > 0 && !l->is_staged));
 }
 
 /* Reads a batch. It may take long. */
