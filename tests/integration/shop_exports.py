@@ -122,7 +122,7 @@ EXPORTS = {
         订单应付金额 = 28.90 -> field amount
         收件人手机号 = 13900290001|1*********3
         订单提交时间 = {T} -> time
-        """, stops="names no buyer"),
+        """, more="count as those of walk-ins"),
     "youzan orders": Export(f"""
         订单号 = E2001|E2002|E2003 -> field order_no
         销售渠道 = 网店 -> field channel
@@ -293,7 +293,7 @@ EXPORTS = {
         用户购买手机号 = -> id phone
         充值号码 = 13900320003|13900320004
         多多支付立减金额(元),邮费(元),发货时间,确认收货时间,样式ID,消费者资料,团ID,快递单号,支付ID,订单来源
-        """, stops="names no buyer"),
+        """, more="count as those of walk-ins"),
     "kuaishou": Export(f"""
         订单号 = 2600000000000001|2600000000000002 -> field order_no
         订单创建时间 = {T} -> time
@@ -315,7 +315,7 @@ EXPORTS = {
         赠品订单号,活动订单编号,预售定金支付时间,快递费,账号明细
         商品名称 = -> name_of line sku
         CPS达人昵称,团长ID,快赚客ID,快递单号
-        """, stops="names no buyer"),
+        """, more="count as those of walk-ins"),
     "loyverse items": Export(f"""
         Date = {T} -> time
         Receipt number = 1-1001|1-1001|1-1002|1-1003|1-1004|1-1005 -> field order_no

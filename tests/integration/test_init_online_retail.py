@@ -23,23 +23,15 @@ class OnlineRetailTest(FolderTest):
             _, *lines = f
         invoices, spent = collections.defaultdict(set), collections.defaultdict(Decimal)
         for invoice, _, _, quantity, _, price, customer, _ in csv.reader(lines):
-            if customer:
+            if customer and not invoice.startswith("C"):
                 invoices[customer].add(invoice)
                 spent[customer] += int(quantity) * Decimal(price)
         self.init()
         self.ctl("up")
 
-        # The file has returns, and one invoice whose rows stand apart. The user does what oneidctl says of each.
-        accept = 'accept: {"negative_amount UnitPrice": "yes"}'
-        guess = self.ctl("import", retail.find(), "--guess", "--out", "map.yml", status=1)
-        self.assertIn(f"Add {accept}", guess.stdout)
-        with open(self.folder / "map.yml", "a", encoding="utf-8") as mapping:
-            print(accept, file=mapping)
-        self.assertIn("give --sort", guess.stdout)
-        self.ctl("import", retail.find(), "--map", "map.yml", "--backfill", status=1)
-        self.assertEqual(self.count("true"), 0)
-        self.assertIn("accepted 25900, duplicates 0, rejected 0",
-                      self.ctl("import", retail.find(), "--map", "map.yml", "--backfill", "--sort").stdout)
+        # The file has credit notes, write-offs without a price, and one invoice whose rows stand apart.
+        self.assertIn("accepted 20726, duplicates 0, rejected 0",
+                      self.ctl("import", retail.find(), "--guess", "--yes", "--backfill").stdout)
 
         self.assertEqual(self.count("true"), len(invoices))
         busiest = max(invoices, key=lambda customer: len(invoices[customer]))

@@ -240,6 +240,8 @@ static void test_guess_returns_are_no_orders(void **state)
         {ORDERS("金额,类型", "5,销售") "A2,M1," T ",5,换货\nA3,M1," T ",5,退货\n",
          .has = "returns are left out|", .lacks = "换货|refund_of|"},
         {ORDERS("金额,订单类型", "5,销售"), .lacks = "values|"},
+        {ORDERS("金额", "5") "C2,M1," T ",-5\n", .has = "negative: leave_out|"},
+        {ORDERS("金额", "5") "A2,M1," T ",5\nA1,M1," T ",-5\n", .lacks = "negative|"},
         /* These rows are orders that have had a refund. */
         {ORDERS("金额,售后类型", "5,退货退款") "A2,M1," T ",5,\n", .lacks = "values|"},
         {ORDERS("金额,退款单号,退款金额", "5,R1,2") "A2,M1," T ",5,,\n",
@@ -305,6 +307,50 @@ static void test_guess_joins_only_what_belongs_together(void **state)
     check(LAYOUTS, COUNT(LAYOUTS));
 }
 
+static void test_guess_numbers_that_begin_again(void **state)
+{
+#define SLIPS(head) head ",销售时间,门店,会员号,金额\n"
+#define NEXT_DAY "2026-12-02 10:00:00"
+    static const struct layout LAYOUTS[] = {
+        {SLIPS("小票号") "17," T ",甲,M1,5\n",
+         .has = "{of: [门店, 销售时间, 小票号], as: field order_no}|"},
+        {SLIPS("订单号") "0017," T ",甲,M1,5\n", .has = "[门店, 销售时间, 订单号]|"},
+        {SLIPS("订单号") "1," T ",甲,M1,5\n2," T ",甲,M1,5\n1," NEXT_DAY ",甲,M2,5\n2," NEXT_DAY
+                         ",甲,M2,5\n",
+         .has = "[门店, 销售时间, 订单号]|"},
+        {SLIPS("订单号") "17," T ",甲,M1,5\n", .has = "订单号: field order_no|"},
+        {SLIPS("小票号") "XS000017," T ",甲,M1,5\n", .has = "小票号: field order_no|"},
+        /* The member's own shop may change, and a return needs the plain number. */
+        {"小票号,销售时间,所属门店,会员号,金额\n17," T ",甲,M1,5\n", .has = "[销售时间, 小票号]|"},
+        {SLIPS("小票号,原单号") "17,," T ",甲,M1,5\n18,17," NEXT_DAY ",甲,M1,-5\n",
+         .has = "小票号: field order_no|原单号: refund_of|"},
+        /* Each line has a time of its own. */
+        {SLIPS("小票号") "17," T ",甲,M1,5\n17,2026-12-01 10:00:09,甲,M1,6\n",
+         .lacks = "order_no|"},
+    };
+    (void)state;
+    check(LAYOUTS, COUNT(LAYOUTS));
+}
+
+static void test_guess_uses_units_and_zones(void **state)
+{
+    static const struct layout LAYOUTS[] = {
+        {ORDERS("金额(分)", "500"), .has = "scale:\n  \"金额(分)\": 0.01|"},
+        {ORDERS("金额(分)", "5.50"), .has = "skip  # in cents|", .lacks = "scale:|"},
+        {"会员号,积分(分)\nM1,5\n", .has = "balance points|", .lacks = "scale:|"},
+        {ORDERS("Total (USD)", "5"), .has = "currency: USD\n|"},
+        {ORDERS("金额,时区", "5,UTC+9"), .has = "timezone: \"+09:00\"|"},
+        {ORDERS("金额,时区", "5,UTC+9") "A2,M1," T ",5,UTC+1\n", .lacks = "timezone|"},
+        {ORDERS("金额,Zone", "5,3"), .lacks = "timezone|"},
+        {"订单号,会员号,Order Date (UTC),金额\nA1,M1," T ",5\n", .has = "timezone: \"UTC\"|"},
+        {"member;points;total spent\nM1;1.200;1.299,50\n", .has = "decimal: \",\"|"},
+        {"member;points;rooms\nM1;1.200;1,2\n", .has = "# decimal|"},
+        {"member,birth,seen\nM1,01/02/1990,13/02/2026\n", .has = "\ndates: dmy|"},
+    };
+    (void)state;
+    check(LAYOUTS, COUNT(LAYOUTS));
+}
+
 static void test_guess_identities(void **state)
 {
     static const struct layout LAYOUTS[] = {
@@ -353,8 +399,8 @@ static void test_guess_shop_channel_and_guide(void **state)
         {"sku,导购", "a,徐佳\nA1,M1," T ",6,b,徐佳", "导购: field guide\n"},
         {"sku,导购", "a,徐佳\nA1,," T ",6,b,何琳", "导购: skip  # it differs"},
         {"sku,导购", "a,徐佳\nA2,," T ",6,a,徐佳\nA2,," T ",7,b,何琳", "导购: field guide\n"},
-        {"下单网点", "西湖店", "下单网点: skip"},
-        {"归属门店", "西湖店", "归属门店: skip"},
+        {"下单网点", "西湖店", "下单网点: field shop\n"},
+        {"归属门店", "西湖店", "归属门店: field shop  # skip it if"},
         {"归属门店,消费门店", "静安店,西湖店", "消费门店: field shop\n"},
     };
     (void)state;
@@ -448,6 +494,8 @@ int main(void)
         cmocka_unit_test(test_guess_refunds_are_no_people),
         cmocka_unit_test(test_guess_ledger_is_no_list_of_totals),
         cmocka_unit_test(test_guess_joins_only_what_belongs_together),
+        cmocka_unit_test(test_guess_numbers_that_begin_again),
+        cmocka_unit_test(test_guess_uses_units_and_zones),
         cmocka_unit_test(test_guess_identities),
         cmocka_unit_test(test_guess_on_the_small_schema),
         cmocka_unit_test(test_guess_shop_channel_and_guide),

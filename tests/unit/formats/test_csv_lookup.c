@@ -309,19 +309,6 @@ static void test_each_order_has_its_key_as_its_receipt(void **state)
                "needs its number");
 }
 
-static void test_a_table_of_shops_lets_the_guess_know_more_heads(void **state)
-{
-    static const char OUTLET[] = "订单号,销售时间,下单网点,会员卡号,实收金额\n"
-                                 "A1000001,2024-01-02 10:00:00,s1,m1,5\n";
-    static const char HOME[] = "订单号,销售时间,归属门店,会员卡号,实收金额\n"
-                               "A1000001,2024-01-02 10:00:00,s1,m1,5\n";
-    (void)state;
-    assert_has(guess_in(version, NULL, OUTLET), "下单网点: field shop");
-    assert_has(guess_in(version, NULL, HOME), "归属门店: field shop  # skip it if");
-    assert_has(guess_in(plain, NULL, OUTLET), "下单网点: skip");
-    assert_has(guess_in(plain, NULL, HOME), "归属门店: skip");
-}
-
 static void test_the_guess_offers_names_and_walk_ins_only_if_the_schema_has_them(void **state)
 {
     static const char TEXT[] =
@@ -436,7 +423,6 @@ int main(void)
         cmocka_unit_test(test_a_table_does_not_change_the_shop_in_a_key),
         cmocka_unit_test(test_a_shop_outside_the_key_is_guessed_with_care),
         cmocka_unit_test(test_each_order_has_its_key_as_its_receipt),
-        cmocka_unit_test(test_a_table_of_shops_lets_the_guess_know_more_heads),
         cmocka_unit_test(test_the_guess_offers_names_and_walk_ins_only_if_the_schema_has_them)};
     return cmocka_run_group_tests(tests, setup, teardown);
 }

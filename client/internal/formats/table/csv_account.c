@@ -172,5 +172,9 @@ decimal_t csv_events_unrefunded(struct csv_events *e, const struct csv_row *rows
 
 bool csv_is_negative(struct csv_events *e, const struct csv_row *rows)
 {
-    return account_for(e, rows, CSV_COUNTED).money < 0;
+    decimal_t money = account_for(e, rows, CSV_COUNTED).money;
+    bool all_leave = money == 0; /* goods that are written off have no price */
+    for (const struct csv_row *row = rows; row && all_leave; row = row->next)
+        all_leave = csv_line_leaves(e, row);
+    return money < 0 || all_leave;
 }

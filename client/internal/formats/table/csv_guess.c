@@ -214,6 +214,14 @@ bool csv_is_familiar(const void *schema, struct bytes text)
            column_of_name(schema, text, &name).role != COLUMN_SKIP;
 }
 
+static bool has_fraction(struct bytes cell)
+{
+    decimal_t n;
+    return !csv_cell_number(cell, &(struct notation){0}, &n) && n % DECIMAL_ONE != 0;
+}
+
+#define IN_CENTS CODED(column_in_cents, "in cents; map it, and give it 0.01 under scale")
+
 void guess_check_name(struct guess *g, size_t i)
 {
     struct bytes text = g->head->cells[i];
@@ -226,8 +234,8 @@ void guess_check_name(struct guess *g, size_t i)
     }
     if (is_twice || p->is_repeat)
         guess_skip(p, CODED(column_name_twice, "two columns have this name; rename one"));
-    else if (p->name.is_in_cents)
-        guess_skip(p, CODED(column_in_cents, "in cents; map it, and give it 0.01 under scale"));
+    else if (p->name.is_in_cents && (g->into || guess_any(g, p, has_fraction)))
+        guess_skip(p, IN_CENTS);
     else if (p->is_inner)
         guess_skip(p, CODED(within_json_column, "within a column of JSON"));
 }
@@ -321,7 +329,7 @@ static bool is_clock(struct bytes cell)
     return n < CSV_TIME_MAX && guess_is_time(bytes_of_str(moment));
 }
 
-static bool is_day(struct bytes cell)
+bool guess_is_day(struct bytes cell)
 {
     char iso[CSV_TIME_MAX];
     return (!csv_cell_time(cell, &(struct notation){DATES_DMY, 0, 0}, false, iso) ||
@@ -333,7 +341,7 @@ static bool is_day(struct bytes cell)
 static void join_clock(struct guess *g)
 {
     struct proposal *day = guess_with_role(g, COLUMN_TIME, NULL);
-    if (!day || guess_fit(g, guess_place(g, day), is_day) != FIT_WELL)
+    if (!day || guess_fit(g, guess_place(g, day), guess_is_day) != FIT_WELL)
         return;
     for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
         if (!proposal_is_free(p) || guess_fit(g, guess_place(g, p), is_clock) != FIT_WELL ||
@@ -364,7 +372,9 @@ static bool has_unnamed_time(struct guess *g)
         const struct proposal *p = &g->columns[i];
         if (proposal_is_free(p) && !(csv_look_name(g->head->cells[i]) & CSV_NAME_KEY) &&
             guess_fit(g, i, is_written_time) == FIT_WELL && !guess_any(g, p, is_other_than_time))
-            return guess_choose(g, "amount", NULL) != NULL;
+            return guess_choose(g, "amount", NULL) ||
+                   (csv_look_is_order_number(g->head->cells[guess_place(g, g->number)]) &&
+                    guess_choose(g, "status", NULL));
     }
     return false;
 }
@@ -405,9 +415,13 @@ bool guess_is_subscription(struct bytes cell)
     return csv_cell_is_among(cell, CSV_SUBSCRIBED CSV_UNSUBSCRIBED);
 }
 
+/* A tag stops no message, so it only stands in for a consent that the schema lacks. */
 static void take_consent(struct guess *g, const char *word, guess_cell_cb fits, const char *tag)
 {
-    struct proposal *p = guess_take(g, word, fits, COLUMN_TAG, tag);
+    const char *name = strcmp(tag, "sms") == 0 ? "marketing.sms" : "marketing.email";
+    struct proposal *p = !g->is_export && schema_consent_by_name(g->schema, bytes_of_str(name))
+                             ? guess_take(g, word, fits, COLUMN_CONSENT, name)
+                             : guess_take(g, word, fits, COLUMN_TAG, tag);
     if (p && guess_fit(g, (size_t)(p - g->columns), fits) != FIT_WELL)
         guess_skip(p, NULL);
 }
@@ -498,6 +512,9 @@ static void check_column(struct guess *g, size_t i)
     enum column_role role = p->column.role;
     if (proposal_is_free(p))
         p->note = note_on_skipped(g, i);
+    else if (p->name.is_in_cents && role != COLUMN_SKIP && !guess_is_money(g, &p->column) &&
+             !csv_cell_mentions(p->name.text, "point|积分|"))
+        guess_skip(p, IN_CENTS);
     else if (is_taken(g, i))
         guess_skip(p, CODED(column_target_taken, "an earlier column goes to the same place"));
     else if (role == COLUMN_MESSAGE_ID && guess_repeats(g, i))
@@ -563,6 +580,51 @@ static void propose(struct guess *g)
         guess_companions(g);
 }
 
+/* A card's or an order's number, a phone or a mail address. */
+static bool may_identify(struct bytes cell)
+{
+    size_t digits = 0;
+    for (size_t i = 0; i < cell.len; i++)
+        digits += isdigit(cell.data[i]) != 0;
+    return memchr(cell.data, '@', cell.len) ||
+           (digits >= 4 && !memchr(cell.data, '.', cell.len) && !is_written_time(cell));
+}
+
+/* Might the user want this skipped column as the buyer? A marketplace masks what it has. */
+static bool may_be_buyer(const struct guess *g, size_t i)
+{
+    const struct proposal *p = &g->columns[i];
+    const struct schema_namespace *ns = column_of_name(g->schema, g->head->cells[i], &p->name).ns;
+    if (p->column.role != COLUMN_SKIP || p->name.whose > WHOSE_BILLING ||
+        guess_fit(g, i, NULL) == FIT_EMPTY || csv_look_is_order_number(g->head->cells[i]))
+        return false;
+    if (ns || csv_name_means(&p->name, "account"))
+        return !g->platform || (ns && ns->limit == 1);
+    return (p->name.whose != WHOSE_UNSAID ||
+            csv_cell_mentions(p->name.text, "phone|mobile|mail|手机|电话|邮箱|卡号|账号|")) &&
+           !(csv_look_name(g->head->cells[i]) &
+             (CSV_NAME_MONEY | CSV_NAME_ASIDE | CSV_NAME_REMARK | CSV_NAME_ACCOUNT)) &&
+           guess_fit(g, i, may_identify) == FIT_WELL;
+}
+
+/* Marketplaces show only where the parcel goes. Their orders count in reports as those of
+ * walk-ins, and a later file with the buyers claims them. */
+static void admit_without_buyers(struct guess *g)
+{
+    bool is_of_marketplace = g->platform || guess_choose(g, "suborder", NULL);
+    for (size_t i = 0; i < g->n_columns; i++) {
+        if (may_be_buyer(g, i))
+            return;
+        is_of_marketplace |= g->columns[i].name.whose == WHOSE_RECIPIENT;
+    }
+    if (!is_of_marketplace)
+        return;
+    g->has_person = true;
+    g->walk_ins_note =
+        CODED(orders_are_walk_ins, "The file names no buyer, so its orders count as those of "
+                                   "walk-ins. A later file with their buyers claims them.");
+}
+
 /* NULL: the mapping is of use. */
 static const char *find_problem(struct guess *g)
 {
@@ -593,16 +655,6 @@ static const char *find_problem(struct guess *g)
                : CODED(orders_lack_time,
                        "these are orders, but no column says when they were made; export them with "
                        "their time, or write the mapping yourself");
-}
-
-/* A card's or an order's number, a phone or a mail address. */
-static bool may_identify(struct bytes cell)
-{
-    size_t digits = 0;
-    for (size_t i = 0; i < cell.len; i++)
-        digits += isdigit(cell.data[i]) != 0;
-    return memchr(cell.data, '@', cell.len) ||
-           (digits >= 4 && !memchr(cell.data, '.', cell.len) && !is_written_time(cell));
 }
 
 /* Names the column, if there is room. */
@@ -707,6 +759,8 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, str
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;
     propose(g);
+    if (!g->has_person && g->walk_ins && !g->is_of_refunds && !g->has_changes)
+        admit_without_buyers(g);
     if (!g->has_events && !g->number)
         guess_levels(g);
     if (!g->is_export && !g->is_restricted)

@@ -4,6 +4,7 @@
 
 #include "csv_names.h"
 
+#include <base/wide.h>
 #include <formats/csv_event.h>
 
 enum {
@@ -13,7 +14,8 @@ enum {
     JUDGED_CELLS = 200, /* tell the type of a column */
     CROWD = 5,          /* a value that this many people have is shared */
     WORDS_MAX = 24,     /* of a status, a type or an enum */
-    JOINS_MAX = 3,
+    JOINS_MAX = 4,
+    JOIN_PARTS_MAX = 4,
     RECEIPT_MIN = 6,  /* bytes of a number that does not begin again each day */
     PERSON_LIMIT = 20 /* a namespace with a higher limit names things, such as orders */
 };
@@ -55,7 +57,7 @@ struct proposal {
 /* An entry of the mapping's `joined`. */
 struct join {
     const char *name;
-    const struct proposal *parts[2]; /* the second may be NULL */
+    const struct proposal *parts[JOIN_PARTS_MAX]; /* the later ones may be NULL */
     struct column column;
 };
 
@@ -80,12 +82,13 @@ struct guess {
     const struct schema_namespace *walk_ins; /* may be NULL */
     const char *walk_ins_note;               /* may be NULL */
     /* These may be NULL. */
-    struct proposal *number;    /* of the order: the rows are orders */
-    const struct proposal *key; /* of the event */
-    struct proposal *account;   /* the buyer's, on the platform */
+    struct proposal *number;  /* of the order: the rows are orders */
+    struct proposal *key;     /* of the event */
+    struct proposal *account; /* the buyer's, on the platform */
     const char *platform;
-    const char *problem;                           /* as in csv_guess */
-    size_t scopes[RECORD_KEY_PARTS_MAX], n_scopes; /* the columns of the key's other parts */
+    const char *problem;                                            /* as in csv_guess */
+    size_t scopes[RECORD_KEY_PARTS_MAX + JOIN_PARTS_MAX], n_scopes; /* the key's other columns */
+    enum { NOT_DAILY, DAILY, DAILY_UNIQUE } daily; /* unique: no other shop has the joined key */
     struct join joins[JOINS_MAX];
     size_t n_joins;
     char genders[2][8];      /* the file's first word for each */
@@ -96,6 +99,8 @@ struct guess {
     bool has_time, has_events, has_person, is_export;
     bool is_for_excel;   /* an export of the console */
     bool repeats_totals; /* each item's row has its order's total, and no column is a line */
+    bool has_head_rows, leaves_out_negative;
+    bool lacks_amounts; /* and no stored order can lose one */
 };
 
 /* No role is proposed for the column yet. */
@@ -118,6 +123,12 @@ static inline bool guess_has_form(const struct schema_namespace *ns)
 static inline size_t guess_place(const struct guess *g, const struct proposal *p)
 {
     return (size_t)(p - g->columns);
+}
+
+/* Empty if `p` is NULL. */
+static inline struct bytes guess_cell(const struct guess *g, size_t row, const struct proposal *p)
+{
+    return p ? g->rows[row][guess_place(g, p)] : bytes_of(NULL, 0);
 }
 
 /* --- csv_guess.c --- */
@@ -147,6 +158,7 @@ bool guess_is_number(struct bytes cell);
 bool guess_is_negative(struct bytes cell);
 bool guess_is_subscription(struct bytes cell);
 bool guess_is_time(struct bytes cell);
+bool guess_is_day(struct bytes cell); /* a time without a time of day */
 /* `is` also gets the empty cells. */
 bool guess_any(const struct guess *g, const struct proposal *p, guess_cell_cb is);
 
@@ -159,6 +171,33 @@ struct proposal *guess_choose(struct guess *g, const char *word, guess_cell_cb f
 /* Gives that column the role, unless another has it. NULL: none got it. */
 struct proposal *guess_take(struct guess *g, const char *word, guess_cell_cb fits,
                             enum column_role role, const char *target);
+
+/* --- csv_guess_figures.c; a column may be NULL --- */
+
+/* In whole units of money, also if the column has cents. 0: the cell has no number. */
+wide_t guess_number(const struct guess *g, size_t row, const struct proposal *p);
+wide_t guess_sum(const struct guess *g, size_t first, size_t end, const struct proposal *p);
+/* The row's price times its quantity. */
+wide_t guess_worth(const struct guess *g, size_t row, const struct proposal *price,
+                   const struct proposal *qty);
+/* Each row may be rounded to the cent. */
+bool guess_is_about(wide_t a, wide_t b, size_t n_rows);
+/* The row after the order that begins in `first`. It needs g->key. */
+size_t guess_order_end(const struct guess *g, size_t first);
+/* The order's amount, or else that of its lines. NULL: none. */
+struct proposal *guess_amount(struct guess *g);
+/* The code of a row's product, or else its name. NULL: none. */
+const struct proposal *guess_item(struct guess *g);
+
+/* --- csv_guess_key.c --- */
+
+/* The column with the numbers of whole orders: `key`, unless that numbers their parts. */
+struct proposal *guess_whole_number(struct guess *g, struct proposal *key);
+/* Joins g->key with the shop and the time, if its numbers begin again. False: they do, but no
+ * columns tell their orders apart. */
+bool guess_daily_key(struct guess *g);
+/* Proposes `first_row: order`, after the lines. */
+void guess_head_rows(struct guess *g, const struct schema_event *line);
 
 /* --- csv_guess_order.c --- */
 
@@ -173,11 +212,15 @@ bool guess_varies_in_order(const struct guess *g, const struct proposal *p);
 /* Makes the column a status. `words`: as in csv_status_read. */
 void guess_void(struct proposal *p, const char *words, const char *note);
 bool guess_is_status_code(struct bytes cell);
+/* Is it named like shipping or a tax? */
+bool guess_is_fee(const struct proposal *p);
 
 /* --- csv_guess_outlet.c --- */
 
 /* Is it an order's shop, channel or guide? */
 bool guess_is_outlet(const struct schema_event *e, const struct schema_field *f);
+/* The column that guess_outlets will take for the shop of the sale. NULL: none. */
+const struct proposal *guess_shop(struct guess *g);
 /* Proposes those of g->event, after guess_order. */
 void guess_outlets(struct guess *g);
 /* The traits store and guide. The first frees the columns that only their names gave to them. The
@@ -193,6 +236,11 @@ bool guess_lists_refunds(struct guess *g);
  * tell returns from sales; true: the file has returns. */
 void guess_refunds(struct guess *g);
 bool guess_returns(struct guess *g);
+
+/* --- csv_guess_refunded.c --- */
+
+/* Proposes the refunds in the orders' own rows, after the lines. */
+void guess_refunded(struct guess *g);
 
 /* --- csv_guess_programme.c --- */
 
@@ -233,6 +281,8 @@ bool guess_prefers_code(const struct schema_field *f, const struct proposal *p);
 
 /* The row is the first of an order, and names no member. Later rows may leave the member out. */
 bool guess_begins_walk_in(const struct guess *g, size_t row);
+/* Are these two times, and too far apart for one order? */
+bool guess_are_apart(struct bytes a, struct bytes b);
 /* Proposes `walk_ins`, after the key and the identities. */
 void guess_receipts(struct guess *g);
 
@@ -251,6 +301,8 @@ bool guess_is_list(struct guess *g, const struct schema_namespace *ns, struct by
 
 /* --- csv_guess_text.c --- */
 
+/* Only money gets a `scale` for its cents. */
+bool guess_is_money(const struct guess *g, const struct column *c);
 void guess_write(struct guess *g, struct buf *out);
 
 #endif

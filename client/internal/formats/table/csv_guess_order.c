@@ -2,7 +2,6 @@
 #include "csv_cell.h"
 #include "csv_guess.h"
 #include "csv_internal.h"
-#include "csv_status.h"
 
 #include <base/coded.h>
 #include <base/wide.h>
@@ -15,11 +14,6 @@
 bool guess_is_order(const struct schema_event *e)
 {
     return strcmp(e->name, "order") == 0 || strcmp(e->name, "purchase") == 0;
-}
-
-static bool is_short(struct bytes cell)
-{
-    return cell.len > 0 && cell.len < RECEIPT_MIN;
 }
 
 static bool has_hash_sign(struct bytes cell)
@@ -64,10 +58,7 @@ struct proposal *guess_order_number(struct guess *g)
     }
     if (!best)
         best = guess_choose(g, "suborder", NULL);
-    if (best)
-        return best;
-    best = guess_choose(g, "receipt", NULL);
-    return best && !guess_any(g, best, is_short) ? best : NULL;
+    return best ? best : guess_choose(g, "receipt", NULL);
 }
 
 static struct proposal *find_key(struct guess *g, const char *key)
@@ -95,8 +86,12 @@ static bool number_at(const struct guess *g, size_t row, const char *target, dec
 {
     for (size_t i = 0; i < g->n_columns; i++) {
         const struct column *c = &g->columns[i].column;
-        if (c->role == COLUMN_LINE && strcmp(c->target, target) == 0)
-            return !csv_cell_number(g->rows[row][i], &(struct notation){0}, out);
+        if (c->role != COLUMN_LINE || strcmp(c->target, target) != 0)
+            continue;
+        if (csv_cell_number(g->rows[row][i], &(struct notation){0}, out))
+            return false;
+        *out = (decimal_t)guess_number(g, row, &g->columns[i]);
+        return true;
     }
     return false;
 }
@@ -112,11 +107,9 @@ static bool worth_at(const struct guess *g, size_t row, wide_t *out)
     return true;
 }
 
-static bool is_worth(struct bytes cell, wide_t worth)
+static bool is_worth(const struct guess *g, size_t row, const struct proposal *p, wide_t worth)
 {
-    decimal_t amount;
-    return !csv_cell_number(cell, &(struct notation){0}, &amount) &&
-           worth == (wide_t)amount * DECIMAL_ONE;
+    return guess_is_number(guess_cell(g, row, p)) && worth == guess_number(g, row, p) * DECIMAL_ONE;
 }
 
 /* Merged cells leave an order's later rows without its key. A row of sums has no item either. */
@@ -150,7 +143,8 @@ static struct pairs compare_rows(const struct guess *g, const struct proposal *c
         wide_t worth_a = 0, worth_b = 0;
         bool has_prices = worth_at(g, r - 1, &worth_a) && worth_at(g, r, &worth_b);
         bool differs = !csv_cell_is_same_number(a[i], b[i], &(struct notation){0});
-        p.own += differs || (has_prices && is_worth(a[i], worth_a) && is_worth(b[i], worth_b));
+        p.own += differs || (has_prices && is_worth(g, r - 1, column, worth_a) &&
+                             is_worth(g, r, column, worth_b));
         p.differing += differs;
         p.shared += !differs && has_prices && worth_a != worth_b;
     }
@@ -172,7 +166,29 @@ bool guess_varies_in_order(const struct guess *g, const struct proposal *p)
 /* The order's own number stands in its first row, or alike in all of them. */
 static bool is_of_order(struct pairs p)
 {
-    return p.all > 0 && p.own == 0 && (p.filled == 0 || p.filled >= 3);
+    return p.all > 0 && p.own == 0 && (p.filled == 0 || p.filled >= 3 || p.shared > 0);
+}
+
+bool guess_is_fee(const struct proposal *p)
+{
+    return csv_cell_mentions(p->name.text, "shipping|freight|postage|tax|运费|邮费|快递费|配送费|"
+                                           "包装费|打包|税费|税额|");
+}
+
+/* Beside a product, a plain amount is that product's, also on a day when each order has only one.
+ * Beside a fee or a refund it may be the order's, so only the rows can tell. */
+static bool is_plain_amount(struct guess *g, const struct proposal *column, struct pairs p)
+{
+    if (strcmp(column->column.target, "amount") != 0 || g->has_changes || g->is_of_refunds ||
+        !guess_find_role(g, COLUMN_LINE, "sku") || guess_choose(g, "line amount", NULL) ||
+        csv_cell_mentions(column->name.text, "order|total|订单|整单|本单|单据|小票|总|合计|"))
+        return false;
+    bool is_of_rows = p.differing > 0 && p.shared == 0;
+    for (size_t i = 0; !is_of_rows && i < g->n_columns; i++) {
+        if (guess_is_fee(&g->columns[i]) || csv_name_means(&g->columns[i].name, "refunded"))
+            return false;
+    }
+    return is_of_rows || p.all == 0;
 }
 
 /* A total is the order's, unless its rows often differ, or each is an order of its own kind. A
@@ -185,7 +201,8 @@ static bool is_of_line(struct guess *g, const struct proposal *column)
     if (is_repeated && strcmp(column->column.target, "amount") == 0 &&
         csv_look_is_order_total(bytes_of_str(column->name.text)))
         return false;
-    return (4 * p.own > p.filled && !(is_repeated && p.shared > 0)) ||
+    return is_plain_amount(g, column, p) ||
+           (4 * p.own > p.filled && !(is_repeated && p.shared > 0)) ||
            csv_name_means(&column->name, "line amount") || csv_name_means(&column->name, "qty") ||
            (guess_choose(g, "suborder", NULL) && !is_of_order(p));
 }
@@ -258,8 +275,8 @@ static void take_lines(struct guess *g, const struct schema_event *line)
 static void take_inner(struct guess *g, const struct schema_event *line, const char *target)
 {
     for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
-        if (p->is_inner && p->column.role == COLUMN_SKIP && !p->name.is_in_cents &&
-            csv_name_means(&p->name, target) && schema_line_input(line, bytes_of_str(target)) &&
+        if (p->is_inner && p->column.role == COLUMN_SKIP && csv_name_means(&p->name, target) &&
+            schema_line_input(line, bytes_of_str(target)) &&
             !guess_find_role(g, COLUMN_LINE, target)) {
             p->column = (struct column){.role = COLUMN_LINE, .target = target};
             p->note = NULL;
@@ -289,14 +306,15 @@ static void find_line_counters(struct guess *g)
     }
 }
 
-/* Does a skipped column number the items of each order? Such numbers are no products, so they make
- * no lines. */
-static bool numbers_items(const struct guess *g, const struct proposal *p)
+/* Does a skipped column number or name the items of each order? These are no codes of products, so
+ * they make no lines. */
+static bool numbers_items(struct guess *g, const struct proposal *p)
 {
     static const char NAMES[] =
         "item|itemid|itemno|itemnumber|line|lineid|lineno|linenumber|lineitemid|orderitemid|"
         "orderlineid|序号|行号|项次|商品序号|商品编号|明细id|明细序号|明细编号|明细行号|订单行号|";
-    if (!proposal_is_free(p) || !csv_cell_is_among(bytes_of_str(p->name.text), NAMES))
+    if (!proposal_is_free(p) ||
+        !(p == guess_item(g) || csv_cell_is_among(bytes_of_str(p->name.text), NAMES)))
         return false;
     struct pairs pairs = compare_neighbours(g, p);
     return pairs.own == pairs.all;
@@ -366,59 +384,13 @@ static void take_status(struct guess *g, const char *word)
     }
 }
 
-static bool is_no_amount(struct bytes cell)
+static void take_cancellations(struct guess *g)
 {
-    return cell.len > 0 && !guess_is_number(cell) && !csv_cell_is_no_value(cell);
-}
-
-/* Has the order's amount lost its refunds already? Taobao's has. */
-static bool is_net(const struct guess *g, const struct proposal *amount,
-                   const struct proposal *size)
-{
-    for (size_t r = 0; r < g->n_rows; r++) {
-        decimal_t whole, back;
-        if (!csv_cell_number(g->rows[r][guess_place(g, amount)], &(struct notation){0}, &whole) &&
-            !csv_cell_number(g->rows[r][guess_place(g, size)], &(struct notation){0}, &back) &&
-            back > whole)
-            return true;
-    }
-    return amount->name.is_net || csv_cell_mentions(amount->name.text, "net|实收|") ||
-           guess_is_from(g, "tmall");
-}
-
-/* Only the whole order's sum, and only one that was paid back: beside the state of a refund, a
- * plain 退款金额 may be what was asked for. */
-static bool may_subtract(struct guess *g, const struct proposal *size, bool has_state)
-{
-    const struct proposal *amount = guess_with_role(g, COLUMN_FIELD, "amount");
-    return amount && csv_name_means(&size->name, "refunded") && !guess_any(g, size, is_no_amount) &&
-           (!has_state || csv_cell_mentions(size->name.text, "refunded|已退|")) &&
-           compare_neighbours(g, size).own == 0 && !is_net(g, amount, size);
-}
-
-/* The state of a refund says nothing of its size. Where the file has sizes, there are partial ones,
- * and the order's own status tells the others. */
-static void take_cancellations(struct guess *g, bool has_returns)
-{
-    struct proposal *size = guess_choose(g, "refund amount", NULL);
-    struct proposal *refund = guess_choose(g, "refund status", NULL);
     struct proposal *time = guess_choose(g, "cancelled", guess_is_time);
     take_status(g, "status");
     take_status(g, "payment status");
     if (time && guess_fit(g, guess_place(g, time), guess_is_time) != FIT_BADLY)
         guess_void(time, "*", NULL);
-    if (has_returns)
-        return;
-    if (size && may_subtract(g, size, refund != NULL)) {
-        size->column.role = COLUMN_REFUNDED;
-        size->note = CODED(refund_subtracted,
-                           "it is subtracted; skip it if the refunds also come by themselves");
-    } else if (size)
-        size->note =
-            CODED(refund_not_subtracted,
-                  "not subtracted; write refunded if the order's amount still includes it");
-    else if (refund)
-        guess_void(refund, CSV_REFUNDED, NULL);
 }
 
 /* Of orders without any amount, the only column of money that is not known to be something else. */
@@ -451,6 +423,18 @@ static void find_amount(struct guess *g)
     found->note = CODED(only_amount_column, "the only column that may be it; is it what was paid?");
 }
 
+/* No column can be the amount. In a cluster with orders, the file may be meant to update them. */
+static bool lacks_amounts(struct guess *g)
+{
+    for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p != g->key && !p->column.ns && p->column.role != COLUMN_TIME &&
+            ((csv_look_name(g->head->cells[guess_place(g, p)]) & CSV_NAME_MONEY) ||
+             guess_any(g, p, guess_is_number)))
+            return false;
+    }
+    return guess_is_order(g->event) && g->past.orders == CSV_ORDERS_NONE && !g->has_changes;
+}
+
 /* A message replaces its whole order, so a plain column cannot be a line. */
 static void skip_plain_lines(struct guess *g)
 {
@@ -464,6 +448,24 @@ static void skip_plain_lines(struct guess *g)
     }
 }
 
+static bool take_key(struct guess *g, struct proposal *key, const struct schema_field *field)
+{
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p->column.ns && csv_name_means(&p->name, "order"))
+            guess_skip(p, NULL);
+    }
+    g->key = guess_is_order(g->event) && !g->is_of_refunds ? guess_whole_number(g, key) : key;
+    if (g->key != key)
+        guess_skip(key, NULL);
+    g->key->column = (struct column){.role = COLUMN_FIELD, .target = field->name};
+    g->key->note = CODED(column_is_order_key, "the key: rows with one number are one order");
+    if (guess_daily_key(g))
+        return true;
+    guess_skip(g->key, NULL);
+    g->key = NULL;
+    return false;
+}
+
 void guess_order(struct guess *g)
 {
     const struct schema_field *field = schema_any_field_by_id(g->event, g->event->key);
@@ -473,19 +475,13 @@ void guess_order(struct guess *g)
         guess_take(g, "currency", NULL, COLUMN_CURRENCY, "");
     if (guess_is_order(g->event) && !g->is_of_refunds)
         find_amount(g);
-    if (!key) {
+    if (!key || !take_key(g, key, field)) {
         struct proposal *status = guess_choose(g, "status", NULL);
         if (status)
             status->note = CODED(cancelled_need_key, "without a key, cancelled orders count too");
         return;
     }
-    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
-        if (p->column.ns && csv_name_means(&p->name, "order"))
-            guess_skip(p, NULL);
-    }
-    g->key = key;
-    key->column = (struct column){.role = COLUMN_FIELD, .target = field->name};
-    key->note = CODED(column_is_order_key, "the key: rows with one number are one order");
+    key = g->key;
     bool is_of_lines = guess_choose(g, "sku", NULL) || guess_choose(g, "price", NULL) ||
                        (compare_neighbours(g, key).filled > 0 && !guess_choose(g, "updated", NULL));
     if (g->has_changes && line)
@@ -494,6 +490,8 @@ void guess_order(struct guess *g)
         take_lines(g, line);
     if (g->has_changes)
         skip_plain_lines(g);
+    if (line && !g->is_of_refunds)
+        guess_head_rows(g, line);
     if (is_of_lines)
         find_line_counters(g);
     guess_take(g, "updated", guess_is_time, COLUMN_UPDATED, "");
@@ -503,6 +501,9 @@ void guess_order(struct guess *g)
         return;
     }
     bool has_returns = guess_returns(g);
-    take_cancellations(g, has_returns);
+    take_cancellations(g);
+    if (!has_returns)
+        guess_refunded(g);
+    g->lacks_amounts = lacks_amounts(g);
     g->repeats_totals = !has_returns && repeats_totals(g);
 }

@@ -19,14 +19,6 @@ static bool may_be_home(const struct proposal *p)
     return csv_cell_mentions(p->name.text, "所属|归属|");
 }
 
-/* Release 0.5 skipped these heads. The shop may be a part of the order's key, so taking them in a
- * schema of that release would import its stored orders a second time. */
-static bool names_shop_of_table(const struct proposal *p, const struct schema_field *f)
-{
-    return f->table && strcmp(f->name, "shop") == 0 &&
-           csv_cell_is_among(bytes_of_str(p->name.text), "下单网点|归属门店|");
-}
-
 /* 0: it is something else, such as the member's own shop. Reports read better with names than with
  * codes, unless a table names the codes. */
 static int rank_column(const struct guess *g, const struct proposal *p,
@@ -36,7 +28,7 @@ static int rank_column(const struct guess *g, const struct proposal *p,
     bool is_channel = strcmp(field, "channel") == 0;
     bool is_sales_channel = is_channel && csv_name_means(&p->name, "sales channel");
     if (!(proposal_is_free(p) || (is_channel && p->column.role == COLUMN_SOURCE)) || p->name.bare ||
-        !(is_sales_channel || csv_name_means(&p->name, field) || names_shop_of_table(p, f)) ||
+        !(is_sales_channel || csv_name_means(&p->name, field)) ||
         guess_fit(g, guess_place(g, p), NULL) == FIT_EMPTY)
         return 0;
     if (csv_name_is(&p->name, field))
@@ -58,6 +50,16 @@ static struct proposal *choose_outlet(struct guess *g, const struct schema_field
         best_rank = rank > best_rank ? rank : best_rank;
     }
     return best;
+}
+
+const struct proposal *guess_shop(struct guess *g)
+{
+    const struct schema_field *f = schema_field_by_name(g->event, bytes_of_str("shop"));
+    if (guess_find_role(g, COLUMN_FIELD, "shop")) /* the schema's key has it */
+        return NULL;
+    const struct proposal *p =
+        choose_outlet(g, f ? f : &(struct schema_field){.name = "shop"}, true);
+    return p && !may_be_home(p) ? p : NULL;
 }
 
 static void take_outlet(struct guess *g, const struct schema_field *f)

@@ -44,7 +44,7 @@ static bool is_sale(const struct guess *g, const struct bytes *row)
     return !g->is_of_refunds;
 }
 
-static bool are_apart(struct bytes a, struct bytes b)
+bool guess_are_apart(struct bytes a, struct bytes b)
 {
     const struct notation n = {DATES_DMY, 1900, 0};
     int64_t x = csv_look_cell_seconds(a, &n), y = csv_look_cell_seconds(b, &n);
@@ -61,7 +61,7 @@ static bool are_two_orders(const struct guess *g, const struct bytes *a, const s
             continue;
         bool differs = !bytes_equal(a[i], b[i]);
         if (differs &&
-            (c->role == COLUMN_TIME ? are_apart(a[i], b[i])
+            (c->role == COLUMN_TIME ? guess_are_apart(a[i], b[i])
                                     : c->role == COLUMN_FIELD && strcmp(c->target, "shop") == 0))
             return true;
         has_same_id |= c->ns && !differs;
@@ -76,7 +76,7 @@ static bool may_repeat(struct guess *g)
     for (size_t r = 0; r < g->n_rows; r++) {
         struct bytes number = g->rows[r][guess_place(g, g->key)];
         uint64_t hash = hash64(number);
-        if (number.len > 0 && number.len < RECEIPT_MIN)
+        if (g->daily ? g->daily != DAILY_UNIQUE : number.len > 0 && number.len < RECEIPT_MIN)
             return true;
         for (size_t k = 0; k < g->n_scopes; k++)
             hash = hash64_seed(g->rows[r][g->scopes[k]], hash);

@@ -16,17 +16,6 @@ static bool is_id(struct bytes cell)
     return !is_no_id(cell);
 }
 
-static struct bytes cell_of(const struct guess *g, size_t row, const struct proposal *p)
-{
-    return p ? g->rows[row][guess_place(g, p)] : bytes_of(NULL, 0);
-}
-
-static struct proposal *amount_of(struct guess *g)
-{
-    struct proposal *p = guess_with_role(g, COLUMN_FIELD, "amount");
-    return p ? p : guess_with_role(g, COLUMN_LINE, "amount");
-}
-
 static bool means(struct bytes cell, enum column_reading reading)
 {
     struct csv_reading r = csv_type_of(cell);
@@ -156,6 +145,10 @@ void guess_refunds(struct guess *g)
 
 /* --- returns among sales --- */
 
+#define RETURNS_LEFT_OUT                                                                           \
+    CODED(returns_left_out,                                                                        \
+          "returns are left out; with a column of their sales, they would lower them")
+
 /* An order's 售后类型 is the type of a case that it has had, and not its own. */
 static struct proposal *find_type(struct guess *g)
 {
@@ -171,11 +164,11 @@ static struct proposal *find_type(struct guess *g)
 /* Does `p` have ids, and only in rows that bring no money? */
 static bool marks_returns(struct guess *g, const struct proposal *p, guess_cell_cb is_no_sale)
 {
-    const struct proposal *amount = amount_of(g);
+    const struct proposal *amount = guess_amount(g);
     const struct proposal *exchange = guess_with_role(g, COLUMN_EXCHANGE, NULL);
     for (size_t r = 0; p && amount && r < g->n_rows; r++) {
-        if (is_id(cell_of(g, r, p)) && !is_no_sale(cell_of(g, r, amount)) &&
-            is_no_id(cell_of(g, r, exchange)))
+        if (is_id(guess_cell(g, r, p)) && !is_no_sale(guess_cell(g, r, amount)) &&
+            is_no_id(guess_cell(g, r, exchange)))
             return false;
     }
     return p && amount && guess_any(g, p, is_id);
@@ -193,8 +186,8 @@ static struct proposal *take_status_as_type(struct guess *g, const struct propos
     if (!p || !has_word(g, p, READING_REFUND) || !marks_returns(g, id, is_no_income))
         return NULL;
     for (size_t r = 0; r < g->n_rows; r++) {
-        struct bytes cell = cell_of(g, r, p);
-        if (cell.len == 0 || is_id(cell_of(g, r, id)))
+        struct bytes cell = guess_cell(g, r, p);
+        if (cell.len == 0 || is_id(guess_cell(g, r, id)))
             continue;
         struct csv_reading reading = csv_status_of(cell, false);
         if (reading.certainty < CSV_UNKNOWN && !means(cell, READING_REFUND))
@@ -206,31 +199,70 @@ static struct proposal *take_status_as_type(struct guess *g, const struct propos
 static bool returns_repeat_sales(const struct guess *g, const struct proposal *type)
 {
     for (size_t r = 0, judged = 0; r < g->n_rows && judged < JUDGED_CELLS; r++) {
-        struct bytes key = cell_of(g, r, g->key);
-        if (key.len == 0 || !means(cell_of(g, r, type), READING_REFUND))
+        struct bytes key = guess_cell(g, r, g->key);
+        if (key.len == 0 || !means(guess_cell(g, r, type), READING_REFUND))
             continue;
         judged++;
         for (size_t k = 0; k < g->n_rows; k++) {
-            if (bytes_equal(key, cell_of(g, k, g->key)) &&
-                means(cell_of(g, k, type), READING_STANDS))
+            if (bytes_equal(key, guess_cell(g, k, g->key)) &&
+                means(guess_cell(g, k, type), READING_STANDS))
                 return true;
         }
     }
     return false;
 }
 
+static bool has_sale(const struct guess *g, size_t first, const struct proposal *money,
+                     const struct proposal *qty)
+{
+    for (size_t r = 0; g->daily == NOT_DAILY && r < g->n_rows; r++) {
+        if (bytes_equal(guess_cell(g, r, g->key), guess_cell(g, first, g->key)) &&
+            (r < first || r >= guess_order_end(g, first)) && guess_worth(g, r, money, qty) > 0)
+            return true;
+    }
+    return false;
+}
+
+/* Credit notes have numbers of their own and a minus sign. They name no sale that they could lower.
+ */
+static void leave_out_negative(struct guess *g)
+{
+    struct proposal *amount = guess_amount(g);
+    struct proposal *money = amount ? amount : guess_with_role(g, COLUMN_LINE, "price");
+    const struct proposal *qty = amount ? NULL : guess_with_role(g, COLUMN_LINE, "qty");
+    size_t n = 0;
+    if (!money || g->has_changes || guess_find_role(g, COLUMN_EXCHANGE, NULL))
+        return;
+    for (size_t first = 0, end; first < g->n_rows && n < JUDGED_CELLS; first = end) {
+        wide_t sum = 0;
+        end = guess_order_end(g, first);
+        for (size_t r = first; r < end; r++)
+            sum += guess_worth(g, r, money, qty);
+        if (sum < 0 && has_sale(g, first, money, qty))
+            return;
+        n += sum < 0;
+    }
+    g->leaves_out_negative = n > 0;
+    if (n > 0)
+        money->note = RETURNS_LEFT_OUT;
+}
+
 bool guess_returns(struct guess *g)
 {
-    struct proposal *id = guess_choose(g, "refund id", NULL);
-    struct proposal *sale = guess_choose(g, "original", NULL), *type = find_type(g);
+    /* A number that begins again each day names no sale. */
+    struct proposal *id = g->daily ? NULL : guess_choose(g, "refund id", NULL);
+    struct proposal *sale = g->daily ? NULL : guess_choose(g, "original", NULL);
+    struct proposal *type = find_type(g);
     type = type ? type : take_status_as_type(g, id);
     if (!type && !marks_returns(g, sale, guess_is_negative)) {
         if (sale)
             sale->note =
                 CODED(maybe_refund_of, "write refund_of if the rows that have it are returns");
+        if (!(sale && guess_any(g, sale, is_id)) && !(id && guess_any(g, id, is_id)))
+            leave_out_negative(g);
         return false;
     }
-    bool repeats = !sale && !id && returns_repeat_sales(g, type);
+    bool repeats = !sale && !id && !g->daily && returns_repeat_sales(g, type);
     if (sale) {
         sale->column.role = COLUMN_REFUND_OF;
         sale->note = CODED(return_lowers_sale, "a return lowers the sale that it names");
@@ -241,18 +273,14 @@ bool guess_returns(struct guess *g)
             g, (struct join){"returned sale", {g->key}, {.role = COLUMN_REFUND_OF, .target = ""}});
     }
     if (type) {
-        guess_void(
-            type, "",
-            sale || id || repeats
-                ? CODED(return_is_no_order, "a return is no order")
-                : CODED(
-                      returns_left_out,
-                      "returns are left out; with a column of their sales, they would lower them"));
+        guess_void(type, "",
+                   sale || id || repeats ? CODED(return_is_no_order, "a return is no order")
+                                         : RETURNS_LEFT_OUT);
         list_types(g, type, READING_STANDS, READING_REFUND);
     }
     if (!sale && !id && !repeats)
         return true;
-    if (amount_of(g))
+    if (guess_amount(g))
         guess_take(g, "refund amount", guess_is_number, COLUMN_REFUND_AMOUNT, "");
     if (id && !sale)
         take_refund_status(g, guess_choose(g, "refund status", NULL));

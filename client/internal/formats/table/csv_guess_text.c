@@ -6,6 +6,8 @@
 #include <base/coded.h>
 #include <cluster/tables.h>
 #include <formats/csv_level.h>
+#include <formats/csv_look.h>
+#include <formats/csv_zone_names.h>
 
 #include <ctype.h>
 #include <stdio.h>
@@ -118,7 +120,7 @@ static bool is_number(const struct guess *g, const struct column *c)
         return has_cells(c, CELL_NUMBER);
     if (c->trait)
         return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
-    if (c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT)
+    if (column_role_is_money(c->role))
         return true;
     if (c->role == COLUMN_LINE)
         return schema_line_input(schema_event_by_id(g->schema, g->event->lines),
@@ -131,6 +133,50 @@ static bool is_number(const struct guess *g, const struct column *c)
             return true;
     }
     return false;
+}
+
+bool guess_is_money(const struct guess *g, const struct column *c)
+{
+    const struct column_map map = {.schema = g->schema, .event = g->event};
+    const struct schema_field *f = column_number_field(&map, c);
+    return f ? f->is_money || csv_cell_is_among(bytes_of_str(f->name), "amount|price|")
+             : column_role_is_money(c->role);
+}
+
+static bool is_undecided(struct votes v)
+{
+    return v.ambiguous > 0 && v.first + v.second == 0;
+}
+
+/* 1,2 may be a list, and 2.1 a version. Money has two decimals. */
+static bool has_cents(struct bytes cell)
+{
+    return cell.len > 3 && guess_is_number(cell) &&
+           (cell.data[cell.len - 3] == '.' || cell.data[cell.len - 3] == ',');
+}
+
+/* One program has written the whole file, so its skipped columns settle what the others leave
+ * open. */
+static void survey_skipped(const struct guess *g, struct survey *s)
+{
+    struct survey rest = {0};
+    for (size_t i = 0; i < g->n_columns; i++) {
+        if (g->columns[i].column.role != COLUMN_SKIP)
+            continue;
+        bool has_numbers = is_undecided(s->decimal) && guess_fit(g, i, guess_is_number) == FIT_WELL;
+        bool is_money = has_numbers && (csv_look_name(g->head->cells[i]) & CSV_NAME_MONEY);
+        bool has_times = is_undecided(s->dates) && guess_fit(g, i, guess_is_time) == FIT_WELL;
+        for (size_t r = 0; (has_numbers || has_times) && r < g->n_rows; r++) {
+            if (is_money || (has_numbers && has_cents(g->rows[r][i])))
+                survey_number(&rest, g->rows[r][i], false);
+            if (has_times && g->rows[r][i].len > 0)
+                survey_time(&rest, g->rows[r][i], false);
+        }
+    }
+    s->decimal.first += rest.decimal.first;
+    s->decimal.second += rest.decimal.second;
+    s->dates.first += rest.dates.first;
+    s->dates.second += rest.dates.second;
 }
 
 static struct survey survey(struct guess *g)
@@ -161,6 +207,7 @@ static struct survey survey(struct guess *g)
                 survey_number(&s, g->rows[r][i], c->trait && c->trait->type == TRAIT_COUNTER);
         }
     }
+    survey_skipped(g, &s);
     for (size_t k = 0; k < SEPARATORS; k++)
         s.has_separator[k] |= s.parts_ids[k] && !s.is_text[k];
     return s;
@@ -257,7 +304,7 @@ static void put_joins(const struct guess *g, struct buf *out)
 {
     for (const struct join *j = g->joins; j < g->joins + g->n_joins; j++) {
         put(out, j == g->joins ? "joined:\n" : "", "  ", j->name);
-        for (size_t k = 0; k < 2 && j->parts[k]; k++) {
+        for (size_t k = 0; k < JOIN_PARTS_MAX && j->parts[k]; k++) {
             put(out, k ? ", " : ": {of: [", "", "");
             put_name(out, g->head->cells[guess_place(g, j->parts[k])]);
         }
@@ -278,6 +325,73 @@ static void put_formats(const struct guess *g, struct buf *out)
         put_name(out, g->head->cells[i]);
         put(out, ": plain", "  # 690.0 becomes 690, as in its table", "\n");
     }
+}
+
+static void put_scales(const struct guess *g, struct buf *out)
+{
+    const char *title = "scale:\n";
+    for (size_t i = 0; !g->into && i < g->n_columns; i++) {
+        if (!g->columns[i].name.is_in_cents || !guess_is_money(g, &g->columns[i].column))
+            continue;
+        put(out, title, "  ", "");
+        title = "";
+        put_name(out, g->head->cells[i]);
+        put(out, ": 0.01", "  # it is in cents", "\n");
+    }
+}
+
+/* NULL: the column names no zone, or several. */
+static const char *zone_of_rows(struct guess *g, const struct proposal *p)
+{
+    struct bytes words[WORDS_MAX];
+    bool is_named = csv_look_is_zone(g->head->cells[guess_place(g, p)]);
+    size_t n = is_named || csv_name_is(&p->name, "zone") ? guess_words(g, p, words) : 0;
+    const char *zone = NULL;
+    for (size_t i = 0; i < n; i++) {
+        const char *own = csv_zone_of(words[i], !is_named, &g->scratch);
+        if (!own || (zone && strcmp(zone, own) != 0))
+            return NULL;
+        zone = own;
+    }
+    return zone;
+}
+
+/* The zone that the head of the times names, or else a column of its own. */
+static void put_zone(struct guess *g, struct buf *out)
+{
+    const struct proposal *time = guess_with_role(g, COLUMN_TIME, NULL);
+    const char *zone = NULL;
+    if (!time || (!time->is_part && guess_fit(g, guess_place(g, time), guess_is_day) == FIT_WELL))
+        return;
+    for (size_t i = 0; i < g->n_columns && !zone; i++) {
+        if (&g->columns[i] == time || (time->is_part && g->joins[0].parts[1] == &g->columns[i]))
+            zone = csv_zone_of_head(g->head->cells[i], &g->scratch);
+    }
+    for (size_t i = 0; i < g->n_columns && !zone; i++)
+        zone = g->columns[i].column.role == COLUMN_SKIP ? zone_of_rows(g, &g->columns[i]) : NULL;
+    if (zone)
+        put(out, "timezone: \"", zone, "\"\n");
+}
+
+/* As in Total (USD). */
+static void put_currency(struct guess *g, struct buf *out)
+{
+    const struct proposal *p = guess_amount(g);
+    p = p ? p : guess_with_role(g, COLUMN_LINE, "price");
+    const char *code = p ? csv_look_currency(g->head->cells[guess_place(g, p)], false) : NULL;
+    if (code && g->schema->currency && strcmp(code, g->schema->currency) != 0 &&
+        !guess_find_role(g, COLUMN_CURRENCY, NULL) && !guess_find_role(g, COLUMN_FIELD, "currency"))
+        put(out, "currency: ", code, "\n");
+}
+
+static void put_layout(const struct guess *g, struct buf *out)
+{
+    if (g->has_head_rows)
+        put(out, "first_row: order", "  # it has the total, and the items follow", "\n");
+    if (g->leaves_out_negative)
+        put(out, "negative: leave_out", "  # returns are no orders", "\n");
+    if (g->lacks_amounts)
+        put(out, "accept: {no_amount: yes}", "  # the file has no amounts", "\n");
 }
 
 static void put_assumed_scopes(const struct guess *g, struct buf *out)
@@ -309,6 +423,10 @@ void guess_write(struct guess *g, struct buf *out)
     put_values(g, out);
     put_joins(g, out);
     put_formats(g, out);
+    put_scales(g, out);
+    put_zone(g, out);
+    put_currency(g, out);
+    put_layout(g, out);
     if (g->is_of_refunds && g->key && !guess_find_role(g, COLUMN_REFUND, NULL))
         put(out, "constants: {refund: yes}", "  # each row is a refund", "\n");
     if (g->lunar_trait)

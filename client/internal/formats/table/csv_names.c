@@ -12,7 +12,7 @@
 /* NOLINTBEGIN(bugprone-suspicious-missing-comma): long rows continue */
 static const char *const SYNONYMS[] = {
     "member|memberid|memberno|membernumber|membershipid|membershipnumber|cardno|cardnumber|",
-    "customer|customerid|customerno|customernumber|custid|",
+    "customer|customerid|customerno|customernumber|custid|wid|",
     "user|userid|uid|用户id|用户编号|",
     "phone|phonenumber|phoneno|mobile|mobilephone|mobilenumber|mobileno|cell|cellphone|tel|"
     "telephone|手机|手机号|手机号码|电话|电话号码|",
@@ -53,7 +53,7 @@ static const char *const SYNONYMS[] = {
     "original|returnagainst|refundfor|",
     "shop|shopname|shopid|store|storename|storeid|storeno|storecode|location|branch|店铺|店铺名称|"
     "店铺名|店铺id|店铺编号|门店|门店名称|门店编号|门店编码|门店id|店名|店号|所属店铺|归属店铺|"
-    "所属门店|销售门店|下单门店|消费门店|",
+    "所属门店|归属门店|销售门店|下单门店|消费门店|下单网点|",
     "tags|tag|labels|标签|",
     "event|eventname|事件|事件名|事件名称|",
     "time|ts|timestamp|eventtime|",
@@ -125,8 +125,8 @@ static const struct word {
     const char *spellings;
 } WORDS[] = {
     {0, "of|的|是否|绑定|一级|规格维度|"},
-    {MEMBER, "member|membership|loyalty|会员|"},
-    {CUSTOMER, "customer|cust|client|客户|顾客|"},
+    {MEMBER, "member|membership|loyalty|vip|vip会员|会员|贵宾|"},
+    {CUSTOMER, "customer|cust|client|household|客户|顾客|"},
     {USER, "user|用户|"},
     {BUYER, "buyer|purchaser|买家|购买人|购买者|下单人|消费者|"},
     {BILLING, "billing|billto|"},
@@ -135,11 +135,12 @@ static const struct word {
     {ORDER | CREATED, "ordered|下单|拍下|"},
     {MAIN, "main|parent|主|父|"},
     {SUB, "sub|子|"},
-    {RECEIPT, "receipt|ticket|bill|单|单据|小票|账单|流水|"},
+    {RECEIPT, "receipt|ticket|bill|basket|单|单据|小票|账单|流水|"},
     {SALE, "sale|sales|sold|purchase|purchased|transaction|销售|消费|交易|成交|购买|订购|零售|"},
     {ITEM, "item|line|product|goods|商品|宝贝|产品|货品|"},
     {REFUND, "refund|refunded|return|退款|已退款|退货|"},
     {REFUND | ACTUAL, "实退|"},
+    {REFUND | ITEM, "明细退款|"},
     {AFTER_SALE, "售后|维权|"},
     {MERCHANT, "merchant|商户|商家|"},
     {ID, "id|no|nr|num|number|code|号|号码|编号|编码|"},
@@ -151,7 +152,7 @@ static const struct word {
     {NICK, "nick|nickname|昵称|"},
     {PHONE, "phone|mobile|cell|tel|telephone|手机|电话|移动电话|注册手机|"},
     {EMAIL, "email|emailaddress|mail|邮箱|电子邮箱|邮件|电子邮件|邮箱地址|"},
-    {TIME, "time|date|at|on|时间|日期|"},
+    {TIME, "time|date|datetime|timestamp|stamp|at|on|时间|日期|"},
     {AMOUNT, "amount|value|金额|额|"},
     {PRICE, "price|unitprice|价|价格|单价|售价|京东价|"},
     {ITEM | PRICE, "itemcost|"},
@@ -268,6 +269,7 @@ static const struct meaning {
     {"payment status", PAID | STATUS, ORDER},
     {"refund status", REFUND | STATUS, ORDER | ITEM | AFTER_SALE},
     {"refund status", AFTER_SALE | STATUS, ORDER | ITEM},
+    {"refund status", AFTER_SALE | ITEM, 0},
     {"refund id", REFUND | ID, RECEIPT | MERCHANT},
     {"refund id", AFTER_SALE | ID, RECEIPT},
     {"refund amount", REFUND | ACTUAL, AMOUNT | TOTAL},
@@ -297,7 +299,7 @@ static const struct platform {
      "宝贝标题|宝贝种类|宝贝总数量|旺旺|买家会员名|买家支付宝|买家应付货款|淘宝昵称|淘宝账号|"},
     {"jd", "京东价|京东账号|下单帐号|用户pin|客户pin|买家pin|京东pin|"},
     {"douyin", "抖店|选购商品|达人优惠|流量体裁|"},
-    {"pinduoduo", "多多支付|多多进宝|"},
+    {"pinduoduo", "多多支付|多多进宝|样式id|消费者资料|"},
     {"kuaishou", "快赚客|"},
 };
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
@@ -383,13 +385,18 @@ static enum whose whose_of(const char *text)
 void csv_name_read(struct bytes text, struct csv_name *out)
 {
     char remark[COLUMN_NAME_MAX + 1];
+    bool ends_in_cents = csv_cell_take_last(&text, "_fen") || csv_cell_take_last(&text, "_cents") ||
+                         csv_cell_take_last(&text, "_分") || csv_cell_take_last(&text, "/分");
+    if (ends_in_cents)
+        (void)csv_cell_take_last(&text, "_in");
     (void)fold(fold(text, out->text), remark);
     enum whose named = whose_of(out->text), remarked = whose_of(remark);
     out->whose = named > remarked ? named : remarked;
     out->bare = length_of_owner(out->text, named == WHOSE_BILLING ? "billing|billto|" : OWN);
     out->ideas = ideas_of(out->text);
     out->is_net = csv_cell_mentions(remark, "refund|退款|");
-    out->is_in_cents = csv_cell_is_among(bytes_of_str(remark), "分|单位分|cents|incents|");
+    out->is_in_cents =
+        ends_in_cents || csv_cell_is_among(bytes_of_str(remark), "分|单位分|cents|incents|");
 }
 
 /* --- what it means --- */

@@ -53,7 +53,7 @@ static const char *const PHRASES[N_SENSES] = {
     [DONE] = "完成|已完成|成功|已成功|完结|已完结|完毕|已到账|已打款|paid|fullypaid|paidinfull|"
              "complete|completed|paymentcomplete|paymentcompleted|success|successful|succeeded|"
              "paymentsuccessful|finished|finishedl|done|processed|settled|",
-    [WORKING] = "处理中|进行中|processing|inprogress|",
+    [WORKING] = "处理中|正在处理|进行中|待成团|拼团中|拼单中|processing|inprogress|",
     [UNPAID] = "待付款|待支付|未付款|未支付|未付|付款中|支付中|支付失败|付款失败|支付超时|付款超时|"
                "超时未支付|超时未付款|待付款确认|已付定金|已付订金|定金已付|定金已支付|已支付定金|"
                "待付定金|"
@@ -62,21 +62,22 @@ static const char *const PHRASES[N_SENSES] = {
                "挂单|未结账|unpaid|notpaid|notpay|paying|userpaying|payerror|waitpay|pending|"
                "pendingpayment|"
                "paymentpending|awaitingpayment|paymentfailed|failed|onhold|draft|checkoutdraft|"
-               "depositpaid|",
+               "depositpaid|partiallypaid|",
     [CANCELLED] =
         "取消|已取消|取消成功|中途取消|自动取消|超时取消|超时自动取消|作废|已作废|关闭|已关闭|"
         "自动关闭|超时关闭|删除|已删除|撤销|已撤销|撤单|已撤单|失效|已失效|无效|过期|已过期|拒收|"
         "已拒收|拒签|已拒签|拼团失败|cancel|cancelled|canceled|void|voided|trash|deleted|expired|"
         "revoked|closedbytaobao|已红冲|被红冲|已冲红|已冲销|被冲销|已冲正|",
     [CLOSED] = "closed|",
-    [REFUNDED] =
-        "已退款|退款成功|退款完成|退款完毕|退款已完成|退款已到账|全额退款|已全额退款|"
-        "全额退款成功|已退货|退货完成|退货成功|退货退款成功|退货退款完成|已退货退款|已退单|"
-        "refunded|fullyrefunded|returned|refundsuccess|refundsucceeded|refundcompleted|",
-    [PARTLY] =
-        "部分退款|已部分退款|部分已退款|部分退款成功|部分退货|partiallyrefunded|partialrefund|"
-        "partiallyreturned|",
+    [REFUNDED] = "已退款|退款成功|退款完成|退款完毕|退款已完成|退款已到账|全额退款|已全额退款|"
+                 "全额退款成功|全额退款完成|已退货|退货完成|退货成功|退货退款成功|退货退款完成|"
+                 "已退货退款|已退单|"
+                 "refunded|fullyrefunded|returned|refundsuccess|refundsucceeded|refundcompleted|",
+    [PARTLY] = "部分退款|已部分退款|部分已退款|部分退款成功|部分退款完成|部分退货|"
+               "partiallyrefunded|partialrefund|"
+               "partiallyreturned|",
     [ASKED] =
+        "部分退款中|全额退款中|无退款申请|待退货退款|"
         "退款中|退货中|售后中|取消中|换货中|维权中|退款处理中|售后处理中|退款审核中|退款申请中|"
         "申请退款|申请退款中|已申请退款|退款申请|申请退货|申请售后|申请取消|申请取消中|取消申请中|"
         "待取消|待退款|待退货|已退货待确认收货|待同意|同意退款|已同意退款|拒绝退款|已拒绝退款|"
@@ -88,7 +89,8 @@ static const char *const PHRASES[N_SENSES] = {
     [DROPPED] =
         "退款关闭|退款已关闭|售后关闭|售后已关闭|退款取消|退款已取消|售后取消|取消退款|"
         "撤销退款|退款撤销|退款已撤销|refundcancelled|refundcanceled|refundclosed|refundclose|",
-    [EXCHANGED] = "换货成功|换货完成|已换货|补发成功|补发完成|已补发|维修完成|exchanged|replaced|",
+    [EXCHANGED] =
+        "换货成功|换货完成|已换货|补寄成功|补发成功|补发完成|已补发|维修完成|exchanged|replaced|",
     [AWAITED] = "待确认|待审核|审核中|待处理|",
     [UNDECIDED] = "申请中|已申请|拒绝|已拒绝|驳回|已驳回|审核不通过|失败|"
                   "requested|rejected|refused|declined|denied|requiresaction|inreview|underreview|",

@@ -3,45 +3,13 @@
 #include "reconcile_internal.h"
 
 #include <base/iso_time.h>
-#include <base/text.h>
 #include <cluster/zone.h>
+#include <formats/csv_zone_names.h>
 #include <formats/value.h>
 
-#include <ctype.h>
 #include <strings.h>
 
 enum { SECONDS_A_DAY = 86400, DAYS_COMPARED = 366 };
-
-/* Square and other services write these names. CST is missing: it is in China and in America. */
-static const struct {
-    const char *written, *zone;
-} NAMES[] = {{"Pacific Time (US & Canada)", "America/Los_Angeles"},
-             {"Mountain Time (US & Canada)", "America/Denver"},
-             {"Central Time (US & Canada)", "America/Chicago"},
-             {"Eastern Time (US & Canada)", "America/New_York"},
-             {"PST", "America/Los_Angeles"},
-             {"PDT", "America/Los_Angeles"},
-             {"MST", "America/Denver"},
-             {"MDT", "America/Denver"},
-             {"CDT", "America/Chicago"},
-             {"EST", "America/New_York"},
-             {"EDT", "America/New_York"},
-             {"CET", "Europe/Berlin"},
-             {"CEST", "Europe/Berlin"},
-             {"JST", "Asia/Tokyo"},
-             {"KST", "Asia/Seoul"},
-             {"Arizona", "America/Phoenix"},
-             {"Alaska", "America/Anchorage"},
-             {"Hawaii", "Pacific/Honolulu"},
-             {"London", "Europe/London"},
-             {"Sydney", "Australia/Sydney"},
-             {"Tokyo", "Asia/Tokyo"},
-             {"Hong Kong", "Asia/Hong_Kong"},
-             {"Beijing", "Asia/Shanghai"},
-             {"China Standard Time", "Asia/Shanghai"},
-             {"北京时间", "Asia/Shanghai"},
-             {"中国标准时间", "Asia/Shanghai"},
-             {"东八区", "+08:00"}};
 
 void zones_add(struct reconcile *r, const struct order *o)
 {
@@ -53,79 +21,6 @@ void zones_add(struct reconcile *r, const struct order *o)
     if (r->map->zone ? r->time && csv_look_is_local_time(r->time->now.first, &r->map->notation)
                      : len <= CLOCK_END + strlen(".000"))
         share_add(&r->local, o->n_rows, o->account.money, o->rows->line);
-}
-
-static unsigned take_digits(struct bytes *text)
-{
-    unsigned n = 0;
-    for (size_t i = 0; i < 4 && text->len > 0 && isdigit(text->data[0]); i++) {
-        n = 10 * n + (unsigned)(text->data[0] - '0');
-        *text = bytes_of(text->data + 1, text->len - 1);
-    }
-    return n;
-}
-
-/* Reads +8, UTC+0800 and "(GMT+08:00) Beijing" as +08:00. NULL: it is no offset. */
-static const char *read_offset(struct reconcile *r, struct bytes text)
-{
-    (void)text_take(&text, "(");
-    (void)(text_take(&text, "UTC") || text_take(&text, "GMT"));
-    const bool is_west = text_take(&text, "-");
-    (void)text_take(&text, "+");
-    if (text.len == 0 || !isdigit(text.data[0]))
-        return NULL;
-    const size_t len = text.len;
-    unsigned hours = take_digits(&text), minutes = 0;
-    if (len - text.len == 4) {
-        minutes = hours % 100;
-        hours /= 100;
-    } else if (text_take(&text, ":")) {
-        minutes = take_digits(&text);
-    }
-    return text.len == 0 || text.data[0] == ')'
-               ? reconcile_print(r, "%c%02u:%02u", is_west ? '-' : '+', hours, minutes)
-               : NULL;
-}
-
-static const char *find_name(struct bytes text)
-{
-    for (size_t i = 0; i < sizeof NAMES / sizeof *NAMES; i++) {
-        if (bytes_equal(text, bytes_of_str(NAMES[i].written)))
-            return NAMES[i].zone;
-    }
-    return NULL;
-}
-
-/* As a mapping would write it, if it is a zone at all. */
-static const char *name_zone(struct reconcile *r, struct bytes cell)
-{
-    const char *name = find_name(cell);
-    name = name ? name : read_offset(r, cell);
-    return name ? name : (const char *)reconcile_copy(r, cell).data;
-}
-
-/* Asia/Tokyo or UTC+9, but not a bare word or number, which may mean anything. */
-static bool is_surely_zone(struct reconcile *r, struct bytes text)
-{
-    struct bytes rest = text;
-    return (text_take(&rest, "UTC") || text_take(&rest, "GMT") ||
-            (text.len > 0 && memchr(text.data, '/', text.len))) &&
-           zone_open(name_zone(r, text), &r->arena);
-}
-
-/* The text in a head's last brackets. Empty: it has none. */
-static struct bytes find_remark(struct bytes head)
-{
-    struct bytes remark = {0};
-    const uint8_t *start = NULL;
-    for (size_t i = 0; i < head.len; i++) {
-        struct bytes rest = bytes_of(head.data + i, head.len - i);
-        if (text_take(&rest, "(") || text_take(&rest, "（"))
-            start = rest.data;
-        else if (start && (text_take(&rest, ")") || text_take(&rest, "）")))
-            remark = bytes_of(start, (size_t)(head.data + i - start));
-    }
-    return remark;
 }
 
 /* Compares one moment of each day, from the file's last. Without times, today stands for them. */
@@ -173,10 +68,10 @@ static void judge_column(struct reconcile *r, const struct evidence *c, const st
     for (size_t i = 0, n = 0; i < c->n_values; i++) {
         if (c->values[i]->text.len == 0)
             continue;
-        const char *name = name_zone(r, c->values[i]->text);
-        const struct zone *z = zone_open(name, &r->arena);
+        const char *name = csv_zone_of(c->values[i]->text, false, &r->arena);
+        const struct zone *z = name ? zone_open(name, &r->arena) : NULL;
         differs |= !z || !reads_alike(r, z);
-        are_several |= n++ > 0 && (!only || strcmp(only, name) != 0);
+        are_several |= n++ > 0 && (!only || !name || strcmp(only, name) != 0);
         only = z ? name : NULL;
     }
     if (differs)
@@ -190,7 +85,7 @@ static bool has_time_zones(struct reconcile *r, const struct evidence *c)
         strncasecmp((const char *)c->name.data, "zone", c->name.len) != 0)
         return false;
     for (size_t i = 0; i < c->n_values; i++) {
-        if (is_surely_zone(r, c->values[i]->text))
+        if (csv_zone_of(c->values[i]->text, true, &r->arena))
             return true;
     }
     return false;
@@ -198,10 +93,9 @@ static bool has_time_zones(struct reconcile *r, const struct evidence *c)
 
 static void judge_head(struct reconcile *r, const struct evidence *c, const struct share *rows)
 {
-    const struct bytes remark = find_remark(c->name);
-    if (remark.len == 0 || !(find_name(remark) || is_surely_zone(r, remark)))
+    const char *name = csv_zone_of_head(c->name, &r->arena);
+    if (!name)
         return;
-    const char *name = name_zone(r, remark);
     if (c == r->time && !r->map->zone && (strcmp(name, "UTC") == 0 || strcmp(name, "GMT") == 0))
         return; /* each row has the doubt wrong_zone */
     const struct zone *z = zone_open(name, &r->arena);

@@ -141,6 +141,8 @@ export const IMPORTS = {
   column_name_twice: '有两列同名，请重命名其中一列。',
   column_in_cents: '单位是分，请指定字段后在“更多设置”中勾选。',
   within_json_column: '位于 JSON 列中。',
+  number_is_daily: '单号可能每天重新编号，因此与门店、时间合并为订单号。',
+  orders_are_walk_ins: '文件中没有买家，订单将按散客订单计入。之后导入带买家的文件即可认领这些订单。',
   column_joined: '已与另一列合并。',
   maybe_declared_consent: '如果这是授权或退订，请选择对应的项。',
   maybe_consent: '如果这是订阅授权，请选择“单个标签”。',

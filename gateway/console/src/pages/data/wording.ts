@@ -74,6 +74,7 @@ export const WORDING: Record<string, string> = {
   only_amount_column: 'The only column that may be the amount. Is it what was paid?',
   cancelled_need_key: 'Without an order number, cancelled orders count.',
   column_is_order_key: 'Rows with the same number are one order.',
+  number_is_daily: 'It may begin again each day, so the shop and the time are joined to it.',
   column_of_recipient: 'The recipient need not be the buyer.',
   column_of_bill: 'It belongs to this order’s bill.',
   values_masked: 'Its values are masked.',
@@ -198,7 +199,12 @@ export const WORDING: Record<string, string> = {
 
 /** Translates the name of a column that a guess has made. */
 export const madeName = (text: string): string =>
-  language.value === 'zh' ? text.replace(/^date and time/, '日期和时间').replace(/^channel of the order/, '订单渠道') : text;
+  language.value === 'zh'
+    ? text
+        .replace(/^date and time/, '日期和时间')
+        .replace(/^channel of the order/, '订单渠道')
+        .replace(/^number of the order/, '完整订单号')
+    : text;
 
 /** Plain text stays as it is, such as the name of a column. */
 export function plain(text: string, parts: Parts | undefined): string {

@@ -1,0 +1,139 @@
+"""Exports of tills and shops that the guess reads without a question (docs/internals/guess.md)."""
+import re
+import unittest
+from datetime import date, timedelta
+
+from harness import PATIENT, Cluster
+from test_sdks import shipped_schema
+
+DAYS = [str(date.today() - timedelta(days=back)) for back in (5, 4, 3)]
+T = f"{DAYS[0]} 10:00:00"
+
+
+class GuessOrdersTest(unittest.TestCase):
+    """The tests share a cluster, so each looks at what its files add."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(nodes=1, shards=1, schema=shipped_schema()).start()
+        cls.addClassCleanup(cls.cluster.stop)
+
+    def sales(self):
+        rows = self.cluster.json("report", "true", "--of", "order", "--walk-ins", "--measure",
+                                 "count, sum(order.amount)", *PATIENT)["rows"]
+        return rows[0] if rows else [0, 0]
+
+    def load(self, head, rows, orders, money):
+        """Imports the rows, which must add these orders and this money. Returns the mapping."""
+        before = self.sales()
+        text = "\n".join([head, *rows, ""])
+        out = self.cluster.ctl("import", "-", "--guess", "--yes", *PATIENT, data=text, check=False)
+        said = out.stdout + out.stderr
+        self.assertEqual(out.returncode, 0, said)
+        self.assertNotRegex(said, "WARNING|STOP|\ncheck:")
+        after = self.sales()
+        self.assertEqual((after[0] - before[0], round((after[1] or 0) - (before[1] or 0), 2)), (orders, money), said)
+        return re.split(r"\n# line ", out.stdout)[0]
+
+    def test_daily_receipt_numbers(self):
+        head = "小票号,销售时间,门店编号,VIP卡号,会员手机,商品编码,数量,零售价,实收金额,单据状态"
+
+        def day(when):
+            """Both shops open with one number at one time. The second receipt is a walk-in's."""
+            return [f"{number},{when} {clock},{shop},{buyer},{sku},1,60,{paid},{status}"
+                    for shop, member in (("S1", "V1,13900710001"), ("S2", "V2,13900710002"))
+                    for number, clock, buyer, sku, paid, status in (
+                        ("0001", "10:00:00", member, "A", 60, "已完成"), ("0001", "10:00:00", member, "B", 54, "已完成"),
+                        ("0002", "11:00:00", ",", "A", 60, "已完成"), ("0003", "12:00:00", member, "A", 60, "已取消"))]
+
+        one = self.load(head, day(DAYS[0]), 4, 348)
+        self.assertEqual(self.load(head, [row for when in DAYS for row in day(when)], 8, 696), one)
+        self.assertEqual(self.cluster.json("get", "member:V1")["metrics"]["order"]["sums"]["amount"], 342)
+
+    def test_daily_numbers_beside_a_day_and_a_till(self):
+        rows = [f"1,{day.replace('-', '')},10:0{till}:00,S3,{till},D{till},A,1,50" for day in DAYS for till in (1, 2)]
+        self.load("流水号,销售日期,销售时间,门店编号,机号,会员卡号,商品编码,数量,实收金额", rows, 6, 300)
+
+    def test_days_with_and_without_orders_of_several_lines_are_mapped_alike(self):
+        for n, name in enumerate(("实付金额", "实收金额", "销售金额")):
+            head = f"订单号,下单时间,会员卡号,商品编码,数量,{name}"
+            single = self.load(head, [f"DD{n}0001,{T},L1,A,2,119.80", f"DD{n}0002,{T},L2,B,1,129"], 2, 248.8)
+            self.assertIn(f"{name}: line amount", single)
+            self.assertEqual(self.load(head, [f"DD{n}0003,{T},L1,A,2,119.80", f"DD{n}0003,{T},L1,B,1,129"], 1, 248.8),
+                             single)
+
+    def test_an_amount_that_is_repeated_on_the_lines(self):
+        self.load("订单号,下单时间,会员卡号,商品编码,数量,实付金额",
+                  [f"RP0001,{T},R1,A,2,250", f"RP0001,{T},R1,B,1,250", f"RP0002,{T},R2,A,1,60"], 2, 310)
+        self.load("订单号,下单时间,会员卡号,商品名称,订单金额", [f"RP0003,{T},R1,茶,250", f"RP0003,{T},R1,杯,250"], 1, 250)
+
+    def test_cents(self):
+        self.load("订单号,下单时间,会员卡号,商品编码,数量,单价(分),订单实付金额（单位：分）,已退款金额(分)",
+                  [f"CT0001,{T},C1,A,1,19900,29900,1000", f"CT0001,{T},C1,B,1,10000,29900,1000"], 1, 289)
+        self.load("order_id,created_at,member_id,amount_fen", [f"CT0002,{T},C1,29900"], 1, 299)
+
+    def test_credit_notes_are_no_orders(self):
+        self.load("InvoiceNo,StockCode,Description,Quantity,InvoiceDate,UnitPrice,CustomerID,Country", [
+            f"536365,85123A,LANTERN,6,{T},2.55,17850.0,France", f"536365,71053,CLOCHE,2,{T},3.39,17850.0,France",
+            f"C536379,D,Discount,-1,{T},27.5,14527.0,France", f"C536383,71053,CLOCHE,-1,{T},3.39,17850.0,France",
+            f"536589,21777,,-10,{T},0.0,,France", f"536590,21777,BOX,1,{T},7.95,,France"], 2, 30.03)
+
+    def test_rows_of_an_order_that_stand_apart(self):
+        self.load("订单号,下单时间,会员卡号,商品编码,数量,单价",
+                  [f"SC0001,{T},S1,A,1,10", f"SC0002,{T},S2,A,1,10", f"SC0001,{T},S1,B,1,5"], 2, 25)
+
+    def test_taobaos_items(self):
+        """A refund has lowered what was paid already."""
+        self.load("子订单编号,主订单编号,商品标题,商品价格,购买数量,订单状态,商家编码,支付单号,买家应付货款,买家实付金额,"
+                  "退款状态,退款金额,订单创建时间,订单付款时间", [
+                      f"31000011,31000010,茶,100,1,交易成功,A,P700001,90,90,没有申请退款,无退款申请,{T},{T}",
+                      f"31000012,31000010,杯,50,2,交易关闭,B,P700001,100,0,退款成功,100,{T},{T}",
+                      f"31000020,31000020,茶,100,1,交易成功,A,P700002,100,80,退款成功,20,{T},{T}",
+                      f"31000030,31000030,茶,100,1,卖家已发货，等待买家确认,A,P700003,100,100,买家已经申请退款，等待卖家同意,100,{T},{T}",
+                      f"31000040,31000040,茶,100,1,等待买家付款,A,,100,0,没有申请退款,无退款申请,{T},"], 3, 270)
+
+    def test_douyin(self):
+        self.load("主订单编号,子订单编号,选购商品,商品数量,商家编码,商品单价,订单应付金额,运费,收件人,收件人手机号,订单提交时间,"
+                  "订单状态,售后状态", [
+                      f"69100001,69100001,茶,1,A,30,28,0,甲*,1*********3,{T},已完成,-",
+                      f"69100001,69100002,杯,1,B,50,47,0,甲*,1*********3,{T},已关闭,退款成功",
+                      f"69100003,69100003,茶,2,A,30,60,0,乙*,1*********4,{T},已发货,待商家处理",
+                      f"69100004,69100004,茶,1,A,30,30,0,乙*,1*********4,{T},待支付,-"], 2, 88)
+
+    def test_pinduoduo(self):
+        self.load("商品,订单号,订单状态,商品总价(元),邮费(元),用户实付金额(元),商家实收金额(元),商品数量(件),商品id,样式ID,售后状态,"
+                  "订单成交时间,消费者资料", [
+                      f"茶,2612-{n},{status},30,0,25,28,1,5001,7001,{case},{T}," for n, (status, case) in enumerate((
+                          ("已收货", "无售后或售后取消"), ("已发货，待收货", "售后处理中"), ("已支付，待成团", "无售后或售后取消"),
+                          ("未发货，退款成功", "退款成功"), ("已取消", "无售后或售后取消")), 10)], 3, 75)
+
+    def test_a_wechat_shop(self):
+        self.load("订单号,订单下单时间,订单状态,收件人姓名,收件人手机,订单实际支付金额,订单运费,SKU编码(自定义),商品价格(单件),"
+                  "商品数量,商品售后,商品已退款金额", [
+                      f"37300001,{T},已完成,甲*,139****0001,348,0,A,89,1,无,0",
+                      f"37300001,{T},已完成,甲*,139****0001,348,0,B,259,1,退款完成,259",
+                      f"37300002,{T},已完成,乙*,139****0002,89,0,A,89,1,退款完成,9",
+                      f"37300003,{T},已取消,乙*,139****0002,89,0,A,89,1,退款完成,89"], 2, 169)
+
+    def test_youzans_items(self):
+        self.load("订单号,订单商品状态,订单创建时间,商品名称,规格编码,商品单价,商品数量,商品实际成交金额,买家手机号,商品退款状态,"
+                  "商品已退款金额", [
+                      f"E2000001,交易完成,{T},茶,A,100,1,90,13900720001,,0",
+                      f"E2000001,交易完成,{T},杯,B,50,1,45,13900720001,部分退款成功,5",
+                      f"E2000002,等待商家发货,{T},茶,A,100,1,100,13900720002,全额退款中,0"], 2, 230)
+
+    def test_weimob(self):
+        """实收 might be net of the refund, but the goods and the freight are not worth both."""
+        self.load("订单编号,下单时间,订单状态,WID,买家昵称,商品金额,运费,实收金额,售后状态,退款金额,归属门店", [
+            f"W1000001,{T},已完成,900001,小鱼,100,5,105,无售后,0,总店", f"W1000002,{T},已完成,900002,小虾,200,0,200,退款成功,50,总店",
+            f"W1000003,{T},已取消,900002,小虾,200,0,0,无售后,0,总店"], 2, 255)
+
+    def test_a_refunded_line_of_an_order_with_its_own_total(self):
+        self.load("订单号,下单时间,会员卡号,订单实付金额,商品编码,单价,数量,退款状态",
+                  [f"RL0001,{T},F1,300,A,200,1,无退款", f"RL0001,{T},F1,300,B,200,1,退款完成"], 1, 150)
+
+    def test_a_column_that_may_be_the_buyer_is_not_given_up(self):
+        for head, cells in (("收货人,手机号", "甲,13900730001"), ("收货人,客户识别码", "甲,88001234"), ("收货人,会员卡号", "甲,V**1")):
+            out = self.cluster.ctl("import", "-", "--guess", "--yes", *PATIENT, check=False,
+                                   data=f"订单号,下单时间,实付金额,{head}\nNB0001,{T},5,{cells}\n")
+            self.assertEqual((out.returncode, "names no buyer" in out.stderr), (1, True), head)
