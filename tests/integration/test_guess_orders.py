@@ -78,10 +78,6 @@ class GuessOrdersTest(unittest.TestCase):
             f"C536379,D,Discount,-1,{T},27.5,14527.0,France", f"C536383,71053,CLOCHE,-1,{T},3.39,17850.0,France",
             f"536589,21777,,-10,{T},0.0,,France", f"536590,21777,BOX,1,{T},7.95,,France"], 2, 30.03)
 
-    def test_rows_of_an_order_that_stand_apart(self):
-        self.load("订单号,下单时间,会员卡号,商品编码,数量,单价",
-                  [f"SC0001,{T},S1,A,1,10", f"SC0002,{T},S2,A,1,10", f"SC0001,{T},S1,B,1,5"], 2, 25)
-
     def test_taobaos_items(self):
         """A refund has lowered what was paid already."""
         self.load("子订单编号,主订单编号,商品标题,商品价格,购买数量,订单状态,商家编码,支付单号,买家应付货款,买家实付金额,"

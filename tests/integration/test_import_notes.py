@@ -29,14 +29,6 @@ class ImportNotesTest(data.FileTest):
         preview = self.run_import(text, "--guess", "--preview")
         return preview, self.run_import(text, "--guess", "--yes").partition("\nsent ")[2]
 
-    def take_offer(self, text, kind, *more):
-        """Imports the file with the first offer of that note."""
-        mapping = pathlib.Path(self.cluster.folder, f"{kind}.yml")
-        found = json.loads(self.run_import(text, "--guess", "--preview", "--json", "--out", mapping))
-        offer, = (note["choices"][0]["yaml"] for note in found["reconciliation"]["notes"] if note["kind"] == kind)
-        mapping.write_text("\n".join([mapping.read_text("utf-8"), offer, *more]), "utf-8")
-        self.assertNotIn("check:", self.run_import(text, "--map", mapping))
-
     def test_oneidctl(self):
         for check in (self.check_spends, self.check_lost_orders, self.check_zone, self.check_names,
                       self.check_numbered_items):
@@ -50,17 +42,18 @@ class ImportNotesTest(data.FileTest):
         self.assertEqual(self.cluster.json("get", "member:A")["counters"]["points"], 300)
 
     def check_lost_orders(self):
-        for out in self.told(NO_AMOUNT):
-            self.assertIn("'order_id' has numbers of orders, but no order is recorded", out)
-            self.assertNotIn("closed accounts", out)
+        """The cluster has orders, which a file without amounts might be meant to update."""
+        mapping = pathlib.Path(self.cluster.folder, "guess.yml")
+        out = self.cluster.ctl("import", self.write("t.csv", NO_AMOUNT.encode()), "--guess", "--yes", "--out", mapping,
+                               *PATIENT, check=False)
+        self.assertEqual((out.returncode, "the orders have no amount" in out.stdout), (1, True))
         before = self.cluster.count("count(order) > 0")
-        self.take_offer(NO_AMOUNT, "orders_not_recorded", "accept: {no_amount: yes}")
+        mapping.write_text(mapping.read_text("utf-8") + "accept: {no_amount: yes}\n", "utf-8")
+        self.assertNotIn("check:", self.run_import(NO_AMOUNT, "--map", mapping))
         self.assertEqual(self.cluster.count("count(order) > 0"), before + 1)
 
     def check_zone(self):
-        for out in self.told(SQUARE.replace("CUST", "EARLY")):
-            self.assertRegex(out, "'Time Zone' is skipped.*timezone: \"America/Los_Angeles\"")
-        self.take_offer(SQUARE, "skipped_zone")
+        self.assertIn('timezone: "America/Los_Angeles"', self.run_import(SQUARE, "--guess", "--yes"))
         self.assertIn(f"{YEAR}-12-01 18:05:07Z", self.cluster.ctl("history", "customer:CUST1").stdout)
 
     def check_names(self):
@@ -87,13 +80,10 @@ class ImportNotesTest(data.FileTest):
         browser.see("“使用积分”共从会员余额中扣除 500，涉及 1 笔")
         browser.click("更换文件")
         self.give(browser, "b.csv", NO_AMOUNT.encode())
-        browser.see("不会记录任何订单")
+        browser.see("订单没有金额")
         browser.click("更换文件")
         self.give(browser, "c.csv", SQUARE.replace("CUST", "WEB").encode())
-        browser.see("该时区列被跳过")
-        browser.choose("Time Zone 该时区列被跳过，时间将按集群时区读取。请在“更多设置”中指定时区，每个文件只能有一个时区",
-                       "所有行的时区为 America/Los_Angeles")
-        browser.see("已确认")
+        browser.see("未发现问题")
         browser.click("开始导入")
         browser.see("导入完成")
         self.assertIn(f"{YEAR}-12-01 18:05:07Z", self.cluster.ctl("history", "customer:WEB1").stdout)

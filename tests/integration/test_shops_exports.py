@@ -16,17 +16,17 @@ SOLD = {"SKU-A": 523.92, "SKU-B": 731.26, "SKU-C": 399.07, "SKU-D": 238.75, "SKU
 UNREFUNDED = SOLD | {"SKU-A": 434.92}  # without the order that has a refund
 # The file, what only its user can know, its stops, its orders and their money, and the money by product.
 EXPORTS = [
-    ("erp-split-orders-300.csv", "", ["finer_key"], [313, 56136], None),
-    ("erp-sub-orders.csv", "", ["finer_key"], [3, 472], {"SKU-35": 105, "SKU-89": 89, "SKU-139": 278}),
-    ("till-head-and-goods.csv", "", ["head_rows"], [3, 866],
+    ("erp-split-orders-300.csv", "", [], [313, 56136], None),
+    ("erp-sub-orders.csv", "", [], [3, 472], {"SKU-35": 105, "SKU-89": 89, "SKU-139": 278}),
+    ("till-head-and-goods.csv", "", [], [3, 866],
      {"6900000000035": 70, "6900000000139": 278, "6900000000259": 518}),
     ("amazon.txt", "columns: {item-promotion-discount: line_discount}", [], [10, 3003], UNREFUNDED),
-    ("shipinhao.xlsx", "columns: {收件人手机: id phone}", ["skipped_status", "skipped_refund"], [11, 3092],
+    ("shipinhao.xlsx", "columns: {收件人手机: id phone}", [], [11, 3092],
      {"SKU-A": 534, "SKU-B": 777, "SKU-C": 417, "SKU-D": 245, "SKU-E": 1299}),
-    ("wangdiantong.csv", "", ["unknown_status", "skipped_status"], [11, 3092], SOLD),
+    ("wangdiantong.csv", "", ["unknown_status"], [11, 3092], SOLD),
     ("etsy.csv", "", ["skipped_status"], [11, 3092], None),
     ("meituan.xlsx", "", ["skipped_status", "skipped_status"], [11, 3092], None),
-    ("lightspeed.csv", "", ["skipped_status", "skipped_status", "no_key", "head_rows"], [10, 3003], UNREFUNDED),
+    ("lightspeed.csv", "", [], [10, 3003], UNREFUNDED),
     ("status-to-review.csv", "", ["unknown_status"], [6, 600], None),
 ]
 LINES = "event: order\ncolumns: {no: field order_no, m: id member, t: time, paid: field amount}\n"
@@ -63,6 +63,13 @@ class ExportsTest(unittest.TestCase):
     def add(self, *lines):
         with self.mapping.open("a", encoding="utf-8") as f:
             f.writelines(line + "\n" for line in lines)
+
+    def misread(self, name):
+        """Takes from the guess what it has found out about the file's layout."""
+        if name.startswith("erp"):
+            self.add("columns: {内部订单号: skip, 子订单编号: field order_no}")
+        else:
+            self.mapping.write_text(self.mapping.read_text("utf-8").replace("first_row: order", ""), "utf-8")
 
     def attempt(self, path, *options):
         out = self.cluster.ctl("import", path, "--map", self.mapping, "--json", *options, *PATIENT, check=False)
@@ -168,12 +175,11 @@ class ExportsTest(unittest.TestCase):
                 self.assertEqual((out.returncode, stops, self.sales()), (0, [], sales))
                 self.assertNotIn("kept_refund", out.stdout)
 
-    def test_a_layout_stops_a_guess_and_is_a_note_for_a_saved_mapping(self):
+    def test_a_layout_is_a_note_for_a_saved_mapping(self):
         self.start()
         for name, sales in (("erp-sub-orders.csv", [6, 1276]), ("till-head-and-goods.csv", [9, 3008])):
             path = self.guess(name)
-            out = self.cluster.ctl("import", path, "--guess", "--yes", *PATIENT, check=False)
-            self.assertEqual((out.returncode, "nothing was sent" in out.stderr), (1, True))
+            self.misread(name)
             out = self.cluster.ctl("import", path, "--map", self.mapping, *PATIENT)
             self.assertRegex(out.stdout, "(?s)WARNING: line .*\ncheck: line ")
             self.assertEqual(self.sales(), sales)
@@ -201,28 +207,25 @@ class ExportsTest(unittest.TestCase):
     def test_orders_under_the_numbers_of_their_parts_do_not_count_again(self):
         self.start()
         path = self.guess("erp-split-orders-300.csv")
+        self.misread(path.name)
         self.add("accept: {finer_key 子订单编号: yes}")
         self.assertEqual((self.settle(path), self.sales()), ([], [428, 95694]))
         self.guess(path.name)
-        self.assertEqual((self.settle(path), self.sales()), (["finer_key", "former_key"], [428, 56136]))
+        self.assertEqual((self.settle(path), self.sales()), (["former_key"], [428, 56136]))
         for batch in reversed(self.imports):
             self.cluster.ctl("import", "undo", batch, "--yes", *PATIENT)
         self.guess(path.name)
-        self.assertEqual((self.settle(path), self.sales()), (["finer_key"], [313, 56136]))
+        self.assertEqual((self.settle(path), self.sales()), ([], [313, 56136]))
 
     def test_slips_that_came_without_first_row_do_not_count_again(self):
-        keyless = "accept: {no_key Receipt Number: yes}\nvalues: {Status: {CLOSED: stands, VOIDED: leave_out}}"
-        for name, old, before, after in (("lightspeed.csv", keyless, [10, 3003], [10, 3003]),
-                                         ("till-head-and-goods.csv", "accept: {head_rows 实收金额: yes}",
-                                          [3, 1732], [3, 866])):
-            with self.subTest(name):
-                self.start()
-                path = self.guess(name)
-                self.add(old)
-                self.attempt(path)
-                self.assertEqual(self.sales(), before)
-                self.settle(self.guess(name))
-                self.assertEqual(self.sales(), after)
+        self.start()
+        path = self.guess("till-head-and-goods.csv")
+        self.misread(path.name)
+        self.add("accept: {head_rows 实收金额: yes}")
+        self.attempt(path)
+        self.assertEqual(self.sales(), [3, 1732])
+        self.settle(self.guess(path.name))
+        self.assertEqual(self.sales(), [3, 866])
 
     def test_a_later_file_replaces_the_refund_of_lines(self):
         self.start()

@@ -233,10 +233,11 @@ class ExpectedTest(FilesTest):
                            (marked, 220), (marked + "scale: {paid: 0.01, sum: 0.01}", 2.2)):
             self.assertEqual(self.check(text, f"amount={2 * left}", mapping + more)["expected"]["without_buyer"], left)
 
-    def test_http_stops_a_guess_at_its_layout_and_notes_it_for_a_mapping(self):
+    def test_http_guesses_a_layout_and_notes_it_for_a_mapping(self):
         guess = self.post("/v1/imports/preview", 200, file=SLIP)
-        found = self.post("/v1/imports", 200, file=SLIP, mapping=guess["mapping"])[-1]["summary"]["reconciliation"]
-        self.assertEqual((found["stops"], found["notes"]), ([], guess["reconciliation"]["stops"]))
+        self.assertEqual((guess["options"]["first_row"], guess["reconciliation"]["stops"]), ("order", []))
+        mapping = guess["mapping"].replace("first_row: order", "")
+        found = self.post("/v1/imports", 200, file=SLIP, mapping=mapping)[-1]["summary"]["reconciliation"]
         self.assertEqual([note["kind"] for note in found["notes"]], ["head_rows"])
 
     def test_the_amount_is_net_and_includes_orders_without_a_buyer(self):
@@ -329,9 +330,9 @@ class ConsoleTest(test_console_data.FileTest):
         browser.driver.refresh()
         self.give(browser, "slip.csv", SLIP.encode())
         browser.click("More settings")
-        browser.click("“实收金额” is in cents")  # the gateway now gets a mapping, and answers with a note
-        browser.see("Amount: 3.48", "Settle the open items above first.")
-        self.assertIsNone(browser.peek("button", "Start the import"))
+        browser.click("“实收金额” is in cents")  # the edited guess keeps its head rows
+        browser.wait(lambda: "Counted 3 1.74" in browser.find("table", "Totals").text, "the total in yuan")
+        browser.find("button", "Start the import")
 
 
 if __name__ == "__main__":

@@ -416,7 +416,8 @@ class PastTest(TablesTest):
             self.assertEqual(self.sales('"001"'), orders)
             seen = self.preview(file=late)
             self.assertEqual((seen["options"]["walk_ins"], seen["notes"]), ("receipt", []))
-            self.assertNotIn("walk_ins", self.preview(file=late.replace("XS1002", "12"))["options"])
+            short = late.replace("XS1002", "12").replace("单据编号", "订单号")
+            self.assertNotIn("walk_ins", self.preview(file=short)["options"])
             [note] = self.preview(file=late, mapping=plain)["reconciliation"]["notes"]
             self.assertEqual((note["kind"], note["choices"][0]["yaml"]), ("no_receipts", 'walk_ins: "receipt"'))
             self.assertIn("not sent as a receipt", self.sell(late, "--map", self.write("map.yml", plain), "--preview"))

@@ -320,6 +320,8 @@ static void test_guess_numbers_that_begin_again(void **state)
          .has = "[门店, 销售时间, 订单号]|"},
         {SLIPS("订单号") "17," T ",甲,M1,5\n", .has = "订单号: field order_no|"},
         {SLIPS("小票号") "XS000017," T ",甲,M1,5\n", .has = "小票号: field order_no|"},
+        {SLIPS("小票号") "XS000017," T ",甲,M1,5\n12," T ",甲,M1,5\n",
+         .has = "小票号: field order_no|"},
         /* The member's own shop may change, and a return needs the plain number. */
         {"小票号,销售时间,所属门店,会员号,金额\n17," T ",甲,M1,5\n", .has = "[销售时间, 小票号]|"},
         {SLIPS("小票号,原单号") "17,," T ",甲,M1,5\n18,17," NEXT_DAY ",甲,M1,-5\n",

@@ -82,8 +82,8 @@ static bool has_repeats(struct guess *g, const struct proposal *time)
 static bool begins_again(struct guess *g, const struct proposal *time)
 {
     bool has_counts = !guess_any(g, g->key, is_no_count) && guess_any(g, g->key, is_count);
-    bool is_of_till =
-        csv_name_means(&g->key->name, "receipt") && (has_counts || guess_any(g, g->key, is_short));
+    bool is_of_till = csv_name_means(&g->key->name, "receipt") &&
+                      (has_counts || guess_fit(g, guess_place(g, g->key), is_short) == FIT_WELL);
     if (!is_of_till && !has_counts)
         return false;
     if (guess_choose(g, "original", NULL) || guess_choose(g, "refund id", NULL) ||

@@ -168,10 +168,8 @@ static void take_size(struct guess *g, struct proposal *size, struct proposal *s
     }
     size->note = CODED(refund_not_subtracted,
                        "not subtracted; write refunded if the order's amount still includes it");
-    if (kind == NET && state) { /* the amount shows its refunds, whatever their states are */
-        guess_void(state, "", NULL);
-        guess_translate(state, bytes_of_str("*"), column_reading_name(READING_STANDS));
-    }
+    if (kind == NET && state)
+        size->is_accepted = state->is_accepted = true;
 }
 
 /* --- states --- */

@@ -392,6 +392,16 @@ static void put_layout(const struct guess *g, struct buf *out)
         put(out, "negative: leave_out", "  # returns are no orders", "\n");
     if (g->lacks_amounts)
         put(out, "accept: {no_amount: yes}", "  # the file has no amounts", "\n");
+    for (size_t i = 0; i < g->n_columns; i++) {
+        char name[sizeof "skipped_status " + COLUMN_NAME_MAX];
+        if (!g->columns[i].is_accepted)
+            continue;
+        (void)snprintf(name, sizeof name, "skipped_status %.*s", (int)g->head->cells[i].len,
+                       (const char *)g->head->cells[i].data);
+        put(out, "accept: {", "", "");
+        put_name(out, bytes_of_str(name));
+        put(out, ": yes}", "  # the amount has lost its refunds already", "\n");
+    }
 }
 
 static void put_assumed_scopes(const struct guess *g, struct buf *out)
