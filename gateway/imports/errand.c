@@ -81,13 +81,11 @@ static enum error_code take_flag(const char *name, struct bytes value, bool *to,
 static enum error_code read_form(struct errand *a, struct error *err)
 {
     struct bytes sheet = {0}, encoding = {0}, correct = {0}, undo = {0}, as_of = {0};
-    struct bytes backfill = {0}, add_balances = {0}, expect = {0}, replace = {0};
+    struct bytes backfill = {0}, expect = {0}, replace = {0};
     const struct multipart_field fields[] = {
-        {"file", &a->file, &a->file_name}, {"mapping", &a->mapping, NULL},
-        {"sheet", &sheet, NULL},           {"encoding", &encoding, NULL},
-        {"correct", &correct, NULL},       {"undo", &undo, NULL},
-        {"backfill", &backfill, NULL},     {"add_balances", &add_balances, NULL},
-        {"expect", &expect, NULL},         {"as_of", &as_of, NULL}};
+        {"file", &a->file, &a->file_name}, {"mapping", &a->mapping, NULL}, {"sheet", &sheet, NULL},
+        {"encoding", &encoding, NULL},     {"correct", &correct, NULL},    {"undo", &undo, NULL},
+        {"backfill", &backfill, NULL},     {"expect", &expect, NULL},      {"as_of", &as_of, NULL}};
     const struct multipart_field of_table[] = {
         fields[0], fields[1], fields[2], fields[3], {"replace", &replace, NULL}};
     a->keeps_undo = true;
@@ -100,7 +98,6 @@ static enum error_code read_form(struct errand *a, struct error *err)
         take_text("as_of", as_of, a->as_of, sizeof a->as_of, err) ||
         take_flag("correct", correct, &a->corrects, err) ||
         take_flag("backfill", backfill, &a->is_backfill, err) ||
-        take_flag("add_balances", add_balances, &a->adds_balances, err) ||
         take_flag("undo", undo, &a->keeps_undo, err))
         return ERR_INVALID;
     if (expect.len > 0 && expected_parse(expect, &a->expected, err) != ERR_OK)
@@ -230,8 +227,6 @@ enum error_code errand_take_map(struct errand *a, struct bytes text, bool for_pr
     enum error_code rc = table_take_map(&a->table, "mapping", text, for_preview, &a->err);
     if (rc == ERR_OK)
         rc = table_begin(&a->table, a->corrects, &a->err);
-    if (rc == ERR_OK && a->is_backfill)
-        rc = balances_check_backfill(&a->table.map, &a->err);
     if (rc == ERR_OK)
         rc = check_rights(a->grant, &a->table.map, &a->err);
     return a->err.code = rc;

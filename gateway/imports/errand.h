@@ -44,7 +44,7 @@ struct errand {
     /* The step's. */
     struct error err;
     struct bytes file, file_name, mapping;
-    bool corrects, keeps_undo, is_backfill, adds_balances, replaces;
+    bool corrects, keeps_undo, is_backfill, replaces;
     struct buf sheets; /* as in struct unpack_plan */
     struct table table;
     struct lookup_load load;

@@ -334,7 +334,8 @@ static void prepare(struct errand *a)
 {
     if (a->err.code == ERR_OK && a->mapping.len == 0)
         (void)error_set(&a->err, ERR_INVALID, "mapping: missing; /v1/imports/preview proposes one");
-    if (a->err.code != ERR_OK || errand_take_map(a, a->mapping, false) != ERR_OK)
+    if (a->err.code != ERR_OK || errand_take_map(a, a->mapping, false) != ERR_OK ||
+        balances_check_time(&a->table.map, a->table.as_of, &a->err) != ERR_OK)
         return;
     if (!has_first_pass(a))
         a->err.code = reconcile_start(&a->table, &a->err);
@@ -396,7 +397,6 @@ static void start_sending(struct errand *a)
                                .losses_of = losses_of,
                                .withhold = tell_withheld,
                                .is_backfill = a->is_backfill,
-                               .adds_balances = a->adds_balances,
                                .writer = writer_of,
                                .on_room = turn_soon,
                                .file = a->keeps_undo ? exchange_keep(a->x, a->file_name) : NULL};

@@ -11,6 +11,7 @@
 #include "effect.h"
 #include "erase.h"
 #include "grants.h"
+#include "inside.h"
 #include "layers.h"
 #include "openings.h"
 #include "records.h"
@@ -276,8 +277,9 @@ static void add_to_fragment(struct applying *a, const struct records_plan *plan)
     struct profile *p = &a->p;
     struct fragment *f = &a->fragment;
     uint64_t handle = a->arrival.handle;
-    bool alone =
-        !record_has_view(&p->rec) && !(plan && (plan->is_kept || plan->coupon.n > 0)) && !a->grant;
+    bool alone = !record_has_view(&p->rec) &&
+                 !(plan && (plan->is_kept || plan->coupon.n > 0 || plan->renews_inside)) &&
+                 !a->grant;
     if (f->facts.len == 0 && !fragment_get(m, handle, f))
         return;
     if (!alone)
@@ -361,6 +363,8 @@ static void count_event(struct applying *a, struct records_plan *plan)
         is_whole = false; /* the inbox would keep the facts as they arrived */
     }
     book_counters(a, plan);
+    if (openings_is_dated(m, a->c))
+        add_facts(a, inside_open(m, p, a->c, a->is_spare));
     if (!a->fresh) {
         a->out->doubts = doubts_of_facts(m, a->c, p, a->facts);
         a->level_since = doubts_level_since(m, a->c, p, a->facts);
@@ -512,7 +516,10 @@ static bool load_content(struct applying *a)
     else if (fragment_get(a->m, r->ids[0].handle, &a->fragment))
         profile_view_is(a->m, &a->p, &a->fragment);
     if (a->c->is_opening) {
-        a->c = openings_as_first_sent(a->m, &a->p, a->c);
+        const struct command *first = openings_as_first_sent(a->m, &a->p, a->c);
+        a->c = openings_as_date(a->m, &a->p, first);
+        if (a->c != first)
+            (void)make_facts(a);
         a->message = hash64_seed(a->c->message_id, a->c->scope);
     }
     return a->m->error.code == ERR_OK;
@@ -651,9 +658,12 @@ static void accept_event(struct applying *a)
                        facts_has_kind(a->c->facts, FACT_SUM));
     bool may_touch_book =
         a->record || a->c->gifts.len > 0 || (a->p.rec.book && has_points && !a->p.has_no_cover);
-    may_touch_book = may_touch_book || records_read_facts(a->m, &a->p, a->c);
-    if (may_touch_book)
+    const bool renews_inside = !records_is_keyed(a->record) && inside_is_due(a->m, &a->p, a->c);
+    may_touch_book = may_touch_book || renews_inside || records_read_facts(a->m, &a->p, a->c);
+    if (may_touch_book) {
         plan = records_plan(a->m, &a->p, a->c, a->record);
+        plan.renews_inside = renews_inside;
+    }
     if (may_touch_book && plan.refusal != ERR_OK) {
         emit_view(a->m, &a->p);
         *a->out = (struct reply){.status = REPLY_REFUSED,
@@ -712,7 +722,7 @@ static bool try_spare(struct machine *m, const struct command *c)
         stamped.version.stamp = stamp_of_spare(m, &a.p, a.record);
         a.record = &stamped;
     }
-    if (has_message(&a))
+    if (has_message(&a) || (openings_is_dated(m, a.c) && copies_is_withheld(m, &a.p, a.c)))
         copies_keep(m, &a.p, c, lenders_of(&a));
     else
         accept_event(&a);

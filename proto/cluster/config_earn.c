@@ -16,8 +16,7 @@ enum { GIVES_MAX = 1000000, RULES_BEFORE_ACCOUNT_MAX = 32 };
  * @key rate: The points for one unit of `of`, from 0.000001 to 1,000,000.
  * @key gives: 1 to {GIVES_MAX} points for each event, or for each full `per`.
  * @key per: An amount of `of`, from 0.000001 to 1,000,000. It needs `gives` in place of `rate`.
- * @key from (required): The first day. Set it after the day of your opening balances, or older
- * orders earn on top of them.
+ * @key from (required): The first day.
  * @key until: The last day, inclusive. Both days refer to `ts` in the cluster's time zone.
  * @key where: A condition that the event must meet.
  * @key at_least: The least `amount`, without the charges, that refunds must leave.
@@ -111,10 +110,7 @@ static void read_days(struct config_node n, struct schema_earn *rule)
 {
     struct config_node from = config_get(n, "from"), until = config_get(n, "until");
     if (!config_exists(from)) {
-        config_fail(
-            n, CODED(earn_needs_from,
-                     "expected the key 'from', the rule's first day: older orders must not earn "
-                     "on top of an opening balance"));
+        config_fail(n, CODED(earn_needs_from, "expected the key 'from', the rule's first day"));
         return;
     }
     rule->from = config_read_day(from);

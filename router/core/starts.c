@@ -125,6 +125,9 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
                                         .ctx = w->place};
     /* The gate may have tested the request before the schema had the event of coupons. */
     enum error_code rc = bars_coupons ? permit_request(grant, rules.schema, q, err) : ERR_OK;
+    if (rc == ERR_OK && q->event->is_opening && q->event->import && q->event->time.len > 0)
+        rc = rules_require(s->schemas->catalogue->rules, RULES_ONE_MODEL, "a balance with a time",
+                           err);
     if (rc == ERR_OK)
         rc = prepare(s, w, q, &rules, err);
     if (s->kinds->must_wait) /* it starts again, so the audit log must not see it yet */

@@ -584,7 +584,7 @@ static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *ou
 static bool is_undated_history(const struct event_message *e)
 {
     bool has_time = e->time.len > 0 || (e->ts != 0 && !prepare_is_stamped(e) && !e->spares_erased);
-    return e->is_backfill && !has_time && e->n_current == 0;
+    return e->is_backfill && (!has_time || e->is_opening) && e->n_current == 0;
 }
 
 /* A table's balance counts once for good, also from a source whose ids begin anew each day. */

@@ -4,6 +4,7 @@ import csv
 import json
 import pathlib
 import subprocess
+import time
 
 import provider_mock
 from automating import NUMBERS, TravellingCluster, outcomes
@@ -261,7 +262,9 @@ class BrandCluster(YearCluster):
             writer = csv.DictWriter(f, columns)
             writer.writeheader()
             writer.writerows(rows)
-        return "import", path, "--map", self.mapping(columns), *PATIENT
+        before_all_orders = time.strftime("%F", time.gmtime(self.seconds() - 500 * 86400))
+        as_of = ("--as-of", before_all_orders) if "balance" in columns else ()
+        return "import", path, "--map", self.mapping(columns), *as_of, *PATIENT
 
     def table(self, rows, *flags, check=True):
         """Returns the summary."""

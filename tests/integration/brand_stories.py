@@ -274,21 +274,17 @@ class Stories:
         self.reserved.update(*(entry.ids for _, entry in rows))
         preview = self.cluster.ctl(*self.cluster.import_words([row for row, _ in rows]), "--preview").stdout
         self.test.assertRegex(preview, "automations: these rows are news.* welcome")
-        trial = self.cluster.table([{**cells(card), "balance": 70} for card, _ in known])
-        self.test.assertEqual(trial.get("balances_withheld", {}).get("points", {}).get("points"), 140, "withheld")
         self.cluster.automation("pause", "letter")
-        first = self.table(rows, "--backfill", "--add-balances")
+        first = self.table(rows, "--backfill")
         self.cluster.automation("resume", "letter")
         yield from self.perhaps_undo(first)
-        self.table(rows, "--backfill", "--add-balances")
+        self.table(rows, "--backfill")
         yield
         yield from self.old_orders([entry.ids[0] for _, entry in rows[1:4]])
 
     def old_orders(self, buyers):
-        """The file is stopped for its spends. Without them it comes twice, and the first import is undone."""
+        """The file comes twice, and the first import is undone."""
         rows = [self.order_row(self.sale(who, None, days_ago=400)._replace(amount=2000)) for who in buyers]
-        words = self.cluster.import_words([{**row, "spend": 50} for row, _ in rows])
-        self.test.assertIn("takes no 'spend'", self.cluster.ctl(*words, "--backfill", check=False).stderr)
         first, second = (self.table(rows, "--backfill") for _ in range(2))
         self.undo(self.keep_open(first))
         self.model.leave_out(second)

@@ -171,6 +171,12 @@ class Browser:
     def choose(self, name, option, within=None):
         self.act("select", name, within, lambda e: Select(e).select_by_visible_text(option))
 
+    def date_balances(self):
+        """Says in an import's form that the file was exported just now, in China."""
+        field = self.find(".data-setup [type=datetime-local]")
+        self.script("arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))",
+                    field, time.strftime("%FT%T", time.gmtime(time.time() + 8 * 3600)))
+
     def set_date(self, name, day):
         """As its calendar does. The keys to type would depend on the machine's locale."""
         self.script("arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))",

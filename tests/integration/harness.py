@@ -378,12 +378,16 @@ class Cluster:
 
     # --- queries ---
 
-    def ctl(self, *args, router=None, data=None, check=True, timeout=WAIT_S * 4):
+    def ctl(self, *args, router=None, data=None, check=True, timeout=WAIT_S * 4, dates_balances=True):
+        """If a list is asked for the time of its balances, it was exported just now."""
         cmd = [f"{BIN}/oneidctl", args[0], "-c", self.file]
         if router:
             cmd += ["--router", self.router_ends[router - 1]]
         cmd = self.command("client", cmd + list(args[1:]))
         out = subprocess.run(cmd, input=data, capture_output=True, text=True, timeout=timeout)
+        if dates_balances and out.returncode == 2 and "give that time, as in --as-of" in out.stderr:
+            moment = subprocess.check_output(self.command("client", ["date", "+%FT%T.%3N%:z"]), text=True).strip()
+            return self.ctl(*args, "--as-of", moment, router=router, data=data, check=check, timeout=timeout)
         if check and out.returncode != 0:
             raise AssertionError(f"{cmd} exited with {out.returncode}\n{out.stdout}\n{out.stderr}\n{self.log_tails()}")
         return out

@@ -91,6 +91,7 @@ class PlainInitTest(FolderTest):
         # She passes over the warnings of the import and of the provider.
         b.open("data")
         give(b, members)
+        b.date_balances()
         b.see("“是否接收短信”列没有记为授权", ADD_PURPOSE)
         self.assertEqual(b.find("select", "会员等级").get_property("value"), "grant level")
         self.assertNotIn("等级不会导入", b.text())
@@ -114,6 +115,7 @@ class PlainInitTest(FolderTest):
 
         b.click("导入授权列")
         give(b, members)
+        b.date_balances()
         b.see("本次只导入手机号、卡号等号码和授权")
         self.assertEqual([b.find("select", name).get_property("value") for name in ("手机号", "姓名", "是否接收短信")],
                          ["id phone", "skip", "consent marketing.sms"])
@@ -180,6 +182,8 @@ class OlderSchemaTest(ConsoleTest):
         path.write_text(text, "utf-8")
         self.b.open("data")
         give(self.b, path)
+        if "积分余额" in text:
+            self.b.date_balances()
 
     def consent_of(self, member):
         return self.cluster.json("get", f"member:{member}")["consents"]["marketing.sms"]

@@ -97,6 +97,8 @@ class FirstRunTest(FolderTest):
         path = self.folder / f"{name}.csv"
         path.write_text("\n".join([head, *rows, ""]), "gbk")
         b.give(path)
+        if "积分余额" in head:
+            b.date_balances()
         b.find("button", "开始导入")
         look(b, name)
         b.click("开始导入")

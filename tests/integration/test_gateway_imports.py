@@ -42,6 +42,9 @@ TYPE = {"Content-Type": 'multipart/form-data; boundary="cut here"'}
 
 
 def form(**fields):
+    """Unless `as_of` is given, balances were exported just now."""
+    if ": balance " in str(fields.get("mapping", "")):
+        fields.setdefault("as_of", time.strftime("%FT%TZ", time.gmtime(time.time() + 1)))
     parts = [f'--cut here\r\nContent-Disposition: form-data; filename="a; name=b"; name="{name}"\r\n\r\n'.encode() +
              (value if isinstance(value, bytes) else value.encode()) + b"\r\n" for name, value in fields.items()]
     return b"".join(parts) + b"--cut here--\r\n"
@@ -204,11 +207,11 @@ class ImportTest(FormTest):
         self.assertEqual(error["error"]["settled"], last["summary"]["accepted"] + 1)
 
         self.assertIn("'phone'", self.send(403, key="till", file=MEMBERS, mapping=MEMBERS_MAP)["error"]["message"])
-        # The till does not see points, yet a balance must not be added to one.
+        # The till does not see points, yet its balance takes the place of the earlier point.
         lines = self.send(key="till", file="no,p,t\nm1,50,vip\nm2,50,gold\n",
                           mapping="columns: {no: id member, p: balance points, t: tags}")
         self.assertEqual([row["line"] for row in of_kind(lines, "refused")], [3])
-        self.assertEqual([self.cluster.count(e) for e in ("points = 1", "tag(vip)", "tag(gold)")], [300, 1, 0])
+        self.assertEqual([self.cluster.count(e) for e in ("points = 50", "tag(vip)", "tag(gold)")], [1, 1, 0])
 
         for member in ("m1", "m2", "m3"):
             self.cluster.events([{"message_id": f"clerk-{member}", "source": "shop", "traits": {"shoe": 42},

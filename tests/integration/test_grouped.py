@@ -40,7 +40,7 @@ events:
 """
 MAPPING = """event: order
 columns: {m: id member, no: field order_no, sum: field amount, sku: line sku, qty: line qty, back: refunded,
-          left: balance points, tags: tags, likes: trait interests, score: trait score}
+          left: skip, tags: tags, likes: trait interests, score: trait score}
 """
 HEAD = ["m", "no", "sum", "sku", "qty", "back", "left", "tags", "likes", "score"]
 

@@ -1,5 +1,4 @@
 """Imports beside automations and earning: opening balances and backfills."""
-import csv
 import json
 import pathlib
 import re
@@ -13,13 +12,13 @@ from feeding import Feed, now
 from harness import ALL_RIGHTS, KEY, PATIENT, Cluster, SharedClusterTest
 from kafka_broker import Broker, needs_kafka
 from test_console_data import FileTest
-from test_gateway_imports import TYPE, form, of_kind
+from test_gateway_imports import TYPE, form
 from undoing import lines
 
 SCHEMA = """identities: [{name: member, limit: 1}, {name: openid, limit: 5}]
 consents: {marketing: [sms]}
 own_message_ids: [till]
-traits: [{name: city, type: enum}, {name: points, type: counter}]
+traits: [{name: city, type: enum}, {name: points, type: counter, ledger: true}]
 events:
   order: {key: order_no, fields: {order_no: text, amount: number}, metrics: [count], keep_days: 3660,
           earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01}]}
@@ -64,25 +63,17 @@ class BalancesTest(SharedClusterTest):
         super().setUpClass()
         welcome(cls.cluster, "has(openid)")
 
-    def test_withheld_balances_are_named_and_the_same_file_adds_them_once(self):
+    def test_a_balance_adds_to_gifts_and_includes_earlier_orders_once(self):
         """Case 04."""
         c, order = self.cluster, {"name": "order", "order_no": "A1"}
         c.events([message("member:M1", "openid:M1"), message("member:M2", event={**order, "amount": 12}),
                   message("member:M4", event={**order, "amount": 30})])
         c.events([message("member:M4", event={**order, "void": True})])
         c.wait(lambda: points(c, "M1") == [100], "the gift")
-        text, left = "card,points\nM1,8000\nM2,5000\nM3,700\nM4,900\n", pathlib.Path(c.folder, "left.csv")
-        self.assertIn("unless you give --add-balances", table(c, text, BALANCES, "--preview").stdout)
-        out = table(c, text, BALANCES, "--withheld", str(left)).stdout
-        self.assertIn("withheld: 3 of these, with 13900 points, never counted: line 2, line 3, line 5\n", out)
-        rows = sorted(csv.DictReader(left.read_text("utf-8").splitlines()), key=lambda row: row["line"])
-        self.assertEqual([(row["line"], row["points"]) for row in rows], [("2", "8000"), ("3", "5000"), ("5", "900")])
-        self.assertEqual(rows[0]["one_id"], c.json("get", "member:M1")["one_id"])
-        for options, before in ((["--add-balances"], 1), (["--add-balances"], 4), ([], 4)):
-            out = table(c, text, BALANCES, *options).stdout
-            self.assertEqual(points(c, "M1", "M2", "M3", "M4"), [8100, 5012, 700, 900])
-            self.assertIn(f"opened before: {before} of these", out)
-            self.assertNotRegex(out, "withheld|'add'")
+        for before in (0, 4):
+            summary = json.loads(table(c, "card,points\nM1,8000\nM2,5000\nM3,700\nM4,900\n", BALANCES, "--json").stdout)
+            self.assertEqual(points(c, "M1", "M2", "M3", "M4"), [8100, 5000, 700, 900])
+            self.assertEqual(summary.get("balances_opened_before", 0), before)
 
     def test_a_new_person_keeps_the_balance_beside_the_gift(self):
         """Case 126."""
@@ -92,37 +83,15 @@ class BalancesTest(SharedClusterTest):
 
     def test_a_source_with_its_own_ids_opens_no_second_balance(self):
         for source in ("till", "crm"):
-            table(self.cluster, "card,points\nown,50\n", f"source: {source}\n{BALANCES}", "--add-balances")
+            table(self.cluster, "card,points\nown,50\n", f"source: {source}\n{BALANCES}")
         self.assertEqual(points(self.cluster, "own"), [50])
 
-    def test_a_balance_that_cannot_be_added_fails_the_import(self):
+    def test_a_busy_person_gets_one_balance(self):
+        table(self.cluster, "card,points\nbusy,50\n", BALANCES)
         self.cluster.events([message("member:busy", counters={"points": 1}) for _ in range(4096)],
                             deadline=(*PATIENT, "--no-undo"))
-        out = table(self.cluster, "card,points\nbusy,50\n", BALANCES, "--add-balances", check=False)
-        self.assertEqual((out.returncode, points(self.cluster, "busy")), (1, [4096]))
-        self.assertIn("line 2\n  These people have too many messages", out.stdout)
-
-    def test_orders_that_earn_before_the_opening_balance_are_named(self):
-        table(self.cluster, "card,points\npaid,500\n", BALANCES)
-        text = (f"card,city,at,paid,no\npaid,,{LONG_AGO},30,B1\nother,,{LONG_AGO},30,B2\n"
-                f"paid,,{now():%F %T},30,B3\npaid,,2019-03-01 10:00,30,B4\n")
-        mapping = ORDERS % ", no: field order_no"
-        self.assertRegex(table(self.cluster, text, mapping).stdout, "earned_before_opening: 1 .*: line 2\n")
-        self.assertNotIn("earned_before", table(self.cluster, text, mapping).stdout)
-
-    def test_old_spends_stop_a_backfill_and_are_named_without_one(self):
-        c = self.cluster
-        table(c, "card,points\nspender,500\n", BALANCES)
-        text = f"card,city,at,paid,no,used\nspender,,{LONG_AGO},0,C1,100\nspender,,{now():%F %T},0,C2,20\n"
-        for options in ([], ["--preview"]):
-            out = table(c, text, SPENDS, "--backfill", *options, check=False)
-            self.assertEqual(out.returncode, 1)
-            self.assertIn("skip the column 'used'", out.stderr)
-        answer = c.http("POST", "/v1/imports", form(file=text, mapping=SPENDS, backfill="true"), KEY, TYPE)
-        self.assertEqual((answer.status, points(c, "spender")), (400, [500]))
-        self.assertIn(b"skip the column 'used'", answer.body)
-        self.assertRegex(table(c, text, SPENDS).stdout, "old_spend: 1 time, .*: line 2\n")
-        self.assertNotIn("old_spend", table(c, text, SPENDS).stdout)
+        table(self.cluster, "card,points\nbusy,50\n", BALANCES)
+        self.assertEqual(points(self.cluster, "busy"), [4146])
 
     def test_json_lines_name_the_automations_beside_their_one_line(self):
         self.assertEqual(self.cluster.events([message("member:line")]).stderr, "")
@@ -145,19 +114,16 @@ class BalancesTest(SharedClusterTest):
         steps = self.cluster.json("history", "openid:refused", "--event", "step", "--all", *PATIENT)
         self.assertEqual(outcomes(steps), [("welcome/before/ever", "skipped")])
 
-    def test_an_upload_takes_both_answers(self):
+    def test_an_upload_of_old_members(self):
         def post(path, key="blind", **fields):
             body = form(file=members("http", 2, 70), mapping=MEMBERS, **fields)
             return Described(self.cluster.gateway_ports[0], key).post(path, body, headers=TYPE)
 
-        self.cluster.events([message("member:http0", counters={"points": 5})])
+        self.cluster.events([message("member:http0", counters={"points": 5},
+                                     ts=f"{now() + timedelta(hours=1):%FT%T}")])
         self.assertEqual([post("/v1/imports/preview", key)["automations"] for key in (KEY, "blind")], [["welcome"], []])
         answer = post("/v1/imports", backfill="true")
-        self.assertEqual(of_kind(answer, "withheld"), [{"line": 2, "counter": "points", "points": 70}])
-        self.assertEqual(answer[-1]["summary"]["balances_withheld"],
-                         {"points": {"points": 70, "rows": 1, "first": [{"line": 2}]}})
         self.assertNotIn("effects", answer[-1]["summary"])
-        post("/v1/imports", backfill="true", add_balances="true")
         self.assertEqual(points(self.cluster, "http0", "http1"), [75, 70])
         self.assertEqual(self.cluster.count("city = http and count(step where step = before) = 1"), 2)
 
@@ -224,7 +190,7 @@ class SnapshotTest(SharedClusterTest):
     def test_only_the_rows_of_a_snapshot_are_history(self):
         c, broker, db, rows = self.cluster, Broker(), Debezium(), Table("members", {"card": TEXT, "points": "bigint"})
         self.addCleanup(broker.close)
-        c.events([message("member:known", counters={"points": 5})])
+        c.events([message("member:known", ts=LONG_AGO, event={"name": "order", "order_no": "K", "amount": 5})])
         welcome(c, "has(member)")
         feed = Feed(c, broker, "crm", "debezium", {"members": BALANCES}, snapshots="backfill").start()
         self.addCleanup(feed.stop)
@@ -232,9 +198,8 @@ class SnapshotTest(SharedClusterTest):
                   + db.insert(rows, now(), {"card": "new", "points": 1}))
         feed.settle()
         await_count(c, "points = 101", 1)
-        self.assertEqual(points(c, "old", "known"), [70, 5])
+        self.assertEqual(points(c, "old", "known"), [70, 70])
         self.assertEqual(c.count("count(step where step = before) = 1"), 2)
-        self.assertIn("feed_balance_withheld", feed.log())
         self.assertNotIn("feed_snapshot_is_news", feed.log())
 
         plain = Feed(c, broker, "plain", "debezium", {"members": BALANCES}).start()
@@ -244,19 +209,12 @@ class SnapshotTest(SharedClusterTest):
                "check warns of the snapshot")
         self.assertIn("feed_snapshot_is_news", plain.log())
 
-    def test_a_feed_that_would_deduct_old_spends_waits(self):
-        broker = Broker()
-        self.addCleanup(broker.close)
-        feed = Feed(self.cluster, broker, "shop", "debezium", {"orders": SPENDS}, snapshots="backfill").start()
-        self.addCleanup(feed.stop)
-        self.cluster.wait(lambda: "skip the column 'used'" in feed.log(), "the feed says why it waits")
-
 
 class PageTest(FileTest):
     options = {"schema": SCHEMA}
 
     def test_old_members_come_and_go_beside_the_welcome_and_lose_no_point(self):
-        c, question = self.cluster, "Do these balances include the points given here?"
+        c = self.cluster
         welcome(c, "has(member)")
         c.events([message("member:m1")])
         await_count(c, "points = 100", 1)
@@ -265,8 +223,9 @@ class PageTest(FileTest):
         self.give(browser, "old.csv", "会员号,积分\nm1,8000\nm2,700\n".encode())
         browser.see("These rows may start automations. Automations: welcome.", "Answer the questions first.")
         browser.choose("History or news?", "History: old members or old orders")
-        browser.choose(question, "No: add them")
-        browser.see("no gift, no message", "make 8,100")
+        browser.see("When were the balances exported?", "Answer the questions first.")
+        browser.date_balances()
+        browser.see("no gift, no message")
         browser.click("Start the import")
         browser.see("The import is complete", "no gift, no message")
         self.assertEqual(points(c, "m1", "m2"), [8100, 700])
@@ -277,18 +236,3 @@ class PageTest(FileTest):
         browser.click("Undo the import")
         browser.see("The import is undone")
         self.assertEqual((points(c, "m1"), c.count("true")), ([100], 1))
-
-        browser.click("Import")
-        browser.choose(question, "Yes: leave people with points alone")
-        browser.click("Start the import")
-        browser.see("Balances that have never counted: 1 (Points 8,000). Rows: 2")
-
-        browser.click("Import another file")
-        self.give(browser, "orders.csv", f"订单号,会员号,支付时间,实付金额,使用积分\nA1,m1,{LONG_AGO},30,100\n".encode())
-        browser.choose("History or news?", "History: old members or old orders")
-        browser.see("For history, skip the column “使用积分”.")
-        self.assertIsNone(browser.peek("button", "Start the import"))
-
-
-if __name__ == "__main__":
-    unittest.main()

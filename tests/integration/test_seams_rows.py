@@ -256,11 +256,6 @@ events:
         doubts = [self.post(order("late", 100, f"{DAY}T{at}:00:00", order_no=str(at))) for at in (12, 18, 16, 14, 10)]
         self.assertEqual(doubts, [[], [], [], [], ["late"]])
 
-    def test_a_rule_that_begins_before_the_opening_balance(self):
-        for counter, doubts in (("growth", ["earned_before_opening"]), ("stars", [])):
-            self.load(f"m,n\n{counter},5\n", f"columns: {{m: id member, n: balance {counter}}}")
-            self.assertEqual(self.post(order(counter, 30, f"{self.MORNING:%FT%T}")), doubts)
-
 
 @needs_kafka
 class FeedTest(RowsCase):

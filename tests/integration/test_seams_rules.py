@@ -53,7 +53,6 @@ class Release04Test(ContinuedCase):
     def test_its_files_are_duplicates_and_its_orders_take_the_later_keys(self):
         c = self.cluster
         self.assertEqual([self.load(name)["duplicates"] for name in ("orders", "balances")], [1, 1])
-        self.load("balances", "--add-balances")
         self.assertEqual(points(c, "listed"), [70])
         self.edit_schema(("    key: order_no\n",
                           "    key: order_no\n    spread: paid\n    carry: [shop]\n    entries: true\n"))
@@ -63,19 +62,19 @@ class Release04Test(ContinuedCase):
     def test_a_balance_of_an_own_id_is_not_added_again(self):
         c = self.cluster
         self.assertEqual(points(c, "opened", "gifted"), [70, 5])
-        again = table(c, *OWN_LIST, "--json", "--add-balances")
+        again = table(c, *OWN_LIST, "--json")
         self.assertEqual(json.loads(again.stdout)["balances_opened_before"], 1)
-        self.assertEqual(points(c, "opened", "gifted"), [70, 75])
+        self.assertEqual(points(c, "opened", "gifted"), [70, 70])
         self.undo_the_own_list()
-        table(c, *OWN_LIST, "--add-balances")
-        self.assertEqual(points(c, "opened", "gifted"), [70, 75])
+        table(c, *OWN_LIST)
+        self.assertEqual(points(c, "opened", "gifted"), [70, 70])
 
     def test_the_copy_of_such_a_balance_has_the_lasting_id(self):
         c, opened = self.cluster, "card,points\nopened,70\n"
         table(c, opened, OWN_LIST[1])
         self.undo_the_own_list()
         self.assertEqual(points(c, "opened"), [70])
-        table(c, opened, BALANCES, "--add-balances")
+        table(c, opened, BALANCES)
         self.assertEqual(points(c, "opened"), [70])
 
 

@@ -29,20 +29,18 @@ class TableTest(SharedClusterTest):
         return self.cluster.http("POST", f"/v1/imports{path}", form(**fields), key, TYPE)
 
     def test_a_balance_is_not_added_to_the_points_of_its_own_order(self):
-        out = table(self.cluster, f"card,city,at,paid,no,total\nbuyer,x,{now()},300,Q1,300\n",
-                    ORDERS % ", no: field order_no, total: balance points")
+        table(self.cluster, f"card,city,at,paid,no,total\nbuyer,x,{now()},300,Q1,300\n",
+              ORDERS % ", no: field order_no, total: balance points")
         self.assertEqual(points(self.cluster, "buyer"), [300])
-        self.assertIn("withheld: 1", out.stdout)
 
     def test_an_event_that_earns_nothing_keeps_the_balance_beside_the_gift(self):
         text = "card,wx,city,points,at\n" + "".join(f"s{i},s{i},signed,8000,{now()}\n" for i in range(1000))
         table(self.cluster, text, "event: signup\n" + MEMBERS.replace("}", ", at: time}"))
         await_count(self.cluster, "city = signed and points = 8100", 1000)
 
-    def test_a_sender_of_a_hidden_trait_can_add_the_balances_that_gifts_overtook(self):
+    def test_a_sender_of_a_hidden_trait_keeps_the_balances_beside_the_gifts(self):
         text = "card,wx,city,points,ok\n" + "".join(f"h{i},h{i},hidden,8000,yes\n" for i in range(200))
-        for adds in "false", "true":
-            self.post(file=text, mapping=MEMBERS.replace("}", ", ok: consent marketing.sms}"), add_balances=adds)
+        self.post(file=text, mapping=MEMBERS.replace("}", ", ok: consent marketing.sms}"))
         await_count(self.cluster, "city = hidden and consent(marketing.sms) and points = 8100", 200)
 
     def test_the_guess_of_a_restricted_source_skips_spent_points(self):
@@ -132,7 +130,7 @@ class LeaveOutTest(RestoreCase):
 
         left = {task["kind"]: task["text"] for task in self.resume(c, "--yes", "--hold")["left"]}
         self.assertEqual(re.findall(r"Pausing the automation (\w+): .*--leave-out", self.said), ["vip"])
-        self.assertRegex(left["resend"], "--backfill.*--add-balances.*--leave-out")
+        self.assertRegex(left["resend"], "--backfill.*--as-of.*--leave-out")
         c.automation("resume", "vip", "--leave-out")
         self.assertEqual(self.resume(c, "--release")["due"], 0)
         c.send(["member:new"], traits={"city": "b"})

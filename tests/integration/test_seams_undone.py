@@ -7,7 +7,7 @@ from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest
 from test_seams_imports import BALANCES, LONG_AGO, MEMBERS, ORDERS, members, points, table, welcome
 
 SCHEMA = """identities: [{name: member, limit: 1}, {name: openid, limit: 5}, {name: tel, limit: 1}]
-traits: [{name: city, type: enum}, {name: points, type: counter}]
+traits: [{name: city, type: enum}, {name: points, type: counter, ledger: true}]
 events:
   order: {key: order_no, fields: {order_no: text, amount: number}, metrics: [count], keep_days: 3660,
           earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01},
@@ -53,7 +53,7 @@ class UndoneTest(SharedClusterTest):
 
     options = {**OPTIONS, "gateways": 1, "gateway_role": "writer", "sources": {"test": (KEY, ALL_RIGHTS)}}
 
-    def test_a_later_balance_replaces_the_undone_one_beside_a_gift_but_no_other_points(self):
+    def test_a_later_balance_replaces_the_undone_one_and_includes_the_earlier_order(self):
         c = self.cluster
         welcome(c, "has(openid)")
         for city, options in (("open", []), ("firm", ["--no-undo"])):
@@ -64,9 +64,7 @@ class UndoneTest(SharedClusterTest):
                  message(f"member:{city}2", event={"name": "order", "order_no": city, "amount": 7}))
             table(c, members(city, 3, 8000), MEMBERS, *options)
             undo(c, wrong)
-            self.assertEqual(points(c, *cards), [8100, 105, 607])
-            table(c, members(city, 3, 8000), MEMBERS, "--add-balances")
-            self.assertEqual(points(c, *cards), [8100, 8105, 8607])
+            self.assertEqual(points(c, *cards), [8100, 8100, 8100])
 
     def test_a_balance_whose_id_is_inherited_is_named(self):
         c, by_phone = self.cluster, "columns: {tel: id tel, points: balance points}\n"
@@ -74,7 +72,7 @@ class UndoneTest(SharedClusterTest):
         table(c, "tel,points\nzero,0\n", by_phone)
         send(c, message("tel:parted", traits={"city": "x"}))
         undo(c, imported(c, "card,tel,city\nrich,parted,\n", PHONES))
-        out = table(c, "tel,points\nparted,7000\nzero,9\n", by_phone, "--add-balances", check=False)
+        out = table(c, "tel,points\nparted,7000\nzero,9\n", by_phone, check=False)
         self.assertRegex(out.stdout, "withheld: 1 of these, with 7000 points.*line 2\n.*shared an identity")
         self.assertEqual(out.returncode, 1)
 

@@ -49,7 +49,7 @@ static void repeat(struct world *w, struct message *of, uint32_t import)
     append(w);
 }
 
-/* As an importer sends them: all have one message id. */
+/* As an importer sends them: all have one message id. They are older than all other cash. */
 static void add_opening(struct world *w, uint32_t import)
 {
     uint32_t k = w->plan.n_messages, id = world_between(w, 0, w->plan.n_ids - 1);
@@ -59,7 +59,7 @@ static void add_opening(struct world *w, uint32_t import)
     w->messages[k] = (struct message){.text = "opening",
                                       .ids = {id},
                                       .n_ids = 1,
-                                      .ts = world_wall(w) - k,
+                                      .ts = world_wall(w) - MSEC_PER_DAY - k,
                                       .cash = 100,
                                       .is_opening = true,
                                       .first = k,

@@ -96,13 +96,11 @@ static bool stands(const struct world *w, uint32_t message, sender_set undone)
     return c->has_counted && (c->is_remembered || !(undone & sender_of(&w->messages[message])));
 }
 
-/* Any points withhold an opening balance. */
 static bool may_lend(const struct world *w, uint32_t lender, const struct message *m, id_set ids)
 {
     const struct message *o = &w->messages[lender];
 
-    return (w->undos->copies[lender].may_know & ids) &&
-           (is_copy(o, m) || (m->is_opening && o->cash != 0));
+    return (w->undos->copies[lender].may_know & ids) && is_copy(o, m);
 }
 
 static bool has_original(const struct world *w, const struct message *m, sender_set undone)
@@ -156,7 +154,7 @@ static void note_duplicate(struct world *w, uint32_t shard, const struct message
     const struct ghost *g = c->waits_under ? ghost_find(w, c->waits_under->holder) : NULL;
     if (m->sale)
         till_keep_spare(w, shard, m);
-    if (m->cash) /* its spare withholds an opening balance, as it would without the import */
+    if (m->is_opening) /* its spare withholds a later one, as it would without the import */
         c->may_know |= bit(m->ids[0]) | (g ? g->ever : 0);
     world_trace(w, "m%td of import %u is a duplicate", m - w->messages, m->import);
 }
@@ -540,8 +538,8 @@ static void begin_undos(struct world *w, uint32_t shard)
 static void check_opening(struct world *w, const struct message *m, const struct ghost *g)
 {
     for (uint32_t k = 0; k < w->plan.n_messages && m->is_opening; k++) {
-        if (&w->messages[k] != m && w->messages[k].cash && people_owns(w, g, k))
-            world_fail(w, "%" PRIx64 " has points, and gets an opening balance (U2)", g->id);
+        if (&w->messages[k] != m && w->messages[k].is_opening && people_owns(w, g, k))
+            world_fail(w, "%" PRIx64 " gets a second opening balance (U2)", g->id);
     }
 }
 

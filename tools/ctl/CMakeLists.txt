@@ -22,7 +22,7 @@ add_library(oneid_ctl STATIC
     import/command.c import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c
     import/show_effects.c import/undo.c import/undo_hint.c import/undo_show.c import/totals.c
     import/grouped.c import/held.c import/row_keys.c import/input.c import/table_preview.c import/table_setup.c import/change_files.c
-    import/findings.c import/pauses.c import/seal.c import/news.c import/withheld.c
+    import/findings.c import/pauses.c import/seal.c import/news.c
     local/first_shards.c local/here.c local/init.c local/processes.c local/up.c
     ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     models/model_show.c models/predict.c models/recommend.c models/recommend_get.c models/verbs.c

@@ -86,8 +86,7 @@ struct options {
     bool lines;
     const char *counter; /* of points-report, and export's --statement */
     bool booked;
-    bool backfill, add_balances, new_key;
-    const char *withheld;
+    bool backfill, new_key;
     const char *items, *items_sheet, *expect; /* of import */
     bool sorts;                               /* its --sort */
     const char *encoding;

@@ -4,28 +4,12 @@
 #include <base/file.h>
 #include <base/hash.h>
 #include <feed/offsets.h>
-#include <importer/balances.h>
 #include <proto/facts.h>
 
 #include <inttypes.h>
 #include <stdio.h>
 
 enum { UNPACKED_MAX = 16 << 20 };
-
-static enum error_code add_table(struct decoder *d, const struct cluster_feed_table *t,
-                                 struct bytes text, struct error *err)
-{
-    struct column_map map = {0};
-    enum error_code rc = messages_add_table(d->tables, t->name, t->mapping, text, err);
-    if (rc != ERR_OK || !d->feed->backfills_snapshots)
-        return rc;
-    struct error why;
-    if (column_map_parse(t->mapping, text, schema_version_schema(d->schema), &map, &why) ||
-        balances_check_backfill(&map, &why))
-        rc = error_set(err, why.code, "snapshots: %s: %s", t->name, why.msg);
-    column_map_close(&map);
-    return rc;
-}
 
 /* `into` NULL: it only reads the files. */
 static enum error_code add_tables(const struct cluster_feed *feed, struct decoder *into,
@@ -42,7 +26,7 @@ static enum error_code add_tables(const struct cluster_feed *feed, struct decode
         else if (text.len > TABLE_MAP_MAX)
             rc = error_set(err, ERR_CONFIG, "%s: a mapping has at most 1 MiB", t->mapping);
         else if (into)
-            rc = add_table(into, t, buf_bytes(&text), err);
+            rc = messages_add_table(into->tables, t->name, t->mapping, buf_bytes(&text), err);
     }
     buf_free(&text);
     return rc;

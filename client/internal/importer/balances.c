@@ -63,14 +63,15 @@ void balances_close(struct balances *all)
     buf_free(&all->counters);
 }
 
-enum error_code balances_check_backfill(const struct column_map *m, struct error *err)
+enum error_code balances_check_time(const struct column_map *m, const char *as_of,
+                                    struct error *err)
 {
-    if (!column_map_has_spend(m))
+    const struct column *balance = column_map_find(m, COLUMN_BALANCE);
+    if (!balance || as_of)
         return ERR_OK;
-    return error_set(
-        err, ERR_CONFIG,
-        CODED(backfill_excludes_spend,
-              "a backfill takes no 'spend', because opening balances include old spends; "
-              "skip the column '%s' for it"),
-        column_map_find(m, COLUMN_SPEND)->name);
+    return error_set(err, ERR_USAGE,
+                     CODED(balance_needs_as_of,
+                           "the balances in '%s' include the points until their export; give that "
+                           "time, as in --as-of 2027-01-31T23:59:59"),
+                     balance->name);
 }

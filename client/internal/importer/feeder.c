@@ -598,8 +598,7 @@ bool feeder_open(struct feeder *f, const struct feeder_plan *plan)
                                   .on_end = on_end,
                                   .on_effect = on_effect,
                                   .on_withheld = on_withheld,
-                                  .on_doubts = on_doubts,
-                                  .adds_balances = plan->adds_balances};
+                                  .on_doubts = on_doubts};
     if (waves_open(&f->waves) &&
         window_open(&f->window,
                     (struct window_plan){plan->in_flight, plan->n_routers, plan->deadline_ms}))

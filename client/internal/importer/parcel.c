@@ -50,7 +50,7 @@
     ONE(u64, event.voids_grant)                                                                    \
     MANY(value, sequel.balances, sequel.n_balances)                                                \
     MANY(value, sequel.sets, sequel.n_sets)                                                        \
-    ONE(u64, sequel.sole_balances)                                                                 \
+    ONE(name, sequel.as_of)                                                                        \
     ONE(u64, sequel.mapping)                                                                       \
     ONE(u64, sequel.hold_id)                                                                       \
     ONE(u64, sequel.hold_check)                                                                    \
@@ -81,7 +81,6 @@
     ONE(signed, sequel.share.money)                                                                \
     ONE(signed, sequel.share.refunded)                                                             \
     ONE(u32, sequel.share.outcome)                                                                 \
-    ONE(signed, sequel.moment)                                                                     \
     ONE(signed, sequel.sent_us)
 
 #define ENDS_WITH(type, member) (sizeof(type) == offsetof(type, member) + sizeof(uint64_t))

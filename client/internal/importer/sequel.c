@@ -31,7 +31,7 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->all = all;
     s->ctx = ctx;
     s->mapping = plan->mapping;
-    s->sole_balances = plan->sole_balances;
+    s->as_of = plan->as_of;
     s->counts = plan->counts;
     s->adds = plan->adds;
     s->has_seq = plan->has_seq;
@@ -49,7 +49,6 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     if (plan->n_expiring > 0)
         (void)snprintf(s->last_day, sizeof s->last_day, "%.*s", (int)plan->last_day.len,
                        plan->last_day.data);
-    s->moment = plan->moment;
     s->sent_us = plan->sent_us;
     buf_put(&s->balances, plan->balances, plan->n_balances * sizeof *plan->balances);
     for (size_t i = 0; i < plan->n_sets; i++)
@@ -120,7 +119,7 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
     part.is_listed = row->is_listed && part.n_tags_add + part.n_tags_remove > 0;
     part.ids = part.n_ids ? ids : row->ids;
     part.n_ids = part.n_ids ? part.n_ids : row->n_ids;
-    if (part.n_counters == 0) { /* a balance opens today */
+    if (part.n_counters == 0) { /* a balance has its own time */
         part.time = row->time;
         part.ts_ms = row->ts_ms;
         part.order = part.order ? part.order : row->order;
@@ -267,31 +266,15 @@ static void count_withheld(struct sequel *s)
 
 /* --- balances ---
  *
- * A balance is a total, and counters only add. So it is added only if the person lacks the counter,
- * and under one message id for all files: two rows or two imports of a person cannot both add.
- *
- * The shard tests that. It keeps a withheld balance, which counts if the import that opened the
- * counter is undone.
- *
- * With `adds_balance`, the message id alone decides. */
-
-/* A list cannot include points that its own new person has got since, such as a welcome gift. But
- * it may include those of its own orders. */
-static bool adds_balance(const struct sequel *s)
-{
-    const struct oneid_effect *e = oneid_result_outcome(s->row)->effect;
-    const size_t at = s->balances.len / sizeof s->balance;
-    const bool is_sole = at < 64 && (s->sole_balances >> at & 1);
-    const bool is_new = is_sole && e && e->new_people == 1 && e->merges == 0;
-    return s->all->adds_balances || is_new;
-}
+ * A balance is a total, and counters only add. So it has one message id for all files: two rows or
+ * two imports of a person cannot both add. The shard keeps a second one, which counts if the import
+ * of the first is undone. */
 
 static void on_balance(void *ctx, const struct oneid_result *r)
 {
     struct sequel *s = ctx;
     enum oneid_code code = oneid_result_code(r);
-    if (!s->tests_balances && !adds_balance(s) &&
-        (code == ONEID_ERR_ERASED || code == ONEID_ERR_INVALID)) {
+    if (!s->tests_balances && (code == ONEID_ERR_ERASED || code == ONEID_ERR_INVALID)) {
         s->tests_balances = true; /* the refusal matters only if the person lacks the counter */
         s->balances.len += sizeof(struct oneid_value);
         go_on(s);
@@ -328,10 +311,14 @@ static bool open_balance(struct sequel *s)
                                .counters = &balance,
                                .n_counters = 1,
                                .is_opening = !s->tests_balances,
-                               .adds_balance = adds_balance(s),
-                               .want_effect = true,
-                               .ts_ms = s->moment / MOMENTS_A_MS,
-                               .order = s->moment ? 1 + (uint32_t)(s->moment % MOMENTS_A_MS) : 0};
+                               .want_effect = true};
+    if (s->as_of) {
+        part.time = oneid_str_of(s->as_of);
+    } else { /* a database's change has the balance of its moment */
+        part.time = oneid_result_event(s->row)->time;
+        part.ts_ms = oneid_result_event(s->row)->ts_ms;
+        part.order = oneid_result_event(s->row)->order;
+    }
     if (s->balances.len / sizeof balance < s->n_expiring)
         part.last_day = oneid_str_of(s->last_day);
     send_part(s, part, id, on_balance);
@@ -429,21 +416,10 @@ static void on_profile(void *ctx, const struct oneid_result *r)
         end(s, NULL, ONEID_ERR_NOMEM);
 }
 
-/* Without an effect the person may be new, and the balance then races with a welcome gift. A
- * refused balance ends the sequel, so it overtakes only parts that repeat the row. */
-static bool is_balance_urgent(const struct sequel *s)
-{
-    const struct oneid_outcome *row = oneid_result_outcome(s->row);
-    return s->balances.len > 0 && !s->tests_balances && !row->effect && !row->duplicate &&
-           !s->refunded.name;
-}
-
 static void follow_with_values(struct sequel *s);
 
 static void go_on(struct sequel *s)
 {
-    if (is_balance_urgent(s) && open_balance(s))
-        return;
     if (s->owes_values) {
         follow_with_values(s);
         return;

@@ -284,29 +284,6 @@ static uint64_t keeps_of(const struct column_map *m)
            (m->keeps_lines ? ONEID_KEEPS_LINES : 0U);
 }
 
-static bool may_earn(const struct column_map *m, const char *counter)
-{
-    const struct schema *s = m->schema;
-    for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
-        for (size_t i = 0; i < e->n_earn && e->earn[i].counter; i++) {
-            if (strcmp(e->earn[i].counter->name, counter) == 0 &&
-                (e == m->event || column_map_find(m, COLUMN_EVENT)))
-                return true;
-        }
-    }
-    return false;
-}
-
-/* The mapping decides, because a person's next row may arrive before this row's balance. It cannot
- * have `add` or `spend` for a balance's counter. */
-static uint64_t find_sole_balances(const struct column_map *m, const struct csv_event *e)
-{
-    uint64_t bits = 0;
-    for (size_t i = 0; i < e->n_balances && i < 64; i++)
-        bits |= (uint64_t)!may_earn(m, e->balances[i].name) << i;
-    return bits;
-}
-
 static void plan_refund(const struct column_map *m, struct sequel_plan *plan)
 {
     plan->key = schema_any_field_by_id(m->event, m->event->key)->name;
@@ -350,7 +327,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         .event = e->event,
         .sequel = {.balances = e->balances,
                    .n_balances = e->n_balances,
-                   .sole_balances = find_sole_balances(&t->map, e),
+                   .as_of = row->change ? NULL : t->as_of,
                    .n_expiring = e->n_expiring,
                    .last_day = e->last_day,
                    .refunded = e->refunded,
@@ -581,15 +558,16 @@ static enum error_code check_as_of(const struct table *t, bool corrects, struct 
             CODED(as_of_out_of_range,
                   "--as-of is in the future, or before the schema's `earliest`; give the "
                   "time of the export"));
-    if (corrects)
+    if (column_map_find(&t->map, COLUMN_BALANCE) && !column_map_has_key(&t->map))
+        return ERR_OK;
+    if (corrects && !column_map_find(&t->map, COLUMN_BALANCE))
         return error_set(
             err, ERR_USAGE,
             CODED(correct_excludes_as_of, "--correct dates the rows itself; leave out --as-of"));
     if (!t->envelope && !column_map_has_key(&t->map))
-        return error_set(
-            err, ERR_USAGE,
-            CODED(as_of_needs_key,
-                  "--as-of dates only orders with a key; map their number, or leave it out"));
+        return error_set(err, ERR_USAGE,
+                         CODED(as_of_needs_key, "--as-of dates only balances, and orders with a "
+                                                "key; map their number, or leave it out"));
     return ERR_OK;
 }
 

@@ -136,8 +136,9 @@ class ClientTest(unittest.TestCase):
         kept = client.get("member", "kept")
         begun = client.begin_import("长" * 100 + ".csv")
         client.ingest("row", {"member": "kept", "openid": "kept-too"}, traits={"city": "Xian"}, import_id=begun)
-        self.assertTrue(client.ingest("opening", {"member": "kept"}, counters={"points": 9}, import_id=begun,
-                                      is_opening=True)["duplicate"])
+        for message_id, is_second in ("opening", False), ("again", True):
+            self.assertEqual(client.ingest(message_id, {"member": "kept"}, counters={"points": 5}, import_id=begun,
+                                           is_opening=True)["duplicate"], is_second)
         with self.assertRaisesRegex(oneid.Error, "set is_opening too"):
             client.ingest("added", {"member": "kept"}, counters={"points": 9}, adds_balance=True, is_backfill=True)
         with self.assertRaisesRegex(ValueError, "keeps"):

@@ -1,27 +1,29 @@
 #include "copies.h"
 #include "book.h"
 #include "layers.h"
+#include "openings.h"
 #include "runs.h"
 
 #include <base/hash.h>
 
-/* The first counter of the opening balance that the person has; 0: none. An added balance relies on
- * its message id instead, unless the person has so many that it may have expired. */
-static name_id find_counter(const struct machine *m, const struct profile *p,
-                            const struct command *c)
+/* The first counter of the opening balance that the person has; 0: none. Only another balance
+ * withholds a dated one. An added balance relies on its message id instead, unless the person has
+ * so many that it may have expired. */
+static name_id find_counter(struct machine *m, const struct profile *p, const struct command *c)
 {
     struct fact f, had;
     if (c->adds_balance && machine_rules(m) >= RULES_BALANCES &&
         memory_count(&p->memory) < m->o.dedup_min)
         return 0;
     for (struct facts_iter it = facts_iter_of(c->facts); c->is_opening && facts_next(&it, &f);) {
-        if (f.kind == FACT_SUM && facts_find(p->view, FACT_SUM, f.name, f.sub, &had))
+        if (f.kind == FACT_SUM && facts_find(p->view, FACT_SUM, f.name, f.sub, &had) &&
+            (!openings_is_dated(m, c) || openings_has_one(m, p, f.name)))
             return f.name;
     }
     return 0;
 }
 
-bool copies_is_withheld(const struct machine *m, const struct profile *p, const struct command *c)
+bool copies_is_withheld(struct machine *m, const struct profile *p, const struct command *c)
 {
     return find_counter(m, p, c) != 0;
 }
@@ -85,6 +87,18 @@ static struct bytes with_counter(struct machine *m, struct profile *p, uint32_t 
     return imports;
 }
 
+static struct bytes with_opening(struct machine *m, struct profile *p, name_id counter,
+                                 struct bytes imports)
+{
+    const struct record all = profile_all_ids(m, &p->rec);
+    for (size_t i = 0; i < all.n_ids; i++) {
+        struct fragment f;
+        if (fragment_get(m, all.ids[i].handle, &f))
+            imports = layers_with_opening(m, &f, counter, imports);
+    }
+    return imports;
+}
+
 bool copies_is_spared(struct machine *m, const struct profile *p, const struct command *c,
                       uint64_t message)
 {
@@ -118,7 +132,9 @@ struct bytes copies_lenders(struct machine *m, struct profile *p, const struct c
     if (record && record->plain_message && !is_spare &&
         copies_is_spared(m, p, c, record->plain_message))
         all = memory_imports(m, &p->memory, copies_spared_hash(record->plain_message), all);
-    if (counter)
+    if (counter && openings_is_dated(m, c))
+        all = with_opening(m, p, counter, all);
+    else if (counter)
         all = with_counter(m, p, c->import, counter, all);
     bool stays = import_set_has(all, c->import) || import_set_has_fate(m, all, IMPORT_FIRM);
     return stays ? bytes_of(NULL, 0) : all;

@@ -9,8 +9,8 @@
 
 /* The profile's view is loaded, and it holds ids[0]. `record` may be NULL. */
 
-/* Is it an opening balance of a counter that the person has, and not to be added? */
-bool copies_is_withheld(const struct machine *m, const struct profile *p, const struct command *c);
+/* Is it an opening balance that must not count, whatever its message id? */
+bool copies_is_withheld(struct machine *m, const struct profile *p, const struct command *c);
 /* For a duplicate or a withheld balance: the open imports without which it would count. Empty: it
  * would count in no case. */
 struct bytes copies_lenders(struct machine *m, struct profile *p, const struct command *c,

@@ -1,5 +1,6 @@
 /* A fragment's layers: each u32 import, bytes facts. */
 #include "layers.h"
+#include "openings.h"
 
 struct layer {
     uint32_t import;
@@ -108,6 +109,18 @@ struct bytes layers_with_counter(struct machine *m, const struct fragment *f, na
     struct fact sum;
     do {
         if (facts_find(layer.facts, FACT_SUM, counter, bytes_of(NULL, 0), &sum))
+            imports = import_set_with(m, imports, layer.import);
+    } while (layer_next(&r, &layer));
+    return imports;
+}
+
+struct bytes layers_with_opening(struct machine *m, const struct fragment *f, name_id counter,
+                                 struct bytes imports)
+{
+    struct layer layer = {0, f->facts};
+    struct reader r = reader_of(f->layers);
+    do {
+        if (openings_find(layer.facts, counter, &(struct opening){0}))
             imports = import_set_with(m, imports, layer.import);
     } while (layer_next(&r, &layer));
     return imports;

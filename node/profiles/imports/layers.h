@@ -25,6 +25,9 @@ bool layers_change(struct machine *m, struct fragment *f, layers_change_cb chang
 /* Adds to `imports` the layers that have the counter; the firm facts stand for the import 0. */
 struct bytes layers_with_counter(struct machine *m, const struct fragment *f, name_id counter,
                                  struct bytes imports);
+/* Likewise for those that have a dated opening balance of it. */
+struct bytes layers_with_opening(struct machine *m, const struct fragment *f, name_id counter,
+                                 struct bytes imports);
 /* Joins those of closed imports to the firm facts, and drops those of undone ones. */
 void layers_settle(struct machine *m, struct fragment *f);
 bool layers_check(struct bytes layers);

@@ -8,6 +8,7 @@
  * A difference has runs of varint equal bytes, bytes others. Copies differ only in their stamps. */
 #include "copies.h"
 #include "layers.h"
+#include "openings.h"
 #include "points.h"
 
 #include <base/hash.h>
@@ -200,7 +201,8 @@ static struct bytes spare_command(struct machine *m, const struct command *c)
                             .bookings = c->bookings,
                             .record = c->record,
                             .gifts = c->gifts,
-                            .barred = c->barred};
+                            .barred = c->barred,
+                            .is_opening = openings_is_dated(m, c)};
     buf_reset(&m->row);
     command_encode(&event, &m->row);
     return arena_must_copy(&m->scratch, buf_bytes(&m->row));

@@ -5,6 +5,7 @@
 #include "derived.h"
 #include "erase.h"
 #include "level.h"
+#include "openings.h"
 #include "points.h"
 #include "rating.h"
 #include "runs.h"
@@ -21,7 +22,6 @@
 #include <proto/request.h>
 
 #include <assert.h>
-#include <stdio.h>
 
 enum {
     SAME_TIME_MS = 60000, /* a file may lack the seconds that the order's event had */
@@ -249,134 +249,9 @@ static bool is_late(struct machine *m, const struct effect_event *e, const struc
     return true;
 }
 
-/* 0: the person has no opening balance. */
-static msec_t opening_ms(struct machine *m, const struct profile *p, const char *counter)
-{
-    char id[MESSAGE_ID_MAX];
-    (void)snprintf(id, sizeof id, OPENING_ID_PREFIX "%s", counter);
-    msec_t opened_s = memory_receipt(m, &p->memory, hash64_seed(bytes_of_str(id), 0));
-    return opened_s > 0 ? opened_s * 1000 - IMPORT_AHEAD_MS : 0;
-}
-
-static bool counts(struct machine *m, const struct sheet *sheet, const struct record_counter *c)
-{
-    const struct standing s = standing_of(sheet, &m->scratch);
-    return standing_amount(&s, c->id, c->is_spent) != 0;
-}
-
-static bool begins_to_count(struct machine *m, const struct records_plan *plan,
-                            const struct record_counter *c)
-{
-    return counts(m, &plan->now, c) && !(plan->has_was && counts(m, &plan->was, c));
-}
-
-static bool spends_before_opening(struct machine *m, const struct effect_event *e)
-{
-    struct record_counter c;
-    for (struct reader r = reader_of(e->record->version.counters); record_counter_next(&r, &c);) {
-        const struct schema_trait *t = c.is_spent ? schema_trait_by_id(m->o.schema, c.id) : NULL;
-        const msec_t opened_ms = t ? opening_ms(m, e->person, t->name) : 0;
-        if (opened_ms > 0 && e->plan->now.kind == SHEET_COUNTS &&
-            sheet_timing(&e->plan->now)->ts < opened_ms && begins_to_count(m, e->plan, &c))
-            return true;
-    }
-    return false;
-}
-
-/* Balances are imported on their rule's first day, when the shops may be open already. */
-static bool earns_before_opening(struct machine *m, const struct effect_event *e)
-{
-    const struct records_plan *plan = e->plan;
-    const struct version *v = &e->record->version;
-    const struct schema_event *event =
-        v->counters.len > 0 ? schema_event_by_id(m->o.schema, e->record->event) : NULL;
-    const struct schema_trait *t = NULL;
-    struct record_counter c;
-    msec_t opened_ms = 0;
-    for (size_t i = 0; event && i < event->n_earn && event->earn[i].counter; i++) {
-        const struct version *timing = sheet_timing(&plan->now);
-        const struct schema_earn *rule = &event->earn[i];
-        if (rule->counter != t) {
-            t = rule->counter;
-            opened_ms = opening_ms(m, e->person, t->name);
-        }
-        bool is_first_day = rule->from >= timing->day && timing->ts > opened_ms - MSEC_PER_DAY;
-        if (opened_ms > 0 && timing->ts < opened_ms && !is_first_day &&
-            record_counters_find(v->counters, t->id, false, &c) && c.is_earned &&
-            begins_to_count(m, plan, &c))
-            return true;
-    }
-    return false;
-}
-
-/* 0: the order does not stand, or has no amount. */
-static decimal_t amount_left(const struct standing *s)
-{
-    const struct record_value *v =
-        record_values_find(s->fields, name_id_of(NAME_FIELD, bytes_of_str("amount")));
-    return s->state == STANDING_STANDS && v && v->type == FIELD_NUMBER ? v->number : 0;
-}
-
-/* Would such an order earn the counter today? Without rules its sender names the points, so any
- * counter is possible unless this order has earned one. */
-static bool would_earn(const struct schema_event *event, const struct standing *order,
-                       const struct schema_trait *t)
-{
-    for (size_t i = 0; i < event->n_earn; i++) {
-        if (event->earn[i].counter == t)
-            return true;
-    }
-    for (size_t i = 0; i < order->n_counters; i++) {
-        if (!order->counters[i].is_spent && order->counters[i].amount > 0)
-            return false;
-    }
-    return event->n_earn == 0;
-}
-
-/* The time of a refund or a void; 0: it is unknown. A table's column of refunds has no date. It
- * gives the refund `total`, which is news only if the order has not just come with the same row. */
-static msec_t reversal_ms(const struct effect_event *e)
-{
-    const struct version *v = &e->record->version;
-    const struct sheet_version *first = &e->plan->was.versions[0];
-    const bool is_dated = (v->flags & VERSION_IS_REFUND) && (v->flags & VERSION_IS_DATED);
-    if (!bytes_equal(v->refund_id, bytes_of_str("total")))
-        return is_dated ? v->ts : v->updated / 1000;
-    const bool is_of_same_row = first->import == e->command->import &&
-                                v->updated / 1000 - first->v.updated / 1000 < SAME_TIME_MS;
-    return is_of_same_row ? 0 : v->updated / 1000;
-}
-
-/* Does an opening balance lie between an order without points and its refund or void? Then the
- * order's points are inside that balance, and the person keeps them. */
-static bool refunds_across_opening(struct machine *m, const struct effect_event *e)
-{
-    const struct records_plan *plan = e->plan;
-    const struct version *v = &e->record->version;
-    if (!(v->flags & (VERSION_IS_REFUND | VERSION_IS_VOID)) || v->is_removed ||
-        e->command->is_backfill || !plan->has_was || plan->was.kind != SHEET_COUNTS ||
-        machine_rules(m) < RULES_ACCOUNT)
-        return false;
-    const struct schema *schema = m->o.schema;
-    const struct schema_event *event = schema_event_by_id(schema, e->record->event);
-    const msec_t sold_ms = sheet_timing(&plan->was)->ts, reversed_ms = reversal_ms(e);
-    for (size_t i = 0; event && i < schema->n_traits; i++) {
-        const struct schema_trait *t = &schema->traits[i];
-        const msec_t opened_ms = t->type == TRAIT_COUNTER ? opening_ms(m, e->person, t->name) : 0;
-        if (opened_ms == 0 || sold_ms >= opened_ms || reversed_ms < opened_ms)
-            continue;
-        const struct standing before = standing_of(&plan->was, &m->scratch);
-        const struct standing after = standing_of(&plan->now, &m->scratch);
-        if (amount_left(&after) < amount_left(&before) && would_earn(event, &before, t) &&
-            standing_amount(&before, t->id, false) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* --- balances and levels that come after their orders --- */
 
-/* An opening balance and a list's first value have no date, and may be older than any order. */
+/* An added balance and a list's first value have no date, and may be older than any order. */
 msec_t doubts_level_since(struct machine *m, const struct command *c, const struct profile *p,
                           struct bytes facts)
 {
@@ -387,20 +262,7 @@ msec_t doubts_level_since(struct machine *m, const struct command *c, const stru
     if (rules && rules->given && facts_trait(facts, rules->given).type != FACT_NULL)
         by = rules->given;
     bool is_first = by->type != TRAIT_COUNTER && facts_trait(p->view, by).type == FACT_NULL;
-    return c->is_opening || (c->import && is_first) ? 1 : c->ts;
-}
-
-static uint32_t doubts_of_overlap(const struct command *c, const struct standing *s)
-{
-    uint32_t doubts = 0;
-    struct fact f;
-    assert(c->is_opening);
-    for (struct facts_iter it = facts_iter_of(c->facts); facts_next(&it, &f);) {
-        if (f.kind == FACT_SUM)
-            doubts |= doubt_if(standing_amount(s, f.name, false) > 0, DOUBT_EARNED_BEFORE_OPENING) |
-                      doubt_if(standing_amount(s, f.name, true) > 0, DOUBT_OLD_SPEND);
-    }
-    return doubts;
+    return (c->is_opening && !openings_is_dated(m, c)) || (c->import && is_first) ? 1 : c->ts;
 }
 
 static uint32_t doubts_of_stored_orders(struct machine *m, const struct effect_event *e)
@@ -422,10 +284,8 @@ static uint32_t doubts_of_stored_orders(struct machine *m, const struct effect_e
             continue;
         n++;
         const struct standing s = standing_of(&sheet, &m->scratch);
-        if (c->is_opening)
-            doubts |= doubts_of_overlap(c, &s);
         bool is_rated_again = rating_applies(m->o.schema, &sheet) && c->ts <= head.place.ts;
-        if (e->level_since && !is_rated_again && stamp_asks_level(&s.best->v))
+        if (!is_rated_again && stamp_asks_level(&s.best->v))
             doubts |= doubt_if(!stamp_has_level(m, &s.best->v, e->person->view), DOUBT_LATE);
     }
     return doubts;
@@ -597,10 +457,7 @@ static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
         doubts |= doubt_if(is_late(m, e, &plan->now.versions[0].v), DOUBT_LATE);
     }
     doubts |= doubt_if(lacks_order(m, plan), DOUBT_UNMATCHED);
-    doubts |= doubt_if(m->o.schema->has_loyalty && bonuses_are_late(plan), DOUBT_LATE);
-    doubts |= doubt_if(spends_before_opening(m, e), DOUBT_OLD_SPEND);
-    doubts |= doubt_if(refunds_across_opening(m, e), DOUBT_OLD_REFUND);
-    return doubts | doubt_if(earns_before_opening(m, e), DOUBT_EARNED_BEFORE_OPENING);
+    return doubts | doubt_if(m->o.schema->has_loyalty && bonuses_are_late(plan), DOUBT_LATE);
 }
 
 /* A backfill says that it brings the past. A removal is one only to spare automations. */
@@ -625,7 +482,7 @@ uint32_t doubts_of_event(struct machine *m, struct effect_event *e)
     doubts |= doubt_if(e->plan && e->plan->has_bad_coupon, DOUBT_BAD_COUPON);
     if (m->o.schema->has_paid_key)
         doubts |= doubt_if(changes_closed_month(m, e), DOUBT_CLOSED_MONTH);
-    if (e->has_counted && (e->level_since || e->command->adds_balance))
+    if (e->has_counted && e->level_since)
         doubts |= doubts_of_stored_orders(m, e);
     return doubts | doubt_if(e->debt > 0, DOUBT_DEBTS);
 }

@@ -375,7 +375,7 @@ struct bytes profile_fold(struct machine *m, const struct record *r)
     const struct record all = profile_all_ids(m, r);
     struct book book;
     size_t n = 0;
-    struct bytes *parts = arena_must(&m->scratch, (all.n_ids + 2) * sizeof *parts);
+    struct bytes *parts = arena_must(&m->scratch, (all.n_ids + 3) * sizeof *parts);
     for (size_t i = 0; i < all.n_ids; i++) {
         struct fragment f;
         if (fragment_get(m, all.ids[i].handle, &f))
@@ -384,6 +384,8 @@ struct bytes profile_fold(struct machine *m, const struct record *r)
     if (r->book && book_open(m, r->book, &book)) {
         parts[n++] = book.facts;
         parts[n++] = book.cover;
+        if (book.inside.len > 0)
+            parts[n++] = book.inside;
     }
     return facts_folded(m, parts, n);
 }

@@ -1,6 +1,7 @@
 /* Tests an event's spends. A refusal is stored among the person's message ids. Otherwise a late
  * copy could take points after the client was told that the spend failed. */
 #include "marks.h"
+#include "openings.h"
 #include "points.h"
 #include "records.h"
 
@@ -38,6 +39,18 @@ static struct verdict test_record(struct machine *m, const struct records_plan *
     return v;
 }
 
+/* The old system has taken such a spend from the balance. */
+static bool is_inside(const struct machine *m, struct bytes view, const struct command *c,
+                      const struct record_message *record, name_id counter, msec_t ts)
+{
+    if (!openings_include(view, counter, ts) || c->is_adjustment)
+        return false;
+    if (!records_is_keyed(record))
+        return schema_trait_by_id(m->o.schema, counter)->has_ledger;
+    const struct schema_event *e = schema_event_by_id(m->o.schema, record->event);
+    return e && !e->is_built_in;
+}
+
 /* Until the event is linked, another person may hold the record that has spent a coupon. */
 static struct verdict test_spends(struct machine *m, const struct profile *p,
                                   const struct command *c, const struct record_message *record,
@@ -57,10 +70,14 @@ static struct verdict test_spends(struct machine *m, const struct profile *p,
         struct verdict v = {b.counter, balance, balance,
                             most < bookings_spent(c->bookings, b.counter),
                             b.is_not_valid && is_linked && machine_rules(m) >= RULES_COUPONS};
+        msec_t ts = c->ts;
         if (records_is_keyed(record)) {
             struct records_plan plan = records_plan(m, p, c, record);
             v = test_record(m, &plan, v);
+            ts = plan.is_kept ? plan.now.place.ts : ts;
         }
+        if (v.is_short && t && is_inside(m, view, c, record, b.counter, ts))
+            v.is_short = false;
         if (v.is_short || v.is_not_valid || !first.counter)
             first = v;
     }

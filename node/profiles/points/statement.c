@@ -1,6 +1,7 @@
 /* A person's statement: the ledgers of all fragments, the records, the lots that have expired and
  * the points that are pending, by time. */
 #include "booked.h"
+#include "openings.h"
 #include "points.h"
 #include "records.h"
 
@@ -116,8 +117,24 @@ static void add_expiries(struct machine *m, const struct profile *p, name_id cou
         add_expiry(l, counter, lot.last_day, lot.amount);
 }
 
+/* One line takes back the earlier entries that an opening balance includes. */
+static void add_inside(const struct machine *m, struct bytes inside, struct lines *l)
+{
+    struct opening o;
+    struct fact sum;
+    for (struct bytes rest = inside; openings_next(m, &rest, &o);) {
+        if (facts_find(inside, FACT_SUM, o.counter, bytes_of(NULL, 0), &sum))
+            add_line(l, o.counter,
+                     &(struct statement_entry){
+                         .day = o.day,
+                         .ts = o.ts,
+                         .amount = sum.number,
+                         .message_id = bytes_of_str(OPENING_ID_PREFIX "includes earlier entries")});
+    }
+}
+
 /* The cover's write-offs may still go, so they have no day of their own. */
-static void add_write_offs(struct machine *m, const struct profile *p, struct lines *l)
+static void add_lines_of_book(struct machine *m, const struct profile *p, struct lines *l)
 {
     struct statement_entry e = {
         .day = m->today, .ts = m->clock, .source = bytes_of_str(STATEMENT_WRITTEN_OFF)};
@@ -125,6 +142,7 @@ static void add_write_offs(struct machine *m, const struct profile *p, struct li
     struct fact f;
     if (!p->rec.book || !book_find(m, p->rec.book, &book))
         return;
+    add_inside(m, book.inside, l);
     for (struct facts_iter it = facts_iter_of(book.cover); facts_next(&it, &f);) {
         e.amount = f.number;
         if (f.kind == FACT_SUM)
@@ -238,7 +256,7 @@ static struct lines read_lines(struct machine *m, struct profile *p,
         add_holds(m, p->view, only, &l);
     else
         add_expiries_and_holds(m, p, &l);
-    add_write_offs(m, p, &l);
+    add_lines_of_book(m, p, &l);
     keep_newest(&l);
     return l;
 }

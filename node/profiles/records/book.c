@@ -1,6 +1,7 @@
 /* Root, 'F' number 'H': u8 version, u8 is_covered, varint bytes, varint next block, the table,
  * bytes facts, bytes cover, bytes directory, and to its end the newest sheets.
  * Its second version has u64 person and zigzag time of `unrated` after the version.
+ * Its third has these, and then bytes inside.
  * Directory: for each block from the oldest, u64 ts and u64 hash of a place that none of its sheets
  * is behind, and u32 its number.
  * Block, 'F' number 'h' be32 block: sheets, oldest first.
@@ -10,7 +11,7 @@
 
 #include <assert.h>
 
-enum { BOOK_VERSION = 1, BOOK_VERSION_UNRATED = 2, BOUND_SIZE = 20 };
+enum { BOOK_VERSION = 1, BOOK_VERSION_UNRATED = 2, BOOK_VERSION_INSIDE = 3, BOUND_SIZE = 20 };
 /* The blocks of a large book are larger, because each change rewrites the directory. */
 enum { BLOCK_BYTES = 1536, BLOCKS_ABOUT = 256 };
 
@@ -18,6 +19,7 @@ void book_pads_free(struct book_pads *p)
 {
     buf_free(&p->facts);
     buf_free(&p->cover);
+    buf_free(&p->inside);
     buf_free(&p->directory);
     buf_free(&p->tail);
     buf_free(&p->block);
@@ -56,6 +58,7 @@ static struct book_pads *begin_change(struct book *b)
     if (!b->is_in_pads) {
         b->facts = pad_set(&p->facts, b->facts);
         b->cover = pad_set(&p->cover, b->cover);
+        b->inside = pad_set(&p->inside, b->inside);
         b->directory = pad_set(&p->directory, b->directory);
         b->tail = pad_set(&p->tail, b->tail);
         p->number = b->number;
@@ -82,11 +85,13 @@ bool book_find(struct machine *m, uint64_t number, struct book *out)
     struct reader r = reader_of(row);
     struct book b = *out;
     const uint8_t version = reader_u8(&r);
-    bool ok = machine_knows_row(m, row, BOOK_VERSION_UNRATED, "book") && version >= BOOK_VERSION;
-    if (version == BOOK_VERSION_UNRATED) {
+    bool ok = machine_knows_row(m, row, BOOK_VERSION_INSIDE, "book") && version >= BOOK_VERSION;
+    if (version >= BOOK_VERSION_UNRATED) {
         b.unrated.person = reader_u64(&r);
         b.unrated.since = reader_zigzag(&r);
     }
+    if (version >= BOOK_VERSION_INSIDE)
+        b.inside = reader_bytes(&r);
     b.is_covered = reader_u8(&r) != 0;
     b.bytes = reader_varint(&r);
     b.next_block = (uint32_t)reader_varint(&r);
@@ -131,6 +136,11 @@ void book_set_facts(struct book *b, struct bytes facts)
 void book_set_cover(struct book *b, struct bytes cover)
 {
     b->cover = pad_set(&begin_change(b)->cover, cover);
+}
+
+void book_set_inside(struct book *b, struct bytes inside)
+{
+    b->inside = pad_set(&begin_change(b)->inside, inside);
 }
 
 /* --- blocks: the tail has the index behind the last one --- */
@@ -214,11 +224,16 @@ void book_save(struct book *b)
     write_held(b);
     buf_reset(&m->row);
     assert(b->directory.len % BOUND_SIZE == 0);
-    buf_put_u8(&m->row, b->unrated.person ? BOOK_VERSION_UNRATED : BOOK_VERSION);
-    if (b->unrated.person) {
+    const uint8_t version = b->inside.len > 0   ? BOOK_VERSION_INSIDE
+                            : b->unrated.person ? BOOK_VERSION_UNRATED
+                                                : BOOK_VERSION;
+    buf_put_u8(&m->row, version);
+    if (version >= BOOK_VERSION_UNRATED) {
         buf_put_u64(&m->row, b->unrated.person);
         buf_put_zigzag(&m->row, b->unrated.since);
     }
+    if (version >= BOOK_VERSION_INSIDE)
+        buf_put_bytes(&m->row, b->inside);
     buf_put_u8(&m->row, b->is_covered);
     buf_put_varint(&m->row, b->bytes);
     buf_put_varint(&m->row, b->next_block);

@@ -13,7 +13,7 @@
 #include <cluster/slot.h>
 
 struct book_pads {
-    struct buf facts, cover, directory, tail, block, sheet;
+    struct buf facts, cover, inside, directory, tail, block, sheet;
     uint64_t number; /* of the book that lives in them */
 };
 void book_pads_free(struct book_pads *p);
@@ -29,11 +29,12 @@ enum book_share { SHARE_OF_PEER, SHARE_OF_MEMBER, SHARE_OF_WALK_IN };
 
 struct book {
     struct machine *m;
-    uint64_t number;    /* a handle */
-    struct bytes facts; /* of the records that stand and of reversals, without zero sums */
-    struct bytes cover; /* lots_cover of the person */
-    bool is_covered;    /* a record has had points that expire */
-    uint64_t bytes;     /* of all sheets */
+    uint64_t number;     /* a handle */
+    struct bytes facts;  /* of the records that stand and of reversals, without zero sums */
+    struct bytes cover;  /* lots_cover of the person */
+    struct bytes inside; /* see inside.h */
+    bool is_covered;     /* a record has had points that expire */
+    uint64_t bytes;      /* of all sheets */
     struct book_unrated unrated;
     struct table keys;
     enum book_share share; /* in a preview: how one side reads it */
@@ -61,6 +62,7 @@ void book_set_unrated(struct book *b, struct book_unrated unrated);
 /* These copy. */
 void book_set_facts(struct book *b, struct bytes facts);
 void book_set_cover(struct book *b, struct bytes cover);
+void book_set_inside(struct book *b, struct bytes inside);
 
 /* The place of the record with this hash. */
 bool book_locate(struct book *b, uint64_t hash, struct sheet_place *out);

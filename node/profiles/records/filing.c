@@ -2,6 +2,7 @@
 #include "debts.h"
 #include "coupon_rows.h"
 #include "derived.h"
+#include "inside.h"
 #include "points.h"
 #include "rerating.h"
 #include "reversals.h"
@@ -10,6 +11,7 @@
 #include "walk_ins.h"
 #include "write_offs.h"
 
+#include <cluster/rules.h>
 #include <proto/facts_sums.h>
 
 #include <assert.h>
@@ -25,6 +27,7 @@ struct filing filing_open(struct machine *m, struct profile *p)
         return f;
     }
     f.book = book_new(m);
+    f.renews_inside = machine_rules(m) >= RULES_ONE_MODEL;
     p->rec.book = f.book.number;
     p->changed = p->view_changed = true;
     return f;
@@ -323,7 +326,7 @@ void filing_note(struct filing *f, msec_t ts)
     f->has_since = true;
 }
 
-struct bytes filing_put(struct filing *f, const struct sheet *was, struct sheet *now)
+static struct bytes put_sheet(struct filing *f, const struct sheet *was, struct sheet *now)
 {
     struct machine *m = f->book.m;
     struct standing before = {.state = STANDING_AWAITED}, after = before;
@@ -352,6 +355,22 @@ struct bytes filing_put(struct filing *f, const struct sheet *was, struct sheet 
         derived_emit(m, f->member, &after, 1);
     }
     return bytes_of(NULL, 0);
+}
+
+struct bytes filing_put(struct filing *f, const struct sheet *was, struct sheet *now)
+{
+    struct book *b = &f->book;
+    if (b->inside.len == 0)
+        return put_sheet(f, was, now);
+    const struct bytes gone = inside_change(b->m, b->inside, was, NULL);
+    const struct bytes added = put_sheet(f, was, now);
+    const struct bytes change = facts_joined(b->m, gone, inside_change(b->m, b->inside, NULL, now));
+    if (change.len == 0)
+        return added;
+    book_set_inside(b, facts_without_zeros(b->m, facts_joined(b->m, b->inside, change)));
+    if (facts_has_kind(change, FACT_LOT))
+        book_set_covered(b);
+    return facts_joined(b->m, added, change);
 }
 
 uint64_t filing_add(struct filing *f, const struct sheet *s)
@@ -418,6 +437,8 @@ void filing_close(struct filing *f, struct profile *p)
     assert(p->rec.book == b->number);
     const bool is_regrouped = f->is_stale;
     filing_refresh(f, p);
+    if (f->renews_inside || is_regrouped)
+        inside_renew(f, p);
     rerating_run(f, p);
     coupons_settle(f);
     renew_cover(f, p, is_regrouped);

@@ -1,6 +1,7 @@
 /* Changes a person's book, and keeps its facts, the person's view and the index in step.
  *
- * The view of a person with a book is the join of the fragments, the book's facts and its cover. */
+ * The view of a person with a book is the join of the fragments, the book's facts, its cover and
+ * its `inside`. */
 #ifndef PROFILES_FILING_H
 #define PROFILES_FILING_H
 
@@ -11,8 +12,9 @@
 
 struct filing {
     struct book book;
-    one_id member; /* whose rows in the index change; 0: nobody's */
-    bool is_stale; /* the view must be folded anew */
+    one_id member;      /* whose rows in the index change; 0: nobody's */
+    bool is_stale;      /* the view must be folded anew */
+    bool renews_inside; /* filing_close must compute the book's `inside` anew */
     struct coupons_due coupons;
     /* For rerating_run: the records that were put since, and the earliest time that has changed. */
     size_t n_put;

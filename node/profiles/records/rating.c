@@ -5,6 +5,7 @@
 #include "derived.h"
 #include "inherited.h"
 #include "level.h"
+#include "openings.h"
 #include "points.h"
 #include "restamp.h"
 #include "stamp.h"
@@ -45,6 +46,8 @@ struct walk {
     struct bytes past;   /* the view before the next turn, as far as levels read it */
     struct buf rooms[2]; /* `past` lies in the first, once it has changed */
     struct buf holders, answers;
+    struct bytes inside; /* what is still to be put back of it, after `inside_ms` */
+    msec_t inside_ms;
 };
 
 static msec_t moment_of_sheet(const struct sheet *s)
@@ -221,8 +224,31 @@ static void take_out_additions(struct walk *w, struct facts_builder *out)
     buf_free(&left.rooms[1]);
 }
 
+/* Before its balance, the counter of the levels was that of the records. */
+static void take_out_inside(struct walk *w, struct facts_builder *out)
+{
+    const struct schema_trait *by = w->m->o.schema->level_by;
+    struct facts_builder own;
+    struct opening o;
+    struct fact f;
+    if (!by || !openings_find(w->r->inside, by->id, &o))
+        return;
+    facts_builder_init(&own, &w->m->scratch);
+    for (struct facts_iter it = facts_iter_of(w->r->inside); facts_next(&it, &f);) {
+        if (f.name == by->id && is_of_levels(w->m->o.schema, &f))
+            facts_builder_add(&own, &f);
+    }
+    w->inside = facts_built(w->m, &own);
+    w->inside_ms = o.ts;
+    add_negated(out, w->inside);
+}
+
 static void put_back_additions(struct walk *w, msec_t until)
 {
+    if (w->inside.len > 0 && w->inside_ms <= until) {
+        join_past(w, w->inside);
+        w->inside.len = 0;
+    }
     while (w->n_added < w->r->n_additions && w->r->additions[w->n_added].ts <= until)
         join_past(w, w->added[w->n_added++]);
 }
@@ -540,6 +566,8 @@ static void go_back(struct walk *w)
     }
     facts_builder_init(&later, &w->m->scratch);
     take_out_additions(w, &later);
+    if (w->r->inside.len > 0)
+        take_out_inside(w, &later);
     for (size_t i = 0; i < w->n_turns; i++)
         add_negated(&later, w->turns[i].sums);
     if (later.n > 0)

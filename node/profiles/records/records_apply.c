@@ -4,6 +4,7 @@
 #include "doubts.h"
 #include "effect.h"
 #include "inherited.h"
+#include "inside.h"
 #include "layers.h"
 #include "points.h"
 #include "rating.h"
@@ -324,6 +325,8 @@ static void stamp_version(struct machine *m, const struct profile *p, const stru
         v->inherited = inherited_make(m, s, was, view, c->facts);
     if (m->o.schema->has_rated)
         v->stamp = inherited_note_named(m, s);
+    if (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND))
+        v->stamp = inside_stamp(m, c, was, s->versions);
 }
 
 static void plan_record(struct machine *m, const struct profile *p, const struct command *c,
@@ -448,11 +451,13 @@ void records_file(struct machine *m, struct profile *p, uint64_t handle, struct 
     assert(plan->book.number == p->rec.book); /* the plan is not from before a merge */
     p->has_no_cover = plan->book.cover.len == 0;
     const bool is_read = records_read_facts(m, p, plan->command);
-    if (!is_read && !plan->is_kept && !plan->book.is_covered && plan->coupon.n == 0)
+    if (!is_read && !plan->is_kept && !plan->book.is_covered && plan->coupon.n == 0 &&
+        !plan->renews_inside)
         return;
     struct filing f = {.book = plan->book, .member = p->id};
     if (!p->rec.book)
         f = filing_open(m, p);
+    f.renews_inside |= plan->renews_inside;
     if (plan->is_kept) {
         struct bytes added = filing_put(&f, plan->has_was ? &plan->was : NULL, &plan->now);
         struct bytes payment = lots_pay_debts(m, p->view, f.book.cover, added);

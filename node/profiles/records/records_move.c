@@ -2,7 +2,9 @@
  * owners are indexes of the content's identities. */
 #include "debts.h"
 #include "derived.h"
+#include "inside.h"
 #include "marks.h"
+#include "openings.h"
 #include "points.h"
 #include "records.h"
 #include "rerating.h"
@@ -64,9 +66,13 @@ static bool is_cover(struct bytes facts)
     return facts_check(facts);
 }
 
-/* The cover lives in a book, so a person who needs one gets a book. */
+/* The cover and `inside` live in a book, so a person who needs either gets a book. */
 static void cover_debts(struct machine *m, struct profile *p)
 {
+    if (!p->rec.book && inside_has_additions(m, p)) {
+        struct filing first = filing_open(m, p);
+        filing_close(&first, p);
+    }
     if (!debts_need_cover(m, p->view))
         return;
     struct filing f = filing_open(m, p);
@@ -82,13 +88,15 @@ static void close_winner(struct filing *f, struct profile *w)
 {
     if (rerating_follows_merge(f->book.m, w))
         filing_note(f, INT64_MIN);
+    f->renews_inside |= openings_in(f->book.m, w->view).len > 0;
     take_back_close(f, w);
 }
 
 /* The loser's lots may pay the winner's debts. */
 static struct records_merged cover_winner(struct machine *m, struct profile *w)
 {
-    if (w->rec.book && (facts_has_kind(w->view, FACT_LOT) || m->o.schema->has_rated)) {
+    if (w->rec.book && (facts_has_kind(w->view, FACT_LOT) || m->o.schema->has_rated ||
+                        openings_in(m, w->view).len > 0)) {
         struct filing f = filing_open(m, w);
         struct buf losses = {0};
         f.losses = &losses;
@@ -410,6 +418,8 @@ void records_preview(struct machine *m, uint64_t book, struct profile *side)
         from.share = side->share;
         side->view = facts_joined(m, side->view, filing_facts(&from, &owners));
         side->view = facts_joined(m, side->view, from.cover);
+        from.inside = inside_of(m, side, &from, &owners);
+        side->view = facts_joined(m, side->view, from.inside);
         if (m->o.schema->has_rated)
             side->view = rerating_preview(&from, side, &owners);
         side->shared_book = book;

@@ -1,4 +1,5 @@
 /* The expiry of a book's sheets, and its check. */
+#include "inside.h"
 #include "marks.h"
 #include "records.h"
 #include "rerating.h"
@@ -7,8 +8,9 @@
 
 /* Moves the facts from the book to the fragment, so the person's view stays as it is. False: they
  * must wait for a PRUNE. */
-static bool retire_facts(struct machine *m, const struct sheet *s)
+static bool retire_facts(struct book *b, const struct sheet *s)
 {
+    struct machine *m = b->m;
     struct standing standing = standing_of(s, &m->scratch);
     struct facts_builder facts;
     struct fragment f;
@@ -21,6 +23,12 @@ static bool retire_facts(struct machine *m, const struct sheet *s)
     standing_add_sums(&standing, 1, &facts);
     standing_add_spans(&standing, &facts);
     f.facts = facts_joined(m, f.facts, facts_built(m, &facts));
+    const struct bytes inside = inside_change(m, b->inside, NULL, s);
+    if (inside.len > 0) {
+        f.facts = facts_joined(m, f.facts, inside);
+        const struct bytes rest = facts_joined(m, b->inside, inside_change(m, b->inside, s, NULL));
+        book_set_inside(b, facts_without_zeros(m, rest));
+    }
     fragment_put(m, standing.best->owner, &f);
     return true;
 }
@@ -32,7 +40,7 @@ static bool retire(struct book *b, const struct sheet *s)
         return true;
     }
     struct sheet mark = sheet_retired(s, &b->m->scratch);
-    if (sheet_has_imports(s) || !retire_facts(b->m, s))
+    if (sheet_has_imports(s) || !retire_facts(b, s))
         return false;
     book_put(b, s, &mark);
     return true;
@@ -117,7 +125,8 @@ const char *records_finding(struct machine *m, const struct record *r, struct re
 {
     struct number_set owners = record_handles(r, &m->scratch);
     struct book b;
-    if (!book_find(m, r->book, &b) || !facts_check(b.facts) || !facts_check(b.cover))
+    if (!book_find(m, r->book, &b) || !facts_check(b.facts) || !facts_check(b.cover) ||
+        !facts_check(b.inside))
         return "its book is missing or damaged";
     rows->books += 1 + book_blocks(&b);
     rows->table_entries += b.keys.n;

@@ -1,5 +1,6 @@
 #include "rerating.h"
 #include "bonuses.h"
+#include "inside.h"
 #include "layers.h"
 #include "points.h"
 #include "rating.h"
@@ -129,6 +130,7 @@ void rerating_plan(struct machine *m, const struct profile *p, const struct comm
     r.view = !p ? c->facts : c->facts.len > 0 ? facts_joined(m, p->view, c->facts) : p->view;
     if (plan->book.number) {
         r.book = &plan->book;
+        r.inside = plan->book.inside;
         r.since = place.ts;
         n_later = read_sheets(&plan->book, place.ts, INT64_MAX, place.hash, RERATING_RECORDS_MAX,
                               &r.sheets);
@@ -159,8 +161,9 @@ static msec_t first_rated_ms(const struct schema *s)
 
 struct refiling {
     struct machine *m;
-    struct filing *f; /* NULL in a preview */
-    struct buf added; /* to the view */
+    struct filing *f;    /* NULL in a preview */
+    struct buf added;    /* to the view */
+    struct bytes inside; /* in a preview */
 };
 
 static void add_facts(struct refiling *to, struct bytes facts)
@@ -204,6 +207,7 @@ static void walk(struct filing *f, struct profile *p, msec_t since, size_t most)
         read_earlier(&r, &f->book, since, 0);
     if (needs_ledgers(&r, &f->book, since))
         read_ledgers(&r, p, since, false);
+    r.inside = f->book.inside; /* the walk copies what it needs before it files anything */
     rating_walk(&r, refile, &to);
     if (to.added.len > 0 && !f->is_stale)
         profile_set_view(p, facts_joined(m, p->view, buf_bytes(&to.added)));
@@ -265,6 +269,8 @@ static void add_change(void *ctx, const struct sheet *was, struct sheet *now)
     standing_add_sums(&before, -1, &change);
     standing_add_sums(&after, 1, &change);
     add_facts(to, facts_built(to->m, &change));
+    if (to->inside.len > 0)
+        add_facts(to, inside_change(to->m, to->inside, was, now));
 }
 
 struct bytes rerating_preview(struct book *b, const struct profile *side,
@@ -273,7 +279,7 @@ struct bytes rerating_preview(struct book *b, const struct profile *side,
     struct machine *m = b->m;
     const struct arena_mark mark = arena_mark(&m->scratch);
     const msec_t since = first_rated_ms(m->o.schema) - (msec_t)EARN_ONCE_DAYS * MSEC_PER_DAY;
-    struct refiling to = {.m = m};
+    struct refiling to = {.m = m, .inside = b->inside};
     struct buf sheets = {0};
     struct sheet_head h;
     struct sheet s;
@@ -286,7 +292,8 @@ struct bytes rerating_preview(struct book *b, const struct profile *side,
         s.kind = standing_kind(&standing);
         sheet_put(&sheets, &s, &m->row);
     }
-    struct rating r = {.m = m, .view = side->view, .sheets = buf_bytes(&sheets)};
+    struct rating r = {
+        .m = m, .view = side->view, .sheets = buf_bytes(&sheets), .inside = b->inside};
     read_ledgers(&r, side, since, false);
     rating_walk(&r, add_change, &to);
     struct bytes view = facts_joined(m, side->view, buf_bytes(&to.added));

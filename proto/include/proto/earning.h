@@ -92,7 +92,10 @@ enum earning_answer {
     EARNING_CHANGED,    /* a day: the answers before this one were replaced then */
     EARNING_NAMED,      /* an inherited field: the version has named it */
     /* 0: it came for a walk-in, so it is no first record and has no gifts. Needs RULES_TABLES. */
-    EARNING_WALK_IN = 48
+    EARNING_WALK_IN = 48,
+    /* Pairs of these are the stamp of a refund or a void, from RULES_ONE_MODEL. */
+    EARNING_SINCE = 56, /* the second from which it counts for an opening balance */
+    EARNING_REFUNDED    /* the hundredths that a table's sum of refunds had from then on */
 };
 void earning_stamp_put(struct buf *stamp, enum earning_answer answer, uint32_t id);
 bool earning_stamp_has(struct bytes stamp, enum earning_answer answer, uint32_t id);

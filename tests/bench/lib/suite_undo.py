@@ -38,7 +38,8 @@ def write_inputs(ctx: Context, rows: int) -> dict[str, list[str]]:
     members = "member,phone,name,city,points\n" + "".join(
         f"M{i:08},139{i:08},会员{i},城市{i % 300},{i % 5000}\n" for i in range(rows // 2))
     Stream(ctx.programs, rows // EVENTS_A_PERSON, rows, ctx.today).generate(ctx.scratch("undo"), with_lines=True)
-    return {"a member list": [write(ctx, "members.csv", members), "--map", write(ctx, "members.yml", MEMBERS)],
+    return {"a member list": [write(ctx, "members.csv", members), "--map", write(ctx, "members.yml", MEMBERS),
+                              "--as-of", "2026-01-01"],
             "an order file": [write_orders(ctx, rows)[0], "--map", write(ctx, "orders.yml", MAPPING)],
             "JSON events": [ctx.scratch("undo/events.jsonl")]}
 

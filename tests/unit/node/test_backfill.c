@@ -201,7 +201,6 @@ static void test_an_added_balance_counts_once_and_replaces_an_undone_one(void **
     struct world *w = *state;
     uint32_t wrong = import_begin(w, 7), right = import_begin(w, 7);
     FIRM("a1 points=100");
-    assert_true(send_as(w, NEWS, wrong, "a1 opening id=o points=5").duplicate);
     assert_false(send_as(w, ADDS, wrong, "a1 opening id=o points=5").duplicate);
     assert_true(send_as(w, ADDS, right, "a1 opening id=o points=8000").duplicate);
     assert_int_equal(balance(w, 1), 105);

@@ -152,15 +152,15 @@ static void test_of_withheld_opening_balances_only_the_first_counts(void **state
     assert_int_equal(balance(w, 1), 10);
 }
 
-static void test_a_copy_with_points_withholds_a_later_opening_balance(void **state)
+static void test_a_copy_of_an_earlier_order_lies_inside_an_opening_balance(void **state)
 {
     struct world *w = *state;
     uint32_t import = import_begin(w, 7);
     IMPORT(import, "a1 points=5 | order_no=A amount=9");
     send_copy(w, 0, "a1 points=5 | order_no=A amount=9");
-    send_copy(w, 0, "a1 opening points=100");
+    FIRM("a1 opening points=100");
     import_undo(w, import);
-    assert_int_equal(balance(w, 1), 5);
+    assert_int_equal(balance(w, 1), 100);
 }
 
 int main(void)
@@ -176,7 +176,7 @@ int main(void)
         IMPORTS_TEST(test_a_spend_s_question_does_not_take_the_place_of_its_copy),
         IMPORTS_TEST(test_a_copy_of_a_refused_spend_stays_refused),
         IMPORTS_TEST(test_of_withheld_opening_balances_only_the_first_counts),
-        IMPORTS_TEST(test_a_copy_with_points_withholds_a_later_opening_balance),
+        IMPORTS_TEST(test_a_copy_of_an_earlier_order_lies_inside_an_opening_balance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

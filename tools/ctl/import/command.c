@@ -49,8 +49,6 @@ static const char *find_misuse(const struct options *o)
         return "--table chooses among the tables of --envelope";
     if (!o->map && !o->guess && o->as_of)
         return "--as-of is for tables, with --map or --guess; an event has its own 'updated'";
-    if (!o->map && !o->guess && (o->add_balances || o->withheld))
-        return "--add-balances and --withheld are for a table's balances, with --map or --guess";
     if (o->earn_again && ((!o->map && !o->guess) || o->envelope))
         return "--earn-again is for a table of orders, with --map or --guess";
     if (o->earn_again && (o->correct || o->as_of))
@@ -100,12 +98,9 @@ static const struct command_option IMPORT_OPTIONS[] = {
                 "with --envelope: the table to read, such as orders or 'shop.orders_*'.\n"
                 "For an export with `message_ids: per_table`: the feed's pattern"),
     OPTION_ONCE("as-of", "TIME", as_of,
-                "when the table was exported: the `updated` of orders that have none"),
+                "when the table was exported: the time of its balances, and the\n"
+                "`updated` of orders that have none"),
     OPTION_FLAG("backfill", backfill, "the rows are history: they let nobody enter an automation"),
-    OPTION_FLAG("add-balances", add_balances,
-                "the list's balances lack the points given in oneid: add each, once"),
-    OPTION_TEXT("withheld", "FILE", withheld,
-                "list the balances that have never counted there, as CSV"),
     OPTION_FLAG("correct", correct,
                 "after a wrong mapping: the rows replace what their orders are now"),
     OPTION_FLAG("new-key", new_key,

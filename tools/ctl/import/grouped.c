@@ -71,8 +71,6 @@ static void stamp(struct grouped *g, struct parcel *p)
     }
     if (p->sequel.refunded.name)
         p->sequel.sent_us = next_stamp(&g->sent_us, now);
-    if (p->sequel.n_balances > 0)
-        p->sequel.moment = next_stamp(&g->moment, now / 1000 * MOMENTS_A_MS);
 }
 
 /* Rows are read faster than a millisecond has stamps. A stamp from the future would beat the later

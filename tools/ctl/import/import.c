@@ -15,7 +15,6 @@
 #include "table_setup.h"
 #include "totals.h"
 #include "undo.h"
-#include "withheld.h"
 
 #include <base/text.h>
 #include <cluster/schema.h>
@@ -50,7 +49,6 @@ struct import {
     bool has_begun;        /* a file was opened for sending */
     struct import_calls calls;
     struct rejects rejects;
-    struct whole_file withheld;
     struct progress progress;
     struct feeder feeder;
     struct buf name;        /* in the list of imports */
@@ -120,13 +118,6 @@ static void leave_out(void *ctx, uint64_t place, const struct complaint *c)
     struct import *m = ctx;
     prepare_to_tell(m, place);
     rejects_leave_out(&m->rejects, line_at(place), c);
-}
-
-static void withhold(void *ctx, const struct balances_withheld *w)
-{
-    struct import *m = ctx;
-    if (m->withheld.out)
-        withheld_add(&m->withheld, path_at(m, w->line), line_at(w->line), w);
 }
 
 static struct reconciled_losses *losses_of(void *import, uint64_t place)
@@ -415,10 +406,10 @@ static void print_notes(const struct import *m)
         (void)printf("opened before: %" PRIu64
                      " of these, by an earlier list or row; a person gets one opening balance\n",
                      s->balances_opened_before);
-    if (s->balances_opened_before > 0 && s->balances_opened > 0 && !m->options->add_balances)
+    if (s->balances_opened_before > 0 && s->balances_opened > 0)
         (void)puts("  If a first list has several parts of a person's balance, undo it, and map "
                    "'add' in place of 'balance'. In a later list that would double the points");
-    show_effects_balances(&m->feeder.balances, m->options->add_balances, show_place, m);
+    show_effects_balances(&m->feeder.balances, show_place, m);
     if (s->tags_withheld > 0)
         (void)printf(
             "tags and elements: %" PRIu64
@@ -520,16 +511,12 @@ static void end_import(struct import *m, bool is_complete)
         (void)oneid_poll(m->session.client, -1);
 }
 
-static bool conclude_balances(struct import *m)
+static bool conclude_balances(const struct import *m)
 {
-    struct error err;
-    const bool are_missing = m->options->add_balances && m->feeder.balances.counters.len > 0;
+    const bool are_missing = m->feeder.balances.counters.len > 0;
     if (are_missing)
         complain("some balances were not added; the summary names their rows");
-    if (!m->withheld.out || whole_file_keep(&m->withheld, &err) == ERR_OK)
-        return !are_missing;
-    complain("%s", err.msg);
-    return false;
+    return !are_missing;
 }
 
 /* A script's single line is an event, not a list. */
@@ -615,8 +602,6 @@ static int import_open(struct import *m)
         rc = input_check(m->options->items, &err);
     if (rc == ERR_OK)
         rc = rejects_open(&m->rejects, m->options->rejects, &err);
-    if (rc == ERR_OK && m->options->withheld)
-        rc = withheld_open(&m->withheld, m->options->withheld, &err);
     if (rc != ERR_OK) {
         complain("%s", err.msg);
         return EXIT_PROBLEM;
@@ -641,9 +626,7 @@ static int import_open(struct import *m)
                                .refuse = refuse,
                                .leave_out = leave_out,
                                .losses_of = losses_of,
-                               .withhold = withhold,
                                .is_backfill = m->options->backfill,
-                               .adds_balances = m->options->add_balances,
                                .on_settled = on_settled,
                                .file = m->options->no_undo ? NULL : (const char *)m->name.data,
                                .on_begun = on_begun};
@@ -731,7 +714,6 @@ static void import_close(struct import *m)
 {
     session_close(&m->session);
     rejects_drop(&m->rejects);
-    whole_file_drop(&m->withheld);
     feeder_close(&m->feeder);
     buf_free(&m->name);
     grouped_close(&m->grouped);

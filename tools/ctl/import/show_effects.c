@@ -104,8 +104,8 @@ void show_effects(const struct effects *all, const struct options *o,
                      all->untold);
 }
 
-void show_effects_balances(const struct balances *all, bool are_added,
-                           show_effects_line_cb show_line, const void *ctx)
+void show_effects_balances(const struct balances *all, show_effects_line_cb show_line,
+                           const void *ctx)
 {
     const struct showing s = {show_line, ctx};
     size_t n;
@@ -117,12 +117,8 @@ void show_effects_balances(const struct balances *all, bool are_added,
         show_first(&s, &c->rows, EFFECTS_EXAMPLES_MAX);
     }
     if (n > 0)
-        (void)puts(are_added
-                       ? "  These people have too many messages to rule out an earlier opening, "
-                         "or once shared an identity with somebody who had one. "
-                         "Read their statements, and adjust them; --withheld FILE lists all"
-                       : "  If the list does not include the points that these people got in "
-                         "oneid, import it again with --add-balances; --withheld FILE lists all");
+        (void)puts("  These people may have had a balance, or once shared an identity with "
+                   "somebody who had one. Read their statements, and adjust them");
 }
 
 void show_effects_unmatched(const struct effects_tally *rows, show_effects_line_cb show_line,

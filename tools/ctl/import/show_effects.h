@@ -18,8 +18,7 @@ void show_effects_unmatched(const struct effects_tally *rows, show_effects_line_
 void show_effects_erased(const struct effects_tally *rows, show_effects_line_cb show_line,
                          const void *ctx);
 
-/* `are_added`: the import has --add-balances. */
-void show_effects_balances(const struct balances *all, bool are_added,
-                           show_effects_line_cb show_line, const void *ctx);
+void show_effects_balances(const struct balances *all, show_effects_line_cb show_line,
+                           const void *ctx);
 
 #endif

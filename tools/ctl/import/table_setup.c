@@ -239,11 +239,8 @@ static enum error_code take_map(struct table_setup *s, size_t file, bool for_pre
     const struct options *o = s->options;
     struct bytes text = buf_bytes(o->guess ? &s->files[file].guess : &s->map);
     enum error_code rc = table_take_map(t, o->guess ? "the guess" : o->map, text, for_preview, err);
-    if (rc == ERR_OK && o->backfill && balances_check_backfill(&t->map, err) != ERR_OK) {
-        if (o->guess && !o->out)
-            complain("note: to change the guess, save it with --out FILE, and import with --map");
-        return err->code;
-    }
+    if (rc == ERR_OK && !o->preview && !o->envelope)
+        rc = balances_check_time(&t->map, o->as_of, err);
     return rc == ERR_OK ? begin_table(s, t, err) : rc;
 }
 
@@ -419,13 +416,9 @@ static void show_path(const struct table_setup *s, size_t file)
 static void tell_of_balances(const struct table_setup *s, const struct column_map *m)
 {
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
-        if (c->role == COLUMN_BALANCE && s->options->add_balances)
-            (void)printf("# balances: each is added once, on top of the %s that the person has\n",
-                         c->target);
-        else if (c->role == COLUMN_BALANCE && news_has_automations(&s->news))
-            (void)printf("# balances: withheld from people who have had %s, such as a gift, unless "
-                         "you give --add-balances\n",
-                         c->target);
+        if (c->role == COLUMN_BALANCE && !s->options->envelope)
+            (void)printf("# balances: each includes the person's %s until %s\n", c->target,
+                         s->options->as_of ? s->options->as_of : "the time that --as-of must give");
     }
 }
 

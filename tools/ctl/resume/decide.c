@@ -283,7 +283,7 @@ static bool has_automations(const struct resume_facts *f)
 static void add_resend(const struct listing *l)
 {
     static const char OPTIONS[] =
-        " Give imports their former --backfill and --add-balances. If an automation has left "
+        " Give imports their former --backfill and --as-of. If an automation has left "
         "people out since, pause it first, and afterwards resume it with --leave-out.";
     const char *options = has_automations(l->f) ? OPTIONS : "";
     bool may_be_done = l->f->is_clearing_up && !has_automations(l->f);

@@ -407,15 +407,6 @@ static bool is_backfill(const sql_sent *own, const sql_sent *old,
            (base->is_repeated && old->is_backfill);
 }
 
-static bool spends_some(const struct oneid_event *e)
-{
-    for (size_t i = 0; i < e->n_spends; i++) {
-        if (e->spends[i].integer != 0)
-            return true;
-    }
-    return false;
-}
-
 /* An event without a key counts once. After a crash, its message id tells whether it has. Such an
  * id is not kept for ever, so the full passes that list a changed event do not send it. */
 static void plan_plain_event(struct difference *d, const struct difference_base *base,
@@ -489,10 +480,6 @@ bool difference_of_row(struct difference *d, const struct difference_base *base,
         own->last_day = difference_text(arena, e->last_day);
     }
     own->is_backfill = !q->map.into && is_backfill(own, old, base, e, history);
-    if (own->is_backfill && !had && spends_some(e))
-        return refuse(d, CODED(query_old_spend,
-                               "opening balances include old spends; select NULL as 'spend' for "
-                               "old rows, or a negative 'add' if the ledger is whole"));
     if (own->n_records > 0) {
         const bool keeps_lines = (q->map.keeps_lines || q->keeps_deleted) && had && had->has_lines;
         own->has_lines = e->n_lines > 0 || keeps_lines;

@@ -182,8 +182,7 @@ static void take_spend(struct guess *g, struct proposal *p, const struct schema_
         p->note = CODED(column_target_taken, "an earlier column goes to the same place");
     } else {
         p->column = (struct column){.role = COLUMN_SPEND, .target = t->name, .trait = t};
-        p->note =
-            CODED(spend_deducted, "deducted; skip it for orders from before the opening balances");
+        p->note = CODED(spend_deducted, "deducted, unless an opening balance is newer");
     }
 }
 

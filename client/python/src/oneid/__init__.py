@@ -338,6 +338,7 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
         "proof". `last_day` is that of the points in `counters`. `keeps` names the parts of a record that this version
         leaves as they are: "spend", "lines" or both. `coupon` is the kind of a coupon that the person gets, and `coupons`
         has the numbers of those that the order uses. `grant` is a dict such as {"level": "silver", "days": 30}.
+        With `is_opening`, `counters` are opening balances, which include all points until `ts_ms`.
         """
         parts, kept = {"spend": 1, "lines": 2}, set(_many(keeps))
         if not kept <= parts.keys():

@@ -31,7 +31,8 @@ void balances_emit(struct emit *e, const struct balances *all, effects_line_cb e
                    void *ctx);
 void balances_close(struct balances *all);
 
-/* For the mapping of a backfill. ERR_CONFIG: it would deduct old spends. */
-enum error_code balances_check_backfill(const struct column_map *m, struct error *err);
+/* For the mapping of a file. ERR_USAGE: it has a balance, and `as_of` is NULL. */
+enum error_code balances_check_time(const struct column_map *m, const char *as_of,
+                                    struct error *err);
 
 #endif

@@ -50,7 +50,7 @@ struct feeder_plan {
      */
     void (*on_begun)(void *ctx);
     bool skips_erased; /* no line of an erased person is refused; all count in `erased` */
-    bool is_backfill, adds_balances;
+    bool is_backfill;
     /* May be NULL. Tells of a balance that has counted neither now nor before. */
     void (*withhold)(void *ctx, const struct balances_withheld *w);
 };

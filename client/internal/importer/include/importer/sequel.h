@@ -13,8 +13,8 @@
 struct sequel_plan {
     const struct oneid_value *balances; /* their names must outlive the sequel */
     size_t n_balances;
-    uint64_t sole_balances; /* bit i: no event of the table changes the counter of balance i */
-    size_t n_expiring;      /* these two are as in struct csv_event */
+    const char *as_of; /* their time, which must outlive the sequel; NULL: that of the row */
+    size_t n_expiring; /* these two are as in struct csv_event */
     struct oneid_str last_day;
     /* A person gets each of their elements from one list only. Names are as for balances. */
     const struct oneid_value *sets;
@@ -43,8 +43,7 @@ struct sequel_plan {
     struct bytes number_eraser; /* as in struct envelope_held */
     bool is_emptied; /* the database has removed all its items, so the lines are meant to go */
     struct reconciled_share share; /* of the file's totals */
-    /* Stamps for the balances (proto/facts.h) and for the refund; 0: the client stamps them. */
-    int64_t moment, sent_us;
+    int64_t sent_us;               /* the stamp of the refund; 0: the client stamps it */
 };
 
 /* Of one import. */
@@ -59,8 +58,7 @@ struct sequels {
     void (*on_effect)(void *ctx, const struct oneid_effect *e);
     /* Of a message that has some (proto/doubt.h). */
     void (*on_doubts)(void *ctx, const struct oneid_outcome *out);
-    bool adds_balances; /* also for people who have the counter */
-    /* Of a balance that has counted neither now nor before. */
+    /* Of a balance that has never counted, because its identity has had another person's. */
     void (*on_withheld)(void *ctx, uint64_t one_id, const struct oneid_value *balance);
     uint64_t balances_opened, balances_kept;
     uint64_t balances_opened_before; /* among the kept ones */
@@ -78,7 +76,7 @@ struct sequel {
     void *ctx;
     struct buf balances; /* struct oneid_value */
     struct buf elements; /* of sets: each is its text, and then a struct listed */
-    uint64_t mapping, row_name, sole_balances;
+    uint64_t mapping, row_name;
     uint32_t rank; /* of the mapping among those that the row has come with */
     struct oneid_value refunded;
     struct buf returned; /* decimal_t */
@@ -87,7 +85,8 @@ struct sequel {
     char last_day[sizeof "2024-01-31"];
     uint64_t restating, tags_max;
     bool checks_words; /* a look-up is to tell whether the row's yes has counted */
-    int64_t moment, sent_us;
+    const char *as_of;
+    int64_t sent_us;
     bool counts, adds, has_seq, has_words, lacks_element;
     bool owes_values;           /* the row's traits and tags are still to follow */
     bool tests_balances;        /* by a look-up, and not at the shard */

@@ -57,7 +57,7 @@ struct table {
     const struct csv_past *past;   /* likewise, and to a look-up table's trial; may be NULL */
     bool is_restricted;            /* the caller may set it; see csv_sample_tell */
     bool earns_again;              /* equal orders get today's earning rules */
-    const char *as_of; /* the caller may lend it: the `updated` of records that have none */
+    const char *as_of; /* the caller may lend it: the time of balances, and a record's `updated` */
     /* If the lines are messages, the caller lends both before table_open. */
     struct envelope *envelope;
     struct table_stream *stream;

@@ -225,7 +225,7 @@ export const SCHEMA = {
   earn_needs_spread: '“$1”还须设置“spread: paid”',
   earn_needs_basis: '请同时设置“of”和“rate”，或只设置“gives”',
   earn_date_form: '应为 YYYY-MM-DD 格式的日期，实际为$1',
-  earn_needs_from: '缺少规则的起始日“from”：更早的订单不应在原有余额之外再得积分',
+  earn_needs_from: '缺少规则的起始日“from”',
   earn_ends_too_early: '该日期不能早于“from”',
   earn_unknown_level: '“levels”中没有等级“$1”',
   earn_level_twice: '等级不能重复',

@@ -11,14 +11,10 @@ const t = texts({
     (n: string, sum: string) => `Balances that have never counted: ${n} (${sum}).`,
     (n: string, sum: string) => `从未计入的余额：${n} 笔（${sum}）。`,
   ],
-  add: [
-    'If the file lacks the points given here, go back to the columns, and choose to add its balances.',
-    '如果文件中的余额不包含本系统发放的积分，请返回字段对应，选择累加后重新导入。',
-  ],
   adjust: [
-    'These people have too many messages to rule out an earlier opening, ' +
-      'or once shared an identity with somebody who had one. Read their statements, and adjust them.',
-    '这些客户的消息过多，或曾与已导入过余额的客户共用识别号，无法确定是否已计入原有余额。请核对积分明细后人工调整。',
+    'These people may have had a balance, or once shared an identity with somebody who had one. ' +
+      'Read their statements, and adjust them.',
+    '这些客户可能已导入过余额，或曾与已导入过余额的客户共用识别号。请核对积分明细后人工调整。',
   ],
   rows: [(list: string) => `Rows: ${list}`, (list: string) => `行号：${list}`],
 });
@@ -26,13 +22,13 @@ const t = texts({
 const rowsOf = ({ rows, first }: NonNullable<Summary['balances_withheld']>[string]): string =>
   t.rows(first.map(({ line }) => line).join(', ') + (rows > first.length ? ', …' : ''));
 
-export function Balances({ summary, areAdded }: { summary: Summary; areAdded?: boolean }): JSX.Element {
+export function Balances({ summary }: { summary: Summary }): JSX.Element {
   return (
     <>
       {Object.entries(summary.balances_withheld ?? {}).map(([counter, one]) => (
         <Notice key={counter} tone="warn">
           {t.withheld(format.number(one.rows), `${fieldName(counter)} ${format.number(one.points)}`)} {rowsOf(one)}
-          <div>{areAdded ? t.adjust : t.add}</div>
+          <div>{t.adjust}</div>
         </Notice>
       ))}
     </>

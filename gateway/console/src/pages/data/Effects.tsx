@@ -166,9 +166,8 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
   ],
   debts: [
     (n: string, points: string) =>
-      `Rows that spent or refunded more than the person had: ${n}, by ${points} points. ` +
-      'If the opening balances include these spends, undo the import.',
-    (n: string, points: string) => `${n} 行使用或因退款扣回的积分超过了客户的余额，共欠 ${points} 分。如果原有余额已扣除这些积分，请撤销导入。`,
+      `Rows that spent or refunded more than the person had: ${n}, by ${points} points.`,
+    (n: string, points: string) => `${n} 行使用或因退款扣回的积分超过了客户的余额，共欠 ${points} 分。`,
   ],
   still_spent: [
     (n: string) => `Partial refunds that gave no spent points back: ${n}.`,

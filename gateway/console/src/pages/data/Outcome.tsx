@@ -237,7 +237,7 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
             <ConsentColumn isImported {...{ upload, schema }} mapping={now.mapping} onMapped={importConsents} />
           )}
           <Merges effects={summary?.effects} />
-          {summary && <Balances summary={summary} areAdded={work.addsBalances} />}
+          {summary && <Balances summary={summary} />}
           {summary?.automations && summary.accepted > 0 && (
             <Notice tone="plain">{automationsText(summary.automations, summary.backfill ?? false)}</Notice>
           )}

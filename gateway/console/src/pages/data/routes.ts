@@ -52,14 +52,13 @@ export type Line = ImportLine;
 /** What holds for this file alone, and so is no part of its mapping. */
 interface Terms {
   isBackfill?: boolean;
-  addsBalances?: boolean;
   corrects?: boolean;
   asOf?: string;
 }
 
 function formOf(upload: Upload, content: Blob, mapping: string, terms: Terms = {}): FormData {
   const { file, sheet, encoding, expected } = upload;
-  const flags = { correct: terms.corrects, backfill: terms.isBackfill, add_balances: terms.addsBalances };
+  const flags = { correct: terms.corrects, backfill: terms.isBackfill };
   const parts = { mapping, sheet, encoding, as_of: terms.asOf, expect: expected && `amount=${expected}`, ...flags };
   const form = new FormData();
   for (const [name, value] of Object.entries(parts)) {

@@ -16,11 +16,10 @@ export interface Work {
   corrects: boolean;
   /** The list was imported before, and comes again for its consents alone. */
   isForConsents?: boolean;
-  /** The time of change of orders that have none. */
+  /** When the file was exported: the time of its balances, and of orders’ changes that have none. */
   asOf?: string;
-  /** The answers to Questions.tsx. */
+  /** The answer to Questions.tsx. */
   isBackfill?: boolean;
-  addsBalances?: boolean;
 }
 
 export interface Run {

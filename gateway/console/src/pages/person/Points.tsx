@@ -45,6 +45,7 @@ const t = texts({
   used: ['Deducted', '扣减'],
   carried: ['Carried forward', '更早记录的合计'],
   opening: ['Opening balance', '导入的原有余额'],
+  inside: ['Earlier entries, which the opening balance includes', '此前的记录已包含在原有余额中'],
 });
 
 const REMARKED =
@@ -90,6 +91,7 @@ function causeOf({ entry }: Row, kinds?: Kind[]): string {
   if (entry.pending) return [reason, t.from(entry.day)].filter(Boolean).join(' · ');
   if (reason) return reason;
   if (entry.expired) return t.expired;
+  if (entry.message_id === 'opening-balance-includes earlier entries') return t.inside;
   if (entry.message_id?.startsWith('opening-balance-')) return t.opening;
   if (/^csv-[0-9a-f]{16}-\d+$/.test(entry.message_id ?? '')) return t.imported;
   const [, coupon] = /^(\w+)\/[0-9a-f]{16}$/.exec(entry.message_id ?? '') ?? [];

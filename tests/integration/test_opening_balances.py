@@ -1,0 +1,150 @@
+"""Opening balances beside old orders, refunds and spends (docs/reference/csv-repeats.md#opening-balances)."""
+import itertools
+import json
+from datetime import timedelta
+
+from automating import message
+from feeding import now
+from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest
+from test_gateway_imports import TYPE, form
+from test_seams_imports import BALANCES, points, table
+
+SCHEMA = """identities: [{name: member, limit: 1}, {name: openid, limit: 5}]
+traits:
+  - {name: points, type: counter, min: 0, ledger: true, expires: {months: 12, at: month_end}}
+  - {name: growth, type: counter, ledger: true}
+levels: {by: growth, steps: {gold: 1000}}
+events:
+  order:
+    key: order_no
+    fields: {order_no: text, amount: number}
+    metrics: [count, sum(amount)]
+    keep_days: 1100
+    rated: {from: 2020-01-01}
+    earn:
+      - {counter: points, of: amount, rate: 1, from: 2020-01-01}
+      - {counter: points, of: amount, rate: 1, from: 2020-01-01, level: [gold]}
+      - {counter: growth, of: amount, rate: 1, from: 2020-01-01}
+"""
+ORDERS = "event: order\ncolumns: {m: id member, no: field order_no, t: time, n: field amount, %s}"
+START = now()
+
+
+def ago(days):
+    return f"{START - timedelta(days):%FT%T}"
+
+
+def order(who, number, amount, days=None, **more):
+    event = message(who if ":" in who else f"member:{who}",
+                    event={"name": "order", "order_no": number, "amount": amount, **more})
+    return event if days is None else {**event, "ts": ago(days)}
+
+
+class OpeningsTest(SharedClusterTest):
+    """The balances were exported ten days ago."""
+
+    options = {"nodes": 1, "shards": 2, "gateways": 1, "schema": SCHEMA, "sources": {"test": (KEY, ALL_RIGHTS)}}
+
+    def open(self, *cards, amount=800, mapping=BALANCES, options=()):
+        text = "card,points\n" + "".join(f"{card},{amount}\n" for card in cards)
+        return json.loads(table(self.cluster, text, mapping, "--as-of", ago(10), "--json", *options).stdout)
+
+    def send(self, *events, options=()):
+        return self.cluster.events(list(events), (*PATIENT, "--in-flight", "1", *options))
+
+    def undo(self, summary):
+        self.cluster.ctl("import", "undo", str(summary["import"]["id"]), "--yes", *PATIENT)
+
+    def tearDown(self):
+        self.assertEqual(self.cluster.json("check", *PATIENT, check=False)["findings"], [])
+
+    def test_the_order_of_arrival_does_not_matter(self):
+        def old(who):
+            return [order(who, "A", 300, 500), order(who, "B", 200, 40), order(who, "B", 50, 30, refund="R0"),
+                    message(f"member:{who}", counters={"points": 70}, ts=ago(35)),
+                    message(f"member:{who}", counters={"points": -30}, ts=ago(33))]
+
+        def new(who):
+            return [order(who, "C", 60, 5), order(who, "A", 100, refund="R1"), order(who, "B", 0, void=True)]
+
+        ways = {f"w{i}": way for i, way in enumerate(itertools.permutations((old, new, None)))}
+        for turn in range(3):
+            self.open(*(who for who, way in ways.items() if not way[turn]))
+            self.send(*(event for who, way in ways.items() if way[turn] for event in way[turn](who)))
+        self.assertEqual(points(self.cluster, *ways), [800 + 60 - 100 - 150] * 6)
+        self.assertEqual(self.cluster.count("expiring(points, 400d) = 610 and sum(order.amount, 1000d) = 260"), 6)
+        account = self.cluster.json("points", "member:w0")["counters"]["points"]
+        self.assertEqual(sum(entry["amount"] for entry in account["entries"]), 610)
+
+    def test_merges_unlinks_and_undos_follow(self):
+        c, others = self.cluster, [f"openid:wx{i}" for i in range(4)]
+        cards = [f"j{i}" for i in range(4)]
+        self.send(*(order(who, "A", 500, 40) for who in others[:2]),
+                  *(message(who, counters={"points": 500}, ts=ago(40)) for who in others[2:]))
+        wrong = self.open(*cards, amount=80)
+        self.open(*cards)
+        self.send(*(message(f"member:{card}", who) for card, who in zip(cards, others)))
+        self.assertEqual(points(c, *cards), [80] * 4)
+        self.undo(wrong)
+        self.assertEqual(points(c, *cards), [800] * 4)
+        for card, who in zip(cards[1:3], others[1:3]):
+            c.ctl("unlink", f"member:{card}", who, "--yes", *PATIENT)
+            self.assertEqual(c.json("get", who)["counters"]["points"], 500)
+        self.assertEqual(points(c, *cards), [800] * 4)
+
+        self.send(order("back", "A", 500, 40))
+        self.undo(self.open("back"))
+        self.assertEqual(points(c, "back"), [500])
+
+    def test_old_spends_lie_inside_and_come_back_with_a_later_refund(self):
+        self.open("spender", amount=100)
+        table(self.cluster, f"m,no,t,n,s\nspender,A,{ago(500)},40,900\nspender,B,{ago(2)},0,20\n",
+              ORDERS % "s: spend points", "--backfill")
+        self.send({**order("spender", "C", 0, 20), "spend": {"points": 5000}})
+        self.assertEqual(points(self.cluster, "spender"), [80])
+        self.send(order("spender", "A", 0, void=True))
+        self.assertEqual(points(self.cluster, "spender"), [80 + 900 - 40])
+
+    def test_a_column_of_refunds_counts_as_far_as_it_rises(self):
+        self.open("daily", "history", options=["--group"])
+        rows = f"m,no,t,n,r\ndaily,A,{ago(40)},500,%d\nhistory,A,{ago(40)},500,%d\n"
+        for days, sums, left in ((4, (0, 200), [800, 800]), (3, (200, 200), [600, 800]), (2, (200, 350), [600, 650])):
+            table(self.cluster, rows % sums, ORDERS % "r: refunded", "--as-of", ago(days))
+            self.assertEqual(points(self.cluster, "daily", "history"), left)
+
+    def test_a_backfill_s_refund_without_a_time_is_history(self):
+        self.open("past")
+        self.send(order("past", "A", 500, 40), order("past", "A", 200, refund="R"), order("past", "B", 90, 40),
+                  order("past", "B", 0, void=True), options=["--backfill"])
+        self.assertEqual(points(self.cluster, "past"), [800])
+
+    def test_the_level_follows_the_orders_until_its_balance(self):
+        self.send(order("climber", "A", 1000, 40), order("climber", "B", 10, 30), order("climber", "C", 10, 5))
+        self.open("climber", amount=600, mapping=BALANCES.replace("balance points", "balance growth"))
+        self.send(order("climber", "D", 10, 20))
+        counters = self.cluster.json("get", "member:climber")["counters"]
+        self.assertEqual(counters, {"points": 1000 + 20 + 20 + 10, "growth": 610})
+
+    def test_a_file_without_the_time_sends_nothing(self):
+        c, text = self.cluster, "card,points\nundated,5\n"
+        out = table(c, text, BALANCES, check=False, dates_balances=False)
+        self.assertEqual(out.returncode, 2)
+        self.assertIn("give that time, as in --as-of", out.stderr)
+        self.assertIn("until the time that --as-of must give", table(c, text, BALANCES, "--preview").stdout)
+        answer = c.http("POST", "/v1/imports", form(file=text, mapping=BALANCES, as_of=""), KEY, TYPE)
+        self.assertEqual(answer.status, 400)
+        self.assertNotEqual(c.ctl("get", "member:undated", check=False).returncode, 0)
+
+    def test_a_balance_includes_nothing_from_after_its_import(self):
+        table(self.cluster, "card,points\nahead,800\n", BALANCES, "--as-of", ago(-0.5))
+        self.send(order("ahead", "A", 60, -0.01))
+        self.assertEqual(points(self.cluster, "ahead"), [860])
+
+    def test_its_list_gives_a_time_to_a_stored_balance(self):
+        self.send(order("twice", "A", 500, 40), order("twice", "B", 60, 5),
+                  {**message("member:twice", counters={"points": 800}), "message_id": "opening-balance-points"})
+        self.open("twice", amount=801)
+        self.assertEqual(points(self.cluster, "twice"), [1360])
+        for _ in range(2):
+            self.open("twice")
+            self.assertEqual(points(self.cluster, "twice"), [860])
