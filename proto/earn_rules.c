@@ -27,18 +27,50 @@ static bool row_passes(const struct earn_test *t, const struct record_value *key
                                         : earn_test_number(t, cell.number);
 }
 
-static bool passes_all(const struct schema_earn *rule, bool is_line, struct record_values values,
-                       const struct earn_values *all)
+static bool test_passes(const struct earn_test *t, struct record_values values,
+                        const struct earn_values *all)
 {
-    for (size_t i = 0; i < rule->n_where; i++) {
-        const struct earn_test *t = &rule->where[i];
-        if (!t->field || t->is_of_line != is_line)
-            continue;
-        const struct record_value *v = record_values_find(values, t->field->id);
-        if (!(t->column ? row_passes(t, v, all->rows) : passes(t, v, all->rate)))
-            return false;
+    const struct record_value *v = record_values_find(values, t->field->id);
+    return t->column ? row_passes(t, v, all->rows) : passes(t, v, all->rate);
+}
+
+/* An order's category is only that of its largest line, so the lines are tested where they have the
+ * field. Numbers such as `amount` stay the order's. */
+static bool tests_lines(const struct schema_earn *rule, const struct earn_test *t,
+                        const struct earn_values *v)
+{
+    if (t->is_of_line)
+        return rule->basis == EARN_LINES || v->n_lines > 0;
+    if (rule->basis == EARN_LINES || t->field->type == FIELD_NUMBER ||
+        !(rule->counter || rule->gift))
+        return false;
+    for (size_t i = 0; i < v->n_lines; i++) {
+        if (record_values_find(v->lines[i], t->field->id))
+            return true;
     }
-    return true;
+    return false;
+}
+
+/* Sets a bit for each matching line, and returns their number. */
+static size_t match_lines(const struct schema_earn *rule, const struct earn_values *v,
+                          uint8_t *bits)
+{
+    size_t n = v->n_lines;
+    assert(v->n_lines <= EVENT_LINES_MAX);
+    for (size_t i = 0; i < v->n_lines; i++)
+        bits[i / 8] = (uint8_t)((i % 8 ? bits[i / 8] : 0) | 1 << i % 8);
+    for (size_t k = 0; k < rule->n_where; k++) {
+        const struct earn_test *t = &rule->where[k];
+        if (!t->field || !tests_lines(rule, t, v))
+            continue;
+        for (size_t i = 0; i < v->n_lines; i++) {
+            if ((bits[i / 8] >> i % 8 & 1) && !test_passes(t, v->lines[i], v)) {
+                bits[i / 8] ^= (uint8_t)(1 << i % 8);
+                n--;
+            }
+        }
+    }
+    return n;
 }
 
 bool earn_rule_joins(const struct schema_earn *rule)
@@ -52,7 +84,12 @@ bool earn_rule_joins(const struct schema_earn *rule)
 
 bool earn_rule_holds(const struct schema_earn *rule, const struct earn_values *v)
 {
-    return passes_all(rule, false, v->fields, v);
+    for (size_t i = 0; i < rule->n_where; i++) {
+        const struct earn_test *t = &rule->where[i];
+        if (t->field && !tests_lines(rule, t, v) && !test_passes(t, v->fields, v))
+            return false;
+    }
+    return true;
 }
 
 uint32_t earn_rule_condition(const struct schema_earn *rule)
@@ -123,20 +160,6 @@ msec_t earn_rule_last_write(const struct schema_earn *rule, struct bytes facts)
     return last;
 }
 
-/* Sets a bit for each matching line, and returns their number. */
-static size_t match_lines(const struct schema_earn *rule, const struct earn_values *v,
-                          uint8_t *bits)
-{
-    size_t n = 0;
-    assert(v->n_lines <= EVENT_LINES_MAX);
-    for (size_t i = 0; i < v->n_lines; i++) {
-        bool matches = passes_all(rule, true, v->lines[i], v);
-        bits[i / 8] = (uint8_t)((i % 8 ? bits[i / 8] : 0) | matches << i % 8);
-        n += matches;
-    }
-    return n;
-}
-
 void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,
                    size_t counter, bool with_days)
 {
@@ -148,22 +171,24 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
                                                   [EARN_BIRTH_MONTH] = EARNING_IN_MONTH};
     uint8_t bits[(EVENT_LINES_MAX + 7) / 8], levels[SCHEMA_LEVELS_MAX * sizeof(name_id)],
         cards[SCHEMA_LEVELS_MAX * sizeof(name_id)];
-    size_t n_matching = rule->basis == EARN_LINES ? match_lines(rule, v, bits) : v->n_lines;
-    if (rule->basis == EARN_LINES && n_matching == 0)
+    size_t n_matching = rule->n_where > 0 ? match_lines(rule, v, bits) : v->n_lines;
+    if (n_matching == 0 && (rule->basis == EARN_LINES || v->n_lines > 0))
         return;
+    const bool is_of_amount = rule->of && strcmp(rule->of->name, "amount") == 0;
+    if (rule->basis != EARN_LINES && !is_of_amount)
+        n_matching = v->n_lines; /* one matching line is enough */
     for (size_t i = 0; i < rule->n_levels; i++)
         bytes_store_u32(levels + i * sizeof(name_id), rule->levels[i]);
     for (size_t i = 0; i < rule->n_cards; i++)
         bytes_store_u32(cards + i * sizeof(name_id), rule->cards[i]);
-    bool is_of_shares = rule->of && rule->of->is_derived;
+    bool is_of_shares = (rule->of && rule->of->is_derived) ||
+                        (rule->basis == EARN_FIELD && n_matching < v->n_lines);
     earning_term_put(out,
                      &(struct earning_term){
                          .counter = (uint8_t)counter,
                          .rule = rule->id,
                          .base = is_of_shares ? EARNING_OF_SHARES : BASES[rule->basis],
-                         .field = rule->of && !is_of_shares && strcmp(rule->of->name, "amount") != 0
-                                      ? rule->of->id
-                                      : 0,
+                         .field = rule->of && !is_of_shares && !is_of_amount ? rule->of->id : 0,
                          .rate = rule->rate,
                          .has_from = with_days,
                          .has_until = with_days && rule->until != INT32_MAX,

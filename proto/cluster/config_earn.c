@@ -350,6 +350,10 @@ static void read_rules(struct config_node n, struct schema *s, struct schema_eve
             return;
         if (config_exists(config_get(config_item(n, i), "first")))
             schema_needs(s, RULES_RUNS);
+        for (size_t k = 0; rule.basis != EARN_LINES && k < rule.n_where; k++) {
+            if (rule.where[k].is_of_line)
+                schema_needs(s, RULES_ONE_MODEL);
+        }
         if (needs_bonus_rules(&rule))
             s->has_loyalty = true;
         if (rule.gift || rule.at_least || rule.n_cards > 0)

@@ -36,6 +36,7 @@ struct where_reading {
     struct config_node node;
     const char *text, *at;
     const struct schema_event *event, *lines;
+    bool prefers_event;  /* if both have a field */
     struct bytes *texts; /* room for the values that are still to come */
 };
 
@@ -115,7 +116,9 @@ static bool read_field(struct where_reading *r, struct earn_test *t)
     struct bytes name = next_word(r);
     const uint8_t *dot = memchr(name.data, '.', name.len);
     name.len = dot ? (size_t)(dot - name.data) : name.len;
-    t->field = r->lines ? schema_any_field_by_name(r->lines, name) : NULL;
+    const bool is_of_event =
+        r->prefers_event && !names_line && schema_any_field_by_name(r->event, name);
+    t->field = r->lines && !is_of_event ? schema_any_field_by_name(r->lines, name) : NULL;
     t->is_of_line = t->field != NULL;
     if (!t->field && !names_line)
         t->field = schema_any_field_by_name(r->event, name);
@@ -240,11 +243,14 @@ void config_read_where(struct config_node n, const struct schema_event *e, struc
     for (const char *p = text; *p; p++)
         most += *p == ',';
     struct earn_test *tests = config_doc_alloc(n.doc, EARN_TESTS_MAX, sizeof *tests);
+    const bool is_of_amount =
+        rule->basis == EARN_FIELD && e->lines && rule->of && strcmp(rule->of->name, "amount") == 0;
     struct where_reading r = {.node = n,
                               .text = text,
                               .at = text,
                               .event = e,
-                              .lines = rule->basis == EARN_LINES ? e + 1 : NULL,
+                              .lines = rule->basis == EARN_LINES || is_of_amount ? e + 1 : NULL,
+                              .prefers_event = is_of_amount,
                               .texts = config_doc_alloc(n.doc, most, sizeof *r.texts)};
     if (!tests || !r.texts)
         return;

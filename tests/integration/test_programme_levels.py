@@ -168,7 +168,7 @@ class LevelsTest(LevelsCase):
     def test_an_opening_balance_gives_a_level_and_a_lowered_gift_is_told(self):
         c = self.start()
         self.load("s: balance year_spend", "m,s\nann,6000\nbo,999\n")
-        c.events([order("bo", 1)])
+        c.events([{"ids": {"member": "bo"}, "event": {"name": "order", "order_no": "today", "amount": 1}}])
         self.assertEqual(self.exported(), [f"{level},{NOW.year + 1}-12-31" for level in ("gold", "silver")])
         c.events([gift("cy", "gold"), gift("di", "gold", "2020-01-01"), gift("ed", "silver")])
         summary = self.load("l: trait given_level", "m,l\ncy,普通会员\ndi,普通会员\ned,金卡\n")

@@ -152,10 +152,26 @@ static bool is_refund(const struct oneid_event *e)
            oneid_find_value(e->fields, e->n_fields, "void");
 }
 
+/* A rare buyer does not push a frequent one out of the table. */
+static bool ends_run(struct waves *w, const struct oneid_event *e)
+{
+    const uint64_t key = e->name && e->n_ids > 0 ? window_key_of(e->ids) : 0;
+    struct waves_buyer *b = &w->buyers[key % WAVES_BUYERS];
+    if (key == 0)
+        return false;
+    if (b->n == 0)
+        b->key = (uint32_t)(key >> 32);
+    b->n = b->key == key >> 32 ? b->n + 1 : b->n - 1;
+    if (b->n < WAVES_RUN)
+        return false;
+    b->n = 0;
+    return true;
+}
+
 /* The first wave that the row may have. */
 static uint64_t place(struct waves *w, const struct oneid_event *e)
 {
-    const bool is_spend = window_is_spend(e);
+    const bool is_spend = window_is_spend(e) || ends_run(w, e);
     const bool has_marks = is_spend || wave_after(w->last_mark) > w->oldest;
     uint64_t keys[KEYS_MAX];
     const size_t n = has_marks || e->n_ids > 1 ? read_keys(e, keys) : 0;

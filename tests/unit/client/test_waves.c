@@ -195,10 +195,31 @@ static void test_a_spend_waits_for_another_phone_but_not_for_another_card(void *
     assert_int_equal(place_spend_of_other_value("member"), 1);
 }
 
+static void test_few_orders_of_one_buyer_are_in_flight_together(void **state)
+{
+    static struct waves w;
+    static struct waves_row rows[1000];
+    const struct oneid_identity id = {.ns = "member", .value = oneid_str_of("M1")};
+    const struct oneid_event order = {.name = "order", .ids = &id, .n_ids = 1};
+    size_t n_sent = 0, n_left = 0;
+    (void)state;
+    assert_true(waves_open(&w));
+    for (size_t i = 0; i < 1000; i++)
+        n_sent += waves_enter(&w, &rows[i], &order, &rows[i]);
+    while (n_left < 1000) {
+        assert_in_range(n_sent - n_left, 1, WAVES_RUN);
+        waves_leave(&w, &rows[n_left++]);
+        for (void *next; (next = waves_take(&w));)
+            assert_ptr_equal(next, &rows[n_sent++]);
+    }
+    waves_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_no_row_passes_a_spend_of_its_person_or_is_passed_by_one),
+        cmocka_unit_test(test_few_orders_of_one_buyer_are_in_flight_together),
         cmocka_unit_test(test_spends_of_different_people_share_their_round_trips),
         cmocka_unit_test(test_a_spend_waits_for_another_phone_but_not_for_another_card),
         cmocka_unit_test(test_spends_and_refunds_wait_for_rows_in_other_namespaces),

@@ -4,6 +4,8 @@
  * gets a later wave than all rows in flight, and than those of its group that wait. The group's
  * next rows get a later one still.
  *
+ * Each WAVES_RUN-th event of one buyer is placed like a spend, so none overtakes many others.
+ *
  * Two groups may be one person in the cluster, as a card and a phone often are. That is assumed if
  * each names a namespace that the other lacks. A spend or a refund then also waits for the other
  * group. Any two groups may be one person, as two phones are, unless both name a namespace with
@@ -20,8 +22,10 @@
 
 enum {
     WAVES_IDENTITIES = 1 << 18, /* then the groups are forgotten */
-    WAVES_NAMESPACES = 16,      /* further ones count as the last */
-    WAVES_SHAPES = 32           /* the marks of further ones apply to all spends and refunds */
+    WAVES_RUN = 100,            /* a shard rates 256 later orders at once */
+    WAVES_BUYERS = 4096,
+    WAVES_NAMESPACES = 16, /* further ones count as the last */
+    WAVES_SHAPES = 32      /* the marks of further ones apply to all spends and refunds */
 };
 
 /* All groups that name the same namespaces. */
@@ -50,6 +54,9 @@ struct waves {
     uint16_t single;                  /* the namespaces in which a person has one value */
     struct waves_shape shapes[WAVES_SHAPES];
     size_t n_names, n_shapes;
+    struct waves_buyer {
+        uint32_t key, n;
+    } buyers[WAVES_BUYERS];  /* the frequent ones, by their keys */
     uint64_t shapeless_mark; /* of the groups that found no room in `shapes` */
 };
 
