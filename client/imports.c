@@ -148,6 +148,7 @@ static enum error_code read_preview(struct oneid_result *out, const struct respo
         .people_gone = f->people_gone,
         .people_parted = f->people_parted,
         .people_changed = f->people_changed,
+        .changed_orders = f->changed_orders,
         .identities = f->identities,
         .links = f->links,
         .amounts = POINTERS_TO(b, amounts, f->n_amounts),

@@ -76,10 +76,14 @@ static bool read_cell(struct builder *b, const Oneid__V1__ReportColumn *column, 
     struct bytes text = bytes_of_binary(column->cells[row]);
     bool is_whole = column->kind == ONEID__V1__REPORT_KIND__REPORT_KIND_WHOLE ||
                     column->kind == ONEID__V1__REPORT_KIND__REPORT_KIND_TRUTH;
-    if (!column->has_value[row])
+    if (!column->has_value[row] && text.len == 0)
         return true;
     out->type = ONEID_TEXT;
     out->text = builder_str(b, text);
+    if (!column->has_value[row]) { /* a program must tell walk-ins from members without a value */
+        out->type = bytes_equal(text, bytes_of_str("(walk-ins)")) ? ONEID_TEXT : ONEID_NULL;
+        return true;
+    }
     if (is_whole || column->kind == ONEID__V1__REPORT_KIND__REPORT_KIND_DECIMAL)
         return read_number(text, is_whole, out);
     return true;

@@ -83,6 +83,12 @@ void reads_report(struct exchange *x)
     if (!a)
         return;
     const struct query *q = &a->query;
+    if (q->of && !q->walk_ins && query_is_given(q, "walk_ins") && strcmp(q->expr, "true") == 0) {
+        exchange_fail(x, 400, "invalid",
+                      CODED(walk_ins_false, "walk_ins: they count in a report of all members' "
+                                            "events; remove it, and group by walk_in"));
+        return;
+    }
     struct oneid_report_query query = {.size = sizeof query,
                                        .limit = q->limit,
                                        .ascending = q->ascending,

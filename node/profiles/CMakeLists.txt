@@ -18,7 +18,7 @@ oneid_layer(profiles
             identity/walk_ins.c
             imports/backfill.c imports/openings.c
             imports/copies.c imports/import_list.c imports/import_queue.c imports/layers.c imports/marks.c
-            imports/gifts.c imports/notes.c imports/regroup.c imports/runs.c imports/undo.c imports/undo_preview.c
+            imports/gifts.c imports/notes.c imports/regroup.c imports/runs.c imports/undo.c imports/undo_orders.c imports/undo_preview.c
             person/doubts.c person/level.c person/grant_facts.c
             person/behaviour.c person/bounds.c person/consents.c person/content.c person/effect.c person/emit.c
             person/emit_rows.c person/fragment.c person/inbox.c person/memory.c person/overflow.c person/person.c
@@ -30,7 +30,7 @@ oneid_layer(profiles
             records/records_move.c records/records_statement.c records/records_upkeep.c records/refunds.c
             records/bonuses.c records/reversals.c records/sheet.c records/stamp.c records/standing.c
             records/step_gifts.c records/take_back.c records/taken.c records/write_offs.c
-            records/keeps.c records/derived.c records/order_entries.c records/row_holds.c records/inherited.c
+            records/keeps.c records/assigning.c records/derived.c records/order_entries.c records/row_holds.c records/inherited.c
             person/written.c records/rating.c records/rerating.c records/restamp.c
             records/coupon_rows.c records/coupons.c records/coupons_apply.c records/coupons_preview.c records/coupons_settle.c person/sidebar_coupons.c
             records/grants.c records/grants_apply.c records/sent_rows.c catalogue/sent_queries.c catalogue/models.c

@@ -81,7 +81,8 @@ bool index_switch_rules(struct index *ix, uint32_t rules)
 {
     bool crosses_measures = ix->core.has_measures != (rules >= RULES_MEASURES);
     bool crosses_tables = ix->core.has_tables != (rules >= RULES_TABLES);
-    if (!crosses_measures && !crosses_tables &&
+    bool crosses_rests = ix->core.has_rests != (rules >= RULES_ONE_MODEL);
+    if (!crosses_measures && !crosses_tables && !crosses_rests &&
         ix->core.has_programme == (rules >= RULES_PROGRAMME))
         return true;
     if (!writer_catch_up(ix))
@@ -93,6 +94,8 @@ bool index_switch_rules(struct index *ix, uint32_t rules)
         refill_switch_measures(&ix->core);
     if (crosses_tables)
         refill_switch_tables(&ix->core);
+    if (crosses_rests)
+        refill_switch_rests(&ix->core);
     ix->core.is_torn = ix->is_in_entry;
     return index_publish(ix);
 }

@@ -42,6 +42,20 @@ static const struct schema_field *find_order_field(const struct parser *p,
     return f && f->type == FIELD_ENUM ? f : NULL;
 }
 
+/* Lines with shares stand in for their order in the fields that both have. Their part of its amount
+ * is their share. */
+static bool takes_orders_field(const struct schema_event *of, const struct schema_event *order,
+                               struct token *field)
+{
+    const struct schema_field *paid = of->reversal ? NULL : schema_spread_field(of);
+    if (!paid || !schema_field_by_name(order, field->text) ||
+        !schema_indexed_field_by_name(of, field->text))
+        return false;
+    if (bytes_equal(field->text, bytes_of_str("amount")))
+        field->text = bytes_of_str(paid->name);
+    return true;
+}
+
 /* The report's event, and unless `field` is NULL, "." and a name. Lines have their order's day. */
 static enum error_code parse_subject(struct parser *p, struct token *field)
 {
@@ -59,6 +73,8 @@ static enum error_code parse_subject(struct parser *p, struct token *field)
         field && (event == of || is_their_order) ? find_order_field(p, of, field->text) : NULL;
     if (of_order)
         return refuse_order_field(p, column, of, of_order);
+    if (is_their_order && field && takes_orders_field(of, event, field))
+        return ERR_OK;
     if (event == of || (is_their_order && !of->reversal && field && token_is_word(field, "day")))
         return ERR_OK;
     return error_set(
@@ -186,7 +202,7 @@ static enum error_code parse_walk_in(struct parser *p, struct operand *out)
     return rc ? rc : parser_new_measure(p, &m, &out->measure);
 }
 
-/* Without --walk-ins, the word keeps any meaning that it has. */
+/* In a report without walk-ins, the word keeps any meaning that it has. */
 static bool is_at_walk_in(struct parser *p)
 {
     return !p->takes_totals && token_is_word(&p->token, "walk_in") &&
@@ -255,10 +271,10 @@ enum error_code report_events_add_hint(struct report_reading *r, const struct to
                   "column %u: 'people' needs --of; without it, 'count' counts the members"),
             name->column);
     if (!r->report->has_walk_ins && token_is_word(name, "walk_in"))
-        return error_set(
-            p->err, ERR_UNKNOWN_NAME,
-            CODED(key_needs_walk_ins, "column %u: 'walk_in' needs --of and --walk-ins"),
-            name->column);
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         CODED(key_needs_walk_ins, "column %u: 'walk_in' needs --of, the condition "
+                                                   "'true', and a schema with walk-ins"),
+                         name->column);
     if (of && (token_is_word(name, "day") || schema_indexed_field_by_name(of, name->text)))
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          CODED(field_as_trait, "column %u: unknown trait; did you mean %s.%.*s?"),

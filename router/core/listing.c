@@ -68,7 +68,7 @@ void listing_note_doubts(struct listing *l, struct bytes source, uint32_t doubts
     }
 }
 
-void listing_note_activity(struct listing *l, int32_t day, struct bytes channel,
+void listing_note_activity(struct listing *l, int32_t day, struct bytes channel, uint32_t import,
                            struct activity_figures f)
 {
     const struct turn *turn = l->gathers->turn;
@@ -76,7 +76,7 @@ void listing_note_activity(struct listing *l, int32_t day, struct bytes channel,
         l->today = clock_day_of_ms(turn_cluster_ms(turn));
         l->today_ms = turn->now;
     }
-    activity_note(&l->activity, l->today, day, channel, f);
+    activity_note_import(&l->activity, l->today, day, channel, import, f);
 }
 
 void listing_own(const struct listing *l, struct ignored *out)

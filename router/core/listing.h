@@ -42,7 +42,7 @@ void listing_note_refusal(struct listing *l, struct bytes source, enum error_cod
                           struct bytes text);
 /* Also logs the person, because the list names nobody. */
 void listing_note_doubts(struct listing *l, struct bytes source, uint32_t doubts, one_id person);
-void listing_note_activity(struct listing *l, int32_t day, struct bytes channel,
+void listing_note_activity(struct listing *l, int32_t day, struct bytes channel, uint32_t import,
                            struct activity_figures f);
 /* Adds all that the router has counted since it started. */
 void listing_own(const struct listing *l, struct ignored *out);

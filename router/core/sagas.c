@@ -146,7 +146,7 @@ static struct activity_figures note_activity(struct sagas *s, struct saga_activi
         f.merges--;
     }
     if (!activity_is_zero(f))
-        listing_note_activity(s->listing, a->day, a->channel, f);
+        listing_note_activity(s->listing, a->day, a->channel, a->import, f);
     a->figures = (struct activity_figures){0};
     return f;
 }

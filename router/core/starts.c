@@ -162,6 +162,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     w->place->activity = (struct saga_activity){
         .day = in->day,
         .channel = in->source,
+        .import = in->import && s->schemas->catalogue->rules >= RULES_ONE_MODEL ? in->import : 0,
         .is_event = in->n_ids > 0 || ((in->behaviour.len > 0 || in->record.len > 0) &&
                                       !is_step(rules.schema, q->event))};
     if (in->record.len > 0 && !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,

@@ -17,6 +17,7 @@
 struct saga_activity {
     int32_t day;                     /* of its event; INT32_MAX without one, which is today */
     struct bytes channel;            /* in the saga's arena */
+    uint32_t import;                 /* whose undo takes the figures back; may be 0 */
     bool is_event;                   /* and not a mere update by One-ID */
     struct activity_figures figures; /* that the shards have told, and the listing lacks */
 };

@@ -129,6 +129,7 @@ static void add_counts(Oneid__V1__UndoFigures *to, const Oneid__V1__UndoFigures 
     ADD(people_gone);
     ADD(people_parted);
     ADD(people_changed);
+    ADD(changed_orders);
     ADD(identities);
     ADD(links);
     ADD(copies);

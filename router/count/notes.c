@@ -174,10 +174,18 @@ static void note_discounts(struct gather *g, const struct report *r)
                    "%s.amount is before the order's discount; the field '%s' has what was paid"),
              e->name, paid->name);
     else
-        note(g,
-             CODED(note_needs_spread, "%s.amount is before the order's discount; for what was "
-                                      "paid, give the event 'spread: paid' in cluster.yml"),
-             e->name);
+        note(g, CODED(note_needs_spread,
+                      "a line's amount is before the order's discount; for what was "
+                      "paid, give the event 'spread: paid' in cluster.yml"));
+}
+
+void notes_take_lines_field(struct gather *g, const struct schema_field *f)
+{
+    note(g,
+         CODED(note_field_of_lines,
+               "'%s' is a field of the lines, so each line has its share of the amount, and count "
+               "counts lines"),
+         f->name);
 }
 
 void notes_take_report(struct gather *g, const struct report *r)

@@ -2,6 +2,7 @@
 
 #include "notes.h"
 
+#include <cluster/rules.h>
 #include <segment/joined.h>
 
 /* --- planning --- */
@@ -41,6 +42,11 @@ static enum error_code take_events(struct texts *t, const struct measure *of)
     return ERR_OK;
 }
 
+static bool is_of_everybody(const struct gather *g)
+{
+    return bytes_equal(schema_trimmed(g->command.expr), bytes_of_str("true"));
+}
+
 /* A condition on members says nothing about a walk-in, and neither does a scope. */
 static enum error_code take_walk_ins(struct texts *t)
 {
@@ -50,7 +56,7 @@ static enum error_code take_walk_ins(struct texts *t)
                          CODED(walk_ins_scoped,
                                "walk-ins are in no scope, so a caller with a scope "
                                "cannot report them"));
-    if (!bytes_equal(schema_trimmed(g->command.expr), bytes_of_str("true")))
+    if (!is_of_everybody(g))
         return error_set(&g->err, ERR_INVALID,
                          CODED(walk_ins_need_true,
                                "with --walk-ins, the condition must be 'true': narrow the events "
@@ -58,12 +64,82 @@ static enum error_code take_walk_ins(struct texts *t)
     return ERR_OK;
 }
 
+static enum error_code open_join(struct texts *t, const struct report_query *q)
+{
+    struct gather *g = t->g;
+    tables_close(g);
+    return texts_parsed(
+        t, report_join_new(q, g->wanted, &t->scope, g->command.today, &g->table.join, &g->err));
+}
+
+struct lines_field {
+    const struct schema_event *lines, *refunds;
+    const struct schema_field *found;
+};
+
+/* A carried field is the whole order's, even if the lines declare it too. */
+static void take_lines_field(struct lines_field *l, const struct schema_field *of_order)
+{
+    const struct bytes name = bytes_of_str(of_order->name);
+    const struct schema_field *own = schema_field_by_name(l->lines, name);
+    if (own && own->type == FIELD_ENUM && of_order->type == FIELD_ENUM &&
+        !(l->refunds && schema_indexed_field_by_name(l->refunds, name)))
+        l->found = own;
+}
+
+static bool find_lines_field(void *lines_field, const struct measure *m)
+{
+    if (m->kind == MEASURE_OF_EVENT && m->events.field)
+        take_lines_field(lines_field, m->events.field);
+    return true;
+}
+
+/* An order has only one value of an enum such as `category`, and each of its lines has its own. So
+ * a report of orders that reads one becomes a report of their lines. */
+static enum error_code turn_to_lines(struct texts *t, struct report_query q)
+{
+    struct gather *g = t->g;
+    const struct report *r = report_join_report(g->table.join);
+    const struct measure_events *of = &r->of->events;
+    struct lines_field l = {schema_event_by_id(g->schema, of->event->lines),
+                            schema_reversal_of(g->schema, of->event->id, REVERSAL_REFUND), NULL};
+    const struct measure_walk walk = {.measure = find_lines_field, .ctx = &l};
+    const struct schema_field *number = NULL;
+    if (!l.lines || !schema_spread_field(l.lines))
+        return ERR_OK;
+    for (size_t k = 0; k < r->n_keys; k++)
+        (void)measure_walk(r->keys[k].measure, &walk);
+    for (size_t i = 0; i < of->n_wheres; i++) {
+        take_lines_field(&l, of->wheres[i].field);
+        number = of->wheres[i].field->type == FIELD_NUMBER ? of->wheres[i].field : number;
+    }
+    if (!l.found)
+        return ERR_OK;
+    if (number)
+        return error_set(&g->err, ERR_INVALID,
+                         CODED(where_of_order_and_lines,
+                               "where: '%s' is the order's, but '%s' is a field of its lines; "
+                               "leave one out, or test each line with --of %s"),
+                         number->name, l.found->name, l.lines->name);
+    struct buf name = {0};
+    buf_put(&name, q.events.of.data, q.events.of.len);
+    buf_put(&name, LINE_SUFFIX, strlen(LINE_SUFFIX));
+    q.events.of = arena_copy(&g->arena, buf_bytes(&name));
+    buf_free(&name);
+    notes_take_lines_field(g, l.found);
+    return q.events.of.len ? open_join(t, &q) : error_set(&g->err, ERR_NOMEM, "report");
+}
+
 static enum error_code plan_report(struct texts *t)
 {
     struct gather *g = t->g;
-    enum error_code rc =
-        texts_parsed(t, report_join_new(&g->table.query, g->wanted, &t->scope, g->command.today,
-                                        &g->table.join, &g->err));
+    struct report_query q = g->table.query;
+    q.events.has_walk_ins |= q.events.of.len > 0 && g->schema->has_walk_ins &&
+                             grant_within(g->grant).len == 0 && is_of_everybody(g);
+    enum error_code rc = open_join(t, &q);
+    if (rc == ERR_OK && q.events.of.len > 0 && g->catalogue &&
+        g->catalogue->rules >= RULES_ONE_MODEL)
+        rc = turn_to_lines(t, q);
     if (rc != ERR_OK)
         return rc;
     const struct report *r = report_join_report(g->table.join);

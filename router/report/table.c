@@ -83,6 +83,27 @@ static const Oneid__V1__ReportKind KINDS[] = {
     [AS_TEXT] = ONEID__V1__REPORT_KIND__REPORT_KIND_TEXT,
     [AS_TRUTH] = ONEID__V1__REPORT_KIND__REPORT_KIND_TRUTH};
 
+static bool is_not_of_event(void *ctx, const struct measure *m)
+{
+    (void)ctx;
+    return m->kind != MEASURE_OF_EVENT;
+}
+
+/* Why a key has no value. Empty: for no special reason. */
+static struct bytes absence_of(const struct report *r, size_t key, const struct report_label *label)
+{
+    static const struct measure_walk NOT_OF_EVENT = {.measure = is_not_of_event};
+    const struct schema_field *paid = r->of ? schema_spread_field(r->of->events.event) : NULL;
+    if (label->number == REPORT_OF_WALK_INS)
+        return bytes_of_str("(walk-ins)");
+    for (size_t t = 1; paid && t < r->n_totals; t++) {
+        if (r->totals[t].measure->events.field == paid &&
+            !measure_walk(r->keys[key].measure, &NOT_OF_EVENT))
+            return bytes_of_str("(not assigned)");
+    }
+    return bytes_of(NULL, 0);
+}
+
 /* Gives a key's cell a text that exists already: its label's, or that of an earlier row with the
  * same number. `known` has such rows, from 1. False: there is none. */
 static bool reuse_text(const struct report_join *j, size_t key, uint32_t row, uint32_t *known,
@@ -91,7 +112,8 @@ static bool reuse_text(const struct report_join *j, size_t key, uint32_t row, ui
     const struct report_label *label = &labels_of(j, j->rows[row])[key];
     if (label->is_absent || j->report.keys[key].type == AS_TEXT) {
         out->has_value[row] = !label->is_absent;
-        out->cells[row] = binary_of_bytes(label->text);
+        out->cells[row] =
+            binary_of_bytes(label->is_absent ? absence_of(&j->report, key, label) : label->text);
         return true;
     }
     uint32_t *place = &known[(uint64_t)label->number % KNOWN_LABELS], earlier = *place;

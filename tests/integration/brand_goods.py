@@ -76,7 +76,7 @@ class GoodsCluster(YearCluster):
             assert counters.get("gifts", 0) == len(steps), answer
             return [counters.get("points", 0), len(steps)]
 
-        best = self.report("order.line.sku", "--walk-ins", "--limit", str(BEST), "--names")
+        best = self.report("order.line.sku", "--limit", str(BEST), "--names")
         names = best.get("names", {}).get("order.line.sku", {})
         rows = map(json.loads, self.ctl("table", "export", "products", "--json", *PATIENT).stdout.splitlines())
         return {"people": dict(zip(people, map(account, self.read(people, "counters, history(step, 9)")), strict=True)),
@@ -84,5 +84,5 @@ class GoodsCluster(YearCluster):
                 "products": {row["key"]: {name: row[name] for name in ("name", "category", "brand") if name in row}
                              for row in rows},
                 "brands": sales("order.line.shop.region, order.line.sku.brand"),
-                "walk_ins": sales("walk_in, order.line.sku.category", "--walk-ins"),
+                "walk_ins": sales("walk_in, order.line.sku.category"),
                 "best": [[*row, names.get(row[0])] for row in best["rows"]]}

@@ -116,9 +116,6 @@ class Person:
     def lines(self):
         return sum(len(order.lines) for order in self.orders())
 
-    def paid_for_lines(self):
-        return sum(min(order.amount, sum(order.lines)) for order in self.orders())
-
     def steps(self):
         return self.records.values()
 
@@ -147,7 +144,7 @@ class Person:
     def view(self, brand):
         return {"identities": self.identities, "points": self.points(), "bonus": self.bonus(brand.today),
                 "revenue": self.revenue(), "lines": self.lines(), "consents": self.consents(), "guide": self.guide(),
-                "paid": self.paid_for_lines(), "entries": self.revenue(), **model_brand_programme.view(self, brand),
+                "paid": self.revenue(), "entries": self.revenue(), **model_brand_programme.view(self, brand),
                 "finished_tasks": len(self.all("finished_task")),
                 "steps": sorted((key_of(step), step.outcome) for step in self.steps())}
 

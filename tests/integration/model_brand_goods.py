@@ -65,21 +65,20 @@ class Goods:
             points[self.buyer(order)] += sum(order.paid[sku] for sku in order.earning)
         return {who: [n, int(who in self.greeted)] for who, n in points.items()}
 
-    def sales(self, key, walk_ins):
+    def sales(self, key):
         """Money and people, by key(buyer, shop, sku)."""
         money, people = collections.Counter(), collections.defaultdict(set)
         for *line, paid in self.lines():
-            if line[0] or walk_ins:
-                money[key(*line)] += paid
-                people[key(*line)].add(line[0])
+            money[key(*line)] += paid
+            people[key(*line)].add(line[0])
         return {group: [paid, len(people[group] - {None})] for group, paid in money.items()}
 
     def view(self):
         """Like GoodsCluster.view."""
-        by_sku = self.sales(lambda who, shop, sku: sku, True)
+        by_sku = self.sales(lambda who, shop, sku: sku)
         best = sorted(by_sku, key=lambda sku: (-by_sku[sku][0], sku))[:BEST]
         people = self.people()
         return {"people": people, "count": len(people), "products": self.products,
-                "brands": self.sales(lambda who, shop, sku: (self.regions[shop], self.cell(sku, "brand")), False),
-                "walk_ins": self.sales(lambda who, shop, sku: (not who, self.cell(sku, "category")), True),
+                "brands": self.sales(lambda who, shop, sku: (self.regions[shop], self.cell(sku, "brand"))),
+                "walk_ins": self.sales(lambda who, shop, sku: (not who, self.cell(sku, "category"))),
                 "best": [[sku, *by_sku[sku], self.cell(sku, "name")] for sku in best]}

@@ -187,11 +187,12 @@ class ComparedTest(browser.ConsoleTest):
         self.assertTrue(sales.shows(marks, [revenue(sold(periods[1], shops.get(name, [name])))
                                             for name in groups if name != TOTAL]), marks)
         self.fits_a_phone()
-        head, *lines = self.downloaded()
+        head, *lines, total = self.downloaded()
         self.assertEqual(head, ["店铺", "销售额", "订单数", "购买人数", "客单价", "去年同期日期", "去年同期 销售额", "同比 %",
                                 "上期日期", "上期 销售额", "环比 %"])
         for column, days in zip((1, 6, 9), periods):
             self.assertAlmostEqual(sum(float(line[column]) for line in lines), revenue(sold(days)), 2)
+            self.assertEqual((total[0], float(total[column])), (TOTAL, revenue(sold(days))))
         self.assertEqual({line[0]: line[10] for line in lines if line[0] in NINE[7:]}, {CLOSED: "-100", OPENED: ""})
         self.assertLessEqual(max(len(line[4].partition(".")[2]) for line in lines), 2)
 
@@ -228,14 +229,14 @@ class ComparedTest(browser.ConsoleTest):
         b.open("reports", "sales")
         shops = greatest(orders, "shop", 10)
         b.choose("第二维度", "会员所属店铺")
-        for label, field in (("城市", "city"), ("商品编码", "sku")):
+        for label, field in (("会员城市", "city"), ("商品编码", "sku")):
             b.choose("第二维度", label)
             columns = [own for own in greatest(orders, field, 7).values() if own]
             cells = {name: [[o for o in own if o in column] for column in columns] for name, own in shops.items()}
             self.see_table([[name.replace("s299", "西湖店"), *map(revenue, row)] for name, row in cells.items()])
             self.leads_to(OTHERS, 1, buyers(cells[OTHERS][0]))
         self.fits_a_phone()
-        self.assertEqual({(line[0], line[1]): float(line[2]) for line in self.downloaded()[1:]},
+        self.assertEqual({(line[0], line[1]): float(line[2]) for line in self.downloaded()[1:-1]},
                          {keys: revenue(own) for keys, own in
                           grouped(orders, lambda o: (o.shop.replace("s299", "西湖店"), o.sku)).items()})
 

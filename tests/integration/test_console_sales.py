@@ -191,7 +191,7 @@ class SalesTest(browser.ConsoleTest):
         self.assertEqual(head, ["店铺", "销售额", "订单数", "购买人数", "客单价"])
         guarded = grouped(orders, lambda o: "'" * (o.shop == HOSTILE) + o.shop)
         self.assertEqual({line[0]: float(line[1]) for line in lines},
-                         {name: revenue(own) for name, own in guarded.items()})
+                         {name: revenue(own) for name, own in {**guarded, TOTAL: orders}.items()})
 
         b.click("客单价")
         best = greatest(orders, "shop", 10, lambda own: figures(own)[3])
@@ -231,7 +231,7 @@ class SalesTest(browser.ConsoleTest):
         b.fill("筛选店铺", "1号店\n")
         b.see("筛选店铺时无法按商品分组")
         b.click("移除 1号店")
-        b.choose("分组维度", "城市")
+        b.choose("分组维度", "会员城市")
         b.set_date("开始日期", ago(600))
         b.see(f"{ago(499)} 之前的事件已超出保留期")
         cities = greatest(during(ago(499), ago(10)), "city", 10)

@@ -94,7 +94,8 @@ class ExportsTest(unittest.TestCase):
         raise AssertionError(f"{kinds}\n{out.stderr}\n{self.mapping.read_text(encoding='utf-8')}")
 
     def report(self, event, measure, *by):
-        return self.cluster.json("report", "true", "--of", event, "--measure", measure, *by, *PATIENT)["rows"]
+        who = "true" if "--walk-ins" in by else "not false"  # any condition but true selects only members
+        return self.cluster.json("report", who, "--of", event, "--measure", measure, *by, *PATIENT)["rows"]
 
     def sales(self):
         return self.report("order", "count, sum(order.amount)")[0]

@@ -77,10 +77,10 @@ class WalkInTest(ClusterTest):
         c.events([R1, R1])
         self.assertEqual(sales(c), [[0, 480, 2], [1, 120, 0]])
         self.assertEqual(sales(c, "order.shop, city", "count, median(order.amount)"),
-                         [["s1", "sh", 1, 300], ["s1", None, 1, 120], ["s3", None, 1, 180]])
+                         [["s1", "(walk-ins)", 1, 120], ["s1", "sh", 1, 300], ["s3", None, 1, 180]])
         self.assertEqual(sales(c, 'case walk_in: "no", else "yes"', "max(order.amount)"), [["no", 120], ["yes", 300]])
         self.assertEqual(sales(c, "not walk_in, walk_in or city = sh", "count"), [[0, 1, 1], [1, 0, 1], [1, 1, 1]])
-        self.assertEqual(c.json("report", "true", "--of", "order", "--measure", "sum(order.amount)")["rows"], [[480]])
+        self.assertEqual(c.json("report", "true", "--of", "order", "--measure", "sum(order.amount)")["rows"], [[600]])
         self.assertEqual((c.count("true"), c.count("not city = sh"), c.stats()["profiles"]), (2, 1, 2))
         self.assertEqual(len(c.ctl("export", "true").stdout.splitlines()), 2)
         self.assertEqual((self.news("all"), self.news("--fields", "points")), ([], []))
@@ -183,7 +183,7 @@ class WalkInTest(ClusterTest):
         self.assertEqual(c.http("POST", "/v1/segments/report", body, "key-of-shop").status, 403)
         self.assertIn("must be 'true'", self.refusal("report", "city = sh", "--of", "order", "--walk-ins"))
         self.assertIn("add --of", self.refusal("report", "true", "--walk-ins"))
-        self.assertIn("needs --of and --walk-ins", self.refusal("report", "true", "--of", "order", "--by", "walk_in"))
+        self.assertIn("the condition 'true'", self.refusal("report", "city = sh", "--of", "order", "--by", "walk_in"))
         for gift in ({"spend": {"points": 1}}, {"grant": {"level": "gold"}}):
             out = c.events([message("receipt:R1", **gift)], check=False)
             self.assertIn("a walk-in is no member", out.stdout + out.stderr)

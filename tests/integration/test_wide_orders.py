@@ -138,20 +138,20 @@ class BestSellersTest(browser.ConsoleTest):
         self.assertEqual(rows(c, "order.line", "order.line.sku", "sum(order.line.amount), people", "--walk-ins",
                               "--limit", "3"), [["k28", 136, 29], ["bag", 100, 0], ["k29", 89, 30]])
         answer = c.json("report", "true", "--of", "order.line", "--by", "order.line.sku", "--limit", "20", *PATIENT)
-        self.assertEqual(answer["rows"], [[f"k{i}", i + 1] for i in range(29, 9, -1)])
+        self.assertEqual(answer["rows"], [["k28", 30], ["k29", 30], *([f"k{i}", i + 1] for i in range(27, 9, -1))])
         self.assertEqual((answer["count"], "groups" in answer), (230, False))
         self.assertEqual(rows(c, "order.line", "order.line.sku", "people, sum(order.line.amount), "
                               "median(order.line.amount)", "--sort", "3", "--limit", "2"),
-                         [["k29", 30, 89, 3], ["k28", 29, 86, 3]])
+                         [["k28", 29, 136, 3], ["bag", 0, 100, 50]])
         refusal = c.ctl("report", "true", "--of", "order.line", "--by", "order.line.sku", *PATIENT, check=False)
         self.assertRegex(refusal.stderr, "100,?000 groups")
         self.b = b = self.browser("analyst", language="zh")
         b.open("reports", "sales")
         b.click("明细显示同比、环比")
         b.choose("分组维度", "商品编码")
-        self.see_best("87.00", "2.00")  # the 30 days before have too many SKUs
+        self.see_best("134.00", "2.00")  # the 30 days before have too many SKUs
         b.choose("日期范围", "近 90 天")
-        self.see_best("89.00")
+        self.see_best("136.00")
 
     def see_best(self, *cells):
         script = TABLE + "return rows.map((row) => [...row.cells].map((cell) => cell.innerText.trim()))"
@@ -159,7 +159,7 @@ class BestSellersTest(browser.ConsoleTest):
         def has_them():
             table = self.b.script(script, "明细")
             names = [row[0] for row in table]
-            return names[:2] + names[-2:] == ["k29", "k28", OTHERS, TOTAL] and set(cells) <= set(table[0])
+            return names[:2] + names[-2:] == ["k28", "bag", OTHERS, TOTAL] and set(cells) <= set(table[0])
 
         self.b.wait(has_them, f"the best seller has {cells}")
 

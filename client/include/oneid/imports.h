@@ -91,6 +91,7 @@ struct oneid_undo_preview {
     uint64_t mismatched_coupons;
     const char *const *first_mismatched; /* the numbers of up to ten of them */
     size_t n_first_mismatched;
+    uint64_t changed_orders; /* records that stay, with other fields, lines or another time */
 };
 
 /* Role admin. Changes nothing. Begin with the cursor NULL, and repeat the call with

@@ -36,8 +36,9 @@ struct oneid_report_query {
     const char *of;
     const char *during; /* with `of`: a window, such as "last_month"; all kept days */
     const char *where;  /* with `of`: a condition on the event's fields, such as "shop = a" */
-    /* With `of`, and the expression "true": 1 adds the events of walk-ins. The key "walk_in" then
-     * tells them from the members'. */
+    /* With `of` and the expression "true", the events of walk-ins count, unless the caller has a
+     * scope. A key that reads the member then has the text "(walk-ins)" for them, whatever its
+     * type. 1 refuses a report in which they would not count. */
     uint64_t walk_ins;
 };
 

@@ -184,6 +184,15 @@ static enum error_code refuse(const struct parameter *p, struct error *err)
     return error_set(err, ERR_INVALID, "%s: expected %s", p->name, EXPECTED[p->kind]);
 }
 
+bool query_is_given(const struct query *q, const char *name)
+{
+    for (size_t i = 0; i < sizeof PARAMETERS / sizeof *PARAMETERS; i++) {
+        if (strcmp(PARAMETERS[i].name, name) == 0)
+            return q->given[i / 64] >> i % 64 & 1;
+    }
+    return false;
+}
+
 enum error_code query_take_text(struct query *q, const char *name, const char *text,
                                 struct error *err)
 {

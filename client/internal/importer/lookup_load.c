@@ -9,6 +9,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdlib.h>
 
 enum { PAGE_KEYS = TABLE_READ_MAX / 2 }; /* the longest keys of a page fit one write */
 
@@ -18,13 +19,14 @@ void lookup_load_open(struct lookup_load *l, struct table *file, bool replaces)
     l->file = file;
     l->into = file->map.into;
     l->replaces = file->map.clears_empty = replaces;
-    l->keys.memory_max = file->tally.memory_max;
+    l->keys.memory_max = l->names.memory_max = file->tally.memory_max;
     l->hash = l->into->id;
 }
 
 void lookup_load_close(struct lookup_load *l)
 {
     tally_close(&l->keys);
+    tally_close(&l->names);
     lookup_batch_close(&l->batch);
     buf_free(&l->gaps);
     buf_free(&l->packed);
@@ -103,17 +105,46 @@ static bool note_key(struct lookup_load *l, const Oneid__V1__TableRow *row, uint
     return first == 0;
 }
 
-/* After a refusal nothing is tried, and the rest is only read for more of them. */
-static void add_row(struct lookup_load *l, const struct csv_lookup *row, uint64_t line)
+/* Stored orders may have a row's name where others have its key. The name then gets a twin of the
+ * row, unless two rows have that name. The trial only counts the names. NULL: there is none. */
+static const Oneid__V1__TableRow *twin_of(struct lookup_load *l, const Oneid__V1__TableRow *row)
 {
-    if (l->refused > 0)
-        return;
-    if (!lookup_batch_has_room(&l->batch, &row->row)) {
-        l->overflow = row;
-        l->overflow_line = line;
-        l->stage = LOOKUP_SENDING;
-    } else if (!lookup_batch_add(&l->batch, &row->row, line)) {
-        lookup_load_fail(l, ONEID_ERR_NOMEM, COMPLAINT_NO_MEMORY);
+    const struct csv_keys used = l->file->past ? l->file->past->used : (struct csv_keys){0};
+    struct error err;
+    uint64_t n_rows;
+    l->twin = *row;
+    l->twin.key = NULL;
+    l->twin.cells = l->twin_cells;
+    l->twin.n_cells = 0;
+    for (size_t i = 0; i < row->n_cells; i++) {
+        if (strcmp(row->cells[i]->name, l->into->columns[TABLE_NAME_COLUMN].name) == 0)
+            l->twin.key = row->cells[i]->clears ? NULL : row->cells[i]->text;
+        else
+            l->twin_cells[l->twin.n_cells++] = row->cells[i];
+    }
+    if (!l->twin.key || l->twin.n_cells == 0)
+        return NULL;
+    const uint64_t name = hash_key(l->twin.key);
+    if (l->is_writing)
+        return tally_count(&l->names, name) == 1 && !tally_count(&l->keys, name) ? &l->twin : NULL;
+    if (used.n > 0 && bsearch(&name, used.hashes, used.n, sizeof name, csv_compare_key_hashes) &&
+        tally_add(&l->names, name, &n_rows, &err) != ERR_OK)
+        fail_with(l, &err);
+    return NULL;
+}
+
+/* After a refusal nothing is tried, and the rest is only read for more of them. */
+static void add_waiting(struct lookup_load *l)
+{
+    for (size_t i = 0; i < 2 && l->refused == 0 && lookup_load_must_read(l); i++) {
+        if (!l->waiting[i])
+            continue;
+        if (!lookup_batch_has_room(&l->batch, l->waiting[i]))
+            l->stage = LOOKUP_SENDING;
+        else if (lookup_batch_add(&l->batch, l->waiting[i], l->waiting_line))
+            l->waiting[i] = NULL;
+        else
+            lookup_load_fail(l, ONEID_ERR_NOMEM, COMPLAINT_NO_MEMORY);
     }
 }
 
@@ -147,7 +178,10 @@ static void read_row(struct lookup_load *l)
     } else if (e->is_left_out) {
         l->left_out += !l->is_writing;
     } else if (note_key(l, &e->lookups->row, row.line) && lookup_load_must_read(l)) {
-        add_row(l, e->lookups, row.line);
+        l->waiting[0] = &e->lookups->row;
+        l->waiting[1] = twin_of(l, &e->lookups->row);
+        l->waiting_line = row.line;
+        add_waiting(l);
     }
 }
 
@@ -155,9 +189,7 @@ void lookup_load_read(struct lookup_load *l)
 {
     assert(lookup_load_must_read(l));
     lookup_batch_clear(&l->batch);
-    if (l->overflow)
-        add_row(l, l->overflow, l->overflow_line);
-    l->overflow = NULL;
+    add_waiting(l);
     while (lookup_load_must_read(l))
         read_row(l);
 }
@@ -207,7 +239,7 @@ static void take_sizes(struct lookup_load *l, const Oneid__V1__TableSizes *sizes
 static bool has_only_new_keys(struct lookup_load *l)
 {
     struct csv_keys used = l->file->past ? l->file->past->used : (struct csv_keys){0};
-    if (l->counts.added < l->rows)
+    if (l->counts.added < l->rows || l->names.used > 0)
         return false;
     for (size_t i = 0; i < used.n; i++) {
         if (tally_count(&l->keys, used.hashes[i]) > 0)
@@ -261,6 +293,7 @@ static void take_page(struct lookup_load *l, const Oneid__V1__TablePage *page)
         const Oneid__V1__TableRow gone = {GENERATED(table_row), .key = page->rows[i]->key,
                                           .removed = true};
         if (tally_count(&l->keys, hash_key(gone.key)) == 0 &&
+            tally_count(&l->names, hash_key(gone.key)) != 1 &&
             !lookup_batch_add(&l->batch, &gone, 0)) {
             lookup_load_fail(l, ONEID_ERR_NOMEM, COMPLAINT_NO_MEMORY);
             return;

@@ -2,6 +2,7 @@
  * Rows 'a' be64 place are a ring of days, so a new day replaces an old one. Row 'a' has the first
  * whole day, and the last report of each router. */
 #include "machine_internal.h"
+#include "marks.h"
 
 #include <proto/activity.h>
 #include <proto/ignored.h>
@@ -70,6 +71,21 @@ static bool admit(struct machine *m, Oneid__V1__IgnoredSender *sender)
     return true;
 }
 
+/* Only an open import needs rows of its own. */
+static bool keeps_in_row(const void *machine, uint32_t *import)
+{
+    const enum import_fate fate = import_fate(machine, *import);
+    *import = fate == IMPORT_OPEN ? *import : 0;
+    return fate != IMPORT_UNDONE;
+}
+
+static bool keeps_in_reply(const void *machine, uint32_t *import)
+{
+    const bool stands = keeps_in_row(machine, import);
+    *import = 0;
+    return stands;
+}
+
 /* A router's midnight may come a moment before the log's. Any later day is of a wrong clock. */
 static void add_day(struct machine *m, const Oneid__V1__ActivityDay *counted)
 {
@@ -78,8 +94,8 @@ static void add_day(struct machine *m, const Oneid__V1__ActivityDay *counted)
         return;
     Oneid__V1__ActivityList stored = get(m, key_of(m, d.day));
     if (stored.n_days > 0 && stored.days[0]->day == d.day)
-        activity_day_merge(&d, stored.days[0]);
-    activity_day_merge(&d, counted);
+        activity_day_sift(&d, stored.days[0], keeps_in_row, m);
+    activity_day_sift(&d, counted, keeps_in_row, m);
     activity_day_take(&d, begin_row(m));
     put_row(m, key_of(m, d.day));
 }
@@ -105,8 +121,14 @@ void activity_rows_read(struct machine *m, msec_t now_ms, const struct command *
     head.n_senders = 0;
     generated_pack(&head.base, &packed);
     for (uint32_t ago = 0; ago < c->limit && ago < ACTIVITY_DAYS; ago++) {
-        struct bytes day = get_packed(m, key_of(m, (int32_t)((uint32_t)c->today - ago)));
-        buf_put(&packed, day.data, day.len);
+        const struct arena_mark mark = arena_mark(&m->scratch);
+        const Oneid__V1__ActivityList row = get(m, key_of(m, (int32_t)((uint32_t)c->today - ago)));
+        for (size_t i = 0; i < row.n_days; i++) {
+            struct activity_day d = {.day = row.days[i]->day};
+            activity_day_sift(&d, row.days[i], keeps_in_reply, m);
+            activity_day_take(&d, &packed);
+        }
+        arena_rewind(&m->scratch, mark);
     }
     reply_copy(out, &out->content, &packed, arena);
     buf_free(&packed);

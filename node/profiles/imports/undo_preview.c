@@ -4,6 +4,7 @@
 #include "gifts.h"
 #include "points.h"
 #include "undo.h"
+#include "undo_orders.h"
 
 #include <proto/consent.h>
 #include <proto/imports.h>
@@ -20,6 +21,7 @@ struct previewing {
     struct buf imports; /* whose spares count */
     struct gifts gifts;
     struct buf clashes; /* of the present person, before the undo */
+    struct buf orders;  /* likewise */
     struct issued_number numbers[UNDO_MISMATCHED_MAX];
     char *first_mismatched[UNDO_MISMATCHED_MAX];
     size_t bytes; /* of the people so far */
@@ -240,6 +242,7 @@ static void count_outcome(struct previewing *v, struct bytes before, bool was_me
         members -= q.rec.is_walk_in;
         gifts_count(&v->gifts, &v->trial, &q, v->trial.imports.tried, f);
         count_mismatched_coupons(v, q.rec.book);
+        f->changed_orders += undo_orders_count_changed(&v->trial, q.rec.book, &v->orders);
         f->overdrawn += is_overdrawn(&v->trial, before, q.view);
         f->people_changed +=
             o->n_people == 1 && !q.rec.is_walk_in && has_other_traits(&v->trial, before, q.view);
@@ -272,6 +275,7 @@ static void try_person(struct previewing *v, one_id id)
         add_sums(v, before, is_loaded ? &p.rec : &(struct record){0}, 1);
         if (is_loaded) {
             coupons_list_clashes(t, p.rec.book, &v->clashes);
+            undo_orders_list(t, p.rec.book, &v->orders);
             outcome = undo_settle(t, &p, &release);
         }
         count_outcome(v, before, was_member, &outcome);
@@ -368,6 +372,7 @@ void undo_preview_read(struct machine *m, msec_t now_ms, const struct command *c
     buf_free(&packed);
     buf_free(&v->sums);
     buf_free(&v->clashes);
+    buf_free(&v->orders);
     buf_free(&v->imports);
     gifts_close(&v->gifts);
     close_trial(v);

@@ -60,16 +60,22 @@ static void emit_plain_sale(struct machine *m, one_id member, const struct schem
     put_row(m, member, e, &row);
 }
 
-/* A line without a sheet has no known order, so it bears no discount. */
+/* A line without a sheet has no known order, so it bears no discount. An order's row leaves its
+ * amount to no line, and each line's row takes its own from that. */
 __attribute__((cold)) static void derive_from_row(struct machine *m, one_id member,
                                                   const struct schema_event *e,
                                                   struct index_event *row)
 {
+    const struct schema_event *lines = e->parent ? e : schema_event_by_id(m->o.schema, e->lines);
     if (!e->parent)
         emit_plain_sale(m, member, e, row);
-    else if (schema_spread_field(e))
-        row->fields[e->n_fields] =
-            row->fields[schema_field_by_name(e, bytes_of_str("amount")) - e->fields];
+    if (!lines || !schema_spread_field(lines))
+        return;
+    const ptrdiff_t amount = schema_field_by_name(e, bytes_of_str("amount")) - e->fields;
+    if (e->parent)
+        row->fields[e->n_fields] = row->fields[amount];
+    derived_emit_bare_rest(m, member, lines, row->day,
+                           e->parent ? -row->fields[amount].sum : row->fields[amount].sum);
 }
 
 static void emit_row(struct machine *m, one_id member, const struct schema_event *e,
@@ -241,8 +247,8 @@ static void emit_version(struct emission *x, struct sheet one, uint64_t owner)
 {
     struct standing s = standing_of(&one, &x->m->scratch);
     struct derived d = {0};
-    if (s.n_lines > 0 && derived_applies(x->m->o.schema, s.event))
-        d = derived_of(x->m->o.schema, &s, &x->m->scratch);
+    if (s.best && derived_applies(x->m->o.schema, s.event))
+        d = derived_of(x->m->o.schema, machine_rules(x->m), &s, &x->m->scratch);
     for (size_t line = 0; s.state == STANDING_STANDS && line <= s.n_lines; line++) {
         struct behaviour b = standing_behaviour(&s, line, 1);
         if (!take_share(x, owner, &b) && !(behaviour_drop_enums(&b) && take_share(x, owner, &b)))
@@ -251,6 +257,8 @@ static void emit_version(struct emission *x, struct sheet one, uint64_t owner)
             derived_emit_line(x->m, x->member, &d, line - 1, &b);
         else
             emit_behaviour(x->m, x->member, &b, true);
+        if (d.standing && line == 0)
+            derived_emit_plain_rest(x->m, x->member, &d);
     }
 }
 

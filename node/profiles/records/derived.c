@@ -1,4 +1,5 @@
 #include "derived.h"
+#include "assigning.h"
 #include "order_entries.h"
 #include "reversals.h"
 
@@ -31,17 +32,28 @@ static uint32_t charges_of(const struct standing *s, struct record_values sent)
     return bits;
 }
 
-struct derived derived_of(const struct schema *schema, const struct standing *s,
+/* NULL: the event has no lines. */
+static const struct schema_event *lines_of(const struct schema *schema, const struct standing *s)
+{
+    const struct schema_event *order = s->n_lines ? NULL : schema_event_by_id(schema, s->event);
+    return schema_event_by_id(schema, order ? order->lines : s->line_event);
+}
+
+struct derived derived_of(const struct schema *schema, uint32_t rules, const struct standing *s,
                           struct arena *arena)
 {
     assert(s->best);
-    const struct schema_event *line = schema_event_by_id(schema, s->line_event);
+    const struct schema_event *line = lines_of(schema, s);
     struct derived d = {.standing = s, .sent = sent_fields(s, arena)};
-    if (s->n_lines == 0 || !line || !schema_spread_field(line))
+    if (!line || !schema_spread_field(line))
         return d;
-    decimal_t *shares = arena_must(arena, s->n_lines * sizeof *shares);
-    shares_spread(s->fields, charges_of(s, d.sent), s->lines, s->weights, s->n_lines, shares);
+    const uint32_t charges = s->n_lines > 0 ? charges_of(s, d.sent) : 0;
+    decimal_t *shares = arena_must(arena, (s->n_lines + 1) * sizeof *shares);
+    if (s->n_lines > 0)
+        shares_spread(s->fields, charges, s->lines, s->weights, s->n_lines, shares);
     d.shares = shares;
+    d.adds_up = rules >= RULES_ONE_MODEL;
+    d.rest = d.adds_up ? assigning_complete(s, charges, shares, arena) : 0;
     return d;
 }
 
@@ -51,8 +63,8 @@ bool derived_share(const struct derived *d, size_t line, decimal_t *out)
     if (!d->shares)
         return false;
     *out = d->shares[line];
-    name_id amount = name_id_of(NAME_FIELD, bytes_of_str("amount"));
-    return record_values_find(d->standing->lines[line], amount) != NULL;
+    return *out != 0 || record_values_find(d->standing->lines[line],
+                                           name_id_of(NAME_FIELD, bytes_of_str("amount")));
 }
 
 /* Empty: the order has none. */
@@ -80,6 +92,26 @@ static void emit_carrying(struct machine *m, one_id member, const struct derived
     emit_derived(m, member, e, b, row);
 }
 
+/* Gives a row of the lines `e` the enums that were sent for the whole order. A line's own values
+ * replace them. False: there are none. */
+static bool take_orders_enums(const struct derived *d, const struct schema_event *e,
+                              struct index_event *row)
+{
+    const uint32_t from_lines = d->standing->best->v.from_lines;
+    bool has_any = false;
+    for (size_t k = 0; k < d->sent.n; k++) {
+        const struct record_value *v = &d->sent.items[k];
+        for (size_t i = 0; v->type == FIELD_ENUM && !(from_lines >> k & 1) && i < e->n_fields;
+             i++) {
+            if (e->fields[i].id != v->id || e->fields[i].type != FIELD_ENUM)
+                continue;
+            row->fields[i].text = v->text;
+            row->fields[i].present = has_any = true;
+        }
+    }
+    return has_any;
+}
+
 void derived_emit_line(struct machine *m, one_id member, const struct derived *d, size_t line,
                        const struct behaviour *b)
 {
@@ -92,7 +124,46 @@ void derived_emit_line(struct machine *m, one_id member, const struct derived *d
         row.fields[e->n_fields].present = true;
         row.fields[e->n_fields].sum = share * b->count;
     }
+    if (d->adds_up)
+        (void)take_orders_enums(d, e, &row);
     emit_carrying(m, member, d, e, b, &row);
+}
+
+/* The rest is a row that counts no line. But an order that has a line's enum, such as its category,
+ * and no lines, is its own only line. */
+static void emit_rest(struct machine *m, one_id member, const struct derived *d, int sign)
+{
+    const struct standing *s = d->standing;
+    if (!d->adds_up || (d->rest == 0 && s->n_lines > 0))
+        return;
+    const struct schema_event *e = lines_of(m->o.schema, s);
+    struct index_event row = {0};
+    const bool is_line = take_orders_enums(d, e, &row) && s->n_lines == 0;
+    const struct behaviour b = {.ts = s->ts, .day = s->day, .count = is_line ? sign : 0};
+    row.fields[e->n_fields].present = true;
+    row.fields[e->n_fields].sum = d->rest * sign;
+    if (is_line || d->rest != 0)
+        emit_carrying(m, member, d, e, &b, &row);
+}
+
+void derived_emit_bare_rest(struct machine *m, one_id member, const struct schema_event *lines,
+                            int32_t day, decimal_t money)
+{
+    struct index_event row = {0};
+    row.fields[lines->n_fields].present = true;
+    row.fields[lines->n_fields].sum = money;
+    if (money != 0 && machine_rules(m) >= RULES_ONE_MODEL)
+        emit_derived(m, member, lines, &(struct behaviour){.day = day}, &row);
+}
+
+void derived_emit_plain_rest(struct machine *m, one_id member, const struct derived *d)
+{
+    const struct standing *s = d->standing;
+    const struct record_value *amount =
+        record_values_find(s->fields, name_id_of(NAME_FIELD, bytes_of_str("amount")));
+    if (d->adds_up && amount && amount->type == FIELD_NUMBER)
+        derived_emit_bare_rest(m, member, lines_of(m->o.schema, s), s->day, -amount->number);
+    emit_rest(m, member, d, 1);
 }
 
 static void emit_part(struct machine *m, one_id member, const struct derived *d, struct behaviour b)
@@ -124,9 +195,11 @@ void derived_emit(struct machine *m, one_id member, const struct standing *s, in
 {
     if (!member || !m->o.emit || !s->best)
         return;
-    struct derived d = derived_of(m->o.schema, s, &m->scratch);
-    if (s->state == STANDING_STANDS)
+    struct derived d = derived_of(m->o.schema, machine_rules(m), s, &m->scratch);
+    if (s->state == STANDING_STANDS) {
         emit_part(m, member, &d, standing_behaviour(s, 0, sign));
+        emit_rest(m, member, &d, sign);
+    }
     for (size_t i = 0; s->state == STANDING_STANDS && i < s->n_lines; i++) {
         struct behaviour b = standing_behaviour(s, i + 1, sign);
         derived_emit_line(m, member, &d, i, &b);
@@ -148,6 +221,8 @@ bool derived_is_same(struct machine *m, const struct standing *a, const struct s
     if (!a->best || !b->best) /* one has no rows, so neither has */
         return true;
     return bytes_equal(a->best->v.fields, b->best->v.fields) &&
+           bytes_equal(a->best->v.lines, b->best->v.lines) &&
+           a->best->v.from_lines == b->best->v.from_lines &&
            bytes_equal(weights_of(a), weights_of(b)) && a->best->v.charges == b->best->v.charges &&
            order_entries_are_equal(order_entries_of(a, &m->scratch),
                                    order_entries_of(b, &m->scratch));

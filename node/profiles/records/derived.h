@@ -18,16 +18,24 @@ struct derived {
     const struct standing *standing;
     struct record_values sent; /* the order's fields before any refund */
     const decimal_t *shares;   /* by line; NULL: the event has no `spread` */
+    bool adds_up;              /* the shares and `rest` are the order's amount */
+    decimal_t rest;            /* what no line gets */
 };
 
 /* `s` has a best version. The result borrows it, and lives in `arena`. */
-struct derived derived_of(const struct schema *schema, const struct standing *s,
+struct derived derived_of(const struct schema *schema, uint32_t rules, const struct standing *s,
                           struct arena *arena);
-/* False: there is no `spread`, or the line (from 0) has no amount. */
+/* False: there is no `spread`, or the line (from 0) has neither an amount nor a share. */
 bool derived_share(const struct derived *d, size_t line, decimal_t *out);
 /* Emits `b`, which is that line, with its derived fields. */
 void derived_emit_line(struct machine *m, one_id member, const struct derived *d, size_t line,
                        const struct behaviour *b);
+/* For an order without a key that has a sheet. Its own row has left all its amount to no line, and
+ * this corrects that. */
+void derived_emit_plain_rest(struct machine *m, one_id member, const struct derived *d);
+/* Emits money that belongs to no line and has no known order. `lines` has a `spread`. */
+void derived_emit_bare_rest(struct machine *m, one_id member, const struct schema_event *lines,
+                            int32_t day, decimal_t money);
 /* Emits all rows of a record. `sign` is 1, or -1 to take them back. */
 void derived_emit(struct machine *m, one_id member, const struct standing *s, int sign);
 /* For standings that count the same: are their derived rows sure to be the same too? */

@@ -84,7 +84,7 @@ static void name_lines(const struct schema *schema, const struct standing *s, st
     for (size_t i = 0; i < s->n_lines; i++)
         out->lines[i] = name_fields(of_lines, bytes_of(NULL, 0), s->lines[i], arena);
     if (of_lines->is_deriving && schema_spread_field(of_lines))
-        name_shares(schema_spread_field(of_lines), derived_of(schema, s, arena), out);
+        name_shares(schema_spread_field(of_lines), derived_of(schema, RULES_NEWEST, s, arena), out);
 }
 
 /* --- coupons --- */

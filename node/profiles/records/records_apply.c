@@ -74,15 +74,16 @@ void records_add_facts(struct machine *m, const struct record_message *r, struct
 bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct fragment *f,
                        const struct record_message *r, bool has_sheet, struct buf *cells)
 {
-    if (r->version.lines.len == 0)
+    if (r->version.lines.len == 0 && !(has_sheet && m->o.schema->has_paid_key))
         return true;
     struct standing s = standing_of_plain(m, r);
-    struct behaviour *lines = arena_must(&m->scratch, s.n_lines * sizeof *lines);
+    struct behaviour *lines = arena_must(&m->scratch, (s.n_lines + 1) * sizeof *lines);
     for (size_t i = 0; i < s.n_lines; i++)
         lines[i] = standing_behaviour(&s, i + 1, 1);
-    bool is_whole = behaviour_add(m, handle, f, lines, s.n_lines);
+    bool is_whole = s.n_lines == 0 || behaviour_add(m, handle, f, lines, s.n_lines);
     if (has_sheet && derived_applies(m->o.schema, s.event)) {
-        struct derived d = derived_of(m->o.schema, &s, &m->scratch);
+        struct derived d = derived_of(m->o.schema, machine_rules(m), &s, &m->scratch);
+        derived_emit_plain_rest(m, member, &d);
         for (size_t i = 0; i < s.n_lines; i++)
             derived_emit_line(m, member, &d, i, &lines[i]);
     } else {

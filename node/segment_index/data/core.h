@@ -79,6 +79,7 @@ struct core {
     bool has_measures;      /* the rules are RULES_MEASURES or newer */
     bool has_programme;     /* likewise RULES_PROGRAMME */
     bool has_tables;        /* likewise RULES_TABLES */
+    bool has_rests;         /* likewise RULES_ONE_MODEL: lines add up to their orders */
     bool may_sweep;         /* an event may have a step of metric_sweep_step left */
     uint32_t refilled;      /* the ordinals below it are done */
     struct remembered *remembered;

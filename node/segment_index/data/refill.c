@@ -133,13 +133,22 @@ void refill_switch_measures(struct core *c)
         core_expire(c, c->today);
 }
 
-void refill_switch_tables(struct core *c)
+static bool has_carried_fields(const struct event_index *e)
+{
+    return metric_may_part(&e->metric);
+}
+
+static bool has_shares(const struct event_index *e)
+{
+    return schema_spread_field(e->schema) != NULL;
+}
+
+static void refill_some_events(struct core *c, bool (*is_wanted)(const struct event_index *))
 {
     const bool is_empty = c->ids.next == 0;
     bool has_any = false;
-    c->has_tables = !c->has_tables;
     for (struct event_index *e = c->events; e < c->events + c->schema->n_events; e++) {
-        if (!metric_may_part(&e->metric))
+        if (!is_wanted(e))
             continue;
         empty_event(c, e, e->schema);
         e->is_refilling = !is_empty;
@@ -152,6 +161,18 @@ void refill_switch_tables(struct core *c)
     watches_switch_schema(c);
     if (c->today != 0)
         core_expire(c, c->today);
+}
+
+void refill_switch_tables(struct core *c)
+{
+    c->has_tables = !c->has_tables;
+    refill_some_events(c, has_carried_fields);
+}
+
+void refill_switch_rests(struct core *c)
+{
+    c->has_rests = !c->has_rests;
+    refill_some_events(c, has_shares);
 }
 
 /* NULL: it is no change of an event. */

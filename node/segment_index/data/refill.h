@@ -18,6 +18,8 @@ void refill_switch_measures(struct core *c);
 /* Flips `has_tables`, and empties the events whose rows then have another form: lines with carried
  * fields. */
 void refill_switch_tables(struct core *c);
+/* Flips `has_rests`, and empties the lines that have shares. */
+void refill_switch_rests(struct core *c);
 /* Is it a change of a trait or event that was emptied? */
 bool refill_covers(const struct core *c, const struct index_op *op);
 /* Is this part of a whole profile wanted? */

@@ -31,6 +31,8 @@ uint64_t file_schema_digest(const struct core *c)
         }
         if (c->events[i].metric.combos[METRIC_CARRIED].width > 0)
             buf_put_u8(&b, c->events[i].metric.combos[METRIC_CARRIED].width);
+        if (c->has_rests && schema_spread_field(e))
+            buf_put_u8(&b, RULES_ONE_MODEL);
     }
     for (size_t i = 0; i < s->n_consents; i++)
         buf_put_u32(&b, s->consents[i].id);

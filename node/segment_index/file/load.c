@@ -573,6 +573,7 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
         return error_set(err, ERR_INVALID, "cannot load: the index is not empty");
     core_init(&fresh, ix->core.schema, ix->core.has_measures);
     fresh.has_programme = ix->core.has_programme;
+    fresh.has_rests = ix->core.has_rests;
     fresh.tables = lookup_retain(ix->core.tables);
     if (ix->core.has_tables)
         refill_switch_tables(&fresh);

@@ -52,12 +52,16 @@ static uint32_t group_of_row(struct event_groups *g, struct event_row row)
 {
     const struct report *r = g->keys.report;
     struct report_label *labels = event_groups_labels(g, g->n + 1);
+    const bool is_walk_in =
+        g->keys.walk_in && event_keys_evaluate(&g->keys, g->keys.walk_in, row).above;
     g->n_evaluated++;
     for (size_t k = 0; k < r->n_keys; k++) {
         const struct event_term *t = g->keys.terms[k];
         labels[k] = g->last && t->input.kind == EVENT_INPUT_DAY
                         ? event_groups_labels(g, g->last)[k]
                         : label_of(&r->keys[k], event_keys_evaluate(&g->keys, t, row));
+        if (is_walk_in && g->keys.reads_member[k])
+            labels[k] = (struct report_label){.is_absent = true, .number = REPORT_OF_WALK_INS};
     }
     size_t at = report_labels_hash(labels, r->n_keys) % SLOTS;
     while (g->slots[at] &&
@@ -410,6 +414,8 @@ enum error_code event_groups_init(struct event_groups *g, const struct core *c,
         if (!add_parts(g, g->keys.terms[k], &r->keys[k]))
             return event_keys_refuse_parts(err);
     }
+    if (g->keys.walk_in && !add_parts(g, g->keys.walk_in, NULL))
+        return event_keys_refuse_parts(err);
     g->slots = allocate(g, SLOTS);
     g->labels = arena_alloc(g->keys.arena,
                             ((report_groups_max(r) + 2) * r->n_keys + 1) * sizeof *g->labels);

@@ -94,6 +94,8 @@ static bool add_operand(struct event_term *t, const struct event_term *operand)
 static const struct event_term *term_of_member(struct event_keys *k, const struct measure *m)
 {
     uint8_t i = 0;
+    k->n_member_terms++;
+    k->names_walk_in |= m == &WALK_IN;
     while (i < k->n_measures && !measure_equal(k->measures[i], m))
         i++;
     if (i == k->n_measures && k->n_measures++ < EVENT_PARTS_MAX) {
@@ -201,7 +203,9 @@ static const struct event_term *term_of_measure(struct event_keys *k, const stru
 static bool compile_key(struct event_keys *k, size_t i)
 {
     const struct report_key *key = &k->report->keys[i];
+    const uint32_t before = k->n_member_terms;
     const struct event_term *t = k->terms[i] = term_of_measure(k, key->measure);
+    k->reads_member[i] = k->n_member_terms > before;
     const struct measure *m = rowless_join(key);
     if (!t || !m)
         return t != NULL;
@@ -226,6 +230,8 @@ enum error_code event_keys_compile(struct event_keys *k, const struct core *c,
     }
     if (k->n_measures == 0)
         return ERR_OK;
+    if (k->report->has_walk_ins && !k->names_walk_in && !(k->walk_in = term_of_member(k, &WALK_IN)))
+        return event_keys_refuse_parts(err);
     return formulas_compile(c, q, k->measures, k->n_measures, k->arena, &k->formulas, err);
 }
 

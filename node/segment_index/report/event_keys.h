@@ -53,7 +53,12 @@ struct event_keys {
     struct table_versions tables;
     const struct event_term *day; /* EVENT.day, which all its uses share */
     uint32_t n_terms;             /* in all keys */
-    bool lacks_field;             /* the index has another schema than the report */
+    /* Tells a walk-in, if a key reads the member and none is `walk_in`; else NULL. */
+    const struct event_term *walk_in;
+    bool reads_member[REPORT_KEYS_MAX];
+    bool names_walk_in;
+    uint32_t n_member_terms;
+    bool lacks_field; /* the index has another schema than the report */
     /* The different measures of the member. */
     const struct measure *measures[EVENT_PARTS_MAX];
     struct values *values[EVENT_PARTS_MAX]; /* of the present chunk */

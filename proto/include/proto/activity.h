@@ -45,7 +45,9 @@ struct activity_day {
     struct buf channels;
 };
 
-void activity_day_merge(struct activity_day *d, const Oneid__V1__ActivityDay *from);
+/* Adds `from`. `keeps` may change each import, such as to 0, or drop its figures. */
+void activity_day_sift(struct activity_day *d, const Oneid__V1__ActivityDay *from,
+                       bool (*keeps)(const void *ctx, uint32_t *import), const void *ctx);
 /* Appends an ActivityList with this day, and empties `d`. */
 void activity_day_take(struct activity_day *d, struct buf *out);
 
@@ -61,9 +63,15 @@ struct activity_ledger {
     size_t next;   /* the place at which the next report begins */
 };
 
-/* A day after `today` counts as today, and one beyond ACTIVITY_DAYS does not count. */
-void activity_note(struct activity_ledger *l, int32_t today, int32_t day, struct bytes channel,
-                   struct activity_figures f);
+/* A day after `today` counts as today, and one beyond ACTIVITY_DAYS does not count. The
+ * figures go with an undo of `import`, which may be 0. */
+void activity_note_import(struct activity_ledger *l, int32_t today, int32_t day,
+                          struct bytes channel, uint32_t import, struct activity_figures f);
+static inline void activity_note(struct activity_ledger *l, int32_t today, int32_t day,
+                                 struct bytes channel, struct activity_figures f)
+{
+    activity_note_import(l, today, day, channel, 0, f);
+}
 /* Moves as many days as one report takes to `out`, a packed ActivityList. The days take turns. */
 void activity_seal(struct activity_ledger *l, struct buf *out);
 void activity_ledger_free(struct activity_ledger *l);

@@ -128,13 +128,13 @@ class OneidRetail(OneidCopies):
         for kind in KINDS:
             self.cluster.ctl("coupon", "define", kind, f"{data.folder}/{kind}.yml")
 
-    def _cents(self, event: str, field: str, *options: str) -> int:
-        """The sum of the group with the greatest key."""
-        report = self.cluster.json("report", "true", "--of", event, "--measure", f"sum({event}.{field})", *options)
+    def _cents(self, event: str, field: str, *options: str, who: str = "not false") -> int:
+        """The sum of the group with the greatest key. Only the condition `true` includes walk-ins."""
+        report = self.cluster.json("report", who, "--of", event, "--measure", f"sum({event}.{field})", *options)
         return int(round(100 * max(report["rows"], default=[0])[-1]))
 
     def totals(self) -> Any:
-        return {**super().totals(), "walk_ins": self._cents("order", "amount", "--walk-ins", "--by", "walk_in"),
+        return {**super().totals(), "walk_ins": self._cents("order", "amount", "--by", "walk_in", who="true"),
                 "brand_paid": self._cents("order.line", "paid", "--where", f"sku.brand = {BRAND}"),
                 "region_refunds": -self._cents("order.entry", "amount", "--where",
                                                f"kind = refund and shop.region = {REGION}")}

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './load.mjs';
 
-const { addRule, chooseBasis, draftOf, isUnfinished, removeCard, removeLevel, replaceRule, setOf, testsOf,
+const { addRule, chooseBasis, draftOf, isUnfinished, newRanking, removeCard, removeLevel, replaceRule, setOf, testsOf,
   textOfTest } = await load(['pages/programme/draft', 'pages/programme/where']);
 
 const RULE = { counter: 'points', from: '2026-01-01', of: 'amount', rate: 1, later_key: 7 };
@@ -18,8 +18,8 @@ function workOf(earn, order = ORDER) {
 
 const sent = (work) => JSON.parse(JSON.stringify(setOf(work)));
 
-function replaced(old, next) {
-  const work = workOf([old]);
+function replaced(old, next, unused = []) {
+  const work = { ...workOf([old]), unused };
   replaceRule(work, 'order', old, next && { ...old, ...next });
   return sent(work).events.order.earn;
 }
@@ -35,6 +35,26 @@ test('a new last day, or a rule that has not begun, needs no successor', () => {
   assert.deepEqual(replaced(RULE, { until: '2027-05-01' }), [{ ...RULE, until: '2027-05-01' }]);
   assert.deepEqual(replaced(later, { rate: 2 }), [{ ...later, rate: 2 }]);
   assert.deepEqual(replaced(later), []);
+});
+
+test('without stored orders, a changed rule replaces the one in force', () => {
+  assert.deepEqual(replaced(RULE, { rate: 0.1 }, ['order']), [{ ...RULE, rate: 0.1 }]);
+  assert.deepEqual(replaced(RULE, undefined, ['order']), []);
+});
+
+test('a chosen first day moves a rule in force, or begins its successor', () => {
+  const next = { rate: 2, from: '2027-03-01' };
+  assert.deepEqual(replaced(RULE, { from: '2026-12-01' }), [{ ...RULE, from: '2026-12-01' }]);
+  assert.deepEqual(replaced(RULE, next), [{ ...RULE, until: '2027-02-28' }, { ...RULE, ...next }]);
+  assert.deepEqual(replaced(RULE, { rate: 2, from: '2025-01-01' }), [{ ...RULE, rate: 2, from: '2025-01-01' }]);
+});
+
+test('only thresholds that pass each other change the ranking', () => {
+  const work = workOf([RULE]);
+  Object.assign(work.draft.levels.steps, { gold: 2000, bronze: 1 });
+  assert.equal(newRanking(work), undefined);
+  work.draft.levels.steps.gold = 500;
+  assert.deepEqual(newRanking(work), ['bronze', 'gold', 'silver']);
 });
 
 test('a rule that began and ended today can be deleted', () => {

@@ -16,7 +16,8 @@ Object.assign(globalThis, {
   matchMedia: () => ({}),
   fetch: async (_, { body }) => new Response(JSON.stringify(answerOf(JSON.parse(body)))),
 });
-const { ApiError, forgetNames, groupNamer, noteTables, readGrouped, valueName, withCodes, withNames } = await load([
+const { ApiError, dimensionsOf, forgetNames, groupNamer, nameOf, noteTables, readGrouped, valueName, withCodes,
+  withNames } = await load([
   'core/api',
   'core/tables',
   'core/words',
@@ -72,4 +73,27 @@ test('a range without orders has no groups, however many its base has', async ()
   const reader = { rows, series: async () => ({ rows: [], groups: 0 }) };
   const { groups } = await readGrouped({ ...q, figure: 0 }, [{ from: '2026-01-01', to: '2026-01-31' }], reader);
   assert.deepEqual([groups, asked], [[], ['', by.text]]);
+});
+
+test('a grouping says whose field it is, and a category is that of each line', () => {
+  begin();
+  const enums = (...names) => names.map((name) => ({ name, type: 'enum' }));
+  const order = { name: 'order', fields: enums('category', 'shop'), lines: enums('category'), carry: ['shop'] };
+  const catalogue = { schema: { ...schema, traits: enums('store', 'city') }, traits: [] };
+  const labels = (all) => Object.fromEntries(all.map(({ text, label }) => [text, label]));
+  const all = dimensionsOf(catalogue, { ...order, spread: 'paid' });
+  assert.deepEqual(['order.category', 'order.line.category', 'store', 'city'].map((text) => labels(all)[text]),
+    [undefined, '商品品类', '会员所属门店', '会员城市']);
+  assert.equal(nameOf(catalogue, all.find(({ replaces }) => replaces === 'order.category'), { value: null }), '（未分配）');
+  assert.equal(labels(dimensionsOf(catalogue, order))['order.category'], '订单主要品类');
+});
+
+test('walk-ins have their own row, also if they are not among the greatest groups', async () => {
+  const order = { name: 'order', fields: [], lines: [], counted: true };
+  const q = { expr: 'true', order, rows: 'order', where: [], days: { from: '2026-02-01', to: '2026-02-28' } };
+  const answers = { '': [[16, 15]], 'city = "a"': [[1, 10, 10], [0, 5, 5], ['(walk-ins)', 1, 0]] };
+  const reader = { rows: async ({ by }) => answers[by], figures: async () => ({ rows: [['a', 10, 10]], groups: 4 }) };
+  const { groups } = await readGrouped({ ...q, by: { kind: 'member', text: 'city' }, figure: 0, most: 1 }, [], reader);
+  assert.deepEqual(groups.map(({ key, values }) => [key.value ?? key, values[0]]),
+    [['a', 10], ['others', 5], ['(walk-ins)', 1]]);
 });

@@ -162,7 +162,11 @@ static void follow_rules(struct world *w, unsigned shard, uint32_t was)
 {
     struct index *ix = w->indexes[shard];
     struct machine *m = w->machines[shard];
-    if (was < RULES_MEASURES && machine_rules(m) >= RULES_MEASURES)
+    const bool gets_rests =
+        was < RULES_ONE_MODEL && machine_rules(m) >= RULES_ONE_MODEL && w->schema->has_paid_key;
+    if (gets_rests && was >= RULES_MEASURES)
+        was = RULES_ONE_MODEL - 1;
+    if (gets_rests || (was < RULES_MEASURES && machine_rules(m) >= RULES_MEASURES))
         assert_true(index_switch_rules(ix, was) && index_switch_rules(ix, machine_rules(m)) &&
                     (w->steps_refill || index_refill(ix, UINT32_MAX, emit_member, m)));
 }

@@ -8,6 +8,7 @@
 #include <cluster/schema_version.h>
 #include <proto/doubt.h>
 #include <proto/shares.h>
+#include <segment/catalogue.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -40,8 +41,8 @@ static const char YAML[] =
     "security: none\n"
     "replicas: 1\n"
     "nodes: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}]\n"
-    "routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}]\n" SCHEMA(
-        "key: no, spread: paid, carry: [shop, category], entries: true, " EARN);
+    "routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}]\n" SCHEMA_WITH(
+        ", price: money", "key: no, spread: paid, carry: [shop, category], entries: true, " EARN);
 
 static int setup(void **state)
 {
@@ -189,7 +190,7 @@ static void test_a_refunded_line_leaves_the_other_shares(void **state)
     SEND("1 | no=B amount=100 currency=USD | sku=X amount=50 | sku=Y amount=50 | sku=Z amount=50");
     SEND("1 | no=B refund=R | sku=X amount=33.33");
     assert_paid("X", "0");
-    assert_one("sum(order.line.paid) + 12 = sum(order.amount)");
+    assert_one("sum(order.line.paid where sku != \"\") + 12 = sum(order.amount)");
 }
 
 static void test_late_and_kept_lines_earn(void **state)
@@ -233,6 +234,68 @@ static void test_orders_without_a_key_are_covered(void **state)
     SEND("1 id=b | shop=north amount=30 | sku=X amount=40");
     assert_paid("X", "40");
     assert_one("sum(order.entry.amount where shop = \"north\" and kind = \"sale\") = 330");
+    assert_one("sum(order.line.paid) = 330");
+    world_check(w);
+}
+
+static void test_what_was_paid_reaches_the_lines(void **state)
+{
+    struct world *w = *state;
+    SEND("1 | no=A amount=131 shipping=12 | sku=A qty=2");
+    SEND("1 | no=B amount=100 | sku=B amount=60 | sku=C");
+    SEND("1 | no=C amount=100 | sku=D qty=2 price=30 | sku=E price=20");
+    SEND("1 | no=D amount=450 | sku=F amount=200 | sku=G amount=200");
+    SEND("1 | no=E amount=-90 | sku=H qty=-1");
+    SEND("1 id=plain | amount=70 | sku=I");
+    assert_paid("A", "119");
+    assert_paid("C", "40");
+    assert_paid("D", "75");
+    assert_paid("F", "225");
+    assert_paid("H", "-90");
+    assert_paid("I", "70");
+    SEND("1 | no=C refund=R amount=37.5 | sku=D qty=1");
+    assert_paid("E", "25");
+    assert_one("sum(order.line.paid) = sum(order.amount) and count(order.line) = 9");
+    world_check(w);
+}
+
+static void test_money_that_fits_no_line_is_a_rest(void **state)
+{
+    struct world *w = *state;
+    SEND("1 | no=A shop=north amount=100 | sku=A qty=1 | sku=B qty=3");
+    SEND("1 | no=B shop=north amount=30");
+    SEND("1 id=plain | shop=north amount=5");
+    SEND("1 | no=C shop=south amount=400 | sku=C qty=1 amount=200 | sku=D qty=1 amount=200");
+    SEND("1 | no=C refund=R amount=150 | sku=C qty=1");
+    assert_paid("B", "0");
+    assert_paid("D", "200");
+    assert_one("sum(order.line.paid where shop = \"north\") = 135 and count(order.line) = 3");
+    assert_one("sum(order.line.paid) = sum(order.amount)");
+    world_check(w);
+    SEND("1 | no=A void=true");
+    SEND("1 | no=D category=food amount=7");
+    SEND("1 | no=E category=food amount=20 | sku=E | sku=F category=toys amount=9");
+    assert_one("sum(order.line.paid where category = \"food\") = 18");
+    assert_one("count(order.line where category = \"food\") = 2");
+    assert_one("sum(order.line.paid) = sum(order.amount)");
+    world_check(w);
+}
+
+static void test_the_switch_gives_stored_lines_their_money(void **state)
+{
+    assert_int_equal(records_setup_from(state, YAML, RULES_ONE_MODEL - 1), 0);
+    struct world *w = *state;
+    SEND("1 | no=A amount=100 | sku=A qty=1");
+    assert_paid("A", "0");
+    struct command c = {.type = COMMAND_RULES,
+                        .rules = RULES_ONE_MODEL,
+                        .catalogue = machine_catalogue(w->machines[0])->version};
+    c = (struct command){.type = COMMAND_SEGMENT_SYNC, .content = world_run_at(w, 0, &c).content};
+    for (unsigned i = 1; i < WORLD_SHARDS; i++)
+        assert_int_equal(world_run_at(w, i, &c).status, REPLY_OK);
+    assert_paid("A", "100");
+    SEND("1 | no=A refund=R amount=40");
+    assert_one("sum(order.line.paid) = 60");
     world_check(w);
 }
 
@@ -397,7 +460,7 @@ static void assert_sound(struct world *w)
         count(w, "sum(order.entry.amount) != sum(order.amount) or "
                  "sum(order.entry.amount where shop = \"s0\") != sum(order.amount where shop = "
                  "\"s0\") or "
-                 "sum(order.line.paid) > least(sum(order.amount), sum(order.line.amount))"),
+                 "sum(order.line.paid) != sum(order.amount)"),
         0);
     world_check(w);
 }
@@ -456,6 +519,9 @@ int main(void)
         TEST(test_late_and_kept_lines_earn),
         TEST(test_coupons_return_receipts_and_currencies),
         TEST(test_orders_without_a_key_are_covered),
+        TEST(test_what_was_paid_reaches_the_lines),
+        TEST(test_money_that_fits_no_line_is_a_rest),
+        cmocka_unit_test_teardown(test_the_switch_gives_stored_lines_their_money, world_teardown),
         TEST(test_a_void_order_follows_its_shop_and_day),
         TEST(test_a_removed_order_leaves_no_void_no_refund_and_no_entry),
         TEST(test_a_removal_loses_to_a_later_row_in_any_order),

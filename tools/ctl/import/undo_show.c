@@ -195,12 +195,12 @@ static void show_campaigns(FILE *out, const struct imports_campaigns *c)
 void undo_show_preview(FILE *out, const struct oneid_undo_preview *p,
                        const struct imports_campaigns *campaigns)
 {
-    if (p->people == 0 && p->identities + p->n_amounts == 0) { /* walk-ins are no people */
+    if (p->people == 0 && p->identities + p->n_amounts + p->changed_orders == 0) { /* or walk-ins */
         (void)fputs("Nobody has anything of it.\n", out);
         return;
     }
     uint64_t n_changes = p->people_gone + p->people_parted + p->people_changed + p->identities +
-                         p->links + p->n_amounts + p->lost_withdrawals;
+                         p->links + p->n_amounts + p->lost_withdrawals + p->changed_orders;
     (void)fprintf(out, "People who have something of it: %" PRIu64 ". The undo changes%s\n",
                   p->people, n_changes > 0 ? ":" : " none of their data.");
     if (p->people_parted > 0)
@@ -215,6 +215,8 @@ void undo_show_preview(FILE *out, const struct oneid_undo_preview *p,
                "; import it again if it was true");
     show_count(out, "identities removed", p->identities, "");
     show_count(out, "links removed", p->links, "");
+    show_count(out, "orders that get their earlier lines, fields or time back", p->changed_orders,
+               "");
     show_amounts(out, p);
     show_copies(out, p);
     show_mismatched_coupons(out, p);

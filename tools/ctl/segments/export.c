@@ -353,8 +353,8 @@ static void export_events(struct export *x, const struct cluster_config *config)
         complain("%s%s", x->is_misused ? "--" : "", err.msg);
     } else {
         if (x->o->history && config->schema.has_walk_ins)
-            complain("note: an export has only members' events; 'oneidctl report true --of %s "
-                     "--walk-ins' also adds up those of walk-ins",
+            complain("note: an export has only members' events; 'oneidctl report true --of %s' "
+                     "also adds up those of walk-ins",
                      x->o->history);
         drive(x, e);
     }

@@ -221,8 +221,7 @@ static const struct command_option REPORT_OPTIONS[] = {
     OPTION_ONCE("where", "COND", where,
                 "with --of: only such events, as in 'shop = a and amount > 100'"),
     OPTION_FLAG("walk-ins", walk_ins,
-                "with --of and the EXPR true: add the events of walk-ins; the key\n"
-                "walk_in tells them from the members'"),
+                "fail unless walk-ins count, as they do with --of and the EXPR true"),
     OPTION_ONCE("sort", "COLUMN", sort, "as it is written, or its number; the greatest come first"),
     OPTION_FLAG("ascending", ascending, "the least come first"),
     OPTION_LIMIT("at most N rows (default: all)"),

@@ -53,7 +53,7 @@ static void write_cell(FILE *out, const struct oneid_value *v, size_t decimals)
         for (size_t at = v->text.len; decimals && at <= point + decimals; at++)
             (void)fputc(at == point ? '.' : '0', out);
     } else if (v->type == ONEID_NULL) {
-        (void)fputs("(none)", out);
+        show_text(out, v->text.len ? v->text : oneid_str_of("(none)"));
     } else {
         show_value(out, v);
     }

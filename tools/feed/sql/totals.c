@@ -253,7 +253,8 @@ static enum error_code ask_oneid(struct sql_totals *t, const struct query *leade
         (void)snprintf(measures, sizeof measures, "count, sum(%s.amount)", p->event);
     for (const struct query *q = t->queries; q < t->queries + FEED_QUERIES_MAX; q++)
         query.walk_ins |= covers(leader, q) && q->plan.has_walk_ins;
-    struct oneid_result *r = oneid_wait(oneid_report(t->client, "true", &query, REPORT_MS));
+    const char *who = query.walk_ins ? "true" : "not false"; /* only "true" includes walk-ins */
+    struct oneid_result *r = oneid_wait(oneid_report(t->client, who, &query, REPORT_MS));
     memset(out, 0, TOTALS_MONTHS * sizeof *out);
     enum error_code rc = take_report(r, days, out, err);
     oneid_result_free(r);

@@ -172,6 +172,8 @@ void imports_emit_preview(struct emit *e, const char *key, const struct oneid_un
         emit_integer(e, "points", p->gift_points);
         emit_end(e);
     }
+    if (p->changed_orders > 0)
+        emit_unsigned(e, "changed_orders", p->changed_orders);
     if (p->with_exits > 0)
         emit_unsigned(e, "exits", p->with_exits);
     emit_campaigns(e, campaigns);

@@ -299,6 +299,12 @@ static void take_key(struct guess *g, const struct schema_table *t)
     struct column key = place_of(t, 0);
     struct proposal *name = guess_with_role(g, COLUMN_NAME, NULL);
     struct proposal *known = find_known_key(g, t, g->past.used);
+    if (!known && name && !g->is_export && count_among(g, name, g->past.used) > 0) {
+        guess_join(g, (struct join){"name as key", {name}, key});
+        name->note = CODED(table_name_in_use,
+                           "the stored orders have these names, so the name is the key too");
+        return;
+    }
     known = known ? known : find_known_key(g, t, g->past.listed);
     if (known)
         known->column = key;

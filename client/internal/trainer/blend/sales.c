@@ -217,7 +217,7 @@ static enum error_code count_sold(struct sales *s, const struct month *m, int32_
     struct oneid_result *r = NULL;
     for (size_t i = 0; i < 2 && !r && from <= m->day + 1 - MONTH_DAYS; i++) {
         q.measures = q.sort = i == 0 ? "people" : "count";
-        if (ask_report(s, "true", &q, stage, &r, err) != ERR_OK)
+        if (ask_report(s, "not false", &q, stage, &r, err) != ERR_OK) /* "true" has walk-ins */
             return err->code;
     }
     const struct oneid_table *table = r ? oneid_result_table(r) : NULL;

@@ -607,7 +607,7 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
         """Groups members and computes measures (docs/reference/reports.md). A partial answer raises UNAVAILABLE.
 
         With `of`, such as "order", it groups their events: those in the window `during` that match `where`.
-        `walk_ins` adds the events of walk-ins, and needs the expression "true".
+        The events of walk-ins count if `expr` is "true"; `walk_ins` refuses a report in which they would not.
         """
         a = _Arguments()
         query = a.sized("report_query", by=a.name(joined(by)), measures=a.name(joined(measure)), sort=a.name(sort),

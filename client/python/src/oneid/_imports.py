@@ -26,6 +26,7 @@ class UndoPreview(TypedDict):
     people_gone: int
     people_parted: int
     people_changed: int
+    changed_orders: int
     identities: int
     links: int
     events: dict[str, int]
@@ -73,6 +74,7 @@ def preview_of(result: Any) -> UndoPreview:
             "events": {_name(a.event): a.amount for a in amounts if a.event and not a.field},
             "sums": {f"{_name(a.event)}.{_name(a.field)}": a.amount / 1e6 for a in amounts if a.field},
             "counters": {_name(a.counter): a.amount for a in amounts if a.counter},
+            "changed_orders": p.changed_orders,
             "copies": p.copies, "copying_imports": [p.copying_imports[i] for i in range(p.n_copying_imports)],
             "with_spends": p.with_spends, "with_refused_links": p.with_refused_links,
             "with_operators": p.with_operators, "with_writes": p.with_writes, "with_limits": p.with_limits,

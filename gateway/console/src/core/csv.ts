@@ -22,9 +22,10 @@ export async function withHeads(file: Blob, heads: string[]): Promise<Blob> {
 
 export type Sheet = (string | number | null | undefined)[][];
 
-/** Excel would take the shop 1-2 for a date, and 1.10 for 1.1. Real dates, months and numbers stay plain. */
+/** Excel would take the shop 1-2 for a date, 1.10 for 1.1, and 007 for 7. Real dates, months and numbers stay plain. */
 function cellOf(cell: Sheet[0][0]): Sheet[0][0] {
   if (typeof cell !== 'string') return cell;
+  if (/^0\d+$|^\d{12,}$/.test(cell)) return excelText(cell);
   const isMisread = /^\d+[-./:,%e年月][-./:,%e年月日\d]*$/i.test(cell) && String(Number(cell)) !== cell;
   return isMisread && !/^\d{4}-\d\d$/.test(cell) ? excelText(cell) : csvText(cell);
 }

@@ -14,9 +14,14 @@ export const salesWords = texts({
   quantity: ['Quantity', '销量'],
   new: ['New buyers', '新客'],
   returning: ['Returning buyers', '老客'],
+  walkIns: ['Walk-ins', '散客'],
+  unassigned: ['(not assigned)', '（未分配）'],
   newness: ['New and returning buyers', '新老客'],
   currency: [(name: string) => `Amounts are in ${name}.`, (name: string) => `金额单位：${name.replace('CNY', '元')}。`],
 });
+
+/** The value that a key of the member has in the rows of walk-ins. */
+export const WALK_INS = '(walk-ins)';
 
 export interface SalesFigure {
   name: 'revenue' | 'orders' | 'buyers' | 'average' | 'lines' | 'quantity';

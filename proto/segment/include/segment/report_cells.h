@@ -23,6 +23,8 @@ struct report_label {
     int64_t number;
     struct bytes text;
 };
+/* The `number` of an absent label whose key reads the member, in a group of walk-ins. */
+enum { REPORT_OF_WALK_INS = 1 };
 
 /* By the first label that differs; an absent one is the greatest. */
 int report_labels_compare(const struct report_label *a, const struct report_label *b, size_t n);

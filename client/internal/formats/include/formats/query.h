@@ -46,6 +46,9 @@ enum error_code query_take_text(struct query *q, const char *name, const char *t
 /* An empty body has no parameters, and null is an absent one. */
 enum error_code query_take_json(struct query *q, struct bytes body, struct error *err);
 
+/* Tells a flag that is false from one that is absent. */
+bool query_is_given(const struct query *q, const char *name);
+
 /* Reads the `text` of the parameter `name`: a JSON array of a table's keys, or keys with commas
  * between them. `*out` lives in the arena, and is NULL only if `text` is. ERR_INVALID. */
 enum error_code query_keys(struct arena *arena, const char *name, const char *text,

@@ -61,8 +61,12 @@ struct lookup_load {
     struct tally keys; /* for each: its first line, and below that a hash of its row */
     uint64_t hash;     /* of all rows */
     struct lookup_batch batch;
-    const struct csv_lookup *overflow; /* the row that the batch had no room for; may be NULL */
-    uint64_t overflow_line;
+    struct tally names; /* that stored orders have in place of a key: the rows with each */
+    /* The row of the present line, and its twin under its name. NULL: the batch has it, or none. */
+    const Oneid__V1__TableRow *waiting[2];
+    uint64_t waiting_line;
+    Oneid__V1__TableRow twin;
+    Oneid__V1__TableCell *twin_cells[TABLE_COLUMNS_MAX + 1];
     bool has_read_all;
     uint32_t written; /* batches */
     bool is_staged;   /* the cluster has set them aside */

@@ -371,7 +371,7 @@ export const EXPRESSIONS = {
   note_or_ever: '，或用“ever”统计全部时间的次数、合计或平均值',
   note_own_date: '“$1”的指标从各人自己的日期算起；该日期早于最近 $2 天（$3）时没有值',
   note_paid_field: '$1.amount 未扣除整单优惠；实付金额见字段 $2',
-  note_needs_spread: '$1.amount 未扣除整单优惠；如需实付金额，请在数据模型中为该事件添加 spread: paid',
+  note_needs_spread: '按商品统计的金额未扣除整单优惠；如需实付金额，可请管理员在数据模型中开启优惠分摊',
   note_short_card: '步骤“$1”：对曾经有过“$2”的会员，last_day 不能缩短付费等级，他们可能得到整张卡的有效期；请在 levels.cards 中定义会员卡，并用“grant”赠送',
   note_no_period: '未指定时间范围，报表只统计“$2”最近 $1 天的数据',
   note_groups_members: '此报表按会员分组，会员的全部数值会计入其每个“$1”；如需按事件分组，请改为统计事件 $2',

@@ -57,6 +57,7 @@ export const IMPORTS = {
   maybe_table_key: '如果订单使用这个编码，请改用此列作为编码',
   maybe_table_updated: '如果较旧的文件不应覆盖新数据，请指定为更新时间',
   column_not_in_table: '资料表没有对应的列',
+  table_name_in_use: '已有订单记录的是这些名称，因此名称同时作为编码',
   table_name_as_key: '没有编码列，因此名称同时作为编码',
   column_fills_names: '用于补全资料表中缺少的名称',
   walk_ins_restricted: '没有会员的订单不会导入。如果您有权写入小票身份，请在映射中添加 walk_ins。',

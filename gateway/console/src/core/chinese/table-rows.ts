@@ -52,7 +52,7 @@ export const TABLE_ROWS = {
   table_text_too_long: '文本超过 $1 字节',
   table_key_empty: '编码为空',
   table_list_too_long: '列表最多 $1 个编码',
-  table_needs_number: '应为 ±9e12 以内的数字，如 1234.5',
+  table_needs_number: '应为数字，如 1234.5，且不超过九万亿',
   table_needs_degrees: '应为 ±$1 以内的度数：纬度和经度是否填反了？',
   table_needs_date: '应为日期，如 2027-01-31',
   table_needs_list: '应为编码的列表',

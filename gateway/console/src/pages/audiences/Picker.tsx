@@ -16,6 +16,7 @@ import { Options } from '../../ui/Options';
 
 const t = texts({
   choose: ['Choose or type', '选择或输入'],
+  which: ['Several match. Choose one from the list.', '有多个匹配项，请从列表中选择。'],
   add: ['Add…', '添加…'],
   remove: [(value: string) => `Remove ${value}`, (value: string) => `移除 ${value}`],
 });
@@ -39,10 +40,12 @@ interface PickerProps {
   without?: string[];
   placeholder?: string;
   required?: boolean;
+  /** A part of a known value or name means that value, and is never taken for a new one. */
+  completes?: boolean;
 }
 
 export function Picker(props: PickerProps): JSX.Element {
-  const { label, choices, value, onInput, onPick, without, placeholder, required } = props;
+  const { label, choices, value, onInput, onPick, without, placeholder, required, completes } = props;
   const id = useId();
   /** null: the list is closed. It opens with all values, and narrows with typing. */
   const [typed, setTyped] = useState<string | null>(null);
@@ -59,12 +62,15 @@ export function Picker(props: PickerProps): JSX.Element {
   const isLoading = listed.isLoading || (wanted !== '' && (isTyping || rows.isLoading));
   const all: Value[] = listing ? withLabelled(listing, withOthers(listed.data ?? [], rows.data ?? [])) : fixed;
   const codes = all.map((v) => v.value);
-  /** With a doubt, the list stays open and the form cannot be sent. */
-  const { code: meant, doubt } = typed ? meaningOf(path, value, codes) : { code: value };
+  const whole = typed ? meaningOf(path, value, codes) : { code: value };
   /** The text may be the name of a row that has not come yet. It must not be taken for a key. */
-  const isUnsure = wanted !== '' && isLoading && !codes.includes(meant);
+  const isUnsure = (wanted !== '' || (!!completes && !!typed)) && isLoading && !codes.includes(whole.code);
   const offered = typed === null ? [] : all.filter((v) => !without?.includes(v.value));
   const shown = matching(offered, typed?.trim() ?? '', (v) => [...namesOfValue(path, v.value), v.value].join('\n'));
+  const matches = completes && typed?.trim() && !codes.includes(whole.code) ? shown : [];
+  const meant = (matches.length === 1 && matches[0]?.value) || whole.code;
+  /** With a doubt, the list stays open and the form cannot be sent. */
+  const doubt = whole.doubt ?? (matches.length > 1 ? t.which : undefined);
   const options = shown.map(({ value: choice, count }) => ({
     name: distinctName(path, choice, codes),
     value: choice,
@@ -144,9 +150,10 @@ interface ManyProps {
   values: string[];
   onChange: (values: string[]) => void;
   most?: number;
+  completes?: boolean;
 }
 
-export function ManyPicker({ label, choices, values, onChange, most = Infinity }: ManyProps): JSX.Element {
+export function ManyPicker({ label, choices, values, onChange, most = Infinity, completes }: ManyProps): JSX.Element {
   const [typed, setTyped] = useState('');
   const add = (value: string): void => {
     setTyped('');
@@ -171,6 +178,7 @@ export function ManyPicker({ label, choices, values, onChange, most = Infinity }
           label={label}
           choices={choices}
           without={values}
+          completes={completes}
           value={typed}
           placeholder={values.length > 0 ? t.add : undefined}
           onInput={setTyped}

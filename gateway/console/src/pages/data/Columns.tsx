@@ -1,6 +1,7 @@
 /** The file's columns, each with its first values and a choice of what it means. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { orderOf } from '../../core/guesses';
 import { declaredEvents, type Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
@@ -19,6 +20,10 @@ const t = texts({
   person: ['A person', '一位客户'],
   event: [(name: string) => `An event: ${name}`, (name: string) => `一条事件：${name}`],
   walkIns: ['Import orders without a member as walk-ins', '没有会员的订单作为散客订单导入'],
+  noWalkIns: [
+    'Orders without a member are refused until an admin chooses “Set up the tables” under “Products and shops”.',
+    '没有会员的订单暂时无法导入。管理员在“商品与门店”中点“启用资料表”后，即可作为散客订单导入。',
+  ],
   doubling: [
     'Choose this for all files, and first import the earlier ones again with it. Else an order may count twice.',
     '请对所有文件勾选此项，并先这样重新导入以前的文件，否则订单可能被重复计入。',
@@ -156,6 +161,9 @@ export function Columns({ schema, mapping, wrong, onChange, onNewField }: Column
   const [wasTicked, setTicked] = useState(false);
   const groups = groupsOf(schema, mapping);
   const receipt = schema.identities.find(({ walk_in }) => walk_in)?.name;
+  const order = orderOf(schema.events);
+  const offersWalkIns =
+    !receipt && order?.key && order.name === mapping.options.event && !schema.tables?.some(({ copied }) => copied);
   return (
     <>
       <Choice
@@ -174,6 +182,7 @@ export function Columns({ schema, mapping, wrong, onChange, onNewField }: Column
             onChange(withOption(mapping, ['walk_ins'], isOn ? receipt : undefined));
           }} />
       )}
+      {offersWalkIns && <p class="muted small">{t.noWalkIns}</p>}
       {wasTicked && mapping.options.walk_ins && <p class="muted small">{t.doubling}</p>}
       <ul class="data-columns">
         {mapping.columns.map((column) => (

@@ -4,10 +4,12 @@ import type { LookupPage, LookupRow, Table as Report } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { download, get, post, send } from '../../core/api';
+import { withHeads } from '../../core/csv';
 import * as format from '../../core/format';
 import { useAction, useLoad, useSettled } from '../../core/load';
 import type { Schema } from '../../core/schema';
 import { isScoped, may } from '../../core/session';
+import { language } from '../../core/settings';
 import { forgetNames, type Lookup, tableOf } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { columnName, menuName, tableName, valueLabel } from '../../core/words';
@@ -32,8 +34,8 @@ const t = texts({
   unfound: ['No row matches.', '没有匹配的资料。'],
   lacking: [(field: string) => `Codes without a row: ${field}`, (field: string) => `缺少资料的编码：${field}`],
   hint: [
-    'This includes rows with only a name. Reports count them under “(none)”. These are the most frequent.',
-    '包括只有名称的编码。报表将它们计入“（无）”。这里列出最常见的。',
+    'This includes rows with only a name. In reports they have no value. These are the most frequent.',
+    '包括只有名称的编码。报表按没有取值统计。这里列出最常见的。',
   ],
   uses: [(days: number) => `Uses in ${days} days`, (days: number) => `近 ${days} 天出现次数`],
   fill: [(key: string) => `Add ${key}`, (key: string) => `补充 ${key}`],
@@ -42,6 +44,7 @@ const t = texts({
 const PAGE_ROWS = 50;
 const LACKING_MAX = 20;
 const LACKING_DAYS = 90;
+const HEAD_BYTES = 8192;
 const RENEWAL_MS = 5000;
 const UNSEEN_MS = 15_000;
 /** Of the last write. It outlasts a change of tabs. */
@@ -68,6 +71,7 @@ function cellText(path: string, value: unknown): string {
 
 interface LackingProps {
   schema: Schema;
+  table: Lookup;
   /** Of a bound trait or field. */
   path: string;
   /** It changes with each write. */
@@ -75,17 +79,33 @@ interface LackingProps {
   onAdd?: (key: string) => void;
 }
 
-/** Queries see a write some seconds later, so the list is renewed. */
-function Lacking({ schema, path, round, onAdd }: LackingProps): JSX.Element {
+/** Queries see a write some seconds later, but a read of the rows sees it at once. */
+async function withoutFilled(table: Lookup, report: Report, signal: AbortSignal): Promise<Report> {
+  const keys = report.rows.map(([key]) => String(key));
+  if (keys.length === 0 || Date.now() > writtenAt + UNSEEN_MS) return report;
+  const { rows } = await post<LookupPage>(`/v1/tables/${table.name}/read`, { keys }, signal);
+  const hasValue = (row: LookupRow): boolean => table.columns.some(({ name }) => (row[name] ?? null) !== null);
+  const filled = rows.filter((row) => table.columns.length === 0 || hasValue(row)).map(({ key }) => key);
+  return { ...report, rows: report.rows.filter(([key]) => !filled.includes(String(key))) };
+}
+
+/** The guess knows the Chinese heads, so the file can be uploaded again. */
+async function inOwnWords(table: Lookup, file: Blob): Promise<Blob> {
+  if (language.value !== 'zh') return file;
+  const [head = ''] = (await file.slice(0, HEAD_BYTES).text()).split('\n');
+  return withHeads(file, (head.match(/\w+/g) ?? []).map((name) => columnName(table.name, name)));
+}
+
+function Lacking({ schema, table, path, round, onAdd }: LackingProps): JSX.Element {
   const [of, field] = [path.split('.').slice(0, -1), quoted(path.replace(/.*\./, ''))];
   const event = schema.events.find(({ name }) => name === of[0]);
   const days = Math.min(LACKING_DAYS, event?.keep_days ?? 0);
-  const walk_ins = !isScoped() && schema.identities.some(({ walk_in }) => walk_in) ? true : undefined;
   const query = event
-    ? { expr: 'true', of: of.map(quoted).join('.'), during: `${days}d`, where: `not exists(${field}.key)`, walk_ins }
+    ? { expr: 'true', of: of.map(quoted).join('.'), during: `${days}d`, where: `not exists(${field}.key)` }
     : { expr: `exists(${field}) and not exists(${field}.key)` };
   const body = { ...query, by: quotedPath(path), measure: 'count', sort: '2', limit: LACKING_MAX };
-  const read = (signal: AbortSignal): Promise<Report> => post('/v1/segments/report', body, signal);
+  const read = async (signal: AbortSignal): Promise<Report> =>
+    withoutFilled(table, await post<Report>('/v1/segments/report', body, signal), signal);
   const every = Date.now() < writtenAt + UNSEEN_MS ? RENEWAL_MS : undefined;
   const load = useLoad(event?.counted === false ? null : read, [round], { keep: true, every });
   const columns: Column<Report['rows'][number]>[] = [
@@ -116,7 +136,7 @@ export function LookupTab({ schema, table }: { schema: Schema; table: Lookup }):
   const [opened, open] = useState<LookupRow | 'upload'>();
   const save = useAction(async () => {
     const response = await send('GET', `/v1/tables/${table.name}/export?excel=true`);
-    download(await response.blob(), `${table.name}.csv`);
+    download(await inOwnWords(table, await response.blob()), `${table.name}.csv`);
   });
   const onWritten = (): void => {
     writtenAt = Date.now();
@@ -164,7 +184,7 @@ export function LookupTab({ schema, table }: { schema: Schema; table: Lookup }):
       {fill.error && <Failure error={fill.error} />}
       <Card flush title={title} actions={actions}><Loaded load={load}>{show}</Loaded></Card>
       {table.for.filter(tableOf).map((path) => (
-        <Lacking key={path} schema={schema} path={path} round={round} onAdd={writes ? fill.run : undefined} />
+        <Lacking key={path} {...{ schema, table, path, round }} onAdd={writes ? fill.run : undefined} />
       ))}
       {opened && (opened === 'upload' ? <UploadDialog {...dialog} /> : <RowDialog {...dialog} row={opened} />)}
     </>

@@ -5,6 +5,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, post } from '../../core/api';
 import { useAction } from '../../core/load';
+import { argsOf, hasCode } from '../../core/parts';
 import type { Lookup, LookupColumn } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { columnName, tableName } from '../../core/words';
@@ -27,6 +28,7 @@ const t = texts({
   keyHint: ['Exactly as the orders have it.', '须与订单中的编码完全一致。'],
   listHint: ['Such as ["N1", ["N2", 0.8]].', '例如 ["N1", ["N2", 0.8]]。'],
   badList: [(name: string) => `“${name}” is no list.`, (name: string) => `“${name}”不是有效的列表。`],
+  badNumber: [(name: string) => `“${name}” needs a number, such as 12.5.`, (name: string) => `“${name}”须为数字，如 12.5。`],
   deleting: [
     'Old orders and members keep this code, but lose its name and all its values.',
     '历史订单和会员仍保留该编码，但不再有它的名称和各项资料。',
@@ -73,6 +75,10 @@ export function RowDialog({ table, onWritten, onClose, ...props }: LookupProps &
     try {
       await post(`${path}/rows`, { rows: [change] });
     } catch (error) {
+      if (error instanceof ApiError && hasCode(error.parts, 'table_needs_number')) {
+        const [column = ''] = argsOf(error.parts, 'in_table_column') ?? [];
+        throw new ApiError(400, 'invalid', t.badNumber(columnName(table.name, column)));
+      }
       if (!(error instanceof ApiError && error.status === 409)) throw error;
       const [now = { key, version: 0 }] = (await post<LookupPage>(`${path}/read`, { keys: [key] })).rows;
       if (now.version === row.version) throw error;

@@ -19,6 +19,8 @@ const t = texts({
     '因本次导入而被合并、将重新拆分出的客户（使用新的 One-ID）',
   ],
   people_changed: ['Stay, with other traits, tags or consent', '保留，但属性、标签或授权会改变的客户'],
+  ordersTitle: ['Orders', '订单变化'],
+  orders: ['Stay, and get their earlier lines, fields or time back', '保留，但商品明细、字段或时间会恢复原样的订单'],
   net: [
     'Only what changes is listed: not orders that came cancelled, nor people who keep their traits, tags and consent.',
     '以上只列出会变化的部分：不含导入时已取消的订单，也不含属性、标签和授权不变的客户。',
@@ -51,8 +53,8 @@ const t = texts({
   giftPoints: ['Points that these steps gave', '这些步骤已赠送的积分'],
   exits: ['People who left an automation because of this import', '因本次导入而退出自动化的客户，不会重新进入'],
   always: [
-    'Exports, daily figures, and changes that were already sent to other systems stay as they are.',
-    '已导出的文件、每日统计，以及已推送给其他系统的变动不会改变。',
+    'Exports, and changes that were already sent to other systems stay as they are.',
+    '已导出的文件，以及已推送给其他系统的变动不会改变。',
   ],
 });
 
@@ -120,7 +122,9 @@ export function UndoPreview({ preview, imports, stepEvent }: Props): JSX.Element
   ];
   const lost = preview.lost_withdrawals ?? 0;
   const after = preview.people + preview.people_parted - preview.people_gone;
-  const isSame = [...people, ...amounts].every(([, amount]) => !amount) && !preview.identities && !preview.links;
+  const orders: Figure[] = [[t.orders, preview.changed_orders ?? 0]];
+  const isSame =
+    [...people, ...orders, ...amounts].every(([, amount]) => !amount) && !preview.identities && !preview.links;
   const nameOf = (id: string): string => {
     const found = imports.find((entry) => entry.id === id);
     return found ? importName(found) : id;
@@ -135,6 +139,7 @@ export function UndoPreview({ preview, imports, stepEvent }: Props): JSX.Element
         )}
       </p>
       <Figures title={t.peopleTitle} of={people} />
+      <Figures title={t.ordersTitle} of={orders} />
       <Figures title={t.goes} of={[...amounts, [t.identities, preview.identities], [t.links, preview.links]]} />
       <Figures title={t.returns} of={amounts.map(([name, amount]) => [name, -amount])} />
       {!isSame && <p class="muted small">{t.net}</p>}

@@ -4,7 +4,7 @@ import * as format from '../../core/format';
 import { keep, keptAs } from '../../core/kept';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
-import { salesWords, valuesOf, written } from '../../core/sales';
+import { salesWords, valuesOf, WALK_INS, written } from '../../core/sales';
 import type { Schema, SchemaEvent } from '../../core/schema';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
@@ -33,7 +33,7 @@ const t = texts({
 });
 
 const KINDS = ['new', 'returning'] as const;
-type Kind = (typeof KINDS)[number];
+type Kind = (typeof KINDS)[number] | 'walkIns';
 type Answer = Grouped & Record<Kind, Values> & { partial: boolean; cutAt?: string; share?: Share };
 
 const BARS_MAX = 92;
@@ -58,8 +58,9 @@ async function readAnswer({ schema, order, range, shops }: Props, reader: Reader
     reader.rows(queryOf(q, `first(${quoted(order.name)}) >= ${days.from}`)),
     readShare(schema, q, reader),
   ]);
-  const of = (isNew: number): Values => valuesOf(figuresOf(q), kinds.find(([key]) => key === isNew));
-  return { ...sold, share, new: of(1), returning: of(0), partial: reader.partial, cutAt: reader.cutAt };
+  const of = (kind: number | string): Values => valuesOf(figuresOf(q), kinds.find(([key]) => key === kind));
+  const { partial, cutAt } = reader;
+  return { ...sold, share, new: of(1), returning: of(0), walkIns: of(WALK_INS), partial, cutAt };
 }
 
 function Revenue({ sold, shops }: { sold: Grouped; shops: string[] }): JSX.Element {
@@ -93,13 +94,14 @@ function Buyers({ sold }: { sold: Answer }): JSX.Element {
     wideOnly: figure.name === 'orders' || figure.name === 'average',
     cell: (kind) => (
       <>
-        <Drill names={[period, salesWords[kind]]} expr={membersOf(kind)}>
+        <Drill names={[period, salesWords[kind]]} expr={kind === 'walkIns' ? undefined : membersOf(kind)}>
           {written(figure, sold[kind][i])}
         </Drill>
         {figure.name !== 'average' && shareOf(sold[kind][i], sold.total.values[i])}
       </>
     ),
   }));
+  const rows: Kind[] = sold.walkIns.some(Boolean) ? [...KINDS, 'walkIns'] : [...KINDS];
   return (
     <Card flush title={salesWords.newness} hint={t.hint}>
       <div class="overview-parts" title={salesWords.buyers}>
@@ -107,7 +109,7 @@ function Buyers({ sold }: { sold: Answer }): JSX.Element {
           <div key={kind} style={{ flexGrow: String(buyersOf(sold, sold[kind])), background: colourOf(i) }} />
         ))}
       </div>
-      <Table label={salesWords.newness} columns={[{ title: t.kind, cell: nameOf }, ...columns]} rows={[...KINDS]} />
+      <Table label={salesWords.newness} columns={[{ title: t.kind, cell: nameOf }, ...columns]} rows={rows} />
     </Card>
   );
 }

@@ -17,6 +17,10 @@ const t = texts({
   hint: ['To keep levels for a year, let them go by a year’s spend.', '如需保级，请按年消费额定级。'],
   at: ['After 12 months', '满 12 个月后'],
   from: ['From', '门槛'],
+  ranking: [
+    (names: string) => `These thresholds change the order of the levels: ${names}.`,
+    (names: string) => `这些门槛改变了等级的高低顺序：${names}。`,
+  ],
   add: ['Add a level', '添加等级'],
   card: ['Add a card', '添加会员卡'],
   cardHint: [
@@ -48,6 +52,11 @@ export function StoredOrders({ saved, draft, isEmpty }: drafts.Work): JSX.Elemen
       )}
     </Notice>
   );
+}
+
+export function NewRanking(work: drafts.Work): JSX.Element | null {
+  const names = drafts.newRanking(work)?.map((name) => levelName(work.draft, name)).join(' < ');
+  return names ? <Notice tone="warn">{t.ranking(names)}</Notice> : null;
 }
 
 function CardDialog(props: FormProps & { name: string; onClose: () => void }): JSX.Element {
@@ -133,6 +142,7 @@ export function Levels(props: FormProps): JSX.Element {
       {type === 'counter' && <FirstRule {...props} counter={by} />}
       <StoredOrders {...props} />
       {rows}
+      <NewRanking {...props} />
       {cardRows}
       {stored.length > 0 && (
         <Notice tone="plain">{[...stored, w.stored].map((line) => <p key={line}>{line}</p>)}</Notice>

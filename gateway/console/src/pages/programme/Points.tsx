@@ -4,7 +4,7 @@ import { href } from '../../core/route';
 import { texts } from '../../core/texts';
 import { Check, Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
-import { declarePoints, pointsOf, type Trait, traitOf } from './draft';
+import { declarePoints, NEVER, pointsOf, type Trait, traitOf } from './draft';
 import { Figure, FirstRule, type FormProps } from './inputs';
 import { ends, w } from './sentences';
 
@@ -15,9 +15,6 @@ const t = texts({
   at: ['Expiry', '到期方式'],
   pending: ['New points wait so long, such as for returns.', '新积分过了这些天（如退货期）才能使用。'],
 });
-
-/** A saved expiry cannot be removed, so 100 years stand for none. */
-const NEVER = 1200;
 
 export function Points(props: FormProps): JSX.Element {
   const name = pointsOf(props.draft);

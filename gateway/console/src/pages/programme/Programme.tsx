@@ -9,15 +9,16 @@ import { refreshLabels } from '../../core/labels';
 import { useLoad } from '../../core/load';
 import { go, type PageProps } from '../../core/route';
 import { readSchema } from '../../core/schema';
-import { session } from '../../core/session';
+import { isScoped, session } from '../../core/session';
 import { Store, useStore } from '../../core/store';
 import { texts } from '../../core/texts';
 import { noteUnsent } from '../../core/unsent';
+import { quoted } from '../../editor/tokens';
 import { Button, Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Loaded, Loading } from '../../ui/states';
 import { Coupons } from './Coupons';
-import { draftOf, isSame, levelsOf, type Work } from './draft';
+import { draftOf, isSame, levelsOf, rulesOf, type Work } from './draft';
 import { Levels } from './Levels';
 import { Points } from './Points';
 import './programme.css';
@@ -28,7 +29,10 @@ import { levelName, w } from './sentences';
 
 const t = texts({
   hint: ['Changes apply once they are previewed and saved.', '修改须预览并保存后才会生效。'],
-  blank: ['Each level needs a name of its own, and a threshold.', '请填写每个等级的名称和门槛，名称不能重复。'],
+  blank: [
+    'Each level needs a name of its own, and a threshold of 0 or more.',
+    '请填写每个等级的名称和门槛，名称不能重复，门槛不能为负数。',
+  ],
   discard: ['Discard changes', '放弃修改'],
   review: ['Preview changes…', '预览变更…'],
 });
@@ -49,9 +53,16 @@ async function read(signal: AbortSignal): Promise<Versioned> {
   await noteUnsent(schema, signal);
   await refreshLabels(signal); // another admin may have named a level
   const kinds = (await readKinds(signal).catch(() => [])).filter(canBeGiven).map(({ name }) => name);
-  const members = await post<Count>('/v1/segments/count', { expr: 'true' }, signal).catch(() => undefined);
-  const isEmpty = members?.count === 0 && !members.partial;
-  return { version, today, kinds, isEmpty, saved: draftOf(programme), draft: draftOf(programme) };
+  const isNobody = async (expr: string): Promise<boolean> => {
+    const members = await post<Count>('/v1/segments/count', { expr }, signal).catch(() => undefined);
+    return members?.count === 0 && !members.partial && !isScoped();
+  };
+  const [saved, isEmpty] = [draftOf(programme), await isNobody('true')];
+  const unused: string[] = [];
+  for (const event of new Set(rulesOf(saved).map(([name]) => name))) {
+    if (isEmpty || (await isNobody(`count(${quoted(event)}, ever) >= 1`))) unused.push(event);
+  }
+  return { version, today, kinds, isEmpty, unused, saved, draft: draftOf(programme) };
 }
 
 export default function Programme({ parts }: PageProps): JSX.Element {
@@ -81,10 +92,10 @@ export default function Programme({ parts }: PageProps): JSX.Element {
       </div>
     );
   };
-  const names = draft ? levelsOf(draft).map((name) => levelName(draft, name)) : [];
+  const names = draft ? levelsOf(draft).map((name) => levelName(draft, name).trim()) : [];
   const isUnfinished = new Set(names).size < names.length ||
-    Object.values(draft?.levels?.steps ?? {}).includes(undefined) ||
-    Object.values(draft?.labels ?? {}).some(({ zh, en }) => zh === '' || en === '');
+    Object.values(draft?.levels?.steps ?? {}).some((from = -1) => from < 0) ||
+    Object.values(draft?.labels ?? {}).some(({ zh, en }) => zh?.trim() === '' || en?.trim() === '');
   const actions = (
     <>
       <Button disabled={!draft} onClick={reset}>{t.discard}</Button>

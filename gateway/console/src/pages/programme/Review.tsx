@@ -6,17 +6,17 @@ import { get, post, send } from '../../core/api';
 import * as format from '../../core/format';
 import { refreshLabels } from '../../core/labels';
 import { useAction, useLoad } from '../../core/load';
-import type { Parts } from '../../core/parts';
+import { allParts, argsOf, type Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
-import { common, texts } from '../../core/texts';
+import { common, sentences, texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
 import { Notes, Notice, toast } from '../../ui/states';
 import { EntrantsNotice } from '../automations/Entrants';
 import { altersRules, eventOf, isSame, rulesOf, setOf, type Work } from './draft';
 import { Previewed } from './inputs';
-import { StoredOrders } from './Levels';
+import { NewRanking, StoredOrders } from './Levels';
 import { labelled, linesOf, say } from './sentences';
 
 const t = texts({
@@ -32,6 +32,10 @@ const t = texts({
     'Orders now need their number. Do not import stored orders again: they may count twice.',
     '此后订单须带订单号。请勿重新导入已有的订单，否则可能重复计入。',
   ],
+  held: [
+    (n: string) => `Members who were given it: ${n}. Keep it, or first end it on their pages.`,
+    (n: string) => `有 ${n} 位会员获赠了它。请保留，或先在这些会员的页面上结束赠送。`,
+  ],
   details: ['Effects on stored data', '对已有数据的影响'],
 });
 
@@ -43,6 +47,15 @@ function movesWords({ rise = 0, fall = 0, approximate }: LevelMoves): string {
 /** Equal rules add up, so each of `others` cancels only one line. */
 const without = (lines: string[], others: string[]): string[] =>
   others.reduce((rest, other) => rest.filter((_, i) => i !== rest.indexOf(other)), lines);
+
+/** The server's own advice repeats the condition that it has counted, which is of no use in a form. */
+function refusalOf(text: string, parts?: Parts): string {
+  const code = 'change_refused_in_use';
+  const [change, holders = ''] = argsOf(parts, code) ?? [];
+  const own = allParts(parts).find((part) => part.code === code)?.args?.[0];
+  if (!change || !Array.isArray(own)) return serverText(text, parts);
+  return sentences(serverText(change, own as Parts), t.held(holders));
+}
 
 export function Review(props: Work & { version: number; onSaved: () => void; onClose: () => void }): JSX.Element {
   const { saved, draft, version, isEmpty } = props;
@@ -73,7 +86,9 @@ export function Review(props: Work & { version: number; onSaved: () => void; onC
   const effects = ({ from, refused, refused_parts, ...preview }: SchemaPreview): JSX.Element => (
     <>
       {from !== version && <Notice tone="bad">{t.stale}</Notice>}
-      {refused.map((text, i) => <Notice key={i} tone="bad">{worded(text, refused_parts?.[i])}</Notice>)}
+      {refused.map((text, i) => (
+        <Notice key={i} tone="bad">{labelled(draft, saved, refusalOf(text, refused_parts?.[i]))}</Notice>
+      ))}
       {!isEmpty && <Notes notes={preview.notes} parts={preview.notes_parts} />}
       {!isEmpty && (
         <details class="settings-more" open={rulesOf(draft).length < rulesOf(saved).length}>
@@ -88,6 +103,7 @@ export function Review(props: Work & { version: number; onSaved: () => void; onC
       {moves?.known && <Notice tone={moves.fall ? 'warn' : 'accent'}>{movesWords(moves)}</Notice>}
       {entrants && <EntrantsNotice entrants={entrants} leavesOut={leavesOut} onChange={setLeavesOut} />}
       <StoredOrders {...props} />
+      <NewRanking {...props} />
       <div class="stack tight">
         {without(before, after).map((line, i) => <del key={i} class="muted">{line}</del>)}
         {without(after, before).map((line, i) => <p key={i}>+ {line}</p>)}

@@ -21,7 +21,12 @@ const t = texts({
   hint: ['Rules add up: double points are a second rule.', '各条规则叠加计算。如需会员日双倍积分，再加一条规则即可。'],
   add: ['New rule', '新建规则'],
   end: ['End today', '今日结束'],
-  begun: ['The old rule ends today, and the new one begins tomorrow.', '原规则今日结束，修改后的规则明日生效。'],
+  begun: [
+    (day: string) => `The changed rule begins on ${day}, and the old one holds until the day before.`,
+    (day: string) => `修改后的规则自 ${day} 起生效，此前仍按原规则。`,
+  ],
+  moved: ['Stored orders keep their points until they change.', '已有订单的积分在订单更新之前保持不变。'],
+  zero: ['Amounts and numbers must be greater than 0.', '金额和数量须大于 0。'],
   event: ['Event', '事件'],
   counter: ['It gives', '发放'],
   of: ['It earns on', '按什么计算'],
@@ -115,8 +120,11 @@ function RuleDialog({ opened, onClose, ...props }: FormProps & { opened: Opened;
     change((work) => (old ? drafts.replaceRule(work, event, old, rule) : drafts.addRule(work.draft, rule, event)));
     onClose();
   };
-  const disabled = (days ?? weekdays)?.length === 0 || isUnfinished(rule.where) || isUnfinished(rule.if) ||
-    lacksLength(grant) || isFull;
+  const hasZero = [gain, rule.per, rule.at_least].some((n) => n !== undefined && n <= 0);
+  const isMoved = old && drafts.isMoved(old, rule);
+  const begins = old && hasBegun && !isMoved ? drafts.successorsDay(today, old, rule) : rule.from;
+  const disabled = hasZero || (days ?? weekdays)?.length === 0 || isUnfinished(rule.where) ||
+    isUnfinished(rule.if) || lacksLength(grant) || isFull;
   return (
     <Dialog wide title={old ? w.edit : t.add} confirm={{ text: w.ok, run, disabled }} onClose={onClose}>
       <div class="programme-grid">
@@ -140,8 +148,9 @@ function RuleDialog({ opened, onClose, ...props }: FormProps & { opened: Opened;
         {drafts.eventOf(draft, event).fields?.amount && (
           <Figure step="any" label={t.least} value={rule.at_least} onChange={(n) => set({ at_least: n })} />
         )}
-        {!hasBegun && <Day required label={t.from} value={rule.from} onChange={(from) => set({ from })} />}
-        <Day label={t.until} min={hasBegun ? dateBefore(today, -1) : rule.from} value={rule.until}
+        <Day required label={t.from} value={rule.from} onChange={(from) => set({ from })} />
+        <Day label={t.until} min={hasBegun && isMoved && rule.from <= today ? dateBefore(today, -1) : begins}
+          value={rule.until}
           onChange={(until) => set({ until })} />
         <Choice label={t.when} choices={[['', t.any], ['days', t.days], ['weekdays', t.weekdays]]}
           value={days ? 'days' : weekdays ? 'weekdays' : ''}
@@ -184,7 +193,8 @@ function RuleDialog({ opened, onClose, ...props }: FormProps & { opened: Opened;
         value={rule.where} onChange={(where) => set({ where })} />
       {!disabled && <Notice tone="accent">{words.ruleWords(draft, event, rule)}</Notice>}
       {isFull && <Notice tone="warn">{t.full}</Notice>}
-      {hasBegun && <p class="muted">{t.begun}</p>}
+      {hasZero && <Notice tone="warn">{t.zero}</Notice>}
+      {hasBegun && begins && <p class="muted">{isMoved ? t.moved : t.begun(begins)}</p>}
     </Dialog>
   );
 }

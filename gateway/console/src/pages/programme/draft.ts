@@ -69,10 +69,15 @@ export interface Draft {
 export interface Work {
   /** The cluster has no members, so no change affects stored data. */
   isEmpty?: boolean;
+  /** No member has had these events, so their rules have never applied. */
+  unused?: string[];
   saved: Draft;
   draft: Draft;
   today: string;
 }
+
+/** A saved expiry cannot be removed, so 100 years stand for none. */
+export const NEVER = 1200;
 
 export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 export const isNumber = (type?: string): boolean => type === 'number' || type === 'money';
@@ -130,19 +135,29 @@ export const plainRule = (d: Draft, counter: string, from: string): Rule =>
 
 const isSameButEnd = (a: Rule, b: Rule): boolean => isSame({ ...a, until: undefined }, { ...b, until: undefined });
 
-export const hasBegun = ({ saved, today }: Work, event: string, rule: Rule): boolean =>
-  rule.from <= today && (saved.events[event]?.earn ?? []).some((other) => isSameButEnd(other, rule));
+export const hasBegun = ({ saved, today, unused }: Work, event: string, rule: Rule): boolean =>
+  rule.from <= today && !unused?.includes(event) &&
+  (saved.events[event]?.earn ?? []).some((other) => isSameButEnd(other, rule));
 
-/** Without `next`, the rule ends. One that is in force stays until today, or corrected orders would lose its points. */
+/** The same rule, on other days. */
+export const isMoved = (old: Rule, next: Rule): boolean => isSameButEnd(old, { ...next, from: old.from });
+
+/** The first day of the rule that replaces one in force: tomorrow, unless the user has chosen another. */
+export const successorsDay = (today: string, old: Rule, next?: Rule): string =>
+  next && next.from !== old.from ? next.from : dateBefore(today, -1);
+
+/** Without `next`, the rule ends. One that is in force stays until its successor begins, or corrected orders would
+ * lose its points. */
 export function replaceRule(work: Work, event: string, old: Rule, next?: Rule): void {
   const { draft, today } = work;
   const earn = eventOf(draft, event).earn ?? [];
   const at = earn.findIndex((rule) => isSame(rule, old));
-  if (next && isSameButEnd(old, next)) {
+  const from = successorsDay(today, old, next);
+  if (next && isMoved(old, next)) {
     earn[at] = next;
-  } else if (hasBegun(work, event, old) && (!old.until || old.until > today)) {
-    earn[at] = { ...old, until: today };
-    if (next) addRule(draft, { ...next, from: dateBefore(today, -1) }, event);
+  } else if (hasBegun(work, event, old) && (!old.until || old.until > today) && from > old.from) {
+    earn[at] = old.until && old.until < from ? old : { ...old, until: dateBefore(from, 1) };
+    if (next) addRule(draft, { ...next, from }, event);
   } else {
     earn.splice(at, 1);
     if (next) addRule(draft, next, event);
@@ -203,6 +218,16 @@ export function removeCard({ draft }: Work, name: string): void {
 export function removeLevel({ draft }: Work, name: string): void {
   delete draft.levels?.steps[name];
   removeFromRules(draft, 'level', name);
+}
+
+const rankedOf = (d: Draft): string[] =>
+  Object.entries(d.levels?.steps ?? {}).sort(([, a = 0], [, b = 0]) => a - b).map(([name]) => name);
+
+/** The levels from the lowest, if the thresholds have changed the order of saved ones. */
+export function newRanking({ saved, draft }: Work): string[] | undefined {
+  const [was, now] = [rankedOf(saved), rankedOf(draft)];
+  if (Object.values(draft.levels?.steps ?? {}).includes(undefined)) return undefined;
+  return isSame(was.filter((name) => now.includes(name)), now.filter((name) => was.includes(name))) ? undefined : now;
 }
 
 /** The `set` of a preview or a save. */

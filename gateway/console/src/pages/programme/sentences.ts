@@ -5,7 +5,8 @@ import { columnsAfter, joinOf } from '../../core/tables';
 import { textOf, texts } from '../../core/texts';
 import { fieldName, valueName } from '../../core/words';
 import { lengthText } from '../../ui/gifts';
-import { amountOf, type Draft, eventOf, isNumber, levelsOf, orderOf, type Rule, rulesOf, type Trait } from './draft';
+import { amountOf, type Draft, eventOf, isNumber, levelsOf, NEVER, orderOf, type Rule, rulesOf } from './draft';
+import type { Trait } from './draft';
 import { type Subjects, testsOf } from './where';
 
 export const w = texts({
@@ -162,7 +163,9 @@ export function counterWords(d: Draft, { expires, coupon, ...trait }: Trait): st
   return joined([
     ...testWords(coupon?.where, eventSubjects(d, coupon?.event)),
     days && say(`Valid for ${days} days`, `${days} 天内有效`),
-    months && joined([say(`Valid for ${months} months`, `有效期 ${months} 个月`), textOf(ends, at)]),
+    months === NEVER
+      ? say('Never expire', '长期有效')
+      : months && joined([say(`Valid for ${months} months`, `有效期 ${months} 个月`), textOf(ends, at)]),
     ...Object.entries({ ...figures, pending: trait.pending_days }).map(
       ([key, figure]) => figure !== undefined && `${textOf(w, key)} ${figure}`,
     ),

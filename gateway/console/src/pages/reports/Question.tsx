@@ -25,8 +25,8 @@ const t = texts({
   rest: ['The CSV file has all rows.', '完整数据请下载 CSV。'],
   lacking: ['The file would lack the members of a shard.', '部分会员的数据暂时读不到，文件会缺少他们。'],
   rowless: [
-    (n: string) => `Codes with no row or only a name, which count under “(none)”: ${n}. Add them on the page Data.`,
-    (n: string) => `有 ${n} 个编码不在资料表中或只有名称，计入“（无）”。可在“数据”页查看并补充。`,
+    (n: string) => `Codes with no row or only a name, which count as having no value: ${n}. Add them on the page Data.`,
+    (n: string) => `有 ${n} 个编码不在资料表中或只有名称，按没有取值统计。可在“数据”页查看并补充。`,
   ],
   mend: ['Correct the marked input to see the result.', '请先修改标出的内容。'],
   choose: ['Choose or type one measure.', '请选择或输入一个指标。'],

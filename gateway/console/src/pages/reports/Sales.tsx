@@ -44,8 +44,8 @@ const t = texts({
     '按订单明细统计，合计可能与订单金额不同。',
   ],
   paid: [
-    'Each line bears its share of the order’s discount. Charges are on no line.',
-    '整单优惠已分摊到各商品，不含运费等附加费用。',
+    'Each line has its share of what was paid. Shipping, and money that fits no line, are “(not assigned)”.',
+    '整单优惠已分摊到各商品；运费和无法分摊到商品的金额计入“（未分配）”。',
   ],
   entry: [
     'Refunds and cancellations count on their own days, and so do their buyers.',
@@ -58,6 +58,8 @@ const t = texts({
   ],
 });
 
+/** In a file's name. */
+const SHOPS_NAMED = 3;
 const GROUPS_FIRST = 10;
 const BARS = GROUPS_FIRST + 1;
 const GROUPS_MORE = 50;
@@ -209,8 +211,9 @@ function MembersShare({ members, walkIns }: NonNullable<Sold['share']>): JSX.Ele
   );
 }
 
-function Answer(props: AnswerProps): JSX.Element {
-  const { catalogue, sold } = props;
+function Answer(props: AnswerProps & { shopNames: string[] }): JSX.Element {
+  const { catalogue, sold, shopNames } = props;
+  const shops = shopNames.slice(0, SHOPS_NAMED).concat(shopNames.length > SHOPS_NAMED ? `${shopNames.length}` : []);
   const kinds = [sold.by, sold.second].map((by) => by && t[by.kind === 'line' && sold.order.spread ? 'paid' : by.kind]);
   const unsent = unsentWarning(sold.by?.text ?? '') ?? unsentWarning(sold.second?.text ?? '');
   const hasTotals = !useContext(InTile) || (!sold.by && !sold.unit);
@@ -224,7 +227,7 @@ function Answer(props: AnswerProps): JSX.Element {
       <TableCard
         hint={sentences(...new Set(kinds), words.once, sold.compare && sold.unit && t.stepwise)}
         endsWithTotal={sold.by && !sold.compare && Boolean(sold.unit ?? sold.second)}
-        file={`sales-${sold.days.from}-${sold.days.to}.csv`}
+        file={`${['sales', ...shops, sold.days.from, sold.days.to].join('-')}.csv`}
         source={(reader) => readSheet(catalogue, sold, reader)}
       >
         {sold.unit ? <ByStep {...props} unit={sold.unit} /> : <ByGroup {...props} />}
@@ -241,13 +244,14 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
   const ofShop = all.filter(({ field }) => field === quoted(shopOf(order) ?? ''));
   const dimensions = all.filter((one) => shops.length === 0 || ofShop.some(({ kind }) => kind === rowsOf(one)));
   const usual = ofShop[0] ?? dimensions[0];
-  const first = draft.by === '' ? undefined : (dimensions.find(({ text }) => text === draft.by) ?? usual);
+  const is = (saved?: string) => (one: Dimension) => saved !== undefined && [one.text, one.replaces].includes(saved);
+  const first = draft.by === '' ? undefined : (dimensions.find(is(draft.by)) ?? usual);
   // A field of the order is split by products through the copy that its lines carry.
   const copy = first && dimensions.find(({ kind, source }) => kind === 'line' && source === first.text);
   const fits = ({ field, kind, source }: Dimension): boolean =>
     !field || kind === rowsOf(first) || (kind === copy?.kind && !source);
   const seconds = dimensions.filter((one) => first && one !== first && fits(one));
-  const second = seconds.find(({ text }) => !draft.unit && text === draft.second);
+  const second = draft.unit ? undefined : seconds.find(is(draft.second));
   const by = second?.kind === 'line' ? (copy ?? first) : first;
   const rows = rowsOf(by);
   const names = figuresOf({ order, rows }).map(({ name }) => name);
@@ -259,11 +263,11 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
     const most = unit ? undefined : (draft.most ?? GROUPS_FIRST);
     const q = { expr, order, rows, where, range, days, by, second, unit, compare, figure, most };
     const [sold, share] = await Promise.all([readSold(q, today, reader), readShare(catalogue.schema, q, reader)]);
-    return { ...sold, share, count: sold.count || (share?.walkIns ?? 0) };
+    return { ...sold, share };
   });
   // A tile has no menu that would show the usual field in place of the saved one.
   // A draft also keeps a choice that later choices have ruled out, and that field is not hidden.
-  const lacks = (saved?: string): boolean => !!saved && !all.some(({ text }) => text === saved);
+  const lacks = (saved?: string): boolean => !!saved && !all.some(is(saved));
   const isHidden = first ? lacks(draft.by) || (!draft.unit && lacks(draft.second)) : !!draft.by;
   if (useContext(InTile) && isHidden) return <Empty icon={EyeOff} title={words.hidden} />;
   const menuOf = (label: string, choices: Dimension[], choose: (text: string) => void, chosen?: Dimension) => (
@@ -298,7 +302,7 @@ export function Sales(props: OrderProps<SalesDraft> & Shops): JSX.Element {
   const shopNames = shops.map((shop) => valueName(`${order.name}.${shopOf(order)}`, shop));
   return (
     <Question {...props} wide {...{ load, inputs, shopNames }} empty={words.noOrder}>
-      {(sold) => <Answer catalogue={catalogue} sold={sold} onChange={change} />}
+      {(sold) => <Answer catalogue={catalogue} sold={sold} shopNames={shopNames} onChange={change} />}
     </Question>
   );
 }

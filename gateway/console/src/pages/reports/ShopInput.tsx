@@ -24,7 +24,7 @@ export function ShopInput({ order, shops, onShops }: Shops & { order: SchemaEven
     <div class="field reports-shops">
       <span class="field-label">{label}</span>
       <div class="row">
-        <ManyPicker label={label} choices={choices} values={shops} onChange={onShops} />
+        <ManyPicker completes label={label} choices={choices} values={shops} onChange={onShops} />
       </div>
     </div>
   );

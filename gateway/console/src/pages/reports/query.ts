@@ -26,7 +26,6 @@ export interface Query {
   /** The number of a column, from 1. */
   sort?: string;
   ascending?: boolean;
-  walk_ins?: boolean;
 }
 
 export interface Figures

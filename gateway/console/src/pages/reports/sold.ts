@@ -3,7 +3,7 @@ import { ApiError } from '../../core/api';
 import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
 import { hasCode } from '../../core/parts';
-import { columnsOf, entryFigures, lineFigures, orderFigures, salesWords, valuesOf } from '../../core/sales';
+import { columnsOf, entryFigures, lineFigures, orderFigures, salesWords, valuesOf, WALK_INS } from '../../core/sales';
 import type { SalesFigure } from '../../core/sales';
 import type { EventField, Schema, SchemaEvent } from '../../core/schema';
 import { isScoped } from '../../core/session';
@@ -29,7 +29,9 @@ const t = texts({
   level: ['Level', '会员等级'],
   entry: ['Refunds on their own days', '退款计在退款当天'],
   ofEntry: [(field: string) => `${field} of the entry`, (field: string) => `流水${field}`],
-  ofMember: [(field: string) => `${field} of the member`, (field: string) => `会员所属${field}`],
+  ofMember: [(field: string) => `${field} of the member`, (field: string) => `会员${field.replace(/^会员/, '')}`],
+  ofHome: [(field: string) => `${field} of the member`, (field: string) => `会员所属${field}`],
+  ofLargest: [(field: string) => `${field} of the order’s largest line`, (field: string) => `订单主要${field}`],
   ofLine: [(field: string) => `${field} of the product`, (field: string) => `商品${field}`],
 });
 
@@ -40,6 +42,10 @@ export interface Dimension extends Choice {
   field?: string;
   /** The order's field that it copies, whose labels it has. */
   source?: string;
+  /** The order's key that it stands for, such as order.category. */
+  replaces?: string;
+  /** Its group without a value also has the money that belongs to no line. */
+  hasRest?: boolean;
 }
 
 export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent): Dimension[] {
@@ -50,9 +56,15 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
     const part = kind === 'order' ? '' : `.${kind}`;
     const own = fieldName(`${order.name}${part}.${name}`);
     const [field, [stem = '']] = [quotedPath(name), name.split('.')];
-    const label = kind === 'entry' ? t.ofEntry(own) : part && enums(order.fields).includes(stem) ? t.ofLine(own) : own;
+    const label = {
+      order: shared.includes(stem) ? t.ofLargest(own) : own,
+      line: enums(order.fields).includes(stem) ? t.ofLine(own) : own,
+      entry: t.ofEntry(own),
+    }[kind];
     const source = carried.includes(stem) ? `${event}.${field}` : undefined;
-    return { kind, source, field, text: `${event}${part}.${field}`, label, group: t[kind] };
+    const hasRest = kind === 'line' && !!order.spread && !source;
+    const replaces = hasRest && shared.includes(stem) ? `${event}.${field}` : undefined;
+    return { kind, source, replaces, hasRest, field, text: `${event}${part}.${field}`, label, group: t[kind] };
   };
   const columnsOfPath = (path: string): string[] => columnsAfter(path, /enum/).map(({ name }) => name);
   const ofFields = (kind: SalesQuestion['rows'], names: string[]): Dimension[] => {
@@ -65,8 +77,11 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
   const ofMember = (text: string, label: string): Dimension => ({ kind: 'member', text, label, group: t.buyers });
   const carried = order.lines.length > 0 ? (order.carry ?? []) : [];
   const computed = traits.filter(({ type }) => type === 'text').map(({ name }) => name);
-  const ofOrder = ofFields('order', enums(order.fields));
-  const apart = (label: string): string => (ofOrder.some((one) => one.label === label) ? t.ofMember(label) : label);
+  // Each line has its own value of these. Only without shares must a whole order go by one of them.
+  const shared = enums(order.lines).filter((name) => enums(order.fields).includes(name) && !carried.includes(name));
+  const ofOrder = ofFields('order', enums(order.fields).filter((name) => !(order.spread && shared.includes(name))));
+  const apart = (path: string): string =>
+    (/^(store|shop|guide|channel)(\.|$)/.test(path) ? t.ofHome : t.ofMember)(fieldName(path));
   return [
     ...ofOrder,
     ...ofFields('line', [...new Set([...enums(order.lines), ...carried])]),
@@ -74,8 +89,8 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
     { ...ofMember(`first(${event})`, salesWords.newness), kind: 'newness' },
     ...(schema.levels.length > 0 ? [ofMember('level', t.level)] : []),
     ...[...enums(schema.traits), ...computed].flatMap((name) => [
-      ofMember(quoted(name), apart(fieldName(name))),
-      ...columnsOfPath(name).map((c) => ofMember(`${quoted(name)}.${quoted(c)}`, apart(fieldName(`${name}.${c}`)))),
+      ofMember(quoted(name), apart(name)),
+      ...columnsOfPath(name).map((c) => ofMember(`${quoted(name)}.${quoted(c)}`, apart(`${name}.${c}`))),
     ]),
   ];
 }
@@ -140,6 +155,7 @@ export interface Earlier {
 }
 
 export interface Sold extends Grouped, Earlier {
+  /** 0: there are no sales, neither in the range nor in its bases. */
   count: number;
   stepBases: Bases[];
   share?: Share;
@@ -172,7 +188,8 @@ function keyOf({ by, days }: SalesQuestion, time?: string): string | undefined {
   return `${by.text} >= ${time ? `greatest(${time}, ${days.from})` : days.from}`;
 }
 
-const listOf = (values: Cell[]): string[] => values.filter((value) => value !== null).map(literalOf);
+const listOf = (values: Cell[]): string[] =>
+  values.flatMap((value) => (value === null || value === WALK_INS ? [] : literalOf(value)));
 const testOf = (list: string[]): string => (list.length === 1 ? `= ${list[0]}` : `in (${list.join(', ')})`);
 
 function among(key: string, values: Cell[]): string {
@@ -194,6 +211,10 @@ const basesOf = (days: Days, range: string, since: string): (Days | undefined)[]
 const placeOf = (key: string, named: Cell[]): string =>
   `(case ${named.map((value, i) => `${among(key, [value])}: ${i}`).join(', ')}, else ${named.length})`;
 
+/** Walk-ins keep their own value in any key that reads the member. */
+const placeIn = (key: SalesGroup['key'], place: number): Cell =>
+  typeof key !== 'string' && key.value === WALK_INS ? WALK_INS : place;
+
 function unlessTooMany(error: unknown): undefined {
   if (error instanceof ApiError && hasCode(error.parts, 'too_many_groups')) return undefined;
   throw error;
@@ -214,11 +235,12 @@ export async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[],
   ]);
   // A shop that has closed is only in a base.
   const all = new Set([top.rows, ...(allBases ?? [])].flatMap((rows = []) => rows.map(([value = null]) => value)));
-  const named = q.by?.kind === 'newness' ? [1, 0] : [...all].slice(0, q.most);
+  const walkIns = all.has(WALK_INS) ? [WALK_INS] : [];
+  const named = q.by?.kind === 'newness' ? [1, 0, ...walkIns] : [...all].slice(0, q.most);
   const isNamed = key && Math.max(top.groups, all.size) > named.length ? among(key, named) : undefined;
   const isFolded = across?.groups.some((group) => group.key === 'others');
   const part = across ? (isFolded ? placeOf(across.by?.text ?? '', across.named) : keyOf(across)) : time;
-  const parts = isFolded ? across?.groups.map((_, i) => i) : across?.named;
+  const parts = isFolded ? across?.groups.map((group, i) => placeIn(group.key, i)) : across?.named;
   const place = key && isNamed && (time || top.groups === Infinity) ? placeOf(key, named) : undefined;
   const [placedBases, totalParts, topParts, rest, restBases, restParts] = await Promise.all([
     key && !allBases && named.length > 0 ? readBases(() => placeOf(key, named)) : [],
@@ -229,7 +251,7 @@ export async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[],
     isNamed && part ? read(q, isNamed, part) : [],
   ]);
   const unplaced = ([i, ...values]: Cell[]): Cell[][] =>
-    Number(i) < named.length ? [[named[Number(i)] ?? null, ...values]] : [];
+    i === WALK_INS ? [[i, ...values]] : Number(i) < named.length ? [[named[Number(i)] ?? null, ...values]] : [];
   const topBases = allBases ?? placedBases.map((rows) => rows?.flatMap(unplaced));
   const at = (rows: Cell[][], value?: Cell): Values =>
     valuesOf(figures, (value === undefined ? rows : startingWith(rows, value))[0]);
@@ -240,9 +262,12 @@ export async function readGrouped(q: SalesQuestion, bases: (Days | undefined)[],
   });
   const groups = named.map((value, i): SalesGroup => ({
     key: { value },
-    ...groupOf(top.rows, topBases, startingWith(topParts, place ? i : value), value),
+    ...groupOf(top.rows, topBases, startingWith(topParts, place ? placeIn({ value }, i) : value), value),
   }));
   if (isNamed) groups.push({ key: 'others', ...groupOf(rest, restBases, startingWith(restParts, 0), 0) });
+  if (!named.includes(WALK_INS) && [rest, ...restBases].some((rows) => rows?.some(([value]) => value === WALK_INS))) {
+    groups.push({ key: { value: WALK_INS }, ...groupOf(rest, restBases, startingWith(restParts, WALK_INS), WALK_INS) });
+  }
   return { ...q, steps, named, groups, across, total: { key: 'total', ...groupOf(total, [], totalParts) } };
 }
 
@@ -271,7 +296,8 @@ export async function readSold(q: SalesQuestion, today: string, reader: Reader):
   const spans = q.compare ? grouped.steps.map((step) => basesOf(step, `this_${q.unit}`, since)) : [];
   const column = <T>(rows: T[][], i: number): (T | undefined)[] => rows.map((row) => row[i]);
   const stepwise = await Promise.all(COMPARISONS.map((_, k) => readSpans(q, column(spans, k), reader)));
-  const count = Math.max(...[grouped.total.values, ...bases].map((values = []) => buyersOf(q, values)));
+  // Walk-ins, and money that belongs to no line, are sales without buyers.
+  const count = Number([grouped.total.values, ...bases].some((values = []) => values.some(Boolean)));
   const total = { ...grouped.total, bases };
   return { ...grouped, total, count, since, bases, stepBases: spans.map((_, i) => column(stepwise, i)) };
 }
@@ -282,7 +308,7 @@ export async function readShare(schema: Schema, q: SalesQuestion, reader: Reader
   const hasWalkIns = schema.identities.some(({ walk_in }) => walk_in);
   if (!revenue || !hasWalkIns || q.expr !== 'true' || isScoped()) return undefined;
   const query = queryOf({ ...q, rows: 'order' }, 'walk_in');
-  const rows = await reader.rows({ ...query, measure: revenue.column, walk_ins: true });
+  const rows = await reader.rows({ ...query, measure: revenue.column });
   const of = (isWalkIn: boolean): number => Number(rows.find(([key]) => Boolean(key) === isWalkIn)?.[1] ?? 0);
   return { members: of(false), walkIns: of(true) };
 }
@@ -330,6 +356,8 @@ export function membersOf(sold: Grouped, key: SalesGroup['key']): string {
 
 export function nameOf(catalogue: Catalogue, by: Dimension | undefined, key: SalesGroup['key']): string {
   if (typeof key === 'string') return words[key];
+  if (key.value === WALK_INS) return salesWords.walkIns;
+  if (key.value === null && by?.hasRest) return salesWords.unassigned;
   if (by?.kind === 'newness') return key.value ? salesWords.new : salesWords.returning;
   return groupNamer(catalogue, by?.source ?? by?.text ?? '')(key.value);
 }
@@ -358,13 +386,15 @@ async function readCompared(q: Sold, reader: Reader): Promise<Cell[][]> {
   });
 }
 
-/** All groups and figures, with a row for each group and step. */
+/** All groups and figures, with a row for each group and step, and one for the total. */
 export async function readSheet(catalogue: Catalogue, q: Sold, reader: Reader): Promise<Sheet> {
   let rows = !q.compare ? await readAll(q, reader) : q.unit ? [] : await readCompared(q, reader);
   for (const days of q.compare ? q.steps : []) {
     const own = await readCompared({ ...q, days, range: `this_${q.unit}` }, reader);
     rows = rows.concat(own.map((row) => [days.start, ...row]));
   }
+  const whole = { ...q, by: undefined, second: undefined, unit: undefined };
+  const [total] = !q.by && !q.unit ? [] : await (q.compare ? readCompared : readAll)(whole, reader);
   const steps = new Map<Cell, string>(q.steps.map(({ start, name }) => [start, name]));
   const keys = [q.by, q.second].filter((by) => by !== undefined);
   const namers = [
@@ -381,6 +411,12 @@ export async function readSheet(catalogue: Catalogue, q: Sold, reader: Reader): 
   const paths = [...time.map(() => ''), ...keys.map(({ source, text }) => source ?? text)];
   // All averages may be short by chance, such as 12.125, and the file would then take them for sums.
   const averages = figuresOf(q).map(({ name }) => name === 'average');
-  rows = rows.map((row) => row.map((cell, i) => (averages[i - paths.length] ? roundQuotient(cell) : cell)));
-  return withNames(() => namedSheet(paths, heads, rows, (row) => namers.map((namer, i) => namer(row[i] ?? null))));
+  const round = (row: Cell[], from: number) => row.map((n, i) => (averages[i - from] ? roundQuotient(n) : n));
+  rows = rows.map((row) => round(row, paths.length));
+  const sheet = await withNames(() =>
+    namedSheet(paths, heads, rows, (row) => namers.map((namer, i) => namer(row[i] ?? null))),
+  );
+  if (!total) return sheet;
+  const blanks = Array<Cell>((sheet[0]?.length ?? 0) - total.length - 1).fill(null);
+  return [...sheet, [words.total, ...blanks, ...round(total, 0)]];
 }

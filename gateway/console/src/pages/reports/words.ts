@@ -4,8 +4,8 @@ import { texts } from '../../core/texts';
 export const words = texts({
   hidden: ['It uses fields that are hidden from your account.', '该报表用到了您无权查看的字段。'],
   shares: [
-    (members: string, others: string) => `Members ${members} · Walk-ins ${others}. All other figures are of members.`,
-    (members: string, others: string) => `会员 ${members} · 散客 ${others}。本页其他数字只统计会员。`,
+    (members: string, others: string) => `Members ${members} · Walk-ins ${others}. Only members count as buyers.`,
+    (members: string, others: string) => `会员 ${members} · 散客 ${others}。购买人数只统计会员。`,
   ],
   others: ['(others)', '（其他）'],
   total: ['Total', '合计'],

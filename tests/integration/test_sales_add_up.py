@@ -1,0 +1,156 @@
+"""The parts of each sales report add up to its total, and an undo or a late table leaves the reports right."""
+import csv
+import datetime
+import io
+import json
+import unittest
+from pathlib import Path
+
+import browser
+from harness import PATIENT, ClusterTest
+from test_activity import zone_at_noon
+from test_console_sales import TABLE
+
+ZONE, NOW = zone_at_noon()
+DAY = f"{NOW.date() - datetime.timedelta(1)}T10:00:00"
+SCHEMA = """
+identities: [{name: member, limit: 1}, {name: receipt, limit: 1000, walk_in: true}]
+traits: [{name: city, type: enum}, {name: store, type: enum}, {name: points, type: counter}]
+events:
+  order:
+    key: order_no
+    fields: {order_no: text, amount: number, category: enum, shop: enum}
+    lines: {sku: enum, category: enum, qty: number, amount: number}
+    metrics: [count, sum(amount)]
+    keep_days: 400
+    spread: paid
+    carry: [shop]
+    earn: [{counter: points, of: amount, rate: 1, from: 2025-01-01}]
+tables:
+  shops: {for: [order.shop, store], columns: {region: enum}}
+"""
+
+
+def order(who, number, amount, *lines, shop="s1", **fields):
+    event = {"name": "order", "order_no": number, "amount": amount, "shop": shop, **fields}
+    return {"ids": dict([who.split(":")]), "ts": DAY, "event": event | ({"lines": list(lines)} if lines else {})}
+
+
+ORDERS = [order("member:li", "A", 300, {"sku": "001", "category": "milk", "amount": 300},
+                {"sku": "002", "category": "toys", "amount": 100}) | {"traits": {"city": "sh"}},
+          order("member:li", "B", 120, {"sku": "002", "category": "toys", "qty": 2}),
+          order("member:wang", "C", 50, {"sku": "001", "category": "milk"}, {"sku": "002", "category": "toys"}),
+          order("member:wang", "D", 20, category="milk", shop="s2"),
+          order("receipt:E", "E", 10, {"sku": "001", "category": "milk"}, shop="s2")]
+
+
+class ReportsTest(ClusterTest):
+    options = {"nodes": 1, "shards": 2, "gateways": 1, "timezone": ZONE, "schema": SCHEMA}
+
+    def ask(self, by, *more, who="true", check=True):
+        return self.cluster.ctl("report", who, "--of", "order", "--during", "30d", "--by", by, "--measure",
+                                "sum(order.amount)", *more, *PATIENT, check=check)
+
+    def sales(self, by, **more):
+        body = {"expr": "true", "of": "order", "during": "30d", "by": by, "measure": "sum(order.amount)", **more}
+        return dict(self.cluster.http("POST", "/v1/segments/report", body).json["rows"])
+
+    def write(self, name, text):
+        Path(self.cluster.folder, name).write_text(text, encoding="utf-8")
+        return str(Path(self.cluster.folder, name))
+
+    def test_the_parts_add_up(self):
+        self.cluster.events(ORDERS)
+        self.assertEqual(self.sales("order.shop"), {"s1": 470, "s2": 30})
+        self.assertEqual(self.sales("order.category"), {"milk": 255, "toys": 195, None: 50})
+        self.assertEqual(self.sales("order.shop", where="category = milk"), {"s1": 225, "s2": 30})
+        self.assertEqual(self.sales("city"), {"sh": 420, None: 70, "(walk-ins)": 10})
+        self.assertEqual(self.sales("order.day = first(order)"), {1: 490, "(walk-ins)": 10})
+        self.assertEqual(self.sales("order.shop", expr="exists(city)"), {"s1": 420})
+        out = self.ask("order.category")
+        self.assertRegex(out.stdout, r"order.category +sum\(order.amount\)\n(.*\n){2}\(not assigned\) +50")
+        self.assertIn("count counts lines", out.stderr)
+        self.assertIn("(walk-ins),10", self.ask("city", "--format", "csv").stdout)
+        self.assertIn("'amount' is the order's", self.ask("order.category", "--where", "amount > 9", check=False).stderr)
+        refused = self.cluster.http("POST", "/v1/segments/report", {"expr": "true", "of": "order", "walk_ins": False})
+        self.assertEqual(refused.status, 400)
+
+    def test_an_undo_tells_of_changed_lines_and_takes_its_activity_back(self):
+        c = self.cluster
+
+        def load(events):
+            return str(c.json("import", self.write("events.json", "\n".join(map(json.dumps, events))))["import"]["id"])
+
+        def wait_for(events, members):
+            c.wait(lambda: [sum(row[i] for row in c.json("activity")["rows"]) for i in (2, 3)] == [events, members],
+                   f"{events} events and {members} new members")
+
+        first = load(ORDERS[:4])
+        wait_for(4, 2)
+        c.ctl("import", "undo", first, "--yes", *PATIENT)
+        load(ORDERS[:4])
+        second = load([order("member:li", "B", 120, {"sku": "003", "category": "tea"}, seq=2)])
+        wait_for(5, 2)
+        self.assertEqual(self.sales("order.category")["tea"], 120)
+        self.assertIn("earlier lines, fields or time back: 1", c.ctl("import", "undo", second, "--yes", *PATIENT).stdout)
+        self.assertNotIn("tea", self.sales("order.category"))
+        wait_for(4, 2)
+
+    def test_orders_with_names_meet_a_later_table(self):
+        c = self.cluster
+        shops = self.write("shops.csv", "门店编号,门店名称,大区\nS1,南京东路店,华东\nS2,三里屯店,华北\n")
+        c.events([order("member:li", "A", 300, shop="南京东路店")])
+        self.assertIn("name as key", c.ctl("table", "import", "shops", shops, "--guess", "--preview").stdout)
+        c.events([order("member:li", "B", 50, shop="S1"), order("member:li", "C", 7, shop="S2")])
+        for _ in range(2):
+            c.ctl("table", "import", "shops", shops, "--guess", "--replace", "--yes", *PATIENT)
+            c.wait(lambda: self.sales("order.shop.region") == {"华东": 350, "华北": 7}, "both spellings have a region")
+
+
+class PagesTest(browser.ConsoleTest):
+    options = {"timezone": ZONE, "schema": SCHEMA}
+
+    def see_revenue(self, *rows):
+        script = TABLE + "return rows.map(({cells}) => `${cells[0].innerText.trim()} ${cells[1].innerText.trim()}`)"
+        self.b.wait(lambda: self.b.script(script, "明细") == list(rows), f"the table has {rows}")
+
+    def test_a_rule_is_replaced_and_sales_add_up(self):
+        c = self.cluster
+        b = self.b = self.browser("admin", language="zh")
+        c.events([{"ids": {"member": "li"}}])
+        b.open("programme", "rules")
+        b.click("编辑")
+        b.fill("发放数量", "0")
+        b.see("须大于 0")
+        b.fill("发放数量", "0.1")
+        b.set_date("开始日期", datetime.date(2025, 2, 1))
+        b.click("确定")
+        b.click("预览变更…")
+        b.click("保存")
+        b.see("已保存")
+        c.events(ORDERS)
+        self.assertEqual(c.json("get", "member:li")["counters"]["points"], 42)
+
+        c.ctl("table", "set", "shops", "s2", "name=上海南京东路店", "region=华东")
+        b.open("reports", "sales")
+        self.see_revenue("s1 470.00", "上海南京东路店 30.00", "合计 500.00")
+        b.choose("分组维度", "商品品类")
+        self.see_revenue("milk 255.00", "toys 195.00", "（未分配） 50.00", "合计 500.00")
+        b.choose("分组维度", "会员城市")
+        self.see_revenue("sh 420.00", "（无） 70.00", "散客 10.00", "合计 500.00")
+        b.choose("分组维度", "商品编码")
+        b.fill("筛选店铺", "南京\n")
+        self.see_revenue("（未分配） 20.00", "001 10.00", "合计 30.00")
+        b.click("下载 CSV")
+        name, data = b.downloaded()
+        self.assertIn("上海南京东路店", name)
+        self.assertEqual([row[:2] for row in csv.reader(io.StringIO(data.decode("utf-8-sig")))],
+                         [["商品编码", "销售额"], ["（未分配）", "20"], ['="001"', "10"], ["合计", "30"]])
+
+        b.open("data", "tables", "shops")
+        b.click("下载")
+        self.assertEqual(next(csv.reader(io.StringIO(b.downloaded()[1].decode("utf-8-sig")))), ["编码", "名称", "大区"])
+
+
+if __name__ == "__main__":
+    unittest.main()
