@@ -266,6 +266,9 @@ static bool add_to_inbox(struct applying *a, const struct records_plan *plan)
     if (b) {
         forgetting_expect(m, behaviour_expiry_day(m->o.schema, b->event, b->day));
         emit_behaviour(m, a->p.id, b, records_adds_version(plan));
+        if (a->record) /* it has no lines, so this only emits its rest */
+            (void)records_add_lines(m, a->p.id, 0, NULL, a->record, records_adds_version(plan),
+                                    NULL);
     }
     remember_message(a);
     return true;

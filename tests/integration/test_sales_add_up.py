@@ -47,8 +47,8 @@ ORDERS = [order("member:li", "A", 300, {"sku": "001", "category": "milk", "amoun
 class ReportsTest(ClusterTest):
     options = {"nodes": 1, "shards": 2, "gateways": 1, "timezone": ZONE, "schema": SCHEMA}
 
-    def ask(self, by, *more, who="true", check=True):
-        return self.cluster.ctl("report", who, "--of", "order", "--during", "30d", "--by", by, "--measure",
+    def ask(self, by, *more, check=True):
+        return self.cluster.ctl("report", "true", "--of", "order", "--during", "30d", "--by", by, "--measure",
                                 "sum(order.amount)", *more, *PATIENT, check=check)
 
     def sales(self, by, **more):
@@ -71,7 +71,8 @@ class ReportsTest(ClusterTest):
         self.assertRegex(out.stdout, r"order.category +sum\(order.amount\)\n(.*\n){2}\(not assigned\) +50")
         self.assertIn("count counts lines", out.stderr)
         self.assertIn("(walk-ins),10", self.ask("city", "--format", "csv").stdout)
-        self.assertIn("'amount' is the order's", self.ask("order.category", "--where", "amount > 9", check=False).stderr)
+        unclear = self.ask("order.category", "--where", "amount > 9", check=False)
+        self.assertIn("'amount' is the order's", unclear.stderr)
         refused = self.cluster.http("POST", "/v1/segments/report", {"expr": "true", "of": "order", "walk_ins": False})
         self.assertEqual(refused.status, 400)
 
@@ -92,7 +93,8 @@ class ReportsTest(ClusterTest):
         second = load([order("member:li", "B", 120, {"sku": "003", "category": "tea"}, seq=2)])
         wait_for(5, 2)
         self.assertEqual(self.sales("order.category")["tea"], 120)
-        self.assertIn("earlier lines, fields or time back: 1", c.ctl("import", "undo", second, "--yes", *PATIENT).stdout)
+        preview = c.ctl("import", "undo", second, "--yes", *PATIENT).stdout
+        self.assertIn("earlier lines, fields or time back: 1", preview)
         self.assertNotIn("tea", self.sales("order.category"))
         wait_for(4, 2)
 

@@ -263,13 +263,16 @@ static void test_money_that_fits_no_line_is_a_rest(void **state)
 {
     struct world *w = *state;
     SEND("1 | no=A shop=north amount=100 | sku=A qty=1 | sku=B qty=3");
+    assert_one("sum(order.line.paid where shop = \"north\") = 100");
     SEND("1 | no=B shop=north amount=30");
+    assert_one("sum(order.line.paid where shop = \"north\") = 130");
     SEND("1 id=plain | shop=north amount=5");
+    assert_one("sum(order.line.paid where shop = \"north\") = 135 and count(order.line) = 2");
+    world_check(w);
     SEND("1 | no=C shop=south amount=400 | sku=C qty=1 amount=200 | sku=D qty=1 amount=200");
     SEND("1 | no=C refund=R amount=150 | sku=C qty=1");
     assert_paid("B", "0");
     assert_paid("D", "200");
-    assert_one("sum(order.line.paid where shop = \"north\") = 135 and count(order.line) = 3");
     assert_one("sum(order.line.paid) = sum(order.amount)");
     world_check(w);
     SEND("1 | no=A void=true");
