@@ -134,11 +134,12 @@ static enum error_code plan_report(struct texts *t)
 {
     struct gather *g = t->g;
     struct report_query q = g->table.query;
-    q.events.has_walk_ins |= q.events.of.len > 0 && g->schema->has_walk_ins &&
-                             grant_within(g->grant).len == 0 && is_of_everybody(g);
+    const bool adds_up =
+        q.events.of.len > 0 && g->catalogue && g->catalogue->rules >= RULES_ONE_MODEL;
+    q.events.has_walk_ins |=
+        adds_up && g->schema->has_walk_ins && grant_within(g->grant).len == 0 && is_of_everybody(g);
     enum error_code rc = open_join(t, &q);
-    if (rc == ERR_OK && q.events.of.len > 0 && g->catalogue &&
-        g->catalogue->rules >= RULES_ONE_MODEL)
+    if (rc == ERR_OK && adds_up)
         rc = turn_to_lines(t, q);
     if (rc != ERR_OK)
         return rc;

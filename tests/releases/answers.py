@@ -251,10 +251,21 @@ def load(path):
     return steps
 
 
+# The switch to rules 26 gives lines all that was paid, counts an order with only a category as a line, and adds the
+# story's walk-in of 60 to reports. The release notes announce it.
+ADDED_UP = "|".join([
+    r"count top\(order.line.category by amount, 365d\) = 奶粉 .*count was 2, and is 5",
+    r"count sum\(order.line.paid, 30d\) = 220 .*count was 1, and is 0",
+    r"history member:half\d .*\.paid was 220, and is 270",
+    r"report true --of order .*(\[1\] was 559, and is 619|\[2\] was 4, and is 5)",
+    r"report true --of order.entry .*(\[1\] was 13416.17, and is 13476.17|\[2\] was 882, and is 883)"])
+
+
 def check(c, steps):
     """Asks the question of each step again. Returns all differences."""
-    return [f"{name_of(step['ask']):.120}: {line}" for step in steps
-            for line in differences(step["answer"], ask(c, step["ask"]))]
+    found = [f"{name_of(step['ask']):.120}: {line}" for step in steps
+             for line in differences(step["answer"], ask(c, step["ask"]))]
+    return [line for line in found if not (c.switched_to and re.fullmatch(ADDED_UP, line))]
 
 
 def save(path, steps):

@@ -327,6 +327,8 @@ static void check_window(const struct question *q, const struct basket *b, struc
     if (c.of_lines ? c.sku < SALE_SKUS : c.kind > 0)
         snprintf(where, sizeof where, " where %s = %s", c.of_lines ? "sku" : "kind",
                  c.of_lines ? shop_sku(c.sku) : shop_kind(c.kind));
+    else if (c.of_lines && schema_of(q->w, q->g)->has_paid_key)
+        snprintf(where, sizeof where, " where sku != \"\""); /* a sale with a kind is a line too */
     snprintf(text, sizeof text, "count(%s%s, %ud)", event, where, days);
     expect_measure(q, text, want.count);
     snprintf(text, sizeof text, "sum(%s.amount%s, %ud)", event, where, days);

@@ -138,7 +138,7 @@ static void emit_rest(struct machine *m, one_id member, const struct derived *d,
         return;
     const struct schema_event *e = lines_of(m->o.schema, s);
     struct index_event row = {0};
-    const bool is_line = take_orders_enums(d, e, &row) && s->n_lines == 0;
+    const bool is_line = take_orders_enums(d, e, &row) && s->n_lines + s->best->v.lines.len == 0;
     const struct behaviour b = {.ts = s->ts, .day = s->day, .count = is_line ? sign : 0};
     row.fields[e->n_fields].present = true;
     row.fields[e->n_fields].sum = d->rest * sign;

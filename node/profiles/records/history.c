@@ -166,8 +166,8 @@ static void put_candidate(struct paging *g, const struct candidate *e, struct bu
         return;
     }
     struct arena_mark mark = arena_mark(&g->m->scratch);
-    struct history_item item =
-        history_item_of(g->m->o.schema, e->event, &e->sheet, g->m->today, &g->m->scratch);
+    struct history_item item = history_item_of(g->m->o.schema, machine_rules(g->m), e->event,
+                                               &e->sheet, g->m->today, &g->m->scratch);
     if (g->hides_points)
         item.n_counters = 0;
     history_item_encode(&item, page);

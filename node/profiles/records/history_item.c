@@ -75,8 +75,8 @@ static void name_shares(const struct schema_field *f, struct derived d, struct h
     }
 }
 
-static void name_lines(const struct schema *schema, const struct standing *s, struct arena *arena,
-                       struct history_item *out)
+static void name_lines(const struct schema *schema, uint32_t rules, const struct standing *s,
+                       struct arena *arena, struct history_item *out)
 {
     const struct schema_event *of_lines = schema_event_by_id(schema, s->line_event);
     out->lines = arena_must(arena, s->n_lines * sizeof *out->lines);
@@ -84,7 +84,7 @@ static void name_lines(const struct schema *schema, const struct standing *s, st
     for (size_t i = 0; i < s->n_lines; i++)
         out->lines[i] = name_fields(of_lines, bytes_of(NULL, 0), s->lines[i], arena);
     if (of_lines->is_deriving && schema_spread_field(of_lines))
-        name_shares(schema_spread_field(of_lines), derived_of(schema, RULES_NEWEST, s, arena), out);
+        name_shares(schema_spread_field(of_lines), derived_of(schema, rules, s, arena), out);
 }
 
 /* --- coupons --- */
@@ -206,8 +206,9 @@ static enum history_state state_of(enum standing_state state)
     return HISTORY_STANDS;
 }
 
-struct history_item history_item_of(const struct schema *schema, const struct schema_event *e,
-                                    const struct sheet *s, int32_t today, struct arena *arena)
+struct history_item history_item_of(const struct schema *schema, uint32_t rules,
+                                    const struct schema_event *e, const struct sheet *s,
+                                    int32_t today, struct arena *arena)
 {
     struct issued_coupon coupon;
     struct standing standing = standing_of(s, arena);
@@ -234,7 +235,7 @@ struct history_item history_item_of(const struct schema *schema, const struct sc
         out.rate = real_of(best->rate);
     }
     if (standing.n_lines > 0 && e->lines == standing.line_event)
-        name_lines(schema, &standing, arena, &out);
+        name_lines(schema, rules, &standing, arena, &out);
     if (standing.n_counters > 0)
         name_counters(schema, &standing, arena, &out);
     if (standing.n_refunds > 0)

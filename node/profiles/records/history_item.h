@@ -8,7 +8,8 @@
 
 /* The sheet is not retired, and `e` is its event. The item borrows from the sheet and the schema,
  * and lives in `arena`. */
-struct history_item history_item_of(const struct schema *schema, const struct schema_event *e,
-                                    const struct sheet *s, int32_t today, struct arena *arena);
+struct history_item history_item_of(const struct schema *schema, uint32_t rules,
+                                    const struct schema_event *e, const struct sheet *s,
+                                    int32_t today, struct arena *arena);
 
 #endif

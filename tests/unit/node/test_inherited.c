@@ -139,7 +139,7 @@ static void test_kept_lines_and_charges_stay_in_place(void **state)
     struct world *w = *state;
     SEND("1 city=g1 | no=A amount=412 shipping=12 updated=1 " LINES);
     SEND("1 city=g2 keeps=%d | no=A amount=212 shipping=12 updated=2", VERSION_KEEPS_LINES);
-    assert_one("sum(order.line.paid where guide = \"g1\") = 200");
+    assert_one("sum(order.line.paid where guide = \"g1\" and sku != \"\") = 200");
     SEND("1 | no=A refund=R | sku=F");
     assert_sold("g1", "62");
     assert_one("sum(order.amount where category = \"tea\") = 62");

@@ -26,6 +26,7 @@ export interface Query {
   /** The number of a column, from 1. */
   sort?: string;
   ascending?: boolean;
+  walk_ins?: true;
 }
 
 export interface Figures

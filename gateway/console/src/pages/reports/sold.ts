@@ -308,7 +308,7 @@ export async function readShare(schema: Schema, q: SalesQuestion, reader: Reader
   const hasWalkIns = schema.identities.some(({ walk_in }) => walk_in);
   if (!revenue || !hasWalkIns || q.expr !== 'true' || isScoped()) return undefined;
   const query = queryOf({ ...q, rows: 'order' }, 'walk_in');
-  const rows = await reader.rows({ ...query, measure: revenue.column });
+  const rows = await reader.rows({ ...query, measure: revenue.column, walk_ins: true });
   const of = (isWalkIn: boolean): number => Number(rows.find(([key]) => Boolean(key) === isWalkIn)?.[1] ?? 0);
   return { members: of(false), walkIns: of(true) };
 }
