@@ -6,7 +6,7 @@ oneid_layer(client
     HEADERS include/oneid/admin.h include/oneid/oneid.h include/oneid/people.h include/oneid/segments.h
         include/oneid/history.h include/oneid/report.h include/oneid/directory.h include/client/row_holds.h
         include/oneid/sidebar.h include/oneid/imports.h include/oneid/consent.h include/oneid/automations.h
-        include/oneid/coupons.h include/client/campaigns.h include/client/sent_rows.h include/client/models.h
+        include/oneid/coupons.h include/client/campaigns.h include/client/sent_rows.h include/client/models.h include/client/undo.h
         include/oneid/coupon_kinds.h include/client/coupon_kinds.h include/oneid/tables.h include/client/tables.h
         include/client/checkout.h include/client/coupons.h include/client/routes.h include/client/statement_rows.h
     SOURCES wakeup.c bookmark.c builder.c call.c catalogue.c change.c client.c code.c transport.c driver.c event.c

@@ -1,6 +1,7 @@
 /* Imports and their undo (imports.h). */
 #include "client.h"
 
+#include <client/undo.h>
 #include <proto/imports.h>
 
 /* --- the list --- */
@@ -175,10 +176,19 @@ static enum error_code read_preview(struct oneid_result *out, const struct respo
     return ERR_OK;
 }
 
+static const struct result_type PREVIEW = {PART_IMPORTS, read_preview};
+
+struct oneid_call *undo_preview_of_switch(struct oneid_client *c, uint32_t rules,
+                                          const char *cursor)
+{
+    struct request q = {
+        .type = REQUEST_UNDO_PREVIEW, .rules = rules, .cursor = bytes_of_str(cursor)};
+    return ask(c, q, &PREVIEW, 0);
+}
+
 struct oneid_call *oneid_undo_preview(struct oneid_client *c, uint32_t id, const char *cursor,
                                       uint32_t deadline_ms)
 {
-    static const struct result_type PREVIEW = {PART_IMPORTS, read_preview};
     struct request q = {.type = REQUEST_UNDO_PREVIEW, .import = id, .cursor = bytes_of_str(cursor)};
     return ask(c, q, &PREVIEW, deadline_ms);
 }
@@ -191,6 +201,13 @@ const struct oneid_undo_preview *oneid_result_undo_preview(const struct oneid_re
 struct oneid_call *oneid_undo(struct oneid_client *c, uint32_t id, uint32_t deadline_ms)
 {
     return ask(c, (struct request){.type = REQUEST_UNDO, .import = id}, NULL, deadline_ms);
+}
+
+struct oneid_call *undo_decide(struct oneid_client *c, uint32_t id, bool keeps_opt_outs)
+{
+    Oneid__V1__ImportEntry entry = {GENERATED(import_entry), .keeps_opt_outs = keeps_opt_outs,
+                                    .removes_opt_outs = !keeps_opt_outs};
+    return tell(c, (struct step){.request = {.type = REQUEST_UNDO, .import = id}}, &entry, 0);
 }
 
 struct oneid_call *oneid_undo_progress(struct oneid_client *c, uint32_t id, uint32_t deadline_ms)

@@ -25,7 +25,7 @@ target_link_libraries(oneid_proto_generated PRIVATE oneid_flags PUBLIC PkgConfig
 
 oneid_layer(proto
     HEADERS include/proto/activity.h include/proto/batch_clock.h include/proto/bookmark.h include/proto/budget.h
-            include/proto/command.h include/proto/command_list.h include/proto/consent.h include/proto/earn_rules.h
+            include/proto/command.h include/proto/command_list.h include/proto/consent.h include/proto/said.h include/proto/earn_rules.h
             include/proto/earning.h include/proto/convoy.h include/proto/envelope.h include/proto/facts.h include/proto/facts_sums.h include/proto/frame.h
             include/proto/feed_warning.h include/proto/lost_copy.h include/proto/patience.h
             include/proto/generated.h include/proto/grant.h include/proto/graph.h include/proto/history.h
@@ -37,7 +37,7 @@ oneid_layer(proto
             include/proto/search.h include/proto/audit_job.h include/proto/doubt.h include/proto/row_hold.h
             include/proto/issued.h include/proto/judged_rows.h include/proto/table_rows.h include/proto/sent_row.h
     SOURCES coupon_kind.c coupon_kind_json.c coupon_kind_parse.c coupon_kinds.c campaign.c model_check.c model_parse.c
-            activity.c batch_clock.c bookmark.c budget.c codec.c command.c consent.c earn_rules.c earning.c convoy.c envelope.c
+            activity.c batch_clock.c bookmark.c budget.c codec.c command.c consent.c said.c earn_rules.c earning.c convoy.c envelope.c
             facts.c facts_join.c facts_set.c facts_sums.c facts_tags.c frame.c generated.c grant.c graph.c history.c ignored.c
             issued.c judged_rows.c link_sums.c nearest.c pb.c points.c reason.c records.c request.c request_check.c role.c rows.c sidebar.c
             search.c shares.c source_check.c status.c watch.c directory.c doubt.c row_hold.c table_rows.c sent_row.c

@@ -96,19 +96,6 @@ struct fact consent_fact_of(const struct consent_statement *s)
     return f;
 }
 
-bool consent_has_yes(struct bytes facts)
-{
-    struct facts_iter it = facts_iter_of(facts);
-    struct consent_statement said;
-    if (!facts_has_kind(facts, FACT_STATEMENT))
-        return false;
-    for (struct fact f; facts_next(&it, &f);) {
-        if (f.kind == FACT_STATEMENT && consent_statement_take(&f, &said) && said.is_given)
-            return true;
-    }
-    return false;
-}
-
 void consent_put_withdrawals(struct buf *out, struct bytes facts)
 {
     struct facts_iter it = facts_iter_of(facts);

@@ -1,6 +1,6 @@
 /* The value that follows an item's key, by kind (z = zigzag varint, always in its shortest form):
  *
- *   LATEST, FIRST, SOURCE   z ts, value; also WRITTEN
+ *   LATEST, FIRST, SOURCE   z ts, value; also WRITTEN, SAID, PAST
  *   FIELDS                  z ts, value (a text: u8 order, then fields as in a behaviour)
  *   MIN, MAX                value
  *   SUM, HAS, TOTAL, LOT    z number, of up to 128 bits; also PENDING, GRANT
@@ -110,6 +110,9 @@ static bool key_is_valid(const struct fact *f)
         return f->name && f->sub.len == 8;
     case FACT_WRITTEN:
         return f->name && (f->sub.len == 0 || f->sub.len == 8);
+    case FACT_SAID:
+    case FACT_PAST:
+        return f->name && f->sub.len == sizeof(struct facts_mark);
     case FACT_LISTED:
         return !f->name && f->sub.len > LISTED_TAIL && f->sub.data[f->sub.len - LISTED_TAIL] == 0;
     case FACT_KIND_END:
@@ -122,7 +125,8 @@ static bool key_is_valid(const struct fact *f)
  * value. */
 static bool kind_has_value(enum fact_kind k)
 {
-    return k <= FACT_MAX || k == FACT_SOURCE || k == FACT_FIELDS || k == FACT_WRITTEN;
+    return k <= FACT_MAX || k == FACT_SOURCE || k == FACT_FIELDS || k == FACT_WRITTEN ||
+           k == FACT_SAID || k == FACT_PAST;
 }
 
 /* Does the value suit the kind? A removal only has a meaning where a later value can undo it. */
@@ -131,7 +135,8 @@ static bool value_is_valid(const struct fact *f)
     if (f->kind == FACT_TAG || f->kind == FACT_ELEMENT || f->kind == FACT_LISTED ||
         f->kind == FACT_CONSENT)
         return f->number == 0 || f->number == 1;
-    if (f->kind == FACT_LATEST || f->kind == FACT_SOURCE || f->kind == FACT_WRITTEN)
+    if (f->kind == FACT_LATEST || f->kind == FACT_SOURCE || f->kind == FACT_WRITTEN ||
+        f->kind == FACT_SAID || f->kind == FACT_PAST)
         return f->type <= FACT_TEXT;
     if (f->kind == FACT_FIRST || f->kind == FACT_MIN || f->kind == FACT_MAX)
         return f->type == FACT_NUMBER || f->type == FACT_TEXT;
@@ -168,6 +173,8 @@ static void take_by_kind(struct reader *r, struct fact *out)
     case FACT_SOURCE:
     case FACT_FIELDS:
     case FACT_WRITTEN:
+    case FACT_SAID:
+    case FACT_PAST:
         out->ts = take_zigzag(r);
         take_value(r, out);
         return;

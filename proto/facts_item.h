@@ -111,7 +111,7 @@ enum {
     ITEM_SWITCHES = 1 << FACT_TAG | 1 << FACT_ELEMENT | 1 << FACT_LISTED | 1 << FACT_CONSENT,
     ITEM_SPANS = 1 << FACT_CHANNEL | 1 << FACT_EVENT | 1 << FACT_STATEMENT,
     ITEM_TIMED = 1 << FACT_LATEST | 1 << FACT_FIRST | 1 << FACT_SOURCE | 1 << FACT_FIELDS |
-                 1 << FACT_WRITTEN,
+                 1 << FACT_WRITTEN | 1 << FACT_SAID | 1 << FACT_PAST,
 };
 
 static inline bool item_adds_up(enum fact_kind kind)
@@ -245,6 +245,8 @@ ITEM_INLINE struct fact item_decode(const struct item *i, const uint8_t *end)
     case FACT_SOURCE:
     case FACT_FIELDS:
     case FACT_WRITTEN:
+    case FACT_SAID:
+    case FACT_PAST:
         item_read_typed(item_take_zigzag(p, end, &f.ts), end, &f);
         break;
     case FACT_MIN:

@@ -38,6 +38,8 @@ void fact_join(struct fact *a, const struct fact *b)
     case FACT_CONSENT:
     case FACT_FIELDS:
     case FACT_WRITTEN:
+    case FACT_SAID:
+    case FACT_PAST:
         stays = moment_compare(a, b) >= 0;
         break;
     case FACT_FIRST:
@@ -119,6 +121,8 @@ static uint8_t *write_by_kind(uint8_t *p, const struct fact *f)
     case FACT_SOURCE:
     case FACT_FIELDS:
     case FACT_WRITTEN:
+    case FACT_SAID:
+    case FACT_PAST:
         return write_value(write_zigzag(p, f->ts), f);
     case FACT_MIN:
     case FACT_MAX:

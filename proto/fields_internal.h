@@ -326,7 +326,8 @@
     FIELD(X, 43, FIXED64, voids_grant, ANY)                                                        \
     FIELD(X, 50, LIST, spends, ANY, named_value)                                                   \
     FIELD(X, 60, U32, coupon_action, ANY)                                                          \
-    FIELD(X, 61, BYTES, shop, ANY)
+    FIELD(X, 61, BYTES, shop, ANY) \
+    FIELD(X, 71, BOOL, is_list_row, ANY)
 
 #define FIELDS_request(X)                                                                          \
     FIELD(X, 1, ENUM, type, ANY, request_type)                                                     \

@@ -690,6 +690,11 @@ static bool check_import(struct checker *c, const struct request *r)
     return r->import ? check_imports(c, r) : fail(c, ERR_INVALID, "missing id of an import");
 }
 
+static bool check_preview_of_undo(struct checker *c, const struct request *r)
+{
+    return (r->rules && !r->import) || check_import(c, r);
+}
+
 static bool check_import_entry(struct checker *c, const struct request *r)
 {
     return r->change.len <= CHANGE_MAX ||

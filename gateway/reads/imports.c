@@ -2,9 +2,12 @@
  * carry the source's permissions, so routers deny an undo to a restricted source. */
 #include "ask.h"
 
+#include <client/undo.h>
 #include <formats/imports.h>
 #include <reads/reads.h>
 #include <base/coded.h>
+
+#include <string.h>
 
 static void write_list(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
@@ -27,7 +30,7 @@ struct one_import {
 };
 
 /* Its `ctx` is a struct one_import. NULL: ENDS the exchange. */
-static struct ask *begin(struct exchange *x)
+static struct ask *begin(struct exchange *x, const char *allowed)
 {
     struct one_import *one = exchange_alloc(x, sizeof *one);
     one->campaigns = exchange_alloc(x, sizeof *one->campaigns);
@@ -37,7 +40,7 @@ static struct ask *begin(struct exchange *x)
             CODED(import_id_unknown, "no such import: expected an id from GET /v1/imports"));
         return NULL;
     }
-    struct ask *a = ask_begin(x, "");
+    struct ask *a = ask_begin(x, allowed);
     if (a)
         a->ctx = one;
     return a;
@@ -69,7 +72,7 @@ static void show(struct ask *a)
 
 void reads_import(struct exchange *x)
 {
-    struct ask *a = begin(x);
+    struct ask *a = begin(x, "");
     if (a)
         show(a);
 }
@@ -81,13 +84,51 @@ static void on_decided(struct ask *a, const struct oneid_result *r)
     show(a);
 }
 
+static void decide(struct ask *a, bool keeps_opt_outs)
+{
+    a->delay = on_decided;
+    a->recover = NULL;
+    ask_call(a, undo_decide(exchange_client(a->x), id_of(a), keeps_opt_outs), NULL);
+}
+
+static void on_tried(struct ask *a, const struct oneid_result *r)
+{
+    const char *cursor = oneid_result_cursor(r);
+    if (oneid_result_undo_preview(r)->lost_withdrawals > 0)
+        exchange_fail(
+            a->x, 409, "conflict",
+            CODED(undo_needs_choice,
+                  "nothing was undone: people would lose an opt-out. Add opt_outs=keep if "
+                  "the import's opt-outs are true, or opt_outs=remove if they are wrong"));
+    else if (cursor[0] == '\0')
+        decide(a, false);
+    else
+        ask_call(a, oneid_undo_preview(exchange_client(a->x), id_of(a), cursor, 0), NULL);
+}
+
+/* A repeated request changes no decision. */
+static bool go_on_if_decided(struct ask *a, enum oneid_code code)
+{
+    if (code == ONEID_ERR_UNDONE)
+        decide(a, false);
+    return code == ONEID_ERR_UNDONE;
+}
+
 void reads_undo(struct exchange *x)
 {
-    struct ask *a = begin(x);
+    struct ask *a = begin(x, "opt_outs");
     if (!a)
         return;
-    a->delay = on_decided;
-    ask_call(a, oneid_undo(exchange_client(x), id_of(a), 0), NULL);
+    const char *choice = a->query.opt_outs;
+    if (!choice) {
+        a->delay = on_tried;
+        a->recover = go_on_if_decided;
+        ask_call(a, oneid_undo_preview(exchange_client(x), id_of(a), NULL, 0), NULL);
+    } else if (strcmp(choice, "keep") == 0 || strcmp(choice, "remove") == 0) {
+        decide(a, strcmp(choice, "keep") == 0);
+    } else {
+        exchange_fail(x, 400, "invalid", "opt_outs: expected keep or remove");
+    }
 }
 
 /* --- the preview. Each call takes about a second and makes a line, so no proxy gives up. --- */
@@ -156,7 +197,7 @@ static bool go_on_without_campaigns(struct ask *a, enum oneid_code code)
 
 void reads_undo_preview(struct exchange *x)
 {
-    struct ask *a = begin(x);
+    struct ask *a = begin(x, "");
     if (!a)
         return;
     a->delay = on_campaigns;

@@ -2,7 +2,7 @@ oneid_layer(profiles
     HEADERS include/profiles/lineage.h include/profiles/machine.h include/profiles/reshard.h include/profiles/split.h
             include/profiles/tables.h include/profiles/withdrawn.h
     PARTS identity records points person catalogue imports upkeep
-    SOURCES apply.c apply_adjustment.c apply_enrolment.c apply_links.c apply_walk_ins.c
+    SOURCES apply.c apply_adjustment.c apply_enrolment.c apply_links.c apply_past.c apply_walk_ins.c
             kinds.c machine.c number_set.c rows.c table.c
             catalogue/allowances.c catalogue/stocks.c
             catalogue/activity.c catalogue/archives.c catalogue/bookmarks.c catalogue/directory.c
@@ -15,7 +15,7 @@ oneid_layer(profiles
             identity/aliases.c identity/barrier.c identity/causes.c identity/erase.c identity/flight.c
             identity/followed.c identity/limits.c identity/lineage.c identity/merge.c identity/newest.c identity/part.c
             identity/peek.c identity/preview.c identity/reerase.c identity/refused.c identity/tombstones.c
-            identity/walk_ins.c
+            identity/walk_ins.c identity/past.c person/cells.c imports/opt_outs.c upkeep/switch_preview.c
             imports/backfill.c imports/openings.c
             imports/copies.c imports/import_list.c imports/import_queue.c imports/layers.c imports/marks.c
             imports/gifts.c imports/notes.c imports/regroup.c imports/runs.c imports/undo.c imports/undo_orders.c imports/undo_preview.c

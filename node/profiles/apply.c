@@ -14,6 +14,7 @@
 #include "inside.h"
 #include "layers.h"
 #include "openings.h"
+#include "past.h"
 #include "records.h"
 #include "runs.h"
 #include "stamp.h"
@@ -52,15 +53,14 @@ static bool make_facts(struct applying *a)
         return false;
     /* Only the machine may set these. */
     if (facts_has_kind(c->facts, FACT_HAS) || facts_has_kind(c->facts, FACT_GRANT) ||
-        facts_has_kind(c->facts, FACT_WRITTEN))
+        facts_has_kind(c->facts, FACT_WRITTEN) || facts_has_kind(c->facts, FACT_PAST))
         return false;
     a->has_behaviour = c->behaviour.len > 0;
     facts_builder_init(&b, &a->m->scratch);
     a->arrival = (struct arrival){.ts = c->ts,
                                   .day = c->day,
                                   .source = c->source,
-                                  .has_channel = c->source.len && c->mandate == MANDATE_EVENT &&
-                                                 c->type != COMMAND_UPDATE,
+                                  .has_channel = apply_is_activity(a),
                                   .facts = c->facts,
                                   .behaviour = c->behaviour,
                                   .message_id = c->message_id};
@@ -148,6 +148,8 @@ static bool open_profile(struct applying *a)
     }
     if (reason != REFUSAL_NONE)
         return answer_barred(a, reason, barrier.owner);
+    if (past_refuses_opening(m, &barrier, a->c, a->out))
+        return false;
     if (m->o.schema->has_walk_ins && walk_ins_is_receipt(m, i) && apply_refuses_walk_in(a))
         return false;
     if (a->c->bookings.len && spend_stops(m, NULL, a->c, a->record, a->c->n_ids == 1, a->out))
@@ -360,8 +362,7 @@ static void count_event(struct applying *a, struct records_plan *plan)
     size_t offered = a->facts.len;
     a->facts = bounds_admit(m, p->view, a->facts, on_left_out, a);
     bool is_whole = a->facts.len == offered;
-    const bool has_statements = facts_has_kind(a->c->facts, FACT_STATEMENT);
-    if (has_statements) {
+    if (facts_has_kind(a->c->facts, FACT_STATEMENT)) {
         a->facts = consents_admit(m, p->view, a->facts, a->is_spare ? 0 : m->clock, on_left_out, a);
         is_whole = false; /* the inbox would keep the facts as they arrived */
     }
@@ -372,8 +373,6 @@ static void count_event(struct applying *a, struct records_plan *plan)
         a->out->doubts = doubts_of_facts(m, a->c, p, a->facts);
         a->level_since = doubts_level_since(m, a->c, p, a->facts);
     }
-    if (has_statements && doubts_has_former_number(m, a->c, p))
-        a->out->doubts |= doubt_bit(DOUBT_FORMER_NUMBER);
     if (m->o.schema->has_rated)
         date_writes(a);
     emit_join(m, p, a->facts);
@@ -585,31 +584,13 @@ static void end_refused(struct applying *a)
     }
 }
 
-/* For the previews of the person's imports. */
-static void note_decisions(struct applying *a)
-{
-    const struct reply *out = a->out;
-    struct booking b;
-    unsigned decisions = out->error == ERR_TOO_LARGE ? DECISION_LIMIT : 0;
-    if (a->p.rec.imports.len == 0 || out->status == REPLY_DUP || out->status == REPLY_BALANCE ||
-        out->status == REPLY_MISSING)
-        return;
-    for (struct reader r = reader_of(a->c->bookings); booking_next(&r, &b);)
-        decisions |= b.is_spend || b.is_paid ? DECISION_SPEND : 0;
-    for (const struct skip *s = out->refused; s < out->refused + out->n_refused; s++)
-        decisions |= marks_decision_of(s->reason);
-    if (a->c->type == COMMAND_UPDATE && !apply_is_passive(a))
-        decisions |= DECISION_WRITE;
-    marks_decide(a->m, &a->p, decisions, a->import);
-}
-
 /* A spend is also tested before linking, so that a failed spend creates no links. */
 static bool is_stopped_early(struct applying *a)
 {
     if (a->c->bookings.len == 0 || a->fresh || has_message(a) ||
         !spend_stops(a->m, &a->p, a->c, a->record, apply_is_linked(a), a->out))
         return false;
-    note_decisions(a);
+    apply_note_decisions(a);
     profile_save(a->m, &a->p);
     return true;
 }
@@ -653,6 +634,7 @@ bool apply_refuses_grant(struct applying *a)
 static void accept_event(struct applying *a)
 {
     struct records_plan plan;
+    apply_date_row(a);
     /* Bookings leave no lot negative, so they make no cover. A merge may, and changes the record.
      */
     a->p.has_no_cover = a->p.had_no_cover && !a->p.changed;
@@ -762,7 +744,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         if (c->skips[i].reason == REFUSAL_ERASED)
             erase_mark_files(m);
     }
-    if (!find_profile(&a) || !load_content(&a) || is_answered(&a) ||
+    if (!find_profile(&a) || !load_content(&a) || is_answered(&a) || apply_meets_past(&a) ||
         (a.p.rec.is_walk_in && apply_refuses_walk_in(&a)) || stops_claim(&a) ||
         ((c->is_adjustment || c->is_trial) && apply_stops_adjustment(&a)) || is_stopped_early(&a))
         return;
@@ -795,14 +777,15 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         discard_profile(&a);
     } else if (m->o.schema->has_walk_ins && apply_refuses_for_receipt(&a)) {
         end_refused(&a);
-    } else if (c->bookings.len && spend_stops(m, &a.p, c, a.record, true, out)) {
+    } else if ((a.p.changed && past_refuses(m, &a.p, c, a.record, out)) ||
+               (c->bookings.len && spend_stops(m, &a.p, c, a.record, true, out))) {
         emit_view(m, &a.p);
         out->other = newest_trim(m, &a.p, c);
     } else {
         accept_event(&a);
         out->other = newest_trim(m, &a.p, c);
     }
-    note_decisions(&a);
+    apply_note_decisions(&a);
     profile_save(m, &a.p);
     take_back_after(m, a.p.id, a.causes);
     if (!c->is_backfill)

@@ -66,7 +66,7 @@ static bool has_data(const struct profile *p)
     struct facts_iter it = facts_iter_of(p->view);
     struct fact f;
     while (facts_next(&it, &f)) {
-        if (f.kind != FACT_HAS || f.name == NAMESPACE_FORMER)
+        if (f.kind != FACT_PAST && (f.kind != FACT_HAS || f.name == NAMESPACE_FORMER))
             return true;
     }
     return false;

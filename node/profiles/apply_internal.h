@@ -93,6 +93,17 @@ bool apply_has_empty_profile(const struct applying *a);
  * must not create a person from its other identities: that would be the erased person again. */
 bool apply_would_restore_erased(const struct applying *a);
 
+/* apply_past.c: what the person's past makes of the event. Does it date its source's channel?
+ */
+bool apply_is_activity(const struct applying *a);
+/* Before the links. True: past_refuses it, and the reply is complete. */
+bool apply_meets_past(struct applying *a);
+/* Gives the cells of a list's row their moments, also in a copy of `c`. A message that is no
+ * activity gets its channel without a time. */
+void apply_date_row(struct applying *a);
+/* For the previews of the person's imports, once the reply is complete. */
+void apply_note_decisions(struct applying *a);
+
 /* apply_walk_ins.c. True: the reply is the event's refusal. This one is for a walk-in, or for an
  * event that would open one. */
 bool apply_refuses_walk_in(struct applying *a);

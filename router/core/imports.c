@@ -22,6 +22,7 @@ struct asking {
     struct asks asks;
     msec_t until_ms; /* PAGES: no page is asked for after this. LEFT: it answers then */
     uint32_t import;
+    uint32_t rules; /* of a preview without an import: those of the switch */
     uint64_t token;
     bool is_restricted;
     struct buf sender, cursor;
@@ -83,6 +84,7 @@ static void ask_page(struct asking *a, shard_id shard)
 {
     struct command c = {.type = COMMAND_UNDO_PREVIEW,
                         .import = a->import,
+                        .rules = a->import ? 0 : a->rules,
                         .cursor = a->preview.places[shard] - 1,
                         .limit = PAGE_PEOPLE};
     if (a->preview.places[shard] != 0)
@@ -213,6 +215,8 @@ static bool on_catalogue(struct asking *a, const struct reply *r)
     if (r->content.len > 0 && !learn(a, r->content))
         return fail(a);
     const struct catalogue *c = a->g->schemas->catalogue;
+    if (a->task->type == REQUEST_UNDO_PREVIEW && a->import == 0)
+        return begin_pages(a);
     if (a->task->type != REQUEST_IMPORT_BEGIN)
         return ask_shard_0(a, STEP_LIST,
                            (struct command){.type = COMMAND_IMPORTS, .import = a->import});
@@ -290,6 +294,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
                          .task = t,
                          .asks = {.turn = g->turn, .shards = g->shards, .task = t},
                          .import = q->import,
+                         .rules = q->rules,
                          .token = q->fingerprint,
                          .is_restricted = gate_grant(g->tasks->gate, t->caller) != NULL};
     arena_init(&a->scratch, SCRATCH_MAX);

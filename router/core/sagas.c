@@ -230,8 +230,6 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
     resp.doubts = a->doubts |
                   doubt_if(p->lacks_row && resp.code == ERR_OK && !a->duplicate, DOUBT_UNKNOWN_ROW);
-    if (p->took_former && p->says_yes && figures.new_members > 0 && resp.code == ERR_OK)
-        resp.doubts |= doubt_bit(DOUBT_FORMER_NUMBER);
     if (resp.code == ERR_OK && has_dropped_tag(a))
         tell_dropped_tag(s, p, &resp);
     if (resp.doubts)
@@ -483,7 +481,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     p->rank = ++s->last_rank;
     p->time_ms = t->deadline_ms - t->began_us / 1000;
     p->has_lost_copy = p->has_written = false;
-    p->is_claim = p->lacks_row = p->says_yes = p->took_former = false;
+    p->is_claim = p->lacks_row = false;
     p->sidebar = NULL;
     p->record_key = p->automation = p->step = bytes_of(NULL, 0);
     p->outcome = NULL;
@@ -572,8 +570,6 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
         share_note_read_time(t->share, (usec_t)(reply->nanos / 1000), s->turn->now);
     s->places[t->number].activity.figures.new_members += reply->opened;
     s->places[t->number].activity.figures.merges += reply->merges;
-    if (reply->status == REPLY_CLAIMED && reply->doubts & doubt_bit(DOUBT_FORMER_NUMBER))
-        s->places[t->number].took_former = true;
     call = note_copies(&s->places[t->number], call, reply);
     step_saga(s, t, &(struct saga_event){.kind = SAGA_REPLY, .call = call, .reply = reply});
 }

@@ -108,21 +108,22 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     const struct grant *grant = gate_grant(s->gate, w->task->caller);
     const bool bars_coupons = permit_bars_coupons(grant, &logged->schema, q->event);
     const bool bars_grant = permit_bars_grant(grant, &logged->schema, q->event);
-    const struct prepare_rules rules = {.schema = &logged->schema,
-                                        .kinds = s->kinds,
-                                        .rows = s->rows,
-                                        .hashers = hash_keys_get(&s->keys, s->schemas),
-                                        .is_strict = logged->is_strict,
-                                        .bars_coupons = bars_coupons,
-                                        .bars_grant = bars_grant,
-                                        .ignores_unreadable =
-                                            logged->unreadable == UNREADABLE_IGNORE,
-                                        .earliest_ms = logged->earliest_ms,
-                                        .now_ms = now_ms,
-                                        .receipt_us = s->receipt_us,
-                                        .client_ms = w->task->client->client_ms,
-                                        .on_ignored = on_ignored,
-                                        .ctx = w->place};
+    const struct prepare_rules rules = {
+        .schema = &logged->schema,
+        .kinds = s->kinds,
+        .rows = s->rows,
+        .hashers = hash_keys_get(&s->keys, s->schemas),
+        .is_strict = logged->is_strict,
+        .bars_coupons = bars_coupons,
+        .bars_grant = bars_grant,
+        .compares_cells = s->schemas->catalogue && s->schemas->catalogue->rules >= RULES_ONE_MODEL,
+        .ignores_unreadable = logged->unreadable == UNREADABLE_IGNORE,
+        .earliest_ms = logged->earliest_ms,
+        .now_ms = now_ms,
+        .receipt_us = s->receipt_us,
+        .client_ms = w->task->client->client_ms,
+        .on_ignored = on_ignored,
+        .ctx = w->place};
     /* The gate may have tested the request before the schema had the event of coupons. */
     enum error_code rc = bars_coupons ? permit_request(grant, rules.schema, q, err) : ERR_OK;
     if (rc == ERR_OK && q->event->is_opening && q->event->import && q->event->time.len > 0)
@@ -140,7 +141,6 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     if (in->import && catalogue_has_undone(s->schemas->catalogue, in->import))
         return error_set(err, ERR_UNDONE, "its import was undone: begin a new import");
     in->schema = schemas_number(s->schemas);
-    w->place->says_yes = rules.schema->n_consents > 0 && consent_has_yes(in->facts);
     w->place->is_by_one_id = in->profile != 0;
     w->hints = prepare_keep(in, saga_arena(w->place->saga));
     bool is_confined = grant_is_scoped(w->task->caller->terms.grant) && !in->is_enrolment;

@@ -43,8 +43,6 @@ struct saga_place {
     bool has_lost_copy; /* of such a call, which may have counted */
     bool is_claim;
     bool lacks_row;    /* its event has tested a value that a table lacks */
-    bool says_yes;     /* its event gives a consent */
-    bool took_former;  /* it has claimed a number that was freed or displaced */
     bool is_by_one_id; /* of an event */
 };
 

@@ -230,7 +230,16 @@ static ProtobufCBinaryData author_of(const struct gather_start *s)
 
 static enum error_code plan_undo(struct gather *g, const struct gather_start *s)
 {
-    Oneid__V1__ImportEntry entry = {GENERATED(import_entry), .undone_by = author_of(s)};
+    const uint32_t rules = s->catalogue ? s->catalogue->rules : RULES_SERVED;
+    const Oneid__V1__ImportEntry *told = generated_unpack(&oneid__v1__import_entry__descriptor,
+                                                          g->command.content, &g->arena, &g->err);
+    if (!told || (told->keeps_opt_outs &&
+                  rules_require(rules, RULES_ONE_MODEL, "keeping opt-outs", &g->err) != ERR_OK))
+        return g->err.code;
+    Oneid__V1__ImportEntry entry = {GENERATED(import_entry), .undone_by = author_of(s),
+                                    .keeps_opt_outs =
+                                        told->keeps_opt_outs ||
+                                        (!told->removes_opt_outs && rules >= RULES_ONE_MODEL)};
     return set_content(g, &entry.base);
 }
 

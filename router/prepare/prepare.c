@@ -575,6 +575,8 @@ static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *ou
                                      prepare_show(r->event->event).text);
     else if (rc == ERR_OK && r->schema->has_coupons)
         prepare_judge_coupons(r, NULL);
+    if (rc == ERR_OK && r->event->is_list_row)
+        cells_add(r, out);
     if (rc == ERR_OK) /* only now, because the behaviour may earn points */
         rc = finish_facts(r, &out->facts);
     return finish_bookings(r, rc, &out->bookings);

@@ -93,6 +93,12 @@ void lists_clear(struct preparing *r, const struct schema_trait *t);
 /* All that is not in `traits`. */
 enum error_code lists_add_changes(struct preparing *r);
 
+/* --- cells.c --- */
+
+/* For a row of a list: adds a FACT_SAID for each cell, and marks the links as undated. Call it once
+ * the identities and all other facts are there. */
+void cells_add(struct preparing *r, struct saga_ingest *out);
+
 /* --- consent.c --- */
 
 /* For an event that has any. */

@@ -171,7 +171,7 @@ class Stories:
         return batch
 
     def undo(self, batch):
-        preview = self.cluster.json("import", "undo", batch, "--yes", *PATIENT)["preview"]
+        preview = self.cluster.json("import", "undo", batch, "--opt-outs", "remove", "--yes", *PATIENT)["preview"]
         del self.open_imports[batch]
         self.model.undo(batch)
         return preview

@@ -175,7 +175,7 @@ class ImportTest(data.FileTest):
             browser.click("Undo this import…")
             self.assertEqual(browser.find("section", "Taken away").text.splitlines()[1:5],
                              ["Order", str(new), "Order · Amount", counted])
-            browser.see(f"People who lose an opt-out: {noes}.")
+            browser.see(f"People who lose an opt-out, unless you keep it: {noes}.")
             if seed == 0:
                 browser.check_access()
             browser.click("Cancel")

@@ -1,6 +1,6 @@
 """An old list says yes with a number that its member has given up (docs/reference/consent.md#statements)."""
+import datetime
 import itertools
-import json
 import pathlib
 
 from harness import PATIENT, SharedClusterTest
@@ -29,34 +29,41 @@ class FormerNumbersTest(SharedClusterTest):
         return old
 
     def load(self, form, phones):
-        """Imports one row for each phone. Returns the number of doubted rows, and the summary."""
+        """Imports one row for each phone. Returns the number of refused rows, and the summary."""
         file, mapping = (pathlib.Path(self.cluster.folder, name) for name in ("list.csv", "list.yml"))
         file.write_text("m,c,p,e,sms\n" + "".join(form.format(p=p) + "\n" for p in phones), "utf-8")
         mapping.write_text(LIST, "utf-8")
-        summary = self.cluster.json("import", str(file), "--map", str(mapping), *PATIENT)
-        self.assertEqual(summary["rejected"], 0)
-        return len(summary.get("doubts", {}).get("former_number", {}).get("first", ())), summary
+        rejects = pathlib.Path(self.cluster.folder, "rejects")
+        rejects.unlink(missing_ok=True)
+        summary = self.cluster.json("import", str(file), "--map", str(mapping), "--rejects", str(rejects), *PATIENT)
+        if summary["rejected"]:
+            self.assertIn("a yes for it needs its date", rejects.read_text("utf-8"))
+        return summary["rejected"], summary
 
-    def test_the_yes_of_an_old_list_is_named_and_can_be_undone(self):
+    def test_the_yes_of_an_old_list_is_refused(self):
         c = self.cluster
         for form in (",,{p},,yes", ",,{p},{p}@example.com,yes", ",c{p},{p},,yes"):
             with self.subTest(form):
                 old, before = self.leavers(), c.count("consent(marketing.sms)")
-                doubted, summary = self.load(form, [*old, next(PHONES)])
-                self.assertEqual(doubted, PEOPLE)
-                c.ctl("import", "undo", summary["import"]["id"], "--yes", *PATIENT)
-                self.assertEqual(c.count("consent(marketing.sms)"), before)
+                self.assertEqual(self.load(form, [*old, next(PHONES)])[0], PEOPLE)
                 self.assertEqual(self.load(form, old)[0], PEOPLE)
-        self.assertIn("another person had before", json.dumps(c.json("ignored", *PATIENT)))
+                self.assertEqual(c.count("consent(marketing.sms)"), before + 1)
 
-    def test_a_person_whom_an_earlier_row_has_made_is_named_too(self):
+    def test_a_dated_yes_of_the_next_owner_holds(self):
+        old, before = self.leavers(), self.cluster.count("consent(marketing.sms)")
+        yes = {"marketing.sms": {"given": True, "at": str(datetime.date.today() - datetime.timedelta(2))}}
+        self.cluster.events([{"message_id": f"yes{p}", "ids": {"phone": p}, "consent": yes} for p in old])
+        self.assertEqual(self.load(",,{p},,yes", old)[0], 0)
+        self.assertEqual(self.cluster.count("consent(marketing.sms)"), before + PEOPLE)
+
+    def test_a_person_whom_an_earlier_row_has_made_is_refused_too(self):
         old = self.leavers()
         self.assertEqual([self.load(form, old)[0] for form in (",,{p},,", ",,{p},,yes")], [0, PEOPLE])
 
-    def test_a_no_and_the_members_own_row_are_not_named(self):
+    def test_a_no_and_the_members_own_row_are_not_refused(self):
         self.assertEqual([self.load(form, self.leavers())[0] for form in (",,{p},,no", "{p},,{p},,yes")], [0, 0])
 
-    def test_a_first_number_is_not_named(self):
+    def test_a_first_number_is_not_refused(self):
         known = list(itertools.islice(PHONES, PEOPLE))
         self.load(",,{p},,", known)
         undone = list(itertools.islice(PHONES, PEOPLE))

@@ -165,14 +165,15 @@ class LevelsTest(LevelsCase):
         table.write_text(text, encoding="utf-8")
         return self.cluster.json("import", str(table), "--map", str(mapping))
 
-    def test_an_opening_balance_gives_a_level_and_a_lowered_gift_is_told(self):
+    def test_an_opening_balance_gives_a_level_and_a_list_lowers_a_gift(self):
         c = self.start()
         self.load("s: balance year_spend", "m,s\nann,6000\nbo,999\n")
         c.events([{"ids": {"member": "bo"}, "event": {"name": "order", "order_no": "today", "amount": 1}}])
         self.assertEqual(self.exported(), [f"{level},{NOW.year + 1}-12-31" for level in ("gold", "silver")])
         c.events([gift("cy", "gold"), gift("di", "gold", "2020-01-01"), gift("ed", "silver")])
-        summary = self.load("l: trait given_level", "m,l\ncy,普通会员\ndi,普通会员\ned,金卡\n")
-        self.assertEqual(summary["doubts"]["taken_back"], {"rows": 1, "first": [{"line": 2}]})
+        self.load("l: trait given_level", "m,l\ncy,普通会员\ndi,普通会员\ned,金卡\n")
+        self.assertEqual([c.json("get", f"member:{m}")["level"]["name"] == "gold" for m in ("cy", "di", "ed")],
+                         [False, False, True])
 
     def test_the_card_of_a_rule_stays_until_its_line_is_returned(self):
         c = self.start()

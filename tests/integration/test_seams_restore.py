@@ -188,7 +188,7 @@ class ChangesTest(RestoreCase):
             return c.json("import", str(table), "--map", str(mapping), *PATIENT, check=False)
 
         def undo(summary):
-            c.ctl("import", "undo", summary["import"]["id"], "--yes", *PATIENT)
+            c.ctl("import", "undo", summary["import"]["id"], "--opt-outs", "remove", "--yes", *PATIENT)
 
         c.events([message(f"member:M{i}", f"phone:1390000000{i}", consent=YES) for i in range(1, 7)])
         wrong_phone = load("M1,13900000009,,")

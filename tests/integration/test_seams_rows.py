@@ -120,7 +120,7 @@ B2,{m}-yes,,{DAY},待付款,10,yes
             self.assertEqual([summary[key] for key in ("accepted", "rejected", "opt_outs")], [1, 6, 8])
             self.assertEqual(doubts_of(summary), {"lost_opt_out": [12, 14]})
             self.assertFalse(self.exists(f"member:{m}-new") or self.exists(f"member:{m}-yes"))
-        self.cluster.ctl("import", "undo", summary["import"]["id"], "--yes", *PATIENT)
+        self.cluster.ctl("import", "undo", summary["import"]["id"], "--opt-outs", "remove", "--yes", *PATIENT)
         self.assertEqual(self.reached(m), 10)
 
     def test_a_no_waits_for_its_person_and_counts_once(self):
@@ -138,27 +138,21 @@ B2,{m}-yes,,{DAY},待付款,10,yes
         summary = self.load(f"{HEAD}G1,gone,,{DAY},待付款,10,no\n", ORDERS)
         self.assertEqual((summary["rejected"], doubts_of(summary), self.exists("member:gone")), (0, {}, False))
 
-    def test_a_repeated_no_that_ends_a_yes_is_named(self):
+    def test_a_repeated_no_ends_no_later_yes(self):
         self.subscribe("again", [{"member": "again"}])
         text = "m,sms\nnever,no\nagain,no\n"
-        self.assertEqual(doubts_of(self.load(text, LIST)), {})
+        self.assertEqual((doubts_of(self.load(text, LIST)), self.reached("again")), ({}, 0))
         self.say_yes_again("again", "again")
-        summary = self.upload(text, LIST)
-        self.assertEqual((doubts_of(summary), self.reached("again")), ({"repeated_no": [3]}, 0))
-        self.cluster.ctl("import", "undo", summary["import"]["id"], "--yes", *PATIENT)
-        self.assertEqual(self.reached("again"), 1)
+        self.assertEqual((doubts_of(self.upload(text, LIST)), self.reached("again")), ({}, 1))
 
-    def test_a_list_that_takes_a_handover_back_is_named(self):
-        """Case 125, for lists."""
+    def test_a_list_takes_no_handover_back(self):
         self.load("m,g,c\nh1,old,a\nh2,old,a\nh3,other,a\nh4,old,a\n", GUIDES)
         self.cluster.ctl("update", "guide = old", "--set", "guide=heir", "--job", "handover", *PATIENT)
         self.cluster.events([{"ids": {"phone": "13900190002"}}, {"ids": {"member": "h1", "phone": "13900190002"}}])
-        out = self.run_import("m,g,c\nh1,old,b\nh2,heir,b\nh3,third,b\n", GUIDES)
-        self.assertRegex(out.stdout, r"taken_back: 1 time, .*: line 2\n")
-        self.assertEqual(doubts_of(self.load("m,g,c\nh2,third,b\n", GUIDES)), {})
+        self.assertEqual(doubts_of(self.load("m,g,c\nh1,old,b\nh2,third,b\nh3,third,b\n", GUIDES)), {})
         self.assertEqual(doubts_of(self.upload("m,g,c\nh4,old,b\n", GUIDES, key="till")), {})
-        self.wait_warning("events_doubtful", "crm")
-        self.assertRegex(self.cluster.ctl("ignored").stdout, r"2 .* crm +doubt: taken_back")
+        self.assertEqual([self.cluster.json("get", f"member:h{n}")["traits"] for n in (1, 2, 3, 4)],
+                         [{"guide": guide, "city": "b"} for guide in ("heir", "third", "third", "heir")])
 
     def test_an_order_that_changes_back_is_named(self):
         self.assertEqual([self.post(order("back", amount)) for amount in (100, 80, 80, 100)],

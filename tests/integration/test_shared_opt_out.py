@@ -94,7 +94,7 @@ class SharedOptOutTest(unittest.TestCase):
         mapping.write_text("columns: {m: id member, p: id phone, c: consent marketing.sms}")
         done = c.json("import", "-", "--map", str(mapping), *PATIENT, data=f"m,p,c\nb{phone},{phone},no\n")
         self.assertEqual(self.withdrawn(phone), [SMS])
-        c.ctl("import", "undo", done["import"]["id"], "--yes", *PATIENT)
+        c.ctl("import", "undo", done["import"]["id"], "--opt-outs", "remove", "--yes", *PATIENT)
         self.assertEqual(self.withdrawn(phone), [])
 
     def test_a_dry_run_counts_no_landline(self):

@@ -293,7 +293,13 @@ void imports_put(struct world *w, uint32_t call, struct buf *out)
         q.import = i->id;
     if (q.type == REQUEST_UNDO_PREVIEW)
         q.cursor = i->cursor;
+    struct buf choice = {0};
+    Oneid__V1__ImportEntry entry = {GENERATED(import_entry), .removes_opt_outs = true};
+    if (q.type == REQUEST_UNDO)
+        generated_pack(&entry.base, &choice);
+    q.change = buf_bytes(&choice);
     request_encode(&q, out);
+    buf_free(&choice);
 }
 
 static void take_id(struct world *w, struct import *i, const struct response *a)

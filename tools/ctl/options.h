@@ -87,6 +87,7 @@ struct options {
     const char *counter; /* of points-report, and export's --statement */
     bool booked;
     bool backfill, new_key;
+    const char *opt_outs;                     /* of import undo */
     const char *items, *items_sheet, *expect; /* of import */
     bool sorts;                               /* its --sort */
     const char *encoding;

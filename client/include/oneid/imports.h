@@ -103,7 +103,8 @@ ONEID_CALL struct oneid_call *oneid_undo_preview(struct oneid_client *c, uint32_
 ONEID_API const struct oneid_undo_preview *oneid_result_undo_preview(const struct oneid_result *r);
 
 /* Role admin. ONEID_OK, also for a repeat: the undo is decided for good, and the cluster carries it
- * out by itself. ONEID_ERR_NOT_FOUND; ONEID_ERR_TOO_OLD: the import is closed. */
+ * out by itself. The import's opt-outs stay. ONEID_ERR_NOT_FOUND; ONEID_ERR_TOO_OLD: the import is
+ * closed. */
 ONEID_CALL struct oneid_call *oneid_undo(struct oneid_client *c, uint32_t id, uint32_t deadline_ms);
 /* Like oneid_imports for one import, with `people_left`. The undo is over in the state
  * ONEID_IMPORT_UNDONE. oneid_result_is_partial: `people_left` lacks a shard. */

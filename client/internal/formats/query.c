@@ -45,6 +45,7 @@ static const struct parameter {
     ROW(request_id, TEXT) ROW(coupon, TEXT) ROW(note, TEXT) ROW(opt_out, LIST) ROW(traits, NESTED)
     ROW(counters, NESTED) ROW(tags, TAGS) ROW(set, NESTED) ROW(task, TEXT) ROW(opt_in, LIST)
     ROW(grant, NESTED) ROW(end_grant, TEXT) ROW(void_grant, TEXT) ROW(shop, TEXT) ROW(ts, TEXT)
+    ROW(opt_outs, TEXT)
     ROW(keys, ARRAY) ROW(q, TEXT) ROW(field, TEXT) ROW(columns, LIST) ROW(names, FLAG)
     ROW(from, TEXT) ROW(owner, TEXT) ROW(state, TEXT) ROW(skip, LIST)
     ROW(list, TEXT) ROW(product, TEXT) ROW(among, KEYS) ROW(except, KEYS)

@@ -116,7 +116,8 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
     part.import_id = row->import_id;
     part.is_backfill = row->is_backfill;
     part.spares_erased = row->spares_erased;
-    part.is_listed = row->is_listed && part.n_tags_add + part.n_tags_remove > 0;
+    part.is_listed = part.n_tags_add + part.n_tags_remove > 0 ? row->is_listed
+                                                              : row->is_listed & EVENT_IS_LIST_ROW;
     part.ids = part.n_ids ? ids : row->ids;
     part.n_ids = part.n_ids ? part.n_ids : row->n_ids;
     if (part.n_counters == 0) { /* a balance has its own time */
@@ -245,7 +246,7 @@ static bool says_yes(const struct oneid_event *row)
         if (row->consents[i].is_given)
             return true;
     }
-    return row->is_listed && row->n_tags_add > 0;
+    return (row->is_listed & EVENT_IS_LISTED) && row->n_tags_add > 0;
 }
 
 static void count_withheld(struct sequel *s)
@@ -253,7 +254,7 @@ static void count_withheld(struct sequel *s)
     const struct oneid_event *row = oneid_result_event(s->row);
     const struct oneid_profile *p = oneid_result_profile(s->profile);
     s->checks_words = false;
-    for (size_t i = 0; row->is_listed && i < row->n_tags_add; i++) {
+    for (size_t i = 0; (row->is_listed & EVENT_IS_LISTED) && i < row->n_tags_add; i++) {
         const bool is_lost = has_lost_tag(s, row->tags_add[i]);
         s->all->tags_withheld += is_lost;
         s->all->may_have_lacked_room |=

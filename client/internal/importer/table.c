@@ -15,6 +15,7 @@
 #include <importer/preview.h>
 #include <importer/reconcile.h>
 #include <proto/doubt.h>
+#include <proto/request.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -214,7 +215,7 @@ static void keep_best_level(struct table *t, struct table_event *out)
 static void hold_back_listed(struct table *t, struct table_event *out)
 {
     struct oneid_event *e = &out->event;
-    e->is_listed = true;
+    e->is_listed |= EVENT_IS_LISTED;
     t->traits.len = t->sets.len = 0;
     for (size_t i = 0; i < e->n_traits; i++)
         buf_put(e->traits[i].type == ONEID_LIST ? &t->sets : &t->traits, &e->traits[i],
@@ -370,6 +371,8 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         return finish_change(t, row, e, out, why);
     out->sequel.row =
         e->event.time.len > 0 ? hash64_seed(bytes_of_str_of(e->event.time), e->hash) | 1 : 0;
+    if (e->event.time.len == 0)
+        out->event.is_listed |= EVENT_IS_LIST_ROW;
     if (e->event.time.len == 0 && !t->map.tags_again)
         hold_back_listed(t, out);
     if (is_early && t->pause.is_original)

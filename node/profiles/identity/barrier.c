@@ -1,5 +1,6 @@
 #include "copies.h"
 #include "erase.h"
+#include "past.h"
 
 #include <base/hash.h>
 
@@ -216,4 +217,6 @@ void barrier_bind(struct machine *m, const struct barrier *b, struct profile *p,
     profile_bind(m, p, id, b->next_version);
     p->rec.ids[0].tags = b->tags;
     p->rec.ids[0].n_tags = b->n_tags;
+    if (b->owner || b->erased)
+        past_note(m, b, p);
 }

@@ -128,6 +128,7 @@ void followed_load(struct machine *m)
     f->list = zalloc_or_abort((s->n_namespaces + 1) * sizeof *f->list);
     f->n = 0;
     f->generation = m->watches.generation;
+    f->prefers_stated = machine_rules(m) >= RULES_ONE_MODEL;
     uint64_t hashed = 0;
     for (size_t i = 0; i < s->n_namespaces; i++)
         hashed += s->namespaces[i].hash ? s->namespaces[i].id : 0;
@@ -167,7 +168,8 @@ static bool follow_watches(struct machine *m)
     for (size_t i = 0; i < now->n; i++) {
         const struct followed_namespace *old = find(&was, now->list[i].id);
         has_new = has_new || !old || old->has_current != now->list[i].has_current ||
-                  old->hashed != now->list[i].hashed;
+                  old->hashed != now->list[i].hashed ||
+                  (old->has_current && was.prefers_stated != now->prefers_stated);
     }
     free(was.list);
     return has_new;
@@ -175,7 +177,9 @@ static bool follow_watches(struct machine *m)
 
 void followed_sync(struct machine *m)
 {
-    if (m->followed.generation != m->watches.generation && follow_watches(m) && m->o.emit)
+    const bool is_outdated = m->followed.generation != m->watches.generation ||
+                             m->followed.prefers_stated != (machine_rules(m) >= RULES_ONE_MODEL);
+    if (is_outdated && follow_watches(m) && m->o.emit)
         store_scan(m->o.store, kind_key(KIND_PROFILE), emit_row, m);
 }
 

@@ -13,6 +13,7 @@ struct followed {
     struct followed_namespace *list;
     size_t n;
     uint64_t generation; /* of the watches that `list` comes from */
+    bool prefers_stated; /* by the rules under which the digests were made */
     struct buf touched;  /* the One-IDs, as u64, whose digests this entry may have changed */
     bool has_filled;     /* this entry has read a page of followed_fill */
 };

@@ -166,7 +166,6 @@ void merge_claim(struct machine *m, const struct command *c, struct arena *arena
         .status = REPLY_CLAIMED, .profile = l.id, .other = c->profile, .epoch = l.rec.epoch};
     if (!has_past)
         return;
-    out->doubts = doubt_if(barrier_is_former_number(m, &barrier, i), DOUBT_FORMER_NUMBER);
     struct buf content = {0};
     content_encode(m, &l, &content);
     reply_with_content(&content, arena, out);

@@ -1,12 +1,17 @@
 /* `over_limit: newest`: a person keeps the identities that were linked or called current last,
- * by the events' own times. The new one is linked first; the event's commit frees the old one. */
+ * by the events' own times. The new one is linked first; the event's commit frees the old one.
+ * From rules 26, a stated identity stays the current one whatever is only linked later. */
 #include "part.h"
 #include "aliases.h"
+#include "cells.h"
 #include "erase.h"
+#include "layers.h"
 #include "marks.h"
 #include "newest.h"
 
+#include <base/order.h>
 #include <cluster/landline.h>
+#include <proto/said.h>
 
 #include <stdlib.h>
 
@@ -19,6 +24,7 @@ enum { DISPLACEMENTS_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
 struct aged {
     msec_t linked; /* a moment */
     msec_t listed; /* the arrival of its first undated link, as a moment */
+    msec_t stated; /* when it was last called current; INT64_MIN: never */
     bool is_named; /* by the current event */
     size_t place;
 };
@@ -47,9 +53,10 @@ static void renew(struct aged *aged, struct bytes view, struct identity id)
 {
     struct facts_mark mark = facts_mark_of(id.value);
     struct fact f;
-    if (facts_find(view, FACT_ELEMENT, id.ns, bytes_of(mark.bytes, sizeof mark.bytes), &f) &&
-        f.ts > aged->linked)
-        aged->linked = f.ts;
+    if (facts_find(view, FACT_ELEMENT, id.ns, bytes_of(mark.bytes, sizeof mark.bytes), &f)) {
+        aged->linked = max_i64(aged->linked, f.ts);
+        aged->stated = max_i64(aged->stated, f.ts);
+    }
 }
 
 static void note_edge(struct aged *aged, const struct evidence *by)
@@ -84,7 +91,8 @@ static size_t sort_by_age(struct machine *m, const struct record *r, struct byte
     const uint32_t *heads = aliases_heads(m, r);
     size_t n = 0;
     for (size_t i = 0; i < r->n_ids; i++)
-        ages[i] = (struct aged){.linked = INT64_MAX, .listed = INT64_MAX, .place = SIZE_MAX};
+        ages[i] = (struct aged){
+            .linked = INT64_MAX, .listed = INT64_MAX, .stated = INT64_MIN, .place = SIZE_MAX};
     for (size_t i = 0; i < r->n_edges; i++) {
         const struct record_edge *e = &r->edges[i];
         if (heads[e->a] == heads[e->b])
@@ -124,28 +132,140 @@ static size_t sort_by_age(struct machine *m, const struct record *r, struct byte
     return n;
 }
 
-ptrdiff_t newest_current(struct machine *m, const struct record *r, struct bytes view, name_id ns)
+/* --- the current one. `list` is sorted by age. --- */
+
+/* Was it the newest when a list first had it? `next` is the next newer one; NULL: none. */
+static bool is_confirmed(struct bytes view, struct identity id, const struct aged *next)
+{
+    const struct facts_mark mark = facts_mark_of(id.value);
+    struct said said;
+    for (struct facts_iter it = said_iter_of(view, id.ns); said_next(&it, id.ns, &said);) {
+        if ((said.digest & SAID_MARK_BITS) == said_digest_of_mark(mark.bytes) &&
+            (!next || next->linked > said.since))
+            return true;
+    }
+    return false;
+}
+
+/* The one that was last called current, or else the oldest that a list has confirmed. NULL: all
+ * were only linked. */
+static const struct aged *find_stated(const struct record *r, struct bytes view,
+                                      const struct aged *list, size_t n, msec_t cleared)
+{
+    const struct aged *best = NULL, *end = list + n;
+    for (const struct aged *a = list; a < end; a++) {
+        if (a->stated > INT64_MIN && a->stated >= (best ? best->stated : cleared))
+            best = a;
+    }
+    for (const struct aged *a = list; a < end && !best; a++) {
+        if (a->linked >= cleared &&
+            is_confirmed(view, r->ids[a->place].id, a + 1 < end ? a + 1 : NULL))
+            best = a;
+    }
+    return best;
+}
+
+static ptrdiff_t choose(const struct record *r, struct bytes view, const struct aged *list,
+                        size_t n, uint32_t rules)
+{
+    if (n == 0)
+        return -1;
+    const msec_t cleared = facts_cleared(view, r->ids[list->place].id.ns);
+    const struct aged *stated =
+        n > 1 && rules >= RULES_ONE_MODEL ? find_stated(r, view, list, n, cleared) : NULL;
+    if (stated)
+        return (ptrdiff_t)stated->place;
+    return list[n - 1].linked >= cleared ? (ptrdiff_t)list[n - 1].place : -1;
+}
+
+ptrdiff_t newest_under(struct machine *m, const struct record *r, struct bytes view, name_id ns,
+                       uint32_t rules)
 {
     struct aged *list;
     size_t n = sort_by_age(m, r, view, ns, NULL, &list);
-    if (n == 0)
-        return -1;
-    struct aged newest = list[n - 1];
-    if (newest.linked == INT64_MAX) { /* it is alone, and has no edge */
-        newest.linked = INT64_MIN;
-        renew(&newest, view, r->ids[newest.place].id);
+    if (n > 0 && list[n - 1].linked == INT64_MAX) { /* it is alone, and has no edge */
+        list[n - 1].linked = INT64_MIN;
+        renew(&list[n - 1], view, r->ids[list[n - 1].place].id);
     }
-    return newest.linked >= facts_cleared(view, ns) ? (ptrdiff_t)newest.place : -1;
+    return choose(r, view, list, n, rules);
+}
+
+ptrdiff_t newest_current(struct machine *m, const struct record *r, struct bytes view, name_id ns)
+{
+    return newest_under(m, r, view, ns, machine_rules(m));
 }
 
 ptrdiff_t newest_mobile(struct machine *m, const struct record *r, struct bytes view, name_id ns)
 {
     struct aged *list;
-    size_t n = sort_by_age(m, r, view, ns, NULL, &list);
-    while (n > 0 && landline_is_mainland(r->ids[list[n - 1].place].id.value))
-        n--;
-    return n > 0 && list[n - 1].linked >= facts_cleared(view, ns) ? (ptrdiff_t)list[n - 1].place
-                                                                  : -1;
+    size_t n = sort_by_age(m, r, view, ns, NULL, &list), mobiles = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (!landline_is_mainland(r->ids[list[i].place].id.value))
+            list[mobiles++] = list[i];
+    }
+    return choose(r, view, list, mobiles, machine_rules(m));
+}
+
+struct bytes newest_without_current(struct machine *m, const struct profile *p, size_t at)
+{
+    const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, p->rec.ids[at].id.ns);
+    struct aged *list;
+    if (machine_rules(m) < RULES_ONE_MODEL || !ns || !ns->keeps_newest)
+        return bytes_of(NULL, 0);
+    const size_t n = sort_by_age(m, &p->rec, p->view, ns->id, NULL, &list);
+    if (n < 2 || choose(&p->rec, p->view, list, n, machine_rules(m)) != (ptrdiff_t)at)
+        return bytes_of(NULL, 0);
+    /* Not the time of the free: a feed may bring her next number with an earlier one. */
+    struct fact cleared = {.kind = FACT_ELEMENT,
+                           .name = ns->id,
+                           .ts = int64_add_saturating(list[n - 1].linked, 1),
+                           .type = FACT_NUMBER};
+    return facts_built(m, &(struct facts_builder){.items = &cleared, .n = 1});
+}
+
+void newest_free(struct machine *m, const struct profile *p, const bool *leaves)
+{
+    for (size_t i = 0; i < p->rec.n_ids; i++) {
+        const struct bytes cleared =
+            leaves[i] ? newest_without_current(m, p, i) : bytes_of(NULL, 0);
+        struct fragment f;
+        if (cleared.len == 0 || !fragment_get(m, p->rec.ids[i].handle, &f))
+            continue;
+        layers_add(m, &f, 0, cleared);
+        fragment_put(m, p->rec.ids[i].handle, &f);
+    }
+}
+
+/* --- the limit --- */
+
+/* Moves the stated identity to the end, so that no link displaces it. False: there is none. */
+static bool lift_stated(struct machine *m, const struct record *r, struct bytes view, name_id ns,
+                        struct aged *list, size_t n)
+{
+    const struct aged *found = machine_rules(m) >= RULES_ONE_MODEL
+                                   ? find_stated(r, view, list, n, facts_cleared(view, ns))
+                                   : NULL;
+    if (!found)
+        return false;
+    const struct aged stated = *found;
+    const size_t at = (size_t)(found - list);
+    memmove(&list[at], &list[at + 1], (n - at - 1) * sizeof *list);
+    list[n - 1] = stated;
+    return true;
+}
+
+/* Does the event call an identity current now, or say that none is? */
+static bool states(struct machine *m, struct profile *p, const struct command *c, name_id ns)
+{
+    struct fact f;
+    if (machine_rules(m) < RULES_ONE_MODEL)
+        return false;
+    for (struct facts_iter it = facts_iter_of(cells_date(m, p, c, c->facts));
+         facts_next(&it, &f);) {
+        if (f.kind == FACT_ELEMENT && f.name == ns && f.ts >= fact_moment_of(c->ts))
+            return true;
+    }
+    return false;
 }
 
 uint32_t newest_room(struct machine *m, struct profile *p, const struct command *c,
@@ -155,10 +275,13 @@ uint32_t newest_room(struct machine *m, struct profile *p, const struct command 
     struct aged *list;
     size_t n = sort_by_age(m, &all, p->view, ns->id, c, &list);
     uint32_t room = ns->limit;
-    const msec_t since = c->is_undated ? UNDATED_MOMENT / MOMENTS_A_MS : c->ts;
+    const bool is_stating = states(m, p, c, ns->id), is_undated = c->is_undated && !is_stating;
+    const bool keeps_last =
+        (!is_stating && lift_stated(m, &all, p->view, ns->id, list, n)) || is_undated;
+    const msec_t since = is_undated ? UNDATED_MOMENT / MOMENTS_A_MS : c->ts;
     for (size_t i = 0; i < n && room > 0; i++)
-        room -= list[i].is_named || list[i].linked / MOMENTS_A_MS > since ||
-                (c->is_undated && i == n - 1);
+        room -=
+            list[i].is_named || list[i].linked / MOMENTS_A_MS > since || (keeps_last && i == n - 1);
     return room;
 }
 
@@ -264,6 +387,7 @@ one_id newest_trim(struct machine *m, struct profile *p, const struct command *c
             leaves = memset(arena_must(&m->scratch, p->rec.n_ids), 0, p->rec.n_ids);
         }
         size_t n = sort_by_age(m, &p->rec, p->view, ns->id, c, &list), kept = 0;
+        (void)lift_stated(m, &p->rec, p->view, ns->id, list, n);
         while (n-- > 0) {
             if (!leaves[list[n].place] && ++kept > ns->limit)
                 is_over = leaves[list[n].place] = true;

@@ -2,7 +2,9 @@
 #include "causes.h"
 #include "erase.h"
 #include "layers.h"
+#include "newest.h"
 #include "number_set.h"
+#include "past.h"
 #include "records.h"
 #include "runs.h"
 #include "aliases.h"
@@ -356,7 +358,8 @@ bool part_has_data(struct machine *m, const struct record_id *id)
 {
     struct fragment f;
     return fragment_get(m, id->handle, &f) &&
-           (f.facts.len != facts_of_identity(m, id->id).len || fragment_has_imports(&f));
+           (past_without(f.facts).len != facts_of_identity(m, id->id).len ||
+            fragment_has_imports(&f));
 }
 
 bool part_is_named(struct machine *m, const struct record *r, size_t at)
@@ -445,7 +448,7 @@ static bool may_vanish(struct machine *m, const struct record_id *id, uint32_t i
     const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, id->id.ns);
     struct fragment f;
     return ns && (ns->keeps_newest || ns->hash) && fragment_get(m, id->handle, &f) &&
-           f.facts.len == facts_of_identity(m, id->id).len && !layers_has(&f, import);
+           past_without(f.facts).len == facts_of_identity(m, id->id).len && !layers_has(&f, import);
 }
 
 /* A displacement leaves a row for undos of each edge that it cuts (newest.c). An erase finds that
@@ -499,6 +502,8 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
                              !bytes_equal(by->source, bytes_of_str(SENT_HANDOVER)));
     if (q.id == 0)
         return 0;
+    if (by)
+        newest_free(m, p, leaves);
     for (size_t i = 0, k = 0; i < p->rec.n_ids; i++) {
         struct record_id *id = &p->rec.ids[i];
         if (!leaves[i])

@@ -2,6 +2,7 @@
 #include "consents.h"
 #include "coupons.h"
 #include "layers.h"
+#include "newest.h"
 #include "part.h"
 #include "person.h"
 #include "records.h"
@@ -81,6 +82,7 @@ static struct profile after_free(struct machine *m, const struct profile *p, con
             continue;
         record_add_id(&out.rec, &m->scratch, &former);
         out.view = facts_joined(m, out.view, part_former_facts(m, layers_whole(m, &f)));
+        out.view = facts_joined(m, out.view, newest_without_current(m, p, i));
     }
     return out;
 }

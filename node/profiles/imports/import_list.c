@@ -3,6 +3,7 @@
  * undo is over. Row 'J' be64 id: an ImportEntry, without its state. */
 #include "import_list.h"
 #include "marks.h"
+#include "opt_outs.h"
 
 #include <proto/imports.h>
 
@@ -325,6 +326,8 @@ void import_list_undo(struct machine *m, const struct command *c, struct arena *
         e.undone_by = told->undone_by;
         e.undone_ms = m->clock;
         entry_store(m, &e);
+        if (told->keeps_opt_outs && machine_rules(m) >= RULES_ONE_MODEL)
+            decide(m, 0, opt_outs_decision(i->id));
         decide(m, 0, i->id);
     } else if (fate != IMPORT_UNDONE) {
         reply_fail(out, c->forever ? ERR_CONFLICT : ERR_TOO_OLD,

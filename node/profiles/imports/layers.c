@@ -46,14 +46,19 @@ struct bytes layers_whole(struct machine *m, const struct fragment *f)
     return facts_folded(m, parts, n);
 }
 
-bool layers_has(const struct fragment *f, uint32_t import)
+struct bytes layers_of(const struct fragment *f, uint32_t import)
 {
     struct layer layer;
     for (struct reader r = reader_of(f->layers); layer_next(&r, &layer);) {
         if (layer.import == import)
-            return true;
+            return layer.facts;
     }
-    return false;
+    return bytes_of(NULL, 0);
+}
+
+bool layers_has(const struct fragment *f, uint32_t import)
+{
+    return layers_of(f, import).len > 0;
 }
 
 void layers_each_import(struct machine *m, const struct record *r, import_cb cb, void *ctx)

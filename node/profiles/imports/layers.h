@@ -13,6 +13,8 @@
 
 /* The join of its firm facts and its layers. */
 struct bytes layers_whole(struct machine *m, const struct fragment *f);
+/* Empty: the import has no layer. */
+struct bytes layers_of(const struct fragment *f, uint32_t import);
 bool layers_has(const struct fragment *f, uint32_t import);
 /* Names each import of which a fully fetched record has anything, perhaps often. An import with a
  * version in the book has a layer too. `cb` writes no row. */

@@ -3,6 +3,7 @@
 #include "backfill.h"
 #include "causes.h"
 #include "erase.h"
+#include "opt_outs.h"
 #include "part.h"
 #include "records.h"
 #include "runs.h"
@@ -40,12 +41,14 @@ static void settle_fragment(struct undoing *u, size_t at)
 }
 
 /* Leaves groups 0 and GROUP_GONE. */
-static void settle_all(struct undoing *u, struct record *r)
+static void settle_all(struct undoing *u, struct profile *p)
 {
     struct machine *m = u->m;
+    struct record *r = &p->rec;
     size_t kept = 0;
     overflow_fetch_all(m, r);
     overflow_dissolve(m, r);
+    opt_outs_keep(m, r, p->view);
     u->groups = arena_must(&m->scratch, r->n_ids * sizeof *u->groups);
     for (size_t i = 0; i < r->n_ids; i++)
         u->groups[i] = marks_settle_identity(m, &r->ids[i]) ? 0 : GROUP_GONE;
@@ -238,7 +241,7 @@ static struct undo_outcome undo(struct undoing *u, struct profile *p, struct rel
     overflow_fetch_all(m, &p->rec);
     size_t links = p->rec.n_edges, released = release->rec.n_ids;
     uint32_t *before = regroup_before(m, &p->rec);
-    settle_all(u, &p->rec);
+    settle_all(u, p);
     judge_hashes(u);
     u->n_people = 1;
     bool is_whole = u->was.n_edges == links;
@@ -266,7 +269,7 @@ static struct undo_outcome undo(struct undoing *u, struct profile *p, struct rel
 /* No answer changes. */
 static void close_imports(struct undoing *u, struct profile *p)
 {
-    settle_all(u, &p->rec);
+    settle_all(u, p);
     p->changed = true;
     if (record_has_view(&p->rec)) {
         profile_save(u->m, p);

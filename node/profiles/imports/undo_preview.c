@@ -3,6 +3,7 @@
 #include "coupons.h"
 #include "gifts.h"
 #include "points.h"
+#include "switch_preview.h"
 #include "undo.h"
 #include "undo_orders.h"
 
@@ -353,6 +354,10 @@ void undo_preview_read(struct machine *m, msec_t now_ms, const struct command *c
                        struct arena *arena, struct reply *out)
 {
     (void)now_ms;
+    if (c->import == 0) {
+        switch_preview_read(m, c, arena, out);
+        return;
+    }
     struct previewing *v = arena_must(&m->scratch, sizeof *v);
     struct buf packed = {0};
     *v = (struct previewing){

@@ -1,5 +1,6 @@
 #include "consents.h"
 #include "aliases.h"
+#include "cells.h"
 #include "erase.h"
 #include "layers.h"
 #include "part.h"
@@ -10,7 +11,7 @@
 
 #include <stdlib.h>
 
-_Static_assert(FACT_STATEMENT + 1 == FACT_GRANT, "no sender's facts follow the statements");
+_Static_assert(FACT_STATEMENT + 1 == FACT_GRANT, "the statements end where the grants begin");
 
 static struct bytes facts_from(struct bytes facts, enum fact_kind kind)
 {
@@ -120,6 +121,54 @@ static bool admit(struct admitting *a, struct consent_statement s)
     return is_kept;
 }
 
+/* The source's last statement on the consent. False: it has made none. */
+static bool find_last_of_source(struct bytes stored, const struct consent_statement *like,
+                                struct consent_statement *out)
+{
+    struct consent_statement s;
+    bool is_found = false;
+    for (struct facts_iter it = facts_iter_of(stored); next_statement(&it, &s);) {
+        if (s.name != like->name || !bytes_equal(s.source, like->source) ||
+            (is_found && s.last_received < out->last_received))
+            continue;
+        *out = s;
+        is_found = true;
+    }
+    return is_found;
+}
+
+/* A list's unchanged no keeps its time. A source's first list is compared with its statements. */
+static bool date_repeated_no(const struct admitting *a, struct bytes view, struct bytes event,
+                             struct consent_statement *no)
+{
+    struct consent_statement last;
+    msec_t since;
+    const enum cell_news news = cells_news(view, event, no->name, &since);
+    if (news != CELL_SAME && (news != CELL_FIRST || no->source.len == 0))
+        return false;
+    if (find_last_of_source(a->stored, no, &last) && !last.is_given && !last.is_dated) {
+        no->first_received = no->last_received = last.last_received;
+        return true;
+    }
+    if (news == CELL_SAME)
+        no->first_received = no->last_received = since / MOMENTS_A_MS;
+    return news == CELL_SAME;
+}
+
+/* The clock that dated a yes may have been ahead of this one. */
+static msec_t after_each_yes(const struct admitting *a, const struct consent_statement *no,
+                             msec_t at)
+{
+    struct fact word;
+    if (machine_rules(a->m) < RULES_ONE_MODEL || is_about_absence(no))
+        return at;
+    for (struct facts_iter it = facts_iter_of(a->words); facts_next(&it, &word);) {
+        if (!word.number && word.ts > at && overlap(a->m->o.schema, word.name, no->name))
+            at = word.ts; /* a no wins the tie */
+    }
+    return at;
+}
+
 struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes event,
                             msec_t arrived_ms, bounds_left_out_cb left_out, void *ctx)
 {
@@ -132,13 +181,17 @@ struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes e
     a.used_bytes = a.stored.len;
     facts_builder_init(&a.kept, &m->scratch);
     for (struct facts_iter it = facts_iter_of(said); next_statement(&it, &s);) {
-        if (!s.is_given && !s.is_dated && s.last_received < arrived_ms)
-            s.first_received = s.last_received = arrived_ms;
+        if (!s.is_given && !s.is_dated && !date_repeated_no(&a, view, event, &s) &&
+            arrived_ms != 0 && s.last_received < after_each_yes(&a, &s, arrived_ms))
+            s.first_received = s.last_received = after_each_yes(&a, &s, arrived_ms);
         is_whole = admit(&a, s) && is_whole;
     }
     if (!is_whole)
         left_out(ctx, bytes_of_str("consent"), REFUSAL_VALUE_LIMIT);
-    return facts_joined(m, bytes_of(event.data, event.len - said.len), facts_built(m, &a.kept));
+    const struct bytes after = facts_from(event, FACT_GRANT);
+    const struct bytes admitted = facts_joined(
+        m, bytes_of(event.data, event.len - after.len - said.len), facts_built(m, &a.kept));
+    return after.len > 0 ? facts_joined(m, admitted, after) : admitted;
 }
 
 /* --- a no by One-ID --- */
@@ -149,22 +202,26 @@ static void ignore_left_out(void *ctx, struct bytes what, enum refusal reason)
     (void)ctx, (void)what, (void)reason;
 }
 
-struct bytes consents_noes_of(struct machine *m, struct profile *p, struct bytes event)
+struct bytes consents_noes_in(struct machine *m, struct bytes facts)
 {
     struct facts_builder noes;
     struct consent_statement s;
     struct fact f;
-    if (p->rec.n_ids == 1 || !facts_has_kind(event, FACT_STATEMENT))
-        return bytes_of(NULL, 0);
-    profile_load_view(m, p);
-    struct bytes all = consents_admit(m, p->view, event, m->clock, ignore_left_out, NULL);
     facts_builder_init(&noes, &m->scratch);
-    for (struct facts_iter it = facts_iter_of(all); facts_next(&it, &f);) {
+    for (struct facts_iter it = facts_iter_of(facts); facts_next(&it, &f);) {
         if ((f.kind == FACT_CONSENT && f.number != 0) ||
             (f.kind == FACT_STATEMENT && consent_statement_take(&f, &s) && !s.is_given))
             facts_builder_add(&noes, &f);
     }
     return facts_built(m, &noes);
+}
+
+struct bytes consents_noes_of(struct machine *m, struct profile *p, struct bytes event)
+{
+    if (p->rec.n_ids == 1 || !facts_has_kind(event, FACT_STATEMENT))
+        return bytes_of(NULL, 0);
+    profile_load_view(m, p);
+    return consents_noes_in(m, consents_admit(m, p->view, event, m->clock, ignore_left_out, NULL));
 }
 
 /* Otherwise the hash needs no copy, and a copy would keep it through an undo. */

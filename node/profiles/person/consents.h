@@ -11,9 +11,11 @@ enum { CONSENTS_ROOM_BYTES = 32 << 10 };
 
 /* The facts of an event, with the FACT_CONSENT of each statement. Without room, a yes is left out,
  * and a no counts without its statement. An undated no is at least as of `arrived_ms`, because a
- * router's time may lag. */
+ * router's time may lag, and then beats each stored yes. A list's unchanged no keeps its time. */
 struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes event,
                             msec_t arrived_ms, bounds_left_out_cb left_out, void *ctx);
+/* The withdrawals among stored facts, in the scratch arena. */
+struct bytes consents_noes_in(struct machine *m, struct bytes facts);
 /* The withdrawals of an event, as consents_admit would take them now. May load the view. */
 struct bytes consents_noes_of(struct machine *m, struct profile *p, struct bytes event);
 /* Copies withdrawals that the view has to each bridging identity, so that all sides keep them if

@@ -16,7 +16,6 @@
 #include <cluster/inherit.h>
 #include <cluster/levels.h>
 #include <cluster/rules.h>
-#include <proto/consent.h>
 #include <proto/doubt.h>
 #include <proto/earning.h>
 #include <proto/request.h>
@@ -37,9 +36,7 @@ static uint64_t mark_of(const struct fact *f)
     return hash64_seed(bytes_of_str("handover"), hash_u64((uint64_t)f->ts) + f->name);
 }
 
-/* Marks the values of a handover. True: the event replaces a marked value. */
-static bool follow_handovers(struct machine *m, const struct command *c, struct profile *p,
-                             struct bytes facts)
+static void mark_handovers(struct machine *m, struct profile *p, struct bytes facts)
 {
     struct facts_iter it = facts_iter_of(facts);
     struct bytes rest = p->view;
@@ -47,19 +44,15 @@ static bool follow_handovers(struct machine *m, const struct command *c, struct 
     while (facts_next(&it, &f) && f.kind == FACT_LATEST) {
         if (!facts_seek(&rest, f.kind, f.name, f.sub, &held) || f.ts <= held.ts)
             continue;
-        if (c->type != COMMAND_UPDATE && effect_is_same_value(&f, &held))
-            continue;
         const struct schema_trait *t = schema_trait_by_id(m->o.schema, f.name);
-        if (!t || t->type != TRAIT_ENUM)
-            continue;
-        if (c->type != COMMAND_UPDATE) {
-            if (memory_has(m, &p->memory, mark_of(&held)))
-                return true;
-        } else if (!c->import && !memory_has(m, &p->memory, mark_of(&f))) {
+        if (t && t->type == TRAIT_ENUM && !doubts_is_handed_over(m, p, &f))
             memory_add(m, &p->memory, mark_of(&f), 0);
-        }
     }
-    return false;
+}
+
+bool doubts_is_handed_over(struct machine *m, const struct profile *p, const struct fact *value)
+{
+    return memory_has(m, &p->memory, mark_of(value));
 }
 
 /* Has a new order inherited a value from after its time? Daily files rewrite traits before the
@@ -88,64 +81,14 @@ static bool inherits_later_value(struct machine *m, const struct effect_event *e
     return false;
 }
 
-/* --- consent --- */
-
-static bool next_undated_no(struct facts_iter *it, struct consent_statement *out)
-{
-    struct fact f;
-    if (!facts_has_kind(bytes_of(it->r.p, reader_left(&it->r)), FACT_STATEMENT))
-        return false;
-    while (facts_next(it, &f)) {
-        if (f.kind == FACT_STATEMENT && consent_statement_take(&f, out) && !out->is_given &&
-            !out->is_dated)
-            return true;
-    }
-    return false;
-}
-
-static bool holds_in_part(struct bytes view, const struct schema_consent *c)
-{
-    for (size_t i = 0; c && i <= c->n_channels; i++) {
-        if (consent_holds(view, &c[i]))
-            return true;
-    }
-    return false;
-}
-
-static bool repeats_lifted_no(const struct schema *schema, struct bytes view, struct bytes facts)
-{
-    struct consent_statement no, earlier;
-    for (struct facts_iter said = facts_iter_of(facts); next_undated_no(&said, &no);) {
-        view = consent_facts_of(view);
-        if (!holds_in_part(view, schema_consent_by_id(schema, no.name)))
-            continue;
-        for (struct facts_iter it = facts_iter_of(view); next_undated_no(&it, &earlier);) {
-            if (earlier.name == no.name && bytes_equal(earlier.source, no.source))
-                return true;
-        }
-    }
-    return false;
-}
-
-bool doubts_has_former_number(struct machine *m, const struct command *c, const struct profile *p)
-{
-    struct barrier b;
-    return c->type != COMMAND_UPDATE && consent_has_yes(c->facts) &&
-           !facts_has_kind(p->view, FACT_STATEMENT) && barrier_get(m, c->ids[0], &b) &&
-           b.owner != p->id && barrier_is_former_number(m, &b, c->ids[0]);
-}
-
 uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct profile *p,
                          struct bytes facts)
 {
     uint32_t doubts = 0;
     if (c->facts.len == 0 || c->is_adjustment || machine_rules(m) < RULES_WITHDRAWALS)
         return 0;
-    if (follow_handovers(m, c, p, facts) ||
-        (m->o.schema->level_rules && level_loses_gift(m, p->view, facts)))
-        doubts |= doubt_bit(DOUBT_TAKEN_BACK);
-    if (m->o.schema->n_consents > 0 && repeats_lifted_no(m->o.schema, p->view, c->facts))
-        doubts |= doubt_bit(DOUBT_REPEATED_NO);
+    if (c->type == COMMAND_UPDATE && !c->import)
+        mark_handovers(m, p, facts);
     if (m->o.schema->has_loyalty && bonuses_missed_facts(m, c, p, facts))
         doubts |= doubt_bit(DOUBT_LATE);
     return doubts;

@@ -8,11 +8,8 @@
  * person's message ids, which the caller must save. */
 uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct profile *p,
                          struct bytes facts);
-/* Likewise before the join, also for a new person. Is this the person's first statement, a yes,
- * under an identity that was freed or displaced from somebody else? Only the barrier of the event's
- * first identity lies in a new person's shard. The router learns of the others from their CLAIMs.
- */
-bool doubts_has_former_number(struct machine *m, const struct command *c, const struct profile *p);
+/* Has a write by One-ID put this value of the person's view in place of another? */
+bool doubts_is_handed_over(struct machine *m, const struct profile *p, const struct fact *value);
 /* Likewise before the join. The time from which `facts` change the person's level; 0: they do not,
  * or no order can depend on it. */
 msec_t doubts_level_since(struct machine *m, const struct command *c, const struct profile *p,

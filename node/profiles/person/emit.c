@@ -385,6 +385,10 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
     case FACT_GRANT:
         d->has_level_waiting = d->m->o.schema->level_rules != NULL;
         return;
+    case FACT_SAID:
+        d->p->has_new_current = true;
+        return;
+    case FACT_PAST:
     case FACT_FIELDS:
     case FACT_STATEMENT:
     case FACT_WRITTEN:

@@ -127,12 +127,6 @@ static struct level_term running_gift(const struct machine *m, struct bytes view
     return gift.rank > 0 && gift.last_day >= m->today ? gift : (struct level_term){0};
 }
 
-bool level_loses_gift(struct machine *m, struct bytes view, struct bytes facts)
-{
-    uint32_t rank = running_gift(m, view).rank;
-    return rank > 0 && running_gift(m, facts_joined(m, view, facts)).rank < rank;
-}
-
 static bool is_better(struct level_term a, struct level_term b)
 {
     return a.rank != b.rank ? a.rank > b.rank : a.last_day > b.last_day;

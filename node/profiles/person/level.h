@@ -24,8 +24,6 @@ struct level_then level_before(struct machine *m, const struct schema *s, struct
 
 /* Tells the index how the level and the cards of `p->view` differ from those of `p->shown`. */
 void level_emit(struct machine *m, const struct profile *p);
-/* Do these facts lower or end a given level that still runs? Any schema will do. */
-bool level_loses_gift(struct machine *m, struct bytes view, struct bytes facts);
 /* Joins the views of two people who merge, under any schema. The better given level stays, so this
  * may write their fragments. */
 struct bytes level_merged_view(struct machine *m, const struct profile *a, const struct profile *b);

@@ -194,7 +194,9 @@ static void shape_tags_and_channels(struct shaping *s)
             s->v->tags[s->v->n_tags++] = f->sub;
         else if (f->kind == FACT_CHANNEL)
             s->v->channels[s->v->n_channels++] =
-                (struct profile_channel){.source = f->sub, .first = f->ts, .last = f->number};
+                (struct profile_channel){.source = f->sub,
+                                         .first = f->ts < f->number ? f->ts : f->number,
+                                         .last = f->number};
     }
     if (n_listed > 0 && !s->failed)
         shape_listed_tags(s);

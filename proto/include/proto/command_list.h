@@ -110,7 +110,8 @@ enum command_flag {
     X(IMPORT_STEP, 58, WRITE, import_queue_step, IS(SLOW), 0, 0, F(limit), )                       \
     X(IMPORTS, 59, READ, import_list_read, , 0, 0, , F(import))                                    \
     X(ARCHIVE, 60, WRITE, archives_mark, , 0, 0, F(content), )                                     \
-    X(UNDO_PREVIEW, 61, READ, undo_preview_read, IS(WHOLE), 0, 0, F(import) F(limit), F(cursor))   \
+    X(UNDO_PREVIEW, 61, READ, undo_preview_read, IS(WHOLE), 0, 0, F(limit),                        \
+      F(import) F(rules) F(cursor))                                                                \
     X(UNDO_LEFT, 62, READ, import_queue_read, IS(WHOLE), 0, 0, F(import), )                        \
     X(RELINKS, 63, READ, refused_read_relinks, IS(WHOLE), 0, 0, F(limit), F(ts) F(cursor))         \
     X(COUNT, 64, QUERY, on_count, IS(PARSED) IS(WHOLE), 0, 0,                                      \

@@ -45,9 +45,6 @@ bool consent_statement_take(const struct fact *f, struct consent_statement *out)
  * oldest. A no without a date is as of its last receipt. */
 struct fact consent_fact_of(const struct consent_statement *s);
 
-/* Is one of the statements among these facts a yes? */
-bool consent_has_yes(struct bytes facts);
-
 /* A refused event still withdraws, as a message with these facts and in this scope. */
 void consent_put_withdrawals(struct buf *out, struct bytes facts);
 uint64_t consent_withdrawal_scope(uint64_t scope);

@@ -52,6 +52,12 @@ enum fact_kind {
     /* Likewise. name: a trait, sub: 8 bytes, the moment of one of its writes; or name: a counter,
      * no sub, for its last addition (node/profiles/person/written.h). As FACT_LATEST. */
     FACT_WRITTEN,
+    /* From rules 26. name: a trait, a consent or a namespace, sub: a mark of the source and the
+     * row's key. What its lists last said in that cell (proto/said.h). As FACT_LATEST. */
+    FACT_SAID,
+    /* Likewise, and only from shards. name: a namespace, sub: facts_mark of an identity that has
+     * had another owner (node/profiles/identity/past.h). As FACT_LATEST. */
+    FACT_PAST,
     FACT_KIND_END
 };
 

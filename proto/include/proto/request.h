@@ -79,6 +79,9 @@ struct consent_message {
 /* An event by One-ID may claim a coupon, use it without an order, or cancel it. */
 enum coupon_action { COUPON_NO_ACTION, COUPON_USE, COUPON_CANCEL, COUPON_CLAIM };
 
+/* The bits of `is_listed` in liboneid's event. Only our own importer sets the second. */
+enum { EVENT_IS_LISTED = 1, EVENT_IS_LIST_ROW = 2 };
+
 struct event_message {
     struct bytes message_id;
     msec_t ts;      /* 0: `time`, or else the cluster's time at receipt */
@@ -125,6 +128,7 @@ struct event_message {
     size_t n_consents;
     struct bytes last_day; /* YYYY-MM-DD, of the points in `counters`; empty: by their rule */
     bool is_listed;        /* a row without a time: its tags are the word of its source's lists */
+    bool is_list_row;      /* of a file, without a time: only its changed cells act */
     bool spares_erased;    /* it brings no erased person back */
     bool is_public;        /* of a public source: it earns nothing, and cannot say yes */
     bool is_backfill;      /* history: it lets nobody enter an automation */

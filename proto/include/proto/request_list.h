@@ -197,10 +197,10 @@ enum request_flag {
       OTHER, IMPORT, IS(OPEN), F(import) F(change))                                                \
     X(IMPORTS, 57, "imports", READER, IMPORTS, 0, check_imports,                                   \
       OTHER, NO_LINE, IS(OPEN) IS(ABOUT_CLUSTER), F(import))                                       \
-    X(UNDO_PREVIEW, 58, "undo_preview", ADMIN, IMPORTS, 0, check_import,                           \
-      OTHER, IMPORT, , F(import) F(cursor))                                                        \
-    X(UNDO, 59, "undo", ADMIN, GATHERS, COMMAND_IMPORT_UNDO, check_import,                         \
-      OTHER, IMPORT, IS(ON_CATALOGUE), F(import))                                                  \
+    X(UNDO_PREVIEW, 58, "undo_preview", ADMIN, IMPORTS, 0, check_preview_of_undo,                  \
+      OTHER, IMPORT, , F(import) F(rules) F(cursor))                                               \
+    X(UNDO, 59, "undo", ADMIN, GATHERS, COMMAND_IMPORT_UNDO, check_import_end,                     \
+      OTHER, IMPORT, IS(ON_CATALOGUE), F(import) F(change))                                        \
     X(UNDO_PROGRESS, 60, "undo_progress", READER, IMPORTS, 0, check_import,                        \
       OTHER, NO_LINE, IS(ABOUT_CLUSTER), F(import))                                                \
     X(WATCH_CONSENTING, 61, "watch_consenting", READER, WATCH_BATCHES, 0, check_watch_consenting,  \

@@ -228,6 +228,10 @@ static struct fact random_fact(struct rng *r)
     case FACT_WRITTEN:
         f.sub = bytes_of(rng_below(r, 2) ? "vip\0src1" : "vip\0src2", 8);
         break;
+    case FACT_SAID:
+    case FACT_PAST:
+        f.sub = bytes_of_str(rng_below(r, 2) ? "abc" : "abd");
+        break;
     case FACT_TOTAL:
         f.sub = rng_below(r, 2) ? bytes_of("\1\0\0\0", 4) : bytes_of(NULL, 0);
         break;

@@ -23,6 +23,8 @@ static bool names_table(const struct options *o)
 /* NULL: the options fit together. */
 static const char *find_misuse(const struct options *o)
 {
+    if (o->opt_outs)
+        return "--opt-outs is for import undo";
     if (o->map && o->guess)
         return "give --map or --guess, not both";
     if (o->items && !o->map)
@@ -112,6 +114,7 @@ static const struct command_option IMPORT_OPTIONS[] = {
                 "It needs about 400 bytes a row in $TMPDIR or /var/tmp"),
     OPTION_FLAG("no-undo", no_undo,
                 "it cannot be undone, and costs less: for frequent jobs and first loads"),
+    OPTION_ONCE("opt-outs", "CHOICE", opt_outs, "with undo: keep or remove the import's opt-outs"),
     OPTION_FLAG("paid", paid, "the spends have happened: test no balance, and list the debts"),
     OPTION_FLAG("preview", preview,
                 "show the first rows and what the file adds up to; send nothing"),
@@ -125,7 +128,7 @@ static const char IMPORT_ABOUT[] =
     "All files of one command are one import, which can be undone for 7 days by default.\n"
     "\n"
     "  import undo ID     shows what goes, asks, and waits until the import is taken back. It\n"
-    "                     needs an admin key, and takes --preview and --yes";
+    "                     needs an admin key, and takes --preview, --opt-outs and --yes";
 COMMAND(IMPORT_COMMAND, "import", "FILE...",
         "Import JSON, CSV or .xlsx, also with gzip; - is standard input", .run = run_import,
         .n_args = 1, .takes_more = true, .about = IMPORT_ABOUT, .options = IMPORT_OPTIONS);

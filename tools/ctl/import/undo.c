@@ -4,6 +4,7 @@
 #include "interrupt.h"
 #include "session.h"
 
+#include <client/undo.h>
 #include <formats/imports.h>
 
 #include <inttypes.h>
@@ -101,12 +102,21 @@ static int show_preview(struct undo *u)
 
 static int decide(struct undo *u)
 {
+    const char *choice = u->options->opt_outs;
+    const uint64_t lost = oneid_result_undo_preview(u->preview)->lost_withdrawals;
+    if (lost > 0 && !choice) {
+        complain("nothing was undone: %" PRIu64 " %s would lose an opt-out. Add --opt-outs keep if "
+                 "the import's opt-outs are true, or --opt-outs remove if they are wrong",
+                 lost, lost == 1 ? "person" : "people");
+        return EXIT_PROBLEM;
+    }
+    const bool keeps = choice && strcmp(choice, "keep") == 0;
     if (!is_agreed(u->options, "An undo is no erase: logs and backups keep the data. Erase first "
                                "anybody who has asked for it.\n"
                                "Undo this import? Only importing it again brings it back."))
         return EXIT_PROBLEM;
     interrupt_watch(u->session.client);
-    struct oneid_result *r = session_wait(oneid_undo(u->session.client, u->id, 0));
+    struct oneid_result *r = session_wait(undo_decide(u->session.client, u->id, keeps));
     enum oneid_code code = oneid_result_code(r);
     int rc = code == ONEID_OK ? EXIT_OK : result_check(r); /* a shard may learn of it later */
     if (code == ONEID_ERR_TIMEOUT || code == ONEID_ERR_UNAVAILABLE || code == ONEID_ERR_CANCELLED)
@@ -183,7 +193,9 @@ static const char *find_misuse(const struct options *o, uint32_t *id)
         return "give the ID of one import, not its file; oneidctl imports lists the IDs";
     if (o->map || o->guess || o->out || o->encoding || o->sheet || o->correct || o->earn_again ||
         o->group || o->rejects || o->no_undo || o->backfill || o->paid || o->new_key)
-        return "of the options of an import, it takes only --preview and --yes";
+        return "of the options of an import, it takes only --preview, --opt-outs and --yes";
+    if (o->opt_outs && strcmp(o->opt_outs, "keep") != 0 && strcmp(o->opt_outs, "remove") != 0)
+        return "--opt-outs is keep or remove";
     return NULL;
 }
 

@@ -212,7 +212,7 @@ void undo_show_preview(FILE *out, const struct oneid_undo_preview *p,
                " more, with new One-IDs; only this import has merged them");
     show_count(out, "people with other traits, tags or consent", p->people_changed, "");
     show_count(out, "people who lose an opt-out", p->lost_withdrawals,
-               "; import it again if it was true");
+               "; with --opt-outs keep, they stay and keep it");
     show_count(out, "identities removed", p->identities, "");
     show_count(out, "links removed", p->links, "");
     show_count(out, "orders that get their earlier lines, fields or time back", p->changed_orders,

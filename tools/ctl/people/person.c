@@ -26,6 +26,10 @@ static void show_channels(FILE *out, const struct oneid_profile *p)
     for (size_t i = 0; i < p->n_channels; i++) {
         (void)fprintf(out, "%-10s ", i ? "" : "channels");
         show_text(out, p->channels[i]->source);
+        if (p->channels[i]->last_ms == 0) {
+            (void)fprintf(out, ", undated\n");
+            continue;
+        }
         (void)fprintf(out, ", first ");
         show_time(out, p->channels[i]->first_ms);
         (void)fprintf(out, ", last ");

@@ -185,7 +185,7 @@ void profile_api_events(struct emit *e, const struct oneid_profile *p,
 
 static void widen(int64_t span[2], int64_t first_ms, int64_t last_ms)
 {
-    if (span[0] == 0 || first_ms < span[0])
+    if (first_ms != 0 && (span[0] == 0 || first_ms < span[0]))
         span[0] = first_ms;
     if (last_ms > span[1])
         span[1] = last_ms;

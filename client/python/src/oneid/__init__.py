@@ -585,7 +585,7 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
                     return preview_of(r)
 
     def undo(self, import_id: int, *, deadline_ms: int = 0) -> None:
-        """Decides the undo for good; the cluster then carries it out. It needs an admin key."""
+        """Decides the undo for good; the cluster then carries it out. Opt-outs stay. It needs an admin key."""
         with self._call(lib.oneid_undo, import_id, deadline_ms):
             pass
 

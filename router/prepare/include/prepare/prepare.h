@@ -39,6 +39,7 @@ struct prepare_rules {
     bool is_strict;
     bool bars_coupons;       /* the sender's key may neither give nor use one */
     bool bars_grant;         /* it may give no level or card */
+    bool compares_cells;     /* the shards remember what lists have said (proto/said.h) */
     bool ignores_unreadable; /* counters and amounts */
     msec_t earliest_ms;      /* older events are refused */
     msec_t now_ms;           /* the cluster's time */

@@ -27,6 +27,7 @@ struct query {
     const char *end_grant, *void_grant;
     struct names opt_in, opt_out;
     const char *shop, *ts;
+    const char *opt_outs;
     const char *set;  /* as `traits` */
     const char *keys; /* likewise */
     const char *q, *field;

@@ -175,6 +175,7 @@ export const GATEWAY = {
   points_people_parted: '统计期间有客户被拆分（例如 $1），其积分可能未计入，请重新统计',
   too_many_exports: '已有 $1 个导出在进行，请等待其结束',
   import_id_unknown: '该导入不存在',
+  undo_needs_choice: '尚未撤销：有客户会因此失去退订记录，请先选择保留还是移除本次导入的退订',
   import_undone_meanwhile: '该导入已被撤销',
   import_closed_meanwhile: '该导入已被关闭',
   person_key_form: '应为“身份类型:值”，或 16 位十六进制的 One-ID',

@@ -11,8 +11,9 @@ import { may } from '../../core/session';
 import { useSchema } from '../../core/schema';
 import { sentences, texts } from '../../core/texts';
 import { Button, Dialog } from '../../ui/controls';
+import { Choice } from '../../ui/fields';
 import { Failure, Notice } from '../../ui/states';
-import { listImports, previewUndo, undo } from './imports';
+import { listImports, previewUndo, undo, type OptOuts } from './imports';
 import { UndoPreview } from './UndoPreview';
 import { forgetRun } from './work';
 
@@ -29,6 +30,10 @@ const t = texts({
     'An undo is no erase: logs and backups keep the data. Erase first anybody who has asked for it.',
     '撤销不等于彻底删除：日志和备份中仍有这些数据。如有客户要求删除其数据，请先删除再撤销。',
   ],
+  optOuts: ['The opt-outs of this import', '本次导入中的退订'],
+  choose: ['Choose…', '请选择…'],
+  keep: ['Keep them: they are true. These people stay', '保留：退订属实，这些客户也会保留'],
+  remove: ['Remove them: they are wrong', '移除：退订有误'],
   undone: ['This import was undone already.', '这次导入已被撤销。'],
   too_old: ['This import can no longer be undone.', '这次导入已超过可撤销的期限。'],
   offer: ['Undo this import…', '撤销这次导入…'],
@@ -55,8 +60,10 @@ export function UndoDialog({ id, name, onClose }: { id: string; name: string; on
   const [checked, setChecked] = useState(0);
   const preview = useLoad((signal) => previewUndo(id, setChecked, signal), [id]);
   const imports = useLoad(preview.data?.copying_imports.length ? listImports : null, []);
+  const [optOuts, setOptOuts] = useState<OptOuts | ''>('');
+  const needsChoice = (preview.data?.lost_withdrawals ?? 0) > 0;
   const decide = useAction(async () => {
-    await undo(id);
+    await undo(id, optOuts || 'remove');
     onClose();
     go('data', 'history', id);
     forgetRun(id);
@@ -64,7 +71,7 @@ export function UndoDialog({ id, name, onClose }: { id: string; name: string; on
   const schema = useSchema();
   const shown = (schema.data ?? schema.error) && preview.data;
   const final = finalOf(preview.error ?? decide.error);
-  const confirm = { ...decide, text: t.confirm, danger: true, disabled: !shown };
+  const confirm = { ...decide, text: t.confirm, danger: true, disabled: !shown || (needsChoice && !optOuts) };
   return (
     <Dialog title={t.title} confirm={final ? undefined : confirm} onClose={onClose}>
       <strong class="data-identity">{name}</strong>
@@ -73,6 +80,18 @@ export function UndoDialog({ id, name, onClose }: { id: string; name: string; on
       ) : shown ? (
         <>
           <UndoPreview preview={shown} imports={imports.data ?? []} stepEvent={schema.data?.step_event} />
+          {needsChoice && (
+            <Choice<OptOuts | ''>
+              label={t.optOuts}
+              value={optOuts}
+              choices={[
+                ['', t.choose],
+                ['keep', t.keep],
+                ['remove', t.remove],
+              ]}
+              onChange={setOptOuts}
+            />
+          )}
           <p>{t.final}</p>
           {shown.identities > 0 && <p class="muted">{t.noErase}</p>}
         </>

@@ -35,8 +35,8 @@ const t = texts({
     (n: string) => `部分数据之后又被发送过（${n} 条消息），这些内容会保留。`,
   ],
   lost: [
-    (n: string) => `People who lose an opt-out: ${n}. Import it again if it was true.`,
-    (n: string) => `${n} 位客户的退订记录将被撤回。如果退订属实，请重新导入。`,
+    (n: string) => `People who lose an opt-out, unless you keep it: ${n}.`,
+    (n: string) => `若不保留退订，${n} 位客户的退订记录将被撤回。`,
   ],
   campaigns: [
     (n: string) => `People who remain stay in the audiences of campaigns that have started. Check these (${n}):`,

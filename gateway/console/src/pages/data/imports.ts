@@ -22,7 +22,10 @@ export const listImports = async (signal: AbortSignal): Promise<ImportEntry[]> =
 export const readImport = async (id: string, signal: AbortSignal): Promise<ImportEntry> =>
   (await get<ImportProgress>(pathOf(id), signal)).import;
 
-export const undo = (id: string): Promise<ImportProgress> => call('POST', `${pathOf(id)}/undo`);
+export type OptOuts = 'keep' | 'remove';
+
+export const undo = (id: string, optOuts: OptOuts): Promise<ImportProgress> =>
+  call('POST', `${pathOf(id)}/undo?opt_outs=${optOuts}`);
 
 export async function previewUndo(
   id: string,

@@ -155,8 +155,8 @@ export function About({ person, currency }: { person: Profile; currency?: string
                 rows={some}
                 columns={[
                   { title: t.channel, cell: ([name]) => valueText(name, 'channel') },
-                  { title: t.first, number: true, cell: ([, { first }]) => format.day(first) },
-                  { title: t.last, number: true, cell: ([, { last }]) => format.day(last) },
+                  { title: t.first, number: true, cell: ([, { first }]) => (first ? format.day(first) : '') },
+                  { title: t.last, number: true, cell: ([, { last }]) => (last ? format.day(last) : '') },
                 ]}
               />
             )}

@@ -31,7 +31,7 @@ function Figures({ person, schema }: { person: Profile; schema?: Schema }): JSX.
   const orders = ordersOf(person);
   const spent = orders?.sums.amount;
   const [counter, next] = Object.entries(person.counters ?? {}).filter(([name]) => !isCoupon(schema, name));
-  const times = Object.values(person.channels ?? {});
+  const times = Object.values(person.channels ?? {}).filter(({ last }) => last > 0);
   return (
     <div class="stats person-figures">
       {counter && (

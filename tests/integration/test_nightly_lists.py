@@ -1,0 +1,181 @@
+"""Lists without times that come again, current phones, an erased person's return, and the opt-outs of an undo."""
+import datetime
+import itertools
+import json
+import pathlib
+
+from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest
+
+SCHEMA = """identities:
+  - {name: member, limit: 1}
+  - {name: phone, limit: 2, over_limit: newest, normalize: phone}
+  - {name: tmall, limit: 5}
+traits: [{name: guide, type: enum}, {name: city, type: enum}]
+consents: {marketing: [sms]}
+events:
+  order: {key: order_no, fields: {order_no: text, amount: number}, metrics: [count], keep_days: 400}
+"""
+ROLES = {"m": "id member", "p": "id phone", "t": "id tmall", "g": "trait guide", "c": "trait city",
+         "sms": "consent marketing.sms"}
+PHONES = (str(n) for n in itertools.count(13900170001))
+NIGHTS = itertools.count()
+PEOPLE = 6  # on both shards
+
+
+def ago(days):
+    return (datetime.datetime.now(datetime.UTC) - datetime.timedelta(days)).isoformat(timespec="milliseconds")
+
+
+class ListsCase(SharedClusterTest):
+    """Each test has people of its own."""
+
+    options = {"nodes": 1, "shards": 2, "schema": SCHEMA, "gateways": 1,
+               "sources": {"test": (KEY, f"{ALL_RIGHTS}, undo")}}
+
+    def night(self, source="crm", more="", **cells):
+        """Imports a file with this row, which no earlier file has had. Returns the import's id."""
+        file, mapping = (pathlib.Path(self.cluster.folder, name) for name in ("list.csv", "list.yml"))
+        file.write_text(f"{','.join(cells)},n\n{','.join(cells.values())},{next(NIGHTS)}\n", "utf-8")
+        columns = ", ".join(f"{name}: {ROLES[name]}" for name in cells)
+        mapping.write_text(f"source: {source}\ncolumns: {{{columns}, n: skip}}\n{more}", "utf-8")
+        return self.cluster.json("import", str(file), "--map", str(mapping), *PATIENT)["import"]["id"]
+
+    def send(self, member, **event):
+        self.cluster.events([{"ids": {"member": member}, **event}])
+
+    def link(self, member, phone, **event):
+        self.send(member, ids={"member": member, "phone": phone}, **event)
+
+    def say_yes(self, member, days_ago=0):
+        self.send(member, source="web", consent={"marketing.sms": {"given": True, "at": ago(days_ago)}})
+
+    def get(self, member):
+        return self.cluster.json("get", f"member:{member}")
+
+    def phone(self, member):
+        return self.get(member).get("current", {}).get("phone", "")[3:]
+
+    def is_reached(self, member):
+        return self.get(member).get("consents", {}).get("marketing.sms")
+
+    def undo(self, number, *options, **more):
+        return self.cluster.ctl("import", "undo", number, "--yes", *options, *PATIENT, **more)
+
+
+class CellsTest(ListsCase):
+    def test_only_a_changed_cell_acts(self):
+        self.night(m="ann", g="g1", c="a", sms="no")
+        self.send("ann", traits={"guide": "g2", "city": "b"})
+        self.say_yes("ann")
+        self.night(m="ann", g="g1", c="c", sms="no")
+        self.assertEqual((self.get("ann")["traits"], self.is_reached("ann")), ({"guide": "g2", "city": "c"}, True))
+        self.night(m="ann", g="g3", c="c", sms="yes")
+        self.night(m="ann", g="g1", c="c", sms="no")
+        self.assertEqual((self.get("ann")["traits"]["guide"], self.is_reached("ann")), ("g1", False))
+
+    def test_each_source_and_each_row_has_its_own_last_word(self):
+        self.send("bo", ids={"member": "bo", "tmall": "bo"})
+        for city in "abc":
+            self.night(m="bo", g="g1")
+            self.night(t="bo", g="g2")
+            self.night("till", m="bo", g="g3")
+            self.assertEqual(self.get("bo")["traits"]["guide"], "g3" if city == "a" else "g4")
+            self.send("bo", traits={"guide": "g4", "city": city})
+
+    def test_an_unchanged_cell_outlasts_the_undo_of_the_first_list(self):
+        first = self.night(m="cy", g="g1", sms="no")
+        self.night(m="cy", g="g1", sms="no")
+        self.undo(first)
+        self.assertEqual((self.get("cy")["traits"], self.is_reached("cy")), ({"guide": "g1"}, False))
+
+    def test_a_first_list_spares_a_handover_and_a_yes_after_its_sources_no(self):
+        self.send("di", source="crm", traits={"guide": "d1"}, consent={"marketing.sms": False})
+        self.cluster.ctl("update", "guide = d1", "--set", "guide=d2", "--job", "di", *PATIENT)
+        self.say_yes("di")
+        for _ in range(2):
+            self.night(m="di", g="d1", sms="no")
+            self.assertEqual((self.get("di")["traits"], self.is_reached("di")), ({"guide": "d2"}, True))
+        self.night("till", m="di", sms="no")
+        self.assertIs(self.is_reached("di"), False)
+
+    def test_a_row_is_no_activity(self):
+        self.night("mall", m="ed", c="a")
+        self.assertEqual([self.cluster.count(f"channel(mall{days})") for days in ("", ", 7d")], [1, 0])
+        self.assertEqual(self.get("ed")["channels"], {"mall": {"first": 0, "last": 0}})
+        self.send("ed", source="mall", ts=1000 * (seconds := int(datetime.datetime.now().timestamp()) - 86400))
+        self.night("mall", m="ed", c="b")
+        self.assertEqual(self.cluster.count("channel(mall, 7d)"), 1)
+        self.assertEqual(self.get("ed")["channels"], {"mall": {"first": 1000 * seconds, "last": 1000 * seconds}})
+
+    def test_a_stated_phone_beats_later_links(self):
+        own, *typos, changed = itertools.islice(PHONES, 5)
+        self.link("fay", own, current={"phone": own}, ts=ago(30))
+        for typo in typos:  # beyond the limit
+            self.link("fay", typo)
+            self.assertEqual(self.phone("fay"), own)
+        self.night(m="fay", p=typos[0])
+        self.assertEqual(self.phone("fay"), own)
+        self.night(m="fay", p=changed)
+        self.assertEqual(self.phone("fay"), changed)
+        self.link("fay", own, current={"phone": own})
+        self.night(m="fay", p=changed)
+        self.assertEqual(self.phone("fay"), own)
+
+    def test_a_list_confirms_a_phone_and_repeats_no_current_one(self):
+        own, typo, app = itertools.islice(PHONES, 3)
+        self.night(m="gil", p=own)
+        self.link("gil", typo)
+        self.assertEqual(self.phone("gil"), own)
+        self.night(m="gil", p=typo, more="current: [phone]")
+        self.assertEqual(self.phone("gil"), typo)
+        self.link("gil", app, current={"phone": app})
+        self.night(m="gil", p=typo, more="current: [phone]")
+        self.assertEqual(self.phone("gil"), app)
+
+    def test_no_phone_is_current_after_the_free_of_the_current_one(self):
+        for member, left in ("hal", ""), ("ian", None):
+            old, new, latest = itertools.islice(PHONES, 3)
+            self.link(member, old, ts=ago(9))
+            self.link(member, new, current={"phone": new}, ts=ago(5))
+            freed = f"phone:{new if left == '' else old}"
+            shown = self.cluster.json("free", freed, "--preview")["stays"].get("current", {}).get("phone", "")[3:]
+            self.cluster.ctl("free", freed, "--yes")
+            self.assertEqual([shown, self.phone(member)], [new if left is None else left] * 2)
+            self.link(member, latest, current={"phone": latest})
+            self.assertEqual(self.phone(member), latest)
+
+    def test_an_erased_persons_orders_stay_away_after_she_joins_again(self):
+        def order(phone, number, **more):
+            return {"ids": {"phone": phone}, "event": {"name": "order", "order_no": number, "amount": 1}, **more}
+
+        c, phones = self.cluster, list(itertools.islice(PHONES, PEOPLE))
+        c.events([order(p, "known", ts=ago(200)) for p in phones])
+        for p in phones:
+            c.ctl("erase", f"phone:{p}", "--yes", *PATIENT)
+        later = ago(-0.001)
+        c.events([{"ids": {"member": p, "phone": p}, "ts": later} for p in phones])
+        old = [order(p, "unknown", ts=ago(100)) for p in phones]
+        old += [{**order(p, "named", ts=ago(100)), "ids": {"member": p, "phone": p}} for p in phones]
+        old += [{**order(p, "known", ts=later), "source": "export"} for p in phones]
+        c.ctl("import", "-", *PATIENT, data="".join(json.dumps(e) + "\n" for e in old), check=False)
+        c.events([order(p, "new", ts=later) for p in phones])
+        self.assertEqual([self.get(p)["metrics"]["order"]["count"] for p in phones], [1] * PEOPLE)
+
+    def test_an_undo_with_opt_outs_needs_a_choice(self):
+        for member, choice, is_reached in ("jo", "keep", False), ("kim", "remove", True):
+            self.say_yes(member, 100)
+            number = self.night(m=member, c="wrong", sms="no")
+            self.assertIn("--opt-outs keep", self.undo(number, check=False).stderr)
+            self.assertEqual(self.get(member)["traits"], {"city": "wrong"})
+            self.undo(number, "--opt-outs", choice)
+            self.assertEqual((self.get(member)["traits"], self.is_reached(member)), ({}, is_reached))
+
+    def test_a_kept_opt_out_keeps_its_person_also_over_http(self):
+        number = self.night(m="lee", p=next(PHONES), c="wrong", sms="no")
+        path = f"/v1/imports/{number}/undo"
+        self.assertEqual([self.cluster.http("POST", path + query).status
+                          for query in ("", "?opt_outs=all", "?opt_outs=keep", "")], [409, 400, 200, 200])
+        self.undo(number)
+        lee = self.get("lee")
+        self.assertEqual((lee["identities"], lee["traits"], self.is_reached("lee")), ({"member": ["lee"]}, {}, False))
+        self.cluster.ctl("check", "--data", *PATIENT)
