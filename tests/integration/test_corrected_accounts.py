@@ -223,7 +223,7 @@ class CorrectedTest(SharedClusterTest):
         self.table("m,p,e\napp1,13900020021,\n", mapping + "current: [phone]", "--backfill")
         self.table("m,p,e\napp2,13900020022,\n", mapping)
         self.assertEqual([current(m)["phone"] for m in ("app1", "app2")],
-                         ["+8613900020021", "+8613900020002"])
+                         ["+8613900020021", "+8613900020022"])
         self.send("app0 phone:13900020030")
         self.assertEqual(current("app0")["phone"], "+8613900020030")
 

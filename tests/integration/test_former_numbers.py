@@ -35,7 +35,8 @@ class FormerNumbersTest(SharedClusterTest):
         mapping.write_text(LIST, "utf-8")
         rejects = pathlib.Path(self.cluster.folder, "rejects")
         rejects.unlink(missing_ok=True)
-        summary = self.cluster.json("import", str(file), "--map", str(mapping), "--rejects", str(rejects), *PATIENT)
+        summary = self.cluster.json("import", str(file), "--map", str(mapping), "--rejects", str(rejects), *PATIENT,
+                                    check=False)
         if summary["rejected"]:
             self.assertIn("a yes for it needs its date", rejects.read_text("utf-8"))
         return summary["rejected"], summary

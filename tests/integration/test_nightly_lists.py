@@ -178,4 +178,4 @@ class CellsTest(ListsCase):
         self.undo(number)
         lee = self.get("lee")
         self.assertEqual((lee["identities"], lee["traits"], self.is_reached("lee")), ({"member": ["lee"]}, {}, False))
-        self.cluster.ctl("check", "--data", *PATIENT)
+        self.cluster.ctl("check", *PATIENT)

@@ -415,6 +415,8 @@ static void note_event(struct world *w, uint32_t shard, struct message *m, const
     }
     lives_count(w, m, l->now[m->ids[0]], ghost_find(w, r->profile)->ids | linked);
     wishes_on_count(w, m, c->facts, machine_clock(w->shards[shard].machine));
+    if (machine_catalogue(w->shards[shard].machine)->rules >= RULES_ONE_MODEL)
+        wishes_date_no(w, m, ghost_find(w, r->profile));
 }
 
 static void check_commit(struct world *w, const struct message *m, const struct ghost *g)

@@ -42,7 +42,8 @@ static void plan_statement(const struct world *w, struct message *m, bool may_wi
     s->has_statement = rng_below(&dice, 2) == 0;
     s->consent = (uint32_t)rng_below(&dice, CONSENTS);
     s->is_given = rng_below(&dice, 2) == 0 || !may_withdraw;
-    s->is_dated = rng_below(&dice, 3) > 0;
+    /* An undated yes would be refused for a phone that was displaced meanwhile. */
+    s->is_dated = rng_below(&dice, 3) > 0 || (s->is_given && w->plan.keeps_newest);
     if (m->sale || rng_below(&dice, 2) == 0)
         s->at = (msec_t)FIRST_DAY * MSEC_PER_DAY - 60000 * (1 + (msec_t)rng_below(&dice, 4));
 }
@@ -257,6 +258,23 @@ static msec_t time_of(const struct wish *s)
     if (!s->is_dated || (s->is_given && s->at > s->received + AHEAD_MS))
         return s->is_given ? 1 : s->received;
     return s->is_given && s->received < s->at ? s->received : s->at;
+}
+
+static bool overlap(uint32_t a, uint32_t b)
+{
+    return a == b || (a != PROFILING && b != PROFILING && (a == MARKETING || b == MARKETING));
+}
+
+void wishes_date_no(const struct world *w, struct message *m, const struct ghost *g)
+{
+    struct wish *no = &m->wish;
+
+    for (uint32_t k = 0; k < w->plan.n_messages && !no->is_given && !no->is_dated; k++) {
+        const struct wish *s = &w->messages[k].wish;
+        if (s->has_statement && s->is_given && overlap(s->consent, no->consent) &&
+            people_owns(w, g, k) && time_of(s) > no->received)
+            no->received = time_of(s);
+    }
 }
 
 /* Of a channel, or of a purpose without any. */

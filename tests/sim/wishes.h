@@ -22,6 +22,8 @@ bool wishes_has_proof(const struct message *m, struct bytes facts);
 
 /* The message counts, with these facts. `logged_ms`: the time of its entry; 0 for a spare. */
 void wishes_on_count(struct world *w, struct message *m, struct bytes facts, msec_t logged_ms);
+/* Afterwards, from rules 26: an undated no follows each yes that the person has. */
+void wishes_date_no(const struct world *w, struct message *m, const struct ghost *g);
 /* Its sender has heard that a shard refused it. */
 void wishes_on_refusal(struct world *w, const struct message *m);
 /* The command takes an identity of an erased person. */

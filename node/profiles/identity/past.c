@@ -68,6 +68,21 @@ static struct past past_of(struct machine *m, const struct profile *p, struct id
     return (struct past){0};
 }
 
+bool past_concerns(struct machine *m, struct profile *p, const struct command *c)
+{
+    for (size_t i = 0; i < c->n_ids && machine_rules(m) >= RULES_ONE_MODEL; i++) {
+        const ptrdiff_t at = record_find(&p->rec, c->ids[i]);
+        if (at < 0 || p->rec.ids[at].version <= 1) /* it has had no other owner */
+            continue;
+        if (p->view.len == 0)
+            profile_load_view(m, p);
+        const struct past past = past_of(m, p, c->ids[i]);
+        if (past.erased_ms || past.freed_from)
+            return true;
+    }
+    return false;
+}
+
 /* --- erased people --- */
 
 /* What is left of a refused event has no time of its own. */

@@ -14,6 +14,9 @@ void past_note(struct machine *m, const struct barrier *b, struct profile *p);
 /* A fragment's facts without its past, which is no data of the person. */
 struct bytes past_without(struct bytes facts);
 
+/* Has the person one of the command's identities with a past? It may load her view. */
+bool past_concerns(struct machine *m, struct profile *p, const struct command *c);
+
 /* Both are for an APPLY that has not counted. True: `out` has its refusal. */
 
 /* Before the event opens a profile for its first identity, which has this barrier. */

@@ -5,6 +5,7 @@
 
 #include "aliases.h"
 #include "erase.h"
+#include "past.h"
 
 #include <assert.h>
 
@@ -109,7 +110,7 @@ static bool predict(struct peeking *k, one_id at, struct reply *out)
         if (!predict_link(k, j))
             return false;
     }
-    return k->n_missing > 0;
+    return k->n_missing > 0 && (k->is_new || !past_concerns(k->m, &k->p, k->c));
 }
 
 static bool may_open(struct machine *m, one_id proposal, struct identity primary)
