@@ -3,6 +3,7 @@
 #include "wishes.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
 #include <proto/facts.h>
 #include <proto/request.h>
 
@@ -223,6 +224,7 @@ static void put_event(struct world *w, uint32_t k, struct named_identity *ids, s
     if (m->is_opening) {
         e.counters = &counters[2];
         e.n_counters = 1;
+        e.adds_balance = w->plan.first_rules < RULES_ONE_MODEL; /* or any cash would withhold it */
     }
     wishes_put(w, m, &e);
     struct request q = {.type = REQUEST_INGEST, .event = &e, .patient = client_is_patient(w, k)};
