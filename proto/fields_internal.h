@@ -327,6 +327,7 @@
     FIELD(X, 50, LIST, spends, ANY, named_value)                                                   \
     FIELD(X, 60, U32, coupon_action, ANY)                                                          \
     FIELD(X, 61, BYTES, shop, ANY) \
+    FIELD(X, 70, BOOL, is_from_sdk, ANY) \
     FIELD(X, 71, BOOL, is_list_row, ANY)
 
 #define FIELDS_request(X)                                                                          \

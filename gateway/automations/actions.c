@@ -43,11 +43,11 @@ static void start_call(struct agenda_task *t, struct oneid_call *call, oneid_cb 
         fail(t, code, oneid_error_text());
 }
 
-/* NULL: the failure is not about the step's coupon or grant, so the step is tried again. */
+/* NULL: the failure is not about the step's coupon, grant or tag, so the step is tried again. */
 static const char *reason_of_refused_gift(const struct agenda_task *t, const struct oneid_result *r)
 {
     const struct bytes text = bytes_of_str(oneid_result_text(r));
-    if (!automation_acts(&t->due) || !automation_has_gift(t->due.step))
+    if (!automation_acts(&t->due))
         return NULL;
     if (oneid_result_code(r) == ONEID_ERR_OVER_LIMIT ||
         clause_find(text, CODE(too_many_grants), NULL))

@@ -10,6 +10,8 @@
 #include <formats/design.h>
 #include <formats/schema_preview.h>
 #include <formats/segments.h>
+#include <http/account.h>
+#include <recommend/shown.h>
 #include <base/coded.h>
 
 #include <stdlib.h>
@@ -182,6 +184,10 @@ static bool compare(struct edit *d, uint32_t number, struct bytes text)
         return fail(d, ONEID_ERR_INVALID, err.msg);
     if (schema_preview_has_new_hash(p))
         schema_preview_add_refusal(p, NEW_HASH);
+    size_t at = 0;
+    for (const struct cluster_source *s;
+         p->is_guarded && (s = exchange_next_file_source(d->x, &at));)
+        shown_guard_schema(p, s);
     schema_preview_compare(p);
     return advance(d);
 }

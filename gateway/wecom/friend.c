@@ -103,10 +103,11 @@ static bool check(struct update *u, const struct oneid_result *r)
 static void on_written(void *ctx, const struct oneid_result *r)
 {
     struct update *u = ctx;
-    if (!check(u, r))
+    const bool is_full = oneid_result_code(r) == ONEID_ERR_OVER_LIMIT;
+    if (!is_full && !check(u, r))
         return;
     const struct oneid_outcome *outcome = oneid_result_outcome(r);
-    if (outcome->n_refused == 0 || !strstr(outcome->refused[0]->reason, "_limit"))
+    if (!is_full && (outcome->n_refused == 0 || !strstr(outcome->refused[0]->reason, "_limit")))
         u->next(u);
     else if (u->news.cause == FRIEND_CHAT)
         finish(u, false);

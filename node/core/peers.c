@@ -396,7 +396,7 @@ static bool may_found(struct peers *p)
 {
     const struct cluster_config *c = p->turn->board->config;
     struct error err;
-    if (old_models_check(members_common_rules(&p->members), NULL, &c->schema, &err) == ERR_OK)
+    if (old_models_check(members_common_rules(&p->members), NULL, c, &err) == ERR_OK)
         return true;
     err.code = ERR_CONFIG;
     (void)error_wrap(&err, "the schema of a new cluster");

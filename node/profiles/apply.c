@@ -630,6 +630,29 @@ bool apply_refuses_grant(struct applying *a)
     return plan->refusal != ERR_OK;
 }
 
+static void on_no_room(void *lacks_room, struct bytes what, enum refusal reason)
+{
+    (void)what;
+    *(bool *)lacks_room |= reason == REFUSAL_TAG_LIMIT;
+}
+
+/* A spare has been accepted long ago, so it only loses the tag. */
+static bool refuses_tag(struct applying *a)
+{
+    bool lacks_room = false;
+    if (machine_rules(a->m) >= RULES_ONE_MODEL && !a->is_spare)
+        (void)bounds_admit(a->m, a->p.view, a->c->facts, on_no_room, &lacks_room);
+    if (lacks_room)
+        *a->out = (struct reply){
+            .status = REPLY_REFUSED,
+            .profile = a->p.id,
+            .error = ERR_OVER_LIMIT,
+            .text = bytes_of_str(CODED(too_many_tags,
+                                       "tags: the person has no room for another; "
+                                       "remove unused tags, or raise tags.max_per_profile"))};
+    return lacks_room;
+}
+
 /* A record that is refused keeps its links, like a spend. */
 static void accept_event(struct applying *a)
 {
@@ -662,7 +685,7 @@ static void accept_event(struct applying *a)
         reply_duplicate(a);
         return;
     }
-    if (apply_refuses_grant(a)) {
+    if (refuses_tag(a) || apply_refuses_grant(a)) {
         emit_view(a->m, &a->p);
         return;
     }

@@ -9,14 +9,14 @@ oneid_layer(cluster
             include/cluster/schema.h include/cluster/schema_change.h include/cluster/schema_version.h
             include/cluster/slot.h include/cluster/split.h include/cluster/member.h include/cluster/subnet.h include/cluster/walk_in.h
             include/cluster/terms.h include/cluster/webhook_text.h include/cluster/webhooks.h include/cluster/hold.h
-            include/cluster/pull_mark.h include/cluster/old_models.h
+            include/cluster/pull_mark.h include/cluster/old_models.h include/cluster/schema_defaults.h
             include/cluster/schema_addition.h include/cluster/adjustment.h include/cluster/zone.h include/cluster/coupon.h
             include/cluster/gift.h include/cluster/tables.h include/cluster/built_in_tables.h
     SOURCES account_name.c accounts.c column_map.c column_values.c config.c config_cluster.c config_consents.c
             column_lines.c column_query.c column_tables.c config_inherit.c schema_change_inherit.c
             config_database.c config_rated.c former_steps.c schema_change_rated.c
             config_earn.c config_events.c config_feeds.c config_gateways.c config_hash.c config_identities.c config_money.c
-            config_levels.c levels.c schema_change_levels.c old_models.c
+            config_levels.c levels.c schema_change_levels.c old_models.c schema_defaults.c
             config_paid.c config_provider.c
             config_names.c config_network.c config_node.c config_repeats.c
             config_suspect.c config_search.c config_built_in.c config_grant.c gift.c config_text.c config_traits.c

@@ -47,9 +47,9 @@ struct loaded {
  * @key limits: Sizes, timeouts and retention periods.
  * @key timezone: An IANA name. Windows such as `30d` use its days. This key and the following ones
  * form the [schema](docs/reference/schema.md).
- * @key strict (false): If true, an event is refused if any part does not fit the schema.
- * @key unreadable (`refuse`): `refuse` rejects an event with an unreadable amount or counter.
- * `ignore` applies the rest, and contradicts `strict: true`.
+ * @key strict: Only in the files of earlier releases. If true, it also refuses an SDK's call with
+ * an unknown name, and a number that is sent as a text.
+ * @key unreadable: Only in the files of earlier releases. `ignore` cannot be added.
  * @key earliest (2000-01-01): Older events are refused. This catches times in seconds.
  * @key identities: 1 to {CONFIG_NAMESPACES_MAX} namespaces, strongest first.
  * @key traits: Up to {CONFIG_TRAITS_MAX} traits.

@@ -5,6 +5,7 @@
 #include <base/coded.h>
 #include <cluster/levels.h>
 #include <cluster/rules.h>
+#include <cluster/schema_defaults.h>
 
 #include <string.h>
 
@@ -95,16 +96,23 @@ static void compare_removed(const struct comparing *c, const struct schema *was,
     }
 }
 
-void old_models_compare(uint32_t rules, const struct schema *was, const struct schema *now,
-                        schema_change_cb cb, void *ctx)
+void old_models_compare(uint32_t rules, const struct cluster_config *was,
+                        const struct cluster_config *now, schema_change_cb cb, void *ctx)
 {
     static const struct schema NONE;
     const struct comparing c = {cb, ctx};
     if (rules < RULES_ONE_MODEL)
         return;
-    compare_coupons(&c, was ? was : &NONE, now);
-    compare_levels(&c, was ? was : &NONE, now);
-    compare_removed(&c, was ? was : &NONE, now);
+    const struct schema *old = was ? &was->schema : &NONE;
+    compare_coupons(&c, old, &now->schema);
+    compare_levels(&c, old, &now->schema);
+    compare_removed(&c, old, &now->schema);
+    schema_defaults_compare(was, now, cb, ctx);
+    if (now->unreadable == UNREADABLE_IGNORE && !(was && was->unreadable == UNREADABLE_IGNORE))
+        say(&c, SCHEMA_REFUSED,
+            CODED(unreadable_ignore_closed,
+                  "'unreadable: ignore' lets an order count without its money, and cannot be "
+                  "added. Leave the key out, and correct the sender."));
 }
 
 static void keep_first(void *ctx, const struct schema_change *c)
@@ -114,8 +122,8 @@ static void keep_first(void *ctx, const struct schema_change *c)
         (void)error_set(first, ERR_CONFLICT, "%s", c->text);
 }
 
-enum error_code old_models_check(uint32_t rules, const struct schema *was, const struct schema *now,
-                                 struct error *err)
+enum error_code old_models_check(uint32_t rules, const struct cluster_config *was,
+                                 const struct cluster_config *now, struct error *err)
 {
     struct error first = {0};
     old_models_compare(rules, was, now, keep_first, &first);

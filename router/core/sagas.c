@@ -114,6 +114,7 @@ static void note_ignored(struct sagas *s, struct saga_place *p, bool has_counted
     buf_free(&p->ignored);
 }
 
+/* From RULES_ONE_MODEL, the shard refuses the event instead. */
 static bool has_dropped_tag(const struct saga_answer *a)
 {
     for (size_t i = 0; i < a->n_refused; i++) {
@@ -121,19 +122,6 @@ static bool has_dropped_tag(const struct saga_answer *a)
             return true;
     }
     return false;
-}
-
-/* Some senders are told no doubts, so the tags also count as one ignored part. */
-static void tell_dropped_tag(struct sagas *s, const struct saga_place *p, struct response *resp)
-{
-    char what[IGNORED_WHAT_MAX + 1];
-    resp->ignored++;
-    resp->doubts |= doubt_bit(DOUBT_TAG_LIMIT);
-    if (p->automation.len == 0 || p->step.len == 0)
-        return;
-    (void)snprintf(what, sizeof what, IGNORED_STEP_TAG, (int)p->automation.len,
-                   (const char *)p->automation.data, (int)p->step.len, (const char *)p->step.data);
-    listing_note(s->listing, p->source, bytes_of_str(what), 1);
 }
 
 /* An event may open a profile only to merge it into an older one. Within one shard that takes
@@ -230,8 +218,7 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
     resp.doubts = a->doubts |
                   doubt_if(p->lacks_row && resp.code == ERR_OK && !a->duplicate, DOUBT_UNKNOWN_ROW);
-    if (resp.code == ERR_OK && has_dropped_tag(a))
-        tell_dropped_tag(s, p, &resp);
+    resp.ignored += resp.code == ERR_OK && has_dropped_tag(a);
     if (resp.doubts)
         listing_note_doubts(s->listing, p->source, resp.doubts, a->profile);
     if (a->duplicate && p->has_lost_copy)
@@ -483,7 +470,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     p->has_lost_copy = p->has_written = false;
     p->is_claim = p->lacks_row = false;
     p->sidebar = NULL;
-    p->record_key = p->automation = p->step = bytes_of(NULL, 0);
+    p->record_key = bytes_of(NULL, 0);
     p->outcome = NULL;
     p->peeks_case = PEEKS_NO_LINK;
     p->activity = (struct saga_activity){.day = INT32_MAX};

@@ -2,6 +2,7 @@
 
 #include <base/coded.h>
 #include <cluster/rules.h>
+#include <cluster/schema_defaults.h>
 
 void schemas_close(struct schemas *s)
 {
@@ -48,7 +49,7 @@ static void tell_other_schema(const struct schemas *s, const struct catalogue *n
 {
     const struct schema_version *v = next->schema;
     if (v && v->number != schemas_number(s) &&
-        !bytes_equal(schema_version_text(v), s->turn->o.config->schema_text))
+        !schema_defaults_give(s->turn->o.config->schema_text, schema_version_text(v)))
         log_event(s->turn->o.log, LOG_LEVEL_WARN, "schema_mismatch",
                   "version=%u text=\"the schema in %s differs from the cluster's, which stays in "
                   "force: see 'oneidctl schema diff'\"",

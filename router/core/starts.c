@@ -86,16 +86,6 @@ static bool is_step(const struct schema *schema, const struct event_message *e)
     return event && (schema_is_of_steps(schema, event) || event == schema->messages);
 }
 
-static struct bytes keep_field(const struct saga_place *p, const struct event_message *e,
-                               const char *name)
-{
-    for (size_t i = 0; i < e->n_fields; i++) {
-        if (bytes_equal(e->fields[i].name, bytes_of_str(name)))
-            return arena_copy(saga_arena(p->saga), e->fields[i].text);
-    }
-    return bytes_of(NULL, 0);
-}
-
 /* Decoded fields live only as long as the message's arena: the saga keeps its own copy. */
 static enum error_code start_event(struct starts *s, struct starting *w, const struct request *q,
                                    struct error *err)
@@ -114,6 +104,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         .rows = s->rows,
         .hashers = hash_keys_get(&s->keys, s->schemas),
         .is_strict = logged->is_strict,
+        .refuses_loss = s->schemas->catalogue->rules >= RULES_ONE_MODEL,
         .bars_coupons = bars_coupons,
         .bars_grant = bars_grant,
         .compares_cells = s->schemas->catalogue && s->schemas->catalogue->rules >= RULES_ONE_MODEL,
@@ -153,12 +144,6 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     w->place->source = in->source.len ? in->source
                                       : arena_copy(saga_arena(w->place->saga),
                                                    in->refusal ? listing_source(q) : q->source);
-    if (q->event->n_tags_add > 0 && is_step(rules.schema, q->event)) {
-        w->place->automation = keep_field(w->place, q->event, "automation");
-        if (w->place->automation.len == 0)
-            w->place->automation = keep_field(w->place, q->event, "campaign");
-        w->place->step = keep_field(w->place, q->event, "step");
-    }
     w->place->activity = (struct saga_activity){
         .day = in->day,
         .channel = in->source,

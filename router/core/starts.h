@@ -24,15 +24,14 @@ struct saga_activity {
 
 /* The saga of a place in the task table. */
 struct saga_place {
-    struct saga *saga;             /* kept over uses; NULL: none yet */
-    uint32_t n_ignored;            /* parts of its event that were left out */
-    struct buf ignored;            /* the text of each */
-    struct bytes source;           /* as listing_source says; in the saga's arena */
-    struct bytes record_key;       /* of an event with `fields`; likewise */
-    struct bytes automation, step; /* of a step that sets a tag; likewise */
-    struct starting *waiting;      /* while it waits for a first meeting; in the saga's arena */
-    struct sidebar_plan *sidebar;  /* of a SIDEBAR, in the saga's arena; else NULL */
-    struct saga_outcome *outcome;  /* of the router's own saga: gets the answer; NULL: none */
+    struct saga *saga;            /* kept over uses; NULL: none yet */
+    uint32_t n_ignored;           /* parts of its event that were left out */
+    struct buf ignored;           /* the text of each */
+    struct bytes source;          /* as listing_source says; in the saga's arena */
+    struct bytes record_key;      /* of an event with `fields`; likewise */
+    struct starting *waiting;     /* while it waits for a first meeting; in the saga's arena */
+    struct sidebar_plan *sidebar; /* of a SIDEBAR, in the saga's arena; else NULL */
+    struct saga_outcome *outcome; /* of the router's own saga: gets the answer; NULL: none */
     struct saga_activity activity;
     enum peeks_case peeks_case;
     uint64_t rank;  /* as in a backlog */

@@ -2,6 +2,9 @@
 #include "notes.h"
 #include "sending.h"
 
+#include <cluster/rules.h>
+#include <cluster/schema_defaults.h>
+
 void change_carry(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     sending_rest_all(g);
@@ -46,8 +49,24 @@ static bool is_reached(const struct gather *g)
     return e && e->code == ERR_OK && bytes_equal(segment_text(e->segment), g->command.expr);
 }
 
+/* False: no memory. */
+static bool add_default_keys(struct gather *g)
+{
+    struct buf text = {0};
+    if (g->type != REQUEST_SCHEMA_APPLY || g->catalogue->rules < RULES_ONE_MODEL)
+        return true;
+    schema_defaults_put(g->command.content, &text);
+    g->command.content = arena_copy(&g->arena, buf_bytes(&text));
+    buf_free(&text);
+    return g->command.content.data != NULL;
+}
+
 void change_advance(struct gather *g, msec_t now, struct gather_effects *fx)
 {
+    if (!add_default_keys(g)) {
+        sending_fail_with(g, ERR_NOMEM, "schema", fx);
+        return;
+    }
     g->answer.catalogue = g->catalogue->version;
     g->change = g->command;
     if ((g->command.type == COMMAND_AUTOMATION && automations_plan(g) != ERR_OK) ||

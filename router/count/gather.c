@@ -6,6 +6,7 @@
 #include <base/order.h>
 #include <cluster/generation.h>
 #include <segment/within.h>
+#include <formats/clause.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -529,6 +530,10 @@ static void fail_as_reply(struct gather *g, const struct reply *r, struct gather
     (void)snprintf(text, sizeof text, "%.*s",
                    (int)(r->text.len < sizeof text ? r->text.len : sizeof text - 1),
                    r->text.len ? (const char *)r->text.data : "");
+    if (grant_hides(g->grant) && clause_find(bytes_of_str(text), CODE(row_name_for_key), NULL))
+        (void)snprintf(text, sizeof text, "%s",
+                       CODED(row_name_in_condition,
+                             "a condition has the name of a table's row; write its key"));
     sending_fail_with(g, r->status == REPLY_ERROR ? r->error : ERR_INTERNAL, text, fx);
 }
 

@@ -100,8 +100,10 @@ static enum error_code read_line(struct preparing *r, const struct schema_event 
         enum error_code rc = add_value(r, "lines", ev, &line->fields[i], out);
         if (rc != ERR_OK && r->is_vital)
             return error_wrap(r->err, CODED(in_event_line, "line %zu of the event"), number + 1);
-        if (rc != ERR_OK && is_news(seen, line->fields[i].name) &&
-            prepare_leave_out(r, rc) != ERR_OK)
+        if (rc != ERR_OK &&
+            (is_news(seen, line->fields[i].name) ||
+             (prepare_refuses_loss(r) && !value_is_blank(&line->fields[i]))) &&
+            prepare_leave_value(r, &line->fields[i], rc) != ERR_OK)
             return rc;
     }
     return ERR_OK;
@@ -391,7 +393,7 @@ static enum error_code read_field(struct preparing *r, const struct named_value 
     const struct schema_field *listed = v->type == VALUE_LIST ? listed_field(r, v, out) : NULL;
     if (listed)
         return lines_of_list(r, listed, v, out);
-    return prepare_leave_out(r, add_value(r, "event", r->declared, v, &out->fields));
+    return prepare_leave_value(r, v, add_value(r, "event", r->declared, v, &out->fields));
 }
 
 /* Other money, such as a fee, stands for the amount only if the event declares none. */

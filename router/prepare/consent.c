@@ -191,7 +191,7 @@ bool prepare_withdrawal(const struct event_message *e, const struct prepare_rule
                         struct arena *arena, struct saga_ingest *out)
 {
     struct prepare_rules lenient = *rules;
-    lenient.is_strict = false;
+    lenient.is_strict = lenient.refuses_loss = false;
     lenient.on_ignored = NULL;
     struct bytes facts = withdrawals_of(e, &lenient, arena);
     bool has_id = e->message_id.len > 0 && !schema_is_junk_message_id(e->message_id);

@@ -85,7 +85,7 @@ static enum error_code leave_out_personal_rules(struct preparing *r, const struc
              rule->gift || rule->condition.len > 0) &&
             earn_rule_covers(rule, r->day) && !is_named(r->event, rule->counter) &&
             earn_rule_holds(rule, v))
-            return prepare_leave_out(
+            return prepare_pass_over(
                 r, error_set(r->err, ERR_INVALID,
                              CODED(earning_needs_key,
                                    "event: '%s' earns %s only with its key; send '%s'"),

@@ -215,7 +215,7 @@ static enum error_code read_numbers(struct preparing *r, struct mended_order *o)
         if (rc == ERR_OK || (n_bad > ISSUED_IN_ORDER_MAX && (is_foreign || r->event->is_paid)) ||
             spare_paid(r, rc) == ERR_OK)
             continue;
-        if (!is_foreign || prepare_leave_out(r, rc) != ERR_OK)
+        if (!is_foreign || prepare_pass_over(r, rc) != ERR_OK)
             return rc;
     }
     return ERR_OK;
@@ -255,7 +255,7 @@ static bool has_own_number(struct preparing *r)
     return false;
 }
 
-/* Released programs may send a stray key `coupons`, so a cluster without kinds only leaves it out.
+/* The codes of other issuers are not oneid's to store, so they refuse nothing.
  * The look-ups make a router fetch a first kind that it has not heard of. */
 enum error_code issued_check_order(struct preparing *r)
 {
@@ -272,7 +272,7 @@ enum error_code issued_check_order(struct preparing *r)
                                          issued_serial(o->numbers[o->event.n_coupons - 1]));
     }
     if (!r->schema->coupons)
-        return prepare_leave_out(
+        return (has_only_foreign_codes(e) ? prepare_pass_over : prepare_leave_out)(
             r, spare_paid(r, error_set(r->err, ERR_UNKNOWN_NAME,
                                        CODED(coupons_without_kinds,
                                              "coupons: the cluster has no kind of coupon; "
@@ -282,11 +282,11 @@ enum error_code issued_check_order(struct preparing *r)
         const bool is_attempt = has_own_number(r);
         const enum error_code rc = prepare_refuse_barred(r, "coupon");
         r->event = &o->event;
-        return is_attempt ? rc : prepare_leave_out(r, rc);
+        return is_attempt ? rc : prepare_pass_over(r, rc);
     }
     if (has_only_foreign_codes(e)) {
         r->event = &o->event;
-        return prepare_leave_out(r, spare_paid(r, refuse_form(r, 1)));
+        return prepare_pass_over(r, spare_paid(r, refuse_form(r, 1)));
     }
     if (check_sender(r) != ERR_OK)
         return r->err->code;

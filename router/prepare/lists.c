@@ -149,6 +149,14 @@ static enum error_code add_current(struct preparing *r, const struct named_ident
     return ERR_OK;
 }
 
+static enum error_code take_tag(struct preparing *r, struct bytes tag, bool on)
+{
+    const enum error_code rc = add_tag(r, tag, on);
+    return rc == ERR_OK
+               ? rc
+               : prepare_leave_value(r, &(struct named_value){.type = VALUE_TEXT, .text = tag}, rc);
+}
+
 enum error_code lists_add_changes(struct preparing *r)
 {
     const struct event_message *e = r->event;
@@ -158,9 +166,9 @@ enum error_code lists_add_changes(struct preparing *r)
     for (size_t i = 0; i < e->n_traits_remove && rc == ERR_OK; i++)
         rc = prepare_leave_out(r, remove_elements(r, &e->traits_remove[i]));
     for (size_t i = 0; i < e->n_tags_remove && rc == ERR_OK; i++)
-        rc = prepare_leave_out(r, add_tag(r, e->tags_remove[i], false));
+        rc = take_tag(r, e->tags_remove[i], false);
     for (size_t i = 0; i < e->n_tags_add && rc == ERR_OK; i++)
-        rc = prepare_leave_out(r, add_tag(r, e->tags_add[i], true));
+        rc = take_tag(r, e->tags_add[i], true);
     for (size_t i = 0; i < e->n_current && rc == ERR_OK; i++)
         rc = prepare_leave_out(r, add_current(r, &e->current[i]));
     return rc == ERR_OK && e->n_consents > 0 ? consent_add_statements(r) : rc;

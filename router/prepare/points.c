@@ -21,7 +21,7 @@ enum error_code points_read_last_day(struct preparing *r)
     if (text.len == 0)
         return ERR_OK;
     if (!adds_expiring_points(r))
-        return prepare_leave_out(
+        return (r->event->n_counters > 0 && r->is_whole ? prepare_leave_out : prepare_pass_over)(
             r,
             error_set(r->err, ERR_INVALID,
                       "last_day: it needs points in 'counters', of a counter that has 'expires'"));

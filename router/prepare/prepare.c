@@ -6,6 +6,7 @@
 #include <base/iso_time.h>
 #include <cluster/levels.h>
 #include <cluster/walk_in.h>
+#include <formats/harmless.h>
 #include <prepare/hashes.h>
 #include <proto/facts.h>
 
@@ -345,7 +346,7 @@ static enum error_code add_traits(struct preparing *r)
         else if (gives && bytes_equal(v->name, bytes_of_str(rules->given_until->name)))
             until = v;
         else
-            rc = prepare_leave_out(r, add_trait(r, v));
+            rc = prepare_leave_value(r, v, add_trait(r, v));
     }
     return rc == ERR_OK && (level || until) ? prepare_leave_out(r, add_given_level(r, level, until))
                                             : rc;
@@ -462,7 +463,7 @@ static enum error_code prepare_facts(struct preparing *r)
     for (size_t i = 0; i < e->n_spends && rc == ERR_OK; i++)
         rc = add_spend(r, &e->spends[i]);
     for (size_t i = 0; i < e->n_counters && rc == ERR_OK; i++)
-        rc = prepare_leave_out(r, add_counter(r, &e->counters[i]));
+        rc = prepare_leave_value(r, &e->counters[i], add_counter(r, &e->counters[i]));
     return rc == ERR_OK ? lists_add_changes(r) : rc;
 }
 
@@ -487,8 +488,8 @@ static enum error_code note_ignored(struct preparing *r)
     for (size_t i = 0; i < r->event->n_ignored && rc == ERR_OK; i++) {
         struct bytes what = r->event->ignored[i];
         int len = what.len < sizeof r->err->msg ? (int)what.len : (int)sizeof r->err->msg;
-        rc = prepare_leave_out(
-            r, error_set(r->err, ERR_INVALID, "%.*s", len, (const char *)what.data));
+        rc = error_set(r->err, ERR_INVALID, "%.*s", len, (const char *)what.data);
+        rc = prepare_refuses_loss(r) && !harmless_is_note(what) ? rc : prepare_pass_over(r, rc);
     }
     return rc;
 }

@@ -58,11 +58,18 @@ struct shown {
 struct shown prepare_show(struct bytes name);
 /* Lists a part as ignored, also under strict rules. */
 void prepare_note(struct preparing *r, const char *what);
-/* `rc` is the verdict on one part of the event. A part that is refused is left out, unless the
- * rules are strict, or it is vital: without its points or its amount an order would count wrongly,
- * and the corrected message would be a duplicate. The same holds for all parts of an event by
- * One-ID, which has no links to save. */
+/* `rc` is the verdict on a part whose loss does no harm. If it is refused, it is left out, unless
+ * the rules are strict, or it is vital: without its points or its amount an order would count
+ * wrongly, and the corrected message would be a duplicate. The same holds for all parts of an event
+ * by One-ID, which has no links to save. */
+enum error_code prepare_pass_over(struct preparing *r, enum error_code rc);
+/* True: a part that cannot be stored refuses this event. */
+bool prepare_refuses_loss(const struct preparing *r);
+/* As prepare_pass_over for any other part, where prepare_refuses_loss is false. */
 enum error_code prepare_leave_out(struct preparing *r, enum error_code rc);
+/* One of the two for a value: a blank one of a declared name is no loss. */
+enum error_code prepare_leave_value(struct preparing *r, const struct named_value *v,
+                                    enum error_code rc);
 /* For a counter or money that cannot be taken. Makes it vital, unless the event may count without
  * it. A refund may not: it would be for everything. */
 void prepare_lose_figure(struct preparing *r);

@@ -30,12 +30,33 @@ void prepare_note(struct preparing *r, const char *what)
         r->rules->on_ignored(r->rules->ctx, r->event->source, what);
 }
 
-enum error_code prepare_leave_out(struct preparing *r, enum error_code rc)
+enum error_code prepare_pass_over(struct preparing *r, enum error_code rc)
 {
     if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict || r->is_vital || r->event->profile)
         return rc;
     prepare_note(r, r->err->msg);
     return ERR_OK;
+}
+
+/* SDKs add properties unasked, and old copies of a public page stay in use. */
+bool prepare_refuses_loss(const struct preparing *r)
+{
+    const struct event_message *e = r->event;
+    return r->rules->refuses_loss && !e->keeps_rest && !e->is_from_sdk && !e->is_public;
+}
+
+enum error_code prepare_leave_out(struct preparing *r, enum error_code rc)
+{
+    return rc == ERR_OK || prepare_refuses_loss(r) ? rc : prepare_pass_over(r, rc);
+}
+
+/* Tables in Python have NaN for an empty cell. */
+enum error_code prepare_leave_value(struct preparing *r, const struct named_value *v,
+                                    enum error_code rc)
+{
+    if (rc == ERR_INVALID && (value_is_blank(v) || (v->type == VALUE_REAL && isnan(v->real))))
+        return prepare_pass_over(r, rc);
+    return prepare_leave_out(r, rc);
 }
 
 void prepare_lose_figure(struct preparing *r)

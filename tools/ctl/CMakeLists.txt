@@ -13,7 +13,7 @@ add_library(oneid_ctl STATIC
     admin/backup.c admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
     admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c admin/upgrade_phones.c
     admin/node_plan.c admin/plan.c admin/plan_show.c admin/rebalance.c admin/schema.c admin/shard.c admin/survey.c
-    admin/schema_history.c admin/upgrade.c
+    admin/schema_history.c admin/upgrade.c admin/upgrade_changes.c
     audit/job_end.c audit/kept_jobs.c audit/verbs.c
     coupons/kinds.c coupons/report.c coupons/till.c
     directory/access.c directory/intake.c directory/roster.c directory/verbs.c

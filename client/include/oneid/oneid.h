@@ -314,7 +314,9 @@ struct oneid_event {
     uint64_t one_id;
     /* 1, for a program that passes on the events of senders that cannot hear a refusal: the event
      * counts without an amount, a counter or a change of a record that cannot be taken, and
-     * `oneidctl ignored` lists that part. `strict: true` still refuses it. */
+     * `oneidctl ignored` lists that part. 2, for the call of an SDK: an unreadable amount or
+     * counter refuses it, and other parts that cannot be stored are listed. With 0, any such part
+     * refuses the event. */
     uint64_t keeps_rest;
     uint64_t want_effect; /* 1: asks for the `effect` of the outcome */
     /* The id of oneid_import_begin (imports.h), with which the event can be undone; 0: none. */

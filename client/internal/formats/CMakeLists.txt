@@ -74,7 +74,7 @@ add_custom_command(OUTPUT ${generated}/code_formats.stamp BYPRODUCTS ${generated
     DEPENDS ${marked} ${generated}/marked.txt codes/collect.cmake COMMENT "Collecting the codes" VERBATIM)
 add_custom_target(oneid_codes_generated DEPENDS ${generated}/code_formats.stamp)
 oneid_layer(codes
-    HEADERS include/formats/clause.h include/formats/codes.h
+    HEADERS include/formats/clause.h include/formats/codes.h include/formats/harmless.h
     PARTS codes
     SOURCES codes/clause.c codes/codes.c codes/formats.c codes/match.c
     USES oneid_base)

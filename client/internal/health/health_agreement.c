@@ -4,6 +4,7 @@
 #include <base/coded.h>
 #include <base/hash.h>
 #include <cluster/generation.h>
+#include <cluster/schema_defaults.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -87,10 +88,22 @@ static void check_clocks(struct look *l, struct process *list, size_t n)
     }
 }
 
+/* A cluster adds the keys that the file leaves out. */
+static bool is_digest_of(uint64_t digest, const struct cluster_config *file)
+{
+    struct buf whole = {0};
+    if (digest == hash64(file->schema_text))
+        return true;
+    schema_defaults_put(file->schema_text, &whole);
+    const bool is_same = digest == hash64(buf_bytes(&whole));
+    buf_free(&whole);
+    return is_same;
+}
+
 bool router_state_has_other_schema(const struct router_state *r, const struct cluster_config *file)
 {
     return file && r->serves && r->status->router &&
-           r->status->router->schema_digest != hash64(file->schema_text);
+           !is_digest_of(r->status->router->schema_digest, file);
 }
 
 /* True: the file's schema was in force, and only the console has changed it since. The console
@@ -101,10 +114,11 @@ static bool is_edited_in_console(const struct router_state *r, const struct clus
     const struct oneid_result *result = r->results[ROUTER_SCHEMAS];
     const struct oneid_schema_history *h = result ? oneid_result_schema_history(result) : NULL;
     for (size_t i = 0; h && i < h->n_versions; i++) {
-        if (bytes_equal(bytes_of_str(h->versions[i]->text), file->schema_text))
+        if (schema_defaults_give(file->schema_text, bytes_of_str(h->versions[i]->text)))
             return true;
         if (!*h->versions[i]->source && i + 1 < h->n_versions &&
-            strcmp(h->versions[i]->text, h->versions[i + 1]->text) != 0)
+            !schema_defaults_give(bytes_of_str(h->versions[i + 1]->text),
+                                  bytes_of_str(h->versions[i]->text)))
             break;
     }
     return false;
@@ -117,7 +131,7 @@ static void check_schema(struct look *l, const struct process *list, size_t n)
     const struct cluster_config *file = l->v->config;
     bool is_known = false;
     for (size_t i = 0; i < n && file; i++) {
-        if (list[i].schema == hash64(file->schema_text))
+        if (is_digest_of(list[i].schema, file))
             return;
         is_known = is_known || list[i].schema != 0;
     }

@@ -115,7 +115,7 @@ static enum csv_status make_event(struct messages *m, enum csv_status status,
     out->sequel.is_opt_out = false;
     if (status == CSV_ROW) {
         struct table *t = table_at(m, row->change->table);
-        const struct csv_event *e = csv_events_read(t->events, row, why);
+        const struct csv_event *e = table_read_whole(t, row, why);
         status = e ? table_make_event(t, row, e, false, out, why) : CSV_REFUSED;
         if (!e)
             opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);

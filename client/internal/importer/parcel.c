@@ -72,7 +72,7 @@
     ONE(str, sequel.last_day)                                                                      \
     ONE(u64, sequel.doubts)                                                                        \
     ONE(u64, sequel.restating)                                                                     \
-    ONE(u64, sequel.tags_max)                                                                      \
+    ONE(u64, sequel.unused)                                                                        \
     ONE(name, sequel.scopes[0])                                                                    \
     ONE(name, sequel.scopes[1])                                                                    \
     ONE(name, sequel.scopes[2])                                                                    \

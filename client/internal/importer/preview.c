@@ -48,8 +48,6 @@ static const char *check_event(const struct table *t, const struct oneid_event *
     if (!why && e->message_id.len && schema_is_junk_message_id(bytes_of_str_of(e->message_id)))
         why =
             CODED(message_id_unusable, "its message id is rounded, or stands for a missing value");
-    if (!why && e->n_ignored > 0 && t->schema->config->is_strict)
-        why = CODED(strict_trait_unreadable, "a trait cannot be read, and the schema is strict");
     return why;
 }
 

@@ -43,7 +43,6 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->key = plan->key;
     memcpy((void *)s->scopes, (const void *)plan->scopes, sizeof s->scopes);
     s->restating = plan->restating;
-    s->tags_max = plan->tags_max;
     s->has_words = plan->has_words;
     s->n_expiring = plan->n_expiring;
     if (plan->n_expiring > 0)
@@ -161,17 +160,10 @@ static bool lacks(const struct oneid_str *texts, size_t n, struct oneid_str text
     return n == 0;
 }
 
-/* A person without room may never have had the tag. The row then has that doubt, also if it is a
- * duplicate and no shard has tested the limit. */
-static bool has_lost_tag(struct sequel *s, struct oneid_str tag)
+static bool has_lost_tag(const struct sequel *s, struct oneid_str tag)
 {
     const struct oneid_profile *p = oneid_result_profile(s->profile);
-    if (!lacks(p->tags, p->n_tags, tag))
-        return false;
-    if (p->n_tags < s->tags_max)
-        return true;
-    s->all->on_doubts(s->ctx, &(struct oneid_outcome){.doubts = ONEID_DOUBT_TAG_LIMIT});
-    return false;
+    return lacks(p->tags, p->n_tags, tag);
 }
 
 static void give_element(struct sequel *s, const char *set, struct oneid_str element)

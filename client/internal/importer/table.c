@@ -92,6 +92,16 @@ enum error_code table_fill(struct table *t, struct error *err)
     return ERR_OK;
 }
 
+const struct csv_event *table_read_whole(struct table *t, const struct csv_row *row,
+                                         struct complaint *why)
+{
+    const struct csv_event *e = csv_events_read(t->events, row, why);
+    if (!e || e->event.n_ignored == 0 || e->is_unpaid)
+        return e;
+    *why = e->left_out[0];
+    return NULL;
+}
+
 static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row *row,
                                   const struct csv_event **event, struct complaint *why)
 {
@@ -108,7 +118,7 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
     }
     if (status != CSV_ROW)
         return status;
-    const struct csv_event *e = *event = csv_events_read(t->events, row, why);
+    const struct csv_event *e = *event = table_read_whole(t, row, why);
     if (!e && t->items)
         csv_join_blame(t->join, row, why);
     if (!e)
@@ -335,7 +345,6 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
                    .returned = e->returned,
                    .n_returned = e->n_returned,
                    .mapping = t->map_hash | 1,
-                   .tags_max = t->map.schema->tags_max,
                    .counts = e->event.name || e->event.n_counters + e->event.n_spends > 0},
         .left_out = e->left_out,
         .is_unpaid = e->is_unpaid,

@@ -4,6 +4,8 @@
 #include <base/coded.h>
 #include <cluster/member.h>
 #include <formats/names.h>
+#include <proto/sidebar.h>
+#include <segment/measure.h>
 #include <segment/recommended.h>
 
 static char *text_of(struct arena *arena, struct bytes b)
@@ -49,4 +51,45 @@ enum error_code shown_check(const struct shown_change *c, const struct cluster_s
                              source->name, text_of(c->arena, field.list));
     }
     return ERR_OK;
+}
+
+/* --- a change of the schema --- */
+
+/* False also for a field that names no part of a schema, such as `segments`. */
+static bool fits(const struct schema *s, const char *field, struct arena *arena)
+{
+    const struct bytes text = bytes_of_str(field);
+    const char *dot = strrchr(field, '.');
+    const struct schema_event *e =
+        dot ? schema_event_by_name(s, bytes_of(field, (size_t)(dot - field))) : NULL;
+    const struct sidebar_section section = sidebar_section_of(text);
+    struct bytes event;
+    struct measure *m;
+    struct error unheard;
+    if (section.kind == SIDEBAR_HISTORY)
+        return measure_split(section.inside, &event, 1) > 0 &&
+               (e = schema_event_by_name(s, event)) && e->history_days > 0;
+    return schema_trait_by_name(s, text) || schema_namespace_by_name(s, text) ||
+           (e && schema_any_field_by_name(e, bytes_of_str(dot + 1))) ||
+           (s->level_by && (strcmp(field, "cards") == 0 || strcmp(field, "grants") == 0)) ||
+           measure_parse(text, &(struct expr_scope){.schema = s}, arena, &m, &unheard) == ERR_OK;
+}
+
+void shown_guard_schema(struct schema_preview *p, const struct cluster_source *source)
+{
+    const char *rest = source->member ? source->member->show : NULL, *field;
+    struct arena arena = {0};
+    struct error err;
+    while (rest && (field = names_next(&rest, &arena))) {
+        if (!fits(schema_version_schema(p->from), field, &arena) ||
+            fits(schema_version_schema(p->to), field, &arena))
+            continue;
+        (void)error_set(&err, ERR_CONFLICT,
+                        CODED(schema_breaks_shown_field,
+                              "The source '%s' shows '%s' to members, and this change breaks that "
+                              "field. Remove it from that source's 'show' first."),
+                        source->name, field);
+        schema_preview_add_refusal(p, err.msg);
+    }
+    arena_close(&arena);
 }

@@ -104,8 +104,6 @@ static void emit_show(struct emit *e, const struct review *r)
             emit_reasons(e, s);
         if (r->definition.take_back_days || s->taken_back > 0)
             emit_unsigned(e, "taken_back", s->taken_back);
-        if (s->tags_dropped > 0)
-            emit_unsigned(e, "tags_dropped", s->tags_dropped);
         emit_effect(e, r, s);
         emit_end(e);
     }

@@ -272,35 +272,6 @@ void steps_add_reason(struct review *r, struct review_step *s, const char *name,
         review_fail(r, ONEID_ERR_NOMEM, "");
 }
 
-static struct oneid_call *ask_dropped_tags(struct review *r, struct oneid_client *client)
-{
-    (void)r;
-    return oneid_ignored_get(client, STEP_SOURCE, 0);
-}
-
-static void take_dropped_tags(struct review *r, const struct oneid_result *result)
-{
-    const struct oneid_ignored_list *list = oneid_result_ignored(result);
-    const char *name = r->definition.name;
-    for (size_t i = 0; list->n_rows > 0 && i < r->definition.n_steps; i++) {
-        const char *step = r->definition.steps[i].name;
-        const struct bytes what = bytes_of_str(
-            review_text(r, IGNORED_STEP_TAG, (int)strlen(name), name, (int)strlen(step), step));
-        for (size_t k = 0; k < list->n_rows; k++) {
-            if (bytes_equal(bytes_of(list->rows[k]->what.data, list->rows[k]->what.len), what))
-                r->steps[i].tags_dropped = list->rows[k]->count;
-        }
-        if (r->steps[i].tags_dropped > 0)
-            review_note(r, review_text(r,
-                                       CODED(step_lacked_tag_room,
-                                             "the step '%s' counts as done, but has not set its "
-                                             "tag in %" PRIu64 " of its runs, because the person "
-                                             "had too many tags; remove unused tags, or raise "
-                                             "tags.max_per_profile"),
-                                       step, r->steps[i].tags_dropped));
-    }
-}
-
 void review_start_show(struct review *r, struct arena *arena, const char *name, uint32_t days,
                        const char *of, const struct cluster_config *config)
 {
@@ -312,7 +283,6 @@ void review_start_show(struct review *r, struct arena *arena, const char *name, 
         {.ask = ask_records, .take = take_records},
         {.ask = ask_choices, .take = take_choices, .has_more = has_choices},
         {.ask = ask_claims, .take = take_claims, .has_more = has_more_claims},
-        {.ask = ask_dropped_tags, .take = take_dropped_tags, .excuse = steps_excuse_denial},
         {missed_ask, missed_take, missed_excuse, missed_has_more},
         {runless_ask, runless_take, runless_excuse, runless_has_more},
         {effect_ask, effect_take, effect_excuse, effect_has_more},
@@ -345,7 +315,6 @@ void review_start_campaign(struct review *r, struct arena *arena, const struct a
         {.ask = ask_records, .take = take_records},
         {.ask = ask_choices, .take = take_choices, .has_more = has_choices},
         {.ask = ask_claims, .take = take_claims, .has_more = has_more_claims},
-        {.ask = ask_dropped_tags, .take = take_dropped_tags, .excuse = steps_excuse_denial},
         {.ask = NULL},
     };
     *r = (struct review){.definition = *a, .arena = arena, .stage = STAGES};

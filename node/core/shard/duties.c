@@ -1,6 +1,8 @@
 #include "duties.h"
 
 #include <cluster/placement.h>
+#include <cluster/rules.h>
+#include <cluster/schema_defaults.h>
 #include <profiles/tables.h>
 
 enum { AGAIN_MS = 200, SPLIT_AGAIN_MS = 1000, PROPOSALS_MAX = 32 };
@@ -67,10 +69,16 @@ static void propose_for_cluster(struct duties *d, const struct cluster_map *map)
     struct proposals p;
     p.turn = w->group->turn;
     p.n = 0;
-    if (!w->applier->has_schema)
-        p.list[p.n++] = (struct command){.type = COMMAND_SCHEMA,
-                                         .content = p.turn->board->config->schema_text,
-                                         .rules = p.turn->board->rules /* of the founders */};
+    struct buf schema = {0};
+    if (!w->applier->has_schema) {
+        const uint32_t rules = p.turn->board->rules; /* of the founders */
+        struct bytes text = p.turn->board->config->schema_text;
+        if (rules >= RULES_ONE_MODEL) {
+            schema_defaults_put(text, &schema);
+            text = buf_bytes(&schema);
+        }
+        p.list[p.n++] = (struct command){.type = COMMAND_SCHEMA, .content = text, .rules = rules};
+    }
     if (map) {
         add_split(d, &p, map);
         add_settled(&p, map);
@@ -79,6 +87,7 @@ static void propose_for_cluster(struct duties *d, const struct cluster_map *map)
     }
     if (p.n > 0)
         (void)writes_propose(w, p.list, p.n);
+    buf_free(&schema);
 }
 
 /* A copy of a step that is still in flight changes nothing. */

@@ -162,7 +162,7 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
     if (rc == ERR_OK)
         rc = rules_require(rules, least_rules(next->config), "the schema", err);
     if (rc == ERR_OK)
-        rc = old_models_check(rules, was ? &was->config->schema : NULL, &next->config->schema, err);
+        rc = old_models_check(rules, was ? was->config : NULL, next->config, err);
     if (rc == ERR_OK && rules >= RULES_ACCOUNT)
         rc = kind_rows_check_schema(m, &next->config->schema, err);
     if (rc == ERR_OK && was)

@@ -9,6 +9,7 @@
 #include <cluster/former_steps.h>
 #include <oneid/v1/automations.pb-c.h>
 #include <proto/generated.h>
+#include <segment/row_names.h>
 
 enum { ROW_VERSION = 1 };
 
@@ -222,6 +223,23 @@ static enum error_code derive(const struct machine *m, const struct command *c,
     }
 }
 
+static enum error_code check_row_names(const struct machine *m, struct catalogue *c,
+                                       const struct command *change, struct error *err)
+{
+    if (change->type == COMMAND_SEGMENT_DEFINE)
+        return row_names_check(catalogue_expr(c, change->name), NULL, m->tables, err);
+    return row_names_check(NULL, catalogue_trait(c, change->name), m->tables, err);
+}
+
+/* A stored automation with such a condition can still be paused. */
+static bool has_new_row_name(const struct machine *m, struct catalogue *next,
+                             const struct command *c, struct error *err)
+{
+    return machine_rules(m) >= RULES_ONE_MODEL &&
+           (c->type != COMMAND_AUTOMATION || check_row_names(m, m->catalogue, c, err) == ERR_OK) &&
+           check_row_names(m, next, c, err) != ERR_OK;
+}
+
 /* The router has seen that the event finds a name. */
 static void take_messages(struct machine *m, struct bytes automation)
 {
@@ -242,7 +260,8 @@ void segments_change(struct machine *m, const struct command *c, struct arena *a
     if (!segments_may_change(m, c, arena, out))
         return;
     if ((c->type == COMMAND_AUTOMATION && campaigns_check_automation(m, c->name, &err) != ERR_OK) ||
-        derive(m, c, &next, &err) != ERR_OK || models_check_catalogue(m, next, &err) != ERR_OK) {
+        derive(m, c, &next, &err) != ERR_OK || models_check_catalogue(m, next, &err) != ERR_OK ||
+        has_new_row_name(m, next, c, &err)) {
         catalogue_drop(next);
         reply_fail_copy(out, err.code, err.msg, arena);
         return;

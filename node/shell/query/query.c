@@ -5,6 +5,8 @@
 #include "table_search.h"
 
 #include <base/birthday.h>
+#include <cluster/rules.h>
+#include <segment/row_names.h>
 #include <segment/value.h>
 #include <segment/within.h>
 #include <proto/rows.h>
@@ -18,12 +20,28 @@ static enum error_code nomem(struct query_run *r)
     return error_set(&r->err, ERR_NOMEM, "no memory left for the answer");
 }
 
+/* By the node's newest rows, as in a search for names: the shard's own may be seconds old. */
+enum error_code query_check_names(struct query_run *r, const struct expr *e,
+                                  const struct measure *m)
+{
+    static const struct command SEARCH = {.type = COMMAND_TABLE_SEARCH};
+    const struct lookup *tables = NULL;
+    struct error unheard;
+    if (r->catalogue->rules < RULES_ONE_MODEL || !r->schema->has_copied_tables ||
+        (!m && (!e || !row_names_matter(e))) ||
+        state_tables_of_query(r->state, &SEARCH, &tables, &unheard) != ERR_OK)
+        return ERR_OK;
+    const enum error_code rc = row_names_check(e, m, tables, &r->err);
+    lookup_release(tables);
+    return rc;
+}
+
 static enum error_code parse(struct query_run *r, struct bytes text, const struct expr **out)
 {
     struct expr *e = NULL;
     enum error_code rc = expr_parse_in(text, &r->scope, r->arena, &e, &r->err);
     *out = e;
-    return rc;
+    return rc == ERR_OK ? query_check_names(r, e, NULL) : rc;
 }
 
 static struct count_row *rows_new(struct query_run *r, size_t n)
@@ -133,7 +151,7 @@ static enum error_code find_measure(struct query_run *r, struct bytes text, stru
     struct measure *measure = NULL;
     enum error_code rc = measure_parse(text, &r->scope, r->arena, &measure, &r->err);
     *out = (struct index_field){.kind = INDEX_FIELD_MEASURE, .measure = measure};
-    return rc;
+    return rc == ERR_OK ? query_check_names(r, NULL, measure) : rc;
 }
 
 enum error_code query_find_field(struct query_run *r, struct bytes name, struct index_field *out)

@@ -25,6 +25,9 @@ void query_begin(struct query_run *r, struct reply *out);
 /* The answer to r->command lives in r->arena; the error is in r->err. */
 enum error_code query_run(struct query_run *r, struct reply *out);
 
+/* Refuses a row's name in place of its key (segment/row_names.h). `e` and `m` may be NULL. */
+enum error_code query_check_names(struct query_run *r, const struct expr *e,
+                                  const struct measure *m);
 /* A field of an export, and its value in a row (proto/rows.h). */
 enum error_code query_find_field(struct query_run *r, struct bytes name, struct index_field *out);
 void query_put_cell(struct buf *out, const struct index_field *f, const struct index_cell *c);

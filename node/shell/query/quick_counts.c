@@ -3,6 +3,7 @@
 #include "query.h"
 #include "range.h"
 
+#include <segment/row_names.h>
 #include <segment_index/quick.h>
 
 /* Work is in the unit of index_count_quickly. Sparse sets cost more than it says, so the clock
@@ -23,7 +24,8 @@ static bool count(struct query_run *r, struct quick_budget *budget, struct reply
     if (!range_is_known(r->state, c) || query_is_other_version(r, out))
         return false;
     query_begin(r, out);
-    if (expr_parse_in(c->expr, &r->scope, r->arena, &e, &r->err) != ERR_OK)
+    if (expr_parse_in(c->expr, &r->scope, r->arena, &e, &r->err) != ERR_OK ||
+        (r->schema->has_copied_tables && row_names_matter(e)))
         return false;
     r->query.expr = e;
     if (r->query.deadline_mono_ms == 0 || r->query.deadline_mono_ms > budget->until_ms)

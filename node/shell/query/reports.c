@@ -7,6 +7,16 @@
 #include <segment_index/report.h>
 #include <segment_wire/report.h>
 
+static enum error_code check_names(struct query_run *r, const struct report *report)
+{
+    enum error_code rc = query_check_names(r, NULL, report->of);
+    for (size_t i = 0; i < report->n_keys && rc == ERR_OK; i++)
+        rc = query_check_names(r, NULL, report->keys[i].measure);
+    for (size_t i = 0; i < report->n_totals && rc == ERR_OK; i++)
+        rc = query_check_names(r, NULL, report->totals[i].measure);
+    return rc;
+}
+
 enum error_code reports_run_round(struct query_run *r, struct reply *out)
 {
     struct report report;
@@ -14,6 +24,8 @@ enum error_code reports_run_round(struct query_run *r, struct reply *out)
     struct report_share share;
     enum error_code rc =
         report_round_unpack(r->command->content, &r->scope, r->arena, &report, &round, &r->err);
+    if (rc == ERR_OK)
+        rc = check_names(r, &report);
     if (rc == ERR_OK)
         rc = (report.of ? index_report_events : index_report)(r->state->index, &r->query, &report,
                                                               &round, r->arena, &share,

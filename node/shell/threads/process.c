@@ -1,6 +1,7 @@
 #include "process.h"
 
 #include <base/hash.h>
+#include <cluster/schema_defaults.h>
 #include <net/security.h>
 #include <proto/batch_clock.h>
 #include <segment/catalogue.h>
@@ -193,7 +194,7 @@ static void take_schema(struct process *p, const struct schema_version *v)
                         v->config->timezone);
         process_fatal(p, "unknown_timezone", 0, &err);
     }
-    if (!bytes_equal(schema_version_text(v), p->config->schema_text))
+    if (!schema_defaults_give(p->config->schema_text, schema_version_text(v)))
         log_event(p->log, LOG_LEVEL_WARN, "schema_mismatch",
                   "version=%u text=\"the schema in %s differs from the cluster's, which stays in "
                   "force: see 'oneidctl schema diff'\"",

@@ -29,9 +29,6 @@ enum {
 /* Begins the reason of an HTTP request that has failed as a whole; one such reason. */
 #define IGNORED_REQUEST "refused request: "
 #define IGNORED_NO_PATH CODED(no_such_path, "there is no such path")
-/* With the names of an automation and its step. `automation show` finds its rows by this text. */
-#define IGNORED_STEP_TAG                                                                           \
-    CODED(step_tag_dropped, "tags: the person had no room for a tag of '%.*s', step '%.*s'")
 
 /* Zero it. */
 struct ignored {

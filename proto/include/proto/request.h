@@ -121,6 +121,7 @@ struct event_message {
     msec_t sender_ts;
     one_id profile;   /* in place of `ids`; so an older router finds no identity, and refuses */
     bool keeps_rest;  /* its sender cannot hear a refusal (prepare/prepare.h) */
+    bool is_from_sdk; /* which adds properties unasked, so they refuse nothing */
     bool want_effect; /* see `effect` of the response */
     bool is_opening;  /* it is a duplicate if the person has one of its counters */
     uint32_t import;  /* with which it can be undone; 0: none */

@@ -7,6 +7,9 @@
 #include "schema_history.h"
 
 #include <baseline/thresholds.h>
+#include <cluster/rules.h>
+#include <cluster/schema_defaults.h>
+#include <recommend/shown.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -142,6 +145,17 @@ static int guard_edits(struct session *s, const struct options *o, struct schema
     return rc;
 }
 
+static void guard_member_centre(struct cluster_config *file, struct schema_preview *p)
+{
+    struct error err;
+    if (!file)
+        return;
+    if (cluster_config_read_sources(file, &err) != ERR_OK)
+        return; /* a machine without a gateway needs no such file */
+    for (size_t i = 0; i < file->n_sources; i++)
+        shown_guard_schema(p, &file->sources[i]);
+}
+
 /* Compares two versions of the command line, or else the schema in force with one version or with
  * the cluster file. */
 static int compare(struct session *s, const struct options *o, struct schema_preview *p)
@@ -153,10 +167,14 @@ static int compare(struct session *s, const struct options *o, struct schema_pre
     if (rc == EXIT_OK)
         rc = o->n_args > 1 ? schema_history_fetch(s, version_of(o->args[o->n_args - 1]), &p->to)
                            : open_file(s->config, &p->to);
+    if (rc == EXIT_OK && p->rules >= RULES_ONE_MODEL)
+        schema_defaults_add(&p->to, NULL);
     if (rc != EXIT_OK || schema_preview_is_same(p))
         return rc;
     if (o->n_args == 1 && s->config->warning)
         complain("warning: %s", s->config->warning);
+    if (p->is_guarded)
+        guard_member_centre(s->config, p);
     rc = schema_judge(s, p);
     if (rc == EXIT_OK && p->is_guarded)
         rc = guard_edits(s, o, p);
@@ -291,7 +309,7 @@ static void tell_outcome(const struct session *s, const struct options *o, struc
                          uint32_t in_force)
 {
     bool differs = in_force && p->to->number &&
-                   !bytes_equal(s->config->schema_text, schema_version_text(p->to));
+                   !schema_defaults_give(s->config->schema_text, schema_version_text(p->to));
     if (o->json) {
         if (differs)
             schema_preview_add_note(p, FILE_DIFFERS);

@@ -3,6 +3,7 @@
 #include "show.h"
 
 #include <base/grid.h>
+#include <cluster/schema_defaults.h>
 #include <formats/schema_history.h>
 
 #include <string.h>
@@ -126,7 +127,7 @@ int schema_history_is_edited(struct session *s, const struct schema_version *v, 
     /* The first automation makes a version too, with the text of the one before. */
     for (size_t i = 0; h && i < h->n_versions && !*out; i++)
         *out = *h->versions[i]->source && strcmp(h->versions[i]->source, STEP_SOURCE) != 0 &&
-               bytes_equal(bytes_of_str(h->versions[i]->text), schema_version_text(v));
+               schema_defaults_give(bytes_of_str(h->versions[i]->text), schema_version_text(v));
     oneid_result_free(r);
     return rc;
 }

@@ -2,7 +2,9 @@
 #include "commands.h"
 #include "session.h"
 #include "health/probe.h"
+#include "upgrade_changes.h"
 
+#include <cluster/rules.h>
 #include <health/releases.h>
 
 #include <stdio.h>
@@ -64,25 +66,44 @@ static void show_outcome(const struct options *o, uint32_t was, uint32_t rules,
         (void)printf("switched to rules %u\n", rules);
 }
 
-static int switch_rules(const struct options *o, const struct releases *all)
+/* One call for each part of the cluster that behaves differently after the switch. */
+static void show_changes(struct session *s, FILE *out)
 {
-    struct session s;
+    upgrade_show_senders(s, out);
+    upgrade_show_schema(s, out);
+}
+
+static int switch_rules(struct session *s, const struct options *o, const struct releases *all)
+{
     if (!o->json && all->recorded >= all->common)
         (void)printf("a switch to rules %u has begun; this finishes it\n", all->common);
     else if (!o->json)
         (void)printf("the cluster has rules %u, and all its routers and nodes support %u\n"
                      "after the switch, older releases refuse its data: there is no way back\n",
                      all->active, all->common);
+    if (all->active >= RULES_SERVED) /* an older cluster answers no questions */
+        show_changes(s, o->json ? stderr : stdout);
     if (!is_agreed(o, "Switch the cluster?"))
         return EXIT_PROBLEM;
-    int rc = session_open(&s, o);
-    struct oneid_result *r =
-        rc == EXIT_OK ? session_wait(oneid_upgrade(s.client, all->common, 0)) : NULL;
-    if (rc == EXIT_OK)
-        rc = result_check(r);
+    struct oneid_result *r = session_wait(oneid_upgrade(s->client, all->common, 0));
+    const int rc = result_check(r);
     if (rc == EXIT_OK)
         show_outcome(o, all->active, all->common, oneid_result_catalogue(r));
     oneid_result_free(r);
+    return rc;
+}
+
+/* Also after a switch, whose last step may have failed. */
+static int upgrade(const struct options *o, const struct releases *all, bool is_switched)
+{
+    struct session s;
+    int rc = session_open(&s, o);
+    if (rc == EXIT_OK && is_switched)
+        show_outcome(o, all->active, all->active, NULL);
+    else if (rc == EXIT_OK)
+        rc = switch_rules(&s, o, all);
+    if (rc == EXIT_OK && (is_switched ? all->active : all->common) >= RULES_ONE_MODEL)
+        rc = upgrade_complete_schema(&s, o->json ? NULL : stdout);
     session_close(&s);
     return rc;
 }
@@ -99,9 +120,9 @@ static int run_upgrade(const struct options *o)
         return rc;
     struct releases all = releases_of(&v);
     if (all.active >= all.newest && (!all.common || all.common >= all.active))
-        show_outcome(o, all.active, all.active, NULL);
+        rc = upgrade(o, &all, true);
     else
-        rc = all.common > all.active && all.common >= all.recorded ? switch_rules(o, &all)
+        rc = all.common > all.active && all.common >= all.recorded ? upgrade(o, &all, false)
                                                                    : refuse(&v, &all);
     cluster_status_close(&v);
     return rc;
@@ -109,8 +130,10 @@ static int run_upgrade(const struct options *o)
 
 static const struct command_option UPGRADE_OPTIONS[] = {OPTION_YES, OPTIONS_END};
 static const char UPGRADE_ABOUT[] =
-    "The last step of an upgrade, once every router and node runs the new release. Afterwards\n"
-    "older releases refuse the cluster's data. Needs an admin key.";
+    "The last step of an upgrade, once every router and node runs the new release. It first\n"
+    "shows what will change for this cluster. Afterwards older releases refuse the cluster's "
+    "data.\n"
+    "Needs an admin key.";
 COMMAND(UPGRADE_COMMAND, "upgrade", "",
         "Switch the cluster to the newest rules that all its processes support", .run = run_upgrade,
         .about = UPGRADE_ABOUT, .options = UPGRADE_OPTIONS);

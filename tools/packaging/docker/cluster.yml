@@ -22,11 +22,7 @@ gateways:   # published on loopback only
 
 timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA name); fixed at the first start
 
-# Optional. A part of an event that does not fit the schema is ignored, counted and
-# listed by `oneidctl ignored`; `strict: true` refuses the whole event instead. An event
-# older than `earliest` is refused: this catches times in seconds, which land in 1970.
-# A counter or an amount that cannot be read refuses its event, so that the corrected one counts.
-strict: false
+# Optional. An event older than this is refused: this catches times in seconds, which land in 1970.
 earliest: 2000-01-01
 
 # Identity namespaces, strongest first. Put accounts before keys that change owners, such as phones
@@ -43,7 +39,6 @@ earliest: 2000-01-01
 #   bridges    false: it belongs to a person but never joins two (a shared device); default true
 #   hash       its values are hashes of another namespace's, whose limit it takes (docs/reference/hashes.md)
 #   search     last4: the console also finds people by a value's last four digits
-#   shared_opt_out  true: a no to SMS also reaches whoever else has that phone, as in a family
 #   walk_in    true: a receipt. An order with no other identity counts in the sales, but makes no member
 identities:
   - {name: member,   limit: 1}
@@ -71,7 +66,7 @@ identities:
 #            latest (default) or first by time of the event, min, max, sum,
 #            union (set, its only one), source_priority; a counter is always a sum
 #   sources  source_priority only: best first; others come after all of them
-#   birthday date only. true: it also takes --12-31, lunar:1990-08-15 and lunar:--08-15
+#   birthday date only. true: as `birth` does, it also takes --12-31, lunar:1990-08-15 and lunar:--08-15
 #   search   string only. true: the console finds people by its whole value
 # A counter may have (docs/reference/points.md):
 #   min      0: a negative number in "counters" is a "spend", refused where the balance is too small
@@ -82,7 +77,7 @@ identities:
 traits:
   - {name: city,       type: enum}
   - {name: gender,     type: enum}
-  - {name: birth,      type: date, merge: source_priority, sources: [desk, crm, tmall]}
+  - {name: birth,      type: date, merge: source_priority, sources: [desk, crm, tmall], birthday: true}
   - {name: birth_year, type: number, merge: latest}
   - {name: name,       type: string, search: true}
   - {name: points,     type: counter, min: 0, expires: {months: 12, at: month_end}, ledger: true}
@@ -107,7 +102,7 @@ tags:
 #   key           a text field. A later message with the same value corrects, refunds or voids the event.
 #                 Where shops share numbers, a list such as [shop, order_no]
 #   key_default   the shop of messages that name none, and of stored orders: {shop: main}
-#   search        true: the console finds people by that key
+#   search        true: the console finds people by that key, as it does for orders
 #   passive       true: by One-ID, it keeps nobody through the undo of an import. For reports of deliveries
 #   history_days  how long each event is kept for `oneidctl history`, and can be changed
 #   lines         the fields of its lines, which segments know as order.line

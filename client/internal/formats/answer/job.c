@@ -163,7 +163,9 @@ enum job_verdict job_count(struct job_tally *t, enum oneid_code code,
         t->gone++;
     } else {
         t->failed += code != ONEID_ERR_CANCELLED;
-        return code == ONEID_ERR_SHORT || code == ONEID_ERR_DENIED ? JOB_REFUSED : JOB_STOPS;
+        return code == ONEID_ERR_SHORT || code == ONEID_ERR_DENIED || code == ONEID_ERR_OVER_LIMIT
+                   ? JOB_REFUSED
+                   : JOB_STOPS;
     }
     return JOB_GOES_ON;
 }

@@ -2,7 +2,9 @@
 
 #include <base/coded.h>
 #include <cluster/old_models.h>
+#include <cluster/rules.h>
 #include <cluster/schema_change.h>
+#include <cluster/schema_defaults.h>
 #include <formats/codes.h>
 
 #include <inttypes.h>
@@ -172,12 +174,13 @@ static void add_grant_event(struct schema_preview *p)
 
 void schema_preview_compare(struct schema_preview *p)
 {
+    if (p->rules >= RULES_ONE_MODEL)
+        schema_defaults_add(&p->to, NULL);
     if (p->grant_event)
         add_grant_event(p);
     if (schema_preview_is_same(p))
         return;
-    old_models_compare(p->rules, schema_version_schema(p->from), schema_version_schema(p->to),
-                       on_change, p);
+    old_models_compare(p->rules, p->from->config, p->to->config, on_change, p);
     schema_compare(p->from->config, p->to->config, on_change, p);
     judge(p);
 }

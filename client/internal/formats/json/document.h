@@ -6,9 +6,11 @@
 #include "tree.h"
 
 #include <base/arena.h>
+#include <base/coded.h>
 #include <formats/event_line.h>
 
-#define DOCUMENT_MENDED "half a character or a NUL in a text: U+FFFD stands there instead"
+#define DOCUMENT_MENDED                                                                            \
+    CODED(json_text_mended, "half a character or a NUL in a text: U+FFFD stands there instead")
 
 struct document {
     struct arena *arena;

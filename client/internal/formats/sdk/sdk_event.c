@@ -236,7 +236,7 @@ bool sdk_begin(struct sdk_reader *r, const struct sdk_slimming *how, struct byte
     r->complaint = complaint;
     r->event = (struct oneid_event){.size = sizeof r->event,
                                     .source = oneid_str_of(r->rules.source),
-                                    .keeps_rest = r->rules.keeps_rest,
+                                    .keeps_rest = r->rules.keeps_rest ? 1 : 2,
                                     .ids = r->ids,
                                     .current = r->current,
                                     .ignored = r->ignored};

@@ -521,8 +521,8 @@ static const char *key_name(const struct csv_events *e)
     return schema_any_field_by_id(e->behaviour, e->behaviour->key)->name;
 }
 
-/* A trait that is left out can come with a later file. The cluster lists it as ignored, or refuses
- * the row if it is strict. */
+/* Only a feed of queries sends such a row, because it sends the cell again once that has changed.
+ */
 static bool leave_out(struct csv_events *e, size_t i, const char *reason)
 {
     struct complaint c = {0};
@@ -590,6 +590,8 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
         reason = read_field(e, row, &(struct column){.target = key_name(e)}, text);
     if (p->column->is_current)
         csv_update_put_current(e, row, i, first_id);
+    if (reason && p->column->role == COLUMN_TRAIT && csv_cell_is_no_value(text))
+        return true;
     return !reason || leave_out(e, i, reason) || csv_refuse_cell(e, i, reason, why);
 }
 

@@ -1,11 +1,12 @@
 /* Checks an application's event against the schema and prepares it for the ingest saga: names
  * become ids, identities are normalised and ordered, traits, tags and counters become facts.
  *
- * Parts that do not fit the schema are left out and reported one by one; the rest of the event
- * counts. Strict rules refuse the whole event instead, and so does a One-ID in it. An invalid
- * spend always refuses the event. So does an invalid counter or amount, unless the rules ignore it
- * or the event has `keeps_rest`. Such an event also counts without money in an unknown currency,
- * without an invalid key of a new record, and at last without its whole behaviour.
+ * A part that cannot be stored refuses the event, unless nothing is lost with it, as with a blank
+ * value. In the events of SDKs and public sources, and in all before RULES_ONE_MODEL, such parts
+ * are left out and reported one by one, unless the rules are strict or the event has a One-ID. An
+ * invalid spend always refuses the event. So does an invalid counter or amount, unless the rules
+ * ignore it or the event has `keeps_rest`. Such an event also counts without money in an unknown
+ * currency, without an invalid key of a new record, and at last without its whole behaviour.
  *
  * A version of a record that lacks a figure of its own never replaces a complete one. A line's
  * figure is the record's own only if the record has no amount.
@@ -37,6 +38,7 @@ struct prepare_rules {
     struct coupon_kinds *kinds;    /* proto/coupon_kinds.h; NULL: there are none */
     struct judged_rows *rows;      /* proto/judged_rows.h; NULL: there are none */
     bool is_strict;
+    bool refuses_loss;       /* the cluster has RULES_ONE_MODEL */
     bool bars_coupons;       /* the sender's key may neither give nor use one */
     bool bars_grant;         /* it may give no level or card */
     bool compares_cells;     /* the shards remember what lists have said (proto/said.h) */

@@ -37,7 +37,7 @@ struct sequel_plan {
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
     uint64_t doubts;    /* those that reading the row has raised (proto/doubt.h) */
     uint64_t restating; /* salts the id under which its tags and consents follow; 0: they do not */
-    uint64_t tags_max;  /* of one person, by the schema */
+    uint64_t unused;    /* the rows that a feed of release 0.6 holds have it */
     /* The row hold that has this version's cells; `hold_revision` 0: none. */
     uint64_t hold_id, hold_check, hold_revision;
     struct bytes number_eraser; /* as in struct envelope_held */
@@ -83,7 +83,7 @@ struct sequel {
     const char *key, *scopes[RECORD_KEY_PARTS_MAX - 1];
     size_t n_expiring;
     char last_day[sizeof "2024-01-31"];
-    uint64_t restating, tags_max;
+    uint64_t restating;
     bool checks_words; /* a look-up is to tell whether the row's yes has counted */
     const char *as_of;
     int64_t sent_us;

@@ -144,6 +144,9 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
 /* Only for this folder. `may_wait`: see csv_events_next. */
 enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
                            const struct csv_event **event, struct complaint *why);
+/* Likewise: as csv_events_read, but a cell of a trait that cannot be read refuses the row. */
+const struct csv_event *table_read_whole(struct table *t, const struct csv_row *row,
+                                         struct complaint *why);
 /* Likewise: the second half of table_next. */
 enum csv_status table_make_event(struct table *t, const struct csv_row *row,
                                  const struct csv_event *e, bool is_early, struct table_event *out,

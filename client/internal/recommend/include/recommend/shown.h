@@ -5,6 +5,7 @@
 
 #include <client/models.h>
 #include <cluster/config.h>
+#include <formats/schema_preview.h>
 
 struct shown_change {
     const Oneid__V1__Model *old;
@@ -19,5 +20,7 @@ bool shown_removes_lists(struct shown_change *c, const Oneid__V1__Model *old,
 /* Call it after shown_removes_lists. ERR_CONFLICT: the source shows a list that would be gone. */
 enum error_code shown_check(const struct shown_change *c, const struct cluster_source *source,
                             struct error *err);
+/* Adds a refusal for each field of the source's `show` that the change would break. */
+void shown_guard_schema(struct schema_preview *p, const struct cluster_source *source);
 
 #endif

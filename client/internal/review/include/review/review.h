@@ -30,8 +30,7 @@ struct review_step {
     uint64_t waiting, due; /* it is their next step; its wait is also over */
     uint64_t late;         /* of the due, those whom `skip_after` skips */
     uint64_t done, skipped, control, unknown, taken_back;
-    uint64_t sending;      /* those of `unknown` that were claimed in the last two minutes */
-    uint64_t tags_dropped; /* runs, not people; as long as the list of ignored parts has them */
+    uint64_t sending; /* those of `unknown` that were claimed in the last two minutes */
     struct review_reason *reasons; /* of a message's skips */
     const char *guards, *cap; /* private: its webhook's arms of a case; `cap` lacks the event */
     uint32_t cap_posts;       /* private */
