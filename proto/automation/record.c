@@ -76,7 +76,9 @@ void automation_record_of(const struct automation *a, const struct automation_du
         add_field(out, "group", d->is_control ? "control" : "treated", 0);
     if (passes && d->step->post) {
         add_field(out, "post", d->step->post, 0);
-    } else if (is_step && d->reason && (d->step->is_message || automation_has_gift(d->step))) {
+    } else if (is_step && d->reason &&
+               (d->step->is_message || automation_has_gift(d->step) ||
+                strcmp(d->reason, "over_limit") == 0)) {
         (void)snprintf(out->skipped, sizeof out->skipped, AUTOMATION_SKIPPED_PREFIX "%s",
                        d->reason);
         add_field(out, "post", out->skipped, 0);

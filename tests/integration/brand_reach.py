@@ -89,15 +89,16 @@ class ReachStories(ProgrammeStories):
         yield
 
     def full_of_tags(self):
-        """A member reaches the limit of tags. A step gives her its points, and tells that its tag is missing."""
+        """A member reaches the limit of tags. A step with a tag is skipped, and gives her no points."""
         c, who = self.cluster, next(filter(self.is_free, self.model.people())).who
         self.send([(self.event(who, tags=["hoarder"]), Message((who,)))])
-        self.send([(self.event(who, tags=[f"old{i}" for i in range(200)]), Message((who,)))])
+        room = 200 - len(c.json("get", who)["tags"])
+        self.send([(self.event(who, tags=[f"old{i}" for i in range(room)]), Message((who,)))])
         c.define("hoard", "tag(hoarder)", [{"name": "gift", "add": {"points": 7}, "tag": ["thanked"]}])
-        c.wait(lambda: c.automation("show", "hoard")["steps"][0].get("tags_dropped") == 1, "the step tells of its tag")
+        c.wait(lambda: c.automation("show", "hoard")["steps"][0]["skipped"] == 1, "the step is skipped")
         self.test.assertEqual(c.count("tag(thanked)"), 0)
         self.model.record(self.model.person(who),
-                          Step("hoard", "gift", "ever", "done", self.model.today, {"points": 7}, True))
+                          Step("hoard", "gift", "ever", "skipped", self.model.today, {}, True))
         yield
 
     def friend(self):

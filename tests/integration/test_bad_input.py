@@ -58,27 +58,28 @@ class ImportTest(ClusterTest):
         self.assertEqual(self.cluster.count("points = 1"), len(bad) + 1)
         self.assertEqual(self.cluster.ctl("import", path, check=False).returncode, 1)  # nobody took the rejects
 
-    def test_an_order_counts_without_the_fields_that_do_not_fit(self):
+    def test_a_part_that_cannot_be_stored_refuses_its_event(self):
         lines = [
-            '{"message_id":"1","type":"track","ids":{"openid":"a"},"event":{"name":"order","amount":"99.50"}}',
-            '{"message_id":"2","ids":{"openid":"a"},"ts":"2026-01-05 10:00","event":{"name":"order","amount":1,"coupon":"X"}}',
+            '{"message_id":"1","type":"track","ids":{"openid":"a"},"event":{"name":"order","amount":8}}',
+            '{"message_id":"2","ids":{"openid":"a"},"event":{"name":"order","amount":1,"coupon":"X"}}',
             '{"message_id":"3","ids":{"openid":"a"},"traits":{"city":true},"event":{"name":"order","amount":2}}',
-            '{"message_id":"4","ids":{"openid":"a"},"traits":{"city":"\\ud83d"},"event":{"name":"order","amount":4}}',
-            '{"message_id":"5","ids":{"openid":"a"},"traits":{"nope":"\\u0000"},"add":{"points":"7"}}',
+            '{"message_id":"4","ids":{"openid":"a","fax":"1"},"event":{"name":"order","amount":16}}',
+            '{"message_id":"5","ids":{"openid":"a"},"source":"%s","add":{"points":1}}' % ("s" * 65),
+            '{"message_id":"6","ids":{"openid":"a"},"traits":{"city":"\\ud83d"},"event":{"name":"order","amount":4}}',
+            '{"message_id":"7","ids":{"openid":"a"},"ts":"2026-01-05 10:00","event":{"name":"order","amount":"99.50"}}',
+            '{"message_id":"8","ids":{"openid":"a"},"traits":{"birth":""},"tags":[""],"add":{"points":"7"}}',
         ]
-        out = self.cluster.json("import", "-", data="\n".join(lines))
-        self.assertEqual((out["accepted"], out["rejected"], out["ignored"]), (5, 0, 6))
-        self.assertEqual(self.cluster.count("sum(order.amount) = 106.5 and points = 7"), 1)
-        rows = {r["what"]: r["count"] for r in self.cluster.json("ignored")["ignored"]}
-        self.assertEqual(rows["unknown key 'type'"], 1)
-        self.assertEqual(rows["event: 'order' has no field 'coupon'"], 1)
-        self.assertEqual(sum(rows.values()), 6)
+        out = self.cluster.ctl("import", "-", data="\n".join(lines), check=False)
+        self.assertIn("accepted 3, duplicates 0, rejected 5", out.stdout)
+        for line, name in enumerate(("type", "coupon", "city", "fax", "source"), 1):
+            self.assertRegex(out.stderr, f"line {line}: .*{name}")
+        self.assertEqual(self.cluster.count("sum(order.amount, ever) = 103.5 and points = 7"), 1)
 
     def test_long_numbers_and_empty_cells_lose_no_event(self):
-        lines = ['{"message_id":"1","ids":{"openid":"上海","order":2026122522001412341234567890},"no":-1e999,"add":{"points":1}}',
-                 '\ufeff{"message_id":"2","ids":{"openid":"上海"},"ts":"","event":"","source":"%s","add":{"points":2}}' % ("s" * 65)]
+        lines = ['{"message_id":"1","ids":{"openid":"上海","order":2026122522001412341234567890},"add":{"points":1}}',
+                 '\ufeff{"message_id":"2","ids":{"openid":"上海"},"ts":"","event":"","add":{"points":2}}']
         out = self.cluster.json("import", "-", data="\n".join(lines))
-        self.assertEqual((out["accepted"], out["ignored"]), (2, 2))
+        self.assertEqual((out["accepted"], out["ignored"]), (2, 0))
         self.assertEqual(self.cluster.json("get", "order:2026122522001412341234567890")["counters"]["points"], 3)
 
     def test_lines_without_a_time_count_in_their_order(self):

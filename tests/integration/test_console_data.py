@@ -115,8 +115,8 @@ class DataTest(FileTest):
         browser.click("Import another file")
         self.import_a_sheet_with_interruptions(browser)
 
-        self.cluster.events([{"source": "till", "ids": {"member": "m2", "phone": "13900170001"},
-                              "traits": {"shoe": 42}}])
+        self.cluster.events([{"source": "till", "ids": {"member": "m2", "phone": "13900170001"}},
+                             {"source": "till", "ids": {"member": "m2"}, "traits": {"shoe": 42}}], check=False)
         self.cluster.json("ignored")  # the router reports its counts
         browser.click("By source")
         browser.see("till", "The trait “shoe” is not defined.")
@@ -236,7 +236,7 @@ class StopTest(FileTest):
         browser.open("data")
         rows = "".join(f"u{i},{1900 + i}-03-14\n" for i in range(10, 120))
         self.give(browser, "members.csv", f"会员号,生日\n{rows}u120,1990-13-45\n合计,\n".encode())
-        browser.see("Unreadable cells: 1", "Totals and footers among the rows that are left out: 1.")
+        browser.see("1 would be refused", "Totals and footers among the rows that are left out: 1.")
         self.assertNotIn("No problems", browser.text())
 
 

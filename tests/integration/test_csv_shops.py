@@ -199,13 +199,13 @@ class CellsTest(ShopTest):
         # It is still a valid name, for the profiles of earlier releases.
         self.assertIn("not found", self.cluster.ctl("get", "member:散客", check=False).stderr)
 
-    def test_an_unreadable_trait_is_left_out_and_told(self):
-        out = self.run_import("member,birth,city\nb1,05/21,上海\nb2,未知,上海\nb3,1990-05-20T16:00:00.000Z,上海\n")
-        self.assertEqual(out.returncode, 0)
-        self.assertRegex(out.stderr, r"^line 2:2: birth: not a date .*\(the row comes in without it\)\n$")
-        self.assertEqual([self.get(f"member:b{i}")["traits"].get("birth") for i in (1, 2, 3)],
-                         [None, None, "1990-05-21"])
-        self.assertIn("'birth' has a cell that cannot be read", self.cluster.ctl("ignored").stdout)
+    def test_an_unreadable_trait_refuses_its_row(self):
+        text = "member,birth,city\nb1,1990-13-45,上海\nb2,未知,上海\nb3,1990-05-20T16:00:00.000Z,上海\n"
+        out = self.run_import(text, "columns: {member: id member, birth: trait birth, city: trait city}\n")
+        self.assertEqual(out.returncode, 1)
+        self.assertRegex(out.stderr, r"(?m)^line 2:2: birth: ")
+        self.assertEqual([self.get(f"member:b{i}")["traits"].get("birth") for i in (2, 3)], [None, "1990-05-21"])
+        self.assertIn("not found", self.cluster.ctl("get", "member:b1", check=False).stderr)
 
     def test_lists_as_programs_write_them(self):
         cells = {'"Customer","V, IP"': ["Customer", "V, IP"], '["vip", "\\u65b0"]': ["vip", "新"], "[]": [],

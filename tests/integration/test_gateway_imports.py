@@ -214,7 +214,7 @@ class ImportTest(FormTest):
         self.assertEqual([self.cluster.count(e) for e in ("points = 50", "tag(vip)", "tag(gold)")], [1, 1, 0])
 
         for member in ("m1", "m2", "m3"):
-            self.cluster.events([{"message_id": f"clerk-{member}", "source": "shop", "traits": {"shoe": 42},
+            self.cluster.events([{"message_id": f"clerk-{member}", "source": "shop", "traits": {"city": ""},
                                   "ids": {"member": member, "phone": "13800138000"}}])
         for path, args in (("ignored", ["ignored"]), ("ignored?source=shop", ["ignored", "list", "shop"]),
                            ("refused?limit=1", ["refused", "--limit", "1"]), ("refused/keys", ["refused", "--keys"])):

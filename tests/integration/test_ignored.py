@@ -36,7 +36,7 @@ class IgnoredTest(unittest.TestCase):
         for gateway in (1, 2):
             body = lines({"traits": {"shoe": PHONE}}, {"ts": 1500000000 + gateway}, {"ids": {"phone": "x" + PHONE[:5]}},
                          {"message_id": "1.39E+17"}, {"spend": {"points": 5}}, {"ids": {}}) + "{" + PHONE
-            self.assertEqual(c.http("POST", "/v1/events", body, gateway=gateway).json["refused"], 6)
+            self.assertEqual(c.http("POST", "/v1/events", body, gateway=gateway).json["refused"], 7)
             form = urllib.parse.urlencode({"data": base64.b64encode(b'{"type":"track","event":"PayOrder"}')})
             answers = [c.http("POST", f"/sa?token={KEY}", form, key=None, gateway=gateway),
                        c.http("POST", "/v1/events", "x" * 9000, gateway=gateway),
@@ -45,7 +45,7 @@ class IgnoredTest(unittest.TestCase):
                        c.http("POST", f"/{PHONE}", body, gateway=gateway),
                        c.http("GET", "/v1/profiles/member:nobody", gateway=gateway)]
             self.assertEqual([a.status for a in answers], [200, 413, 403, 401, 404, 404])
-        expected = ["shop traits: unknown trait 'shoe'", "shop refused: ts: the time is before 2000-01-01",
+        expected = ["shop refused: traits: unknown trait 'shoe'", "shop refused: ts: the time is before 2000-01-01",
                     "shop refused: ids: none of the 1 can be used", "shop refused: message_id: it is a rounded",
                     "shop refused: the balance did not cover", "test refused: ids", "test refused: not JSON",
                     "test refused: ", "test refused request: the body is over",
@@ -64,8 +64,9 @@ class IgnoredTest(unittest.TestCase):
             c.kill(name)
         c.start()
         self.assertEqual(c.json("ignored", *PATIENT), before)
-        c.events([{"message_id": "again", "source": "shop", "ids": {"member": "bo"}, "traits": {"shoe": 1}}], router=2)
-        self.assertEqual(self.listed("shop")["shop", "traits: unknown trait 'shoe'"], 3)
+        c.events([{"message_id": "again", "source": "shop", "ids": {"member": "bo"}, "traits": {"shoe": 1}}], router=2,
+                 check=False)
+        self.assertEqual(self.listed("shop")["shop", "refused: traits: unknown trait 'shoe'"], 3)
         self.assertEqual({source for source, _ in self.listed("-")}, {""})
         self.assertEqual(c.json("ignored", "clear", "shop", *PATIENT), {"cleared": True})
         self.assertEqual({source for source, _ in self.listed()}, {"test", "reader", ""})
@@ -90,8 +91,8 @@ class IgnoredTest(unittest.TestCase):
         nameless = [{"source": "", **e} for e in ({"traits": {"shoe": 1}}, {"event": "nope"}, {"spend": {"points": 1}})]
         c.http("POST", "/v1/events", lines({"traits": {"shoe": 1}}, *nameless))
         self.assertEqual(list(self.listed("test").values()), [1, 1, 1])
-        flood = [{"source": "web", "traits": {f"t{i}-{k}": 1 for k in range(20)}} for i in range(100)]
-        self.assertEqual(c.http("POST", "/v1/events", lines(*flood)).json["ignored"], 2000)
+        flood = [{"source": "web", "traits": {f"t{i}": 1}} for i in range(400)]
+        self.assertEqual(c.http("POST", "/v1/events", lines(*flood)).json["refused"], 400)
         web = c.json("ignored", "list", "web", *PATIENT)
-        self.assertEqual((len(web["ignored"]), web["others"]), (256, 2000 - 256))
-        self.assertEqual(self.listed("shop"), {("shop", "traits: unknown trait 'shoe'"): 1})
+        self.assertEqual((len(web["ignored"]), web["others"]), (256, 400 - 256))
+        self.assertEqual(self.listed("shop"), {("shop", "refused: traits: unknown trait 'shoe'"): 1})

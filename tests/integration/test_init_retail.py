@@ -189,7 +189,7 @@ class QuickstartTest(SchemaTest):
         self.quickstart()
         text = self.copy.read_text(encoding="utf-8")
         self.assertEqual(self.quickstart(), "")
-        self.edit_top("\nstrict: false", "\nstrict: true")
+        self.edit_top("\nearliest: 2000", "\nearliest: 2001")
         self.assertIn("make the same changes there", self.quickstart())
         self.assertEqual(self.copy.read_text(encoding="utf-8"), text)
 

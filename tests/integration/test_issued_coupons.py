@@ -110,11 +110,10 @@ class IssuedTest(SharedClusterTest):
         self.assertEqual(self.read("ann", f"coupons({mug})")["coupons"][0]["use"]["order"], "B5")
 
     def test_an_order_counts_with_another_issuers_code(self):
-        answer = self.send(order("eve", "E1", 100, "SAVE10"), order("eve", "E2", 100, coupon="SAVE10"),
-                           {"ids": {"member": "eve"}, "coupon": "SAVE10", "event": {"name": "visit"}}).json
-        self.assertEqual((answer["accepted"], answer["ignored"]), (3, 3))
-        answer = self.send({"ids": {"member": "eve"}, "coupon": "SAVE10", "tags": ["new"]}).json
+        answer = self.send(order("eve", "E1", 100, "SAVE10")).json
         self.assertEqual((answer["accepted"], answer["ignored"]), (1, 1))
+        gifts = [order("eve", "E2", 100, coupon="SAVE10"), {"ids": {"member": "eve"}, "coupon": "SAVE10", "tags": ["a"]}]
+        self.assertEqual(self.codes(*gifts), ["invalid"] * 2)
         number, codes = self.give("eve", "mug"), ["20OFF", "123456", 123456789012, {"code": "A"}]
         answer = self.send(*(order("eve", f"E{i}", 100, code) for i, code in enumerate(codes, 3)),
                            order("eve", "E9", 100, "SAVE10", number)).json
@@ -222,16 +221,16 @@ class IssuedTest(SharedClusterTest):
         self.assertEqual(self.cluster.count("count(coupon where kind = mug, 9d) > 0 and has(anon)"), 0)
         self.assertEqual(self.codes(order("cy", "D3", 100, number), gift, key="till"), [])
 
-    def test_a_restricted_senders_order_counts_with_a_stray_key(self):
+    def test_a_restricted_senders_order_counts_with_stray_codes_but_gives_no_coupon(self):
         strays = [{"coupon": "SAVE10"}, {"coupon": "mug"}, {"coupons": ["SAVE10"]}, {"coupons": 2},
                   {"coupons": ["9" * 20]}]
         orders = [{**order("stray", f"Y{i}", 100), **stray} for i, stray in enumerate(strays)]
         answer = self.send(*orders, {"ids": {"member": "stray"}, "coupon": "SAVE10"}, key="narrow").json
-        self.assertEqual((answer["accepted"], answer["ignored"]), (6, 6), answer)
+        self.assertEqual((answer["accepted"], answer["ignored"], answer["refused"]), (3, 3, 3), answer)
         c = self.cluster
         c.wait(lambda: "coupon: the key may not write" in c.ctl("ignored", check=False).stdout, "the key is listed")
         read = self.read("stray", "count(order, 9d),coupons(all)")
-        self.assertEqual((read["measures"], read["coupons"]), ({"count(order, 9d)": 5}, []))
+        self.assertEqual((read["measures"], read["coupons"]), ({"count(order, 9d)": 3}, []))
         self.assertEqual(self.codes(orders[1], key="till"), [])
         self.assertEqual([c["name"] for c in self.read("stray", "coupons")["coupons"]], ["mug"])
 

@@ -135,7 +135,7 @@ class SchemaTest(ClusterTest):
         self.edit("  purchase:", "  visit:")
         self.cluster.kill("router-1")
         self.cluster.start_router(1)
-        self.cluster.events([{"ts": "2023-11-15 06:13:20", "ids": {"member": "a"}, "event": {"name": "purchase", "coupon": "x"}}])
+        self.cluster.events([{"ts": "2023-11-15 06:13:20", "ids": {"member": "a"}, "event": {"name": "purchase", "amount": "5"}}])
         self.assertEqual(self.cluster.json("get", "member:a")["metrics"]["purchase"]["last"], T0)
         self.assertEqual(self.cluster.count("last(purchase) = 2023-11-15"), 1)
         self.assertIn("refused: timezone cannot change", self.cluster.ctl("schema", "diff", check=False).stdout)

@@ -217,7 +217,12 @@ class MeTest(unittest.TestCase):
         self.assertEqual(self.me("M1", key="stale")["measures"], {"size + 1": None})
         file = pathlib.Path(c.file)
         file.write_text(file.read_text("utf-8").replace("  - {name: size, type: number}\n", ""), "utf-8")
+        refused = c.ctl("schema", "apply", "--yes", *PATIENT, check=False)
+        self.assertEqual((refused.returncode, re.findall("The source 'stale' shows '(.*?)'", refused.stdout)),
+                         (1, ["size + 1", "size"]))
+        hidden = pathlib.Path(c.sources_file).rename(f"{c.sources_file}.away")  # as on a machine without a gateway
         c.ctl("schema", "apply", "--yes", *PATIENT)
+        hidden.rename(c.sources_file)
         me = self.me("M1", key="stale")
         self.assertNotIn("remark", str(me))
         self.assertEqual({note["field"] for note in me.pop("failed_fields")},

@@ -138,9 +138,9 @@ class LinesTest(OrderTest):
         bad += [{**plain, "event": {"name": "order", "amount": {"cny": 1}}}, order("A", lines=[{"amount": False}])]
         self.assertEqual(sorted(self.load(self.person(*bad))[1]), [1, 2, 3, 4, 5, 6])
         summary, reasons = self.load(self.person(
-            plain, order("A", None, {"points": 1.1 * 100, "shoes": True}, amount=0.1 + 0.2, gift={}),
+            plain, order("A", None, {"points": 1.1 * 100}, amount=0.1 + 0.2),
             order("B", None, {"points": "120.00"}, amount="1,299.00")))
-        self.assertEqual((summary["accepted"], summary["ignored"], reasons), (3, 2, {}))
+        self.assertEqual((summary["accepted"], summary["ignored"], reasons), (3, 0, {}))
         self.assertEqual((self.figures("member:m"), self.get("member:m")["counters"]), ((3, 1398.8), {"points": 329}))
 
     def test_long_order_numbers_are_exact_or_refused(self):

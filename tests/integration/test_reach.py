@@ -224,8 +224,8 @@ class ClientsTest(ReachTest):
             self.assertEqual(self.api.get(f"/v1/profiles/member:b{i}")["traits"], {"birth": birth})
             row, = self.api.post("/v1/export", {"expr": f"tag(b{i})", "fields": ["birth"]})
             self.assertEqual(row["birth"], birth)
-        self.send(*({"ids": {"member": "b0"}, "source": "misdated", "traits": {"birth": birth}}
-                    for birth in ("1990-02-30", "--13-01", "lunar:1990-02-31", "lunar:--02-31")))
+        self.cluster.events([{"ids": {"member": "b0"}, "source": "misdated", "traits": {"birth": birth}}
+                             for birth in ("1990-02-30", "--13-01", "lunar:1990-02-31", "lunar:--02-31")], check=False)
         self.cluster.wait(lambda: self.cluster.ctl("ignored", "list", "misdated").stdout.split()[:1] == ["4"],
                           "all four have one reason")
         self.assertRegex(self.cluster.ctl("ignored", "list", "misdated").stdout, "a date that exists.*lunar:")

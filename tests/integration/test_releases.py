@@ -89,7 +89,7 @@ class EachRelease:
     def expect(self, c, name):
         steps = self.recorded(name)
         if c.switched_to:
-            steps = [step | {"answer": answers.switched(step["answer"], c.switched_to)} for step in steps]
+            steps = [answers.after_switch(c, step) for step in steps]
         if differences := answers.check(c, steps):
             self.fail("\n".join([f"the answers differ from {self.file(name)}.json:", *differences]))
 

@@ -119,8 +119,7 @@ class PaidTest(SharedClusterTest):
     def test_no_message_sets_a_derived_field(self):
         sent = order("f1", 10, {"tea": 20})
         sent["event"]["lines"][0]["paid"] = 7
-        self.assertIn("ignored fields 1", self.cluster.events([sent]).stdout)
-        self.assertEqual(self.value("f1", "sum(order.line.paid)"), 10)
+        self.assertIn("has no field 'paid'", self.cluster.events([sent], check=False).stderr)
 
     def test_entries_are_hidden_with_their_order(self):
         for expr, status in (("true", 200), ("count(order.entry, 7d) > 0", 403)):

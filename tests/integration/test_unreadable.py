@@ -152,7 +152,7 @@ class SdkCorrectsTest(SdkTest):
 
 
 class IncompleteVersionsTest(ClusterTest):
-    options = {"nodes": 1, "shards": 2, "schema": shipped_schema() + "\nunreadable: ignore\n"}
+    options = {"nodes": 1, "shards": 2, "schema": shipped_schema() + "\nunreadable: ignore\n", "rules": 25}
 
     def test_the_newest_wins_in_any_order_until_one_is_complete(self):
         c, now = self.cluster, int(time.time()) * 1000
@@ -171,10 +171,10 @@ class IncompleteVersionsTest(ClusterTest):
         self.assertEqual(orders(c, "member:m0"), (1, 7))
 
 
-class NewClusterTest(ClusterTest):
-    options = {"nodes": 1, "shards": 2, "schema": shipped_schema()}
+class SwitchTest(ClusterTest):
+    options = {"nodes": 1, "shards": 2, "schema": shipped_schema(), "rules": 25}
 
-    def test_it_refuses_until_the_schema_ignores(self):
+    def test_a_schema_ignores_only_until_the_switch(self):
         c = self.cluster
         self.assertFalse(counts(c, fractional_points("f1")))
         self.assertIn("cannot be read is left out", apply_key(c, "ignore").stdout)
@@ -191,18 +191,17 @@ class NewClusterTest(ClusterTest):
         self.assertFalse(counts(c, version({"spend": {"points": 5}}, amount="#N/A")))
         self.assertFalse(counts(c, fractional_points("k") | {"counters": {"points": -1.5}}))
         self.assertEqual((orders(c, "member:k"), c.count("points = 50")), ((1, 100), 1))
-        self.assertEqual(apply_key(c, None).returncode, 0)
+        c.upgrade()
         self.assertFalse(counts(c, fractional_points("f2")))
+        self.assertEqual(apply_key(c, None).returncode, 0)
+        self.assertIn("refused: 'unreadable: ignore' lets an order count", apply_key(c, "ignore").stdout)
 
 
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 @unsanitized
 class Release02Test(unittest.TestCase):
-    def test_its_cluster_refuses_like_any_other_unless_the_schema_says_ignore(self):
+    def test_its_cluster_refuses_like_any_other(self):
         c = self.enterContext(PinnedCluster(OPENED_AT))
         c.thaw(HERE / "0.2/stopped.tar.xz")
         c.upgrade_and_serve()
         self.assertFalse(counts(c, fractional_points("refused")))
-        self.assertEqual(apply_key(c, "ignore").returncode, 0)
-        self.assertTrue(counts(c, fractional_points("kept")))
-        self.assertEqual(orders(c, "member:kept"), (1, 125))

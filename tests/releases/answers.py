@@ -17,6 +17,7 @@ from outsider import BUILD, PYTHON, setting
 # The keys of these objects are a person's data, so an added one is a difference too.
 DATA = {"identities", "ids", "current", "traits", "counters", "channels", "metrics", "events", "sums", "last_fields",
         "measures"}
+ONE_MODEL = 26  # from these rules on, an unknown name refuses its event
 GAINED_RIGHTS = {"analyst": ["update"]}  # the release notes announce each one
 # By command: the keys that release 0.1 had, and the names that the manual has for them. None: it has no such key.
 FORMER_KEYS = {"get": {"events": "metrics"}, "watch": {"token": "cursor"}, "segment": {"carrying": "pending"},
@@ -228,15 +229,42 @@ def respelled(value, names):
                      for key, item in value.items() if key not in names}
 
 
-def switched(value, rules):
-    """An answer after a switch to these rules, which raises the catalogue's version by one."""
+def switched(value, rules, versions=1):
+    """An answer after a switch to these rules, which raises the catalogue's version by `versions`."""
     if isinstance(value, list):
-        return [switched(item, rules) for item in value]
+        return [switched(item, rules, versions) for item in value]
     if not isinstance(value, dict):
         return value
-    changed = {key: rules if key == "rules" else item + 1 for key, item in value.items()
+    changed = {key: rules if key == "rules" else item + versions for key, item in value.items()
                if key in ("rules", "catalogue") and isinstance(item, int)}
-    return {key: switched(item, rules) for key, item in value.items()} | changed
+    return {key: switched(item, rules, versions) for key, item in value.items()} | changed
+
+
+def after_switch(c, step):
+    """The step, with the answer that the release notes announce."""
+    answer = switched(step["answer"], c.switched_to, 1 + c.has_gained_keys)
+    args = step["ask"].get("ctl", [])
+    if c.switched_to >= ONE_MODEL and args[:2] == ["import", "{folder}/events.jsonl"]:
+        if unknown := (c.path / "events.jsonl").read_text("utf-8").count('"shoe'):  # the story's undeclared traits
+            answer["status"] = 1
+            answer["out"] |= {"duplicates": answer["out"]["duplicates"] - unknown, "rejected": unknown}
+    elif c.has_gained_keys and args[:2] == ["schema", "show"]:
+        answer["out"] |= {"version": answer["out"]["version"] + 1, "schema": WithGainedKeys(answer["out"]["schema"])}
+    elif c.has_gained_keys and args[:2] == ["schema", "history"]:
+        answer["out"]["versions"].insert(0, {"version": answer["out"]["versions"][0]["version"] + 1})
+    elif c.has_gained_keys and isinstance(answer, dict) and isinstance(answer.get("out"), list):
+        answer["out"] = [f"schema {int(line[7:]) + 1}" if re.fullmatch(r"schema \d+", str(line)) else line
+                         for line in answer["out"]]
+    return step | {"answer": answer}
+
+
+class WithGainedKeys(str):
+    """Equals the text of a schema that has gained keys, and no other change."""
+    KEY = re.compile(r"((birthday|entries|search|shared_opt_out): true|spread: paid|carry: \[.*?\])(, )?")
+
+    def __ne__(self, other):
+        own, others = (self.KEY.sub("", text).replace(", }", "}") for text in (self, other))
+        return own != others or len(other) <= len(self)
 
 
 def load(path):

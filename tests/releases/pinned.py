@@ -69,6 +69,7 @@ class PinnedCluster(Cluster):
     """Use it in a `with`. Its webhooks post to `receiver`."""
 
     switched_to: int | None = None  # the rules, if they are not those of the frozen folder
+    has_gained_keys = False  # by the switch, in a new version of the schema
 
     def __init__(self, at, gateways=0, shards=SHARDS, **options):
         super().__init__(nodes=len(NODES), shards=shards, replicas=3, metrics=True, secure=False, gateways=gateways,
@@ -188,7 +189,9 @@ class PinnedCluster(Cluster):
         self.wait(self.has_wanted_leaders, "the wanted leaders lead")
 
     def upgrade(self) -> None:
-        rules = self.switched_to = self.json("upgrade", "--yes", *PATIENT)["rules"]
+        said = self.ctl("upgrade", "--yes", *PATIENT).stdout
+        rules = self.switched_to = int(said.partition("switched to rules ")[2].split()[0].rstrip(";"))
+        self.has_gained_keys = "has the new keys" in said
         self.wait(lambda: {replica.get("rules") for shard in self.json("status", check=False)["shards"]
                            for replica in shard["replicas"]} == {rules}, "all replicas have switched")
 

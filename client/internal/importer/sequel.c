@@ -247,10 +247,7 @@ static void count_withheld(struct sequel *s)
     const struct oneid_profile *p = oneid_result_profile(s->profile);
     s->checks_words = false;
     for (size_t i = 0; (row->is_listed & EVENT_IS_LISTED) && i < row->n_tags_add; i++) {
-        const bool is_lost = has_lost_tag(s, row->tags_add[i]);
-        s->all->tags_withheld += is_lost;
-        s->all->may_have_lacked_room |=
-            is_lost && s->mapping && oneid_result_outcome(s->row)->duplicate;
+        s->all->tags_withheld += has_lost_tag(s, row->tags_add[i]);
     }
     for (size_t i = 0; i < row->n_consents; i++)
         s->all->consents_withheld +=

@@ -100,7 +100,8 @@ static void emit_show(struct emit *e, const struct review *r)
             emit_choices(e, r, &r->definition.steps[i]);
             emit_end(e);
         }
-        if (r->definition.steps[i].is_message || automation_has_gift(&r->definition.steps[i]))
+        if (r->definition.steps[i].is_message || automation_has_gift(&r->definition.steps[i]) ||
+            s->reasons)
             emit_reasons(e, s);
         if (r->definition.take_back_days || s->taken_back > 0)
             emit_unsigned(e, "taken_back", s->taken_back);

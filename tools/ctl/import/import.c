@@ -413,9 +413,9 @@ static void print_notes(const struct import *m)
     if (s->tags_withheld > 0)
         (void)printf(
             "tags and elements: %" PRIu64
-            " not given again, because the person has lost them by an event or another list%s; "
+            " not given again, because the person has lost them by an event or another list; "
             "tags_again: true in the mapping gives them\n",
-            s->tags_withheld, s->may_have_lacked_room ? ", or had no room for them at first" : "");
+            s->tags_withheld);
     if (s->consents_withheld > 0)
         (void)printf(
             "consents: %" PRIu64

@@ -64,9 +64,8 @@ struct sequels {
     uint64_t balances_opened_before; /* among the kept ones */
     uint64_t tags_withheld;          /* or elements: the person has lost them in another way */
     uint64_t consents_withheld;      /* a yes that has not lifted a no */
-    bool may_have_lacked_room; /* a withheld tag is of a row that only its first import has sent */
-    uint64_t counted;          /* duplicates with an event or a counter, which no mapping changes */
-    uint64_t added;            /* rows that have added to a counter, under an id of their cells */
+    uint64_t counted; /* duplicates with an event or a counter, which no mapping changes */
+    uint64_t added;   /* rows that have added to a counter, under an id of their cells */
     uint64_t ignored, refused;
 };
 

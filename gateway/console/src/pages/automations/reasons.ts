@@ -20,7 +20,7 @@ const own = texts({
   no_value: ['A variable has no value', '模板变量没有值'],
   refused: ['Refused by your messaging service', '被消息服务拒绝'],
   kind_ended: ['The coupon has ended', '优惠券已停发'],
-  over_limit: ['Too many coupons or grants', '持有的券或权益已达上限'],
+  over_limit: ['Too many coupons, grants or tags', '持有的券、权益或标签已达上限'],
   too_long: ['A variable is too long', '模板变量超出字数限制'],
   abroad: ['A foreign number', '境外号码'],
   already_sent: ['Already sent', '此前已发送'],

@@ -1,0 +1,99 @@
+"""What rules 26 refuse in events and conditions, the keys that a schema gets, and what `upgrade` shows of both."""
+import pathlib
+
+from harness import ALL_RIGHTS, KEY, PATIENT, ClusterTest
+
+SCHEMA = """strict: false
+identities:
+  - {name: member, limit: 1}
+  - {name: user, limit: 1}
+  - {name: phone, limit: 3, normalize: phone}
+traits:
+  - {name: birth, type: date}
+  - {name: guide, type: enum}
+  - {name: points, type: counter}
+events:
+  order:
+    key: order_no
+    fields: {order_no: text, amount: number, shop: enum, guide: enum}
+    lines: {sku: enum, amount: number}
+    metrics: [count, sum(amount)]
+    keep_days: 400
+tables:
+  guides: {for: [order.guide, guide]}
+consents: {marketing: [sms]}
+"""
+GAINS = ["identity phone: shared_opt_out: true", "trait birth: birthday: true", "event order: search: true",
+         "event order: entries: true", "event order: spread: paid", "event order: carry: [shop, guide]"]
+OPTIONS = {"nodes": 1, "shards": 2, "gateways": 1, "schema": SCHEMA, "sources": {"test": (KEY, ALL_RIGHTS)}}
+ORDER = {"ids": {"member": "ann"}, "counters": {"points": 80},
+         "event": {"name": "order", "order_no": "A", "amount": 80, "shop": "s1", "lines": [{"sku": "N", "amount": 99}]}}
+MISSPELT = {"source": "till", "ids": {"member": "bo"},
+            "event": {"name": "order", "order_no": "B", "amount": 5, "total": 300}}
+
+
+class DefaultsTest(ClusterTest):
+    def expect_the_keys(self):
+        c = self.cluster
+        c.events([{"ids": {"member": "ann"}, "traits": {"birth": "lunar:--08-15"}}])
+        self.assertEqual(c.count("sum(order.line.paid where shop = s1, 9d) = 80 and count(order.entry, 9d) = 1 and "
+                                 "exists(birth) and points = 80"), 1)
+        self.assertIn("matches the schema in force", c.ctl("schema", "diff").stdout)
+        self.assertNotIn("schema_differs", c.ctl("check", "--quick", "--json", check=False).stdout)
+        self.assertNotIn("schema_mismatch", c.log("node-1") + c.log("router-1"))
+
+
+class NewClusterTest(DefaultsTest):
+    options = OPTIONS
+
+    def test_a_schema_gets_the_keys_and_cannot_turn_them_off(self):
+        c = self.cluster
+        c.events([ORDER])
+        self.expect_the_keys()
+        pathlib.Path(c.file).write_text(pathlib.Path(c.file).read_text().replace("key: order_no", "key: order_no\n"
+                                                                                 "    entries: false"))
+        self.assertIn("refused: 'entries' cannot be turned off for 'order'",
+                      c.ctl("schema", "apply", "--yes", check=False).stdout)
+
+    def test_a_refused_event_still_opts_out_and_an_sdk_is_not_refused(self):
+        c = self.cluster
+        c.events([{"ids": {"member": "bo"}, "consent": {"marketing": True}}])
+        answer = c.http("POST", "/v1/events", MISSPELT | {"consent": {"marketing": False}}).json
+        self.assertEqual([r["reason"] for r in answer["refusals"]], ["event: 'order' has no field 'total'"])
+        self.assertEqual((c.count("consent(marketing)"), c.count("count(order, 9d) > 0")), (0, 0))
+        for number, headers in (("C", {}), ("D", {"X-Strict-Mode": "1"})):
+            call = {"userId": "u", "messageId": number, "event": "Order Completed",
+                    "properties": {"order_id": number, "total": 5, "colour": "red"}}
+            self.assertEqual(c.http("POST", "/v1/track", call, KEY, headers).status, 200)
+        c.wait(lambda: c.count("sum(order.amount, 9d) = 10") == 1, "both calls count")
+
+    def test_a_condition_takes_the_key_of_a_row_and_not_its_name(self):
+        c = self.cluster
+        for key, name in (("g1", "王芳"), ("g2", "g1")):
+            c.ctl("table", "set", "guides", key, f"name={name}")
+        c.events([{"ids": {"member": "ann"}, "traits": {"guide": "g1"}}])
+        for args in (("count", "guide = 王芳"), ("count", "guide not in (x, 王芳)"), ("list", "last(order.guide) = 王芳"),
+                     ("count", "count(order where guide = 王芳, 9d) > 0"),
+                     ("report", "true", "--of", "order", "--where", "guide = 王芳"),
+                     ("segment", "define", "hers", "guide = 王芳")):
+            def is_refused(args=args):
+                c.ctl("segment", "drop", "hers", check=False)
+                return "write its key 'g1'" in c.ctl(*args, check=False).stderr
+
+            c.wait(is_refused, f"{args} is refused")
+        self.assertEqual([c.count(f"guide {test}") for test in ("= g1", "= nobody", 'like "王芳*"')], [1, 0, 0])
+
+
+class SwitchTest(DefaultsTest):
+    options = OPTIONS | {"rules": 25}
+
+    def test_upgrade_first_shows_the_senders_and_the_keys(self):
+        c = self.cluster
+        c.events([ORDER, MISSPELT])
+        asked = c.ctl("upgrade", *PATIENT, check=False)
+        self.assertRegex(asked.stdout, r"will be refused.*\n +1 .* till  event: 'order' has no field 'total'\n")
+        self.assertEqual((asked.stdout.splitlines()[-len(GAINS):], c.json("status")["rules"]), (GAINS, 25))
+        self.assertIn("version 2 of the schema has the new keys", c.ctl("upgrade", "--yes", *PATIENT).stdout)
+        self.expect_the_keys()
+        self.assertEqual(c.events([MISSPELT], check=False).returncode, 1)
+        self.assertEqual(c.ctl("upgrade").stdout, "nothing to do: the cluster has rules 26, the newest\n")
