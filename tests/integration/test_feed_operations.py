@@ -106,10 +106,8 @@ class FeedOperationsTest(test_init.FolderTest):
         self.wait_for("orders", {"rows": 3}, state="runs", partitions=2, lag=0)
         self.assertEqual(self.sh(COUNT), "1 of 2 members\n")
         self.load_exports()
-        self.edit(lambda text: text.replace("# spread: paid", "spread: paid"))
-        apply, report = REPORT.splitlines()
-        self.sh(apply + " --yes")
-        self.assertCountEqual(json.loads(self.sh(report + " --json"))["rows"], [["N1", 198, 2], ["D2", 152, 2]])
+        self.assertCountEqual(json.loads(self.sh(REPORT.strip() + " --json"))["rows"],
+                              [["N1", 198, 2], ["D2", 152, 2]])
         self.assertEqual(self.sh("oneidctl count 'city = 上海 and sum(order.line.qty) = 3'"), "1 of 2 members\n")
         self.compare_metrics()
         self.assertEqual(self.check(), {})

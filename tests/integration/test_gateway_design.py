@@ -80,7 +80,8 @@ class DesignTest(unittest.TestCase):
     def add_and_remove(self):
         seen = self.preview(add=ADDITION)
         self.assertIn("trait size is new.", seen["changes"])
-        self.assertEqual([line.split(":")[0] for line in seen["removed"]], ["  order"])
+        self.assertEqual([line.split(":")[0] for line in seen["removed"]], ["  - {name", "  order"])
+        self.assertIn("shared_opt_out: true", seen["added"][0])
         self.assertEqual(self.put(add=ADDITION, replaces=seen["from"]), {**seen, "version": 2})
         self.assertIn("conflict: version 2", self.put(409, version=1, replaces=1))
         self.cluster.events([{"ids": {"jd": "j1"}, "traits": {"size": 38}, "event": {"name": "order", "coupon": "a"}}])

@@ -112,7 +112,8 @@ class IssuedTest(SharedClusterTest):
     def test_an_order_counts_with_another_issuers_code(self):
         answer = self.send(order("eve", "E1", 100, "SAVE10")).json
         self.assertEqual((answer["accepted"], answer["ignored"]), (1, 1))
-        gifts = [order("eve", "E2", 100, coupon="SAVE10"), {"ids": {"member": "eve"}, "coupon": "SAVE10", "tags": ["a"]}]
+        gifts = [order("eve", "E2", 100, coupon="SAVE10"),
+                 {"ids": {"member": "eve"}, "coupon": "SAVE10", "tags": ["a"]}]
         self.assertEqual(self.codes(*gifts), ["invalid"] * 2)
         number, codes = self.give("eve", "mug"), ["20OFF", "123456", 123456789012, {"code": "A"}]
         answer = self.send(*(order("eve", f"E{i}", 100, code) for i, code in enumerate(codes, 3)),

@@ -171,7 +171,7 @@ class LinesTest(OrderTest):
 
     def test_a_refund_does_not_lose_its_lines_and_take_the_whole_order(self):
         reasons = self.load(self.person(order("A", amount=9), order("A", refund="R", lines=["N1"])))[1]
-        self.assertIn("for everything", reasons[2])
+        self.assertIn("'lines'", reasons[2])
         self.assertEqual(self.figures("member:m"), (1, 9))
 
     def test_a_shards_refusal_is_final(self):

@@ -4,15 +4,15 @@ import unittest
 from datetime import timedelta
 
 from harness import PATIENT
-from predicting import AGAIN, SCHEMA, NoonCluster
+from predicting import AGAIN, NoonCluster
 
 PEOPLE, MONTHS = 1500, range(4)
-WITH_ENTRIES = SCHEMA.replace("    key: order_no\n", "    key: order_no\n    entries: true\n")
 
 
 class RefundsTest(unittest.TestCase):
-    def start(self, schema=SCHEMA):
-        self.rng, self.events, self.cluster = random.Random(1), [], NoonCluster(schema=schema)
+    def start(self, rules=25):
+        """Only a cluster before the switch lacks `entries`."""
+        self.rng, self.events, self.cluster = random.Random(1), [], NoonCluster(rules=rules)
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
 
@@ -47,7 +47,7 @@ class RefundsTest(unittest.TestCase):
 
     def test_a_coin_that_decides_who_orders_anew_is_refused(self):
         """Those who cancel their only order vanish from the earlier days, so people with one order seem not to buy."""
-        self.start(WITH_ENTRIES)
+        self.start(rules=None)
         vanished = 0
         for i in range(2 * PEOPLE):
             self.send(i, 200, "A", amount=100 + 100 * (i % 2))
@@ -76,7 +76,7 @@ class RefundsTest(unittest.TestCase):
         return self.train()
 
     def test_entries_tell_the_refunds_of_later_orders_apart(self):
-        self.start(WITH_ENTRIES)
+        self.start(rules=None)
         report, shown = self.regulars()
         self.assertEqual((report["refusal"], report["changed_later"], report["tested"]), ("none", 10, PEOPLE))
         self.assertTrue(0 < report["scorecard"]["auc"] - report["least_auc"] < 0.02, report)

@@ -189,7 +189,7 @@ class ExportsTest(unittest.TestCase):
         self.start()
         path = self.guess("mailchimp-unsub.csv")
         self.assertEqual(self.settle(path), [])
-        self.assertIn("'birthday: true'", self.attempt(path)[0].stderr)
+        self.assertEqual(self.cluster.json("get", "email:test2@example.com")["traits"]["birth"], "--02-21")
         consents = [self.cluster.json("get", f"email:test{i}@example.com")["consents"] for i in range(1, 10)]
         self.assertEqual(consents, [{"marketing": False, "marketing.email": False}] * 9)
         self.start()

@@ -160,7 +160,7 @@ class RestoreTest(ArchiveCase):
 
 
 class StoredOrdersTest(ClusterTest):
-    options = {"nodes": 1, "shards": 2, "timezone": ZONE, "schema": PLAIN}
+    options = {"nodes": 1, "shards": 2, "timezone": ZONE, "schema": PLAIN, "rules": 25}  # later ones add the keys
 
     def apply(self, keys, check=True):
         Path(self.cluster.file).write_text(self.text.replace(PLAIN, PLAIN + keys), encoding="utf-8")

@@ -280,7 +280,7 @@ static void test_birthdays(void **state)
               "m7,19900815,农历\n"
               "m8,1-31,农历\n",
               " birth=lunar:1990-02-30\n birth=--01-02\n birth=--12-31\n birth=lunar:--08-15\n "
-              "left out\n\n birth=lunar:1990-08-15\n left out\n"),
+              "refused\n\n birth=lunar:1990-08-15\n refused\n"),
         TRIAL("member,birthday\n"
               "m1,01/02\n"
               "m2,31/12\n"
@@ -288,8 +288,8 @@ static void test_birthdays(void **state)
               "m4,lunar:--01-02\n"
               "m5,12.1\n"
               "m6,1990-08\n",
-              " birth=--02-01\n birth=--12-31\n birth=--02-29\n birth=lunar:--01-02\n left out\n "
-              "left out\n"),
+              " birth=--02-01\n birth=--12-31\n birth=--02-29\n birth=lunar:--01-02\n refused\n "
+              "refused\n"),
         TRIAL("member,birthday\n"
               "m1,01/02\n",
               " refused\n"),
@@ -313,7 +313,7 @@ static void test_birthdays(void **state)
               "m5,冬月卅一,\n"
               "m6,八月,\n",
               " birth=lunar:--12-08\n birth=lunar:1990-08-15\n birth=--08-15\n birth=--10-01\n"
-              " left out\n left out\n"),
+              " refused\n refused\n"),
         TRIAL("会员号,生日（农历）\n"
               "m1,8-15\n",
               " birth=lunar:--08-15\n"),
@@ -323,7 +323,7 @@ static void test_birthdays(void **state)
         TRIAL("会员号,生日,生日类型\n"
               "m1,1990-08-15,农历\n"
               "m2,12-31,公历\n",
-              " left out\n left out\n", .schema = PLAIN),
+              " refused\n refused\n", .schema = PLAIN),
     };
     (void)state;
     check(TRIALS, COUNT(TRIALS));

@@ -30,6 +30,16 @@ static const char *const RELEASED[][3] = {
      "the person has 16 MiB of history: look for a key that many people share, or send the event "
      "without its key",
      ""},
+    {"row_name_for_key",
+     "column 1: this is the name of a row in the table 'guides'; write its key 'g1'",
+     "1|guides|g1|"},
+    {"json_one_id_with_ids", "one_id: it counts only in an event without ids", ""},
+    {"json_text_mended", "half a character or a NUL in a text: U+FFFD stands there instead", ""},
+    {"level_in_earlier_row",
+     "grant: another row gives this member a better level or a later end, which counts; give each "
+     "member one row",
+     ""},
+    {"trait_cell_unreadable", "traits: 'birth' has a cell that cannot be read", "birth|"},
     {"too_many_grants",
      "grant: the person has 2000 grants, which is the limit; look for a sender that repeats them, "
      "or a key that many people share",

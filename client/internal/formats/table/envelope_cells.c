@@ -372,7 +372,7 @@ static struct bytes typed_text_of(struct filling *f, const struct tree *v, size_
     }
     struct bytes text = text_of(f, v);
     if (bytes_equal(text, bytes_of_str("1970-01-01Z"))) /* MySQL's 0000-00-00 is no birthday */
-        return text;
+        return h->is_date[column] ? bytes_of("", 0) : text;
     if (h->is_date[column] && !c->is_name && is_zero_instant(text))
         return bytes_of("", 0);
     bool is_time = h->uses[column] == ENVELOPE_AS_TIME;
@@ -397,7 +397,7 @@ static struct bytes debezium_text_of(struct filling *f, const struct tree *v, si
     if (f->head->is_date[column] && tree_is_integer(v) && v->integer == 0 &&
         strcmp(type, "Date") == 0 && tree_object_get(field, "optional") &&
         !tree_is_true(tree_object_get(field, "optional")))
-        type = ""; /* 0000-00-00 in a NOT NULL column is no birthday */
+        return bytes_of("", 0); /* 0000-00-00 in a NOT NULL column is no birthday */
     f->head->is_assumed_local[column] |= is_assumed && strstr(type, "Timestamp");
     if (type[0] && tree_is_integer(v) && write_time(type, v->integer, is_instant, &time))
         return text_of(f, &(struct tree){.kind = TREE_STRING,
