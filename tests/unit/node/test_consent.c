@@ -311,9 +311,9 @@ static void test_tags_of_lists_share_the_limit(void **state)
     struct world *w = *state;
     w->schema->tags_max = 2;
     TELL("a1 +one");
-    assert_int_equal(tell(w, "a1 listed +one +two +zero").error, ERR_OVER_LIMIT);
+    assert_int_equal(tell(w, "a1 listed +one +two +zero").code, ERR_OVER_LIMIT);
     TELL("a1 listed +one +two");
-    assert_int_equal(tell(w, "a1 +two +zero").error, ERR_OVER_LIMIT);
+    assert_int_equal(tell(w, "a1 +two +zero").code, ERR_OVER_LIMIT);
     assert_int_equal(tell(w, "a1 listed -one +zero").n_refused, 0);
     assert_true(has_tag(w, "a1", "zero"));
     world_check(w);
