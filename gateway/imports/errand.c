@@ -146,6 +146,7 @@ enum error_code errand_reopen(struct errand *a)
     if (grant_may_see(a->grant, DATUM_LEVEL, bytes_of_str(""))) /* a guess tells of their labels */
         a->table.labels = buf_bytes(&a->labels);
     a->table.expected = a->expected;
+    a->table.sorts = a->sorts;
     a->table.is_restricted = a->grant != NULL;
     a->table.as_of = a->as_of[0] ? a->as_of : NULL;
     a->table.into = schema_table_by_name(schema_version_schema(a->version), bytes_of_str(a->into));
@@ -241,6 +242,11 @@ enum error_code errand_pass(struct errand *a)
     a->err.code = reconcile_pass(&a->table, &a->err);
     a->text_max = 0;
     return a->err.code;
+}
+
+bool errand_turns_to_sort(struct errand *a)
+{
+    return !a->sorts && (a->sorts = reconcile_wishes_sort(a->table.reconcile));
 }
 
 enum error_code errand_reread(struct errand *a)

@@ -59,7 +59,7 @@ struct errand {
     struct bytes body, unread;
     const char *type;
     struct oneid_result *schema, *automations; /* the latter may be NULL */
-    bool shows_automations;
+    bool shows_automations, sorts;
     char sheet[256], encoding[64], as_of[64];
     struct expected expected;
     struct schema_version *version;
@@ -81,6 +81,9 @@ enum error_code errand_take_map(struct errand *a, struct bytes text, bool for_pr
 enum error_code errand_reopen(struct errand *a);
 /* For a step, after errand_take_map: reconciles all rows. See reconcile_pass. */
 enum error_code errand_pass(struct errand *a);
+/* After errand_pass. True: the orders are scattered, and from the next errand_reopen they are
+ * sorted. */
+bool errand_turns_to_sort(struct errand *a);
 /* For a step, after errand_pass: returns to the first row, and keeps the findings. */
 enum error_code errand_reread(struct errand *a);
 

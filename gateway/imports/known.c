@@ -79,8 +79,7 @@ static bool start_if_asked(struct errand *a, struct oneid_call *call, oneid_cb c
 static bool ask_past(struct errand *a)
 {
     const struct table *t = &a->table;
-    bool is_wanted =
-        t->reconcile ? reconcile_wishes_past(t->reconcile) : t->into || a->mapping.len == 0;
+    bool is_wanted = !t->reconcile && (t->into || a->mapping.len == 0);
     if (!is_wanted || a->err.code != ERR_OK || a->is_cancelled || !errand_may_read(a) ||
         grant_hides(a->grant) || grant_within(a->grant).len > 0)
         return false;

@@ -162,8 +162,6 @@ void options_emit(struct emit *e, const struct column_map *m, const struct csv_r
         emit_string(e, "first_row", "order");
     if (m->leaves_out_negative)
         emit_string(e, "negative", "leave_out");
-    if (m->reconciles)
-        emit_bool(e, "reconcile", true);
     emit_section(e, "values", m, head, has_values, emit_values);
     emit_section(e, "joined", m, head, is_joined, emit_joined);
     emit_section(e, "constants", m, head, is_constant, emit_constant);

@@ -71,7 +71,7 @@ static void emit_columns(struct preview *p, const struct table *t)
     struct emit *e = &p->e;
     struct buf notes = {0};
     emit_array(e, "columns");
-    if (t->head.cells)
+    if (t->head.cells && !t->sorts) /* the first reading has taken them */
         take_values(p, t->csv);
     for (size_t i = 0; t->head.cells && i < t->head.n_cells; i++) {
         if (!can_be_mapped(&t->head, i))
@@ -307,7 +307,6 @@ static void read_file(struct errand *a)
         guess(p, of_guess);
     const char *problem = of_guess[0] ? of_guess : NULL;
     bool is_readable = a->err.code == ERR_OK;
-    a->table.is_guessed = guesses;
     if (is_readable)
         (void)errand_take_map(a, guesses ? buf_bytes(&p->guess) : a->mapping, true);
     if (!problem && a->err.code != ERR_OK)
@@ -318,7 +317,15 @@ static void read_file(struct errand *a)
     p->has_problem = problem != NULL;
     if (problem || a->into)
         return;
-    if (errand_pass(a) != ERR_OK)
+    if (errand_pass(a) == ERR_OK && errand_turns_to_sort(a)) {
+        buf_reset(&p->answer);
+        if (errand_reopen(a) != ERR_OK ||
+            errand_take_map(a, guesses ? buf_bytes(&p->guess) : a->mapping, true) != ERR_OK)
+            return;
+        begin_answer(p, NULL);
+        (void)errand_pass(a);
+    }
+    if (a->err.code != ERR_OK)
         codes_emit_string(&p->e, "unread", a->err.msg);
 }
 

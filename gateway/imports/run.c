@@ -1,4 +1,4 @@
-/* POST /v1/imports. The errand's thread makes the first pass, if the mapping asks for one. Then it
+/* POST /v1/imports. The errand's thread makes the first pass. Then it
  * unpacks the file piece by piece, and the loop sends its rows in short turns. The answer starts
  * when the cluster has listed the import. A cancelled import reads no more rows, and settles those
  * in flight. */
@@ -324,10 +324,9 @@ static void take_turn(void *run)
 
 /* --- beginning and ending --- */
 
-static bool has_first_pass(const struct errand *a)
+static enum error_code pass_sorted(struct errand *a)
 {
-    return a->table.map.reconciles || a->table.expected.has_amount ||
-           table_compares_rows(&a->table.map);
+    return errand_reopen(a) || errand_take_map(a, a->mapping, false) ? a->err.code : errand_pass(a);
 }
 
 static void prepare(struct errand *a)
@@ -337,9 +336,7 @@ static void prepare(struct errand *a)
     if (a->err.code != ERR_OK || errand_take_map(a, a->mapping, false) != ERR_OK ||
         balances_check_time(&a->table.map, a->table.as_of, &a->err) != ERR_OK)
         return;
-    if (!has_first_pass(a))
-        a->err.code = reconcile_start(&a->table, &a->err);
-    else if (errand_pass(a) == ERR_OK)
+    if (errand_pass(a) == ERR_OK && (!errand_turns_to_sort(a) || pass_sorted(a) == ERR_OK))
         (void)errand_reread(a);
 }
 
@@ -348,16 +345,13 @@ static void refuse_file(struct errand *a, const struct reconciliation *found)
 {
     char message[1024];
     struct emit e;
-    size_t n = reconciled_count_enforced(found, a->table.map.reconciles);
-    const struct reconciled_stop *first = found->stops;
-    while (!reconciled_is_enforced(first, a->table.map.reconciles))
-        first++;
+    size_t n = found->n_stops;
     (void)snprintf(
         message, sizeof message,
         CODED_AROUND(import_has_stops, (4),
                      "nothing was imported: the file has %zu open %s; settle %s in the mapping, as "
                      "`reconciliation.stops` says. The first: %s"),
-        n, n == 1 ? "stop" : "stops", n == 1 ? "it" : "them", first->text);
+        n, n == 1 ? "stop" : "stops", n == 1 ? "it" : "them", found->stops->text);
     emit_init(&e, exchange_out(a->x));
     emit_object(&e, NULL);
     emit_object(&e, "error");
@@ -417,14 +411,14 @@ static void start_sending(struct errand *a)
 static void on_learnt(struct errand *a)
 {
     const struct reconciliation *found = NULL;
-    if (a->err.code == ERR_OK && has_first_pass(a)) {
+    if (a->err.code == ERR_OK) {
         found = reconcile_result(a->table.reconcile);
         if (!found)
             (void)error_set(&a->err, ERR_NOMEM, "out of memory");
     }
     if (a->is_cancelled)
         errand_abandon(a);
-    else if (found && reconciled_count_enforced(found, a->table.map.reconciles) > 0)
+    else if (found && found->n_stops > 0)
         refuse_file(a, found);
     else
         start_sending(a);

@@ -38,6 +38,8 @@ static const char LINE_ADD[] = "line_add";
 
 const char *column_role_word(const struct column *c)
 {
+    if (c->is_flag)
+        return c->role == COLUMN_REFUND ? "is_refund" : "is_exchange";
     return c->is_per_line && c->role == COLUMN_ADD ? LINE_ADD : ROLES[c->role];
 }
 
@@ -58,6 +60,9 @@ static bool parse_role(const char *text, bool is_of_query, struct column *c)
     c->target = text + len + strspn(text + len, " ");
     c->is_per_line = bytes_equal(bytes_of(text, len), bytes_of_str(LINE_ADD));
     struct bytes word = c->is_per_line ? bytes_of_str(ROLES[COLUMN_ADD]) : bytes_of(text, len);
+    c->is_flag = strcmp(text, "is_refund") == 0 || strcmp(text, "is_exchange") == 0;
+    if (c->is_flag)
+        word = bytes_of_str(text + strlen("is_"));
     for (size_t i = 0; i < COLUMN_ROLES; i++) {
         bool takes_target =
             (i >= COLUMN_ID && i <= COLUMN_FIELD) || (i >= COLUMN_CONSENT && i <= COLUMN_CELL);
@@ -681,7 +686,12 @@ static void read_map(struct config_node root, const struct column_aliases *alias
     m->is_verbatim = config_bool(config_get(root, "verbatim"), false);
     m->tags_again = config_bool(config_get(root, "tags_again"), false);
     m->revives_erased = config_bool(config_get(root, "revive_erased"), false);
-    m->reconciles = config_bool(config_get(root, "reconcile"), false);
+    m->is_of_query = aliases != NULL;
+    m->awaits_end = config_bool(config_get(root, "reconcile"), false);
+    if (!config_bool(config_get(root, "reconcile"), true))
+        config_fail(config_get(root, "reconcile"),
+                    CODED(mapping_always_checked,
+                          "every file is checked; remove this key, and answer the stops"));
     static const char *const NEGATIVE[] = {"stands", "leave_out"};
     m->leaves_out_negative = config_choice(config_get(root, "negative"), NEGATIVE, 2, 0) == 1;
     m->notation = read_notation(root);

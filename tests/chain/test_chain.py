@@ -141,7 +141,8 @@ class MistakesTest(unittest.TestCase):
 
     def test_status_codes_without_readings(self):
         feed = self.feed("codes", "mysql.mall.oms_order", {"oms_order": PLAIN_ORDERS % ", status: void"})
-        self.assert_told(feed, "feed_status_codes")
+        feed.cluster.wait(lambda: "status is not understood" in feed.log(), "the feed refuses the rows")
+        self.assertEqual(feed.cluster.count("count(order, ever) > 0"), 0)
 
     def test_the_default_replica_identity(self):
         feed = self.feed("identity", chains.broker.topic("postgresql.public.sales"), {"sales": PLAIN_ORDERS % ""})

@@ -167,7 +167,6 @@ class StopTest(FileTest):
         assert_held_back()
         # The guess writes no constants and no joined columns for this file, so a loaded mapping brings them.
         self.give(browser, "mapping.yml", """
-            reconcile: true
             event: order
             columns: {订单号: skip, 会员号: id member, 下单时间: time, 实付金额: field amount, 订单状态: void}
             joined: {全号: {of: [会员号, 订单号], as: field order_no}}

@@ -63,23 +63,29 @@ class ImportTest(data.FileTest):
                   f"1,30,1,{DAY},王芳,女,干性;油性,达人;爱用券;社群,天猫;微信,=\"13900170001\"\n" +
                   "".join(f"{i},5,1,{DAY},{name},,,,,139 0017 000{i}\n"
                           for i, name in enumerate(["g1", "小周", "李娜"], 2)))
-        note, = self.guess(export, "--out", saved)["reconciliation"]["notes"]
+        path = self.write("export.csv", export.encode())
+        out = c.ctl("import", path, "--guess", "--yes", "--json", "--out", saved, check=False)
+        note, = json.loads(out.stdout)["reconciliation"]["stops"]
         self.assertEqual((note["kind"], note["value"], len(note["choices"])), ("unclear_name", "李娜", 3))
+        settled = pathlib.Path(saved).read_text("utf-8") + note["choices"][-1]["yaml"]
+        c.json("import", path, "--map", self.write("settled.yml", settled.encode()))
         person = c.json("get", "phone:13900170001")
         self.assertEqual(person["traits"], {"guide": "g1", "gender": "female", "skin": ["dry", "oily"]})
         self.assertCountEqual(person["tags"], ["kol", "coupon", "社群"])
         self.assertEqual([c.count(f'guide = "{code}"') for code in ("g1", "小周", "李娜")], [2, 3, 1])
         self.assertIn('{"王芳": "g1"}', pathlib.Path(saved).read_text("utf-8"))
 
-        old = "reconcile: true\ncolumns: {m: id member, g: trait guide, t: tags}\nvalues: {t: {达人: kol}}"
-        c.json("import", self.write("old.csv", "m,g,t\nkept,王芳,达人;a\n".encode()),
-               "--map", self.write("old.yml", old.encode()))
-        self.assertEqual(c.count('guide = "王芳" and tag("达人")'), 1)
+        old = "columns: {m: id member, g: trait guide}"
+        out = c.ctl("import", self.write("old.csv", "m,g\nkept,王芳\n".encode()),
+                    "--map", self.write("old.yml", old.encode()), check=False)
+        self.assertIn("has display names", out.stdout)
+        self.assertEqual((out.returncode, c.count('guide = "王芳"')), (1, 0))
 
     def test_the_source_and_the_channel_of_an_order_each_keep_their_spelling(self):
         c, head = self.cluster, "订单号,会员号,下单时间,实付金额,渠道"
         stored = [("tmall", "天猫"), ("douyin", "抖音"), ("jd", "jd"), ("有赞", "youzan")]
         old = "event: order\ncolumns: {n: field order_no, m: id member, a: field amount, s: source, c: field channel}"
+        old += "\naccept: {display_names s: yes, display_names c: yes}"
         rows = "".join(f"B10000{i},o{i},5,{source},{channel}\n" for i, (source, channel) in enumerate(stored))
         c.json("import", self.write("o.csv", f"n,m,a,s,c\n{rows}".encode()), "--map", self.write("o.yml", old.encode()))
         self.guess(head + "".join(f"\nA10000{i},m{i},{DAY} 10:00:00,1{i},{name}"
@@ -92,7 +98,7 @@ class ImportTest(data.FileTest):
         c, text = self.cluster, "会员号,导购,skin\nm1,王芳,干性\n"
         self.label()
         answer = c.http("POST", "/v1/imports/preview", form(file="会员号,导购\nm1,王芳\n"), key="till", headers=TYPE)
-        self.assertIn('"g1"', json.dumps(json.loads(answer.body)["reconciliation"]["notes"]))
+        self.assertIn('"g1"', json.dumps(json.loads(answer.body)["reconciliation"]["stops"]))
         hidden = c.http("POST", "/v1/imports/preview", form(file=text), key="till", headers=TYPE)
         self.assertNotIn("dry", str(hidden.body))
         c.ctl("key", "add", "--name", "shop", "--roles", "reader,writer")

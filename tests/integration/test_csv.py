@@ -118,8 +118,8 @@ class CsvTest(unittest.TestCase):
         self.assertEqual(self.load(text, "--rejects", rejects, mapping=mapping)["accepted"], 0)
         with open(rejects, encoding="utf-8") as f:
             refused = [json.loads(line) for line in f]
-        self.assertEqual([(r["line"], r.get("column")) for r in refused], [(2, 2), (3, 3), (4, 1), (5, None)])
-        for r, remedy in zip(refused, ("dates: dmy", 'decimal: "."', "as text", "totals")):
+        self.assertEqual([(r["line"], r.get("column")) for r in refused], [(2, 2), (3, 3), (4, 1)])
+        for r, remedy in zip(refused, ("dates: dmy", 'decimal: "."', "as text")):
             self.assertIn(remedy, r["reason"])
         self.assertEqual(self.load(text, mapping=mapping + 'dates: dmy\ndecimal: ","\n')["accepted"], 2)
         one = self.get("phone:13900170001")

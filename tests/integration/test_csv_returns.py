@@ -7,7 +7,6 @@ from test_csv_shops import ShopTest
 
 ORDERS = "event: order\ncolumns: {no: field order_no, m: id member, at: time, sum: field amount}\n"
 TILL = """event: order
-reconcile: true
 columns: {m: id member, sku: line sku, qty: line qty, sum: line amount, state: void}
 joined:
   at: {of: [day, clock], as: time}
@@ -61,7 +60,7 @@ class ReturnsTest(ShopTest):
 
     def test_a_return_that_came_in_as_an_order_is_corrected_as_the_manual_says(self):
         text = f"no,type,of,m,at,sum\nS1,销售,,r2,{T},100\nT1,退货,S1,r2,{T},30\n"
-        self.load(text, ORDERS)
+        self.load(text, ORDERS + "accept: {skipped_status type: yes}")
         self.run_import(text, ORDERS + "values: {type: {销售: stands, 退货: void}}", "--correct")
         self.load(text, ORDERS + "columns: {of: refund_of}\nvalues: {type: {销售: stands, 退货: refund}}")
         self.assertEqual(self.figures("member:r2"), (1, 70))
@@ -69,7 +68,8 @@ class ReturnsTest(ShopTest):
     def test_a_missing_amount_wipes_none(self):
         for amount, options, status, expected in (("", (), 0, 0), ("100", (), 0, 100), ("#N/A", (), 1, 100),
                                                   ("NULL", (), 0, 100), ("80", (), 0, 80), ("", ("--correct",), 0, 0)):
-            out = self.run_import(f"no,m,at,sum\nA,gap,{T},{amount}\n", ORDERS, *options)
+            out = self.run_import(f"no,m,at,sum\nA,gap,{T},{amount}\n", ORDERS + "accept: {empty_amount sum: yes}",
+                                  *options)
             self.assertEqual((out.returncode, self.figures("member:gap")), (status, (1, expected)), amount)
 
     def test_a_source_is_trimmed(self):

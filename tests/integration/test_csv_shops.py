@@ -137,9 +137,10 @@ class MeaningTest(ShopTest):
                 ("tr3", "TH2600007", "", "1,100", (1, 400)), ("tr4", "XS2600101", None, "1,100", (1, 300)),
                 ("tr5", "TH2600007", None, "1,100", (1, 400))):
             head, empty, named = ("", "", "") if sale is None else (",原单号", ",", f",{sale}")
-            self.load(f"单据编号,单据类型,会员卡号,交易时间,商品编码,数量,实收金额{head}\n"
-                      f"XS2600101,销售,{member},{T},A1,4,400{empty}\n"
-                      f"{number},退货,{member},{DAY} 11:00:00,A1,{back}{named}\n")
+            text = (f"单据编号,单据类型,会员卡号,交易时间,商品编码,数量,实收金额{head}\n"
+                    f"XS2600101,销售,{member},{T},A1,4,400{empty}\n"
+                    f"{number},退货,{member},{DAY} 11:00:00,A1,{back}{named}\n")
+            self.load(text.replace("XS26", f"XS{member[-1]}6"))
             self.assertEqual(self.figures(f"member:{member}"), expected, member)
 
     def test_a_closed_receipt_is_a_sale_however_few_they_are(self):
@@ -263,7 +264,8 @@ class AgainTest(ShopTest):
                               "counters": {"points": 7}, "event": {"name": "order", "amount": 100}}])
         text = "会员号,下单时间,订单号,金额,获得积分,所在地\nold1,2026-12-01 10:00:00,A1,100,7,上海\n"
         columns = "会员号: id member, 订单号: field order_no, 金额: field amount, 获得积分: add points, 所在地: trait city"
-        self.assertEqual(self.load(text, f"event: order\ncolumns: {{{columns}}}")["duplicates"], 1)
+        mapping = f"event: order\ncolumns: {{{columns}}}\naccept: {{no_time 下单时间: yes}}"
+        self.assertEqual(self.load(text, mapping)["duplicates"], 1)
         person = self.get("member:old1")
         self.assertEqual((person["counters"], person["traits"]), ({"points": 7}, {"city": "上海"}))
 
@@ -277,7 +279,8 @@ class AgainTest(ShopTest):
     def test_a_corrected_mapping_gives_orders_their_amounts(self):
         text = f"no,m,at,sum,n\nA9,k1,{DAY},100,7\n"
         for columns in ("no: field order_no", "no: id order, sum: field amount"):
-            self.load(text, f"event: order\ncolumns: {{m: id member, at: time, n: add growth, {columns}}}")
+            self.load(text, f"event: order\ncolumns: {{m: id member, at: time, n: add growth, {columns}}}\n"
+                            "accept: {no_amount: yes}")
         self.assertEqual((self.figures("order:A9"), self.get("member:k1")["counters"]), ((1, 100), {"growth": 7}))
 
     def test_an_order_counts_from_its_payment_to_its_refund(self):
@@ -333,7 +336,7 @@ class AgainTest(ShopTest):
             self.load(text)
             self.assertEqual(self.figures("member:rf"), (1, 1000 - 1 - 2 - 4))
         own = "event: order\ncolumns: {订单号: field order_no, 退款编号: refund, 会员号: id member, 退款金额: field amount, "
-        shown = self.preview(refunds(("结清", "等待退货", "9")), own + "退款状态: void 9}")
+        shown = self.preview(refunds(("退款成功", "等待退货", "9")), own + "退款状态: void 9}")
         self.assertRegex(shown, r"line 2:.*amount=1  .refund=R0\n# line 3:  LEFT OUT.*\n# line 4:.*void=1")
         self.assertIn("states of these refunds are codes", self.run_import(refunds("12")).stderr)
 
@@ -381,10 +384,9 @@ class CorrectionTest(ShopTest):
 
     def test_an_order_moves_to_another_namespace_as_the_manual_says(self):
         wrong = self.RIGHT.replace("member", "tmall")
-        self.assertNotIn("Under another identity", self.orders("c3", wrong).stdout)
+        self.orders("c3", wrong)
         self.orders("c3", wrong.replace("time", "void *"), "--correct")
-        self.assertIn("Under another identity, an order counts again",
-                      self.orders("c3", self.RIGHT, "--correct").stdout)
+        self.orders("c3", self.RIGHT, "--correct")
         self.assertEqual((self.figures("tmall:c3"), self.figures("member:c3")), ((0, 0), (1, 60)))
 
     def test_the_words_of_a_mapping_may_come_from_an_input_method(self):
@@ -397,7 +399,7 @@ class CorrectionTest(ShopTest):
         for words in ("撤单，退货", "撤单 退货", "“退货”", "作废;撤单/退货"):
             self.assertIn("only a part of a word", shown(words, "退货"), words)
         for words, status in (("已发货，退货;", "已发货"), ("-1;12", "1"), ("已退货", "退货")):
-            self.assertNotRegex(shown(words, status), "void=|REFUSED")
+            self.assertNotRegex(shown(words, status), "void=|only a part of a word")
         self.assertIn("is one tag, with the character '，'",
                       self.preview("m,t\nw,1\n", "columns:\n m: id member\n t: tag a，b"))
         self.assertEqual([self.load("m,t\nw,a；b\nx,a\n", "columns: {m: id member, t: tags}\n" + more)["rows_unsplit"]

@@ -166,13 +166,6 @@ class ImportTest(FormTest):
         self.cluster.wait(lambda: self.cluster.http("POST", "/v1/imports/preview", form(file=MEMBERS),
                                                     headers=TYPE).status == 200, "there is room again")
 
-    def test_spends_before_the_damage_of_a_file_come_in(self):
-        padded = "no,used,note\n" + "".join(f"m1,1,{os.urandom(1000).hex()}\n" for _ in range(200))
-        *_, error, last = self.send(file=gzip.compress(padded.encode())[:-20000],
-                                    mapping="columns: {no: id member, used: spend points}")
-        self.assertEqual((error["error"]["code"], error["error"]["settled"]), ("invalid", last["summary"]["lines"]))
-        self.assertGreater(last["summary"]["sent"], 100)
-
     def test_interruptions_permissions_and_lists(self):
         data = "no,gain\n" + "".join(f"m{i},1\n" for i in range(300))
         mapping = "columns: {no: id member, gain: add points}"
@@ -202,9 +195,8 @@ class ImportTest(FormTest):
         self.assertLessEqual(60, 20 * (1 + time.monotonic() - began))
 
         padded = "no,note\n" + "".join(f"m{i},{os.urandom(1000).hex()}\n" for i in range(200))
-        *_, error, last = self.send(file=gzip.compress(padded.encode())[:-20000], mapping="columns: {no: id member}")
-        self.assertEqual((error["error"]["code"], last["summary"]["complete"]), ("invalid", False))
-        self.assertEqual(error["error"]["settled"], last["summary"]["accepted"] + 1)
+        damaged = self.send(400, file=gzip.compress(padded.encode())[:-20000], mapping="columns: {no: id member}")
+        self.assertIn("cut off", damaged["error"]["message"])
 
         self.assertIn("'phone'", self.send(403, key="till", file=MEMBERS, mapping=MEMBERS_MAP)["error"]["message"])
         # The till does not see points, yet its balance takes the place of the earlier point.
@@ -244,7 +236,6 @@ TILL_MAP = """event: order
 columns: {单号: field order_no, 卡号: id member, 金额: field amount, 状态: void, 城市: trait city}
 joined: {时刻: {of: [日期, 时间], as: time}}
 """
-CHECKED_MAP = TILL_MAP + "reconcile: true\n"
 
 
 class ReconcileTest(FormTest):
@@ -256,42 +247,46 @@ class ReconcileTest(FormTest):
         # The odd status lies beyond the first MiB.
         late = till(*[(f"A{i}", f"m{i}", 10, "待付款", "x" * 60) for i in range(12000)],
                     ("B1", "m1", 100, "已完成", "上海"), ("B2", "m2", 30, "挂起中", "上海"))
-        seen = self.preview(file=late, mapping=CHECKED_MAP)
+        seen = self.preview(file=late, mapping=TILL_MAP)
         found = seen["reconciliation"]
         self.assertEqual((seen["whole"], found["whole"], found["totals"]["file"]),
                          (False, True, {"rows": 12002, "money": 120130}))
         stop, = found["stops"]
         self.assertEqual((stop["kind"], stop["value"], stop["line"], stop["money"]),
                          ("unknown_status", "挂起中", 12003, 30))
-        answer = self.send(400, file=late, mapping=CHECKED_MAP)
+        answer = self.send(400, file=late, mapping=TILL_MAP)
         self.assertEqual((answer["error"]["code"], answer["reconciliation"]), ("unreconciled", found))
         self.assertIn("line 12003", answer["error"]["message"])
         self.assertNotIn("挂起中", answer["error"]["message"] + self.cluster.log("gateway-1"))
         void, = (choice["yaml"] for choice in stop["choices"] if choice["code"] == "void")
         damaged = gzip.compress(late.encode())[:-100]
-        self.assertEqual(self.send(400, file=damaged, mapping=CHECKED_MAP + void)["error"]["code"], "invalid")
+        self.assertEqual(self.send(400, file=damaged, mapping=TILL_MAP + void)["error"]["code"], "invalid")
         self.assertEqual(self.cluster.stats()["profiles"], 0)
 
-        summary = self.send(file=gzip.compress(late.encode()), mapping=CHECKED_MAP + void)[-1]["summary"]
+        summary = self.send(file=gzip.compress(late.encode()), mapping=TILL_MAP + void)[-1]["summary"]
         totals = summary["reconciliation"]["totals"]
         self.assertEqual([totals[key]["money"] for key in ("counted", "cancelled", "unpaid")], [100, 30, 120000])
         self.assertEqual((summary["accepted"], summary["effects"]["orders"]["new"]["after"]), (2, 100))
         self.assertEqual(self.cluster.count("sum(order.amount) > 0"), 1)
 
-        # A mapping of an earlier release meets no stop, and its summary tells of it.
-        summary = self.send(file=till(("C1", "m3", 7, "挂起中", "")), mapping=TILL_MAP)[-1]["summary"]
-        self.assertEqual((summary["accepted"], [stop["kind"] for stop in summary["reconciliation"]["stops"]]),
-                         (1, ["unknown_status"]))
-
         # Only a source that may count the trait learns which values the cluster has, or an order's amount.
         cities = till(("B1", "m1", 5, "已完成", "上海"), ("D2", "m5", 5, "已完成", "沪"))
         for key, new in ((KEY, ["沪"]), ("blind", []), ("narrow", [])):
-            columns = self.preview(key=key, file=cities, mapping=CHECKED_MAP)["reconciliation"]["columns"]
+            columns = self.preview(key=key, file=cities, mapping=TILL_MAP)["reconciliation"]["columns"]
             self.assertEqual([one["value"] for column in columns for one in column["new_values"]], new)
-        self.assertNotIn("effects", self.send(key="blind", file=cities, mapping=CHECKED_MAP)[-1]["summary"])
+        self.assertNotIn("effects", self.send(key="blind", file=cities, mapping=TILL_MAP)[-1]["summary"])
+
+    def test_scattered_rows_are_sorted(self):
+        text = "no,m,sku,sum\nS1,apart1,tea,80\nS2,apart2,tea,7\nS1,apart1,cup,\n"
+        mapping = "event: order\ncolumns: {no: field order_no, m: id member, sku: line sku, sum: field amount}"
+        seen = self.preview(file=text, mapping=mapping)
+        self.assertEqual(([row["lines"] for row in seen["rows"]], seen["reconciliation"]["stops"]), ([2, 1], []))
+        self.assertEqual(seen["columns"][0]["values"], ["S1", "S2"])
+        summary = self.send(file=text, mapping=mapping)[-1]["summary"]
+        self.assertEqual((summary["rejected"], summary["effects"]["orders"]["new"]["after"]), (0, 87))
 
     def test_previews_of_whole_and_cut_files(self):
-        options = {"event": "order", "reconcile": True, "negative": "leave_out",
+        options = {"event": "order", "negative": "leave_out",
                    "values": {"状态": {"*": "known", "a\"b": "void"}, "城市": {"沪": "上海", "无": ""}},
                    "joined": {"时刻": {"of": ["日期", "时间"], "as": "time"}},
                    "constants": {"tag vip": "no"}, "accept": {"negative_amount 金额": "yes"}}
@@ -321,7 +316,7 @@ class ReconcileTest(FormTest):
         threads = f"/proc/{self.cluster.processes['gateway-1'].pid}/task"
         idle = len(os.listdir(threads))
         for path in ("/v1/imports/preview", "/v1/imports"):
-            body = form(file=endless, mapping="columns: {no: id member}\nreconcile: true")
+            body = form(file=endless, mapping="columns: {no: id member}")
             with socket.create_connection(("127.0.0.1", self.api.port), WAIT_S) as upload:
                 upload.sendall(f"POST {path} HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {KEY}\r\nContent-Type: "
                                f"{TYPE['Content-Type']}\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)

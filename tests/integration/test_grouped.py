@@ -39,6 +39,7 @@ events:
     metrics: [count, sum(amount)]
 """
 MAPPING = """event: order
+accept: {repeated_amount sum: yes}
 columns: {m: id member, no: field order_no, sum: field amount, sku: line sku, qty: line qty, back: refunded,
           left: skip, tags: tags, likes: trait interests, score: trait score}
 """

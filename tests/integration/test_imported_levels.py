@@ -27,10 +27,10 @@ class GivenTest(test_csv_shops.ShopTest):
 
     def test_another_skipped_date_is_named(self):
         text = "会员卡号,会员等级,终止日\nH,金卡,2025-03-31\n"
-        self.assertRegex(self.run_import(text).stdout, "check: .*'终止日' is skipped, so the levels never end")
-        self.assertIn("WARNING: '终止日' is skipped", self.preview(text.replace("金卡", "无名卡")))  # it has no line
-        (note,) = self.load(text)["reconciliation"]["notes"]
-        self.assertEqual((note["kind"], self.level("H")), ("skipped_level_end", ("gold", None)))
+        self.assertRegex(self.run_import(text).stdout, "STOP: .*'终止日' is skipped, so the levels never end")
+        self.assertIn("STOP: '终止日' is skipped", self.preview(text.replace("金卡", "无名卡")))  # it has no line
+        (note,) = json.loads(self.run_import(text, None, "--json").stdout)["reconciliation"]["stops"]
+        self.assertEqual(note["kind"], "skipped_level_end")
         self.load(text, "columns: {会员卡号: id member, 会员等级: trait given_level}\n" + note["choices"][0]["yaml"])
         self.assertEqual(self.level("H"), (None, None))
 
@@ -61,10 +61,10 @@ class GrantsTest(test_csv_shops.ShopTest):
         cls.cluster = Cluster(nodes=1, shards=1, gateways=1, schema=schema, sources=sources).start()
         cls.addClassCleanup(cls.cluster.stop)
 
-    def test_a_note_offers_grants(self):
+    def test_a_stop_offers_grants(self):
         text = f"会员号,会员等级,有效期至\na1,金卡,{END}\na2,银卡,永久\na3,金卡,2025-03-31\na4,普通会员,\n"
-        (note,) = self.load(text, "reconcile: true\ncolumns: {会员号: id member}")["reconciliation"]["notes"]
-        self.assertEqual(self.level("a1"), (None, None))
+        (note,) = json.loads(self.run_import(text, "columns: {会员号: id member}", "--json").stdout)[
+            "reconciliation"]["stops"]
         mapping = "columns: {会员号: id member}\n" + note["choices"][0]["yaml"]
         self.assertIn(f"grant gold until {END}", " ".join(self.preview(text, mapping).split()))
         self.load(text, mapping)
@@ -157,7 +157,7 @@ class GrantsTest(test_csv_shops.ShopTest):
 
     def test_bad_cells_and_mappings(self):
         self.assertIn("no last day of a level", self.run_import(f"{HEAD}c1,金卡,#N/A\n", self.MAPPING).stderr)
-        self.assertIn("Choose one of these", self.preview(f"{HEAD}c1,V3,\n", self.MAPPING + "reconcile: true"))
+        self.assertIn("Choose one of these", self.preview(f"{HEAD}c1,V3,\n", self.MAPPING))
         for role in ("grant until", "grant card"):
             self.assertIn("expected 'grant level'", self.preview(HEAD, f"columns: {{会员号: id member, 会员等级: {role}}}"))
 

@@ -308,7 +308,7 @@ class TableTest(OrderTest):
         self.assertIn("订单状态: skip", out.stdout)
         self.assertIn("nothing was sent: 2 stops", out.stderr)
         guess = out.stdout[out.stdout.index("columns:"):out.stdout.index("event:")]
-        self.table(text, guess + "reconcile: true\nvalues: {订单状态: {1: stands, 2: stands}}")
+        self.table(text, guess + "values: {订单状态: {1: stands, 2: stands}}")
         self.assertEqual(self.figures("member:m1"), (2, 12))
 
     def test_a_paid_refund_counts_once_and_in_its_currency(self):
@@ -321,7 +321,8 @@ class TableTest(OrderTest):
 
     def test_a_cancelled_row_is_a_cancelled_line(self):
         text = "订单号,会员号,下单时间,金额,状态\nA,m1,DAY,5,zu\nA,m1,DAY,6,offen\nB,m1,,7,Storno\n"
-        self.assertEqual(self.table(text, f"columns: {{{self.COLUMNS}, 金额: line amount, 状态: void zu;Storno}}")[1], {})
+        mapping = f"columns: {{{self.COLUMNS}, 金额: line amount, 状态: void zu;Storno}}\nvalues: {{状态: {{offen: stands}}}}"
+        self.assertEqual(self.table(text, mapping)[1], {})
         self.assertEqual(self.figures("member:m1"), (1, 6))
 
     def test_versions_and_refunds(self):

@@ -1,5 +1,6 @@
 """The role marketer (docs/accounts.md#marketers), and levels in imports (docs/reference/csv-mapping.md#levels)."""
 import datetime
+import json
 import unittest
 
 import test_csv_shops
@@ -166,8 +167,8 @@ class LevelsTest(test_csv_shops.ShopTest):
         self.load(f"{HEAD}e1,金卡,{END}\ne2,普通会员,\n")
         self.assertEqual([self.get(f"member:{member}").get("level") for member in ("e1", "e2")], ["gold", None])
         text = f"{HEAD}d1,金卡,\nd2,普通会员,\nd3,V2,\n"
-        mapping = "reconcile: true\ncolumns: {会员号: id member, 会员等级: skip, 等级有效期: skip}"
-        (note,) = self.load(text, mapping)["reconciliation"]["notes"]
+        mapping = "columns: {会员号: id member, 会员等级: skip, 等级有效期: skip}"
+        (note,) = json.loads(self.run_import(text, mapping, "--json").stdout)["reconciliation"]["stops"]
         self.assertEqual((note["kind"], note["column"], note["rows"]), ("skipped_level", "会员等级", 2))
 
 

@@ -22,7 +22,6 @@ T = f"{DAY} 10:00:00"
 HEAD = "订单号,会员号,下单时间,实付金额,订单状态\n"
 PLAIN = "event: order\ncolumns: {订单号: field order_no, 会员号: id member, 下单时间: time, 实付金额: field amount, " \
         "订单状态: void}\n"
-CHECKED = "reconcile: true\n" + PLAIN
 OFFER = re.compile(r"^#   (?:Add|or |   ) (.*)$", re.MULTILINE)
 
 
@@ -101,8 +100,8 @@ class FirstPassTest(ImportTest):
         self.assertIn("totals: 3002 rows (3130.00) = 2 counted (130.00) + 3000 unpaid (3000.00)\n", out.stdout)
 
     def test_every_kind_of_input_meets_the_stop(self):
-        mapping = self.write("map.yml", CHECKED)
-        settled = self.write("settled.yml", CHECKED + "values: {订单状态: {挂起: void, '*': known}}\n")
+        mapping = self.write("map.yml", PLAIN)
+        settled = self.write("settled.yml", PLAIN + "values: {订单状态: {挂起: void, '*': known}}\n")
         forms = {"csv": lambda text, _: text.encode("gbk"), "gz": lambda text, _: gzip.compress(text.encode()),
                  "xlsx": lambda _, rows: workbook(sheet(*rows)),
                  "json": lambda _, rows: json.dumps([dict(zip(rows[0], row)) for row in rows[1:]])}
@@ -122,32 +121,34 @@ class FirstPassTest(ImportTest):
 
     def test_a_stop_in_one_file_stops_all(self):
         files = [self.write("a.csv", orders("one", "已完成")), self.write("b.csv", orders("two", "挂起"))]
-        mapping = self.write("map.yml", CHECKED)
+        mapping = self.write("map.yml", PLAIN)
         self.assertIn(f"# {files[1]}\n", self.run_import(*files, "--map", mapping, status=1).stdout)
         summary = json.loads(self.run_import(*files, "--guess", "--yes", "--json", status=1).stdout)
         self.assertEqual((summary["sent"], summary["complete"], self.get("member:one")), (0, False, None))
         self.assertEqual([(f["file"], [stop["kind"] for stop in f["reconciliation"]["stops"]])
                           for f in summary["files"]], [(files[0], []), (files[1], ["unknown_status"])])
 
-    def test_a_mapping_without_the_key_only_tells(self):
-        path, mapping = self.write("a.csv", orders("old", "已完成", "挂起")), self.write("map.yml", PLAIN)
-        self.assertIn("# WARNING: line 3", self.run_import(path, "--map", mapping, "--preview").stdout)
-        self.run_import(path, "--map", self.write("new.yml", CHECKED), "--preview", status=1)
-        self.assertIsNone(self.get("member:old"))
-        out = self.run_import(path, "--map", mapping)
-        self.assertIn("\ncheck: line 3: '订单状态'", out.stdout)
-        self.assertNotIn("挂起", out.stdout)
-        self.assertEqual(self.figures("member:old"), (2, 200))
-        found = json.loads(self.run_import(path, "--map", mapping, "--json").stdout)["reconciliation"]
-        self.assertEqual((found["whole"], found["totals"]["file"], [stop["value"] for stop in found["stops"]]),
-                         (True, {"rows": 2, "money": 200}, ["挂起"]))
+    def test_the_check_cannot_be_turned_off(self):
+        path = self.write("a.csv", orders("old", "已完成"))
+        out = self.run_import(path, "--map", self.write("off.yml", "reconcile: false\n" + PLAIN), status=1)
+        self.assertIn("every file is checked; remove this key", out.stderr)
+        self.run_import(path, "--map", self.write("on.yml", "reconcile: true\n" + PLAIN))
+        self.assertEqual(self.figures("member:old"), (1, 100))
+
+    def test_scattered_rows_are_sorted(self):
+        mapping = self.write("map.yml", "event: order\n"
+                             "columns: {no: field order_no, m: id member, t: time, sku: line sku, sum: line amount}")
+        text = f"no,m,t,sku,sum\nS1,apart1,{T},tea,30\nS2,apart2,{T},tea,7\nS1,apart1,{T},cup,50\n"
+        self.assertIn("so the file is sorted", self.run_import("-", "--map", mapping, "--preview", data=text).stdout)
+        self.run_import("-", "--map", mapping, data=text)
+        self.assertEqual(self.figures("member:apart1"), (1, 80))
 
     def test_a_pipe_is_copied_and_a_full_disk_is_named(self):
         def limit_files():
             signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
             resource.setrlimit(resource.RLIMIT_FSIZE, (100, 100))
 
-        mapping, spool = self.write("map.yml", CHECKED), tempfile.mkdtemp(dir=self.folder)
+        mapping, spool = self.write("map.yml", PLAIN), tempfile.mkdtemp(dir=self.folder)
         self.run_import("-", "--map", mapping, data=orders("piped", "已完成", "挂起"), status=1)
         for limit, figures in ((limit_files, None), (None, (2, 200))):
             out = subprocess.run(self.command("-", "--map", mapping), input=orders("piped", "已完成", "已完成"), text=True,
@@ -256,7 +257,7 @@ class OrdinaryFilesTest(ImportTest):
     def test_the_net_has_only_the_newest_refunds_of_an_order(self):
         rows = "".join(f"{no},NET1,{T},{DAY} {hour}:00:00,{amount},{back}\n"
                        for no, hour, amount, back in (("N1", 11, 100, 10), ("N1", 12, 100, 30), ("N2", 11, 50, 0)))
-        mapping = ("reconcile: true\nevent: order\n"
+        mapping = ("event: order\n"
                    "columns: {no: field order_no, m: id member, t: time, u: updated, a: field amount, r: refunded}\n")
         out = self.run_import(self.write("file.csv", "no,m,t,u,a,r\n" + rows), "--map", self.write("map.yml", mapping),
                               "--in-flight", "1")
@@ -284,7 +285,7 @@ class OrdinaryFilesTest(ImportTest):
         head = "Date,Receipt number,Receipt type,Category,SKU,Item,Quantity,Gross sales,Net sales,Customer name," \
                "Customer contacts,Status\n"
         self.guess(head + "".join(receipt(i, f"long{i}") for i in range(1, 9)) + receipt(9, "long1", "Refund", "-"))
-        self.guess(head + receipt(1, "short") + receipt(2, "short"))
+        self.guess(head + (receipt(1, "short") + receipt(2, "short")).replace(",1-", ",2-"))
         self.assertEqual([self.figures(f"email:{who}@example.org") for who in ("long1", "short")], [(1, 399), (2, 798)])
 
     def test_after_sales_lists(self):

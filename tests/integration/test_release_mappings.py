@@ -32,6 +32,7 @@ class SavedMappingsTest(unittest.TestCase):
                     reading = mappings.reading(c, folder / saved["table"], folder / saved["mapping"])
                     corrected_readings.correct(release, saved["mapping"], saved["reading"])
                     recorded = saved["reading"]
+                    corrected_readings.set_notes_apart(recorded, reading)
                     if release not in SINCE_06:  # its offers were recorded
                         recorded = answers.masked(recorded, ["choices"])
                     self.assertEqual(list(answers.differences(recorded, reading)), [])

@@ -115,7 +115,7 @@ A9,short
 A9,{m}-9,,{DAY},已完成,,no
 B1,,139****0000,{DAY},待付款,10,no
 B2,{m}-yes,,{DAY},待付款,10,yes
-""", ORDERS)
+""", ORDERS + "accept: {lost_opt_out sms: yes, refused_rows: yes}")
             self.assertEqual(self.reached(m), 0)
             self.assertEqual([summary[key] for key in ("accepted", "rejected", "opt_outs")], [1, 6, 8])
             self.assertEqual(doubts_of(summary), {"lost_opt_out": [12, 14]})

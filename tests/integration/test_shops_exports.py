@@ -78,7 +78,7 @@ class ExportsTest(unittest.TestCase):
         if summary["sent"]:
             self.imports.append(summary["import"]["id"])
         found = summary["reconciliation"]
-        return out, found["stops"] + found.get("notes", [])
+        return out, found["stops"]
 
     def settle(self, path, *options):
         """Follows the first offers of previews, and refusals, until the status is 0. Returns the stops and notes."""
@@ -176,14 +176,13 @@ class ExportsTest(unittest.TestCase):
                 self.assertEqual((out.returncode, stops, self.sales()), (0, [], sales))
                 self.assertNotIn("kept_refund", out.stdout)
 
-    def test_a_layout_is_a_note_for_a_saved_mapping(self):
+    def test_a_layout_stops_a_saved_mapping(self):
         self.start()
-        for name, sales in (("erp-sub-orders.csv", [6, 1276]), ("till-head-and-goods.csv", [9, 3008])):
+        for name in ("erp-sub-orders.csv", "till-head-and-goods.csv"):
             path = self.guess(name)
             self.misread(name)
-            out = self.cluster.ctl("import", path, "--map", self.mapping, *PATIENT)
-            self.assertRegex(out.stdout, "(?s)WARNING: line .*\ncheck: line ")
-            self.assertEqual(self.sales(), sales)
+            out = self.cluster.ctl("import", path, "--map", self.mapping, *PATIENT, check=False)
+            self.assertEqual((out.returncode, "nothing was sent" in out.stderr), (1, True))
 
     def test_lists_of_people(self):
         self.start()

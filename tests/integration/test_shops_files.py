@@ -18,7 +18,7 @@ from described import Described
 from harness import ALL_RIGHTS, KEY, PATIENT, WAIT_S, Cluster
 from test_files import sheet, workbook
 from test_gateway_imports import TYPE, form
-from test_reconcile import CHECKED, DAY, HEAD, OFFER, PLAIN, T, orders
+from test_reconcile import DAY, HEAD, OFFER, PLAIN, T, orders
 
 SCHEMA = """identities:
   - {name: member, limit: 1}
@@ -30,8 +30,7 @@ events:
   order: {key: order_no, fields: {order_no: text, amount: number}, lines: {sku: enum, qty: number, amount: number},
           metrics: [count, sum(amount)], keep_days: 1100}
 """
-MAPPING = """reconcile: true
-event: order
+MAPPING = """event: order
 columns: {sn: field order_no, buyer: id member, at: time, paid: field amount, status: void, changed: updated}
 items:
   match: {order_id: id}
@@ -77,17 +76,17 @@ class ItemsTest(FilesTest):
     def test_first_offers_read_both_files_in_cents(self):
         sales = self.write("fen.csv", f"ID,sn,buyer,at,优惠券(分),实付金额(分)\n1,F1,fen,{T},10000,30000\n")
         items = self.write("items.csv", "of,sku,单价(分)\n1,tea,25000\n1,cup,15000\n")
-        mapping = "reconcile: true\nevent: order\ncolumns: {sn: field order_no, buyer: id member, at: time}\n"
+        mapping = "event: order\ncolumns: {sn: field order_no, buyer: id member, at: time}\n"
 
-        def first_offer(key, *options, status=0):
+        def first_offer(*options):
             out = self.run_import(sales, "--map", self.write("map.yml", mapping), "--preview", "--json", *options,
-                                  status=status)
-            found, = json.loads(out.stdout)["reconciliation"][key]
+                                  status=1)
+            found, = json.loads(out.stdout)["reconciliation"]["stops"]
             return found["choices"][0]["yaml"] + "\n"
 
-        mapping += first_offer("stops", status=1)
+        mapping += first_offer()
         mapping += "items: {match: {of: ID}, columns: {sku: line sku, 单价(分): line price}}\n"
-        mapping += first_offer("notes", "--items", items)
+        mapping += first_offer("--items", items)
         out = self.run_import(sales, "--items", items, "--map", self.write("map.yml", mapping))
         self.assertNotIn("cents", out.stdout)
         self.assertEqual((self.figures("member:fen"), self.lines("fen")), ((1, 300), (2, 400)))
@@ -128,7 +127,7 @@ class ItemsTest(FilesTest):
         self.assertEqual([self.lines("form"), self.lines("book")], [(2, 300)] * 2)
 
     def test_items_without_an_order_stop_any_mapping(self):
-        mapping = MAPPING.replace("reconcile: true\n", "")
+        mapping = MAPPING
         for stray in ("9,1,tea\n", "9,,tea,1,1,0\n", "9,7,tea,1,1,0\n"):
             out = self.join(order("stray"), TWO + stray, mapping=mapping, status=1)
             self.assertIn("STOP: in the items, line 4: no order", out.stdout)
@@ -233,12 +232,12 @@ class ExpectedTest(FilesTest):
                            (marked, 220), (marked + "scale: {paid: 0.01, sum: 0.01}", 2.2)):
             self.assertEqual(self.check(text, f"amount={2 * left}", mapping + more)["expected"]["without_buyer"], left)
 
-    def test_http_guesses_a_layout_and_notes_it_for_a_mapping(self):
+    def test_http_guesses_a_layout_and_stops_a_mapping_that_lacks_it(self):
         guess = self.post("/v1/imports/preview", 200, file=SLIP)
         self.assertEqual((guess["options"]["first_row"], guess["reconciliation"]["stops"]), ("order", []))
         mapping = guess["mapping"].replace("first_row: order", "")
-        found = self.post("/v1/imports", 200, file=SLIP, mapping=mapping)[-1]["summary"]["reconciliation"]
-        self.assertEqual([note["kind"] for note in found["notes"]], ["head_rows"])
+        found = self.post("/v1/imports", 400, file=SLIP, mapping=mapping)["reconciliation"]
+        self.assertEqual([stop["kind"] for stop in found["stops"]], ["head_rows"])
 
     def test_the_amount_is_net_and_includes_orders_without_a_buyer(self):
         rows = [("n", 1500, "已完成", 60), ("n", 7, "已取消", 0), ("", 40, "已完成", 0), ("散客", 5, "已完成", 1),
@@ -258,7 +257,8 @@ class ExpectedTest(FilesTest):
     def test_a_column_that_gives_the_amount_is_offered(self):
         text = HEAD.replace("\n", ",x\n") + f"X1,x,{T},100,已完成,90\nX2,x,{T},50,已完成,45\n"
         choice, = self.check(text, "amount=135", status=1)["stops"][-1]["choices"]
-        self.assertTrue(self.check(text, "amount=135", PLAIN + choice["yaml"])["expected"]["matches"])
+        mapping = PLAIN + choice["yaml"] + "\naccept: {other_amount 实付金额: yes}"
+        self.assertTrue(self.check(text, "amount=135", mapping)["expected"]["matches"])
 
     def test_wrong_figures_are_refused(self):
         for figures in ("", "200", "orders=2", "amount=", "amount=2,00", "amount=1,amount=1", "amount=1,orders=1.5"):
@@ -304,7 +304,7 @@ class ExpectedTest(FilesTest):
         old = DAY - timedelta(days=1100)
         text = HEAD.replace("\n", ",u\n") + (f"O1,old,{old},70,已完成,{old}\nO2,old,{T},5,已完成,{T}\n"
                                              f"O1,old,{old},60,已完成,{T}\nO3,old,{old},9,已取消,{T}\n")
-        arguments = self.write("a.csv", text), "--map", self.write("m.yml", CHECKED + "columns: {u: updated}")
+        arguments = self.write("a.csv", text), "--map", self.write("m.yml", PLAIN + "columns: {u: updated}")
         for more in (["--preview"], []):
             self.assertIn("older than keep_days: 60.00 in 1 order.", self.run_import(*arguments, *more).stdout)
         self.assertEqual(self.figures("member:old"), (2, 65))

@@ -21,7 +21,7 @@ HEAD = "no,member,time,status,amount,sku,updated\n"
 
 
 def line(who, amount, status="paid", sku="S1", no="A"):
-    return f"{no},{who},{T},{status},{amount},{sku},{T[:-1]}1\n"
+    return f"{no}-{who},{who},{T},{status},{amount},{sku},{T[:-1]}1\n"
 
 
 class Pipe:
@@ -136,10 +136,25 @@ class SlowPipeTest(unittest.TestCase):
             summary = pipe.end()
             self.assertEqual((summary["sent"], summary["accepted"]), (1, 1))
 
+    def test_an_unknown_status_refuses_only_its_row(self):
+        pipe = Pipe(self, TOTALS).write(HEAD + line("unknown", 7, "挂起") + line("known", 100))
+        self.await_spent("known", 100)
+        self.assertEqual((pipe.end(status=1)["rejected"], self.get("unknown")), (1, {}))
+
+    def test_the_first_rows_are_checked_and_later_stops_are_told(self):
+        pipe = Pipe(self, ORDERS % "amount (cents): field amount").write(
+            HEAD.replace("amount", "amount (cents)") + line("cents", 29900))
+        self.assertEqual((pipe.process.wait(WAIT_S), self.get("cents")), (1, {}))
+        self.assertIn("is in cents", pipe.said())
+        pipe = Pipe(self, TOTALS).write(HEAD + line("plus", 100))
+        self.await_spent("plus", 100)
+        pipe.write(line("minus", -5)).end(status=1)
+        self.assertIn("later rows of the pipe have raised these stops", pipe.said())
+
     def test_an_order_goes_on_after_a_pause(self):
         for who, mapping, rest, spent in (("lines", LINES, line("lines", 20), 120),
                                           ("updated", UPDATED, line("updated", 20), 120),
-                                          ("merged", TOTALS, "A,,,,,S2,\n", 100)):
+                                          ("merged", TOTALS, "A-merged,,,,,S2,\n", 100)):
             pipe = Pipe(self, mapping).write(HEAD + line(who, 100))
             self.await_spent(who, 100)
             summary = pipe.write(rest).end()

@@ -82,7 +82,7 @@ class UndoTest(unittest.TestCase):
             f"`{DAY} 1{i}:00:00,`till-1,`oPay{i % 3},`{amount}.00\n" for i, amount in enumerate((100, 200, 150, 0)))
         before = people(self.cluster)
         wrong = self.send(bill, "event: order\ncolumns: {交易时间: time, 设备号: id device, 用户标识: skip, "
-                                "应结订单金额: field amount}\n")
+                                "应结订单金额: field amount}\naccept: {shared_identity 设备号: yes}\n")
         self.assertEqual(self.get("device:till-1")["metrics"]["order"]["count"], 4)
         preview = self.undo(wrong)
         self.assertEqual((preview["people_gone"], preview["identities"], preview["events"]),
@@ -162,7 +162,9 @@ class UndoTest(unittest.TestCase):
     def test_people_of_one_phone_return_from_a_member_who_has_displaced_them(self):
         phones = [f"139000400{i:02}" for i in range(30)]
         self.send(members(*(f",{phone},城{i},{i + 1}," for i, phone in enumerate(phones))), MEMBERS, "--no-undo")
-        wrong = self.send(members(*(f"everybody,{phone},,," for phone in phones)), MEMBERS, "--in-flight", "1")
+        wrong = self.send(members(*(f"everybody,{phone},,," for phone in phones)),
+                          MEMBERS + "accept: {shared_identity member: yes, placeholder_identity member: yes}",
+                          "--in-flight", "1")
         self.assertIsNone(self.get(f"phone:{phones[0]}"))
         self.undo(wrong)
         for i, phone in enumerate(phones):

@@ -24,7 +24,6 @@ events:
 """
 PEOPLE = "columns: {member: id member, x: %s}\n"
 SALES = "event: order\ncolumns: {member: id member, x: field amount}\n"
-RECONCILE = "reconcile: true\n"
 RECALCULATE = 'fullCalcOnLoad="1"'
 
 
@@ -116,19 +115,19 @@ class CellsTest(Importing, SharedClusterTest):
                        (12, "[Blue]#0000;[Red]-0000"): "0012", (1234, "#,##0.00"): "1234"},
                       {(9, '"是";;"否"'): "9", (5, '"¥"0.00'): "5", (-4, '"A"000'): "-4", (1.5, '0"件"'): "1.5"}):
             book = formatted(*cases)
-            self.assertEqual(self.values(book, PEOPLE % "trait name" + RECONCILE), list(cases.values()))
+            self.assertEqual(self.values(book, PEOPLE % "trait name"), list(cases.values()))
             self.assertEqual(self.values(book, PEOPLE % "trait score"), [str(stored) for stored, _ in cases])
         times = formatted((10.632060185185185, "[hh]:mm:ss"), (1.5, "[h]"), (0.5, "h:mm"), (32875, '[=0]"";yyyy-m-d'))
         self.assertEqual(self.values(times, PEOPLE % "trait name"), ["255:10:10", "36:00:00", "12:00:00", "1990-01-02"])
         text = column(('s="1" t="str"><v>x1</v>',), styles=styles('"VIP"@'))
-        self.assertEqual(self.values(text, PEOPLE % "trait name" + RECONCILE), ["VIPx1"])
+        self.assertEqual(self.values(text, PEOPLE % "trait name"), ["VIPx1"])
 
-    def test_a_saved_mapping_keeps_the_people_and_orders_of_formatted_numbers(self):
+    def test_plain_keeps_the_people_and_orders_of_formatted_numbers(self):
         book = workbook(sheet(["member", "no", "x"], [number(124, 1), number(7, 2), number(5)],
                               [number(125, 3), number(8, 3), number(5)]),
                         styles=styles('"VIP"000000', "0000_ ", "000000"))
         mapping = "event: order\ncolumns: {member: id member, no: field no, x: field amount}\n"
-        for more, first in (("", "124,7"), (RECONCILE, "VIP000124,0007")):
+        for more, first in (("formats: {member: plain, no: plain}", "124,7"), ("", "VIP000124,0007")):
             flat = f"member,no,x\n{first},5\n000125,000008,5\n"
             self.assertEqual(self.rows(book, mapping + more), self.rows(flat, mapping + more))
             self.assertEqual(len(self.rows(book, mapping + more)), 2)
@@ -183,7 +182,7 @@ class RowsTest(Importing, ClusterTest):
     def test_merged_cells_repeat_by_their_role(self):
         book = workbook(sheet(["store", "x", "member"], [number(1001), number(30), "a"], [None, None, "b"],
                               [None, None, "小计"], merged=["A2:A4", "B2:B4"]))
-        self.assertEqual(self.values(book, PEOPLE % "trait score"), ["30", "30", "!"])
+        self.assertEqual(self.values(book, PEOPLE % "trait score"), ["30", "30", ""])
         sales = workbook(sheet(["member", "x", "note"], [number(880001), number(30), "a"], [None, None, "b"],
                                [None, number(5), "c"], merged=["A2:A4", "B2:B3"]))
         self.assertEqual(self.values(sales, SALES), ["30", "!", "5"])
@@ -215,7 +214,7 @@ class RowsTest(Importing, ClusterTest):
             span((0, 1), top)
             checks.append((member, len(amounts), sum(amounts), len(rows) - top))
         mapping = ("event: order\ncolumns: {member: id member, no: field no, time: time, amount: field amount, "
-                   "sku: line sku}")
+                   "sku: line sku}\naccept: {repeated_amount amount: yes}")
         orders = sum(check[1] for check in checks)
         self.assertEqual(self.counts(workbook(sheet(*rows, merged=merged)), mapping), (orders, 0, 0))
         for figures in {check[1:] for check in checks}:

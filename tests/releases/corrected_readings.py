@@ -38,6 +38,25 @@ def correct_wangdiantong(reading: dict[str, Any]) -> None:
                        ["void", 1]])
 
 
+# Up to 0.6 these findings were notes, or had no name yet. Those of the first set must still be found.
+KEPT_NOTES = {"in_cents", "finer_key", "former_key", "head_rows", "no_key", "skipped_zone", "other_zone",
+              "skipped_level", "consent_as_tag", "orders_not_recorded"}
+NEW_STOPS = KEPT_NOTES | {"closed_accounts", "skipped_level_end", "display_names", "unclear_name", "lost_opt_out"}
+
+
+def set_notes_apart(recorded: dict[str, Any], today: dict[str, Any]) -> None:
+    """Takes the former notes out of both readings, once it is clear that they stop the file today."""
+    was, now = ((reading["out"] or {}).get("reconciliation") for reading in (recorded, today))
+    if not was or not now:
+        return
+    notes = {note["kind"] for note in was.pop("notes", [])}
+    assert notes & KEPT_NOTES <= {stop["kind"] for stop in now["stops"]}, (notes, now["stops"])
+    new = NEW_STOPS - {stop["kind"] for stop in was["stops"]}
+    if any(stop["kind"] in new for stop in now["stops"]):
+        recorded["status"] = 1
+    now["stops"] = [stop for stop in now["stops"] if stop["kind"] not in new]
+
+
 def correct(release: str, mapping: str, reading: dict[str, Any]) -> None:
     if (release, mapping) == ("0.4", "shipped/case-exports-wangdiantong.csv.yml"):
         correct_wangdiantong(reading)

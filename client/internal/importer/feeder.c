@@ -493,37 +493,46 @@ bool feeder_begin_import(struct feeder *f)
     return f->plan.file && !f->import.has_begun && begin(f, 1);
 }
 
-static void on_twins_sought(void *feeder)
+static void on_ended(void *feeder, const struct oneid_result *r)
 {
+    (void)r;
     stop_waiting(feeder);
 }
 
 /* False: there is nothing to wait for. */
-static bool seek_twins(struct feeder *f)
+static bool tell_end(struct feeder *f)
 {
-    return !f->failure &&
-           twins_seek(&f->twins, f->plan.client, &f->doubts[DOUBT_OTHER_BUYER], on_twins_sought, f);
+    uint64_t rows = f->rows > 0 ? f->rows : f->accepted + f->duplicates + f->rejected;
+    return f->import.id != 0 &&
+           oneid_then(oneid_import_end(sender_of(f), f->import.id, rows, f->import.is_complete,
+                                       f->failure ? END_DEADLINE_MS : 0),
+                      on_ended, f) == ONEID_OK;
 }
 
-static void on_ended(void *feeder, const struct oneid_result *r)
+static void on_twins_sought(void *feeder, bool is_cancelled)
 {
-    if (oneid_result_code(r) == ONEID_ERR_CANCELLED || !seek_twins(feeder))
+    if (is_cancelled || !tell_end(feeder))
         stop_waiting(feeder);
+}
+
+static struct oneid_client *twins_writer(void *feeder)
+{
+    return sender_of(feeder);
 }
 
 void feeder_end_import(struct feeder *f, bool is_complete)
 {
+    const struct twins_plan plan = {.client = f->plan.client,
+                                    .writer = twins_writer,
+                                    .on_end = on_twins_sought,
+                                    .ctx = f,
+                                    .import_id = f->import.id,
+                                    .is_backfill = f->plan.is_backfill};
     if (f->import.has_ended)
         return;
     f->import.has_ended = true;
-    if (f->import.id == 0) {
-        f->import.is_waiting = seek_twins(f);
-    } else {
-        uint64_t rows = f->rows > 0 ? f->rows : f->accepted + f->duplicates + f->rejected;
-        struct oneid_call *call = oneid_import_end(sender_of(f), f->import.id, rows, is_complete,
-                                                   f->failure ? END_DEADLINE_MS : 0);
-        f->import.is_waiting = oneid_then(call, on_ended, f) == ONEID_OK;
-    }
+    f->import.is_complete = is_complete;
+    f->import.is_waiting = (!f->failure && twins_seek(&f->twins, &plan)) || tell_end(f);
     f->n_pending += f->import.is_waiting;
 }
 
@@ -615,6 +624,7 @@ void feeder_close(struct feeder *f)
         effects_row_close(&f->pool[i].effects);
     }
     effects_close(&f->effects);
+    twins_close(&f->twins);
     lookup_queue_close(&f->lookups);
     balances_close(&f->balances);
     arena_close(&f->arena);
@@ -674,6 +684,10 @@ void feeder_emit_counts(struct emit *e, const struct feeder *f, struct feeder_su
         emit_bool(e, "backfill", true);
     if (f->uncertain > 0)
         emit_unsigned(e, "uncertain", f->uncertain);
+    if (f->twins.moved.rows > 0)
+        emit_unsigned(e, "moved_orders", f->twins.moved.rows);
+    if (f->twins.unchecked > 0)
+        emit_unsigned(e, "unchecked_orders", f->twins.unchecked);
     if (f->opt_outs > 0)
         emit_unsigned(e, "opt_outs", f->opt_outs);
     effects_emit_doubts(e, f->doubts, f->plan.emit_line, f->plan.ctx);

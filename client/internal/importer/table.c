@@ -28,11 +28,6 @@ static enum csv_status fail(const struct error *err, struct complaint *why)
 
 /* --- a member's best level --- */
 
-bool table_compares_rows(const struct column_map *m)
-{
-    return column_map_find(m, COLUMN_GRANT) != NULL;
-}
-
 /* A grant that has not expired is worth most, then the higher level, then the later end. */
 static uint64_t worth_of_grant(const struct table *t, const struct oneid_event *e)
 {
@@ -110,7 +105,7 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
     enum csv_status status = t->joiner ? joiner_next(t, row, why)
                                        : csv_events_next(t->events, t->csv, may_wait, row, why);
     t->was_read = status == CSV_ROW;
-    if (status == CSV_REFUSED && row->is_footer && (t->map.reconciles || t->into)) {
+    if (status == CSV_REFUSED && row->is_footer) {
         static const struct csv_event FOOTER = {
             .is_unpaid = true, .is_left_out = true, .is_footer = true};
         *event = &FOOTER;
@@ -366,7 +361,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
     if (e->is_unpaid)
         return CSV_ROW;
     bool doubts_zone =
-        !is_early && csv_events_doubt_zone(t->events, row, t->stream ? t->stream->time_ms : 0);
+        row->change && csv_events_doubt_zone(t->events, row, t->stream ? t->stream->time_ms : 0);
     out->sequel.doubts = row->doubts | doubt_if(doubts_zone, DOUBT_WRONG_ZONE);
     if (e->record)
         out->event.keeps = keeps_of(&t->map);

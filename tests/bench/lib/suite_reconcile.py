@@ -70,15 +70,15 @@ def check_pass(text: str, stands: int) -> None:
 
 
 def measure_times(ctx: Context, path: str, stands: int) -> tuple[float, float, float]:
-    """Seconds of the first pass, of a guess with its pass, and of an import without a pass into an empty cluster."""
+    """Seconds of the first pass, of a guess with its pass, and of a whole import into an empty cluster."""
     system = ShippedOneid(ctx.programs, ctx.scratch("oneid"), ctx.layout)
-    checked, plain = write(ctx, "checked.yml", "reconcile: true\n" + MAPPING), write(ctx, "plain.yml", MAPPING)
+    checked = write(ctx, "checked.yml", MAPPING)
     try:
         system.start()
         ctx.quiet()
         first = machine.run(ctl(ctx, system, "import", path, "--map", checked, "--preview"))
         guess = machine.run(ctl(ctx, system, "import", path, "--guess", "--preview"))
-        sent = machine.run(ctl(ctx, system, "import", path, "--map", plain))
+        sent = machine.run(ctl(ctx, system, "import", path, "--map", checked))
         for run in (first, guess, sent):
             check_pass(run.text, stands)
         question = ctl(ctx, system, "report", "true", "--measure", "sum(order.amount, ever)")
@@ -92,7 +92,7 @@ def measure_times(ctx: Context, path: str, stands: int) -> tuple[float, float, f
 
 def measure_memory(ctx: Context, system: Oneid, path: str, stands: int) -> float:
     """The peak of anonymous memory in MiB."""
-    checked, peak = write(ctx, "checked.yml", "reconcile: true\n" + MAPPING), 0
+    checked, peak = write(ctx, "checked.yml", MAPPING), 0
     with open(ctx.scratch("pass.json"), "w+", encoding="utf-8") as out:
         with subprocess.Popen(ctl(ctx, system, "import", path, "--map", checked, "--preview"), stdout=out) as p:
             while p.poll() is None:

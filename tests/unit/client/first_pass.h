@@ -53,8 +53,7 @@ static inline int teardown(void **state)
 /* --- a first pass --- */
 
 struct run {
-    size_t memory_max; /* these two may be set */
-    bool is_saved;
+    size_t memory_max; /* may be set, and so may the table's `sorts` */
     struct bytes unread;
     struct unpack *input;
     struct table table;
@@ -85,7 +84,6 @@ static inline void begin(struct run *run, const char *mapping, struct bytes file
     struct table *t = &run->table;
     open_input(run, file);
     t->tally.memory_max = run->memory_max;
-    t->is_guessed = !run->is_saved;
     if (table_open(t, run->input, false, schema, &err) ||
         table_take_map(t, "map", bytes_of_str(mapping), true, &err) ||
         table_begin(t, false, &err) || reconcile_pass(t, &err))
@@ -132,13 +130,12 @@ static inline void put(struct buf *b, const char *format, ...)
 
 #define T "2024-12-01 10:00:00"
 #define T2 "2024-12-16 11:00:00"
-#define MAP "reconcile: true\n"
-#define SALES MAP "event: order\ncolumns: {m: id member, t: time"
+#define SALES "event: order\ncolumns: {m: id member, t: time"
 #define KEYED SALES ", no: field order_no"
 #define ORDERS KEYED ", sum: field amount}\n"
 #define STATUSES KEYED ", sum: field amount, s: void}\n"
 #define ITEMS KEYED ", sku: line sku"
-#define LIST MAP "columns: {m: id member"
+#define LIST "columns: {m: id member"
 #define TWO(column, a, b) "no,m,t,sum," column "\nA1,m1," T ",100," a "\nA2,m2," T ",50," b "\n"
 
 struct layout {

@@ -160,27 +160,6 @@ static void test_no_rank_reverses_changes_that_are_in_order(void **state)
     }
 }
 
-static void test_codes_need_their_readings(void **state)
-{
-    (void)state;
-    static const struct {
-        const char *mapping, *row;
-        bool warns;
-    } CASES[] = {{ORDERS(""), ROW("2"), true},
-                 {ORDERS(""), ROW("'-1'"), true},
-                 {ORDERS(" closed"), ROW("101"), true},
-                 {ORDERS(""), ROW("0"), false},
-                 {ORDERS(""), ROW("1"), false},
-                 {ORDERS(""), ROW("null"), false},
-                 {ORDERS(" 4;5"), ROW("2"), false},
-                 {ORDERS("") "values: {s: {2: stands}}", ROW("2"), false}};
-    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
-        open_with(CASES[i].mapping);
-        assert_int_equal(change("orders", 'c', 0, "null", CASES[i].row),
-                         CASES[i].warns ? BIT(STATUS_CODES) : 0);
-    }
-}
-
 static void test_only_events_need_their_old_rows(void **state)
 {
     (void)state;
@@ -236,7 +215,6 @@ int main(void)
         cmocka_unit_test(test_a_time_far_ahead_is_forgotten),
         cmocka_unit_test(test_an_incremental_snapshot_ranks_at_its_position),
         cmocka_unit_test(test_no_rank_reverses_changes_that_are_in_order),
-        cmocka_unit_test(test_codes_need_their_readings),
         cmocka_unit_test(test_only_events_need_their_old_rows),
         cmocka_unit_test(test_each_tombstone_needs_a_delete),
         cmocka_unit_test(test_each_skipped_table_is_named_once),

@@ -36,7 +36,6 @@ static const struct layout LAYOUTS[] = {
     {"skipped_status 备注 顾客退货;", ORDERS, TWO("备注", "周末送", "顾客退货")},
     {"skipped_status 作废时间 ;", ORDERS, TWO("作废时间", "", T2)},
     {"skipped_status 原单号 ;", ORDERS, TWO("原单号", "", "A1")},
-    {"", LIST "}\n", "m,会员状态\nm1,正常\nm2,已注销\n"},
     {"skipped_status 结果 挂起;", ORDERS, TWO("结果", "已完成", "挂起")},
     {"skipped_status Type R;skipped_status Type S;", ORDERS, TWO("Type", "S", "R")},
     {"", ORDERS, TWO("Fulfillment Status", "fulfilled", "pending")},
@@ -121,7 +120,7 @@ static const struct layout LAYOUTS[] = {
     {"repeated_amount sum ;", ITEMS ", sum: field amount}\n",
      "no,m,t,sku,sum\nA,m1," T ",1,60\nA,m1," T ",2,60\nB,m2," T ",1,60\n"},
 
-    {"no_time x ;", MAP "event: order\ncolumns: {m: id member, sum: field amount}\n",
+    {"no_time x ;", "event: order\ncolumns: {m: id member, sum: field amount}\n",
      "m,x,sum\nm1,2024/12/1,5\n"},
     {"no_time_of_day x ;", ORDERS, "no,m,t,sum,x\nA,m1,2024-12-01,5,11:30\n"},
     {"no_key x ;", SALES ", sum: field amount}\n",
@@ -213,7 +212,7 @@ static const struct layout LAYOUTS[] = {
     {"shared_identity p 13900010001;", LIST ", p: id phone}\n",
      "m,p\nm1,13900010001\nm2,13900010001\nm3,13900010001\n,13900010001\n"},
     {"", LIST ", p: id phone}\n", "m,p\nm1,13900010001\nm2,13900010001\nm3,13900010001\n"},
-    {"shared_identity p 02155550000;", MAP "columns: {p: id phone}\n",
+    {"shared_identity p 02155550000;", "columns: {p: id phone}\n",
      "p\n02155550000\n13900010001\n02155550000\n13900010002\n02155550000\n13900010003\n"},
     {"shared_identity m m1;", LIST ", n: trait name}\n", "m,n\nm1,甲\nm1,乙\nm1,丙\n"},
     {"placeholder_identity m 门店顾客;", LIST "}\n", "m\nm1\n门店顾客\nm2\n门店顾客\n"},
@@ -364,7 +363,7 @@ static void test_a_long_list_is_partial_only_if_a_stop_may_be_missed(void **stat
     }
 }
 
-static void test_totals_and_footers_are_left_out_only_with_reconcile(void **state)
+static void test_totals_and_footers_are_left_out(void **state)
 {
     struct bytes file = bytes_of_str("no,m,t,sum\nA1,m1," T ",5\nSum,m2," T ",6\nA3,m3\n7,8\n"
                                      "合计,,,11\n总单数,总金额\n`2,`11.00\n#----结束----\n");
@@ -375,9 +374,6 @@ static void test_totals_and_footers_are_left_out_only_with_reconcile(void **stat
     assert_int_equal(r->outcomes[RECONCILED_LEFT_OUT].rows, 4);
     assert_int_equal(r->outcomes[RECONCILED_REFUSED].rows, 3);
     assert_int_equal(r->columns[3].sum, 11 * DECIMAL_ONE);
-    end(&run);
-    r = pass(&run, &ORDERS[strlen(MAP)], file);
-    assert_int_equal(r->outcomes[RECONCILED_REFUSED].rows, 7);
     end(&run);
 }
 
@@ -606,7 +602,7 @@ int main(void)
         cmocka_unit_test(test_a_trap_in_the_last_row_stops),
         cmocka_unit_test(test_little_memory_still_finds_traps),
         cmocka_unit_test(test_a_long_list_is_partial_only_if_a_stop_may_be_missed),
-        cmocka_unit_test(test_totals_and_footers_are_left_out_only_with_reconcile),
+        cmocka_unit_test(test_totals_and_footers_are_left_out),
         cmocka_unit_test(test_good_customers_are_no_shared_card),
         cmocka_unit_test(test_totals_are_the_models_in_any_order_of_rows),
         cmocka_unit_test(test_any_cells_add_up_and_their_stops_can_be_settled),

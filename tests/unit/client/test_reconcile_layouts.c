@@ -1,4 +1,4 @@
-/* Sub-orders, head rows, refunded lines, notes and expected totals. */
+/* Sub-orders, head rows, refunded lines, scattered rows and expected totals. */
 #include "first_pass.h"
 
 #define PARTS(a, b) "no,m,t,x,sku,sum,p\nA1,m1," T ",801,S1," a "\nA2,m1," T ",801,S2," b "\n"
@@ -31,6 +31,15 @@ static const struct layout LAYOUTS[] = {
     {"refused_rows x ;", PRICED "columns: {x: void}\n", BACKS("x", "已完成", "退款成功")},
     {"refused_rows x ;", PRICED "columns: {x: refunded}\n", BACKS("x", "0", "50")},
     {"", LIST "}\n", "m,kids_count\na,0\nb,0\nc,0\nd,0\ne,0\nf,1\ng,2\nh,3+\n"},
+    {"closed_accounts 会员状态 已注销;", LIST "}\n", "m,会员状态\nm1,正常\nm2,已注销\n"},
+    {"in_cents 实付金额(分) ;", KEYED ", 实付金额(分): field amount}\n",
+     "no,m,t,实付金额(分)\nA,m1," T ",29900\n"},
+    {"unknown_status status 1;", KEYED ", sum: field amount, status: void}\n",
+     TWO("status", "1", "1")},
+    {"", KEYED ", sum: field amount, deleted: void}\n", TWO("deleted", "0", "1")},
+    {"no_key 流水号 ;", LIST ", p: add points}\n", "m,p,流水号\nm1,5,JF100001\nm2,7,JF100002\n"},
+    {"refund_flag r ;", KEYED ", sum: field amount, r: refund}\n", TWO("r", "1", "1")},
+    {"", KEYED ", sum: field amount, r: refund}\n", TWO("r", "1", "2")},
     {"skipped_opt_out 免打扰 ;", LIST "}\n",
      "m,免打扰\nm1,\nm2,\nm3,\nm4,\nm5,\nm6,\nm7,\nm8,已设置\n"},
 };
@@ -42,24 +51,55 @@ static void test_layouts_stop_and_each_choice_settles_its_stop(void **state)
         check_stops(l->stops, l->mapping, bytes_of_str(l->file));
 }
 
-static void check_saved(const char *kind, bool stops, const char *mapping, const char *file)
+#define HEADED(n) "A" n ",m" n "," T ",,80\nA" n ",,,S1,30\nA" n ",,,S2,50\n"
+
+static void test_a_layout_takes_the_place_of_the_refusals_that_it_explains(void **state)
 {
-    struct run run = {.is_saved = true};
-    const struct reconciliation *r = pass(&run, mapping, bytes_of_str(file));
-    assert_int_equal(r->n_stops, stops);
-    assert_int_equal(r->n_notes, !stops);
-    assert_string_equal(r->stops->kind, kind);
+    (void)state;
+    check_stops("head_rows sum ;", ORDERS,
+                bytes_of_str("no,m,t,sku,sum\n" HEADED("1") HEADED("2") HEADED("3")));
+}
+
+#define LINES ITEMS ", sum: line amount}\n"
+#define APART(sku) "no,m,t,sku,sum\nA,m1," T ",S1,30\nB,m2," T ",S1,30\nA,m1," T "," sku ",50\n"
+
+static void test_further_lines_are_sorted_but_newer_copies_are_not(void **state)
+{
+    struct run run = {0};
+    (void)state;
+    begin(&run, LINES, bytes_of_str(APART("S2")));
+    assert_true(reconcile_wishes_sort(run.table.reconcile));
+    end(&run);
+    assert_string_equal(pass(&run, LINES, bytes_of_str(APART("S1")))->stops->kind,
+                        "scattered_rows");
+    assert_false(reconcile_wishes_sort(run.table.reconcile));
     end(&run);
 }
 
-static void test_a_layout_stops_a_saved_mapping_only_in_place_of_another_stop(void **state)
+static void test_an_unreadable_row_stops_a_sorted_file(void **state)
 {
+    struct run run = {.table.sorts = true};
     (void)state;
-#define HEADED(n) "A" n ",m" n "," T ",,80\nA" n ",,,S1,30\nA" n ",,,S2,50\n"
-    check_saved("finer_key", false, PRICED, PARTS("80,30", "80,50"));
-    check_saved("head_rows", false, ITEMS ", n: line qty, sum: line amount}\n", SLIP(",,80"));
-    check_saved("head_rows", true, ORDERS, "no,m,t,sku,sum\n" HEADED("1") HEADED("2") HEADED("3"));
-    check_saved("skipped_status", false, LIST "}\n", "m,会员状态\nm1,正常\nm2,已注销\n");
+    const struct reconciliation *r =
+        pass(&run, LINES, bytes_of_str(APART("S2") "B,m2," T ",S,2,9\n"));
+    assert_int_equal(r->n_stops, 1);
+    assert_string_equal(r->stops->kind, "unreadable_row");
+    assert_int_equal(r->stops->line, 5);
+    end(&run);
+}
+
+static void test_returned_pieces_can_be_left_out_whatever_their_amount(void **state)
+{
+    struct run run = {0};
+    struct bytes file = bytes_of_str("no,m,t,sku,n,sum\nA,m1," T ",S1,1,30\nB,m2," T ",S1,-1,40\n");
+    (void)state;
+    const struct reconciliation *r = pass(&run, ITEMS ", n: line qty, sum: field amount}\n", file);
+    assert_string_equal(r->stops->choices->yaml, "negative: \"leave_out\"");
+    end(&run);
+    r = pass(&run, ITEMS ", n: line qty, sum: field amount}\nnegative: leave_out\n", file);
+    assert_int_equal(r->n_stops, 0);
+    assert_int_equal(r->outcomes[RECONCILED_COUNTED].money, 30 * DECIMAL_ONE);
+    end(&run);
 }
 
 static void test_an_expected_total_stops_if_duplicates_may_be_hidden(void **state)
@@ -76,7 +116,7 @@ static void test_an_expected_total_stops_if_duplicates_may_be_hidden(void **stat
         const struct reconciliation *r =
             pass(&run, ORDERS "columns: {u: updated}\n", buf_bytes(&file));
         assert_int_equal(r->expected.amount, r->expected.stated.amount);
-        assert_int_equal(reconciled_count_enforced(r, false), is_tight);
+        assert_int_equal(r->n_stops, is_tight);
         end(&run);
     }
     buf_free(&file);
@@ -86,7 +126,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_layouts_stop_and_each_choice_settles_its_stop),
-        cmocka_unit_test(test_a_layout_stops_a_saved_mapping_only_in_place_of_another_stop),
+        cmocka_unit_test(test_a_layout_takes_the_place_of_the_refusals_that_it_explains),
+        cmocka_unit_test(test_further_lines_are_sorted_but_newer_copies_are_not),
+        cmocka_unit_test(test_an_unreadable_row_stops_a_sorted_file),
+        cmocka_unit_test(test_returned_pieces_can_be_left_out_whatever_their_amount),
         cmocka_unit_test(test_an_expected_total_stops_if_duplicates_may_be_hidden),
     };
     return cmocka_run_group_tests(tests, setup, teardown);

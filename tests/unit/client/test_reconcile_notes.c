@@ -1,4 +1,4 @@
-/* Findings that let an import go on: spends, lost orders, time zones and surplus names. */
+/* Findings about spends, lost orders, time zones and surplus names. */
 #include "first_pass.h"
 
 #include <base/clock.h>
@@ -7,21 +7,20 @@
     "no,m,t,sum," head "\nA1,m1," time ",9," a "\nA2,m2," time ",5," b "\n"
 #define ZONES(a, b) ZONED("Time Zone", T, a, b)
 
-/* `offer`: of the first choice. NULL: the file has no such note. */
-static void check_note(const char *kind, const char *offer, const char *mapping, const char *file)
+/* `offer`: of the first choice. NULL: the file has no such stop. */
+static void check_offer(const char *kind, const char *offer, const char *mapping, const char *file)
 {
     struct run run = {0};
     const struct reconciliation *r = pass(&run, mapping, bytes_of_str(file));
     const struct reconciled_stop *found = NULL;
-    assert_int_equal(r->n_stops, 0);
-    for (size_t i = 0; i < r->n_notes; i++)
+    for (size_t i = 0; i < r->n_stops; i++)
         found = strcmp(r->stops[i].kind, kind) == 0 ? &r->stops[i] : found;
     if (strcmp(found ? found->choices->yaml : "", offer ? offer : "") != 0)
-        fail_msg("'%s' in\n%s", found ? found->choices->yaml : "no note", file);
+        fail_msg("'%s' in\n%s", found ? found->choices->yaml : "no stop", file);
     end(&run);
 }
 
-static void test_a_skipped_zone_is_noted_only_if_it_moves_the_times(void **state)
+static void test_a_skipped_zone_stops_only_if_it_moves_the_times(void **state)
 {
     static const char ACCEPT[] = "accept: {\"skipped_zone Time Zone\": \"yes\"}";
     static const struct {
@@ -43,11 +42,11 @@ static void test_a_skipped_zone_is_noted_only_if_it_moves_the_times(void **state
     (void)state;
     assert_int_equal(clock_set_timezone("Asia/Shanghai"), 0);
     for (size_t i = 0; i < COUNT(CASES); i++)
-        check_note("skipped_zone", CASES[i].offer, ORDERS, CASES[i].file);
-    check_note("skipped_zone", "timezone: \"UTC\"", ORDERS "accept: {refused_rows sum: yes}\n",
-               "no,m,t,sum,tz\nA1,m1," T ",$9,UTC\n");
-    check_note("skipped_zone", NULL, ORDERS "timezone: UTC\n", ZONES("UTC", "UTC"));
-    check_note("skipped_zone", NULL, LIST "}\n", "m,timezone\nm1,UTC\n");
+        check_offer("skipped_zone", CASES[i].offer, ORDERS, CASES[i].file);
+    check_offer("skipped_zone", "timezone: \"UTC\"", ORDERS "accept: {refused_rows sum: yes}\n",
+                "no,m,t,sum,tz\nA1,m1," T ",$9,UTC\n");
+    check_offer("skipped_zone", NULL, ORDERS "timezone: UTC\n", ZONES("UTC", "UTC"));
+    check_offer("skipped_zone", NULL, LIST "}\n", "m,timezone\nm1,UTC\n");
 }
 
 #define PACIFIC ORDERS "timezone: America/Los_Angeles\n"
@@ -56,22 +55,23 @@ static void test_a_skipped_zone_is_compared_with_the_mappings(void **state)
 {
     static const char KIND[] = "other_zone";
     (void)state;
-    check_note(KIND, "timezone: \"Asia/Tokyo\"", PACIFIC, ZONES("Tokyo", "Tokyo"));
-    check_note(KIND, "timezone: \"Asia/Shanghai\"", PACIFIC, ZONES("Beijing", "Beijing"));
-    check_note(KIND, "accept: {\"other_zone Time Zone\": \"yes\"}", PACIFIC, ZONES("PST", "Tokyo"));
-    check_note(KIND, NULL, PACIFIC, ZONES("Pacific Time (US & Canada)", "America/Vancouver"));
-    check_note(KIND, NULL, PACIFIC, ZONED("Time Zone", "2024-12-01T10:00:00-08:00", "PST", "UTC"));
-    check_note(KIND, NULL, PACIFIC, ZONED("Time Zone", "2024-12-01", "Tokyo", "Tokyo"));
+    check_offer(KIND, "timezone: \"Asia/Tokyo\"", PACIFIC, ZONES("Tokyo", "Tokyo"));
+    check_offer(KIND, "timezone: \"Asia/Shanghai\"", PACIFIC, ZONES("Beijing", "Beijing"));
+    check_offer(KIND, "accept: {\"other_zone Time Zone\": \"yes\"}", PACIFIC,
+                ZONES("PST", "Tokyo"));
+    check_offer(KIND, NULL, PACIFIC, ZONES("Pacific Time (US & Canada)", "America/Vancouver"));
+    check_offer(KIND, NULL, PACIFIC, ZONED("Time Zone", "2024-12-01T10:00:00-08:00", "PST", "UTC"));
+    check_offer(KIND, NULL, PACIFIC, ZONED("Time Zone", "2024-12-01", "Tokyo", "Tokyo"));
 }
 
-static void test_a_plain_zone_is_noted_only_with_time_zones(void **state)
+static void test_a_plain_zone_stops_only_with_time_zones(void **state)
 {
     static const char KIND[] = "skipped_zone";
     (void)state;
-    check_note(KIND, "timezone: \"America/New_York\"", ORDERS,
-               ZONED("Zone", T, "America/New_York", "America/New_York"));
-    check_note(KIND, NULL, ORDERS, ZONED("Zone", T, "1", "2"));
-    check_note(KIND, NULL, ORDERS, ZONED("Zone", T, "London", "North/East"));
+    check_offer(KIND, "timezone: \"America/New_York\"", ORDERS,
+                ZONED("Zone", T, "America/New_York", "America/New_York"));
+    check_offer(KIND, NULL, ORDERS, ZONED("Zone", T, "1", "2"));
+    check_offer(KIND, NULL, ORDERS, ZONED("Zone", T, "London", "North/East"));
 }
 
 #define HEADED(head, more)                                                                         \
@@ -79,56 +79,61 @@ static void test_a_plain_zone_is_noted_only_with_time_zones(void **state)
     "\": time}\n" more,                                                                            \
         "no,m,sum," head "\nA1,m1,9," T "\n"
 
-static void test_a_zone_in_the_head_of_the_times_is_noted(void **state)
+static void test_a_zone_in_the_head_of_the_times_stops(void **state)
 {
     static const char KIND[] = "other_zone";
     (void)state;
-    check_note(KIND, "timezone: \"America/Los_Angeles\"", HEADED("Order Date (PST)", ""));
-    check_note(KIND, "timezone: \"-07:00\"", HEADED("Order Time (GMT-7)", ""));
-    check_note(KIND, "timezone: \"Asia/Tokyo\"", HEADED("下单时间（Asia/Tokyo）", ""));
-    check_note(KIND, "timezone: \"UTC\"", HEADED("Date (UTC)", "timezone: Asia/Tokyo\n"));
-    check_note(KIND, "timezone: \"Asia/Tokyo\"",
-               "event: order\ncolumns: {no: field order_no, m: id member, sum: field amount}\n"
-               "joined: {t: {of: [d, Time (JST)], as: time}}\n",
-               "no,m,sum,d,Time (JST)\nA1,m1,9,2024-12-01,10:00:00\n");
-    check_note(KIND, NULL, HEADED("Order Date (PST)", "timezone: America/Los_Angeles\n"));
-    check_note(KIND, NULL, HEADED("Date (UTC)", "")); /* it has a doubt */
-    check_note(KIND, NULL, HEADED("Date (GMT+8)", ""));
-    check_note(KIND, NULL, HEADED("Date (CST)", ""));
-    check_note(KIND, NULL, HEADED("Date (2)", ""));
-    check_note(KIND, NULL, HEADED("Date (Y/M/D)", ""));
+    check_offer(KIND, "timezone: \"America/Los_Angeles\"", HEADED("Order Date (PST)", ""));
+    check_offer(KIND, "timezone: \"-07:00\"", HEADED("Order Time (GMT-7)", ""));
+    check_offer(KIND, "timezone: \"Asia/Tokyo\"", HEADED("下单时间（Asia/Tokyo）", ""));
+    check_offer(KIND, "timezone: \"UTC\"", HEADED("Date (UTC)", "timezone: Asia/Tokyo\n"));
+    check_offer(KIND, "timezone: \"Asia/Tokyo\"",
+                "event: order\ncolumns: {no: field order_no, m: id member, sum: field amount}\n"
+                "joined: {t: {of: [d, Time (JST)], as: time}}\n",
+                "no,m,sum,d,Time (JST)\nA1,m1,9,2024-12-01,10:00:00\n");
+    check_offer(KIND, NULL, HEADED("Order Date (PST)", "timezone: America/Los_Angeles\n"));
+    check_offer(KIND, "timezone: \"UTC\"", HEADED("Date (UTC)", ""));
+    check_offer(KIND, "timezone: \"UTC\"", HEADED("created_at_utc", ""));
+    check_offer(KIND, NULL, HEADED("gmt_create", ""));
+    check_offer(KIND, NULL, HEADED("Date (GMT+8)", ""));
+    check_offer(KIND, NULL, HEADED("Date (CST)", ""));
+    check_offer(KIND, NULL, HEADED("Date (2)", ""));
+    check_offer(KIND, NULL, HEADED("Date (Y/M/D)", ""));
 }
 
-static void test_orders_that_come_in_as_people_are_noted(void **state)
+static void test_orders_that_come_in_as_people_stop(void **state)
 {
     static const char KIND[] = "orders_not_recorded";
     (void)state;
-    check_note(KIND,
-               "event: \"order\"\ncolumns: {\"x\": \"time\", \"order_id\": \"field order_no\", "
-               "\"order_status\": \"void\"}",
-               LIST "}\n", "order_id,m,order_status,x\nA100001,m1,delivered," T "\n");
-    check_note(KIND, "accept: {\"orders_not_recorded 订单号\": \"yes\"}", LIST "}\n",
-               "订单号,m,订单状态\nA100001,m1,已完成\n");
-    check_note(KIND, NULL, LIST ", order_id: id order}\n", "order_id,m\nA100001,m1\n");
-    check_note(KIND, NULL, LIST "}\n", "最近订单号,m,x\nA100001,m1," T "\n");
+    check_offer(KIND,
+                "event: \"order\"\ncolumns: {\"x\": \"time\", \"order_id\": \"field order_no\", "
+                "\"order_status\": \"void\"}",
+                LIST "}\n", "order_id,m,order_status,x\nA100001,m1,delivered," T "\n");
+    check_offer(KIND, "accept: {\"orders_not_recorded 订单号\": \"yes\"}", LIST "}\n",
+                "订单号,m,订单状态\nA100001,m1,已完成\n");
+    check_offer(KIND, NULL, LIST ", order_id: id order}\n", "order_id,m\nA100001,m1\n");
+    check_offer(KIND, NULL, LIST "}\n", "最近订单号,m,x\nA100001,m1," T "\n");
 }
 
-static void test_a_tag_is_noted_once_the_schema_has_its_consent(void **state)
+static void test_a_tag_stops_once_the_schema_has_its_consent(void **state)
 {
     static const char KIND[] = "consent_as_tag", FILE_TEXT[] = "m,x\nm1,yes\nm2,no\n";
     static const char CONSENTS[] = "timezone: UTC\nidentities: [{name: member, limit: 1}]\n"
                                    "consents: {marketing: [sms]}\n";
     struct schema_version *plain = schema;
     (void)state;
-    check_note(KIND, NULL, LIST ", x: tag sms}\n", FILE_TEXT);
+    check_offer(KIND, NULL, LIST ", x: tag sms}\n", FILE_TEXT);
     assert_int_equal(schema_version_open(1, bytes_of_str(CONSENTS), &schema, NULL), ERR_OK);
-    check_note(KIND, "columns: {\"x\": \"consent marketing.sms\"}", LIST ", x: tag sms}\n",
-               FILE_TEXT);
-    check_note(KIND, "columns: {\"x\": \"optout marketing\"}", LIST ", x: tag opted_out}\n",
-               FILE_TEXT);
-    check_note(KIND, NULL, LIST ", x: tag newsletter}\n", FILE_TEXT);
-    check_note(KIND, NULL, LIST ", x: tag vip}\n", FILE_TEXT);
-    check_note(KIND, NULL, LIST ", x: consent marketing.sms}\n", FILE_TEXT);
+    check_offer(KIND, "columns: {\"x\": \"consent marketing.sms\"}", LIST ", x: tag sms}\n",
+                FILE_TEXT);
+    check_offer(KIND, "columns: {\"x\": \"optout marketing\"}", LIST ", x: tag opted_out}\n",
+                FILE_TEXT);
+    check_offer(KIND, NULL, LIST ", x: tag newsletter}\n", FILE_TEXT);
+    check_offer(KIND, NULL, LIST ", x: tag vip}\n", FILE_TEXT);
+    check_offer(KIND, NULL, LIST ", x: consent marketing.sms}\n", FILE_TEXT);
+    check_offer("lost_opt_out", "accept: {\"lost_opt_out x\": \"yes\"}",
+                LIST ", x: consent marketing.sms}\n", "m,x\nm1,yes\nm2,a,no\n");
+    check_offer("lost_opt_out", NULL, LIST ", x: consent marketing.sms}\n", "m,x\nm1,yes\n,no\n");
     schema_version_drop(schema);
     schema = plain;
 }
@@ -169,8 +174,7 @@ static void test_names_beyond_a_mappings_room_are_counted(void **state)
     assert_non_null(reconcile_wish(run.table.reconcile));
     reconcile_know(run.table.reconcile, bytes_of("c9999", sizeof "c9999"));
     const struct reconciliation *r = result_of(&run);
-    assert_int_equal(r->n_stops, 0);
-    assert_int_equal(r->n_notes, 1);
+    assert_int_equal(r->n_stops, 1);
     assert_string_equal(r->stops->kind, "too_many_names");
     assert_int_equal(r->stops->sum.rows, 3);
     assert_non_null(strstr(r->stops->text, ": 2 are left over"));
@@ -182,12 +186,12 @@ static void test_names_beyond_a_mappings_room_are_counted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_skipped_zone_is_noted_only_if_it_moves_the_times),
+        cmocka_unit_test(test_a_skipped_zone_stops_only_if_it_moves_the_times),
         cmocka_unit_test(test_a_skipped_zone_is_compared_with_the_mappings),
-        cmocka_unit_test(test_a_plain_zone_is_noted_only_with_time_zones),
-        cmocka_unit_test(test_a_zone_in_the_head_of_the_times_is_noted),
-        cmocka_unit_test(test_orders_that_come_in_as_people_are_noted),
-        cmocka_unit_test(test_a_tag_is_noted_once_the_schema_has_its_consent),
+        cmocka_unit_test(test_a_plain_zone_stops_only_with_time_zones),
+        cmocka_unit_test(test_a_zone_in_the_head_of_the_times_stops),
+        cmocka_unit_test(test_orders_that_come_in_as_people_stop),
+        cmocka_unit_test(test_a_tag_stops_once_the_schema_has_its_consent),
         cmocka_unit_test(test_each_standing_order_spends_once),
         cmocka_unit_test(test_names_beyond_a_mappings_room_are_counted),
     };

@@ -17,7 +17,7 @@ static const char SCHEMA[] =
     "events:\n"
     "  order: {key: no, fields: {no: text}, metrics: [count], keep_days: 9}\n";
 
-#define LIST "reconcile: true\ncolumns: {m: id member}\n"
+#define LIST "columns: {m: id member}\n"
 #define ORDERS LIST "event: order\ncolumns: {no: field no}\n"
 /* A number of three digits with a text in its format, as a workbook's reader writes it. */
 #define CELL(text, number) "\001A3:" #number text #number
@@ -112,7 +112,6 @@ static void test_a_settled_spelling_needs_no_question(void **state)
     assert_int_equal(check(LIST, MEMBERS, "").n_questions, 4);
     assert_int_equal(check(LIST "formats: {m: plain}", MEMBERS, "").n_questions, 0);
     assert_int_equal(check(LIST "formats: {m: shown}", MEMBERS, "").n_questions, 0);
-    assert_int_equal(check("columns: {m: id member}", MEMBERS, "").n_questions, 0);
     const char *phones = "m\n\001A11:13900250001139-0025-0001\n";
     assert_int_equal(check(LIST "columns: {m: id phone}", phones, "").n_questions, 0);
 }

@@ -165,7 +165,7 @@ static void check(const struct trial *trials, size_t n)
         size_t len;
         FILE *out = open_memstream(&text, &len);
         const struct reconciliation *found = pass(&r, t);
-        size_t n_stops = r.table.map.reconciles ? found->n_stops : 0;
+        size_t n_stops = found->n_stops;
         for (size_t i = 0; i < n_stops; i++)
             (void)fprintf(out, "%s %s\n", found->stops[i].kind, found->stops[i].choices[0].yaml);
         end(&r);
@@ -260,8 +260,9 @@ static void test_lists_of_consents(void **state)
               "m3,no,soon,\n"
               "m4,yes,soon,\n",
               " refused\n -profiling\n -profiling\n refused\n",
-              .mapping = "columns: {m: id member, c: consent profiling, at: consent_at profiling, "
-                         "out: optout profiling}"),
+              .mapping =
+                  "columns: {m: id member, c: consent profiling, at: consent_at profiling, "
+                  "out: optout profiling}\naccept: {unknown_word c: yes, unknown_word out: yes}"),
     };
     (void)state;
     check(TRIALS, COUNT(TRIALS));

@@ -384,6 +384,17 @@ static void test_a_bill_has_sales_and_refunds_in_one_file(void **state)
         "or write 0");
 }
 
+static void test_a_refund_of_1_is_an_id_and_a_flag_has_its_own_role(void **state)
+{
+    (void)state;
+    reads(ORDERS "columns: {r: refund, t: time}", "no,m,sum,r,t\nA,a,5,1,2024-12-01\n",
+          "a @2024-12-01T00:00:00 no=A amount=5 refund=1");
+    says(ORDERS "columns: {r: is_refund, t: time}", "no,m,sum,r,t\nA,a,5,1,2024-12-01\n",
+         "refund=2024-12-01");
+    reads(ORDERS "columns: {r: is_refund}", "no,m,sum,r\nA,a,5,0\n", "a no=A amount=5");
+    says(ORDERS "columns: {r: is_refund}", "no,m,sum,r\nA,a,5,R7\n", "expected yes or no");
+}
+
 static void test_a_refund_without_its_amount_is_not_the_whole_order(void **state)
 {
     (void)state;
@@ -391,10 +402,7 @@ static void test_a_refund_without_its_amount_is_not_the_whole_order(void **state
     reads(ORDERS "columns: {r: refund, s: void}", "no,m,sum,r,s\nA,a,,R,退款关闭\n",
           "a no=A void=1 refund=R");
     reads(ORDERS "columns: {r: refund, sum: skip}", "no,m,sum,r\nA,a,,R\n", "a no=A refund=R");
-    reads(LINES "columns: {r: refund}", "no,m,sku,sum,r\nA,a,x,,R\n",
-          "a no=A refund=R + sku=x qty=1");
-    says(LINES "columns: {r: refund}\nreconcile: true", "no,m,sku,sum,r\nA,a,x,,R\n",
-         "has no amount");
+    says(LINES "columns: {r: refund}", "no,m,sku,sum,r\nA,a,x,,R\n", "has no amount");
 }
 
 static void test_every_outcome_has_its_money(void **state)
@@ -473,18 +481,17 @@ static void test_a_reversal_that_was_not_made_is_not_offered_as_one(void **state
     assert_false(csv_look_may_be_reversed(bytes_of_str("反结账失败")));
 }
 
-static void test_only_reconciling_mappings_need_known_statuses(void **state)
+static void test_a_status_must_be_known(void **state)
 {
     (void)state;
     static const char ROWS[] =
         "no,m,sum,s\nA,a,5,风控\nB,a,5,已拒收\nC,a,5,拼团失败，已退款\nD,a,5,Closed\n";
     assert_string_equal(run(ORDERS "columns: {s: void}", ROWS, show_certainty),
-                        "stands?|stands!|void|void");
+                        "stands?|void|void|void");
     assert_string_equal(run(ORDERS "columns: {s: void 风控}", ROWS, show_certainty),
                         "void|stands!|stands!|stands");
-    says(ORDERS "columns: {s: void}", ROWS, "a no=A amount=5|a no=B amount=5|");
     says(
-        ORDERS "columns: {s: void}\nreconcile: true", ROWS,
+        ORDERS "columns: {s: void}", ROWS,
         "s: the status is not understood; give its reading under 'values'|a no=B amount=5 void=1|");
 }
 
@@ -507,12 +514,9 @@ static void test_placeholders_are_no_values(void **state)
     static const char ROWS[] = "m,p,b,c,g\na,`,0001-01-01 "
                                "00:00:00,无,未知\nb,,1899/12/30,上海,\nc,,1970-01-01,,\n`,`,,,\n";
     reads("columns: {m: id member, p: id phone, b: trait birth, c: trait city, g: trait "
-          "gender}\nreconcile: true",
+          "gender}",
           ROWS, "a|b city=上海|c birth=1970-01-01|no identity: its id columns are empty");
-    says("columns: {m: id member, b: trait birth, c: trait city}", ROWS, "a city=无|");
-    reads("reconcile: true\ncolumns: {m: id member, g: trait gender}", "m,g\na,保密\nb,女\n",
-          "a|b gender=女");
-    reads("columns: {m: id member, g: trait gender}", "m,g\na,保密\n", "a gender=保密");
+    reads("columns: {m: id member, g: trait gender}", "m,g\na,保密\nb,女\n", "a|b gender=女");
 }
 
 #define POINTS LINES "columns: {p: line_add points}\n"
@@ -553,12 +557,9 @@ static void test_a_reversed_receipt_is_cancelled(void **state)
 {
     (void)state;
     static const char ROWS[] = "no,m,sum,s\nA,a,5,已红冲\nB,a,5,已冲销\n";
-    reads(ORDERS "columns: {s: void}\nreconcile: true", ROWS,
-          "a no=A amount=5 void=1|a no=B amount=5 void=1");
-    reads(ORDERS "columns: {s: void}", ROWS, "a no=A amount=5|a no=B amount=5");
+    reads(ORDERS "columns: {s: void}", ROWS, "a no=A amount=5 void=1|a no=B amount=5 void=1");
     /* This may be the slip that reverses another one, which would then still count. */
-    says(ORDERS "columns: {s: void}\nreconcile: true", "no,m,sum,s\nC,a,5,红冲\n",
-         "the status is not understood");
+    says(ORDERS "columns: {s: void}", "no,m,sum,s\nC,a,5,红冲\n", "the status is not understood");
 }
 
 static void test_footers_are_no_people(void **state)
@@ -571,7 +572,7 @@ static void test_footers_are_no_people(void **state)
     char text[96];
     for (size_t i = 0; i < sizeof FOOTERS / sizeof *FOOTERS; i++) {
         (void)snprintf(text, sizeof text, "m,p\na,\n%s,\n", FOOTERS[i]);
-        reads(MAPPING, text, "a|a row of totals is not a person; remove it");
+        reads(MAPPING, text, "a|left out");
     }
     reads(MAPPING, "m,p\n快乐小计,13900170001\n共2,\nsubtotal7,\n", "快乐小计|共2|subtotal7");
     says(LINES, "no,m,sku,sum\nA,a,x,5\n,,一店 汇总,5\n", "amount=5 qty=1|no identity");
@@ -640,12 +641,13 @@ int main(void)
         cmocka_unit_test(test_a_return_under_its_sales_number_is_named_by_its_time),
         cmocka_unit_test(test_the_status_of_a_return_is_that_of_a_receipt),
         cmocka_unit_test(test_a_bill_has_sales_and_refunds_in_one_file),
+        cmocka_unit_test(test_a_refund_of_1_is_an_id_and_a_flag_has_its_own_role),
         cmocka_unit_test(test_a_refund_without_its_amount_is_not_the_whole_order),
         cmocka_unit_test(test_every_outcome_has_its_money),
         cmocka_unit_test(test_the_statuses_of_shops_are_known),
         cmocka_unit_test(test_a_known_word_does_not_make_a_phrase_known),
         cmocka_unit_test(test_a_reversal_that_was_not_made_is_not_offered_as_one),
-        cmocka_unit_test(test_only_reconciling_mappings_need_known_statuses),
+        cmocka_unit_test(test_a_status_must_be_known),
         cmocka_unit_test(test_a_missing_amount_replaces_none),
         cmocka_unit_test(test_placeholders_are_no_values),
         cmocka_unit_test(test_the_points_of_lines_add_up),

@@ -13,8 +13,7 @@ enum {
     VALUES_SHOWN = 5,
     SHAPES_SHOWN = 2,
     GROUPS_SHOWN = 3,
-    STOPS_SHOWN = 20,
-    STOPS_SUMMARIZED = 3
+    STOPS_SHOWN = 20
 };
 
 /* --- words --- */
@@ -308,7 +307,7 @@ static void show_sums(struct section *s, const struct reconciliation *r)
 static void put_label(FILE *out, const char *label, const char *path)
 {
     (void)fprintf(out, "%s: ", label);
-    if (path) {
+    if (path && bytes_is_utf8(bytes_of_str(path))) {
         put_whole(out, bytes_of_str(path));
         (void)fputs(": ", out);
     }
@@ -504,17 +503,16 @@ static void show_alike(FILE *out, const struct reconciliation *r,
     (void)fputs("\n", out);
 }
 
-void findings_show_stops(FILE *out, const struct reconciliation *r, bool are_enforced)
+void findings_show_stops(FILE *out, const struct reconciliation *r)
 {
-    size_t n = r->n_stops + r->n_notes;
+    size_t n = r->n_stops;
     for (size_t i = 0; i < n && i < STOPS_SHOWN; i++) {
         const struct reconciled_stop *stop = &r->stops[i];
         if (i > 0 && is_alike(stop - 1, stop)) {
             show_alike(out, r, stop);
             continue;
         }
-        (void)fprintf(out,
-                      "#\n# %s: ", reconciled_is_enforced(stop, are_enforced) ? "STOP" : "WARNING");
+        (void)fputs("#\n# STOP: ", out);
         put_whole(out, bytes_of_str(stop->text));
         (void)fputs("\n", out);
         if (stop->value.len > 0)
@@ -559,27 +557,8 @@ void findings_summarize_totals(FILE *out, const char *path, const struct reconci
     }
 }
 
-void findings_summarize(FILE *out, const char *path, const struct reconciliation *r,
-                        bool are_enforced)
+void findings_summarize(FILE *out, const char *path, const struct reconciliation *r)
 {
-    if (are_enforced)
-        findings_summarize_totals(out, path, r);
+    findings_summarize_totals(out, path, r);
     put_notes(out, "", path, r);
-    size_t first = are_enforced ? r->n_stops : 0, n = r->n_stops + r->n_notes, told = 0;
-    if (first == n)
-        return;
-    for (size_t i = first; i < n && told < STOPS_SUMMARIZED; i++) {
-        if (i > 0 && is_alike(&r->stops[i - 1], &r->stops[i]))
-            continue;
-        told++;
-        put_label(out, "check", path);
-        put_whole(out, bytes_of_str(r->stops[i].text));
-        (void)fputs("\n", out);
-    }
-    put_label(out, "check", path);
-    (void)fprintf(
-        out, "--preview shows %s%s\n", n - first > told ? "more" : "what to do",
-        first == r->n_stops
-            ? ""
-            : ". With reconcile: true in the mapping, such a file stops before a row is sent");
 }

@@ -9,12 +9,10 @@
 /* These show cells. Each line is a comment, so that the output of a guess stays a mapping. */
 void findings_show(FILE *out, const struct reconciliation *r);
 void findings_show_totals(FILE *out, const struct reconciliation *r);
-/* `are_enforced`: the mapping has `reconcile: true`. */
-void findings_show_stops(FILE *out, const struct reconciliation *r, bool are_enforced);
+void findings_show_stops(FILE *out, const struct reconciliation *r);
 
 /* The lines for an import's summary, without any cell. `path` may be NULL. */
-void findings_summarize(FILE *out, const char *path, const struct reconciliation *r,
-                        bool are_enforced);
+void findings_summarize(FILE *out, const char *path, const struct reconciliation *r);
 /* The lines with which that summary begins. It follows no pointer of `r`. */
 void findings_summarize_totals(FILE *out, const char *path, const struct reconciliation *r);
 

@@ -378,7 +378,6 @@ static void print_names(const struct lookup_queue *q)
         (void)printf("  The others were not written, but their rows count: %s\n", q->names_problem);
 }
 
-/* No answer tells whether somebody else has the order, so a correction's new ones are doubtful. */
 static void print_order_notes(const struct import *m)
 {
     const struct feeder *f = &m->feeder;
@@ -387,12 +386,27 @@ static void print_order_notes(const struct import *m)
     if (m->options->correct) {
         (void)puts("corrected: refunds, and rows that were left out, still count if an earlier "
                    "mapping sent them");
-        if (!are_effects_told(f) || f->effects.orders[EFFECTS_NEW].rows > 0)
+        if (!are_effects_told(f) || !f->plan.seeks_twins)
             (void)puts("  Under another identity, an order counts again (docs/csv.md)");
     } else if (f->effects.untold > 0) {
         (void)puts("orders: cancelled ones stay cancelled, and earlier content is a duplicate. If "
                    "you have corrected the mapping, add --correct (docs/csv.md)");
     }
+}
+
+static void show_moves(const struct import *m)
+{
+    const struct twins *t = &m->feeder.twins;
+    if (t->moved.rows > 0) {
+        (void)printf("other buyer: %" PRIu64
+                     " order%s had one, and now count%s only for the newer; first in ",
+                     t->moved.rows, text_plural(t->moved.rows), t->moved.rows == 1 ? "s" : "");
+        show_place(m, t->moved.first[0].line);
+        (void)puts("");
+    }
+    if (t->unchecked > 0)
+        (void)printf("other buyer: not known of %" PRIu64 " order%s (docs/reference/orders.md)\n",
+                     t->unchecked, text_plural(t->unchecked));
 }
 
 static void print_notes(const struct import *m)
@@ -427,6 +441,7 @@ static void print_notes(const struct import *m)
                      "separates elements, add it to lists: in the mapping\n",
                      m->feeder.unsplit);
     show_effects(&m->feeder.effects, m->options, show_place, m);
+    show_moves(m);
     show_effects_unmatched(&m->feeder.unmatched, show_place, m);
     print_left_out(&m->feeder);
     print_names(&m->feeder.lookups);
@@ -620,7 +635,7 @@ static int import_open(struct import *m)
                                .deadline_ms = o.deadline_ms,
                                .keeps_texts = m->options->rejects != NULL,
                                .wants_effects = m->is_table || m->options->json || m->options->paid,
-                               .seeks_twins = session_may_read_all(&m->session),
+                               .seeks_twins = m->is_table && session_may_read_all(&m->session),
                                .emit_line = emit_place,
                                .ctx = m,
                                .refuse = refuse,
@@ -689,7 +704,7 @@ static int import_file(struct import *m, size_t file)
         m->lines_before += m->line;
         m->busy_ms += clock_mono_ms() - m->progress.start_ms;
         pauses_tell(&m->pauses, &m->table, &m->progress);
-        table_setup_end(&m->setup, file, &m->table);
+        status = table_setup_end(&m->setup, file, &m->table);
     } else if (o->n_args > 1 && !m->has_begun) {
         complain("stopped at %s", path);
     }
@@ -735,7 +750,7 @@ int import_files(const struct options *o)
         rc = send_groups(&m, rc);
     if (m.has_begun)
         rc = conclude(&m, rc);
-    else if (o->json && m.setup.has_first_pass && rc != EXIT_USAGE)
+    else if (o->json && (m.setup.has_checked || m.setup.awaits_end) && rc != EXIT_USAGE)
         print_summary(&m, false);
     import_close(&m);
     return rc;

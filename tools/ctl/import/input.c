@@ -27,9 +27,16 @@ static enum error_code read_sealed_piece(void *ctx, struct bytes *piece, struct 
 {
     struct input *in = ctx;
     size_t len;
+    if (in->may_block)
+        return read_piece(in, piece, err);
     int sys = file_read_up_to(in->fd, in->piece, sizeof in->piece, &len);
     if (sys != 0)
         return error_set_sys(err, ERR_IO, sys, "reading");
+    if (len == 0 && in->follows) {
+        in->may_block = true;
+        return dup2(in->seal->pipe_fd, in->fd) < 0 ? error_set_sys(err, ERR_IO, errno, "reading")
+                                                   : read_piece(in, piece, err);
+    }
     enum error_code rc = seal_compare(in->seal, in->n_pieces++, bytes_of(in->piece, len), err);
     *piece = bytes_of(in->piece, rc == ERR_OK ? len : 0);
     return rc;
@@ -64,7 +71,7 @@ enum error_code input_open(struct input *in, const char *path, const struct opti
     if (in->fd < 0 || fstat(in->fd, &st) != 0)
         return error_set_sys(err, ERR_IO, errno, "%s", path);
     in->may_block = !S_ISREG(st.st_mode);
-    in->size = in->may_block ? 0 : (uint64_t)st.st_size;
+    in->size = in->may_block || in->follows ? 0 : (uint64_t)st.st_size;
     struct unpack_plan plan = {.read = in->seal ? read_sealed_piece : read_piece,
                                .on_piece = on_piece,
                                .ctx = in,

@@ -21,6 +21,7 @@ struct input {
     struct progress *progress; /* may be set: it follows the reading */
     size_t n_pieces;           /* read through the seal */
     bool is_items;             /* may be set before input_open: it is the file of --items */
+    bool follows; /* may be set before input_open: after a live seal, its pipe is read */
     bool may_block;
     uint8_t piece[UNPACK_PIECE_MAX];
 };

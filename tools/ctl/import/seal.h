@@ -1,5 +1,5 @@
 /* Lets a file be read several times, and proves that it gives the same bytes each time. A pipe is
- * first copied to a temporary file. */
+ * first copied to a temporary file: whole, or as far as it has come if it may be endless. */
 #ifndef CTL_SEAL_H
 #define CTL_SEAL_H
 
@@ -13,12 +13,15 @@ struct seal {
     const char *path; /* NULL: not open */
     int fd;           /* of the copy, or of standard input; -1: the file is opened by its path */
     off_t start;      /* where its bytes begin */
+    bool is_live;     /* the pipe has not ended, and goes on in `pipe_fd` */
+    int pipe_fd;
     struct stat seen;
     struct buf hashes; /* uint64_t, of each piece that was read */
 };
 
-/* Keeps `path`; "-" is standard input. Waits for a pipe's end. ERR_IO, ERR_DISK_FULL. */
-enum error_code seal_open(struct seal *s, const char *path, struct error *err);
+/* Keeps `path`; "-" is standard input. Waits for a pipe's end; with `may_be_live`, only for a
+ * second in all. ERR_IO, ERR_DISK_FULL. */
+enum error_code seal_open(struct seal *s, const char *path, bool may_be_live, struct error *err);
 void seal_close(struct seal *s);
 /* ERR_CONFLICT: the file has been written or replaced. Reads nothing. */
 enum error_code seal_check(const struct seal *s, struct error *err);

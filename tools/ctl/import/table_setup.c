@@ -96,7 +96,7 @@ static enum error_code read_map(struct table_setup *s, struct error *err)
         complain("warning: %s", map.warning);
     if (rc == ERR_OK)
         rc = held_check_key(s->session->client, &map, s->options, err);
-    s->has_first_pass |= map.reconciles || (!s->options->envelope && table_compares_rows(&map));
+    s->awaits_end |= map.awaits_end;
     column_map_close(&map);
     return rc;
 }
@@ -201,7 +201,7 @@ static enum error_code open_table(struct table_setup *s, size_t file, struct tab
     t->pattern = o->table;
     t->labels = buf_bytes(&s->labels);
     t->past = &s->past.found;
-    t->sorts = o->sorts;
+    t->sorts = o->sorts || s->files[file].sorts;
     t->is_guessed = o->guess;
     t->expected = s->expected;
     if (o->envelope) {
@@ -256,17 +256,14 @@ static bool fetch_values(const struct table_setup *s, const char *by, struct buf
 /* Call it before a row is sent. Without an answer, no value is called new. */
 static void tell_known_values(struct table_setup *s, struct table *t)
 {
-    bool are_shown = s->options->json || s->has_first_pass;
     struct buf values = {0};
-    if (reconcile_wishes_past(t->reconcile))
-        table_fetch_past(s->session, s->schema, NULL, &s->past);
-    for (const Oneid__V1__TableQuery *q; are_shown && (q = reconcile_wish_rows(t->reconcile));) {
+    for (const Oneid__V1__TableQuery *q; (q = reconcile_wish_rows(t->reconcile));) {
         struct oneid_result *r =
             session_wait(tables_ask(s->session->client, NULL, q, VALUES_DEADLINE_MS));
         reconcile_know_rows(t->reconcile, tables_page_of(r));
         oneid_result_free(r);
     }
-    for (const char *by; are_shown && (by = reconcile_wish(t->reconcile));) {
+    for (const char *by; (by = reconcile_wish(t->reconcile));) {
         if (fetch_values(s, by, &values))
             reconcile_know(t->reconcile, buf_bytes(&values));
     }
@@ -334,7 +331,7 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
     if (o->json)
         reconciliation_emit(&e, NULL, r);
     else
-        findings_summarize(out, o->n_args > 1 ? o->args[file] : NULL, r, t->map.reconciles);
+        findings_summarize(out, o->n_args > 1 ? o->args[file] : NULL, r);
     return fclose(out) == 0 ? r : NULL;
 }
 
@@ -441,7 +438,7 @@ static bool hold_back_totals(struct table_setup *s, const struct reconciliation 
 static bool add_codes(const struct options *o, const struct reconciliation *r, struct buf *text)
 {
     size_t before = text->len;
-    for (size_t i = r->n_stops; i < r->n_stops + r->n_notes; i++) {
+    for (size_t i = 0; i < r->n_stops; i++) {
         const struct reconciled_stop *note = &r->stops[i];
         if (strcmp(note->kind, "display_names") != 0 || note->n_choices < 2)
             continue;
@@ -463,13 +460,22 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     progress_clear(&p->progress);
     if (rc != ERR_OK)
         return rc;
-    tell_unmapped(t);
-    change_files_tell_undated(t, s->session->config, s->options->map);
+    const bool is_told = s->files[file].sorts && !s->has_new_guess; /* by the pass before */
+    if (!is_told) {
+        tell_unmapped(t);
+        change_files_tell_undated(t, s->session->config, s->options->map);
+    }
+    if (shows_all && is_told)
+        (void)puts("# The rows of some orders are scattered, so the file is sorted:");
     if (shows_all) {
         table_show_preview(t);
         tell_of_balances(s, &t->map);
     }
     rc = held_check(t, o->preview, err);
+    if (rc == ERR_OK && reconcile_wishes_sort(t->reconcile)) {
+        s->files[file].sorts = true;
+        return ERR_OK;
+    }
     if (rc == ERR_OK)
         rc = look_up_spellings(s, t, err);
     progress_clear(&p->progress);
@@ -495,13 +501,43 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     }
     if (is_again || (shows_all && !s->totals))
         findings_show_totals(stdout, r);
-    else if (!shows_all && r->n_stops + r->n_notes > 0)
+    else if (!shows_all && r->n_stops > 0)
         show_path(s, file);
     if (!o->json)
-        findings_show_stops(stdout, r, t->map.reconciles);
-    s->n_stops += reconciled_count_enforced(r, t->map.reconciles);
+        findings_show_stops(stdout, r);
+    s->n_stops += r->n_stops;
     for (size_t i = 0; i < r->n_stops; i++)
         s->lacks_choice |= r->stops[i].n_choices == 0;
+    return ERR_OK;
+}
+
+/* A live pipe refuses the rows that it does not understand. Returns the number of other stops. */
+static size_t show_live_stops(const struct table_setup *s, const struct reconciliation *r)
+{
+    size_t n = 0;
+    for (size_t i = 0; r && i < r->n_stops; i++) {
+        struct reconciliation one = *r;
+        one.stops += i;
+        one.n_stops = !reconciled_refuses_rows(one.stops);
+        findings_show_stops(s->options->json ? stderr : stdout, &one);
+        n += one.n_stops;
+    }
+    return n;
+}
+
+/* The first rows of a live pipe may end anywhere, even in the head. So they need not be readable.
+ */
+static enum error_code check_start(struct table_setup *s, size_t file, struct pass *p,
+                                   struct error *err)
+{
+    struct table *t = &p->table;
+    if (take_map(s, file, false, t, err) != ERR_OK || reconcile_pass(t, err) != ERR_OK)
+        return ERR_OK;
+    progress_clear(&p->progress);
+    if (look_up_spellings(s, t, err) != ERR_OK)
+        return err->code;
+    tell_known_values(s, t);
+    s->n_stops += show_live_stops(s, reconcile_result(t->reconcile));
     return ERR_OK;
 }
 
@@ -534,17 +570,23 @@ static enum error_code run_pass(struct table_setup *s, size_t file, const char *
 static enum error_code check_file(struct table_setup *s, size_t file, struct error *err)
 {
     const struct options *o = s->options;
-    enum error_code rc = ERR_OK;
+    enum error_code rc;
     if (o->guess || o->preview)
         show_path(s, file);
-    if (o->guess || !o->preview) /* it is read again */
-        rc = seal_open(&s->files[file].seal, o->args[file], err);
+    rc = seal_open(&s->files[file].seal, o->args[file], !s->awaits_end && file + 1 == o->n_args,
+                   err);
+    if (rc == ERR_OK && s->files[file].seal.is_live) {
+        rc = run_pass(s, file, "checking ", check_start, err);
+        return rc == ERR_UNAVAILABLE ? rc : ERR_OK;
+    }
     if (rc == ERR_OK && o->items && !o->preview)
-        rc = seal_open(&s->items_seal, o->items, err);
+        rc = seal_open(&s->items_seal, o->items, false, err);
     if (rc == ERR_OK && o->guess)
         rc = run_pass(s, file, "guessing ", guess, err);
     if (rc == ERR_OK)
         rc = run_pass(s, file, "checking ", check, err);
+    if (rc == ERR_OK && s->files[file].sorts)
+        rc = run_pass(s, file, "sorting ", check, err);
     return rc == ERR_OK && s->has_new_guess ? run_pass(s, file, "checking ", check, err) : rc;
 }
 
@@ -618,8 +660,8 @@ static int check_files(struct table_setup *s)
 {
     const struct options *o = s->options;
     struct error err;
-    if (o->guess || o->preview)
-        fetch_labels(s, &s->labels);
+    s->has_checked = true;
+    fetch_labels(s, &s->labels);
     for (size_t i = 0; i < o->n_args; i++) {
         enum error_code rc = check_file(s, i, &err);
         (void)fflush(stdout);
@@ -658,7 +700,7 @@ int table_setup_open(struct table_setup *s, const struct options *o, struct sess
     struct error err;
     s->options = o;
     s->session = session;
-    s->has_first_pass = o->guess || o->preview || o->items || o->sorts || o->expect;
+    s->awaits_end = o->guess || o->preview || o->items || o->sorts || o->expect || o->group;
     s->files = zalloc_or_abort(o->n_args * sizeof *s->files);
     if (o->expect && expected_parse(bytes_of_str(o->expect), &s->expected, &err) != ERR_OK) {
         (void)error_wrap(&err, "--expect");
@@ -676,7 +718,7 @@ int table_setup_open(struct table_setup *s, const struct options *o, struct sess
     }
     if (o->map && read_map(s, &err) != ERR_OK)
         return report(&err);
-    return s->has_first_pass ? check_files(s) : EXIT_OK;
+    return check_files(s);
 }
 
 void table_setup_close(struct table_setup *s)
@@ -704,10 +746,11 @@ void table_setup_close(struct table_setup *s)
 int table_setup_begin(struct table_setup *s, size_t file, struct table *t, struct input *in)
 {
     struct error err;
+    in->follows = s->files[file].seal.is_live;
     if (open_table(s, file, t, in, &err) != ERR_OK || take_map(s, file, false, t, &err) != ERR_OK)
         return report(&err);
     swap_best_levels(&s->files[file], t);
-    if (s->has_first_pass)
+    if (!in->follows)
         return EXIT_OK;
     tell_unmapped(t);
     change_files_tell_undated(t, s->session->config, s->options->map);
@@ -717,10 +760,14 @@ int table_setup_begin(struct table_setup *s, size_t file, struct table *t, struc
     return EXIT_OK;
 }
 
-void table_setup_end(struct table_setup *s, size_t file, struct table *t)
+int table_setup_end(struct table_setup *s, size_t file, struct table *t)
 {
-    if (t->reconcile)
-        (void)keep_findings(s, file, t);
+    if (!t->reconcile || show_live_stops(s, keep_findings(s, file, t)) == 0)
+        return EXIT_OK;
+    complain(
+        "later rows of the pipe have raised these stops, and were sent; undo the import, add a "
+        "line that each stop offers to the mapping, and import again");
+    return EXIT_PROBLEM;
 }
 
 void table_setup_summarize(const struct table_setup *s)

@@ -1,6 +1,6 @@
-/* Prepares the tables of `import --map` and `--guess`, with the person at the terminal. With a
- * first pass, all files are checked before a row of any is sent. A function that returns an int
- * reports its problem, and returns the exit status. */
+/* Prepares the tables of `import --map` and `--guess`, with the person at the terminal. All files
+ * are checked before a row of any is sent. A function that returns an int reports its problem, and
+ * returns the exit status. */
 #ifndef CTL_TABLE_SETUP_H
 #define CTL_TABLE_SETUP_H
 
@@ -14,6 +14,7 @@
 
 struct table_file {
     struct seal seal; /* if it is read more than once */
+    bool sorts;       /* its orders are scattered */
     struct buf guess; /* the text of its mapping */
     /* Its findings for the summary: a JSON object with --json, else lines. NULL: there are none. */
     char *findings;
@@ -32,9 +33,10 @@ struct table_setup {
     struct past past;
     bool has_new_guess; /* the check has added to it, and must run again */
     struct buf map;     /* the text of --map */
-    bool has_first_pass;
+    bool awaits_end;    /* of a pipe, however slow it is */
+    bool has_checked;
     struct news news;
-    size_t n_stops;           /* that are enforced, in all files */
+    size_t n_stops;           /* in all files */
     struct table_file *files; /* one for each argument */
     struct input items;       /* of --items */
     struct seal items_seal;
@@ -50,14 +52,15 @@ struct table_setup {
     uint64_t skipped[ENVELOPE_SKIPS]; /* in all files */
 };
 
-/* Fetches the schema and reads the mapping. With a first pass, it also shows the findings, and asks
+/* Fetches the schema and reads the mapping. It checks the files, shows the findings, and asks
  * after a guess. A stop is EXIT_PROBLEM. */
 int table_setup_open(struct table_setup *s, const struct options *o, struct session *session);
 void table_setup_close(struct table_setup *s);
 /* Opens a file for sending. Close `t` and `in` in any case. */
 int table_setup_begin(struct table_setup *s, size_t file, struct table *t, struct input *in);
-/* Keeps the findings of a file that had no first pass. */
-void table_setup_end(struct table_setup *s, size_t file, struct table *t);
+/* Keeps the findings of a live pipe. It has a problem if its later rows would have stopped a file.
+ */
+int table_setup_end(struct table_setup *s, size_t file, struct table *t);
 
 /* The findings of all files, as lines of the summary; or into an object that is open. */
 void table_setup_summarize(const struct table_setup *s);

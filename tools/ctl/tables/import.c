@@ -268,7 +268,7 @@ static int fill(struct filling *f)
     const struct options *o = f->options;
     struct error err;
     table_fetch_past(f->session, f->schema, f->into, &f->past);
-    if (seal_open(&f->seal, o->args[2], &err) != ERR_OK ||
+    if (seal_open(&f->seal, o->args[2], false, &err) != ERR_OK ||
         (o->map ? table_load_map(o->map, &f->mapping, &err) : guess(f, &err)) != ERR_OK ||
         begin_file(f, "checking ", &err) != ERR_OK)
         return report(f, &err);

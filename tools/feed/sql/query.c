@@ -118,7 +118,7 @@ static enum error_code open_events(struct query_file *q, const struct sql_answer
 static uint64_t hash_map(const struct column_map *m)
 {
     const uint8_t options[] = {m->keeps_spend, m->keeps_lines, m->leaves_out_negative,
-                               m->reconciles};
+                               m->awaits_end};
     uint64_t hash = hash64_seed(bytes_of(options, sizeof options), column_map_hash(m));
     hash = hash64_seed(bytes_of_str(m->event  ? m->event->name
                                     : m->into ? m->into->name

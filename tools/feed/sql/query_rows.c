@@ -69,10 +69,10 @@ static const char *adapt(const struct column_map *m, const struct column *c, enu
         !is_text(*cell, "0") && !is_text(*cell, "1"))
         return CODED(query_void_number, "the number is neither 0 nor 1; select a condition, such "
                                         "as status = 4 or deleted <> 0");
-    if ((c->role == COLUMN_REFUND || c->role == COLUMN_EXCHANGE) && is_text(*cell, "0") &&
-        is_text(id, "0"))
+    if ((c->role == COLUMN_REFUND || c->role == COLUMN_EXCHANGE) && !c->is_flag &&
+        is_text(*cell, "0") && is_text(id, "0"))
         return CODED(query_refund_zero, "0 may be an id or a no; select CONCAT('r', id) for an id, "
-                                        "or NULLIF(flag, 0) for a no");
+                                        "or name a flag is_refund or is_exchange");
     return NULL;
 }
 

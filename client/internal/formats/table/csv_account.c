@@ -172,9 +172,8 @@ decimal_t csv_events_unrefunded(struct csv_events *e, const struct csv_row *rows
 
 bool csv_is_negative(struct csv_events *e, const struct csv_row *rows)
 {
-    decimal_t money = account_for(e, rows, CSV_COUNTED).money;
-    bool all_leave = money == 0; /* goods that are written off have no price */
+    bool all_leave = true; /* some tills give returned goods no price, or a positive one */
     for (const struct csv_row *row = rows; row && all_leave; row = row->next)
         all_leave = csv_line_leaves(e, row);
-    return money < 0 || all_leave;
+    return all_leave || account_for(e, rows, CSV_COUNTED).money < 0;
 }

@@ -212,12 +212,16 @@ static const char *read_date(struct csv_events *e, const struct csv_row *row,
     return why;
 }
 
-/* For other traits, such as an allergy, 无 is an answer. */
+/* For other traits, such as an allergy, 无 is an answer. So is a word that `values` gives. */
 static bool is_no_answer(const struct csv_events *e, const struct column *c, struct bytes text)
 {
-    return e->map->reconciles && !e->map->is_verbatim && csv_cell_is_no_value(text) &&
-           csv_cell_is_among(bytes_of_str(c->target),
-                             "city|province|district|region|state|country|address|gender|sex|");
+    bool is_none =
+        !e->map->is_verbatim && csv_cell_is_no_value(text) &&
+        csv_cell_is_among(bytes_of_str(c->target),
+                          "city|province|district|region|state|country|address|gender|sex|");
+    for (size_t i = 0; is_none && i < c->n_values; i++)
+        is_none = !bytes_equal(c->values[i].to, text);
+    return is_none;
 }
 
 static const char *read_trait(struct csv_events *e, const struct csv_row *row,
@@ -386,7 +390,7 @@ static void put_order_fields(struct csv_events *e, const struct csv_row *row)
         put_flag(e, "void");
     if (e->lacks_figure)
         put_flag(e, "original");
-    if (csv_cell_is_among(refund, CSV_YES))
+    if (csv_refund_is_unnamed(refund))
         put_unnamed_refund(e, row);
     else if (refund.len > 0)
         put_text(e, refund_word(e), str_of(plain_digits(e, refund)));
@@ -735,7 +739,7 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
     if (e->out.is_left_out)
         return &e->out;
     if (!e->map->is_verbatim && !row->change && (csv_is_total(row) || is_footer(e, row))) {
-        if (!e->map->reconciles || !is_nobodys(e, row))
+        if (!is_nobodys(e, row))
             return csv_refuse_row(why,
                                   CODED(totals_row, "a row of totals is not a person; remove it"));
         take_outcome(e, CSV_LEFT_OUT);

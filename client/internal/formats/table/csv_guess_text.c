@@ -419,7 +419,9 @@ static void put_assumed_scopes(const struct guess *g, struct buf *out)
 
 void guess_write(struct guess *g, struct buf *out)
 {
-    put(out, g->into ? "into: " : "reconcile: ", g->into ? g->into->name : "true", "\ncolumns:\n");
+    if (g->into)
+        put(out, "into: ", g->into->name, "\n");
+    put(out, "columns:\n", "", "");
     for (size_t i = 0; i < g->n_columns; i++) {
         const struct proposal *p = &g->columns[i];
         if (p->is_repeat)

@@ -69,7 +69,8 @@ struct csv_events {
 
 #define CSV_FAILED_FORMULA                                                                         \
     CODED(formula_failed, "a formula has failed; write the number, or empty the cell")
-#define CSV_YES "1|1.0|y|yes|t|true|x|是|有|√|✓|"
+#define CSV_YES_WORDS "y|yes|t|true|x|是|有|√|✓|"
+#define CSV_YES "1|1.0|" CSV_YES_WORDS
 #define CSV_NO "0|0.0|n|no|f|false|否|无|×|"
 #define CSV_SUBSCRIBED "subscribed|已订阅|"
 #define CSV_UNSUBSCRIBED "unsubscribed|not_subscribed|cleaned|未订阅|已退订|"
@@ -113,6 +114,8 @@ bool csv_is_return(const struct csv_events *e, const struct csv_row *rows);
 bool csv_is_exchange(const struct csv_events *e, const struct csv_row *rows);
 /* The refund's id, or a word for yes. Empty: the rows are no refund. */
 struct bytes csv_refund_of(const struct csv_events *e, const struct csv_row *rows);
+/* Of that result: it is a yes, so the row's time names the refund. */
+bool csv_refund_is_unnamed(struct bytes refund);
 /* The value of `refund_of`; may be empty. */
 struct bytes csv_sale_of(const struct csv_events *e, const struct csv_row *rows);
 /* The key of the order that the rows change. `event` may be NULL. Empty: there is none. */

@@ -436,7 +436,7 @@ static bool is_dropped(const struct csv_join *j, const struct csv_row *row)
         if (csv_role_at(e, i) != COLUMN_VOID)
             continue;
         struct csv_reading said = csv_events_status(e, row, row, i);
-        if (said.reading == READING_VOID && (said.certainty < CSV_UNKNOWN || !j->map->reconciles))
+        if (said.reading == READING_VOID && said.certainty < CSV_UNKNOWN)
             return true;
     }
     return false;

@@ -91,8 +91,7 @@ struct csv_event *csv_refuse_empty(const struct csv_events *e, const struct csv_
     struct bytes word = csv_cell_trim(rows->cells[i]);
     const char *name = e->places[i].column->name;
     why->kind = COMPLAINT_NO_IDENTITY;
-    if (n == 1 && e->map->reconciles && csv_cell_is_among(word, "-|--|—|–|/|") &&
-        !needs_escape(bytes_of_str(name)) &&
+    if (n == 1 && csv_cell_is_among(word, "-|--|—|–|/|") && !needs_escape(bytes_of_str(name)) &&
         snprintf(why->reason, sizeof why->reason, NO_IDS LEAVE_OUT, name, (int)word.len,
                  (const char *)word.data) < (int)sizeof why->reason)
         return NULL;

@@ -86,7 +86,7 @@ static uint64_t hash_message(const struct csv_events *e, const struct csv_row *r
 {
     struct bytes refund = csv_refund_of(e, row);
     uint64_t hash = hash64(refund);
-    if (csv_cell_is_among(refund, CSV_YES))
+    if (csv_refund_is_unnamed(refund))
         hash = hash64_seed(csv_role_value(e, row, COLUMN_TIME), hash);
     if (!e->has_lines && e->first_of[COLUMN_SEQ] < e->n_places)
         hash = hash64_seed(csv_role_value(e, row, COLUMN_SEQ), hash);
@@ -412,9 +412,7 @@ static bool check_refund(const struct csv_events *e, const struct csv_row *rows,
             return true;
         empty = i;
     }
-    /* Without `reconcile`, such a refund is priced from its lines. */
     return empty == e->n_places ||
-           (e->out.event.n_lines > 0 && !e->map->reconciles && own == e->n_places) ||
            csv_refuse_cell(
                e, empty,
                CODED(refund_lacks_amount, "the refund has no amount; fill it in, or write 0"), why);
@@ -499,7 +497,7 @@ static bool check_dropped(struct csv_events *e, const struct csv_row *rows, stru
 static bool check_exchange(const struct csv_events *e, const struct csv_row *rows,
                            struct complaint *why)
 {
-    if (csv_cell_is_among(csv_refund_of(e, rows), CSV_YES) &&
+    if (csv_refund_is_unnamed(csv_refund_of(e, rows)) &&
         csv_role_value(e, rows, COLUMN_TIME).len == 0)
         return refuse_role(
             e, COLUMN_EXCHANGE,

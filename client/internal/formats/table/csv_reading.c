@@ -4,6 +4,7 @@
 
 #include <base/coded.h>
 #include <base/hash.h>
+#include <formats/csv_look.h>
 
 /* --- returns --- */
 
@@ -60,14 +61,27 @@ bool csv_is_exchange(const struct csv_events *e, const struct csv_row *rows)
     return unless_no(csv_role_value(e, rows, COLUMN_EXCHANGE)).len > 0;
 }
 
+bool csv_refund_is_unnamed(struct bytes refund)
+{
+    return csv_cell_is_among(refund, CSV_YES_WORDS);
+}
+
+/* A 1 is an id, unless the role is `is_refund` or `is_exchange`. */
+static struct bytes id_in(const struct csv_events *e, const struct csv_row *rows,
+                          enum column_role role)
+{
+    struct bytes id = unless_no(csv_role_value(e, rows, role));
+    return id.len > 0 && e->places[e->first_of[role]].column->is_flag ? bytes_of_str("yes") : id;
+}
+
 /* The cell of `exchange` or of `refund`. An id comes before a plain yes. */
 static struct bytes named_refund(const struct csv_events *e, const struct csv_row *rows)
 {
-    struct bytes id = unless_no(csv_role_value(e, rows, COLUMN_REFUND));
+    struct bytes id = id_in(e, rows, COLUMN_REFUND);
     if (!e->has_exchanges)
         return id;
-    struct bytes own = unless_no(csv_role_value(e, rows, COLUMN_EXCHANGE));
-    return own.len == 0 || (id.len > 0 && csv_cell_is_among(own, CSV_YES)) ? id : own;
+    struct bytes own = id_in(e, rows, COLUMN_EXCHANGE);
+    return own.len == 0 || (id.len > 0 && csv_refund_is_unnamed(own)) ? id : own;
 }
 
 /* Some tills repeat a sale's own number as its original. */
@@ -116,6 +130,18 @@ static enum csv_subject subject_of(const struct csv_events *e, const struct csv_
     return csv_is_return(e, rows) ? CSV_OF_RETURN : CSV_OF_ORDER;
 }
 
+/* In a column `deleted`, 1 is a yes. In a column `status`, it is one of the shop's codes. A query
+ * selects a condition, under any name. */
+static bool is_code(const struct csv_events *e, size_t i, struct bytes text)
+{
+    if (e->map->is_of_query || e->places[i].column->target[0] ||
+        !csv_cell_is_among(text, "0|0.0|1|1.0|"))
+        return false;
+    uint32_t hints = csv_look_name(e->places[i].name);
+    return (hints & CSV_NAME_STATUS) &&
+           !(hints & (CSV_NAME_CANCEL | CSV_NAME_FLAG | CSV_NAME_REFUND));
+}
+
 static struct csv_reading read_status(struct csv_events *e, enum csv_subject subject,
                                       const struct csv_row *row, size_t i)
 {
@@ -131,9 +157,11 @@ static struct csv_reading read_status(struct csv_events *e, enum csv_subject sub
     }
     uint64_t hash = hash64_seed(text, CSV_SUBJECTS * i + subject);
     struct known_status *known = &e->statuses[hash % (sizeof e->statuses / sizeof *known)];
-    bool is_saved = !e->map->reconciles && c->n_values == 0 && subject != CSV_OF_RETURN;
-    if (known->hash != hash)
-        *known = (struct known_status){hash, csv_status_read(c->target, text, subject, is_saved)};
+    if (known->hash == hash)
+        return known->said;
+    *known = (struct known_status){hash, csv_status_read(c->target, text, subject)};
+    if (is_code(e, i, text))
+        known->said = (struct csv_reading){READING_STANDS, CSV_UNKNOWN, subject != CSV_OF_ORDER};
     return known->said;
 }
 
@@ -184,8 +212,7 @@ static enum column_reading state_of(struct csv_events *e, enum csv_subject subje
 static bool is_cancelled_anyway(struct csv_events *e, enum csv_subject subject,
                                 const struct csv_row *row, size_t i)
 {
-    if (subject != CSV_OF_ORDER || !e->map->reconciles ||
-        (e->places[i].column->n_values > 0 && !csv_listed(e, row, i)))
+    if (subject != CSV_OF_ORDER || (e->places[i].column->n_values > 0 && !csv_listed(e, row, i)))
         return false;
     for (size_t k = e->first_of[COLUMN_VOID]; k < e->n_places; k++) {
         if (csv_role_at(e, k) != COLUMN_VOID)
@@ -250,8 +277,7 @@ static const char *problem_of(struct csv_events *e, enum csv_subject subject,
             status_part_of_word,
             "the status is only a part of a word after 'void'; put ';' between the words, and "
             "after the last one");
-    if ((!e->map->reconciles && c->n_values == 0) ||
-        read_status(e, subject, row, i).certainty < CSV_UNKNOWN || csv_is_left_out(e, row) ||
+    if (read_status(e, subject, row, i).certainty < CSV_UNKNOWN || csv_is_left_out(e, row) ||
         is_cancelled_anyway(e, subject, row, i))
         return NULL;
     return c->n_values > 0
@@ -261,10 +287,24 @@ static const char *problem_of(struct csv_events *e, enum csv_subject subject,
                        "the status is not understood; give its reading under 'values'");
 }
 
+static bool check_flag(const struct csv_events *e, const struct csv_row *rows,
+                       enum column_role role, struct complaint *why)
+{
+    size_t i = e->first_of[role];
+    struct bytes text = unless_no(csv_role_value(e, rows, role));
+    return text.len == 0 || !e->places[i].column->is_flag || csv_cell_is_among(text, CSV_YES) ||
+           csv_refuse_cell(
+               e, i,
+               CODED(flag_unclear, "expected yes or no; if it holds ids, map it without 'is_'"),
+               why);
+}
+
 bool csv_check_statuses(struct csv_events *e, const struct csv_row *rows, struct complaint *why)
 {
     if ((e->has_keys && !e->behaviour) || envelope_is_gone(rows))
         return true;
+    if (!check_flag(e, rows, COLUMN_REFUND, why) || !check_flag(e, rows, COLUMN_EXCHANGE, why))
+        return false;
     enum csv_subject subject = subject_of(e, rows);
     for (size_t i = e->first_of[COLUMN_VOID]; i < e->n_places; i++) {
         for (const struct csv_row *row = rows; row && csv_role_at(e, i) == COLUMN_VOID;

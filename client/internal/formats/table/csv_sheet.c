@@ -91,10 +91,7 @@ static struct bytes choose(const struct csv_events *e, const struct column *c,
     if (cell->marks & SHEET_CURRENCY)
         return column_is_number(e->map, c) && reads_sign(e, cell->shown) ? cell->shown
                                                                          : cell->plain;
-    /* Under a saved mapping, VIP000124 would be a second person or order beside 124. */
-    bool is_shown = c->format == COLUMN_FORMAT_SHOWN ||
-                    (c->format == COLUMN_FORMAT_DEFAULT && (e->map->reconciles || e->map->into)) ||
-                    cell->marks & SHEET_DURATION;
+    bool is_shown = c->format != COLUMN_FORMAT_PLAIN || cell->marks & SHEET_DURATION;
     return is_shown && !column_is_number(e->map, c) ? cell->shown : cell->plain;
 }
 

@@ -66,7 +66,7 @@ bool csv_status_is_unclear(const char *words, struct bytes text)
     return words[0] && text.len > 0 && read_listed(words, text) == UNCLEAR;
 }
 
-/* --- by parts of the text: for saved mappings, and for statuses that are not understood --- */
+/* --- by parts of the text: for statuses that are not understood --- */
 
 static const char CANCELLED[] = "cancel|void|closed|trash|expired|取消|作废|关闭|删除|撤销|失效|";
 static const char REFUNDED[] = "refunded|退款成功|退款完成|已退款|全额退款|已退货|已退单|";
@@ -131,22 +131,10 @@ static enum column_reading read_parts(const char *folded, bool has_own_words, bo
                : READING_STANDS;
 }
 
-/* Does the known reading hold, whatever the parts say? 拼团失败，已退款 is cancelled under a saved
- * mapping too: it has a word that cancels, and 失败 does not speak of that. */
-static bool overrules_parts(struct csv_reading known, const char *folded, bool has_own_words,
-                            bool is_saved)
-{
-    if (!is_saved)
-        return !has_own_words || known.reading == READING_STANDS;
-    return !has_own_words && !known.is_of_refund && known.reading == READING_VOID &&
-           (csv_cell_mentions(folded, CANCELLED) || csv_cell_mentions(folded, REFUNDED));
-}
-
-struct csv_reading csv_status_read(const char *words, struct bytes text, enum csv_subject subject,
-                                   bool is_saved)
+struct csv_reading csv_status_read(const char *words, struct bytes text, enum csv_subject subject)
 {
     if (subject == CSV_OF_EXCHANGE) { /* as a return, but 换货成功 says that it was made */
-        struct csv_reading said = csv_status_read(words, text, CSV_OF_RETURN, false);
+        struct csv_reading said = csv_status_read(words, text, CSV_OF_RETURN);
         said.reading = said.reading == READING_LEAVE_OUT ? READING_STANDS : said.reading;
         return said;
     }
@@ -161,7 +149,7 @@ struct csv_reading csv_status_read(const char *words, struct bytes text, enum cs
         return (struct csv_reading){READING_STANDS, CSV_KNOWN, is_refund};
     fold(text, folded);
     struct csv_reading said = csv_status_look_up(text, subject, has_own_words);
-    if (said.certainty == CSV_KNOWN && overrules_parts(said, folded, has_own_words, is_saved))
+    if (said.certainty == CSV_KNOWN && (!has_own_words || said.reading == READING_STANDS))
         return said;
     enum column_reading by_parts = read_parts(folded, has_own_words, is_refund);
     bool is_not_made = is_refund && said.reading != READING_STANDS && by_parts != READING_STANDS;
@@ -173,5 +161,5 @@ struct csv_reading csv_status_read(const char *words, struct bytes text, enum cs
 
 struct csv_reading csv_status_of(struct bytes text, bool is_refund)
 {
-    return csv_status_read("", text, is_refund ? CSV_OF_REFUND : CSV_OF_ORDER, false);
+    return csv_status_read("", text, is_refund ? CSV_OF_REFUND : CSV_OF_ORDER);
 }

@@ -12,10 +12,8 @@
 enum csv_subject { CSV_OF_ORDER, CSV_OF_REFUND, CSV_OF_RETURN, CSV_OF_EXCHANGE };
 enum { CSV_SUBJECTS = CSV_OF_EXCHANGE + 1 };
 
-/* `words`: those that cancel, separated by semicolons; "*": any text; "": the usual ones.
- * `is_saved`: the reading of a mapping without `reconcile`, which goes by parts of the text. */
-struct csv_reading csv_status_read(const char *words, struct bytes text, enum csv_subject subject,
-                                   bool is_saved);
+/* `words`: those that cancel, separated by semicolons; "*": any text; "": the usual ones. */
+struct csv_reading csv_status_read(const char *words, struct bytes text, enum csv_subject subject);
 bool csv_status_is_named(const char *words, struct bytes text);
 /* Is it only a part of one of the words? */
 bool csv_status_is_unclear(const char *words, struct bytes text);

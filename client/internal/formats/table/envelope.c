@@ -557,8 +557,8 @@ static enum csv_status hold_item(struct envelope *v, struct complaint *why)
     if (status != CSV_ROW)
         return is_skipped ? CSV_END : status;
     arena_reset(&v->table->events->made);
-    envelope_monitor_check_item(v->monitor, &v->frame, v->table->events, &item,
-                                holding_item_hash(v->table->held, &item), &v->change.time_ms);
+    envelope_monitor_check_item(v->monitor, &v->frame, holding_item_hash(v->table->held, &item),
+                                &v->change.time_ms);
     return hold_row(v, &item, why);
 }
 
@@ -590,7 +590,7 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     if (status == CSV_ROW &&
         !envelope_monitor_check(v->monitor, &v->frame, e, row, &v->change.time_ms, why))
         return CSV_REFUSED;
-    if (event && event->key && e->map->reconciles && !v->is_tagged)
+    if (event && event->key && !v->is_tagged)
         compare_amounts(v, e, row);
     if (event && event->key && e->map->hold[0])
         return hold_row(v, row, why);

@@ -41,7 +41,6 @@ bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_fr
                             struct complaint *why);
 /* The same for a row of the items, which has no made cells. `item`: a hash of its key. */
 void envelope_monitor_check_item(struct envelope_monitor *m, const struct envelope_frame *f,
-                                 const struct csv_events *e, const struct csv_row *row,
                                  uint64_t item, msec_t *time_ms);
 void envelope_monitor_rewind(struct envelope_monitor *m);
 

@@ -137,22 +137,6 @@ static bool has_only(struct bytes cell, const char *characters)
     return true;
 }
 
-/* A mapping that reconciles refuses such a row. */
-static void check_statuses(struct envelope_monitor *m, const struct envelope_frame *f,
-                           const struct csv_events *e, const struct csv_row *row, size_t n_places)
-{
-    for (size_t i = e->first_of[COLUMN_VOID]; i < n_places && !e->map->reconciles; i++) {
-        const struct column *c = e->places[i].column;
-        if (csv_role_at(e, i) != COLUMN_VOID || c->n_values > 0 ||
-            strpbrk(c->target, "*0123456789"))
-            continue;
-        struct bytes cell = csv_value(e, row, i);
-        if (has_only(cell, "-0123456789") && !has_only(cell, "-0") &&
-            !csv_cell_is_among(cell, CSV_YES))
-            m->warn(m->ctx, FEED_WARNING_STATUS_CODES, join(f->table, c->name).text);
-    }
-}
-
 /* Resharding copies an order, and then deletes the original. */
 static void check_home(struct envelope_monitor *m, const struct envelope_frame *f,
                        const struct csv_events *e, const struct csv_row *row)
@@ -259,12 +243,10 @@ static msec_t rank_in_order(struct envelope_monitor *m, const struct envelope_fr
 }
 
 void envelope_monitor_check_item(struct envelope_monitor *m, const struct envelope_frame *f,
-                                 const struct csv_events *e, const struct csv_row *row,
                                  uint64_t item, msec_t *time_ms)
 {
     if (!m)
         return;
-    check_statuses(m, f, e, row, row->n_cells);
     *time_ms = rank_in_record(m, f, item + (uint64_t)m->at.partition);
     if (f->format == ENVELOPE_DEBEZIUM && f->op == ENVELOPE_UPDATE && !f->old)
         m->warn(m->ctx, FEED_WARNING_NO_OLD_ROW, join(f->database, f->table).text);
@@ -276,7 +258,6 @@ bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_fr
 {
     if (!m)
         return true;
-    check_statuses(m, f, e, row, e->n_places);
     *time_ms = rank_in_order(m, f, e, row);
     check_home(m, f, e, row);
     check_ledger(m, f, e, row);

@@ -123,7 +123,7 @@ static uint64_t hash_key(const struct csv_events *e, const struct csv_row *row, 
     if (refund.len == 0)
         return hash;
     hash = hash64_seed(refund, hash);
-    return csv_cell_is_among(refund, CSV_YES) /* its time is its id */
+    return csv_refund_is_unnamed(refund) /* its time is its id */
                ? hash64_seed(csv_role_value(e, row, COLUMN_TIME), hash)
                : hash;
 }

@@ -1,6 +1,8 @@
 /* Stops and choices for the columns of consents, opt-outs, calendars and given levels. */
 #include "reconcile_internal.h"
 
+#include <base/coded.h>
+#include <formats/clause.h>
 #include <formats/csv_level.h>
 
 enum { CONSENTS_OFFERED = 8 };
@@ -84,17 +86,28 @@ static void offer_grants(struct reconcile *r, const struct evidence *level)
     stop_edit_role(r, level, "grant level");
 }
 
+static bool may_name_end(const struct evidence *c)
+{
+    static const char *const WORDS[] = {"止",   "到期", "失效", "过期", "有效",
+                                        "结束", "xpir", "ntil", "End",  "end"};
+    bool may = csv_level_end_rank(c->name) > 0;
+    for (size_t i = 0; i < sizeof WORDS / sizeof *WORDS; i++)
+        may |= strstr((const char *)c->name.data, WORDS[i]) != NULL;
+    return may;
+}
+
 /* The levels never end, though the file has a date that may be their last day. */
-static void note_level_end(struct reconcile *r, const struct evidence *c)
+static void judge_level_end(struct reconcile *r, const struct evidence *c)
 {
     const struct schema *s = r->map->schema;
     const struct evidence *level = find_mapped(r, false);
     if (!level || find_mapped(r, true) || cells_filled(c) == 0 ||
         !cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT))
         return;
+    if (!may_name_end(c) && c->latest / 86400 <= r->standing.today + 1)
+        return; /* a day of joining, or of a visit */
     stop_begin(r, "skipped_level_end", c, (struct bytes){0}, &r->outcomes[RECONCILED_COUNTED],
                "is skipped, so the levels never end; map it if it has their last days");
-    stop_mark_note(r);
     stop_choose_column(r, "use_column", c,
                        role_of(level) == COLUMN_GRANT
                            ? "grant until"
@@ -103,14 +116,13 @@ static void note_level_end(struct reconcile *r, const struct evidence *c)
     stop_end(r, true);
 }
 
-void answers_note_levels(struct reconcile *r, const struct evidence *c)
+void answers_judge_levels(struct reconcile *r, const struct evidence *c)
 {
     const struct schema *s = r->map->schema;
     struct share lost = {0};
-    if (!c->is_skipped || r->has_events || !r->map->reconciles || r->map->is_verbatim ||
-        s->n_levels == 0)
+    if (!c->is_skipped || r->has_events || r->map->is_verbatim || s->n_levels == 0)
         return;
-    note_level_end(r, c);
+    judge_level_end(r, c);
     if (csv_level_trait(s) || find_mapped(r, false) || !csv_level_is_head(c->name))
         return;
     for (size_t i = 0; i < c->n_values; i++) {
@@ -122,7 +134,6 @@ void answers_note_levels(struct reconcile *r, const struct evidence *c)
         return;
     stop_begin(r, "skipped_level", c, (struct bytes){0}, &lost,
                "is skipped, so these members do not get their levels; map it as 'grant level'");
-    stop_mark_note(r);
     offer_grants(r, c);
     stop_end(r, true);
 }
@@ -143,15 +154,45 @@ static const char *role_for_tag(struct reconcile *r, const char *tag)
     return NULL;
 }
 
-void answers_note_tag(struct reconcile *r, const struct evidence *c)
+void answers_judge_tag(struct reconcile *r, const struct evidence *c)
 {
     const char *role = role_of(c) == COLUMN_TAG ? role_for_tag(r, c->column->target) : NULL;
     if (!role || r->map->is_verbatim || cells_filled(c) == 0)
         return;
     stop_begin(r, "consent_as_tag", c, (struct bytes){0}, &r->outcomes[RECONCILED_COUNTED],
                "is only a tag, so a no in it stops no message; map it as a consent");
-    stop_mark_note(r);
     stop_choose_column(r, "use_column", c, role, NULL);
+    stop_end(r, true);
+}
+
+/* A row whose identities are all empty is a guest's, and has nobody to stop writing to. */
+void answers_note_unsent(struct reconcile *r, const struct csv_row *rows,
+                         const struct complaint *why)
+{
+    if (rows->is_footer || csv_row_is_item(rows) ||
+        !(column_map_find(r->map, COLUMN_CONSENT) || column_map_find(r->map, COLUMN_OPTOUT)))
+        return;
+    const struct oneid_event *no = why ? NULL : csv_events_read_opt_out(r->events, rows);
+    bool is_lost = rows->n_cells == 0;
+    if (!is_lost && (why ? clause_find(bytes_of_str(why->reason), CODE(opt_out_lost), NULL)
+                         : no && no->n_ids == 0)) {
+        for (const struct evidence *c = r->columns; c < r->end; c++)
+            is_lost |= role_of(c) == COLUMN_ID && cell_of(r, rows, c).len > 0;
+    }
+    if (is_lost)
+        share_add(&r->lost_opt_outs, 1, 0, rows->line);
+}
+
+void answers_judge_refusals(struct reconcile *r)
+{
+    const struct evidence *c = r->columns;
+    while (c < r->end && role_of(c) != COLUMN_CONSENT && role_of(c) != COLUMN_OPTOUT)
+        c++;
+    if (r->lost_opt_outs.rows == 0)
+        return;
+    stop_begin(r, "lost_opt_out", c, (struct bytes){0}, &r->lost_opt_outs,
+               "may have an opt-out that would be lost, because its row or its identity cannot be "
+               "read; correct the row");
     stop_end(r, true);
 }
 

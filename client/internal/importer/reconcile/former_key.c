@@ -1,6 +1,9 @@
 /* An earlier import may have taken the numbers of an order's parts for its key. Under the order's
- * own number it would count again. So a sample of the parts' numbers is looked up. */
+ * own number it would count again. So a sample of the parts' numbers is looked up.
+ * Likewise, an order without its receipt would not meet the one that has come with it. */
 #include "reconcile_internal.h"
+
+#include <formats/value.h>
 
 enum { SPACED = 32, LAST = SPACED, PROBES = SPACED + 1 };
 enum { SAMPLES_MAX = 4 }; /* columns */
@@ -34,8 +37,7 @@ static struct part *take_slot(struct former_key_sample *s)
 
 void former_key_add(struct reconcile *r, const struct order *o)
 {
-    if (!r->map->reconciles || !o->counts || !o->rows->next || r->n_ids == 0 ||
-        r->ids->written.len > IDENTITY_VALUE_MAX)
+    if (!o->counts || !o->rows->next || r->n_ids == 0 || r->ids->written.len > IDENTITY_VALUE_MAX)
         return;
     for (struct evidence *c = r->columns; c < r->end; c++) {
         if (!c->is_skipped || !(c->hints & CSV_NAME_KEY) || !c->now.differ)
@@ -56,15 +58,47 @@ void former_key_add(struct reconcile *r, const struct order *o)
     }
 }
 
+/* As csv_receipt.c spells it. */
+void former_key_add_receipt(struct reconcile *r, const struct order *o)
+{
+    const struct column_map *m = r->map;
+    const struct oneid_event *e = &o->e->event;
+    struct bytes scopes[RECORD_KEY_PARTS_MAX] = {0};
+    uint8_t room[RECORD_KEY_MAX];
+    if (!r->key || m->implied_key || !m->event || m->event != csv_guess_walk_in_event(m->schema))
+        return;
+    for (size_t k = 0; k < m->event->n_scopes; k++) {
+        const struct oneid_value *v =
+            oneid_find_value(e->fields, e->n_fields, m->event->scopes[k].field->name);
+        scopes[k] = v ? bytes_of_str_of(v->text) : scopes[k];
+    }
+    struct bytes key = schema_key_join(m->event, scopes, o->account.key, room);
+    if (!r->key->former)
+        r->key->former = reconcile_alloc(r, sizeof *r->key->former);
+    if (!r->key->former || key.len == 0 || key.len > IDENTITY_VALUE_MAX)
+        return;
+    struct part *p = take_slot(r->key->former);
+    *p = (struct part){.order = {o->n_rows, o->rows->line, o->account.money},
+                       .ns = csv_receipt_namespace(m->schema)->name,
+                       .person_len = key.len};
+    for (size_t i = 0; i < key.len; i++)
+        p->person[i] = key.data[i] == KEY_SEPARATOR ? '/' : (char)key.data[i];
+}
+
+static const char *kind_of(const struct reconcile *r, const struct evidence *c)
+{
+    return c == r->key ? "no_receipts" : "former_key";
+}
+
 bool former_key_next_question(struct reconcile *r, struct evidence *c,
                               struct spellings_question *out)
 {
-    while (c->former && c->former->n_asked < PROBES && !stop_is_accepted(r, "former_key", c)) {
+    while (c->former && c->former->n_asked < PROBES && !stop_is_accepted(r, kind_of(r, c), c)) {
         struct part *p = &c->former->parts[c->former->n_asked++];
         if (p->order.rows == 0)
             continue;
         *out = (struct spellings_question){.person = {p->ns, {p->person, p->person_len}},
-                                           .event = r->sale->name,
+                                           .event = c == r->key ? NULL : r->sale->name,
                                            .key = bytes_of(p->key, p->key_len),
                                            .answer = &p->answer};
         return true;
@@ -83,10 +117,19 @@ void former_key_judge(struct reconcile *r)
         }
         if (found.rows == 0)
             continue;
-        stop_begin(r, "former_key", c, (struct bytes){0}, &found,
+        if (c == r->key) {
+            stop_begin(
+                r, kind_of(r, c), c, (struct bytes){0}, &found,
+                "is not sent as a receipt, but the cluster has receipts with these numbers, so "
+                "orders may count twice; if they are the same orders, add walk_ins");
+            stop_choose(r, "walk_ins", NULL);
+            stop_edit_key(r, "walk_ins", csv_receipt_namespace(r->map->schema)->name);
+            stop_end(r, true);
+            continue;
+        }
+        stop_begin(r, kind_of(r, c), c, (struct bytes){0}, &found,
                    "has the numbers under which the cluster knows these orders, so they "
                    "count twice; undo that earlier import, or keep each part as an order");
-        stop_mark_layout(r);
         if (r->key < r->columns + r->n_cells) {
             stop_choose(r, "use_column", c);
             stop_edit_role(r, r->amount, "skip");

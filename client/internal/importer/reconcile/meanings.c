@@ -377,16 +377,19 @@ static const char *text_of_doubt(enum doubt doubt)
            "read so; say whether such rows count";
 }
 
+/* People have many rare details. Only a word or a column's name can speak of closed accounts. */
 static void begin_skipped(struct reconcile *r, const struct evidence *c, struct bytes value,
                           const struct share *rows, const char *text)
 {
-    stop_begin(
-        r, "skipped_status", c, value, rows,
-        !is_list(r)
-            ? text
-            : "may mark closed accounts, which come in like the others; if so, leave them out");
-    if (is_list(r))
-        stop_mark_note(r);
+    if (!is_list(r))
+        stop_begin(r, "skipped_status", c, value, rows, text);
+    else if (!stop_is_accepted(r, "skipped_status", c) &&
+             ((c->hints & (CSV_NAME_CANCEL | CSV_NAME_STATUS)) ||
+              (value.len > 0 && !(c->hints & CSV_NAME_REMARK) &&
+               csv_look_sense(value, false) == CSV_SENSE_CANCEL)))
+        stop_begin(
+            r, "closed_accounts", c, value, rows,
+            "may mark closed accounts, which would come in like the others; if so, leave them out");
 }
 
 /* A list under `values` must be whole. A column of statuses leaves the rest to the usual words. A
@@ -762,7 +765,7 @@ void meanings_judge(struct reconcile *r)
         if (!judge_values(r, c))
             judge_filled(r, c, is_sparse, c == restated);
         judge_opt_outs(r, c);
-        answers_note_levels(r, c);
-        answers_note_tag(r, c);
+        answers_judge_levels(r, c);
+        answers_judge_tag(r, c);
     }
 }

@@ -1,5 +1,5 @@
 /* Finds display names where the cluster has codes, such as 王芳 for the guide g001: its label, or
- * its name in a look-up table. These findings are notes, so a saved mapping keeps its result. */
+ * its name in a look-up table. */
 #include "reconcile_internal.h"
 
 #include <base/hash.h>
@@ -57,8 +57,7 @@ void names_open(struct reconcile *r, struct evidence *c, struct bytes labels)
 {
     const struct schema_event *e = r->map->event;
     enum column_role role = role_of(c);
-    if (!c->column || c->column->constant || c->has_answers || !r->map->reconciles ||
-        r->map->is_verbatim)
+    if (!c->column || c->column->constant || c->has_answers || r->map->is_verbatim)
         return;
     const char *field = c->column->target;
     if (e && role == COLUMN_LINE)
@@ -226,8 +225,8 @@ static void translate(struct reconcile *r, const struct evidence *c, struct byte
     }
 }
 
-static void note_excess(struct reconcile *r, const struct evidence *c, const struct share *rows,
-                        size_t n_names)
+static void judge_excess(struct reconcile *r, const struct evidence *c, const struct share *rows,
+                         size_t n_names)
 {
     stop_begin(r, "too_many_names", c, (struct bytes){0}, rows,
                reconcile_print(r,
@@ -235,7 +234,6 @@ static void note_excess(struct reconcile *r, const struct evidence *c, const str
                                "translates at most %d of a column: %zu are left over. Write the "
                                "codes into the file, or split it",
                                COLUMN_VALUES_MAX, n_names));
-    stop_mark_note(r);
     stop_end(r, true);
 }
 
@@ -259,7 +257,6 @@ void names_judge(struct reconcile *r, const struct evidence *c)
         } else if (n > 0 && asked++ < FEW_VALUES) {
             stop_begin(r, "unclear_name", c, all[i].text, &all[i].all,
                        "has a display name that may stand for several values; say which it is");
-            stop_mark_note(r);
             for (size_t k = 0; room > 0 && k < n; k++) {
                 choose(r, c);
                 translate(r, c, all[i].text, codes[k]);
@@ -270,12 +267,11 @@ void names_judge(struct reconcile *r, const struct evidence *c)
     if (clear.rows == 0)
         return;
     if (room == 0) {
-        note_excess(r, c, &clear, n_clear);
+        judge_excess(r, c, &clear, n_clear);
         return;
     }
     stop_begin(r, "display_names", c, (struct bytes){0}, &clear,
                "has display names, which would become new values; translate them to their codes");
-    stop_mark_note(r);
     choose(r, c);
     for (size_t i = 0; room > 0 && i < c->n_names; i++) {
         if (find_codes(c, &all[i], codes) == 1) {

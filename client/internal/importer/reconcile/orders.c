@@ -17,8 +17,11 @@ enum {
 struct record {
     struct seen_entry seen; /* its weight is 1 + its outcome */
     unsigned rows : 15, is_walk_in : 1;
-    uint16_t seq;     /* its low bits */
-    uint32_t seconds; /* likewise */
+    union {
+        uint16_t seq;  /* its low bits */
+        uint16_t item; /* with `content`: the hash of its first line's texts */
+    };
+    uint32_t seconds; /* its low bits */
     union {
         uint32_t updated; /* likewise */
         uint32_t content; /* the hash of a file's order with lines, which has only one version */
@@ -85,6 +88,22 @@ static uint16_t count_own_rows(const struct reconcile *r, const struct order *o)
     return n;
 }
 
+static uint16_t hash_first_item(const struct oneid_event *e)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; e->n_lines > 0 && i < e->lines->n_fields; i++) {
+        if (e->lines->fields[i].type == ONEID_TEXT)
+            hash = hash64_seed(bytes_of_str_of(e->lines->fields[i].text), hash);
+    }
+    return (uint16_t)hash;
+}
+
+/* Two exports in one file repeat their orders from the first item. Sorted, those would double. */
+bool reconcile_wishes_sort(const struct reconcile *r)
+{
+    return r->scattered.rows > 0 && r->n_resumed > r->n_restated && !r->is_sorted && !r->items;
+}
+
 void orders_compare(struct reconcile *r, struct order *o)
 {
     const struct oneid_event *e = &o->e->event;
@@ -117,6 +136,8 @@ void orders_compare(struct reconcile *r, struct order *o)
     else if (o->why && !is_new && has_one_version &&
              (old->content != (uint32_t)o->e->hash || old->money != o->account.money))
         share_add(&r->scattered, o->n_rows, o->account.money, o->rows->line);
+    if (o->why && !is_new && has_one_version)
+        ++*(old->item == hash_first_item(e) ? &r->n_restated : &r->n_resumed);
     if (o->why)
         return;
     if (!is_new && (!is_keyed || has_one_version || is_older)) {
@@ -128,14 +149,16 @@ void orders_compare(struct reconcile *r, struct order *o)
     old->seen.weight = 1 + o->outcome;
     old->rows = count_own_rows(r, o) & 0x7FFFU;
     old->is_walk_in = o->e->is_walk_in;
-    old->seq = seq;
     old->money = o->account.money;
     old->refunded = o->account.refunded;
     old->seconds = seconds;
-    if (has_one_version)
+    if (has_one_version) {
         old->content = (uint32_t)o->e->hash;
-    else
+        old->item = hash_first_item(e);
+    } else {
         old->updated = updated;
+        old->seq = seq;
+    }
 }
 
 /* --- rows of totals --- */
@@ -430,7 +453,7 @@ static void add_sale(struct reconcile *r, const struct order *o)
     r->has_money |= o->account.has_money;
     if (r->key && !o->e->record && (r->sale || o->account.has_money))
         share_add(&r->keyless, rows, money, line);
-    r->below_zero += o->is_negative ? rows : 0;
+    r->below_zero += o->is_negative || (r->qty && r->qty->now.sum < 0) ? rows : 0;
     if (o->is_negative || has_negative_quantity(r))
         share_add(&r->negative, rows, money, line);
     else if (is_return_key(o->account.key))
@@ -473,6 +496,7 @@ static void follow_nameless(struct reconcile *r)
 void orders_add(struct reconcile *r, const struct order *o)
 {
     bool is_sale = o->counts && o->outcome == RECONCILED_COUNTED;
+    r->n_refunds += o->outcome == RECONCILED_REFUNDS;
     if (!o->rows->change)
         find_totals(r, o);
     if (o->n_rows > 1 && o->account.outcome == CSV_COUNTED)

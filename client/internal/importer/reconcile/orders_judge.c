@@ -114,7 +114,6 @@ static void judge_cents(struct reconcile *r)
             continue;
         stop_begin(r, "in_cents", c, NO_VALUE, &r->sales,
                    "is in cents by its name, so it counts a hundredfold; give it a scale");
-        stop_mark_note(r);
         stop_choose(r, "scale", NULL);
         stop_edit_cents(r, c);
         stop_end(r, true);
@@ -242,7 +241,7 @@ static void judge_negative(struct reconcile *r)
     stop_begin(r, "negative_amount", r->amount ? r->amount : r->price, NO_VALUE, &r->negative,
                "or its quantity is negative, and such returns would count as purchases; leave "
                "them out, or give them a column of types");
-    if (r->below_zero == r->negative.rows) {
+    if (r->below_zero > 0) {
         stop_choose(r, "leave_out", NULL);
         stop_edit_key(r, "negative", "leave_out");
     }
@@ -292,6 +291,35 @@ static void judge_currency(struct reconcile *r)
         stop_edit_key(r, "currency", named);
     }
     stop_end(r, true);
+}
+
+/* The role `refund` holds ids. Many refunds with the id 1, and no other, are rather a yes. */
+static void judge_refund_ids(struct reconcile *r)
+{
+    for (const struct evidence *c = r->columns; c < r->columns + r->n_cells; c++) {
+        if ((role_of(c) != COLUMN_REFUND && role_of(c) != COLUMN_EXCHANGE) || c->column->is_flag ||
+            c->has_more)
+            continue;
+        const struct value *one = NULL;
+        bool has_others = false;
+        for (size_t i = 0; i < c->n_values; i++) {
+            const struct value *v = c->values[i];
+            if (v->look.kind == CSV_KIND_NUMBER && v->look.number == DECIMAL_ONE)
+                one = v;
+            else
+                has_others |= csv_look_sense(v->text, false) != CSV_SENSE_NO;
+        }
+        if (!one || has_others || (r->n_refunds < 2 && !(c->hints & CSV_NAME_FLAG)))
+            continue;
+        const char *role = reconcile_print(r, "is_%s", column_role_name(role_of(c)));
+        stop_begin(r, "refund_flag", c, NO_VALUE, &one->all,
+                   reconcile_print(r,
+                                   "is read as ids, but has only 1, so an order's second one would "
+                                   "replace its first; if 1 means yes, map it as '%s'",
+                                   role));
+        stop_choose_column(r, "use_column", c, role, NULL);
+        stop_end(r, true);
+    }
 }
 
 /* --- times --- */
@@ -381,8 +409,6 @@ static void judge_missing_key(struct reconcile *r, const char *role)
     stop_begin(r, "no_key", c, NO_VALUE, &r->sales,
                "is skipped, but looks like the orders' number; without one, each row is an order, "
                "and no later file can correct it");
-    if (is_of_layout)
-        stop_mark_layout(r);
     if (r->time && (c->recurs || c->shortest < KEY_MIN))
         stop_choose_join(r, r->time, c, role, NULL);
     choose_each(r, is_of_layout ? is_slip_key : is_key, role, NULL);
@@ -468,9 +494,15 @@ static void judge_keys(struct reconcile *r)
     }
     judge_reused_key(r, role);
     if (r->scattered.rows > 0) {
-        stop_begin(r, "scattered_rows", r->key, NO_VALUE, &r->scattered,
-                   "names an order whose other rows are further up, so these rows would be lost; "
-                   "give --sort, or sort the file by this column");
+        stop_begin(
+            r, "scattered_rows", r->key, NO_VALUE, &r->scattered,
+            "names an order that is further up too, so these rows would be lost; if they "
+            "are further lines, give --sort, and if they are newer copies, remove the older");
+        stop_end(r, true);
+    }
+    if (r->unreadable.rows > 0 && r->has_lines) {
+        stop_begin(r, "unreadable_row", r->key, NO_VALUE, &r->unreadable,
+                   "cannot be read, so some order would lack a line; correct the row");
         stop_end(r, true);
     }
     if (r->returns.rows > 0 && r->returns.rows < r->sales.rows) {
@@ -609,8 +641,8 @@ static const struct evidence *find_order_number(const struct reconcile *r)
     return NULL;
 }
 
-/* Orders without an amount raise no stop, and only their buyers come in. */
-static void note_lost_orders(struct reconcile *r)
+/* Of orders without an amount, only the buyers would come in. */
+static void judge_lost_orders(struct reconcile *r)
 {
     const struct evidence *key = find_order_number(r);
     const struct evidence *time = r->time ? r->time : find_skipped(r, is_event_time);
@@ -618,12 +650,11 @@ static void note_lost_orders(struct reconcile *r)
     const struct schema_event *e = find_order_event(r);
     if (!key || (!time && !status))
         return;
-    if (status) /* it would speak of closed accounts */
-        stop_withdraw(r, "skipped_status", status);
+    if (status)
+        stop_withdraw(r, "closed_accounts", status);
     stop_begin(r, "orders_not_recorded", key, NO_VALUE, &r->sales,
                "has numbers of orders, but no order is recorded: each row is read as a person. To "
                "record them, add `event:`, and map their number, time, status and amount");
-    stop_mark_note(r);
     if (e && e->key && time) {
         stop_choose(r, "as_orders", NULL);
         stop_edit_key(r, "event", e->name);
@@ -654,7 +685,7 @@ static void judge_list(struct reconcile *r)
         c = find_skipped(r, is_figure);
     if (!c) {
         judge_last_days(r);
-        note_lost_orders(r);
+        judge_lost_orders(r);
         return;
     }
     stop_begin(r, "no_event", c, NO_VALUE, &r->sales,
@@ -688,16 +719,15 @@ static void judge_repeats(struct reconcile *r, void (*judge)(struct reconcile *)
 {
     size_t before = r->stops.len;
     judge(r);
-    if (is_explained && r->stops.len > before) {
+    if (is_explained)
         r->stops.len = before;
-        r->stops_at_layout = true;
-    }
 }
 
 void orders_judge(struct reconcile *r)
 {
     bool is_explained = structure_judge(r);
     judge_totals(r);
+    judge_refund_ids(r);
     for (size_t k = 0; r->key && r->map->event && k < r->map->event->n_scopes; k++)
         judge_scope(r, &r->map->event->scopes[k]);
     if (r->sale && r->amount)

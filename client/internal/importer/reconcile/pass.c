@@ -1,6 +1,8 @@
 /* Reads a table into its reconciliation. */
 #include "reconcile_internal.h"
 
+#include "../joiner.h"
+
 #include <base/clock.h>
 
 #include <inttypes.h>
@@ -12,8 +14,7 @@ enum error_code reconcile_start(struct table *t, struct error *err)
     struct reconcile *r = t->reconcile;
     if (!r)
         return error_set(err, ERR_NOMEM, "out of memory");
-    r->stops_at_layout = t->is_guessed;
-    r->past = t->past;
+    r->is_sorted = t->sorts && !t->items;
     r->is_restricted = t->is_restricted;
     for (struct evidence *c = r->columns; c < r->end; c++)
         names_open(r, c, t->labels);
@@ -75,6 +76,13 @@ enum error_code reconcile_reread(struct table *t, struct unpack *input, bool is_
     struct table fresh = {.tally.memory_max = t->tally.memory_max};
     struct complaint why;
     enum csv_status status = CSV_WAIT;
+    if (t->joiner) { /* it has all rows */
+        t->input = input;
+        csv_events_rewind(t->events, t->csv);
+        joiner_rewind(t);
+        tally_close(&t->tally);
+        return ERR_OK;
+    }
     enum error_code rc = table_open(&fresh, input, is_converted, t->schema, err);
     while (rc == ERR_OK && status == CSV_WAIT && (rc = table_fill(&fresh, err)) == ERR_OK) {
         if (fresh.taken >= TABLE_SAMPLE || fresh.at_end)

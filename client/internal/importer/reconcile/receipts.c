@@ -1,6 +1,5 @@
 /* With `walk_ins`, an order's key names it in the whole cluster. Finds keys that stand for several
- * orders, and returns that have only such a key to find their sale by. Without `walk_ins`, it tells
- * if other orders have receipts. */
+ * orders. */
 #include "reconcile_internal.h"
 
 #include <base/hash.h>
@@ -8,17 +7,10 @@
 
 #include <stdlib.h>
 
-enum { RETURNS_MAX = 50000 };
-
 /* Of its sale. Each is the low bits of its value or hash; 0: the rows have none. */
 struct receipt {
     struct seen_entry seen;
     uint32_t seconds, shop, ns, buyer;
-};
-
-struct nameless_return {
-    uint64_t receipt;
-    struct share rows;
 };
 
 void receipts_open(struct reconcile *r, size_t memory)
@@ -66,62 +58,13 @@ void receipts_add(struct reconcile *r, const struct order *o)
     const struct oneid_identity *last = &e->ids[e->n_ids - 1];
     if (o->rows->change || last->ns != r->map->walk_ins->name)
         return;
-    struct nameless_return n = {hash64(bytes_of_str_of(last->value)),
-                                {o->n_rows, o->rows->line, o->account.money}};
     if (!o->e->is_refund)
-        add_sale(r, o, n.receipt);
-    else if (o->e->is_walk_in && o->counts && r->nameless_returns.len < RETURNS_MAX * sizeof n)
-        buf_put(&r->nameless_returns, &n, sizeof n);
-}
-
-/* The sale may follow its return in the file. */
-static void judge_returns(struct reconcile *r)
-{
-    struct share all = {0};
-    for (size_t at = 0; at < r->nameless_returns.len; at += sizeof(struct nameless_return)) {
-        struct nameless_return n;
-        memcpy(&n, r->nameless_returns.data + at, sizeof n);
-        const struct receipt *sale = seen_find(&r->receipts, n.receipt);
-        if (sale && sale->seen.weight == 0)
-            share_add(&all, n.rows.rows, n.rows.money, n.rows.line);
-    }
-    if (all.rows == 0)
-        return;
-    stop_begin(
-        r, "unmatched_return", r->key, (struct bytes){0}, &all,
-        "is of a return without a member, whose sale is not in this file. It refunds nothing "
-        "unless that sale came with its receipt; import the sale with walk_ins");
-    stop_mark_note(r);
-    stop_end(r, true);
-}
-
-bool reconcile_wishes_past(const struct reconcile *r)
-{
-    const struct column_map *m = r->map;
-    return !m->walk_ins && m->event && m->event == csv_guess_walk_in_event(m->schema) && r->key &&
-           !m->implied_key && column_map_has_key(m);
-}
-
-static void judge_lack(struct reconcile *r)
-{
-    const struct share *rows = &r->outcomes[RECONCILED_COUNTED];
-    if (!r->past || r->past->orders != CSV_ORDERS_WITH_RECEIPTS || rows->rows == 0 ||
-        !reconcile_wishes_past(r))
-        return;
-    stop_begin(r, "no_receipts", r->key, (struct bytes){0}, rows,
-               "is not sent as a receipt, so an order that also comes as a walk-in counts "
-               "twice; if these numbers never repeat, add walk_ins");
-    stop_mark_note(r);
-    stop_choose(r, "walk_ins", NULL);
-    stop_edit_key(r, "walk_ins", csv_receipt_namespace(r->map->schema)->name);
-    stop_end(r, true);
+        add_sale(r, o, hash64(bytes_of_str_of(last->value)));
 }
 
 /* `reused_key` comes first, because it has offers that may settle both. */
 void receipts_judge(struct reconcile *r)
 {
-    judge_lack(r);
-    judge_returns(r);
     if (r->reused_receipts.rows == 0 || r->reused.rows > 0)
         return;
     stop_begin(

@@ -173,7 +173,6 @@ void reconcile_close(struct reconcile *r)
     seen_close(&r->spends);
     seen_close(&r->receipts);
     traces_close(&r->traces);
-    buf_free(&r->nameless_returns);
     buf_free(&r->phones);
     buf_free(&r->stops);
     buf_free(&r->choices);
@@ -272,6 +271,8 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
         return;
     if (why)
         note_refusal(r, rows->line, why);
+    if (why || (e && e->is_unpaid && !e->is_footer))
+        answers_note_unsent(r, rows, why);
     if (e && e->is_footer) { /* its numbers would count twice in the file's sums */
         share_add(&r->file, 1, 0, rows->line);
         share_add(&r->outcomes[RECONCILED_LEFT_OUT], 1, 0, rows->line);
@@ -283,6 +284,8 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     if (rows->n_cells == 0) {
         share_add(&r->file, 1, 0, rows->line);
         share_add(&r->outcomes[RECONCILED_REFUSED], 1, 0, rows->line);
+        if (r->is_sorted && !rows->is_footer)
+            share_add(&r->unreadable, 1, 0, rows->line);
         if (why && !csv_row_is_item(rows))
             refusals_add(r, why, &(struct share){1, rows->line, 0});
         return;
@@ -308,6 +311,8 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     zones_add(r, &o);
     if (o.e && r->map->walk_ins)
         receipts_add(r, &o);
+    else if (o.outcome == RECONCILED_COUNTED && o.e && o.e->record)
+        former_key_add_receipt(r, &o);
     /* A member whose name or phone has changed is no second person. */
     if (o.e && !why && (!rows->change || rows->change->op < ENVELOPE_UPDATE))
         people_add(r, &o);
@@ -408,6 +413,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     people_judge(r, out);
     for (const struct evidence *c = r->columns; c < r->end; c++)
         names_judge(r, c);
+    answers_judge_refusals(r);
     refusals_judge(r);
     items_judge(r, out);
     expected_judge(r, out);
@@ -423,7 +429,8 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     out->n_columns = r->n_columns;
     out->refusals = r->refusals;
     out->n_refusals = r->n_refusals;
-    stop_list(r, out);
+    out->stops = (const void *)r->stops.data;
+    out->n_stops = r->stops.len / sizeof *out->stops;
     seen_close(&r->identities);
     seen_close(&r->records);
     seen_close(&r->spends);

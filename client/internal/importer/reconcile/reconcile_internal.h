@@ -319,10 +319,14 @@ struct reconcile {
     /* orders.c; of the orders that count. */
     struct seen records;
     struct share sales, keyless, reused, scattered, negative, returns, repeated;
-    struct share echoes; /* with the person, the time and the amount of the order above */
-    uint64_t n_sales, n_repeated, n_continued, n_echoes;
+    struct share echoes;     /* with the person, the time and the amount of the order above */
+    struct share unreadable; /* rows, if the file is sorted */
+    bool is_sorted;
+    /* Orders that come again: with another first item, and with the same. */
+    uint64_t n_resumed, n_restated;
+    uint64_t n_sales, n_refunds, n_repeated, n_continued, n_echoes;
     uint64_t n_numbered; /* of the repeated ones: their items are numbered 1, 2, 3 */
-    uint64_t below_zero; /* rows, of the negative ones */
+    uint64_t below_zero; /* rows, of the negative ones, that `negative` can leave out */
     decimal_t money_above;
     bool has_money;                 /* one has an amount, even if that is 0 */
     uint64_t with_rows, with_money; /* orders of several rows; with an amount other than 0 */
@@ -347,12 +351,14 @@ struct reconcile {
     uint64_t least_largest; /* the rows that it takes to be among them */
     uint64_t returning;     /* events of a person that came before */
 
+    /* answers.c */
+    struct share lost_opt_outs;
+
     /* formatted.c */
     size_t n_samples;
 
     /* structure.c and former_key.c */
     struct pattern heads;
-    bool stops_at_layout; /* for a guess, or in place of another stop that the layout explains */
     size_t n_formers;
 
     /* names.c */
@@ -375,8 +381,6 @@ struct reconcile {
     unsigned phone_halvings;
     size_t n_asked_phones;
     uint64_t n_changed_phones;
-    struct buf nameless_returns;
-    const struct csv_past *past; /* may be NULL */
 
     /* zones.c */
     struct share local; /* rows that count, and whose time has no offset */
@@ -445,10 +449,14 @@ void meanings_judge(struct reconcile *r);
 void answers_open(struct reconcile *r);
 bool answers_is_unknown(const struct reconcile *r, const struct evidence *c, struct bytes text);
 void answers_judge(struct reconcile *r, const struct evidence *c);
-/* Notes a column of levels that the schema has no place for. */
-void answers_note_levels(struct reconcile *r, const struct evidence *c);
-/* Notes a column that a mapping from before the schema's consents still makes a tag. */
-void answers_note_tag(struct reconcile *r, const struct evidence *c);
+/* Stops at a skipped column of levels. */
+void answers_judge_levels(struct reconcile *r, const struct evidence *c);
+/* A row that is refused, or else left out, may have an opt-out that reaches nobody. */
+void answers_note_unsent(struct reconcile *r, const struct csv_row *rows,
+                         const struct complaint *why);
+void answers_judge_refusals(struct reconcile *r);
+/* Stops at a column that a mapping from before the schema's consents still makes a tag. */
+void answers_judge_tag(struct reconcile *r, const struct evidence *c);
 /* For a skipped column of opt-outs: adds a choice for each declared consent. */
 void answers_choose_consents(struct reconcile *r, const struct evidence *c);
 
@@ -473,6 +481,7 @@ void structure_add(struct reconcile *r, const struct order *o);
 bool structure_judge(struct reconcile *r);
 /* After people_name. */
 void phones_add(struct reconcile *r, const struct oneid_event *e);
+void former_key_add_receipt(struct reconcile *r, const struct order *o);
 void former_key_add(struct reconcile *r, const struct order *o);
 /* As spellings_next_question, for one column. */
 bool former_key_next_question(struct reconcile *r, struct evidence *c,
@@ -563,13 +572,8 @@ void stop_edit_cents(struct reconcile *r, const struct evidence *c);
 void stop_edit_accept(struct reconcile *r);
 /* The current choice also says that an order's rows repeat its totals. */
 void stop_edit_repeated_totals(struct reconcile *r);
-/* These set `is_note` and `is_of_layout` of the stop that has begun. */
-void stop_mark_note(struct reconcile *r);
-void stop_mark_layout(struct reconcile *r);
 /* Takes back the column's stops of that kind, because another one explains them better. */
 void stop_withdraw(struct reconcile *r, const char *kind, const struct evidence *c);
-/* Gives the result its stops and notes. */
-void stop_list(struct reconcile *r, struct reconciliation *out);
 void stop_end(struct reconcile *r, bool may_accept);
 
 #endif

@@ -11,18 +11,15 @@ const char *reconciled_outcome_name(enum reconciled_outcome outcome)
     return NAMES[outcome];
 }
 
-bool reconciled_is_enforced(const struct reconciled_stop *s, bool reconciles)
+bool reconciled_refuses_rows(const struct reconciled_stop *s)
 {
-    return (reconciles && !s->is_note) || strcmp(s->kind, "unexpected_total") == 0 ||
-           strcmp(s->kind, "no_order") == 0;
-}
-
-size_t reconciled_count_enforced(const struct reconciliation *r, bool reconciles)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < r->n_stops; i++)
-        n += reconciled_is_enforced(&r->stops[i], reconciles);
-    return n;
+    static const char *const KINDS[] = {"unknown_status", "unknown_word",   "unknown_level",
+                                        "refused_rows",   "scattered_rows", "lost_opt_out"};
+    for (size_t i = 0; i < sizeof KINDS / sizeof *KINDS; i++) {
+        if (strcmp(s->kind, KINDS[i]) == 0)
+            return true;
+    }
+    return false;
 }
 
 void reconciled_losses_add(struct reconciled_losses *l, struct reconciled_share s, bool is_erased)
@@ -363,11 +360,5 @@ void reconciliation_emit(struct emit *e, const char *key, const struct reconcili
     for (size_t i = 0; i < r->n_stops; i++)
         emit_stop(e, &r->stops[i]);
     emit_end(e);
-    if (r->n_notes > 0) {
-        emit_array(e, "notes");
-        for (size_t i = 0; i < r->n_notes; i++)
-            emit_stop(e, &r->stops[r->n_stops + i]);
-        emit_end(e);
-    }
     emit_end(e);
 }

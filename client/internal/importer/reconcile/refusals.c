@@ -91,12 +91,9 @@ static void judge_cause(struct reconcile *r, const struct cause *cause)
     size_t cell = cause->why.column;
     const struct evidence *c = cell > 0 && cell <= r->n_cells ? &r->columns[cell - 1] : NULL;
     if (c && (has_stop(r, c, "unknown_status") || has_stop(r, c, "unknown_word") ||
-              has_stop(r, c, "unknown_level") || has_stop(r, c, "no_shop")))
+              has_stop(r, c, "unknown_level") || has_stop(r, c, "no_shop") ||
+              has_stop(r, c, "head_rows")))
         return;
-    if (c && has_stop(r, c, "head_rows")) {
-        r->stops_at_layout |= !stop_is_accepted(r, "refused_rows", c);
-        return;
-    }
     if (c && strncmp(reason, (const char *)c->name.data, c->name.len) == 0 &&
         strncmp(reason + c->name.len, ": ", 2) == 0)
         reason += c->name.len + 2;

@@ -222,20 +222,6 @@ void stop_edit_repeated_totals(struct reconcile *r)
                                      1});
 }
 
-void stop_mark_note(struct reconcile *r)
-{
-    struct reconciled_stop *s = r->is_stopping ? last_of(&r->stops, sizeof *s) : NULL;
-    if (s)
-        s->is_note = true;
-}
-
-void stop_mark_layout(struct reconcile *r)
-{
-    struct reconciled_stop *s = r->is_stopping ? last_of(&r->stops, sizeof *s) : NULL;
-    if (s)
-        s->is_of_layout = true;
-}
-
 void stop_withdraw(struct reconcile *r, const char *kind, const struct evidence *c)
 {
     struct reconciled_stop *all = (void *)r->stops.data;
@@ -245,21 +231,6 @@ void stop_withdraw(struct reconcile *r, const char *kind, const struct evidence 
             all[n++] = all[i];
     }
     r->stops.len = n * sizeof *all;
-}
-
-void stop_list(struct reconcile *r, struct reconciliation *out)
-{
-    struct reconciled_stop *all = (void *)r->stops.data;
-    out->stops = all;
-    for (size_t i = 0; i < r->stops.len / sizeof *all; i++) {
-        all[i].is_note |= all[i].is_of_layout && !r->stops_at_layout;
-        struct reconciled_stop s = all[i];
-        out->n_notes += s.is_note;
-        if (s.is_note)
-            continue;
-        memmove(all + out->n_stops + 1, all + out->n_stops, out->n_notes * sizeof s);
-        all[out->n_stops++] = s;
-    }
 }
 
 void stop_end(struct reconcile *r, bool may_accept)

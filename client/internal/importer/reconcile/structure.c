@@ -5,6 +5,8 @@
 
 #include <base/hash.h>
 
+enum { ROW_NUMBER_MIN = 6 }; /* bytes; a shorter one may begin again in each export */
+
 static bool is_usual(const struct pattern *p)
 {
     return p->fits > 0 && p->all.rows > 0 && 10 * p->fits >= 9 * p->cases;
@@ -86,7 +88,6 @@ static bool judge_key(struct reconcile *r)
                                "numbers the parts of an order, so its total would count for each "
                                "part; use '%.*s', and first undo any import with the old key",
                                NAME_OF(best)));
-    stop_mark_layout(r);
     stop_choose_column(r, "use_column", best, orders_key_role(r), r->key);
     stop_choose(r, "skip", r->amount);
     stop_edit_role(r, r->amount, "skip");
@@ -159,7 +160,6 @@ static bool judge_heads(struct reconcile *r)
     stop_begin(r, "head_rows", r->amount, (struct bytes){0}, &r->heads.all,
                "has an order's total in its first row, and its items below; say that this row is "
                "the order, and no item");
-    stop_mark_layout(r);
     stop_choose(r, "first_row", NULL);
     stop_edit_key(r, "first_row", "order");
     if (line && !r->line_amount && schema_field_by_name(line, bytes_of_str("amount")))
@@ -172,7 +172,30 @@ static bool judge_heads(struct reconcile *r)
     return true;
 }
 
-/* --- both --- */
+/* --- rows without a key --- */
+
+/* Such a row is known by all its text, so it counts again if a later export writes a cell anew. */
+static void judge_row_numbers(struct reconcile *r)
+{
+    const struct column_map *m = r->map;
+    if (!(r->has_events || r->adds || column_map_has_spend(m)) || r->key || r->has_changes ||
+        orders_key_role(r) || m->n_key > 0 || column_map_find(m, COLUMN_MESSAGE_ID))
+        return;
+    for (const struct evidence *c = r->columns; c < r->end; c++) {
+        if (!c->is_skipped || !(c->hints & CSV_NAME_KEY) || csv_look_is_order_number(c->name) ||
+            c->recurs || c->stays > 0 || c->strays > 0 || c->shortest < ROW_NUMBER_MIN ||
+            r->n_sales < 2)
+            continue;
+        stop_begin(r, "no_key", c, (struct bytes){0}, &r->sales,
+                   "is skipped, but looks like the rows' number; without one, a row counts again "
+                   "whenever its text changes. Map it, unless earlier imports had these rows");
+        stop_choose_column(r, "use_column", c, "message_id", NULL);
+        stop_end(r, true);
+        return;
+    }
+}
+
+/* --- all --- */
 
 void structure_add(struct reconcile *r, const struct order *o)
 {
@@ -190,5 +213,6 @@ void structure_add(struct reconcile *r, const struct order *o)
 bool structure_judge(struct reconcile *r)
 {
     former_key_judge(r);
+    judge_row_numbers(r);
     return judge_heads(r) || judge_key(r);
 }

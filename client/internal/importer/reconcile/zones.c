@@ -1,5 +1,5 @@
 /* Finds a skipped column, or a head, that names another zone than the one in which the rows' times
- * are read. The finding is a note, so the import goes on. */
+ * are read. */
 #include "reconcile_internal.h"
 
 #include <base/iso_time.h>
@@ -42,8 +42,8 @@ static bool reads_alike(const struct reconcile *r, const struct zone *z)
 }
 
 /* `zone`: that of all rows. NULL: it is unknown, or there are several. */
-static void note(struct reconcile *r, const struct evidence *c, const struct share *rows,
-                 const char *zone, bool are_several)
+static void stop_at(struct reconcile *r, const struct evidence *c, const struct share *rows,
+                    const char *zone, bool are_several)
 {
     const bool is_skipped = c->is_skipped && !r->map->zone;
     stop_begin(r, is_skipped ? "skipped_zone" : "other_zone", c, (struct bytes){0}, rows,
@@ -53,7 +53,6 @@ static void note(struct reconcile *r, const struct evidence *c, const struct sha
                                are_several ? "split the file by zone, and add to each mapping"
                                            : "add to the mapping",
                                zone ? zone : "AREA/CITY"));
-    stop_mark_note(r);
     if (zone) {
         stop_choose(r, "timezone", NULL);
         stop_edit_key(r, "timezone", zone);
@@ -75,7 +74,7 @@ static void judge_column(struct reconcile *r, const struct evidence *c, const st
         only = z ? name : NULL;
     }
     if (differs)
-        note(r, c, rows, are_several ? NULL : only, are_several);
+        stop_at(r, c, rows, are_several ? NULL : only, are_several);
 }
 
 /* A plain "Zone" may also be one of delivery. */
@@ -91,19 +90,25 @@ static bool has_time_zones(struct reconcile *r, const struct evidence *c)
     return false;
 }
 
-static void judge_head(struct reconcile *r, const struct evidence *c, const struct share *rows)
+/* Only at its end: by a Chinese convention, `gmt_create` is a local time. */
+static bool is_named_utc(struct bytes head)
 {
-    const char *name = csv_zone_of_head(c->name, &r->arena);
-    if (!name)
-        return;
-    if (c == r->time && !r->map->zone && (strcmp(name, "UTC") == 0 || strcmp(name, "GMT") == 0))
-        return; /* each row has the doubt wrong_zone */
-    const struct zone *z = zone_open(name, &r->arena);
-    if (z && !reads_alike(r, z))
-        note(r, c, rows, name, false);
+    const char *end = (const char *)head.data + head.len;
+    return head.len >= 3 &&
+           (strncasecmp(end - 3, "utc", 3) == 0 || strncasecmp(end - 3, "gmt", 3) == 0);
 }
 
-/* If all rows are refused, the note comes with that stop, so that one edit can settle both. */
+static void judge_head(struct reconcile *r, const struct evidence *c, const struct share *rows)
+{
+    const char *name = is_named_utc(c->name) ? "UTC" : csv_zone_of_head(c->name, &r->arena);
+    if (!name)
+        return;
+    const struct zone *z = zone_open(name, &r->arena);
+    if (z && !reads_alike(r, z))
+        stop_at(r, c, rows, name, false);
+}
+
+/* If all rows are refused, this stop comes with that one, so that one edit can settle both. */
 void zones_judge(struct reconcile *r)
 {
     if (!r->time)

@@ -75,7 +75,7 @@ struct column_value {
 };
 
 /* An entry of `formats`: whether a workbook's 124 with the format "VIP"000000 gives 124 or
- * VIP000124. By default it is shown if the mapping reconciles. */
+ * VIP000124. By default it is shown. */
 enum column_format { COLUMN_FORMAT_DEFAULT, COLUMN_FORMAT_PLAIN, COLUMN_FORMAT_SHOWN };
 
 struct schema_column; /* cluster/tables.h */
@@ -100,8 +100,9 @@ struct column {
     bool is_of_items;                 /* of the second table; its name begins with COLUMN_ITEMS */
     const struct schema_column *cell; /* COLUMN_NAME_OF, COLUMN_CELL, COLUMN_NAME */
     bool is_total;                    /* a query's `total`, which is COLUMN_ADD */
-    bool is_closed;                   /* a query's `closed`, which is COLUMN_TAG */
-    const struct column *named;       /* COLUMN_NAME_OF: the column with the keys */
+    bool is_flag;               /* `is_refund` and `is_exchange`: yes or no in place of an id */
+    bool is_closed;             /* a query's `closed`, which is COLUMN_TAG */
+    const struct column *named; /* COLUMN_NAME_OF: the column with the keys */
 };
 
 /* The mapping makes it; the file does not have it. */
@@ -181,8 +182,9 @@ struct column_map {
     bool maps_elements;      /* `translate: elements` */
     bool is_verbatim;        /* text keeps its spaces, and NULL or N/A are texts */
     bool tags_again; /* a list gives a tag also to those who have lost it since an earlier list */
-    bool revives_erased;      /* a row without a time may bring an erased person back */
-    bool reconciles;          /* what is not understood stops the import */
+    bool revives_erased; /* a row without a time may bring an erased person back */
+    bool awaits_end;     /* `reconcile: true`: even a slow pipe is checked whole */
+    bool is_of_query;
     bool leaves_out_negative; /* an order with money below 0 is a return that names no sale */
     bool has_head_rows;       /* `first_row: order` */
     const char **accepted;    /* the stops that `accept` calls false alarms */

@@ -119,7 +119,7 @@ struct csv_reading csv_events_status(struct csv_events *e, const struct csv_row 
 const struct column_value *csv_listed(const struct csv_events *e, const struct csv_row *row,
                                       size_t i);
 bool csv_is_total(const struct csv_row *row);
-/* By the usual words, as with `reconcile: true`. */
+/* By the usual words. */
 struct csv_reading csv_status_of(struct bytes text, bool is_refund);
 /* The type of a receipt or an after-sales case: a sale stands, a return is a refund, and an
  * exchange is left out. */

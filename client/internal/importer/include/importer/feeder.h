@@ -60,9 +60,10 @@ struct feeder_import {
     uint32_t id; /* 0: none, or not yet */
     struct oneid_date last_day;
     bool has_begun, has_ended; /* its request was made */
-    bool is_waiting;           /* for the answer to one of them */
-    bool is_unlisted;          /* the beginning got no answer, so it goes on without an id */
-    struct pending *first;     /* the first line waits for the id */
+    bool is_complete;
+    bool is_waiting;       /* for the answer to one of them */
+    bool is_unlisted;      /* the beginning got no answer, so it goes on without an id */
+    struct pending *first; /* the first line waits for the id */
 };
 
 /* Zero it to start. The owner only reads it. */
@@ -108,8 +109,8 @@ bool feeder_needs_schema(const struct feeder *f, const struct oneid_event *e);
 /* The first line begins the import, unless this has. False: `on_begun` is not called.
  * Until they are answered, this and the next count in `n_pending`, and leave no room. */
 bool feeder_begin_import(struct feeder *f);
-/* Tells the cluster's list how many rows the file has, and seeks twins. A failure of these is none
- * of the import. */
+/* Settles twins, and tells the cluster's list how many rows the file has. A failure of these is
+ * none of the import. */
 void feeder_end_import(struct feeder *f, bool is_complete);
 
 bool feeder_has_room(const struct feeder *f);

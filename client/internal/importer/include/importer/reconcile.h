@@ -4,7 +4,7 @@
  * A first pass:   table_begin, [table_preview], reconcile_pass, reconcile_result, reconcile_reread.
  * While sending:  table_begin, reconcile_start, table_next ..., reconcile_result.
  *
- * The caller enforces the stops: see reconciled_is_enforced. */
+ * The caller sends no row of a file that has a stop. */
 #ifndef IMPORTER_RECONCILE_H
 #define IMPORTER_RECONCILE_H
 
@@ -43,14 +43,14 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
 void reconcile_reserve(struct reconcile *r, size_t rows);
 /* The file has no more rows. */
 void reconcile_end(struct reconcile *r);
+/* After the last row: some orders go on further down. Check the file anew, with the table's
+ * `sorts`. */
+bool reconcile_wishes_sort(const struct reconcile *r);
 /* The next page of a look-up table whose names a column may have, for tables_ask without a table.
  * NULL: none is left. Ask after the last row, and before the first wish. */
 const Oneid__V1__TableQuery *reconcile_wish_rows(struct reconcile *r);
 /* Answers that. `page` NULL: it cannot be read. */
 void reconcile_know_rows(struct reconcile *r, const Oneid__V1__TablePage *page);
-/* Would it help to know whether the cluster has receipts? Then fill the table's `past` before
- * reconcile_result. */
-bool reconcile_wishes_past(const struct reconcile *r);
 /* The key of the next breakdown whose values would help, such as "city". NULL: none is left. */
 const char *reconcile_wish(struct reconcile *r);
 /* Answers the last wish, before reconcile_result. Without that, a column has no `fresh` values. */

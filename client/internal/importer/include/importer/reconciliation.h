@@ -119,7 +119,6 @@ struct reconciled_stop {
     const char *text; /* what, where and what to do; it names columns, but has no cell */
     const struct reconciled_choice *choices; /* only `unexpected_total` may have none */
     size_t n_choices;
-    bool is_note, is_of_layout; /* the latter is a note too, unless the mapping is a guess */
 };
 
 enum { RECONCILED_CAUSES_MAX = 8 };
@@ -161,7 +160,6 @@ struct reconciliation {
     size_t n_refusals;
     const struct reconciled_stop *stops;
     size_t n_stops;
-    size_t n_notes;             /* they follow the stops in their array, and hold no import back */
     bool has_unchecked_formats; /* some were not looked up (importer/spellings.h) */
     struct reconciled_expected expected;
     struct reconciled_old old;
@@ -174,9 +172,8 @@ struct reconciliation {
     const struct csv_join_counts *items; /* the table's; NULL: it has no second file */
 };
 
-/* Does the stop hold the import back? `reconciles`: as the mapping says. */
-bool reconciled_is_enforced(const struct reconciled_stop *s, bool reconciles);
-size_t reconciled_count_enforced(const struct reconciliation *r, bool reconciles);
+/* Are its rows refused if they are read all the same? Otherwise they would count wrongly. */
+bool reconciled_refuses_rows(const struct reconciled_stop *s);
 
 /* "counted", "left_out", ... */
 const char *reconciled_outcome_name(enum reconciled_outcome outcome);

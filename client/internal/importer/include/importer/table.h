@@ -44,13 +44,13 @@ struct table {
     uint64_t taken; /* bytes read */
     bool at_end, is_converted;
     /* The caller may set these three before table_begin. With `items` or `sorts`, that reads all
-     * input, which must not pause; the table must not move, and cannot be reread. */
+     * input, which must not pause, and the table must not move. */
     struct expected expected;
     struct unpack *items;  /* of the mapping's `items`; it stays the caller's */
     bool sorts;            /* an order's rows need not follow each other */
     struct csv_join *join; /* these two are NULL without `items` or `sorts` */
     struct joiner *joiner;
-    bool is_guessed; /* the caller sets it if the mapping was just guessed, and is no saved one */
+    bool is_guessed;               /* the caller may set it if the mapping was just guessed */
     struct schema_version *schema; /* of the running cluster */
     struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
     struct bytes labels;           /* likewise, and to a first pass; see csv_sample_tell */
@@ -126,8 +126,6 @@ enum error_code table_take_map(struct table *t, const char *name, struct bytes t
  */
 enum error_code table_begin(struct table *t, bool corrects, struct error *err);
 void table_close(struct table *t);
-/* Does a row depend on later rows? A table with this mapping then needs a first pass. */
-bool table_compares_rows(const struct column_map *m);
 /* Was the cell left out because another row has a better level? */
 bool table_is_worse_level(const struct complaint *c);
 /* Reads once, waiting if there is nothing. */

@@ -218,6 +218,7 @@ export const IMPORTS = {
   discount_over_line: '优惠金额大于该商品的金额。',
   net_amount_out_of_range: '必须介于 0 和订单金额之间。',
   refunded_line_lacks_price: '已退款的商品缺少金额。',
+  flag_unclear: '应为“是”或“否”。',
   order_has_refused_row: '该订单的另一行无法读取。',
   order_too_many_rows: '订单超过 2,000 行或 16 MiB，请拆成多个订单号。',
   order_has_several_rows: '该订单有多行，请指定商品明细列。',

@@ -168,6 +168,7 @@ export const SCHEMA = {
   hint_line_refunded: '；请用 line_refunded',
   hint_line_discount: '；请用 line_discount',
   mapping_needs_key: '“$1”需要先指定订单号所在的列。',
+  mapping_always_checked: '每个文件都会核对，请删除该键，并处理待确认的事项',
   mapping_needs_event: '“$1”需要先选择带金额（amount）的事件',
   mapping_refund_twice: '有两列会重复扣减退款，请只保留一列。',
   mapping_return_twice: '有两列会重复扣减退款，请只保留一列。',

@@ -140,13 +140,6 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
     (n: string) => `Orders that have no refund in the file, but keep an earlier one: ${n}.`,
     (n: string) => `${n} 笔订单在文件中没有退款，但此前导入的退款仍然有效。`,
   ],
-  other_buyer: [
-    (n: string) =>
-      `New orders that another member has too, so that they count twice: ${n}. Search for the order’s number. ` +
-      'Link the two if they are one person, or else have the order cancelled for the wrong one.',
-    (n: string) =>
-      `${n} 笔新订单同时在另一位客户名下，已重复计入。请搜索订单号：如为同一人，请合并；否则请取消错误一方的订单。`,
-  ],
   wrong_zone: [
     (n: string) =>
       `Rows whose time seems to be in UTC, but was read as local: ${n}. ` +

@@ -17,7 +17,6 @@ import { Details, type Frame, List, reasonColumns } from './Findings';
 import { automationsText } from './Questions';
 import { refusedFile } from './refusedFile';
 import type { Findings, Refusal, Summary } from './routes';
-import { stopsAndNotes, stopText } from './stops';
 import { UndoOffer } from './Undo';
 import { plain } from './wording';
 import { cancel, importConsents, isRunning, putAway, type Run, run, start, type Work } from './work';
@@ -69,11 +68,6 @@ const t = texts({
   cells: ['Cells that were left out', '未导入的单元格'],
   cellsHint: ['Their rows came in without them.', '所在行的其他内容已导入。'],
   more: [(n: string) => `and ${n} more`, (n: string) => `另有 ${n} 条`],
-  noted: ['These have not held the import back. Check them:', '以下各项未阻止导入，请核对：'],
-  unsettled: [
-    'This mapping does not stop at what is not understood. Check these:',
-    '此对应关系遇到无法识别的内容时不会暂停导入，请核对以下各项：',
-  ],
   explain: [(n: number, why: string) => `Row ${n}: ${why}`, (n: number, why: string) => `第 ${n} 行：${why}`],
 });
 
@@ -86,6 +80,8 @@ const notes = texts({
   tags_withheld: ['Tags not given again to people who have lost them', '客户已移除、未重新添加的标签'],
   consents_withheld: ['Consents not given, because the person has said no', '客户此前已拒绝、未重新生效的授权'],
   erased: ['Rows left out, because the person was erased', '客户已被删除、未导入的行'],
+  moved_orders: ['Orders that now count only for their newer buyer', '已更正买家、只计入新买家的订单'],
+  unchecked_orders: ['Orders that were not compared with those of other people', '未能与其他客户的订单比对的订单'],
   unpaid: ['Unpaid orders, left out until a file says they are paid', '未付款订单，付款后再次导入即可计入'],
   refunds_not_made: ['Refunds left out until they are made', '尚未完成的退款，暂不计入'],
   rows_unsplit: ['Rows whose list may have another separator', '列表中可能含有其他分隔符的行'],
@@ -197,7 +193,6 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
   const { stage, head, summary, refused, leftOut, error } = now;
   const { upload } = work;
   const { file } = upload;
-  const stops = stopsAndNotes(summary?.reconciliation);
   const schema = useSchema();
   const status = useRef<HTMLSpanElement>(null);
   const isEmpty = stage === 'done' && summary?.accepted === 0 && summary.duplicates === 0 && !summary.opt_outs;
@@ -247,14 +242,6 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
         </div>
       </Card>
       {isRunning(now) ? <Running now={now} size={file.size} /> : summary && <Counts summary={summary} />}
-      {stops.length > 0 && (
-        <Notice tone="warn">
-          {now.mapping.options.reconcile ? t.noted : t.unsettled}
-          {stops.map((stop, i) => (
-            <div key={i}>{stopText(stop)}</div>
-          ))}
-        </Notice>
-      )}
       {summary && <Doubts summary={summary} />}
       {summary?.effects !== undefined && summary.sent > 0 && <Effects summary={summary} />}
       {refused.length > 0 && <Refusals title={t.refused} hint={t.refusedHint} actions={saver} list={refused} />}

@@ -147,7 +147,7 @@ function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check
   const { rows } = check;
   const problem = rows.data?.problem ? placeOf(rows.data.problem, rows.data.problem_parts, mapping) : undefined;
   const asked = useQuestions(at, mapping, schema.data, rows.data?.automations);
-  const obstacle = obstacleOf(check, mapping) ?? asked.obstacle;
+  const obstacle = obstacleOf(check) ?? asked.obstacle;
   const found = check.whole.data?.reconciliation;
   const decisions = at.decisions ?? [];
   const set = (changed: Mapping): void => work.set({ ...at, mapping: changed, decisions: [] });

@@ -14,7 +14,7 @@ import { type Decision, idOf, isSettledIn } from './decisions';
 import { hasOddCells } from './Findings';
 import { isSkippedJoining, type Mapping, placeOf } from './mapping';
 import type { Preview, Stop, StopChoice } from './routes';
-import { adviceOf, causeOf, choiceName, isMendedBy, reasonOf, stopsAndNotes, stopsOf, subjectOf } from './stops';
+import { adviceOf, causeOf, choiceName, isMendedBy, reasonOf, subjectOf } from './stops';
 import { plain } from './wording';
 
 const t = texts({
@@ -53,10 +53,6 @@ const t = texts({
     'The formatted numbers could not be looked up. If the cluster has the plain numbers, they may be added twice.',
     '未能在集群中核对带格式的编号。如果集群中已有不带格式的原始数字，可能会重复导入。',
   ],
-  lenient: [
-    'This mapping was saved without stops, so these do not hold the import back.',
-    '此对应关系保存时未启用核对，以下各项不会阻止导入。',
-  ],
   joining: [
     'It is skipped, so the day of joining is lost. To keep it, choose a trait or “A new field…” under “Columns”.',
     '该列被跳过，会员的入会日期不会保留。如需保留，请在“字段对应”中为它选择属性或“新建字段…”。',
@@ -79,14 +75,13 @@ const t = texts({
 const isCurrent = ({ whole, isStale }: Check): boolean => !isStale && !whole.isLoading && !whole.error;
 
 /** Why the import cannot start: undefined if it can, and empty if the page shows the reason already. */
-export function obstacleOf(check: Check, { options, isSaved }: Mapping): string | undefined {
+export function obstacleOf(check: Check): string | undefined {
   const { rows, whole, isStale } = check;
   if (rows.isLoading || rows.error || rows.data?.problem) return '';
   if (!isStale && whole.data?.reconciliation?.expected?.matches === false) return t.settleFirst;
-  if (!options.reconcile) return undefined;
   if (isStale) return t.checkFirst;
   if (whole.data?.unread || !whole.data?.reconciliation) return t.unread;
-  return stopsOf(whole.data.reconciliation, isSaved).length ? t.settleFirst : undefined;
+  return whole.data.reconciliation.stops.length ? t.settleFirst : undefined;
 }
 
 const hasRemarks = ({ notes, rows }: Preview): boolean =>
@@ -100,11 +95,11 @@ function badgesOf(check: Check, base: Mapping): [Tone, string][] {
   if (!isCurrent(check) || !data || !found) return [['bad', t.unchecked]];
   const { counted, cancelled, refunds, refused } = found.totals;
   const unreadable = found.columns.reduce((sum, column) => sum + (column.unreadable ?? 0), 0);
-  const stops = stopsOf(found, base.isSaved).length;
+  const stops = found.stops.length;
   const losesColumn = base.columns.some((one) => isSkippedJoining(base, one) || isUnrecorded(one));
   const all: [applies: boolean, Tone, string][] = [
     [stops > 0, 'bad', t.stops(format.number(stops))],
-    [stopsAndNotes(found).length > stops || losesColumn, 'warn', t.note],
+    [losesColumn, 'warn', t.note],
     [refused.rows > 0, 'bad', t.refused(format.number(refused.rows))],
     [!found.whole || found.partial || Boolean(found.unchecked_formats), 'warn', t.partial],
     [counted.rows + cancelled.rows + refunds.rows === 0, 'warn', t.nothing],
@@ -126,7 +121,7 @@ interface Deciding {
 
 /** A settled stop stays in the list, so that its choice can be changed. */
 function listOf({ check, base, decisions }: Deciding): (Decision & { isFound: boolean })[] {
-  const found = stopsAndNotes(check.whole.data?.reconciliation);
+  const found = check.whole.data?.reconciliation?.stops ?? [];
   const ids = new Set(found.map(idOf));
   const decided = new Set(decisions.map(({ stop }) => idOf(stop)));
   const isNow = isCurrent(check) && !check.whole.data?.problem;
@@ -153,16 +148,14 @@ function Stops(props: Deciding): JSX.Element | null {
   }, [named?.stop]);
   if (!list.length) return null;
   const found = props.check.whole.data?.reconciliation;
-  const holding = new Set(found && stopsOf(found, props.base.isSaved).map(idOf));
   return (
     <ul class="data-stops">
       {[...places].map((id) => {
         const { stop, choice, isFound } = list.find((one) => idOf(one.stop) === id) ?? {};
         if (!stop) return null;
         const sum = found?.totals.columns.find(({ column }) => column === stop.column)?.sum;
-        const open: [Tone, string] = isFound && !holding.has(idOf(stop)) ? ['warn', t.note] : ['bad', t.open];
         const [tone, state]: [Tone, string] =
-          !choice || (isNow && isFound) ? open : isNow ? ['good', t.settled] : ['plain', t.chosen];
+          !choice || (isNow && isFound) ? ['bad', t.open] : isNow ? ['good', t.settled] : ['plain', t.chosen];
         const figures = [
           stop.rows > 0 && t.rows(format.number(stop.rows)),
           stop.money !== 0 && t[stop.kind === 'unexpected_total' ? 'excess' : 'money'](format.number(stop.money)),
@@ -239,9 +232,6 @@ export function Verdict(props: Deciding): JSX.Element {
           <Notice tone="warn">
             {t.phones(format.number(found.changed_phones.members), found.changed_phones.estimated)}
           </Notice>
-        )}
-        {!base.options.reconcile && Boolean(found?.stops.length) && found?.expected?.matches !== false && (
-          <Notice tone="warn">{t.lenient}</Notice>
         )}
         {joining && <Notice tone="warn">{`${joining.name} · ${t.joining}`}</Notice>}
         <Stops {...props} />

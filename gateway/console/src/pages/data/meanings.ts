@@ -19,6 +19,8 @@ export const roles = texts({
   updated: ['Time of change', '更新时间'],
   void: ['Status', '订单状态'],
   refund: ['Refund number', '退款单号'],
+  is_refund: ['Is a refund: yes or no', '是否退款'],
+  is_exchange: ['Is an exchange: yes or no', '是否换货'],
   refunded: ['Refunded amount', '已退款金额'],
   after_refunds: ['Amount after refunds', '退款后的订单金额'],
   line_refunded: ['Refunded amount of the item', '商品明细的已退款金额'],

@@ -4,7 +4,7 @@ import { hasCode, type Parts } from '../../core/parts';
 import { textOf, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { meaningName, readings } from './meanings';
-import type { Findings, Stop, StopChoice } from './routes';
+import type { Stop, StopChoice } from './routes';
 import { madeName, plain } from './wording';
 
 const kinds = texts({
@@ -76,10 +76,9 @@ const kinds = texts({
     'The cluster takes walk-ins, but this mapping does not. An order that comes with and without a member counts twice',
     '集群已在接收散客订单，但本文件未启用散客导入。同一订单一次是散客、一次有会员时，将被重复计入',
   ],
-  unmatched_return: [
-    'These returns have no member, and their sales are not in this file. They count only if those came with walk-ins',
-    '这些退货没有会员，原单也不在本文件中。只有原单导入时包含散客，退款才会生效',
-  ],
+  unreadable_row: ['A row cannot be read, so some order would lack an item', '有的行无法读取，订单将缺少商品明细'],
+  lost_opt_out: ['An opt-out may be lost, because its row cannot be read', '该行或其识别号无法读取，其中的退订可能丢失'],
+  refund_flag: ['It is read as numbers, but has only 1. Does that mean yes?', '该列按单号读取，但只有 1。它是否表示“是”？'],
   empty_amount: ['Some amounts are empty, and a skipped column has them', '部分金额为空，而被跳过的列中有金额'],
   negative_amount: ['Negative amounts or quantities would count as purchases', '金额或数量为负的行将被计为购买'],
   repeated_amount: [
@@ -139,7 +138,9 @@ const advice = texts({
   no_shop: ['Add a column with the shop’s name to the file.', '请在文件中增加一列店铺名称。'],
   empty_key: ['Fill in the order numbers in the file.', '请在文件中补全订单号。'],
   reused_key: ['Give each order a number of its own in the file.', '请在文件中为不同的订单使用不同的订单号。'],
-  scattered_rows: ['Sort the file by order number.', '请将文件按订单号排序。'],
+  scattered_rows: ['Sort the file by order number, or remove older copies.', '请将文件按订单号排序，或删除重复导出的订单。'],
+  unreadable_row: ['Correct the row in the file.', '请在文件中更正该行。'],
+  lost_opt_out: ['Correct the row in the file.', '请在文件中更正该行。'],
   empty_amount: ['Fill in the amounts in the file.', '请在文件中补全金额。'],
   negative_amount: RETURNS,
   repeated_amount: [
@@ -202,31 +203,11 @@ const words = texts({
   solar: ['Solar', '公历'],
 });
 
-/** Only a list of people has `skipped_status` as a note, and there it means something else. */
-export const stopsAndNotes = (found?: Findings | null): Stop[] => [
-  ...(found?.stops ?? []),
-  ...(found?.notes ?? []).map((note) => (note.kind === 'skipped_status' ? { ...note, kind: 'closed_accounts' } : note)),
-];
-
-const MERE_NOTES = [
-  'closed_accounts',
-  'skipped_level',
-  'skipped_level_end',
-  'consent_as_tag',
-  'orders_not_recorded',
-  'unmatched_return',
-  'no_receipts',
-  'skipped_zone',
-  'other_zone',
-];
-
-/** The gateway takes an edited guess for a saved mapping. So the page itself stops it at the notes on its layout. */
-export const stopsOf = (found: Findings, isSaved = false): Stop[] =>
-  isSaved ? found.stops : stopsAndNotes(found).filter(({ kind }) => !MERE_NOTES.includes(kind));
+const LOSSES = ['closed_accounts', 'consent_as_tag', 'orders_not_recorded', 'other_zone', 'refund_flag'];
 
 /** The words of these stops say what the mapping loses, so they are untrue once a choice has changed it. */
 export const isMendedBy = ({ kind }: Stop, { code }: StopChoice): boolean =>
-  code !== 'accept' && (MERE_NOTES.includes(kind) || /^(skipped|no)_/.test(kind));
+  code !== 'accept' && (LOSSES.includes(kind) || /^(skipped|no)_/.test(kind));
 
 export const kindName = (kind: string): string => textOf(kinds, kind);
 
@@ -248,8 +229,6 @@ export const adviceOf = ({ kind, choices }: Stop): string =>
 
 /** Such as "订单状态: 挂起"; empty if the stop is of the whole file. */
 export const subjectOf = ({ column, value }: Stop): string => [madeName(column), value].filter(Boolean).join(': ');
-
-export const stopText = (stop: Stop): string => [subjectOf(stop), causeOf(stop)].filter(Boolean).join(' · ');
 
 /** A choice that gives a column a role is named by that, such as "日期 + 时间 → Time". */
 export function choiceName({ code, column, edits }: StopChoice, { kind, rows, choices, column: own }: Stop): string {
