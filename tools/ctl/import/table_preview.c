@@ -125,3 +125,51 @@ void table_show_preview(struct table *t)
         (void)printf("# %" PRIu64 " of %s%" PRIu64 " would be refused.\n", n.refused,
                      t->at_end ? "" : "the first ", n.checked);
 }
+
+/* --- notes --- */
+
+void table_tell_unmapped(const struct table *t)
+{
+    for (size_t i = 0; i < t->head.n_cells; i++) {
+        struct bytes name = t->head.cells[i];
+        if (name.len == 0 || csv_is_mapped(&t->map, name) ||
+            (t->items && csv_join_uses(t->join, i)) ||
+            (t->envelope && envelope_joins_by(t->envelope, i)))
+            continue;
+        if (t->items && csv_join_item_column(t->join, i) > 0)
+            complain("note: column %zu of the items is not in the mapping, and is left out",
+                     csv_join_item_column(t->join, i));
+        else if (t->envelope)
+            complain("note: the column '%.*s' is not in the mapping, and is left out",
+                     (int)name.len, (const char *)name.data);
+        else
+            complain("note: column %zu is not in the mapping, and is left out", i + 1);
+    }
+}
+
+void table_tell_assumed_times(const struct table *t)
+{
+    for (size_t i = 0; t->envelope && i < t->head.n_cells; i++) {
+        struct bytes name = t->head.cells[i];
+        if (envelope_assumes_local(t->envelope, i))
+            complain("note: a number is read as a DATETIME in the %s zone; if the column is "
+                     "a BIGINT, add to the mapping: instants: [%.*s]",
+                     t->map.zone ? "mapping's" : "cluster's", (int)name.len,
+                     (const char *)name.data);
+    }
+}
+
+/* Debezium names the primary key only in a message's key, which a file lacks. */
+void table_tell_skipped_key(const struct table *t)
+{
+    if (!t->envelope || !t->is_guessed || t->map.event || column_map_find(&t->map, COLUMN_EVENT) ||
+        column_map_find(&t->map, COLUMN_ADD))
+        return;
+    const char *key = envelope_primary_key(t->envelope);
+    const struct column *c = csv_column_of(&t->map, bytes_of_str(key[0] ? key : "id"));
+    if (c && c->role == COLUMN_SKIP)
+        complain("note: the guess skips '%s', %sthe table's primary key. If orders name their "
+                 "buyer by it, they will not meet these members; map it as in the orders, such "
+                 "as 'id member'",
+                 c->name, key[0] ? "" : "probably ");
+}

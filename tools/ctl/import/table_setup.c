@@ -120,52 +120,6 @@ enum error_code table_save_map(const char *path, struct bytes text, struct error
     return save_map(path, text, err);
 }
 
-static void tell_unmapped(const struct table *t)
-{
-    for (size_t i = 0; i < t->head.n_cells; i++) {
-        struct bytes name = t->head.cells[i];
-        if (name.len == 0 || csv_is_mapped(&t->map, name) ||
-            (t->items && csv_join_uses(t->join, i)) ||
-            (t->envelope && envelope_joins_by(t->envelope, i)))
-            continue;
-        if (t->items && csv_join_item_column(t->join, i) > 0)
-            complain("note: column %zu of the items is not in the mapping, and is left out",
-                     csv_join_item_column(t->join, i));
-        else if (t->envelope)
-            complain("note: the column '%.*s' is not in the mapping, and is left out",
-                     (int)name.len, (const char *)name.data);
-        else
-            complain("note: column %zu is not in the mapping, and is left out", i + 1);
-    }
-}
-
-static void tell_assumed_times(const struct table *t)
-{
-    for (size_t i = 0; t->envelope && i < t->head.n_cells; i++) {
-        struct bytes name = t->head.cells[i];
-        if (envelope_assumes_local(t->envelope, i))
-            complain("note: a number is read as a DATETIME in the %s zone; if the column is "
-                     "a BIGINT, add to the mapping: instants: [%.*s]",
-                     t->map.zone ? "mapping's" : "cluster's", (int)name.len,
-                     (const char *)name.data);
-    }
-}
-
-/* Debezium names the primary key only in a message's key, which a file lacks. */
-static void tell_skipped_key(const struct table *t)
-{
-    if (!t->envelope || !t->is_guessed || t->map.event || column_map_find(&t->map, COLUMN_EVENT) ||
-        column_map_find(&t->map, COLUMN_ADD))
-        return;
-    const char *key = envelope_primary_key(t->envelope);
-    const struct column *c = csv_column_of(&t->map, bytes_of_str(key[0] ? key : "id"));
-    if (c && c->role == COLUMN_SKIP)
-        complain("note: the guess skips '%s', %sthe table's primary key. If orders name their "
-                 "buyer by it, they will not meet these members; map it as in the orders, such "
-                 "as 'id member'",
-                 c->name, key[0] ? "" : "probably ");
-}
-
 static void tell_mixture(struct table_setup *s, const struct table *t)
 {
     const struct envelope_mixture *m = t->envelope ? envelope_mixture(t->envelope) : NULL;
@@ -320,8 +274,8 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
         return NULL;
     f->checked = *r;
     tell_mixture(s, t);
-    tell_skipped_key(t);
-    tell_assumed_times(t);
+    table_tell_skipped_key(t);
+    table_tell_assumed_times(t);
     if (t->envelope)
         change_files_warn(s->changes, o->n_args > 1 ? o->args[file] : NULL);
     for (size_t i = 0; t->envelope && i < ENVELOPE_SKIPS; i++)
@@ -462,7 +416,7 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
         return rc;
     const bool is_told = s->files[file].sorts && !s->has_new_guess; /* by the pass before */
     if (!is_told) {
-        tell_unmapped(t);
+        table_tell_unmapped(t);
         change_files_tell_undated(t, s->session->config, s->options->map);
     }
     if (shows_all && is_told)
@@ -752,7 +706,7 @@ int table_setup_begin(struct table_setup *s, size_t file, struct table *t, struc
     swap_best_levels(&s->files[file], t);
     if (!in->follows)
         return EXIT_OK;
-    tell_unmapped(t);
+    table_tell_unmapped(t);
     change_files_tell_undated(t, s->session->config, s->options->map);
     if (reconcile_start(t, &err) != ERR_OK)
         return report(&err);

@@ -68,6 +68,10 @@ void table_setup_emit(const struct table_setup *s, struct emit *e);
 
 /* Prints the first rows, and later ones that would be refused. Then it rewinds. */
 void table_show_preview(struct table *t);
+/* These three print notes about the mapping's columns, on standard error. */
+void table_tell_unmapped(const struct table *t);
+void table_tell_assumed_times(const struct table *t);
+void table_tell_skipped_key(const struct table *t);
 /* The schema in force. */
 int table_fetch_schema(struct session *s, struct schema_version **out);
 /* As past_ask. Later calls ask nothing. */
