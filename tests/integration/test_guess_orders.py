@@ -3,6 +3,7 @@ import re
 import unittest
 from datetime import date, timedelta
 
+import wide_exports
 from harness import PATIENT, Cluster
 from test_sdks import shipped_schema
 
@@ -78,38 +79,23 @@ class GuessOrdersTest(unittest.TestCase):
             f"C536379,D,Discount,-1,{T},27.5,14527.0,France", f"C536383,71053,CLOCHE,-1,{T},3.39,17850.0,France",
             f"536589,21777,,-10,{T},0.0,,France", f"536590,21777,BOX,1,{T},7.95,,France"], 2, 30.03)
 
-    def test_taobaos_items(self):
-        """A refund has lowered what was paid already."""
-        self.load("子订单编号,主订单编号,商品标题,商品价格,购买数量,订单状态,商家编码,支付单号,买家应付货款,买家实付金额,"
-                  "退款状态,退款金额,订单创建时间,订单付款时间", [
-                      f"31000011,31000010,茶,100,1,交易成功,A,P700001,90,90,没有申请退款,无退款申请,{T},{T}",
-                      f"31000012,31000010,杯,50,2,交易关闭,B,P700001,100,0,退款成功,100,{T},{T}",
-                      f"31000020,31000020,茶,100,1,交易成功,A,P700002,100,80,退款成功,20,{T},{T}",
-                      f"31000030,31000030,茶,100,1,卖家已发货，等待买家确认,A,P700003,100,100,买家已经申请退款，等待卖家同意,100,{T},{T}",
-                      f"31000040,31000040,茶,100,1,等待买家付款,A,,100,0,没有申请退款,无退款申请,{T},"], 3, 270)
+    def test_the_exports_of_common_shops(self):
+        for shop in wide_exports.SHOPS:
+            with self.subTest(shop.__name__):
+                self.load(*wide_exports.export(shop))
 
-    def test_douyin(self):
-        self.load("主订单编号,子订单编号,选购商品,商品数量,商家编码,商品单价,订单应付金额,运费,收件人,收件人手机号,订单提交时间,"
-                  "订单状态,售后状态", [
-                      f"69100001,69100001,茶,1,A,30,28,0,甲*,1*********3,{T},已完成,-",
-                      f"69100001,69100002,杯,1,B,50,47,0,甲*,1*********3,{T},已关闭,退款成功",
-                      f"69100003,69100003,茶,2,A,30,60,0,乙*,1*********4,{T},已发货,待商家处理",
-                      f"69100004,69100004,茶,1,A,30,30,0,乙*,1*********4,{T},待支付,-"], 2, 88)
+    def test_taobaos_amounts_have_lost_their_refunds(self):
+        self.load("子订单编号,主订单编号,商品价格,购买数量,订单状态,商家编码,买家应付货款,买家实付金额,退款状态,退款金额,订单创建时间",
+                  [f"31000010,31000010,100,1,交易成功,A,90,90,没有申请退款,无退款申请,{T}",
+                   f"31000020,31000020,100,1,交易成功,A,100,80,退款成功,20,{T}"], 2, 170)
 
-    def test_pinduoduo(self):
-        self.load("商品,订单号,订单状态,商品总价(元),邮费(元),用户实付金额(元),商家实收金额(元),商品数量(件),商品id,样式ID,售后状态,"
-                  "订单成交时间,消费者资料", [
-                      f"茶,2612-{n},{status},30,0,25,28,1,5001,7001,{case},{T}," for n, (status, case) in enumerate((
-                          ("已收货", "无售后或售后取消"), ("已发货，待收货", "售后处理中"), ("已支付，待成团", "无售后或售后取消"),
-                          ("未发货，退款成功", "退款成功"), ("已取消", "无售后或售后取消")), 10)], 3, 75)
-
-    def test_a_wechat_shop(self):
-        self.load("订单号,订单下单时间,订单状态,收件人姓名,收件人手机,订单实际支付金额,订单运费,SKU编码(自定义),商品价格(单件),"
-                  "商品数量,商品售后,商品已退款金额", [
-                      f"37300001,{T},已完成,甲*,139****0001,348,0,A,89,1,无,0",
-                      f"37300001,{T},已完成,甲*,139****0001,348,0,B,259,1,退款完成,259",
-                      f"37300002,{T},已完成,乙*,139****0002,89,0,A,89,1,退款完成,9",
-                      f"37300003,{T},已取消,乙*,139****0002,89,0,A,89,1,退款完成,89"], 2, 169)
+    def test_a_marketplaces_items_do_not_count_beside_its_orders(self):
+        """Only the first of the two files names the buyer."""
+        self.load("订单编号,买家会员名,订单创建时间,买家实付金额", [f"43000001,tb43,{T},90"], 1, 90)
+        before = self.sales()
+        self.cluster.ctl("import", "-", "--guess", "--yes", *PATIENT, check=False,
+                         data=f"子订单编号,主订单编号,商家编码,买家应付货款,买家实付金额,订单创建时间\n43000001,43000001,A,90,90,{T}\n")
+        self.assertEqual(self.sales(), before)
 
     def test_youzans_items(self):
         self.load("订单号,订单商品状态,订单创建时间,商品名称,规格编码,商品单价,商品数量,商品实际成交金额,买家手机号,商品退款状态,"

@@ -78,7 +78,8 @@ static bool has_repeats(struct guess *g, const struct proposal *time)
     return repeats > 1 && 2 * repeats >= numbers; /* returns repeat a few numbers too */
 }
 
-/* A return finds its sale only by a plain number, so a file with such a column must prove it. */
+/* A return finds its sale only by a plain number, so with such a column only 0017 or repeats count.
+ */
 static bool begins_again(struct guess *g, const struct proposal *time)
 {
     bool has_counts = !guess_any(g, g->key, is_no_count) && guess_any(g, g->key, is_count);
@@ -86,10 +87,12 @@ static bool begins_again(struct guess *g, const struct proposal *time)
                       (has_counts || guess_fit(g, guess_place(g, g->key), is_short) == FIT_WELL);
     if (!is_of_till && !has_counts)
         return false;
+    if (has_counts && guess_any(g, g->key, is_padded))
+        return true;
     if (guess_choose(g, "original", NULL) || guess_choose(g, "refund id", NULL) ||
         guess_choose(g, "updated", NULL))
         return has_repeats(g, time);
-    return is_of_till || guess_any(g, g->key, is_padded) || has_repeats(g, time);
+    return is_of_till || has_repeats(g, time);
 }
 
 static struct proposal *find_till(struct guess *g)
