@@ -78,8 +78,14 @@ struct oneid_call *step_event_send(struct oneid_client *c, const struct automati
     struct oneid_value fields[AUTOMATION_FIELDS_MAX];
     struct changes changes;
     automation_record_of(a, due, &record);
-    for (size_t i = 0; i < record.n_fields; i++)
-        fields[i] = value_of(record.fields[i].name, record.fields[i].text, record.fields[i].number);
+    for (size_t i = 0; i < record.n_fields; i++) {
+        const struct automation_field *f = &record.fields[i];
+        fields[i] = value_of(f->name, f->text, f->number);
+        if (f->millionths) {
+            fields[i].type = ONEID_REAL;
+            fields[i].real = (double)f->number + f->millionths / 1e6;
+        }
+    }
     struct oneid_event e = {.size = sizeof e,
                             .source = oneid_str_of(STEP_SOURCE),
                             .one_id = person,

@@ -376,6 +376,17 @@ bool thresholds_start(struct thresholds *t)
     return goes_on;
 }
 
+enum error_code thresholds_refuse_entrants(const struct schema_preview *p, struct error *err)
+{
+    struct reader r = reader_of(buf_bytes(&p->entrants));
+    char name[AUTOMATION_NAME_MAX + 1];
+    if (reader_left(&r) == 0)
+        return ERR_OK;
+    const struct bytes first = reader_bytes(&r);
+    (void)snprintf(name, sizeof name, "%.*s", (int)first.len, (const char *)first.data);
+    return error_set(err, ERR_CONFLICT, REVIEW_NEEDS_CHOICE, name);
+}
+
 void thresholds_wait(struct thresholds *t)
 {
     (void)thresholds_start(t);

@@ -2,10 +2,12 @@
 #include "runner_internal.h"
 
 #include <base/alloc.h>
+#include <base/arena_must.h>
 #include <automations/runner.h>
 #include <base/hash.h>
 #include <baseline/step_event.h>
 #include <formats/clause.h>
+#include <health/messages.h>
 #include <oneid/sidebar.h>
 #include <base/coded.h>
 
@@ -14,8 +16,8 @@
 #include <stdlib.h>
 
 enum { FIELD_SIZE = 1024, ASK_AGAIN_MS = 60000 };
-/* The first fields of a read. A change has only one. */
-enum { FIELD_DUE, FIELD_SENT, FIELD_CAP, FIELDS_BEFORE_PARAMS };
+/* The first fields of a read. A change has only one. The tag of an order follows them. */
+enum { FIELD_DUE, FIELD_SENT, FIELD_CAP, FIELD_LAST_TAG, FIELDS_BEFORE_PARAMS };
 
 static struct follower *follower_of(const struct agenda_task *t)
 {
@@ -175,6 +177,13 @@ static void claim(struct agenda_task *t)
     record(t, on_claimed);
 }
 
+static size_t count_fields(const struct agenda_task *t)
+{
+    const struct cluster_webhook *w = t->lane->webhook;
+    const size_t last = !w ? FIELD_DUE : w->cap_posts ? FIELD_CAP : FIELD_SENT;
+    return 1 + last + (follower_of(t)->definition.once == AUTOMATION_ORDER);
+}
+
 /* A One-ID that was merged away leads to another person, who has a task of their own. */
 static void take_sidebar(struct agenda_task *t, const struct oneid_sidebar *s,
                          const struct recommend_fields *lists)
@@ -186,13 +195,16 @@ static void take_sidebar(struct agenda_task *t, const struct oneid_sidebar *s,
                                                   : NULL};
     struct letter *l = NULL;
     reading.is_found = s->profile->one_id == t->person;
+    if (f->definition.once == AUTOMATION_ORDER && t->repeats == 0)
+        t->due.order_tag = (uint32_t)s->values[count_fields(t) - 1]->value.integer;
     if (w) {
         struct automation_record done;
         automation_record_of(&f->definition, &t->due, &done);
-        const struct wording_case c = {w,    s,    f->runner->labels, &f->definition, t->due.run,
-                                       NULL, lists};
+        const struct wording_case c = {w,    s,     f->runner->labels, &f->definition, t->due.run,
+                                       NULL, lists, t->due.order_tag};
         l = letter_new(&f->definition, t->due.step, done.key, &c);
         reading.lacks_consent = w->consent && !oneid_profile_has_consent(s->profile, w->consent);
+        reading.lacks_consent |= messages_meet_unasked_no(t->due.step, w, s->profile);
         /* A repeat has no due value any more, which would test the step's own consent. */
         reading.lacks_consent |= t->repeats > 0 && t->due.step->consent &&
                                  !oneid_profile_has_consent(s->profile, t->due.step->consent);
@@ -209,11 +221,6 @@ static void take_sidebar(struct agenda_task *t, const struct oneid_sidebar *s,
         claim(t);
     else
         post_or_record(t);
-}
-
-static size_t count_fields(const struct cluster_webhook *w)
-{
-    return 1 + (!w ? FIELD_DUE : w->cap_posts ? FIELD_CAP : FIELD_SENT);
 }
 
 /* The lists that a message names are read before its person, whose consent is then the newest. */
@@ -240,8 +247,7 @@ static void on_read(void *ctx, const struct oneid_result *r)
         (void)agenda_on_read(t, &(struct agenda_reading){0});
     else if (!s)
         fail(t, code, oneid_result_text(r));
-    else if (s->n_failed_fields + s->n_unknown_fields > 0 ||
-             s->n_values < count_fields(t->lane->webhook))
+    else if (s->n_failed_fields + s->n_unknown_fields > 0 || s->n_values < count_fields(t))
         fail(t, ONEID_ERR_INVALID,
              s->n_failed_fields ? s->failed_fields[0]->text
                                 : CODED(automation_unknown, "the automation is unknown"));
@@ -284,6 +290,17 @@ static void write_cap(const struct runner *r, const struct cluster_webhook *w, c
     }
 }
 
+static const char *write_tag_field(const struct automation *a, struct arena *arena)
+{
+    struct buf text = {0};
+    buf_put_u8(&text, '(');
+    automation_compile(a, AUTOMATION_ORDER_TAG, &text);
+    buf_put(&text, ")", sizeof ")");
+    const char *field = (const char *)arena_must_copy(arena, buf_bytes(&text)).data;
+    buf_free(&text);
+    return field;
+}
+
 static enum oneid_code ask_sidebar(struct task_read *read)
 {
     const struct agenda_task *t = read->task;
@@ -295,8 +312,10 @@ static enum oneid_code ask_sidebar(struct task_read *read)
         write_sent(t, sent);
     if (w && w->cap_posts)
         write_cap(f->runner, w, cap);
+    if (f->definition.once == AUTOMATION_ORDER)
+        fields[count_fields(t) - 1] = write_tag_field(&f->definition, &read->arena);
     const size_t n =
-        letter_add_fields(&f->definition, t->lane->step, &read->arena, fields, count_fields(w));
+        letter_add_fields(&f->definition, t->lane->step, &read->arena, fields, count_fields(t));
     return oneid_then(oneid_get_sidebar(f->runner->g->client, NULL, t->person, fields, n, 0),
                       on_read, read);
 }

@@ -572,6 +572,7 @@ void agenda_add_flow(struct agenda *a, struct agenda_flow *f, const struct autom
     *f = (struct agenda_flow){.agenda = a, .definition = d, .ctx = ctx};
     f->lanes = alloc_or_abort(count_lanes(f) * sizeof *f->lanes);
     f->reads_steps = strstr(d->when, d->event) || (d->exit && strstr(d->exit, d->event));
+    f->reads_steps |= d->once == AUTOMATION_ORDER; /* only a read gives the order's tag */
     for (size_t i = 0; i < count_lanes(f); i++) {
         struct agenda_lane *l = &f->lanes[i];
         *l = (struct agenda_lane){.flow = f, .step = i > 0 ? &d->steps[i - 1] : NULL};

@@ -9,6 +9,7 @@
 #include <formats/codes.h>
 #include <push/stored.h>
 #include <push/templates.h>
+#include <health/messages.h>
 #include <review/letters.h>
 #include <review/review.h>
 
@@ -115,15 +116,12 @@ static void on_posted(void *t, const struct post_outcome *o)
         answer(t, "failed", o->status ? text : o->failure);
 }
 
-/* If neither names a consent, any no counts. */
-static bool is_welcome(const struct oneid_profile *p, const char *of_webhook, const char *of_step)
+static bool is_welcome(const struct oneid_profile *p, const struct cluster_webhook *w,
+                       const struct automation_step *s)
 {
-    for (size_t i = 0; !of_webhook && !of_step && i < p->n_consents; i++) {
-        if (p->consents[i]->is_withdrawn)
-            return false;
-    }
-    return (!of_webhook || oneid_profile_has_consent(p, of_webhook)) &&
-           (!of_step || oneid_profile_has_consent(p, of_step));
+    return !messages_meet_unasked_no(s, w, p) &&
+           (!w->consent || oneid_profile_has_consent(p, w->consent)) &&
+           (!s->consent || oneid_profile_has_consent(p, s->consent));
 }
 
 /* The key is new, so that a receiver drops neither a second test nor the real post. */
@@ -137,7 +135,7 @@ static void send_letter(struct test_message *t, const struct oneid_result *r)
     const struct wording_case c = {w, s, t->runner->labels, .example = t->example,
                                    .lists = &t->lists};
     t->letter = letter_new(&t->definition, t->step, key, &c);
-    if (!is_welcome(s->profile, w->consent, t->step->consent))
+    if (!is_welcome(s->profile, w, t->step))
         answer(t, "skipped", "no_consent");
     else if (t->letter->obstacle)
         answer(t, "skipped", t->letter->obstacle);

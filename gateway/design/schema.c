@@ -131,6 +131,10 @@ static bool finish(struct edit *d)
         return fail(d, d->thresholds.code, d->thresholds.reason);
     if (exchange_is_gone(d->x))
         return fail(d, ONEID_ERR_CANCELLED, NULL);
+    struct error err;
+    if (d->applies && !d->wanted.leaves_out && !d->wanted.lets_in &&
+        thresholds_refuse_entrants(&d->preview, &err) != ERR_OK)
+        return fail(d, ONEID_ERR_CONFLICT, err.msg);
     if (d->applies)
         return apply(d);
     bool counts = d->wanted.counts_moves && d->preview.n_refused == 0;

@@ -102,6 +102,7 @@ static enum error_code read_form(struct errand *a, struct error *err)
         return ERR_INVALID;
     if (expect.len > 0 && expected_parse(expect, &a->expected, err) != ERR_OK)
         return error_wrap(err, "expect");
+    a->states_backfill = backfill.len > 0;
     if (a->mapping.len >= TABLE_MAP_MAX)
         return error_set(err, ERR_TOO_LARGE, "mapping: expected less than 1 MiB");
     return a->file.data ? ERR_OK : error_set(err, ERR_INVALID, "file: missing");
@@ -325,6 +326,19 @@ static void on_automations(void *errand, const struct oneid_result *r)
     a->automations = oneid_result_copy(r);
     a->shows_automations = errand_may_read(a) && !grant_hides(a->grant);
     start_preparing(a);
+}
+
+enum error_code errand_check_news(struct errand *a)
+{
+    const struct oneid_automations *all =
+        a->automations ? oneid_result_automations(a->automations) : NULL;
+    if (a->states_backfill || !a->automations || (all && all->n_automations == 0))
+        return ERR_OK;
+    return error_set(
+        &a->err, ERR_INVALID,
+        CODED(import_history_or_news,
+              "these rows can start automations; send backfill=true for old members or "
+              "old orders, or backfill=false for new ones"));
 }
 
 /* Without an answer there may be some, so the key is there without names. */

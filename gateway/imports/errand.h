@@ -60,6 +60,7 @@ struct errand {
     const char *type;
     struct oneid_result *schema, *automations; /* the latter may be NULL */
     bool shows_automations, sorts;
+    bool states_backfill; /* as true or as false */
     char sheet[256], encoding[64], as_of[64];
     struct expected expected;
     struct schema_version *version;
@@ -101,6 +102,8 @@ void errand_count_phones(struct errand *a, void (*then)(struct errand *a));
 void errand_try_rows(struct errand *a, void (*then)(struct errand *a));
 /* After a good trial: fills `readers`, as far as the source may know them, and runs `then`. */
 void errand_find_readers(struct errand *a, void (*then)(struct errand *a));
+/* ERR_INVALID: the cluster may have automations, and the form does not say if its rows are news. */
+enum error_code errand_check_news(struct errand *a);
 /* If the cluster has automations: their key, into an object that is open. On any thread. */
 void errand_emit_automations(const struct errand *a, struct emit *e);
 /* Does the source have the right `read`? */

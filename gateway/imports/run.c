@@ -334,7 +334,8 @@ static void prepare(struct errand *a)
     if (a->err.code == ERR_OK && a->mapping.len == 0)
         (void)error_set(&a->err, ERR_INVALID, "mapping: missing; /v1/imports/preview proposes one");
     if (a->err.code != ERR_OK || errand_take_map(a, a->mapping, false) != ERR_OK ||
-        balances_check_time(&a->table.map, a->table.as_of, &a->err) != ERR_OK)
+        balances_check_time(&a->table.map, a->table.as_of, &a->err) != ERR_OK ||
+        errand_check_news(a) != ERR_OK)
         return;
     if (errand_pass(a) == ERR_OK && (!errand_turns_to_sort(a) || pass_sorted(a) == ERR_OK))
         (void)errand_reread(a);

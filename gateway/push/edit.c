@@ -188,6 +188,9 @@ static enum error_code check_provider(const struct editor *d, struct error *err)
     if (!d->edit.webhook.provider && is_for_channels(d->x))
         return error_set(err, ERR_INVALID,
                          CODED(channel_needs_provider, "a channel needs a 'provider'"));
+    const struct cluster_webhook *w = &d->edit.webhook;
+    if (w->provider && provider_is_sms(w->provider) && w->consent && !w->provider->states_receipts)
+        return error_set(err, ERR_INVALID, PROVIDER_NEEDS_RECEIPTS, w->name);
     return ERR_OK;
 }
 

@@ -57,8 +57,12 @@ static void define(void *ctx, struct exchange *x)
         exchange_fail_input(x, &err);
         return;
     }
-    (a->query.dry_run ? review_start_dry_run : review_start_define)(
-        &r, arena, &d, stored_join_file(exchange_gateway(x), arena));
+    const struct cluster_config *config = stored_join_file(exchange_gateway(x), arena);
+    if (a->query.dry_run)
+        review_start_dry_run(&r, arena, &d, config);
+    else
+        review_start_define(&r, arena, &d, config, a->query.leave_out,
+                            query_is_given(&a->query, "leave_out") && !a->query.leave_out);
     a->delay = begin_automation;
     reviewer_run(a, &r);
 }
@@ -71,7 +75,7 @@ static void await_schema(void *ctx)
 
 void reads_automation_define(struct exchange *x)
 {
-    struct ask *a = ask_begin_with_url(x, "dry_run");
+    struct ask *a = ask_begin_with_url(x, "dry_run, leave_out");
     struct error err;
     if (!a)
         return;

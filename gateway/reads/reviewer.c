@@ -3,6 +3,7 @@
 #include "budget.h"
 
 #include <baseline/baseline.h>
+#include <push/stored.h>
 
 struct reviewer {
     struct ask *ask;
@@ -118,7 +119,7 @@ void reviewer_run(struct ask *a, const struct review *started)
                     NULL);
 }
 
-/* A source's edit leaves people out only on request (docs/reference/automation-commands.md). */
+/* An account without the right has no choice (docs/reference/automation-commands.md). */
 static bool may_let_in(const struct cluster_source *s)
 {
     return !s->is_account || (s->rights & SOURCE_AUTOMATE) != 0;
@@ -126,13 +127,18 @@ static bool may_let_in(const struct cluster_source *s)
 
 void reviewer_change(struct ask *a, enum review_change_kind kind, const char *text)
 {
-    const struct review_change c = {.kind = kind,
-                                    .name = exchange_param(a->x, "name"),
-                                    .text = text,
-                                    .is_dry_run = a->query.dry_run,
-                                    .leaves_out =
-                                        a->query.leave_out || !may_let_in(exchange_source(a->x))};
+    const struct review_change c = {
+        .kind = kind,
+        .name = exchange_param(a->x, "name"),
+        .text = text,
+        .is_dry_run = a->query.dry_run,
+        .lets_in = query_is_given(&a->query, "leave_out") && !a->query.leave_out,
+        .leaves_out = a->query.leave_out || !may_let_in(exchange_source(a->x))};
     struct review r;
-    (kind == REVIEW_RESUME ? review_start_resume : review_start_edit)(&r, exchange_arena(a->x), &c);
+    struct arena *arena = exchange_arena(a->x);
+    if (kind == REVIEW_RESUME)
+        review_start_resume(&r, arena, &c, stored_join_file(exchange_gateway(a->x), arena));
+    else
+        review_start_edit(&r, arena, &c);
     reviewer_run(a, &r);
 }

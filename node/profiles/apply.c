@@ -19,6 +19,7 @@
 #include "runs.h"
 #include "stamp.h"
 #include "take_back.h"
+#include "tickets.h"
 #include "written.h"
 #include "aliases.h"
 #include "walk_ins.h"
@@ -694,6 +695,7 @@ static void accept_event(struct applying *a)
     if (!a->is_spare)
         a->causes =
             take_back_before_event(a->m, &a->p, a->c, may_touch_book ? &plan : NULL, a->grant);
+    a->tickets = tickets_before_event(a, may_touch_book ? &plan : NULL);
     count_event(a, may_touch_book ? &plan : NULL);
     if (may_touch_book && plan.number.len > 0)
         a->out->coupon = arena_copy(a->arena, plan.number);
@@ -811,6 +813,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     apply_note_decisions(&a);
     profile_save(m, &a.p);
     take_back_after(m, a.p.id, a.causes);
+    tickets_after_event(m, a.p.id, a.tickets);
     if (!c->is_backfill)
         out->doubts |= a.merge_doubts;
     if (c->is_backfill && !backfill_mark(m, c, a.p.id, a.waiting, a.import))

@@ -39,6 +39,7 @@ struct applying {
     int64_t made_up;          /* see debts_make_up */
     /* Of the person's runs, as they were before the event. */
     const struct take_back_test *causes;
+    const struct ticket_news *tickets;
     enum mandate mandate;
     struct refused *refused; /* refused by this shard, not by the router */
     size_t n_refused, cap_refused;

@@ -3,6 +3,7 @@
 
 #include <base/birthday.h>
 #include <cluster/levels.h>
+#include <cluster/rules.h>
 #include <segment/expr.h>
 #include <segment/suggestion.h>
 
@@ -157,6 +158,20 @@ enum error_code automation_check(const struct automation *a, const struct expr_s
     for (size_t i = 0; !rc && i < a->n_steps; i++)
         rc = check_step(&a->steps[i], scope, err);
     return rc;
+}
+
+enum error_code automation_check_posts(const struct automation *a, uint32_t rules,
+                                       struct error *err)
+{
+    for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
+        if (s->is_service && rules_require(rules, RULES_ONE_MODEL, "'service' on a step", err))
+            return ERR_CONFLICT;
+        if (rules >= RULES_ONE_MODEL && s->post && !s->send && !s->consent && !s->is_service) {
+            (void)error_set(err, ERR_INVALID, AUTOMATION_POST_NEEDS_CONSENT);
+            return error_wrap(err, CODED(in_step, "step '%s'"), s->name);
+        }
+    }
+    return ERR_OK;
 }
 
 bool automation_has_message_keys(const struct automation *a)

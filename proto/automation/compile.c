@@ -42,14 +42,23 @@ struct writer {
     struct buf *out;
     char records[192]; /* step where automation = "welcome" */
     char runs[192];    /* the same with step.run */
+    char tickets[192]; /* step.run where automation = "+welcome" */
+    char waiting[256]; /* the number of the oldest ticket that waits */
     char window[80];   /* empty, or a comma and the days of a campaign's records */
 };
 
-static struct digits digits_of(const struct automation *a)
+static bool has_tickets(const struct automation *a)
+{
+    return a->once == AUTOMATION_ORDER && !a->lacks_tickets;
+}
+
+/* A gateway that knows no tickets would serve the same one for ever, so they change the digest. */
+static struct digits digits_of(const struct automation *a, bool with_tickets)
 {
     struct digits d =
         automation_is_wide(a) ? (struct digits){10000, 100, 0} : (struct digits){1000, 20, 0};
-    d.digest = (int)(hash64(a->text) % (uint64_t)(UNIT_RUN / d.unit_digest)) * d.unit_digest;
+    d.digest = (int)((hash64(a->text) + with_tickets) % (uint64_t)(UNIT_RUN / d.unit_digest)) *
+               d.unit_digest;
     return d;
 }
 
@@ -89,21 +98,68 @@ static void put_matches(struct writer *w)
         put(w, " and 0d ago <= %s", w->a->ends);
 }
 
-/* For a person who is not under way. */
-static void put_may_enter(struct writer *w)
+/* The number of the run that a person would begin. A ticket's is raised above all earlier runs. */
+static void put_new_run(struct writer *w)
+{
+    if (has_tickets(w->a))
+        put(w, "(case %s > 0: greatest(floor(%s), floor(max(%s)) + 1), else %s)", w->waiting,
+            w->waiting, w->runs, RUN_OF_TODAY[AUTOMATION_ORDER]);
+    else
+        put(w, "%s", RUN_OF_TODAY[w->a->once]);
+}
+
+static void put_has_rested(struct writer *w)
 {
     const struct automation *a = w->a;
-    put_matches(w);
-    if (a->once == AUTOMATION_ORDER) /* false without an order */
-        put(w, " and %s > coalesce(max(%s), 0)", RUN_OF_TODAY[a->once], w->runs);
-    else
-        put(w, " and not max(%s%s) >= %s", w->runs, w->window, RUN_OF_TODAY[a->once]);
     /* A mark covers its order for good. If it began a rest, a backfill could not mark the next. */
     const char *which = a->once == AUTOMATION_ORDER ? " and step != \"before\"" : "";
     if (a->rest_days)
         put(w, " and not last(%s%s) > %ud ago", w->records, which, a->rest_days);
     if (a->rest_minutes)
         put(w, " and count(%s%s, %umin) = 0", w->records, which, a->rest_minutes);
+}
+
+/* A ticket has met `when` already. The latest order may still meet it, and then needs none. */
+static void put_order_is_due(struct writer *w)
+{
+    put(w, "(%s > 0", w->waiting);
+    if (w->a->exit)
+        put(w, " and not (%s)", w->a->exit);
+    put(w, " or ");
+    put_matches(w);
+    put(w, " and %s > greatest(max(%s), max(%s), 0))", RUN_OF_TODAY[AUTOMATION_ORDER], w->runs,
+        w->tickets);
+}
+
+/* For a person who is not under way. */
+static void put_may_enter(struct writer *w)
+{
+    const struct automation *a = w->a;
+    (has_tickets(a) ? put_order_is_due : put_matches)(w);
+    if (a->once != AUTOMATION_ORDER)
+        put(w, " and not max(%s%s) >= %s", w->runs, w->window, RUN_OF_TODAY[a->once]);
+    else if (a->lacks_tickets) /* false without an order */
+        put(w, " and %s > coalesce(max(%s), 0)", RUN_OF_TODAY[a->once], w->runs);
+    put_has_rested(w);
+}
+
+/* A `rest` is meant to limit the runs, so it lets no orders queue up. */
+static void put_gives_ticket(struct writer *w)
+{
+    put_matches(w);
+    if (!w->a->rest_days && !w->a->rest_minutes)
+        return;
+    put(w, " and not %s > 0 and not ", w->waiting);
+    put_under_way(w);
+    put_has_rested(w);
+}
+
+static void put_order_tag(struct writer *w)
+{
+    put(w, "case ");
+    put_under_way(w);
+    put(w, ": floor((max(%s) - floor(max(%s))) * 1000000), ", w->runs, w->runs);
+    put(w, "%s > 0: floor((%s - floor(%s)) * 1000000), else 0", w->waiting, w->waiting, w->waiting);
 }
 
 /* A wait in minutes is rounded up to days, so that no step is late when its wait ends. */
@@ -283,7 +339,9 @@ static void put_case(struct writer *w)
         put_step(w, a->steps);
     if (w->which != AUTOMATION_DUE)
         return;
-    put(w, " + ((%s) * %d + %d)", RUN_OF_TODAY[a->once], UNIT_RUN, digest + FLAG_BEGINS);
+    put(w, " + ((");
+    put_new_run(w);
+    put(w, ") * %d + %d)", UNIT_RUN, digest + FLAG_BEGINS);
     if (a->control)
         put(w, " + (case bucket(\"automation/%s\") < %u: %d, else 0)", a->name, a->control,
             FLAG_CONTROL);
@@ -291,11 +349,17 @@ static void put_case(struct writer *w)
 
 void automation_compile(const struct automation *a, enum automation_expr which, struct buf *out)
 {
-    struct writer w = {.a = a, .digits = digits_of(a), .which = which, .out = out};
+    struct writer w = {.a = a, .digits = digits_of(a, has_tickets(a)), .which = which, .out = out};
     assert(a->n_steps > 0 && a->n_steps < (size_t)w.digits.place_skip);
     (void)snprintf(w.records, sizeof w.records, "%s where %s = \"%s\"", a->event, a->field,
                    a->name);
     (void)snprintf(w.runs, sizeof w.runs, "%s.run where %s = \"%s\"", a->event, a->field, a->name);
+    (void)snprintf(w.tickets, sizeof w.tickets,
+                   "%s.run where %s = \"" AUTOMATION_TICKET_PREFIX "%s\"", a->event, a->field,
+                   a->name);
+    (void)snprintf(w.waiting, sizeof w.waiting,
+                   "min(%s and step = \"" AUTOMATION_WAITING "\", %dd)", w.tickets,
+                   AUTOMATION_TICKET_DAYS);
     /* Records have the clocks of other processes, so the window is wider than the start and today.
      */
     if (a->first_day)
@@ -309,7 +373,13 @@ void automation_compile(const struct automation *a, enum automation_expr which, 
         put_case(&w);
         break;
     case AUTOMATION_RUN:
-        put(&w, "%s", RUN_OF_TODAY[a->once]);
+        put_new_run(&w);
+        break;
+    case AUTOMATION_ORDER_TAG:
+        put_order_tag(&w);
+        break;
+    case AUTOMATION_GIVES_TICKET:
+        put_gives_ticket(&w);
         break;
     case AUTOMATION_MATCHES:
         put_matches(&w);
@@ -359,8 +429,9 @@ bool automation_value_begins(int64_t value, uint32_t *run)
 
 bool automation_due_of(const struct automation *a, int64_t value, struct automation_due *out)
 {
-    const struct digits d = digits_of(a);
-    if (value <= 0 || value % UNIT_RUN - value % d.unit_digest != d.digest)
+    const struct digits d = digits_of(a, false);
+    const int64_t digest = value % UNIT_RUN - value % d.unit_digest;
+    if (value <= 0 || (digest != d.digest && digest != digits_of(a, has_tickets(a)).digest))
         return false;
     const size_t place = (size_t)(value % d.unit_digest / UNIT_PLACE);
     const unsigned flags = (unsigned)(value % UNIT_PLACE);

@@ -124,6 +124,8 @@ static void emit_step(struct emit *e, const struct automation_step *s)
     emit_optional(e, "hours", s->opens_minute != s->closes_minute ? hours : NULL);
     emit_weekdays(e, s->weekdays);
     emit_optional(e, "consent", s->consent);
+    if (s->is_service)
+        emit_bool(e, "service", true);
     emit_quantity(e, "rate", s->rate,
                   s->rate_seconds == 1    ? "/s"
                   : s->rate_seconds == 60 ? "/min"

@@ -399,7 +399,8 @@ static void read_action(struct config_node n, const struct automation *a, struct
         {"consent", false}, {"rate", false},       {"post", false},     {"add", false},
         {"tag", false},     {"untag", false},      {"set", false},      {"unset", false},
         {"days", false},    {"skip_after", false}, {"last_day", false}, {"template", false},
-        {"params", false},  {"coupon", false},     {"grant", false},    {"send", false}};
+        {"params", false},  {"coupon", false},     {"grant", false},    {"send", false},
+        {"service", false}};
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
     struct config_node post = config_get(n, "post");
     s->skip_days = read_days(config_get(n, "skip_after"));
@@ -410,6 +411,11 @@ static void read_action(struct config_node n, const struct automation *a, struct
     s->condition = automation_read_optional(n, "if", AUTOMATION_TEXT_MAX);
     s->consent = automation_read_optional(n, "consent", NAME_MAX_LEN);
     s->post = config_exists(post) ? config_name(post) : NULL;
+    s->is_service = config_bool(config_get(n, "service"), false);
+    if (s->is_service && !s->post)
+        config_fail(config_get(n, "service"),
+                    CODED(service_needs_post,
+                          "'service' needs a 'post'; for a 'send', put it into the template"));
     read_changes(n, s);
     read_gifts(n, s);
     read_message(n, a, s);

@@ -10,14 +10,24 @@ const char *automation_first_step(const struct automation *a)
     return automation_marks_entry(a) ? AUTOMATION_MARK_WORDS[AUTOMATION_ENTRY] : a->steps->name;
 }
 
-/* As a period, this would be the year 2200. As an order's minute, it is in 2011. A key depends only
- * on the number, because shards write marks without the definition. */
-enum { MINUTES_FROM = 22000000 };
-
-static void write_key(char *out, const char *automation, const char *step, uint32_t run)
+/* The longest names leave no room for the 14 digits of a run with a tag. */
+static void write_base_36(char *out, uint64_t number)
 {
+    enum { DIGITS = 9 };
+    for (size_t i = DIGITS; i-- > 0; number /= 36)
+        out[i] = "0123456789abcdefghijklmnopqrstuvwxyz"[number % 36];
+    out[DIGITS] = '\0';
+}
+
+/* A key depends only on the run's number, because shards write marks without the definition. */
+static void write_key(char *out, const char *automation, const char *step,
+                      const struct automation_due *d)
+{
+    const uint32_t run = d->run;
     char period[24] = "ever";
-    if (run >= MINUTES_FROM) {
+    if (d->order_tag) {
+        write_base_36(period, run * UINT64_C(1000000) + d->order_tag);
+    } else if (run >= AUTOMATION_MINUTES_FROM) {
         (void)snprintf(period, sizeof period, "%u", run);
     } else if (run) {
         (void)snprintf(period, sizeof period, "%04u-%02u-%02u", run / 10000, run / 100 % 100,
@@ -32,7 +42,7 @@ static void add_field(struct automation_record *r, const char *name, const char 
                       int64_t number)
 {
     assert(r->n_fields < AUTOMATION_FIELDS_MAX);
-    r->fields[r->n_fields++] = (struct automation_field){name, text, number};
+    r->fields[r->n_fields++] = (struct automation_field){name, text, number, 0};
 }
 
 void automation_record_of(const struct automation *a, const struct automation_due *d,
@@ -48,7 +58,7 @@ void automation_record_of(const struct automation *a, const struct automation_du
     const char *step = is_step     ? d->step->name
                        : is_choice ? d->choice->mark
                                    : AUTOMATION_MARK_WORDS[d->kind];
-    write_key(out->key, a->name, step, d->run);
+    write_key(out->key, a->name, step, d);
     out->outcome = !passes ? "skipped" : d->is_control ? "control" : "done";
     if (d->claim.stage == CLAIM_OPEN)
         out->outcome = "unknown";
@@ -72,6 +82,7 @@ void automation_record_of(const struct automation *a, const struct automation_du
     add_field(out, "outcome", out->outcome, 0);
     add_field(out, "state", ends ? "ended" : "open", 0);
     add_field(out, "run", NULL, d->run);
+    out->fields[out->n_fields - 1].millionths = d->order_tag;
     if (d->kind != AUTOMATION_BEFORE)
         add_field(out, "group", d->is_control ? "control" : "treated", 0);
     if (passes && d->step->post) {

@@ -79,6 +79,7 @@ static void read_receipts(struct config_node n, struct cluster_provider *p)
     static const struct config_key KEYS[] = {{"SmsReport", false}, {"SmsUp", false}};
     struct config_node receipts = config_get(n, "receipts"), queues = config_get(n, "queues");
     p->receipts = (enum provider_receipts)config_choice(receipts, RECEIPTS, 3, RECEIPTS_OFF);
+    p->states_receipts = config_exists(receipts);
     config_map(queues, KEYS, sizeof KEYS / sizeof *KEYS);
     p->receipt_queue = read_id(queues, "SmsReport", config_exists(config_get(queues, "SmsReport")));
     p->reply_queue = read_id(queues, "SmsUp", config_exists(config_get(queues, "SmsUp")));

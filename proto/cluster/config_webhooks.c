@@ -304,7 +304,8 @@ static void read_webhook(struct config_node n, struct cluster_config *c, struct 
      * @key hours (`09:00..20:00`): Steps with `send` wait for these hours of the channel.
      * @key price (0): The price of one part of a message, in the schema's `currency`.
      * @key value_max (the provider's limits): The most characters of a template's value.
-     * @key receipts (`off`): `pull` or `callback` takes the receipts and replies of SMS.
+     * @key receipts (required for marketing SMS): `pull` or `callback` takes the receipts and
+     * replies of SMS; `off` leaves them to another system.
      * @key queues: Aliyun's queues for `receipts: pull`.
      * @key token_file: For `receipts: callback`, a file with 32 or more random letters and digits.
      */

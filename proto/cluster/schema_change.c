@@ -550,13 +550,39 @@ static void compare_events(const struct comparing *c, const struct schema *was,
 
 /* --- the rest --- */
 
-/* Shards keep the statements of a consent that is not declared, so it may go while people hold it.
- */
+/* Without the channel, a yes to its purpose would outweigh the channel's opt-outs. No condition
+ * tells an opt-out from silence, so this guards all who lack its consent and might gain another. */
+static void say_channel_removed(const struct comparing *c, const struct schema_consent *channel,
+                                const struct schema *was, const struct schema_consent *purpose)
+{
+    char text[TEXT_MAX], held_by[HELD_BY_MAX];
+    bool gains = purpose->n_channels == 0;
+    for (size_t i = 1; i <= purpose->n_channels; i++)
+        gains |= !schema_consent_by_id(was, purpose[i].id);
+    (void)snprintf(text, sizeof text,
+                   CODED(consent_channel_removed, "consent %s goes, and with it its opt-outs."),
+                   channel->name);
+    const int len = snprintf(held_by, sizeof held_by, "not consent(%s)", channel->name);
+    if (!gains)
+        (void)snprintf(held_by + len, sizeof held_by - (size_t)len, " and consent(%s)",
+                       purpose[1].name);
+    c->cb(c->ctx, &(struct schema_change){
+                      SCHEMA_REMOVES, text, held_by,
+                      CODED(keep_consent_channel,
+                            "These people may have said no. Leave it declared, under this name.")});
+}
+
+/* Shards keep the statements of a consent that is not declared, so a whole purpose may go. */
 static void compare_consents(const struct comparing *c, const struct schema *was,
                              const struct schema *now)
 {
     for (size_t i = 0; i < was->n_consents; i++) {
-        if (!schema_consent_by_id(now, was->consents[i].id))
+        const struct schema_consent *purpose = schema_consent_by_id(now, was->consents[i].purpose);
+        if (schema_consent_by_id(now, was->consents[i].id))
+            continue;
+        if (purpose)
+            say_channel_removed(c, &was->consents[i], was, purpose);
+        else
             say(c, SCHEMA_CHANGES,
                 CODED(consent_removed,
                       "consent %s goes, and takes no more statements. Each stored yes and no holds "

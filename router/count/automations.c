@@ -8,6 +8,7 @@
 #include <base/iso_time.h>
 #include <cluster/generation.h>
 #include <cluster/levels.h>
+#include <cluster/rules.h>
 #include <oneid/v1/automations.pb-c.h>
 #include <proto/campaign.h>
 #include <proto/coupon_kinds.h>
@@ -338,6 +339,12 @@ static enum error_code compile(struct gather *g, Oneid__V1__Automation *stored)
                               : catalogue_take_steps(g->catalogue, &c, &g->err)) != ERR_OK)
         return g->err.code;
     a.event = catalogue_schema(c)->steps->name;
+    a.lacks_tickets = c->rules < RULES_ONE_MODEL;
+    if (a.once == AUTOMATION_ORDER && !a.lacks_tickets && stored->begun) {
+        struct buf when = {0};
+        automation_compile(&a, AUTOMATION_GIVES_TICKET, &when);
+        stored->order_when = binary_of_bytes(keep(g, &when));
+    }
     g->answer.step_event = copy(g, bytes_of_str(a.event));
     g->answer.n_notes = 0;
     enum error_code rc = check(g, c, &a);
@@ -427,7 +434,8 @@ static enum error_code define(struct gather *g, Oneid__V1__Automation *stored)
     if (stored->created &&
         (parse(g, stored, &old) != ERR_OK || automation_check_edit(&old, &a, &g->err) != ERR_OK))
         return g->err.code;
-    if (!bytes_equal(bytes_of_binary(stored->text), a.text)) {
+    const bool is_changed = !bytes_equal(bytes_of_binary(stored->text), a.text);
+    if (is_changed) {
         stored->text = binary_of_bytes(a.text);
         stored->when = binary_of_bytes(bytes_of_str(a.when));
         keep_take_back(stored, &a);
@@ -441,7 +449,9 @@ static enum error_code define(struct gather *g, Oneid__V1__Automation *stored)
         stored->created_ms = stored->edited_ms;
         stored->begun = a.is_from_start;
     }
-    return compile(g, stored);
+    if (compile(g, stored) != ERR_OK)
+        return g->err.code;
+    return is_changed ? automation_check_posts(&a, g->catalogue->rules, &g->err) : ERR_OK;
 }
 
 static enum error_code add_skips(struct gather *g, Oneid__V1__Automation *stored)

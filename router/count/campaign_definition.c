@@ -322,7 +322,8 @@ Oneid__V1__Campaign *campaign_definition_plan(struct gather *g, struct bytes tex
         .title = campaign_text(&g->arena, bytes_of_str(a.title)),
         .text = campaign_text(&g->arena, a.text),
         .audience = audience_of(g, &a, old ? bytes_of_str(old->scope) : grant_within(g->grant))};
-    if (set_start(g, &a, old, c) != ERR_OK || check(g, a, c->audience) != ERR_OK)
+    if (set_start(g, &a, old, c) != ERR_OK || check(g, a, c->audience) != ERR_OK ||
+        automation_check_posts(&a, g->catalogue->rules, &g->err) != ERR_OK)
         return NULL;
     if (old ? old->is_limited : is_limited)
         add_charges(g, &a, c);

@@ -92,7 +92,8 @@ class AutomatedCluster(Cluster):
         return self.json("automation", *words, *PATIENT, **kw)
 
     def define(self, name, when, steps, since="start", **more):
-        self.automation("define", name, "-", data=json.dumps({"when": when, "from": since, "steps": steps, **more}))
+        definition = {"when": when, "from": since, "steps": steps, **more}
+        self.automation("define", name, "-", "--let-in", data=json.dumps(definition))
 
     def state(self, name):
         return next(a for a in self.automation("list")["automations"] if a["name"] == name)

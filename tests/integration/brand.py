@@ -132,6 +132,11 @@ def view_of(answer):
             "finished_tasks": measures[TASKS], "steps": steps_of(answer["history"]["step"])}
 
 
+def with_kind(flags):
+    """A table is news unless its flags call it history."""
+    return flags if "--backfill" in flags else ("--news", *flags)
+
+
 class YearCluster(TravellingCluster):
     """The ways in that both brands have."""
 
@@ -255,7 +260,7 @@ class BrandCluster(YearCluster):
         path.write_text(json.dumps({"columns": {name: ROLES[name] for name in columns}, **event}), encoding="utf-8")
         return str(path)
 
-    def import_words(self, rows):
+    def import_words(self, rows, *flags):
         """Writes the table and its mapping."""
         path, columns = f"{self.folder}/table.csv", [name for name in ROLES if any(name in row for row in rows)]
         with open(path, "w", encoding="utf-8", newline="") as f:
@@ -264,11 +269,11 @@ class BrandCluster(YearCluster):
             writer.writerows(rows)
         before_all_orders = time.strftime("%F", time.gmtime(self.seconds() - 500 * 86400))
         as_of = ("--as-of", before_all_orders) if "balance" in columns else ()
-        return "import", path, "--map", self.mapping(columns), *as_of, *PATIENT
+        return "import", path, "--map", self.mapping(columns), *as_of, *with_kind(flags), *PATIENT
 
     def table(self, rows, *flags, check=True):
         """Returns the summary."""
-        return self.json(*self.import_words(rows), *flags, check=check)
+        return self.json(*self.import_words(rows, *flags), check=check)
 
     def as_member(self, who, *request, refusal=None):
         token = sign({"ids": dict([who.split(":")]), "exp": int(self.seconds()) + 3600})

@@ -3,7 +3,7 @@ import json
 import pathlib
 
 from automating import outcomes
-from brand import UNDO_DAYS, YearCluster
+from brand import UNDO_DAYS, YearCluster, with_kind
 from browser import add_account
 from harness import PATIENT
 from model_brand_goods import BEST, EAST, KEEP_DAYS, MILK, WINDOW_DAYS
@@ -57,7 +57,7 @@ class GoodsCluster(YearCluster):
     def import_till(self, rows, *flags):
         path = pathlib.Path(self.folder, "till.csv")
         path.write_text("no,shop,time,card,sku,title,qty,paid\n" + "".join(rows), encoding="utf-8")
-        return self.json("import", str(path), "--map", f"{self.folder}/till.yml", *flags, *PATIENT)
+        return self.json("import", str(path), "--map", f"{self.folder}/till.yml", *with_kind(flags), *PATIENT)
 
     def is_known(self, key):
         answer = self.call("till", "profiles", {"key": key}, refusal=404)

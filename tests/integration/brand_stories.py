@@ -226,7 +226,7 @@ class Stories:
         for row, _ in pairs[:-1]:
             messages += canal.update(ORDERS, row["updated"], {**row, "amount": 1}, amount=row["amount"])
         messages += canal.insert(ORDERS, self.moment(), pairs[-1][0])
-        summary = self.cluster.json("import", "-", "--envelope", "canal", "--table", "orders", "--map",
+        summary = self.cluster.json("import", "-", "--envelope", "canal", "--table", "orders", "--news", "--map",
                                     self.cluster.mapping(ORDERS.columns), *PATIENT, data=lines(messages))
         yield from self.perhaps_undo(self.note_import(summary, pairs))
 
@@ -422,7 +422,8 @@ class Stories:
             if way == "analyst":
                 self.cluster.call("analyst", "segments/vips", {"expr": condition}, "PUT")
             else:
-                self.cluster.ctl("segment", "define", "vips", condition, *["--leave-out"] * (way != "plain"), *PATIENT)
+                self.cluster.ctl("segment", "define", "vips", condition, "--let-in" if way == "plain" else "--leave-out",
+                                 *PATIENT)
             if way != "plain":
                 self.model.leave_out()
             yield

@@ -30,7 +30,8 @@ class ProviderMock:
 
     def webhook(self, provider, **more):
         """An item of `webhooks:` with `name` and `secret_file`, or the body of a PUT with `secret`."""
-        return {"provider": provider, "url": self.url, "ids": ["phone"], **KEYS[provider], **more}
+        receipts = {"receipts": "off"} if provider.endswith("_sms") else {}
+        return {"provider": provider, "url": self.url, "ids": ["phone"], **KEYS[provider], **receipts, **more}
 
     def answer(self, code, to=None, times=None):
         """`code` is a provider's, or "drop", "hang", "garbage" or "http500"; None accepts again.

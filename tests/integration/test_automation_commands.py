@@ -21,7 +21,7 @@ exit: tag(gone)
 budget: {points: 550}
 steps:
   - {name: 礼物, if: not tag(staff), add: {points: 100}}
-  - {name: last, wait: 7d, post: sms}
+  - {name: last, wait: 7d, post: sms, service: true}
 """
 # A zone in which it is about noon, so that no test crosses midnight.
 HOURS = 12 - time.gmtime().tm_hour

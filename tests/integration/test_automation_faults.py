@@ -70,7 +70,7 @@ class FaultTest(ArchiveCase):
         c.terminate("gateway-1")
         c.events(events)
         c.define("second", "days(order) >= 2", [GIFT])
-        c.define("call", "days(order) >= 6", [{"name": "call", "post": "sms"}])
+        c.define("call", "days(order) >= 6", [{"name": "call", "post": "sms", "service": True}])
         c.define("bonus", "days(order) >= 2", [{"name": "bonus", "add": {"growth": 1}}], budget={"growth": self.budget})
         c.start_gateway(1)
         return c
@@ -78,7 +78,7 @@ class FaultTest(ArchiveCase):
     def rehearse(self, records):
         c = self.new_cluster()
         self.restore(c, "--rehearse")
-        c.start().define("drill", "true", [{"name": "call", "post": "sms"}])
+        c.start().define("drill", "true", [{"name": "call", "post": "sms", "service": True}])
         c.wait(lambda: "rehearsal" in c.log("gateway-1"), "the gateway knows of the rehearsal")
         c.terminate("gateway-1")
         self.assertEqual((c.receiver.attempts, c.total("count(step)")), ([], records))

@@ -12,7 +12,7 @@ from automating import GIFT, ORDER, AutomatedCluster, TravellingCluster, message
 from harness import PATIENT, WAIT_S, SharedClusterTest, faketime_library
 from marks import long_form, promise, unsanitized
 
-CALL = {"name": "call", "post": "sms"}
+CALL = {"name": "call", "post": "sms", "service": True}
 
 
 def members(prefix, n):

@@ -22,11 +22,11 @@ DEFINITIONS = {
         GIFT, {"name": "remind", "wait": "3d", "post": "sms", "consent": "marketing.sms"},
         {"name": "last", "wait": "2d", "add": {"points": 5}, "if": "not tag(away)"}]},
     "yearly": {"when": "not tag(away)", "once": "year", "exit": "false", "control": 40, "steps": [
-        GIFT, {"name": "last", "wait": "4d", "post": "sms"}]},
+        GIFT, {"name": "last", "wait": "4d", "post": "sms", "service": True}]},
     "monthly": {"when": "tag(club)", "once": "month", "exit": "tag(away)", "steps": [
-        {"name": "ask", "wait": "1d", "post": "sms"}, {"name": "last", "wait": "2d", "add": {"points": 20}}]},
+        {"name": "ask", "wait": "1d", "post": "sms", "service": True}, {"name": "last", "wait": "2d", "add": {"points": 20}}]},
     "daily": {"when": "count(order, 2d) >= 1", "once": "day", "exit": "tag(away)", "steps": [
-        {"name": "thank", "add": {"points": 1}}, {"name": "last", "wait": "1d", "post": "sms", "if": "tag(club)"}]},
+        {"name": "thank", "add": {"points": 1}}, {"name": "last", "wait": "1d", "post": "sms", "service": True, "if": "tag(club)"}]},
 }
 
 
@@ -86,7 +86,7 @@ class Run:
         elif kind == "remove" and len(steps) > 1:
             steps.remove(self.rng.choice(steps))
         else:
-            action = self.rng.choice(({"post": "sms"}, {"add": {"points": 1000}}))
+            action = self.rng.choice(({"post": "sms", "service": True}, {"add": {"points": 1000}}))
             steps.insert(self.rng.randint(0, len(steps)), {"name": f"s{next(NUMBERS)}", **action})
         self.cluster.define(name, **definition)
 

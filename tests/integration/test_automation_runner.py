@@ -8,7 +8,7 @@ from automating import GIFT, AutomatedCluster
 from harness import WAIT_S, SharedClusterTest
 from marks import long_form
 
-CALL = {"name": "call", "post": "sms"}
+CALL = {"name": "call", "post": "sms", "service": True}
 
 
 class RunnerTest(SharedClusterTest):
@@ -42,7 +42,7 @@ class RunnerTest(SharedClusterTest):
     def test_a_post_that_a_stop_has_cut_comes_again_with_its_ascii_id(self):
         c, stopped = self.cluster, threading.Event()
         c.receiver.answer = lambda post: 200 if stopped.wait(WAIT_S) else 503
-        c.define("欢迎", "tag(cut)", [{"name": "提醒", "post": "sms"}])
+        c.define("欢迎", "tag(cut)", [{"name": "提醒", "post": "sms", "service": True}])
         c.send(["member:cut"], tags=["cut"])
 
         def ids():

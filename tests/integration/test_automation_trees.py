@@ -13,7 +13,7 @@ def definition(share):
         {"name": "offer", "variants": {
             "A": {"share": share, "steps": [{"name": "big", "add": {"points": 30}}]},
             "B": {"share": 100 - share, "steps": [{"name": "small", "add": {"points": 20}}]}}},
-        {"name": "rich", "branch": "points >= 30", "then": [{"name": "call", "post": "sms"}]}]}
+        {"name": "rich", "branch": "points >= 30", "then": [{"name": "call", "post": "sms", "service": True}]}]}
 
 
 class TreeTest(SharedClusterTest):
@@ -75,7 +75,7 @@ class TreeTest(SharedClusterTest):
 
     def test_a_message_brings_its_event_which_nobody_else_may_send(self):
         c = self.cluster
-        c.define("note", "tag(note)", [{"name": "text", "post": "sms", "template": "T1"}])
+        c.define("note", "tag(note)", [{"name": "text", "post": "sms", "service": True, "template": "T1"}])
         self.assertEqual(c.total("count(message where automation = note)"), 0)
         refused = c.events([{"ids": {"member": "x"}, "event": {"name": "message", "key": "k"}}], check=False)
         self.assertIn("is built in", refused.stdout + refused.stderr)

@@ -113,7 +113,7 @@ class ChangeTest(ClockCase):
         c.launch("waits", "not stage = gone", [MARK], self.in_an_hour())
         for i in range(100):  # they fill the first page
             c.launch(f"other{i}", "true", [MARK], "2099-01-01T10:00")
-        c.launch("posts", "true", [{"name": "s", "post": "sms", "template": "T", "params": {"a": "twice + 1"}}],
+        c.launch("posts", "true", [{"name": "s", "post": "sms", "service": True, "template": "T", "params": {"a": "twice + 1"}}],
                  self.in_an_hour())
         c.wait_state("over", "ended")
         self.edit_file("  - {name: stage, type: enum}\n", "")
@@ -133,8 +133,8 @@ class ChangeTest(ClockCase):
         c = self.start()
         c.receiver.answer = lambda post: 503
         for name in ("first", "second"):
-            c.launch(name, "true", [{"name": "s", "post": "sms"}])
-        post = {"name": "s", "post": "capped"}
+            c.launch(name, "true", [{"name": "s", "post": "sms", "service": True}])
+        post = {"name": "s", "post": "capped", "service": True}
         c.launch("waits", "true", [post], self.in_an_hour())
         c.launch("runs", "true", [post | {"wait": "1d"}])
         for name in ("first", "second"):

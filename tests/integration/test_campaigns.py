@@ -359,7 +359,7 @@ class RestoreTest(FaultCase):
         self.assertEqual((resumed["posts"], c.row("all")["state"]), (3, "paused"))
         self.assertIn("campaigns", [left["kind"] for left in resumed["left"]])
         new = c.join("all", 1)
-        self.assertEqual(c.json("resume", "--release", "--leave-out")["left_out"], 3)
+        self.assertEqual(c.json("resume", "--release")["left_out"], 3)
         c.launch("all", "tag(all)", [GIFT, SEND])
         c.ctl("campaign", "resume", "all", *PATIENT)
         c.wait_state("all", "ended")

@@ -171,15 +171,18 @@ webhooks:
         expected = self.saved()["hello"]["definition"]
         expected["steps"][2]["wait"] = "3d"
         del expected["steps"][2]["consent"]
+        expected["steps"][2]["service"] = True
         b.click("Pause")
         b.see("Paused")
         b.click("Edit")
         b.click("message1")
         b.fill("Length of the wait", "3")
         b.choose("Required consent", "None")
+        b.see("This message needs a consent")
+        b.click("A service notice, such as of an order; it is no marketing")
         self.assertIsNone(b.peek("button", "Move up"))
         b.click("Check and save…")
-        b.see("Under way\n2", "go on by the new rules", "until you resume it", "who have said no")
+        b.see("Under way\n2", "go on by the new rules", "until you resume it")
         self.fits(b, "edit")
         b.click("Save the changes")
         b.click("Resume")

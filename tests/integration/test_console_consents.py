@@ -34,6 +34,7 @@ def begin_provider(b, mock):
     for label, text in {"推送地址": mock.url, "名称": "ali", "AccessKey ID": "testid", "AccessKey Secret": SECRET,
                         "短信签名": "示例"}.items():
         b.fill(label, text)
+    b.choose("送达回执和回复", "不接收（退订由其他系统登记）")
 
 
 def save_provider(b):
@@ -224,9 +225,9 @@ class OlderSchemaTest(ConsoleTest):
         step = {"name": "send", "post": "ali", "template": "SMS_1"}
         c.ctl("automation", "define", "old", "-", data=json.dumps({"when": "tag(due)", "steps": [step]}))
         b.open("cluster")
-        b.see("有消息未要求授权", "消息可能发到旧手机号", "可能发到会员的旧号码：old/send (phone)")
+        b.see("消息可能发到旧手机号", "可能发到会员的旧号码：old/send (phone)")
         b.open("automations", "saved", "old")
-        b.see("已退订的会员也会收到：send", "步骤“send”可能发到会员的旧号码")
+        b.see("步骤“send”可能发到会员的旧号码")
         b.click("改为使用最新号码")
         b.wait(lambda: "旧号码" not in b.text(), "the phone has a current value")
         for button in ("编辑", "send", "要求授权“营销 · 短信”", "检查并保存…", "保存修改"):

@@ -37,7 +37,7 @@ class FullDiskWorkTest(FullDiskCase):
         self.addCleanup(is_full.set)
         c.receiver.answer = lambda post: is_full.wait() and 200
         c.send(members, traits={"city": "苏州"})
-        c.define("welcome", "city = 苏州", [{"name": "call", "post": "sms"}, GIFT])
+        c.define("welcome", "city = 苏州", [{"name": "call", "post": "sms", "service": True}, GIFT])
         c.wait(lambda: c.receiver.attempts, "a post is under way")
         self.exhaust()
         is_full.set()

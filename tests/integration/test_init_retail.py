@@ -135,9 +135,9 @@ class SchemaTest(FolderTest):
             return define("automation", name, {"when": when, "from": "start", "steps": [{"name": "text", **step}]})
 
         define("template", "sale", {"channel": "sms", "code": "SMS_1", "text": "新品上市。拒收请回复R"})
-        warning = "also post to people who have opted out"
-        self.assertIn(warning, automate("careless", "tag(nobody)", post="crm"))
-        self.assertNotIn(warning, automate("sale", "true", send="sale"))
+        with self.assertRaisesRegex(AssertionError, "a post needs a consent"):
+            automate("careless", "tag(nobody)", post="crm")
+        automate("sale", "true", send="sale")
         wait(lambda: self.ctl("count", "count(step where outcome != unknown, 7d) = 1").stdout == "3 of 3 members\n")
         self.assertEqual([request["to"] for request in mock.requests()], ["13900000099"])
 

@@ -1,6 +1,7 @@
-"""A step that may reach somebody who has said no, or an old phone, is named by define, the dry run, show and check."""
+"""A step that may reach somebody who has said no is refused. One that may reach an old phone is named."""
 import json
 import pathlib
+import re
 import subprocess
 import unittest
 
@@ -18,8 +19,8 @@ traits:
   - {name: points, type: counter}
 """
 CONSENTS = "consents: {marketing: [sms]}\n"
-WARNINGS = {"no_consents", "consent_not_asked", "consent_unknown", "consent_not_sms", "no_current_phone"}
-NOTES = {"schema_lacks_consents", "steps_lack_consent", "steps_ignore_sms_consent", "steps_use_old_phone"}
+WARNINGS = {"no_current_phone"}
+NOTES = {"steps_use_old_phone"}
 SEND = {"name": "send", "post": "sms", "template": "SMS_1"}
 
 
@@ -86,55 +87,59 @@ class MessageRisksTest(unittest.TestCase):
         c, steps = self.cluster, [SEND, {**SEND, "name": "chat", "post": "mini"}, {"name": "mark", "tag": ["seen"]}]
         self.assertEqual(self.define(steps[2]), {})
         self.assert_warnings({})
-        self.assertEqual(self.define(*steps), {"schema_lacks_consents": "send, chat", "steps_use_old_phone": "send"})
-        self.assert_warnings({"no_consents": "a/send, a/chat", "no_current_phone": "a/send (phone)"})
+        self.assertEqual(self.define(*steps), {"steps_use_old_phone": "send"})
+        self.assert_warnings({"no_current_phone": "a/send (phone)"})
         text = json.dumps(definition(*steps))
         for told in (c.ctl("automation", "define", "a", "-", *PATIENT, data=text).stderr,
                      c.ctl("automation", "define", "a", "-", "--dry-run", *PATIENT, data=text).stderr,
                      self.without_file("automation", "define", "a", "-", data=text).stderr,
                      c.ctl("check", "--quick", *PATIENT).stdout):
-            self.assertRegex(told, r"(?s)consents: \{marketing: \[sms\]\}.*over_limit: newest")
+            self.assertRegex(told, "over_limit: newest")
 
         self.apply(lambda text: text + CONSENTS)
-        self.assertEqual(self.define(*steps), {"steps_lack_consent": "send, chat", "steps_use_old_phone": "send"})
-        self.assert_warnings({"consent_not_asked": "a/send, a/chat", "no_current_phone": "a/send (phone)"})
-        self.assertEqual(named(json.loads(self.without_file("check", "--quick", "--json").stdout))["consent_unknown"],
-                         "a/send, a/chat")
-
         self.apply(lambda text: text.replace("limit: 3,", "limit: 3, over_limit: newest,"))
         self.assertEqual([ns["name"] for ns in self.api.get("/v1/schema")["identities"] if ns.get("current")],
                          ["phone"])
         self.assertEqual(self.define(*(step | {"consent": "marketing.sms"} for step in steps)), {})
         self.assert_warnings({})
 
-    def test_an_sms_needs_a_consent_that_a_no_to_sms_withdraws(self):
+    def test_the_upgrade_waits_for_an_sms_with_a_consent_that_a_no_to_sms_withdraws(self):
         c = self.cluster
-        self.apply(lambda text: text.replace("limit: 3,", "limit: 3, over_limit: newest,")
-                   + "consents: {marketing: [email, text], market: [], profiling: [], service: [app]}\n")
+        self.apply(lambda text: text + "consents: {marketing: [email, sms], market: [], service: [app, sms]}\n")
         steps = [SEND | {"name": consent.replace(".", "_"), "consent": consent}
-                 for consent in ("marketing.email", "marketing", "market", "profiling", "service")]
-        steps.append(SEND | {"name": "chat", "post": "mini", "consent": "profiling"})
-        self.assertEqual(self.define(*steps), {})
-        self.assert_warnings({})
+                 for consent in ("marketing.email", "marketing", "market", "service.app", "service.sms")]
+        steps += [SEND, SEND | {"name": "chat", "post": "mini", "consent": "market"}]
+        self.define(*steps)
+        c.ctl("campaign", "define", "b", "-", *PATIENT,
+              data=json.dumps({"audience": "true", "at": "2099-01-01T10:00", "steps": [SEND]}))
+        notice = json.dumps(definition(SEND | {"service": True}))
+        self.assertIn("oneidctl upgrade", c.ctl("automation", "define", "c", "-", data=notice, check=False).stderr)
 
-        self.apply(lambda text: text.replace("[email, text]", "[email, text, sms]"))
-        steps.append(SEND | {"consent": "marketing.sms"})
-        self.assertEqual(self.define(*steps),
-                         {"steps_ignore_sms_consent": "marketing_email, market, profiling, service"})
-        self.assert_warnings({"consent_not_sms": "a/marketing_email, a/market, a/profiling, a/service"})
+        def named_by_upgrade():
+            out = c.ctl("upgrade", "--yes", *PATIENT, check=False)
+            self.assertEqual((out.returncode, c.json("status")["rules"]), (1, 25))
+            return [f"{name}/{step}" for name, step in re.findall(r"(\w+), step '(\w+)'", out.stderr)]
 
-        self.apply(lambda text: text.replace("[app]", "[app, sms]"))
-        self.assert_warnings({"consent_not_sms": "a/marketing_email, a/market, a/profiling"})
+        self.assertEqual(named_by_upgrade(), ["a/marketing_email", "a/market", "a/service_app", "a/send", "b/send"])
+        c.ctl("automation", "pause", "a", *PATIENT)
+        self.assertEqual(named_by_upgrade(), ["b/send"])
+        c.ctl("campaign", "pause", "b", *PATIENT)
+        c.upgrade()
+        self.assertIn("step 'marketing_email': its consent does not cover 'sms'",
+                      c.ctl("automation", "resume", "a", *PATIENT, check=False).stderr)
+        self.api.call("POST", "/v1/automations/a/resume", status=400)
+        self.define(steps[1], SEND | {"service": True})
+        c.ctl("automation", "resume", "a", *PATIENT)
 
-        c.ctl("directory", "secret")
-        admin = confirmed(c, session_headers(c, "boss"))
-        for name, consent in (("right", "marketing.sms"), ("wrong", "marketing.email")):
-            body = self.mock.webhook("tencent_sms", secret=SECRET, consent=consent)
-            self.assertEqual(c.http("PUT", f"/v1/webhooks/{name}", body, None, admin).status, 200)
-        steps = [SEND | {"name": "marketing", "post": "wrong", "consent": "marketing"},
-                 SEND | {"name": "profiling", "post": "right", "consent": "profiling"}, SEND | {"post": "wrong"}]
-        self.assertEqual(self.define(*steps), {"steps_ignore_sms_consent": "send"})
-        self.assert_warnings({"consent_not_sms": "a/send"})
+    def test_a_stored_step_skips_the_opt_outs_that_it_does_not_ask_for(self):
+        c = self.cluster
+        self.apply(lambda text: text + "consents: {marketing: [email, sms]}\n")
+        steps = [SEND, SEND | {"name": "other", "consent": "marketing.email"}]
+        c.ctl("automation", "define", "a", "-", *PATIENT, data=json.dumps(definition(*steps) | {"when": "true"}))
+        c.events([{"ids": {"member": f"m{i}", "phone": f"1390001000{i}"},
+                   "consent": {"marketing.email": True, "marketing.sms": bool(i)}} for i in (0, 1)])
+        c.wait(lambda: c.count("count(step where outcome != unknown, 7d) = 2") == 2, "both are served")
+        self.assertEqual([request["to"][-11:] for request in self.mock.requests()], ["13900010001"] * 2)
 
     def test_a_long_list_has_whole_names_and_counts_the_rest(self):
         c, name = self.cluster, "三八女神节金卡会员短信活动"
@@ -144,14 +149,14 @@ class MessageRisksTest(unittest.TestCase):
         def listed(n, suffix):
             return ", ".join(f"{name}/{step['name']}{suffix}" for step in steps[:n]) + f" and {16 - n} more"
 
-        expected = {"no_consents": listed(12, ""), "no_current_phone": listed(11, " (phone)")}
+        expected = {"no_current_phone": listed(11, " (phone)")}
         self.assert_warnings(expected)
         told = c.ctl("check", "--quick", *PATIENT).stdout
         for names in expected.values():
             self.assertIn(f": {names}\n", told)
         ends = [w["text_parts"][-1] for w in self.api.get("/v1/check")["warnings"] if w["warning"] in expected]
         self.assertEqual([(end["code"], end["args"]) for end in ends],
-                         [("and_more_nodes", ["4"]), ("and_more_nodes", ["5"])])
+                         [("and_more_nodes", ["5"])])
 
     def test_a_repeated_list_records_its_consents_although_its_rows_are_duplicates(self):
         c = self.cluster
@@ -183,9 +188,9 @@ class MessageRisksTest(unittest.TestCase):
         self.assertEqual(self.define({**SEND, "post": "stored"}), {})
         self.assert_warnings({})
         store("tencent_sms")
-        self.assert_warnings({"consent_not_asked": "a/send", "no_current_phone": "a/send (phone)"})
+        self.assert_warnings({"no_current_phone": "a/send (phone)"})
         for shown in (c.json("automation", "show", "a", *PATIENT), self.api.get("/v1/automations/a")):
-            self.assertEqual(coded(shown), {"steps_lack_consent": "send", "steps_use_old_phone": "send"})
+            self.assertEqual(coded(shown), {"steps_use_old_phone": "send"})
         c.ctl("automation", "pause", "a", *PATIENT)
         store("tencent_sms", consent="marketing.sms")
         self.assert_warnings({"no_current_phone": "a/send (phone)"})

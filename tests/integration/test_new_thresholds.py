@@ -81,8 +81,9 @@ class ThresholdsTest(unittest.TestCase):
         preview = api.call("POST", "/v1/schema/preview", {"set": {"levels": levels}}, 200, headers=session).body
         entrants = {"name": "gold_gift", "people": 10, "approximate": False, "left_out": False}
         self.assertEqual(preview["automations"], [entrants])
-        body = {"set": {"levels": levels}, "replaces": preview["from"], "leave_out": True}
-        applied = api.call("PUT", "/v1/schema", body, 200, headers=session).body
+        body = {"set": {"levels": levels}, "replaces": preview["from"]}
+        api.call("PUT", "/v1/schema", body, 409, headers=session)
+        applied = api.call("PUT", "/v1/schema", body | {"leave_out": True}, 200, headers=session).body
         self.assertEqual(applied["automations"], [{**entrants, "left_out": True}])
         self.assertEqual((self.gifts(), c.count("level = gold")), (0, 63))
         self.version = applied["version"]
@@ -90,7 +91,9 @@ class ThresholdsTest(unittest.TestCase):
     def without_leaving_out(self):
         c = self.cluster
         self.edit("silver: 2000, gold: 4000}", "silver: 500, gold: 1500}, keep: true")
-        out = c.ctl("schema", "apply", "--yes", "--replaces", str(self.version))
+        words = ("schema", "apply", "--yes", "--replaces", str(self.version))
+        self.assertIn("add --leave-out", c.ctl(*words, check=False).stderr)
+        out = c.ctl(*words, "--let-in")
         self.assertIn("automation gold_gift: 4 would enter", out.stdout)
         self.assertEqual(self.gifts(), 4)
 

@@ -131,7 +131,7 @@ class LevelsTest(LevelsCase):
         mapping.write_text("columns: {m: id member, l: trait given_level, u: trait given_until}\n", encoding="ascii")
         table = pathlib.Path(c.folder, "list.csv")
         table.write_text("m,l,u\ncy,gold,soon\ndi,gold,2099/1/2\ned,plus,\n", encoding="ascii")
-        out = c.ctl("import", str(table), "--map", str(mapping), check=False)
+        out = c.ctl("import", str(table), "--map", str(mapping), "--news", check=False)
         self.assertEqual(self.exported(), [",", f"gold,{YEAR_END}", "gold,2099-01-02", "plus,", "silver,"], out)
         self.assertRegex(out.stderr, "line 2:.*not a date")
         update = c.ctl("update", "true", "--set", "given_level=glod", "--job", "typo", check=False)
@@ -163,7 +163,7 @@ class LevelsTest(LevelsCase):
         mapping, table = (pathlib.Path(self.cluster.folder, name) for name in ("list.yml", "list.csv"))
         mapping.write_text(f"columns: {{m: id member, {columns}}}\n", encoding="ascii")
         table.write_text(text, encoding="utf-8")
-        return self.cluster.json("import", str(table), "--map", str(mapping))
+        return self.cluster.json("import", str(table), "--map", str(mapping), "--news")
 
     def test_an_opening_balance_gives_a_level_and_a_list_lowers_a_gift(self):
         c = self.start()

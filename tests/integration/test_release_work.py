@@ -96,7 +96,7 @@ class OpenWork:
         self.assertEqual(answer.status, 200, answer.body)
         c.receiver.steps.clear()
         c.ctl("automation", "define", "thanks", "-", *PATIENT,
-              data="{when: tag(asked1), from: start, steps: [{name: thank, post: mail}]}")
+              data="{when: tag(asked1), from: start, steps: [{name: thank, post: mail, service: true}]}")
         self.wait_step("thank", 1)
         (headers, body), = c.receiver.steps
         secret = base64.b64decode((c.path / "mail.secret").read_text().removeprefix("whsec_"))

@@ -37,7 +37,8 @@ def members(city, n, points=""):
 def table(cluster: Cluster, text, mapping, *options, **kw):
     path = pathlib.Path(cluster.folder, "map.yml")
     path.write_text(mapping, "utf-8")
-    return cluster.ctl("import", "-", "--map", str(path), *PATIENT, *options, data=text, **kw)
+    news = () if {"--backfill", "--preview"} & set(options) else ("--news",)
+    return cluster.ctl("import", "-", "--map", str(path), *PATIENT, *news, *options, data=text, **kw)
 
 
 def points(cluster, *cards):
@@ -143,7 +144,7 @@ class BackfillTest(unittest.TestCase):
     def test_old_members_get_no_gift_and_no_post_also_after_a_pause(self):
         """Case 05."""
         c = self.cluster
-        c.define("welcome", "has(openid)", [GIFT, {"name": "greet", "post": "sms"}], "now")
+        c.define("welcome", "has(openid)", [GIFT, {"name": "greet", "post": "sms", "service": True}], "now")
         self.assertRegex(table(c, members("old", 1), MEMBERS, "--preview").stdout,
                          "# automations: these rows are news.* welcome\n#.*--backfill")
         out = table(c, members("old", 250), MEMBERS, "--backfill").stdout

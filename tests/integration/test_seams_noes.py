@@ -122,8 +122,8 @@ class NoesTest(unittest.TestCase):
     def passive(self):
         """Case 06: reports of deliveries keep nobody."""
         c = self.cluster
-        self.define("welcome", "tag(fair)", GIFT, {"name": "greet", "post": "sms"},
-                    {"name": "remind", "wait": "7d", "post": "sms"})
+        self.define("welcome", "tag(fair)", GIFT, {"name": "greet", "post": "sms", "service": True},
+                    {"name": "remind", "wait": "7d", "post": "sms", "service": True})
         wrong = self.imported(*(message(f"phone:1381100000{k}", tags=["fair"]) for k in range(5)))
         c.wait(lambda: c.count("count(step where step = greet, 7d) = 1") == 5, "all are greeted")
         self.send(*({"message_id": "report", "one_id": post["userId"], "event": {"name": "message", "template": "a"}}
@@ -170,7 +170,7 @@ class NoesTest(unittest.TestCase):
         self.send(message("member:G1", "phone:13833000001", consent=YES, ts="2025-01-01T10:00:00"),
                   message("member:G2", "phone:13833000002", consent=YES, tags=["mover"]),
                   message("member:G1", current={"phone": None}, tags=["mover"]))
-        self.define("offer", "tag(mover)", {"name": "offer", "post": "sms"})
+        self.define("offer", "tag(mover)", {"name": "offer", "post": "sms", "service": True})
         for event in ("Automation Step", "Audience Entered"):
             self.assertEqual([self.posted(event, f"member:G{k}") for k in (1, 2)], [["member"], everything])
         export = ("export", "tag(mover)", "--ids", "member,phone", *PATIENT)

@@ -72,7 +72,7 @@ class HoldTest(RestoreCase):
         """Case 01. Nobody sends the opt-outs again, and m4 has joined after the restored time."""
         resent = [message("member:m2", event=ORDER), message("member:m4", consent=YES)]
         c = self.lose([*resent, *(message(f"member:m{i}", consent=NO) for i in (1, 4))])
-        held = self.resume(c, "--yes", "--hold")
+        held = self.resume(c, "--yes")
         self.assertEqual((held["automations"], held["steps"]["withdrawals"]), ("held", "done"))
         self.assertEqual(kinds(held)[-3:], ["posts", "withdrawals_wait", "release"])
         self.assertIn("import --paid", str(held["left"]))
@@ -93,24 +93,24 @@ class HoldTest(RestoreCase):
         self.assertNotIn("restore_held", self.health(c))
         self.assertIn("were not held", c.ctl("resume", "--release").stdout)
 
-    def test_a_plain_resume_ends_the_hold_after_the_withdrawals(self):
+    def test_a_release_ends_the_hold_after_the_withdrawals(self):
         c = self.lose([message("member:m1", consent=NO)])
         self.assertEqual(self.resume(c, status=1)["automations"], "held")
         listed, = pathlib.Path(c.folder, "data").glob("restore-*.withdrawals.jsonl")
         whole = listed.read_bytes()
         listed.write_bytes(whole[:20])
-        self.assertEqual(self.resume(c, "--yes", status=1)["automations"], "held")
+        self.assertEqual(self.resume(c, "--release", status=1)["automations"], "held")
         self.assertIn("line 1: this is no withdrawal", self.said)
         listed.write_bytes(whole)
         self.assertEqual(c.records("welcome"), 0)
-        self.assertIn("released; steps that are due: 3", c.ctl("resume", "--yes", "--skip", "backup,check").stdout)
+        self.assertIn("released; steps that are due: 3", c.ctl("resume", "--release").stdout)
         c.wait_records("welcome", 6)
         self.assertEqual(c.receiver.reached("welcome/remind"), ["member:m2", "member:m3"])
 
         self.resume(c, "--yes", "--hold")
         c.wait(lambda: c.gateway_metrics()["oneid_gateway_automation_lease"] == 0, "a late hold takes the lease away")
 
-    def test_a_terminal_proposes_the_hold_and_a_wrong_list_stays_out(self):
+    def test_a_terminal_keeps_the_hold_and_a_wrong_list_stays_out(self):
         c = self.lose([message("member:m1", consent=NO)])
         terminal, its_end = pty.openpty()
         self.addCleanup(os.close, terminal)

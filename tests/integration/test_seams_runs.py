@@ -13,7 +13,7 @@ from described import Described
 from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest, faketime_library
 from marks import unsanitized
 
-CALL = {"name": "call", "post": "sms"}
+CALL = {"name": "call", "post": "sms", "service": True}
 EXPIRING = SCHEMA.replace("ledger: true", "ledger: true, expires: {months: 120}")
 
 
@@ -64,7 +64,10 @@ class EditTest(SharedClusterTest):
             "dry_run": True,
             "automations": [{"name": n, "people": 2, "left_out": False} for n in ("direct", "nested")]})
         for text, flags, told in (("growth >= 2", ["--leave-out", "--dry-run"], "1 would be left out"),
-                                  ("growth >= 2", ["--leave-out"], "1 left out"), ("growth >= 1", [], "1 will enter")):
+                                  ("growth >= 2", ["--leave-out"], "1 left out"),
+                                  ("growth >= 1", ["--let-in"], "1 will enter")):
+            self.assertIn("add --leave-out", c.ctl("trait", "define", "big", text, *PATIENT, check=False).stderr)
+            self.api.call("PUT", "/v1/traits/big", {"measure": text}, status=409)
             out = c.ctl("trait", "define", "big", text, *flags, *PATIENT)
             self.assertIn(f"automation nested: {told}\n", out.stdout)
         for name in ("direct", "nested"):
@@ -80,21 +83,37 @@ class EditTest(SharedClusterTest):
         steps = [GIFT, CALL, {"name": "mail", "post": "mail"}, {**CALL, "name": "asked", "consent": "marketing.sms"}]
         risky = {"when": "tag(risky) and anniversary(birth) = 0", "steps": steps}
         notes = self.cluster.ctl("automation", "define", "risky", "-", *PATIENT, data=json.dumps(risky)).stderr
-        self.assertRegex(notes, "(?s)holds for one day.*outside any allowance.*opted out: call;")
-        self.assertEqual(len(self.api.call("PUT", "/v1/automations/risky", risky).body["notes"]), 3)
-        for shown in (self.cluster.automation("show", "risky"), self.api.get("/v1/automations/risky")):
-            self.assertIn("opted out: call;", " ".join(shown["notes"]))
+        self.assertRegex(notes, "(?s)holds for one day.*outside any allowance")
+        self.assertEqual(len(self.api.call("PUT", "/v1/automations/risky", risky).body["notes"]), 2)
         safe = {"when": "tag(risky)", "brake": "9/d", "steps": [GIFT, *steps[2:]]}
         self.assertNotIn("notes", self.api.call("PUT", "/v1/automations/risky", safe).body)
-        self.assertNotIn("opted out", " ".join(self.cluster.automation("show", "risky")["notes"]))
 
-    def test_define_tells_if_when_ends_before_the_further_run(self):
-        for when, is_short in (("last(order) >= 6d ago", True), ("last(order) >= 7d ago", False),
-                               ("last(order) > 7d ago", True), ("count(order, 7d) >= 1", True),
-                               ("count(order, 8d) >= 1", False), ("count(order, ever) >= 1", False)):
-            definition = {"when": when, "once": "order", "rest": "2h", "steps": [{**GIFT, "wait": "6d"}]}
-            notes = self.api.call("PUT", "/v1/automations/short?dry_run=true", definition).body["notes"]
-            self.assertEqual("write last(order) >= 7d ago" in " ".join(notes), is_short, when)
+    def test_a_wider_when_demands_a_choice(self):
+        c = self.cluster
+        for city in ("甲", "乙"):
+            c.send(members(city, 2), traits={"city": city})
+        c.define("wider", "tag(wider)", [GIFT])
+
+        def edit(when):
+            return {"when": when, "from": "start", "steps": [GIFT]}
+
+        def define(when, *flags):
+            return c.ctl("automation", "define", "wider", "-", *flags, *PATIENT, data=json.dumps(edit(when)),
+                         check=False)
+
+        path = "/v1/automations/wider"
+        self.assertRegex(define("city = 甲").stderr, "'wider' at once; add --leave-out to keep them out, or --let-in")
+        self.api.call("PUT", path, edit("city = 甲"), status=409)
+        self.assertEqual(self.api.call("PUT", f"{path}?dry_run=true", edit("city = 甲")).body["automations"],
+                         [{"name": "wider", "people": 2, "left_out": False}])
+        self.api.call("PUT", f"{path}?leave_out=true", edit("city = 甲") | {"once": "day"}, status=409)
+        self.assertEqual(define("city = 甲", "--leave-out", "--let-in").returncode, 2)
+        self.assertEqual((c.state("wider")["definition"]["when"], c.records("wider")), ("tag(wider)", 0))
+        self.assertEqual(define("tag(wider) or city = 丙").returncode, 0)
+        self.assertIn("automation wider: 2 left out", define("city = 甲", "--leave-out").stdout)
+        self.api.call("PUT", f"{path}?leave_out=false", edit("city in (甲, 乙)"))
+        c.wait_records("wider", 4)
+        self.assertEqual(c.points(*members("甲", 2), *members("乙", 2)), [0, 0, 100, 100])
 
     def test_check_warns_of_a_spent_budget(self):
         """Case 05."""
@@ -135,33 +154,6 @@ class CalendarTest(unittest.TestCase):
         self.assertEqual([c.outcome("member:new", f"{name}/gift/ever") for name in ("flood", "fresh")], ["done"] * 2)
         self.assertEqual((c.total("points"), due(c, "flood"), due(c, "fresh")), (1002 * 100, 0, 0))
 
-    def test_show_counts_the_orders_without_a_run(self):
-        c = self.cluster
-        now = self.ago(hours=1) // 60000 * 60000
-
-        def buy(who, minute, has_run=True):
-            c.send([who], event=ORDER, ts=now + minute * 60000)
-            if has_run:
-                c.outcome(who, f"each/gift/{now // 60000 + minute}")
-
-        def notes():
-            return [note for note in c.automation("show", "each").get("notes", []) if "without a run" in note]
-
-        buy("member:marked", 0, False)
-        buy("member:marked", 0, False)
-        c.define("each", "last(order) >= 3d ago", [GIFT], since="now", once="order")
-        for who, minute in (("member:punctual", 0), ("member:punctual", 1), ("member:late", 2), ("member:twice", 0)):
-            buy(who, minute)
-        c.automation("pause", "each")
-        buy("member:punctual", 2, False)
-        self.assertEqual(notes(), [])
-        for who, minute in (("member:late", 0), ("member:late", 1), ("member:twice", 0)):
-            buy(who, minute, False)
-        note, = notes()
-        self.assertIn("in the last 30 days: 3;", note)
-        self.assertEqual(c.count(note.split("This selects their people: ")[1]), 2)
-        self.assertIn(note, Described(c.gateway_ports[0], KEY).get("/v1/automations/each")["notes"])
-
     def test_runs_around_new_year(self):
         """Cases 12, 102, 103 and 104."""
         for step in (self.begin, self.order, self.brake_on_two_days, self.outage, self.monday, self.resume):
@@ -194,9 +186,8 @@ class CalendarTest(unittest.TestCase):
         c.define("review", "last(order) >= 3d ago", [{"name": "ask", "wait": "2d", "tag": ["asked"]}], once="order")
         c.wait_records("review", 1)
         for hours in (2, 1):
-            ts = self.ago(hours=hours)
-            c.send(["member:buyer"], event=ORDER, ts=ts)
-            self.assertEqual(c.outcome("member:buyer", f"thanks/gift/{ts // 60000}"), "done")
+            c.send(["member:buyer"], event=ORDER, ts=self.ago(hours=hours))
+            c.wait_records("thanks", 4 - hours)
         self.assertEqual((c.points("member:buyer"), c.records("thanks")), ([200], 3))
 
     def brake_on_two_days(self, c):

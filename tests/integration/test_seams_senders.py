@@ -26,7 +26,7 @@ class TableTest(SharedClusterTest):
         welcome(cls.cluster, "has(openid)")
 
     def post(self, path="", key="masked", **fields):
-        return self.cluster.http("POST", f"/v1/imports{path}", form(**fields), key, TYPE)
+        return self.cluster.http("POST", f"/v1/imports{path}", form(backfill="false", **fields), key, TYPE)
 
     def test_a_balance_is_not_added_to_the_points_of_its_own_order(self):
         table(self.cluster, f"card,city,at,paid,no,total\nbuyer,x,{now()},300,Q1,300\n",

@@ -92,7 +92,7 @@ class SharedOptOutTest(unittest.TestCase):
         c, (phone,) = self.cluster, self.families(1)
         mapping = pathlib.Path(c.folder, "no.yml")
         mapping.write_text("columns: {m: id member, p: id phone, c: consent marketing.sms}")
-        done = c.json("import", "-", "--map", str(mapping), *PATIENT, data=f"m,p,c\nb{phone},{phone},no\n")
+        done = c.json("import", "-", "--map", str(mapping), "--news", *PATIENT, data=f"m,p,c\nb{phone},{phone},no\n")
         self.assertEqual(self.withdrawn(phone), [SMS])
         c.ctl("import", "undo", done["import"]["id"], "--opt-outs", "remove", "--yes", *PATIENT)
         self.assertEqual(self.withdrawn(phone), [])

@@ -149,12 +149,12 @@ class GiftsTest(test_take_back.TakingTest):
         c = self.cluster
         self.kind("named")
         for measure in ("run.coupon.number", "coupon.title", "last(coupon.number)", "coupons"):
-            self.assertRegex(self.refusal({"post": "sms", "params": {"no": measure}}),
+            self.assertRegex(self.refusal({"post": "sms", "service": True, "params": {"no": measure}}),
                              "params: no: .*cannot name a coupon's number or title")
-        self.assertNotIn("coupon", self.refusal({"post": "sms", "params": {"no": "nonsense"}}))
+        self.assertNotIn("coupon", self.refusal({"post": "sms", "service": True, "params": {"no": "nonsense"}}))
         day = "last(coupon.unused where kind = named)"
         c.define("named", "tag(named)", [{"name": "gift", "coupon": "named"},
-                                         {"name": "tell", "post": "sms", "params": {"day": day}}])
+                                         {"name": "tell", "post": "sms", "service": True, "params": {"day": day}}])
         c.send(["member:named"], tags=["named"])
         c.wait_records("named", 2)
         self.assertEqual(c.steps("member:named")["named/tell/ever"], "done")

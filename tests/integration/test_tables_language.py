@@ -195,7 +195,7 @@ class ReadingTest(unittest.TestCase):
         admin = confirmed(c, session_headers(c, "boss"))
         self.assertEqual(c.http("PUT", "/v1/labels", labels, None, admin).status, 200)
         params = {"shop": "store", "address": "store.address", "other": "nearest(shops, 30, 120)"}
-        c.define("visit", "store.region in (华东, 华北)", [{"name": "send", "post": "own", "params": params}])
+        c.define("visit", "store.region in (华东, 华北)", [{"name": "send", "post": "own", "service": True, "params": params}])
         c.wait(lambda: len(c.receiver.posts) == 2, "both have their message")
         self.assertCountEqual([post["params"] for post in c.receiver.posts],
                               [{"shop": "南京路店", "address": "南京路 1 号", "other": "s2"},
@@ -204,7 +204,7 @@ class ReadingTest(unittest.TestCase):
     def test_a_dry_run_counts_those_who_would_read_a_code(self):
         params = {"shop": "store", "near": "nearest(shops, 30, 120)", "last": "last(order.shop, 30d)", "who": "name",
                   "guide": "guide", "item": "top(order.line.sku, 30d)", "sum": "sum(order.amount, 30d)", "by": '"店"'}
-        steps = [{"name": "send", "post": "own", "params": params}]
+        steps = [{"name": "send", "post": "own", "service": True, "params": params}]
         out = self.cluster.automation("define", "codes", "-", "--dry-run",
                                       data=json.dumps({"when": "exists(store)", "steps": steps}))
         self.assertEqual([note.split(" of those")[0] for note in out["notes"] if "no name" in note],

@@ -107,7 +107,7 @@ class PointsTest(TakingTest):
         c = self.cluster
         people = keeps, loses, spent, late = [f"member:big{i}" for i in range(4)]
         c.define("big", "tag(big) and sum(order.amount, 60d) >= 1000 and not tag(thanked)",
-                 [{**GIFT, "tag": ["thanked"]}, {"name": "call", "post": "sms", "wait": "2d"}],
+                 [{**GIFT, "tag": ["thanked"]}, {"name": "call", "post": "sms", "service": True, "wait": "2d"}],
                  take_back="30d", budget={"points": 1000})
         self.send(*({**order(who, "1", 1200), "tags": ["big"]} for who in people))
         c.wait_records("big", 4)
@@ -151,7 +151,7 @@ class PointsTest(TakingTest):
 
     def test_a_cancelled_order_ends_its_run(self):
         c, (stays, cancels) = self.cluster, ("member:review0", "member:review1")
-        c.define("review", "tag(review) and last(order) >= 3d ago", [{"name": "ask", "wait": "2d", "post": "sms"}],
+        c.define("review", "tag(review) and last(order) >= 3d ago", [{"name": "ask", "wait": "2d", "post": "sms", "service": True}],
                  once="order", take_back="30d")
         earlier = {**order(cancels, "2", 50), "ts": str(self.now - timedelta(days=1)).replace(" ", "T")}
         self.send(earlier, *({**order(who, "1", 100), "tags": ["review"]} for who in (stays, cancels)))

@@ -19,6 +19,8 @@ DATA = {"identities", "ids", "current", "traits", "counters", "channels", "metri
         "measures"}
 ONE_MODEL = 26  # from these rules on, an unknown name refuses its event
 GAINED_RIGHTS = {"analyst": ["update"]}  # the release notes announce each one
+# A definition is now refused for what these told.
+FORMER_WARNINGS = {"no_consents", "consent_not_asked", "consent_unknown", "consent_not_sms"}
 # By command: the keys that release 0.1 had, and the names that the manual has for them. None: it has no such key.
 FORMER_KEYS = {"get": {"events": "metrics"}, "watch": {"token": "cursor"}, "segment": {"carrying": "pending"},
                "check": {"mend": "remedy", "formerly": None}, "fix": {"mend": "remedy", "formerly": None}}
@@ -47,7 +49,8 @@ def by_member(transitions):
 
 def ask_ctl(c, q):
     deadline = () if q["ctl"][0] in ("config", "account") else PATIENT
-    done = c.ctl(*filled(c, q["ctl"]), *deadline, data=q.get("input", ""), check=False)
+    is_news = q["ctl"][0] == "import" and "--map" in q["ctl"] and not {"--news", "--backfill"} & set(q["ctl"])
+    done = c.ctl(*filled(c, q["ctl"]), *["--news"] * is_news, *deadline, data=q.get("input", ""), check=False)
     out = parsed(done.stdout)
     if q["ctl"][0] == "watch" and "--once" in q["ctl"]:  # the number of batches varies
         lines = [json.loads(line) for line in done.stdout.splitlines()]
@@ -192,6 +195,7 @@ def ask(c, question):
 def differences(recorded, answer, path=""):
     """Yields a line for each missing key and each changed value. Added keys and added warnings pass."""
     if path.endswith(".warnings") and isinstance(recorded, list) and isinstance(answer, list):
+        recorded = [w for w in recorded if w.get("warning") not in FORMER_WARNINGS]
         known = [w.get("warning") for w in recorded]
         answer = [w for w in answer if w.get("warning") in known]
     if isinstance(recorded, dict) and "role" in recorded and "rights" in recorded:

@@ -189,7 +189,13 @@ class PinnedCluster(Cluster):
         self.wait(self.has_wanted_leaders, "the wanted leaders lead")
 
     def upgrade(self) -> None:
-        said = self.ctl("upgrade", "--yes", *PATIENT).stdout
+        """The switch would wait for the story's steps: `greet` has no consent, and `texts` no `receipts`. The command
+        gets a file with both, and the gateway goes on with what is stored."""
+        file, text = self.path / "upgrade.yml", (self.path / "cluster.yml").read_text("utf-8")
+        for name, key in (("sms", "consent: marketing.sms"), ("texts", "receipts: off")):
+            text = text.replace(f"- {{name: {name}, ", f"- {{name: {name}, {key}, ")
+        file.write_text(text, "utf-8")
+        said = self.ctl("upgrade", "--yes", "-c", str(file), *PATIENT).stdout
         rules = self.switched_to = int(said.partition("switched to rules ")[2].split()[0].rstrip(";"))
         self.has_gained_keys = "has the new keys" in said
         self.wait(lambda: {replica.get("rules") for shard in self.json("status", check=False)["shards"]

@@ -55,7 +55,7 @@ columns: {id: field order_no, buyer: id member, shop: field shop, paid: time, am
 hold: mall
 items: {table: items, match: {order_id: id}, key: [id], columns: {sku: line sku, qty: line qty, price: line price}}
 """
-IMPORT_CHANGES = ("import", "-", "--envelope", "canal", "--table", "orders", "--no-undo", "--map")
+IMPORT_CHANGES = ("import", "-", "--envelope", "canal", "--table", "orders", "--no-undo", "--news", "--map")
 PAID_AT = datetime.datetime(2026, 6, 15, 9)
 
 

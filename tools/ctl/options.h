@@ -130,7 +130,8 @@ struct options {
     const char *request_id, *shop; /* of coupon */
     const char *coupon;            /* of template */
     const char *owner, *state;     /* of campaign */
-    bool dry_run, leave_out;
+    bool dry_run, leave_out, let_in;
+    bool news; /* of import */
     uint32_t in_flight;
     bool has_in_flight;        /* --in-flight was given */
     uint32_t interval;         /* of top, in seconds; 0: not given */

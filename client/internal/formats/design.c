@@ -111,7 +111,7 @@ static enum error_code read_edit(json_t *root, struct arena *arena, struct desig
 {
     json_t *text = NULL, *add = NULL, *set = NULL, *version = NULL, *replaces = NULL,
            *sample = NULL;
-    int convert = 0, moves = 0, leave_out = 0;
+    int convert = 0, moves = 0, leave_out = -1;
     int rc = json_unpack(root, "{s?o s?o s?o s?o s?o s?b s?o s?b s?b !}", "text", &text, "add",
                          &add, "set", &set, "version", &version, "replaces", &replaces, "convert",
                          &convert, "sample", &sample, "moves", &moves, "leave_out", &leave_out);
@@ -131,7 +131,8 @@ static enum error_code read_edit(json_t *root, struct arena *arena, struct desig
         return error_set(err, ERR_INVALID, "text: expected a string with YAML");
     out->convert = convert;
     out->counts_moves = moves;
-    out->leaves_out = leave_out;
+    out->leaves_out = leave_out == 1;
+    out->lets_in = leave_out == 0;
     if (keep_object("add", add, arena, &out->addition, err) != ERR_OK ||
         keep_object("set", set, arena, &out->set, err) != ERR_OK ||
         keep_object("sample", sample, arena, &out->sample, err) != ERR_OK)

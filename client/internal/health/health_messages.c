@@ -1,44 +1,11 @@
-/* Warnings of steps whose posts may reach the wrong people. A paused automation counts too, because
- * a resume does not judge its steps. */
+/* Warnings of steps whose posts may reach an old phone number. */
 #include "health_internal.h"
 
-#include <automation/template.h>
-#include <cluster/provider.h>
 #include <cluster/schema_version.h>
 #include <entries/webhooks.h>
 #include <health/messages.h>
 
 #include <stdio.h>
-
-bool messages_lack_consent(const struct automation_step *s, const struct cluster_webhook *w)
-{
-    return s->post && !s->consent && !(w && w->consent) && !(s->send && s->send->is_service);
-}
-
-/* A purpose holds only if all its channels do, so `marketing` covers `marketing.sms`. */
-static bool covers(const char *consent, const char *channel)
-{
-    return consent &&
-           (strcmp(consent, channel) == 0 ||
-            bytes_equal(bytes_of_str(consent), bytes_of(channel, strcspn(channel, "."))));
-}
-
-bool messages_ignore_sms_consent(const struct automation_step *s, const struct cluster_webhook *w,
-                                 const struct schema *schema)
-{
-    bool has_sms = false;
-    if (!w || !w->provider || !provider_is_sms(w->provider) || (!s->consent && !w->consent))
-        return false;
-    for (size_t i = 0; i < schema->n_consents; i++) {
-        const char *name = schema->consents[i].name;
-        if (strcmp(name + strcspn(name, "."), ".sms") != 0)
-            continue;
-        if (covers(s->consent, name) || covers(w->consent, name))
-            return false;
-        has_sms = true;
-    }
-    return has_sms;
-}
 
 bool messages_may_use_old_phone(const struct automation_step *s, const struct cluster_webhook *w,
                                 const struct schema_namespace *ns)
@@ -67,15 +34,6 @@ static void warn_of_step(const struct automation *a, const struct automation_ste
 {
     const struct cluster_webhook *w = s->post ? cluster_step_webhook(webhooks, s->post) : NULL;
     char name[256];
-    (void)snprintf(name, sizeof name, "%s/%s", a->name, s->name);
-    if (messages_lack_consent(s, w))
-        warning_add(f,
-                    schema->n_consents == 0 ? WARNING_NO_CONSENTS
-                    : w                     ? WARNING_CONSENT_NOT_ASKED
-                                            : WARNING_CONSENT_UNKNOWN,
-                    bytes_of_str(name));
-    if (messages_ignore_sms_consent(s, w, schema))
-        warning_add(f, WARNING_CONSENT_NOT_SMS, bytes_of_str(name));
     for (size_t i = 0; i < schema->n_namespaces; i++) {
         const struct schema_namespace *ns = &schema->namespaces[i];
         if (!messages_may_use_old_phone(s, w, ns))

@@ -41,7 +41,7 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
      [WARNING_RESTORE_HELD] =
          {"restore_held", CODED(restore_holds, "no step runs, because a restore holds "),
           CODED(release_restore_hold,
-                "oneidctl resume --hold, send the events again, then oneidctl resume --release")},
+                "oneidctl resume, send the events again, then oneidctl resume --release")},
      [WARNING_KEYS_DIFFER] =
          {"keys_differ",
           CODED(key_lists_differ,
@@ -127,31 +127,6 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
           CODED(campaigns_full, "no further campaign can start, because so many are running: "),
           CODED(end_campaigns, "end some of oneidctl campaign list --state running or --state "
                                "paused; a campaign that waits for a day pauses")},
-     [WARNING_NO_CONSENTS] =
-         {"no_consents",
-          CODED(posts_without_consents, "the schema has no consents, so people who have said no "
-                                        "get the posts of these steps: "),
-          CODED(declare_consents,
-                "add `consents: {marketing: [sms]}` to the schema, import each yes and no, and "
-                "give each step a `consent`; see docs/reference/messages.md")},
-     [WARNING_CONSENT_NOT_ASKED] =
-         {"consent_not_asked",
-          CODED(posts_ask_no_consent,
-                "these steps ask for no consent, so people who have opted out get their posts: "),
-          CODED(ask_for_consent, "give each step or its webhook a `consent`")},
-     [WARNING_CONSENT_UNKNOWN] = {"consent_unknown",
-                                  CODED(posts_may_ask_no_consent,
-                                        "these steps ask for no consent, and this check cannot see "
-                                        "whether their webhooks do: "),
-                                  CODED(check_with_webhooks,
-                                        "check with the gateways' cluster file and an admin key, "
-                                        "or give each step a `consent`")},
-     [WARNING_CONSENT_NOT_SMS] =
-         {"consent_not_sms",
-          CODED(texts_ask_other_consent, "these steps send SMS but ask for another consent, so "
-                                         "people who have said no to SMS get them: "),
-          CODED(ask_for_sms_consent,
-                "give each step or its webhook the `consent` of a channel `sms`")},
      [WARNING_NO_CURRENT_PHONE] =
          {"no_current_phone",
           CODED(

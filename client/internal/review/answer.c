@@ -129,6 +129,8 @@ static void emit_sample(struct emit *e, const struct review *r, size_t step)
     emit_end(e);
 }
 
+static void emit_entrants(struct emit *e, const struct review *r);
+
 static void emit_dry_run(struct emit *e, const struct review *r)
 {
     emit_bool(e, "dry_run", true);
@@ -136,6 +138,7 @@ static void emit_dry_run(struct emit *e, const struct review *r)
     emit_unsigned(e, "matching", r->matching);
     emit_unsigned(e, "begin", r->begin);
     emit_unsigned(e, "under_way", r->under_way);
+    emit_entrants(e, r);
     if (r->coupons > 0)
         emit_unsigned(e, "coupons", r->coupons);
     if (r->grants > 0)

@@ -28,8 +28,12 @@ static void take_check(struct review *r, const struct oneid_result *result)
 static void take_stored(struct review *r, const struct oneid_result *result)
 {
     const struct oneid_automations *all = oneid_result_automations(result);
-    for (size_t i = 0; !r->definition.is_campaign && i < all->n_automations; i++)
-        r->replaces |= strcmp(all->automations[i]->name, r->definition.name) == 0;
+    for (size_t i = 0; !r->definition.is_campaign && i < all->n_automations; i++) {
+        if (strcmp(all->automations[i]->name, r->definition.name) != 0)
+            continue;
+        r->replaces = true;
+        redefine_prepare(r, all->automations[i], all->step_event);
+    }
     steps_take_events(r, result);
 }
 
@@ -300,12 +304,6 @@ static void take_message(struct review *r, const struct oneid_result *result)
     }
 }
 
-static bool excuse_schema(struct review *r, const struct oneid_result *result)
-{
-    r->has_unjudged_posts = false;
-    return steps_excuse_denial(r, result);
-}
-
 void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a,
                           const struct cluster_config *config)
 {
@@ -317,16 +315,18 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
          old_posts_need_stored},
         {risks_ask_schema, old_posts_take_rules, old_posts_excuse_rules, old_posts_are_added},
         {listed_ask, listed_take, NULL, listed_is_due},
+        {redefine_ask_count, redefine_take_count, redefine_excuse_count, redefine_needs_count},
         {ask_fork, take_fork, explain_counts, has_more_forks},
         {ask_message, take_message, explain_counts, has_more_messages},
         {nameless_ask, nameless_take, nameless_excuse, nameless_has_more},
-        {risks_ask_schema, risks_take_schema, excuse_schema, risks_needs_schema},
+        {risks_ask_schema, risks_take_schema, risks_excuse_schema, risks_needs_schema},
         {sample_ask, sample_take, sample_excuse, sample_has_more},
         {.ask = NULL},
     };
     *r = (struct review){.definition = *a, .is_dry_run = true, .arena = arena, .stage = STAGES};
     r->stage += a->is_campaign; /* its caller has had it checked */
     r->has_begun = a->is_campaign;
+    r->needs_consents = true;
     r->starts = a->at && strcmp(a->at, "now") != 0 ? a->at : a->starts;
     r->definition.starts = NULL; /* it counts as if the day had come */
     for (size_t i = 0; i < a->n_steps; i++)
@@ -346,7 +346,7 @@ static void take_used_name(struct review *r, const struct oneid_result *result)
 }
 
 void review_start_define(struct review *r, struct arena *arena, const struct automation *a,
-                         const struct cluster_config *config)
+                         const struct cluster_config *config, bool leaves_out, bool lets_in)
 {
     static const struct review_stage STAGES[] = {
         {.ask = steps_ask_all, .take = take_stored, .excuse = review_excuse_refusal},
@@ -355,14 +355,20 @@ void review_start_define(struct review *r, struct arena *arena, const struct aut
         {risks_ask_schema, old_posts_take_rules, old_posts_excuse_rules, old_posts_are_added},
         {listed_ask, listed_take, NULL, listed_is_due},
         {risks_ask_schema, risks_take_schema, review_excuse_refusal, risks_needs_schema},
+        {redefine_ask_count, redefine_take_count, redefine_excuse_count, redefine_needs_count},
+        {redefine_ask_trial, redefine_take_trial, NULL, redefine_needs_trial},
         {ask_counts, take_used_name, review_excuse_refusal, may_reuse_name},
         {.ask = NULL},
     };
-    *r = (struct review){
-        .definition = *a,
-        .arena = arena,
-        .stage = STAGES,
-        .change = {.kind = REVIEW_AUTOMATION, .name = a->name, .text = (const char *)a->text.data}};
+    *r = (struct review){.definition = *a,
+                         .arena = arena,
+                         .stage = STAGES,
+                         .change = {.kind = REVIEW_AUTOMATION,
+                                    .name = a->name,
+                                    .text = (const char *)a->text.data,
+                                    .leaves_out = leaves_out,
+                                    .lets_in = lets_in},
+                         .needs_consents = true};
     r->definition.starts = NULL; /* as in the dry run */
     risks_keep_webhooks(r, config);
     risks_prepare(r);

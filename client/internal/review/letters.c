@@ -3,6 +3,7 @@
 #include <segment/recommended.h>
 #include <base/arena_must.h>
 #include <base/coded.h>
+#include <health/messages.h>
 #include <review/wording.h>
 
 #include <stdlib.h>
@@ -207,7 +208,9 @@ static enum error_code copy_one(const struct letters_shelf *shelf, const struct 
         if (template_is_offer(v)) /* the router knows the kinds of coupon, but no channel */
             v->max = wording_max(v, w->provider);
     }
-    if (check_step(a, s, w, err) != ERR_OK)
+    s->post = w->name; /* the rewrite sets it for good */
+    if (check_step(a, s, w, err) != ERR_OK ||
+        messages_check_consent(s, w, shelf->schema, err) != ERR_OK)
         return err->code;
     return shelf->schema ? check_in_schema(s, w, shelf->schema, err) : ERR_OK;
 }

@@ -72,10 +72,12 @@ void review_start_messages(struct review *r, struct arena *arena, const struct a
          old_posts_need_stored},
         {risks_ask_schema, old_posts_take_rules, old_posts_excuse_rules, old_posts_are_added},
         {listed_ask, listed_take, NULL, listed_is_due},
+        {risks_ask_schema, risks_take_schema, risks_excuse_schema, risks_has_plain_posts},
         {.ask = NULL},
     };
-    *r = (struct review){.definition = *a, .arena = arena, .stage = STAGES};
+    *r = (struct review){.definition = *a, .arena = arena, .stage = STAGES, .needs_consents = true};
     risks_keep_webhooks(r, config);
+    risks_prepare(r);
     old_posts_prepare(r);
     while (r->stage->ask && !r->stage->has_more(r))
         r->stage++;

@@ -9,6 +9,7 @@ static void take_definition(struct review *r, const struct oneid_result *result)
     if (r->code != ONEID_OK)
         return;
     r->has_begun = oneid_result_automations(result)->automations[0]->begun;
+    risks_prepare(r);
     if (r->is_paused)
         return;
     if (r->change.leaves_out) /* a mark would end the run of a person who is just entering */
@@ -16,6 +17,14 @@ static void take_definition(struct review *r, const struct oneid_result *result)
             r, ONEID_ERR_CONFLICT,
             CODED(leave_out_needs_pause, "nobody can be left out while it runs; pause it first"));
     review_end(r);
+}
+
+/* `define` has given the notes on its posts. */
+static void take_schema(struct review *r, const struct oneid_result *result)
+{
+    const size_t n_notes = r->n_notes;
+    risks_take_schema(r, result);
+    r->n_notes = n_notes;
 }
 
 static struct oneid_call *ask_entrants(struct review *r, struct oneid_client *client)
@@ -54,15 +63,21 @@ static void take_overdue(struct review *r, const struct oneid_result *result)
     }
 }
 
-void review_start_resume(struct review *r, struct arena *arena, const struct review_change *change)
+void review_start_resume(struct review *r, struct arena *arena, const struct review_change *change,
+                         const struct cluster_config *config)
 {
     static const struct review_stage STAGES[] = {
         {.ask = steps_ask_definition, .take = take_definition, .excuse = review_excuse_refusal},
+        {risks_ask_schema, take_schema, risks_excuse_schema, risks_needs_schema},
         {.ask = ask_entrants, .take = take_entrants},
         {.ask = ask_overdue, .take = take_overdue},
         {missed_ask, missed_take, missed_excuse, missed_has_more},
         {.ask = NULL},
     };
-    *r = (struct review){
-        .definition.name = change->name, .change = *change, .arena = arena, .stage = STAGES};
+    *r = (struct review){.definition.name = change->name,
+                         .change = *change,
+                         .arena = arena,
+                         .stage = STAGES,
+                         .needs_consents = true};
+    risks_keep_webhooks(r, config);
 }

@@ -32,12 +32,27 @@ static enum error_code check_webhooks(const struct cluster_config *config,
     return ERR_OK;
 }
 
+static enum error_code take_webhooks(const struct cluster_config *config, struct arena *arena,
+                                     struct automation *a, struct error *err)
+{
+    bool has_changed = false;
+    if (check_webhooks(config, a, err) != ERR_OK)
+        return err->code;
+    for (struct automation_step *s = a->steps; config && s < a->steps + a->n_steps; s++) {
+        if (!s->post || s->send || s->consent || s->is_service)
+            continue;
+        s->consent = cluster_step_webhook(config, s->post)->consent;
+        has_changed |= s->consent != NULL;
+    }
+    return has_changed ? automation_rewrite(a, arena, err) : ERR_OK;
+}
+
 enum error_code review_read(const char *name, struct bytes text,
                             const struct cluster_config *config, struct arena *arena,
                             struct automation *out, struct error *err)
 {
     enum error_code rc = automation_parse(bytes_of_str(name), text, arena, out, err);
-    return rc ? rc : check_webhooks(config, out, err);
+    return rc ? rc : take_webhooks(config, arena, out, err);
 }
 
 enum error_code review_read_campaign(const char *name, struct bytes text,
@@ -45,7 +60,7 @@ enum error_code review_read_campaign(const char *name, struct bytes text,
                                      struct automation *out, struct error *err)
 {
     enum error_code rc = campaign_parse(bytes_of_str(name), text, arena, out, err);
-    return rc ? rc : check_webhooks(config, out, err);
+    return rc ? rc : take_webhooks(config, arena, out, err);
 }
 
 const char *review_text(struct review *r, const char *fmt, ...)
@@ -86,6 +101,12 @@ void review_fail(struct review *r, enum oneid_code code, const char *text)
         return;
     r->code = code;
     r->error = text;
+}
+
+void review_refuse(struct review *r, enum oneid_code code, const char *text)
+{
+    r->is_refused = true;
+    review_fail(r, code, text);
 }
 
 struct oneid_call *review_report(struct oneid_client *client, const char *expr, const char *by,
@@ -141,7 +162,7 @@ void review_end(struct review *r)
 static bool review_needs_figures(const struct review *r)
 {
     return r->change.kind == REVIEW_NO_CHANGE || r->change.is_dry_run || r->change.leaves_out ||
-           r->added_post;
+           r->added_post || r->is_refused;
 }
 
 bool review_excuse_refusal(struct review *r, const struct oneid_result *result)
@@ -162,7 +183,21 @@ struct oneid_call *review_ask(struct review *r, struct oneid_client *client)
     return r->stage->ask(r, client);
 }
 
-void review_take(struct review *r, const struct oneid_result *result)
+/* A resume is no edit, and the owner of new levels counts their entrants itself. */
+static void demand_choice(struct review *r)
+{
+    const struct review_change *c = &r->change;
+    if (c->kind == REVIEW_NO_CHANGE || c->kind == REVIEW_RESUME || c->kind == REVIEW_LEVELS ||
+        c->is_dry_run || c->leaves_out || c->lets_in)
+        return;
+    for (const struct review_entrants *e = r->entrants; e < r->entrants + r->n_entrants; e++) {
+        if (e->people > 0)
+            review_refuse(r, ONEID_ERR_CONFLICT,
+                          review_text(r, REVIEW_NEEDS_CHOICE, e->automation));
+    }
+}
+
+static void take(struct review *r, const struct oneid_result *result)
 {
     const struct review_stage *s = r->stage;
     enum oneid_code code = oneid_result_code(result);
@@ -188,6 +223,13 @@ void review_take(struct review *r, const struct oneid_result *result)
         r->stage++;
     while (r->stage->has_more && !r->stage->has_more(r))
         r->stage++;
+}
+
+void review_take(struct review *r, const struct oneid_result *result)
+{
+    take(r, result);
+    if (review_is_over(r))
+        demand_choice(r);
 }
 
 const struct review_entrants *review_next_left_out(const struct review *r, size_t *at)

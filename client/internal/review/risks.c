@@ -1,15 +1,12 @@
-/* Notes on a valid definition that may do what its author does not expect. */
+/* Refuses posts without a consent, and notes what else a valid definition may do that its author
+ * does not expect. */
 #include "stage.h"
 
 #include <base/coded.h>
 #include <cluster/provider.h>
+#include <cluster/rules.h>
 #include <health/messages.h>
 #include <oneid/admin.h>
-
-#include <regex.h>
-#include <stdlib.h>
-
-enum { DAY_MINUTES = 24 * 60 };
 
 /* A gateway may replace its webhooks while a call is open. */
 void risks_keep_webhooks(struct review *r, const struct cluster_config *config)
@@ -28,6 +25,7 @@ void risks_keep_webhooks(struct review *r, const struct cluster_config *config)
         struct cluster_webhook *kept = &r->webhooks[r->n_webhooks];
         kept->name = review_text(r, "%s", w->name);
         kept->consent = w->consent ? review_text(r, "%s", w->consent) : NULL;
+        kept->version = w->version;
         if (w->provider) {
             const struct cluster_provider *p = w->provider;
             providers[r->n_webhooks] = (struct cluster_provider){
@@ -35,6 +33,7 @@ void risks_keep_webhooks(struct review *r, const struct cluster_config *config)
                 .sign_name = p->sign_name ? review_text(r, "%s", p->sign_name) : NULL,
                 .opens_minute = p->opens_minute,
                 .closes_minute = p->closes_minute,
+                .states_receipts = p->states_receipts,
                 .price = p->price,
                 .value_max = p->value_max};
             kept->provider = &providers[r->n_webhooks];
@@ -60,6 +59,22 @@ void risks_prepare(struct review *r)
         r->has_unjudged_posts |= r->definition.steps[i].post != NULL;
 }
 
+/* A scoped account sends only templates, which letters_copy has judged. */
+bool risks_has_plain_posts(const struct review *r)
+{
+    for (size_t i = 0; r->has_unjudged_posts && i < r->definition.n_steps; i++) {
+        if (r->definition.steps[i].post && !r->definition.steps[i].send)
+            return true;
+    }
+    return false;
+}
+
+bool risks_excuse_schema(struct review *r, const struct oneid_result *result)
+{
+    r->has_unjudged_posts = false;
+    return steps_excuse_denial(r, result);
+}
+
 bool risks_needs_schema(const struct review *r)
 {
     return r->has_unjudged_posts;
@@ -76,50 +91,19 @@ static const char *with_step(struct review *r, const char *names, const struct a
     return review_text(r, "%s%s%s", names, *names ? ", " : "", s->name);
 }
 
-static void note_consents(struct review *r, bool has_consents)
+/* Under earlier rules a notice cannot be marked as a service, so all posts pass. */
+static void refuse_without_consent(struct review *r, const struct schema *schema, uint32_t rules)
 {
-    const char *steps = "";
-    bool is_sure = true;
-    for (size_t i = 0; i < r->definition.n_steps; i++) {
+    struct error err;
+    for (size_t i = 0; rules >= RULES_ONE_MODEL && i < r->definition.n_steps; i++) {
         const struct automation_step *s = &r->definition.steps[i];
-        if (!messages_lack_consent(s, risks_webhook_of(r, s)))
+        const struct cluster_webhook *w = risks_webhook_of(r, s);
+        /* A stored step may rely on a webhook that the caller cannot see. */
+        if ((!w && !s->consent) || messages_check_consent(s, w, schema, &err) == ERR_OK)
             continue;
-        steps = with_step(r, steps, s);
-        is_sure = is_sure && risks_webhook_of(r, s);
+        (void)error_wrap(&err, CODED(in_step, "step '%s'"), s->name);
+        review_refuse(r, ONEID_ERR_INVALID, review_text(r, "%s", err.msg));
     }
-    if (*steps && has_consents)
-        review_note(
-            r, review_text(r,
-                           CODED(steps_lack_consent, "these steps also post to people who have "
-                                                     "opted out%s: %s; give each a 'consent'"),
-                           is_sure ? "" : ", unless their webhook has a consent", steps));
-    else if (*steps)
-        review_note(
-            r, review_text(r,
-                           CODED(schema_lacks_consents,
-                                 "the schema has no consents, so these steps also post to people "
-                                 "who have said no: %s; add 'consents: {marketing: [sms]}' to it, "
-                                 "import each yes and no, and give each step a 'consent'"),
-                           steps));
-}
-
-static void note_sms_consents(struct review *r, const struct schema *schema)
-{
-    const char *steps = "";
-    for (size_t i = 0; i < r->definition.n_steps; i++) {
-        const struct automation_step *s = &r->definition.steps[i];
-        if (messages_ignore_sms_consent(s, risks_webhook_of(r, s), schema))
-            steps = with_step(r, steps, s);
-    }
-    if (*steps)
-        review_note(
-            r, review_text(
-                   r,
-                   CODED(steps_ignore_sms_consent,
-                         "these steps ask for another consent than that of SMS, so they also text "
-                         "people who have said no to SMS: %s; give each the 'consent' of a channel "
-                         "'sms'"),
-                   steps));
 }
 
 static void note_old_phones(struct review *r, const struct schema_namespace *ns)
@@ -172,7 +156,6 @@ static void note_posts(struct review *r)
                                    with_page));
 }
 
-/* A schema that this release cannot read may have consents. */
 void risks_take_schema(struct review *r, const struct oneid_result *result)
 {
     const struct oneid_schema *live = oneid_result_schema(result);
@@ -182,9 +165,8 @@ void risks_take_schema(struct review *r, const struct oneid_result *result)
         schema_version_open(live->version, bytes_of_str(live->text), &v, &err) == ERR_OK
             ? schema_version_schema(v)
             : NULL;
-    note_consents(r, !s || s->n_consents > 0);
-    if (s)
-        note_sms_consents(r, s);
+    if (r->needs_consents)
+        refuse_without_consent(r, s, live->rules);
     for (size_t i = 0; s && i < s->n_namespaces; i++)
         note_old_phones(r, &s->namespaces[i]);
     note_posts(r);
@@ -193,49 +175,11 @@ void risks_take_schema(struct review *r, const struct oneid_result *result)
     r->has_unjudged_posts = false;
 }
 
-/* The days after an order's own on which `when` still holds; -1: it has no usual form of that. */
-static long days_of_order(const char *when)
-{
-    enum { ALL, FORM, OR_EQUAL, DAYS, PARTS };
-    regmatch_t parts[PARTS];
-    regex_t pattern;
-    if (regcomp(&pattern, "(last\\(order[^()]*\\) *>(=)?|\\(order[^()]*,) *([1-9][0-9]{0,3})d",
-                REG_EXTENDED) != 0)
-        return -1;
-    const bool is_found = regexec(&pattern, when, PARTS, parts, 0) == 0;
-    regfree(&pattern);
-    return is_found ? strtol(when + parts[DAYS].rm_so, NULL, 10) - (parts[OR_EQUAL].rm_so < 0) : -1;
-}
-
-static int64_t minutes_of_wait(const struct automation_step *s, const void *ctx)
-{
-    (void)ctx;
-    return (int64_t)s->wait_days * DAY_MINUTES + s->wait_minutes;
-}
-
-/* An order during a run gets its own when the run and its rest are over, if `when` holds then. */
-static void note_lost_orders(struct review *r)
-{
-    const struct automation *a = &r->definition;
-    const int64_t minutes = a->rest_minutes + automation_most(a, minutes_of_wait, NULL);
-    const uint32_t days = a->rest_days + (uint32_t)((minutes + DAY_MINUTES - 1) / DAY_MINUTES);
-    const long holds = days_of_order(a->when);
-    if (holds >= 0 && holds < (long)days)
-        review_note(
-            r, review_text(r,
-                           CODED(order_may_miss_run,
-                                 "an order during a run may get no further run, because 'when' "
-                                 "ends too soon; write last(order) >= %ud ago, or more days"),
-                           days));
-}
-
 void risks_note(struct review *r)
 {
     const struct automation *a = &r->definition;
     if (a->is_campaign) /* it draws its audience once */
         return;
-    if (a->once == AUTOMATION_ORDER)
-        note_lost_orders(r);
     if (missed_is_possible(a))
         review_note(
             r, CODED(entry_holds_one_day,

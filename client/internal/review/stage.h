@@ -27,6 +27,8 @@ const char *review_expr(struct review *r, enum automation_expr which);
 /* Both keep the text. */
 void review_note(struct review *r, const char *text);
 void review_fail(struct review *r, enum oneid_code code, const char *text);
+/* Unlike a missing figure, this stops every change. */
+void review_refuse(struct review *r, enum oneid_code code, const char *text);
 
 struct oneid_call *review_report(struct oneid_client *client, const char *expr, const char *by,
                                  const char *measures);
@@ -65,6 +67,8 @@ void risks_prepare(struct review *r);
 struct oneid_call *risks_ask_schema(struct review *r, struct oneid_client *client);
 void risks_take_schema(struct review *r, const struct oneid_result *result);
 bool risks_needs_schema(const struct review *r);
+bool risks_has_plain_posts(const struct review *r);
+bool risks_excuse_schema(struct review *r, const struct oneid_result *result);
 void risks_note(struct review *r);
 
 /* Adds the entrants of `r->definition`, if it reads the level. `next` has the new schema. */
@@ -79,11 +83,15 @@ void missed_take(struct review *r, const struct oneid_result *result);
 bool missed_excuse(struct review *r, const struct oneid_result *result);
 bool missed_has_more(const struct review *r);
 
-/* The stage of runless.c. */
-struct oneid_call *runless_ask(struct review *r, struct oneid_client *client);
-void runless_take(struct review *r, const struct oneid_result *result);
-bool runless_excuse(struct review *r, const struct oneid_result *result);
-bool runless_has_more(const struct review *r);
+/* The stages of redefine.c. `stored` is the automation that the definition replaces. */
+void redefine_prepare(struct review *r, const struct oneid_automation *stored, const char *event);
+struct oneid_call *redefine_ask_count(struct review *r, struct oneid_client *client);
+void redefine_take_count(struct review *r, const struct oneid_result *result);
+bool redefine_excuse_count(struct review *r, const struct oneid_result *result);
+bool redefine_needs_count(const struct review *r);
+struct oneid_call *redefine_ask_trial(struct review *r, struct oneid_client *client);
+void redefine_take_trial(struct review *r, const struct oneid_result *result);
+bool redefine_needs_trial(const struct review *r);
 
 /* The stage of sample.c. */
 struct oneid_call *sample_ask(struct review *r, struct oneid_client *client);

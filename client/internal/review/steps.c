@@ -284,7 +284,6 @@ void review_start_show(struct review *r, struct arena *arena, const char *name, 
         {.ask = ask_choices, .take = take_choices, .has_more = has_choices},
         {.ask = ask_claims, .take = take_claims, .has_more = has_more_claims},
         {missed_ask, missed_take, missed_excuse, missed_has_more},
-        {runless_ask, runless_take, runless_excuse, runless_has_more},
         {effect_ask, effect_take, effect_excuse, effect_has_more},
         {.ask = NULL},
     };

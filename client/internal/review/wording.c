@@ -2,6 +2,7 @@
 
 #include <cluster/tables.h>
 #include <formats/table_rows.h>
+#include <base/hash.h>
 #include <base/arena_must.h>
 #include <base/character.h>
 #include <base/iso_time.h>
@@ -200,15 +201,22 @@ const char *wording_address(const struct cluster_webhook *w, const struct oneid_
     return format(arena, "%s", to ? to : "");
 }
 
-/* A run of `once: order` has the order's minute as its number. */
+/* A run of `once: order` names its order by a tag of the key, or else by its minute. */
+static bool is_of_run(const struct wording_case *c, const struct oneid_history_item *order)
+{
+    if (c->order_tag && order->key.len > 0)
+        return automation_order_tag(hash64(bytes_of(order->key.data, order->key.len))) ==
+               c->order_tag;
+    return order->ts_ms / MINUTE_MS == c->run;
+}
+
 static const struct oneid_history_item *find_order(const struct wording_case *c)
 {
     const struct oneid_history_page *page =
         c->person && c->person->n_histories > 0 ? c->person->histories[0]->page : NULL;
     for (size_t i = 0; page && i < page->n_items; i++) {
         const struct oneid_history_item *order = page->items[i];
-        if (order->state == ONEID_HISTORY_STANDS &&
-            (!c->automation || order->ts_ms / MINUTE_MS == c->run))
+        if (order->state == ONEID_HISTORY_STANDS && (!c->automation || is_of_run(c, order)))
             return order;
     }
     return NULL;

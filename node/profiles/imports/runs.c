@@ -52,9 +52,10 @@ static void note_record(struct machine *m, const struct step_record *record,
         r->has_ended |= bytes_equal(runs_field(&s, "state").text, bytes_of_str("ended"));
 }
 
-/* `campaigns` may be NULL. */
+/* `campaigns` and `after` may be NULL. */
 static struct step_record *list_steps(struct machine *m, const struct profile *p,
-                                      const struct schema_event *campaigns)
+                                      const struct schema_event *campaigns,
+                                      const struct sheet_place *after)
 {
     struct step_record *first = NULL, **last = &first;
     struct book book;
@@ -62,7 +63,7 @@ static struct step_record *list_steps(struct machine *m, const struct profile *p
     struct sheet sheet;
     if ((!m->o.schema->steps && !campaigns) || !p->rec.book || !book_open(m, p->rec.book, &book))
         return NULL;
-    for (struct book_walk w = book_newer_than(&book, NULL); book_next(&w, &h);) {
+    for (struct book_walk w = book_newer_than(&book, after); book_next(&w, &h);) {
         if (h.kind != SHEET_COUNTS ||
             !(runs_is_event(m->o.schema->steps, h.event) || runs_is_event(campaigns, h.event)))
             continue;
@@ -78,30 +79,55 @@ static struct step_record *list_steps(struct machine *m, const struct profile *p
 
 struct step_record *runs_list_steps(struct machine *m, const struct profile *p)
 {
-    return list_steps(m, p, NULL);
+    return list_steps(m, p, NULL, NULL);
+}
+
+struct step_record *runs_list_since(struct machine *m, const struct profile *p, msec_t since)
+{
+    return list_steps(m, p, NULL, &(struct sheet_place){since, 0});
+}
+
+bool runs_find(struct machine *m, const struct profile *p, struct bytes key,
+               struct step_record *out)
+{
+    const name_id event = m->o.schema->steps->id;
+    const struct sheet like = {
+        .place.hash = sheet_hash(event, key), .event = event, .kind = SHEET_COUNTS, .key = key};
+    struct book book;
+    if (!p->rec.book || !book_open(m, p->rec.book, &book) || !book_get(&book, &like, &out->sheet))
+        return false;
+    out->standing = standing_of(&out->sheet, &m->scratch);
+    return out->standing.best != NULL;
+}
+
+const Oneid__V1__Automation *runs_unpack(struct machine *m, struct bytes packed)
+{
+    struct error err;
+    return generated_unpack(&oneid__v1__automation__descriptor, packed, &m->scratch, &err);
 }
 
 const Oneid__V1__Automation *runs_automation(struct machine *m, struct bytes name)
 {
     struct buf field = {0};
-    struct error err;
     buf_put(&field, CATALOGUE_AUTOMATION_PREFIX, strlen(CATALOGUE_AUTOMATION_PREFIX));
     buf_put(&field, name.data, name.len);
     const Oneid__V1__Automation *a =
-        generated_unpack(&oneid__v1__automation__descriptor,
-                         catalogue_automation(m->catalogue, buf_bytes(&field)), &m->scratch, &err);
+        runs_unpack(m, catalogue_automation(m->catalogue, buf_bytes(&field)));
     buf_free(&field);
     return a && a->when.len > 0 ? a : NULL;
 }
 
-const struct expr *runs_condition(struct machine *m, const Oneid__V1__Automation *a)
+const struct expr *runs_parse(struct machine *m, struct bytes condition)
 {
     const struct expr_scope scope = catalogue_scope(m->catalogue, m->o.schema);
     struct expr *when = NULL;
     struct error err;
-    if (!a || expr_parse_in(bytes_of_binary(a->when), &scope, &m->scratch, &when, &err) != ERR_OK)
-        return NULL;
-    return when;
+    return expr_parse_in(condition, &scope, &m->scratch, &when, &err) == ERR_OK ? when : NULL;
+}
+
+const struct expr *runs_condition(struct machine *m, const Oneid__V1__Automation *a)
+{
+    return a ? runs_parse(m, bytes_of_binary(a->when)) : NULL;
 }
 
 /* It goes by the time of the entry, so a birthday that has passed since then still holds. */
@@ -165,25 +191,42 @@ static struct version mark_version(struct bytes key, struct bytes fields, msec_t
                             .fields = fields};
 }
 
-static void file_mark(struct machine *m, const struct profile *p, struct bytes key,
-                      struct bytes fields, uint32_t import)
+static struct identity identity_of(struct machine *m, const struct profile *p,
+                                   struct runs_mark mark)
+{
+    if (mark.identity && record_find(&p->rec, *mark.identity) >= 0)
+        return *mark.identity;
+    for (size_t i = 0; mark.owner && i < p->rec.n_ids; i++) {
+        if (p->rec.ids[i].handle == mark.owner)
+            return p->rec.ids[i].id;
+    }
+    return p->rec.ids[profile_witness(m, &p->rec)].id;
+}
+
+static void file_mark(struct machine *m, const struct profile *p, struct runs_mark mark,
+                      struct bytes fields)
 {
     struct buf record = {0};
-    struct identity witness = p->rec.ids[profile_witness(m, &p->rec)].id;
+    struct identity witness = identity_of(m, p, mark);
     witness.value = arena_must_copy(&m->scratch, witness.value);
-    const struct record_message message = {.event = m->o.schema->steps->id,
-                                           .key = key,
-                                           .version =
-                                               mark_version(key, fields, m->clock, m->today)};
+    struct record_message message = {.event = m->o.schema->steps->id,
+                                     .key = mark.key,
+                                     .version = mark_version(mark.key, fields, m->clock, m->today)};
+    struct version *v = &message.version;
+    if (mark.follows) {
+        v->flags &= ~(unsigned)VERSION_IS_ORIGINAL;
+        v->updated = v->updated > mark.follows ? v->updated : mark.follows + 1;
+        v->digest = hash64_seed(fields, (uint64_t)v->updated);
+    }
     record_message_encode(&message, &record);
     apply_spare(m, &(struct command){.type = COMMAND_UPDATE,
                                      .profile = p->id,
                                      .ids = &witness,
                                      .n_ids = 1,
                                      .message_id = message.key,
-                                     .scope = (uint64_t)m->clock,
+                                     .scope = mark.follows ? v->digest : (uint64_t)m->clock,
                                      .ts = m->clock,
-                                     .import = import,
+                                     .import = mark.import,
                                      .record = buf_bytes(&record)});
     buf_free(&record);
 }
@@ -193,18 +236,18 @@ static void record_exit(struct machine *m, const struct profile *p, const struct
     struct buf key = {0}, fields = {0};
     put_exit_key(&key, r);
     put_mark_fields(&fields, &r->entry, "step", bytes_of_str("exit"));
-    file_mark(m, p, buf_bytes(&key), buf_bytes(&fields), 0);
+    file_mark(m, p, (struct runs_mark){.key = buf_bytes(&key)}, buf_bytes(&fields));
     buf_free(&key);
     buf_free(&fields);
 }
 
 /* Sorted by id, and without the key and `original`. */
 static void put_fields(struct buf *out, const struct schema_event *steps,
-                       const struct automation_record *r)
+                       const struct automation_field *fields, size_t n_fields)
 {
     struct record_value items[AUTOMATION_FIELDS_MAX];
     size_t n = 0;
-    for (const struct automation_field *f = r->fields; f < r->fields + r->n_fields; f++) {
+    for (const struct automation_field *f = fields; f < fields + n_fields; f++) {
         const struct schema_field *declared = schema_field_by_name(steps, bytes_of_str(f->name));
         if (!declared)
             continue;
@@ -214,9 +257,18 @@ static void put_fields(struct buf *out, const struct schema_event *steps,
         items[at] = (struct record_value){.id = declared->id,
                                           .type = declared->type,
                                           .text = bytes_of_str(f->text ? f->text : ""),
-                                          .number = f->number * DECIMAL_ONE};
+                                          .number = f->number * DECIMAL_ONE + f->millionths};
     }
     record_values_put(out, (struct record_values){items, n});
+}
+
+void runs_file_mark(struct machine *m, const struct profile *p, struct runs_mark mark,
+                    const struct automation_field *fields, size_t n)
+{
+    struct buf packed = {0};
+    put_fields(&packed, m->o.schema->steps, fields, n);
+    file_mark(m, p, mark, buf_bytes(&packed));
+    buf_free(&packed);
 }
 
 void runs_record_before(struct machine *m, const struct profile *p, struct bytes field,
@@ -225,15 +277,13 @@ void runs_record_before(struct machine *m, const struct profile *p, struct bytes
     const size_t prefix = strlen(CATALOGUE_AUTOMATION_PREFIX);
     char name[AUTOMATION_NAME_MAX + 1];
     struct automation_record r;
-    struct buf fields = {0};
     if (field.len <= prefix || snprintf(name, sizeof name, "%.*s", (int)(field.len - prefix),
                                         (const char *)field.data + prefix) > AUTOMATION_NAME_MAX)
         return;
     automation_record_of(&(struct automation){.name = name},
                          &(struct automation_due){.kind = AUTOMATION_BEFORE, .run = run}, &r);
-    put_fields(&fields, m->o.schema->steps, &r);
-    file_mark(m, p, bytes_of_str(r.key), buf_bytes(&fields), import);
-    buf_free(&fields);
+    runs_file_mark(m, p, (struct runs_mark){.key = bytes_of_str(r.key), .import = import}, r.fields,
+                   r.n_fields);
 }
 
 void runs_end_undone(struct machine *m, one_id person, uint32_t import)
@@ -264,7 +314,7 @@ struct step_record *runs_list_sent(struct machine *m, const struct profile *p, u
 {
     if (machine_rules(m) < RULES_MESSAGES || m->imports.tried)
         return NULL;
-    struct step_record *all = list_steps(m, p, m->o.schema->campaign_steps);
+    struct step_record *all = list_steps(m, p, m->o.schema->campaign_steps, NULL);
     for (struct step_record **at = &all, *r; (r = *at);) {
         const uint8_t *tilde = memchr(r->sheet.key.data, '~', r->sheet.key.len);
         if (tilde == r->sheet.key.data ||

@@ -37,6 +37,11 @@ struct step_record {
 /* Those of automations, oldest first, in the scratch arena. They are copies, so the book may be
  * read or changed. */
 struct step_record *runs_list_steps(struct machine *m, const struct profile *p);
+/* The same, from this time on. */
+struct step_record *runs_list_since(struct machine *m, const struct profile *p, msec_t since);
+/* The same for one key. False: the person has no such record. */
+bool runs_find(struct machine *m, const struct profile *p, struct bytes key,
+               struct step_record *out);
 
 /* All zero: the record lacks the field. */
 struct record_value runs_field(const struct standing *s, const char *name);
@@ -44,6 +49,22 @@ struct record_value runs_field(const struct standing *s, const char *name);
 const Oneid__V1__Automation *runs_automation(struct machine *m, struct bytes name);
 /* Its `when`, likewise. `a` may be NULL. */
 const struct expr *runs_condition(struct machine *m, const Oneid__V1__Automation *a);
+/* The parts of those two. NULL: it cannot be read. */
+const Oneid__V1__Automation *runs_unpack(struct machine *m, struct bytes packed);
+const struct expr *runs_parse(struct machine *m, struct bytes condition);
+
+struct automation_field;
+/* Without `identity` and `owner`, the person's witness gets it. */
+struct runs_mark {
+    struct bytes key;
+    const struct identity *identity;
+    uint64_t owner;  /* the handle of one of the person's identities */
+    int64_t follows; /* the `updated` of the version that it replaces; 0: it is an original */
+    uint32_t import;
+};
+/* For a person who is saved. */
+void runs_file_mark(struct machine *m, const struct profile *p, struct runs_mark mark,
+                    const struct automation_field *fields, size_t n);
 
 /* May a record of this time have come after the import began? */
 bool runs_follows_import(msec_t ts, uint32_t import);

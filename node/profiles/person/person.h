@@ -25,6 +25,11 @@ struct person *person_open(struct machine *m, const struct profile *p, struct mo
  * that expires has its value of the moment's day. */
 struct person *person_open_past(struct machine *m, const struct profile *p, struct moment moment,
                                 int32_t last_day);
+/* As person_open, but the event at this time is the latest of its kind. Only its totals of `ever`
+ * have the later ones. */
+struct person *person_open_at_event(struct machine *m, const struct profile *p,
+                                    struct moment moment, const struct person_bounds *bounds,
+                                    name_id event, msec_t ts, int32_t day);
 void person_close(struct person *p);
 /* The steps so far, with those of reading the events within bounds. */
 uint64_t person_work(const struct person *p);

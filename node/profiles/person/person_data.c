@@ -30,6 +30,17 @@ struct person *person_open_past(struct machine *m, const struct profile *p, stru
     return person;
 }
 
+struct person *person_open_at_event(struct machine *m, const struct profile *p,
+                                    struct moment moment, const struct person_bounds *bounds,
+                                    name_id event, msec_t ts, int32_t day)
+{
+    struct person *person = person_open(m, p, moment, bounds);
+    person->cut.event = event;
+    person->cut.day = day;
+    person->cut.second = emit_second_of(ts);
+    return person;
+}
+
 void person_close(struct person *p)
 {
     arena_close(&p->arena);
@@ -75,6 +86,10 @@ static void take_fact(void *person, const struct index_op *op)
                               .text = arena_must_copy(&p->arena, op->text),
                               .number = op->number,
                               .second = is_lot ? op->event->day : op->second};
+    if (op->kind == INDEX_LAST && op->name == p->cut.event) {
+        f->number = p->cut.day;
+        f->second = p->cut.second;
+    }
     *list = f;
 }
 
@@ -95,6 +110,14 @@ static struct person_rows *add_rows(struct person *p, name_id event)
     return rows;
 }
 
+/* The lines of an event go with it. */
+static bool is_cut(const struct person *p, const struct schema_event *e,
+                   const struct index_event *row)
+{
+    return p->cut.event && (e->id == p->cut.event || (e->parent == p->cut.event && !e->reversal)) &&
+           (row->day > p->cut.day || (row->count != 0 && row->second > p->cut.second));
+}
+
 static void take_row(void *person, const struct index_op *op)
 {
     struct person *p = person;
@@ -104,6 +127,8 @@ static void take_row(void *person, const struct index_op *op)
     if (!rows)
         rows = add_rows(p, op->name);
     const struct index_event *from = op->event;
+    if (is_cut(p, rows->event, from))
+        return;
     size_t n = schema_n_indexed(rows->event);
     struct person_row *row = arena_must(&p->arena, sizeof *row + n * sizeof *row->fields);
     *row = (struct person_row){.next = rows->first,

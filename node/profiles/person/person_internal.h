@@ -49,6 +49,11 @@ struct person {
     const struct person_bounds *bounds;
     bool is_past, has_facts, has_rows, has_too_many_rows;
     int32_t last_day; /* of the events that count, if it `is_past` */
+    struct {
+        name_id event; /* 0: none is cut */
+        int32_t day;
+        int64_t second;
+    } cut; /* see person_open_at_event */
     uint64_t steps, bytes_read;
     struct error err; /* the first of this evaluation. Results after it mean nothing */
     const struct person_fact *facts[PERSON_FACT_LISTS]; /* by a hash of kind and name */

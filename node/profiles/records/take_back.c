@@ -9,6 +9,8 @@
 #include "walk_ins.h"
 #include "write_offs.h"
 
+#include <automation/automation.h>
+#include <base/hash.h>
 #include <cluster/rules.h>
 
 #include <stdlib.h>
@@ -144,7 +146,24 @@ static struct steps list_steps(struct machine *m, const struct profile *p)
 
 /* --- causes --- */
 
-/* An order of that minute was cancelled or refunded as a whole, and no other one stands. */
+/* The run's order was cancelled or refunded as a whole. */
+static bool has_lost_tagged_order(struct machine *m, const struct profile *p, uint32_t tag)
+{
+    const name_id order = name_id_of(NAME_EVENT, bytes_of_str("order"));
+    struct book book;
+    struct sheet_head h;
+    struct sheet sheet;
+    (void)book_open(m, book_of(p), &book);
+    for (struct book_walk w = book_older_than(&book, NULL); book_next(&w, &h);) {
+        if (h.event == order && h.kind != SHEET_PLAIN && book_read(&book, &h, &sheet) &&
+            automation_order_tag(hash64(sheet.key)) == tag && keep_own(m, p, &sheet))
+            return sheet.kind == SHEET_IDLE;
+    }
+    return false;
+}
+
+/* For a run without a tag: an order of that minute was cancelled or refunded as a whole, and no
+ * other one stands. */
 static bool has_lost_order(struct machine *m, const struct profile *p, decimal_t run)
 {
     const name_id order = name_id_of(NAME_EVENT, bytes_of_str("order"));
@@ -227,7 +246,9 @@ static uint32_t test_cause(struct machine *m, const struct profile *p, const str
             holds &= ~(UINT32_C(1) << (i < LAST_PART ? i : LAST_PART));
     }
     person_close(person);
-    if (s->rule->is_per_order && has_lost_order(m, p, s->run))
+    const uint32_t tag = machine_rules(m) >= RULES_ONE_MODEL ? (uint32_t)(s->run % DECIMAL_ONE) : 0;
+    if (s->rule->is_per_order &&
+        (tag ? has_lost_tagged_order(m, p, tag) : has_lost_order(m, p, s->run)))
         holds &= ~(UINT32_C(1) << ORDER_PART);
     return holds;
 }

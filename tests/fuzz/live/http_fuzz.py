@@ -107,7 +107,7 @@ def parameters_for(r, method, pattern):
             {"name": "offer", "variants": variants},
             {"name": "bought", "wait": "1d", "branch": expr, "then": [{"name": "call", "tag": ["t"]}]}]}
     if pattern == "/v1/automations/{name}/test":
-        step = {"name": "send", "post": "steps", "template": "T", "params": {"points": "points"}}
+        step = {"name": "send", "post": "steps", "service": True, "template": "T", "params": {"points": "points"}}
         return {"step": "send", "key": "member:rich", "definition": {"when": expr, "steps": [step]}}
     if pattern == "/v1/points/report":
         return {"expr": expr, "counter": "points", "by": r.choice(["month,city", "day"]), "progress": r.random() < 0.5}

@@ -351,7 +351,7 @@ static void test_a_campaign_keeps_its_people_until_its_message_is_too_late(void 
     assert_string_equal(due.reason, "too_late");
 }
 
-static void test_orders_within_a_run_get_one_further_run(void **state)
+static void test_orders_without_tickets_share_one_further_run(void **state)
 {
     (void)state;
     define("once: order", GIFT REMIND);
@@ -657,7 +657,7 @@ int main(void)
         TEST(test_a_rest_counts_from_the_last_record_and_from_a_mark),
         TEST(test_a_step_is_skipped_once_it_is_too_late),
         TEST(test_a_campaign_keeps_its_people_until_its_message_is_too_late),
-        TEST(test_orders_within_a_run_get_one_further_run),
+        TEST(test_orders_without_tickets_share_one_further_run),
         TEST(test_the_mark_of_an_order_begins_no_rest),
         TEST(test_a_choice_is_made_once),
         TEST(test_after_a_merge_the_later_branch_continues_and_both_gifts_stay),

@@ -325,8 +325,11 @@ static void test_older_definitions_compile_as_they_did(void **state)
                                           &scope.arena, &a, NULL),
                          ERR_OK);
         assert_false(automation_is_wide(&a));
-        for (enum automation_expr which = 0; which <= AUTOMATION_EXITED; which++)
-            automation_compile(&a, which, &all);
+        a.lacks_tickets = true;
+        for (enum automation_expr which = 0; which <= AUTOMATION_EXITED; which++) {
+            if (which != AUTOMATION_ORDER_TAG && which != AUTOMATION_GIVES_TICKET)
+                automation_compile(&a, which, &all);
+        }
         assert_int_equal(hash64(buf_bytes(&all)), CASES[i].hash);
         buf_free(&all);
     }

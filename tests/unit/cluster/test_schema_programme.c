@@ -300,7 +300,7 @@ static void test_each_change_is_told_once(void **state)
         {TRAIT("type: date, birthday: true"), TRAIT("type: date"), "cannot go", SCHEMA_REFUSED, 0},
         {TRAIT("type: counter, pending_days: 3"), TRAIT("type: counter"), "at once", SCHEMA_CHANGES,
          0},
-        {"consents: {ads: [a, b]}\n", "consents: {ads: [b]}\n", "ads.a goes", SCHEMA_CHANGES, 0},
+        {"consents: {ads: [a, b]}\n", "consents: {ads: [b]}\n", "ads.a goes", SCHEMA_REMOVES, 0},
         {"consents: {ads: []}\n", "consents: {ads: [b]}\n", "yes to ads covers it", SCHEMA_CHANGES,
          0},
     };

@@ -81,7 +81,7 @@ test('no wording names an argument that its format lacks', () => {
 
 /** Their Chinese leaves out an argument that is English grammar, or that the page does not need. */
 const SHORTENED = `adjustment_over_balance choose_sheet clock_off entry_changed entry_exists
-  import_has_stops job_tag_denied order_key_incomplete orders_without_run other_person_unknown over_allowance
+  import_has_stops job_tag_denied order_key_incomplete other_person_unknown over_allowance
   people_missed ref_expired replica_stuck start_silent_nodes task_waits_for_node yaml_invalid`.split(/\s+/);
 
 test('the Chinese has each argument, except plural endings', () => {

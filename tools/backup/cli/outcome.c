@@ -271,8 +271,7 @@ static void show_next_steps(const struct outcome *out, const struct plan *p)
                      out->is_restored ? "other " : "", out->plan_path.text);
     if (!out->is_restored)
         return;
-    (void)printf("\nOnce all nodes are restored, run: oneidctl resume%s\n",
-                 p->message->is_held ? " --hold" : "");
+    (void)printf("\nOnce all nodes are restored, run: oneidctl resume\n");
     if (epoch_is_rehearsal(p->map.epoch))
         return;
     if (outcome_resend_from_ms(p))

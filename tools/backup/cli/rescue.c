@@ -61,7 +61,7 @@ static void show_next_steps(const struct options *o)
                  "  1. Stop all its processes, and write the machines that you have into %s.\n"
                  "  2. Run: oneid-backup restore %s%s\n"
                  "     It shows what is lost before it asks, and lists who is affected.\n"
-                 "  3. Run: oneidctl resume --hold\n",
+                 "  3. Run: oneidctl resume\n",
                  o->config->path, o->target,
                  o->replicas ? work_path(" --replicas %u", o->replicas).text : "");
 }

@@ -289,6 +289,11 @@ static int change(struct session *s, const struct options *o, struct schema_prev
         complain("nothing was changed");
         return EXIT_PROBLEM;
     }
+    struct error err;
+    if (!o->leave_out && !o->let_in && thresholds_refuse_entrants(p, &err) != ERR_OK) {
+        complain("%s", err.msg);
+        return EXIT_PROBLEM;
+    }
     if (!is_agreed(o, "Change the running cluster?") || (o->leave_out && !leave_out(s, o, p)))
         return EXIT_PROBLEM;
     return apply(s, o, p, in_force);
@@ -299,6 +304,7 @@ int schema_put(struct session *s, const struct options *o, struct schema_preview
     uint32_t in_force = 0;
     struct options plain = *o;
     plain.leave_out = false; /* that of `resume` is about posts */
+    plain.let_in = true;
     int rc = change(s, &plain, p, &in_force);
     return rc == EXIT_OK && schema_preview_has_new_hash(p)
                ? hash_link(s, o, schema_version_schema(p->to))
@@ -384,8 +390,8 @@ static int run_schema(const struct options *o)
     const struct verb *v = find_verb(o);
     if (!v)
         return EXIT_USAGE;
-    if (o->leave_out && v->run != run_change) {
-        complain("schema: only apply and revert take --leave-out");
+    if (o->leave_out + o->let_in > (v->run == run_change)) {
+        complain("schema: only apply and revert take either --leave-out or --let-in");
         return EXIT_USAGE;
     }
     struct session s;
@@ -405,7 +411,9 @@ static const struct command_option SCHEMA_OPTIONS[] = {
                   "the version in force; apply needs it after an edit in the console"),
     OPTION_FLAG("leave-out", leave_out,
                 "those whom new levels would let into automations do not enter"),
-    OPTION_YES, OPTIONS_END};
+    OPTION_FLAG("let-in", let_in, "those people enter"),
+    OPTION_YES,
+    OPTIONS_END};
 static const char SCHEMA_ABOUT[] =
     "  schema show [VERSION]     prints the schema in force, or that version, as sections of a\n"
     "                            cluster file\n"

@@ -3,6 +3,7 @@
 #include "session.h"
 #include "health/probe.h"
 #include "upgrade_changes.h"
+#include "upgrade_steps.h"
 
 #include <cluster/rules.h>
 #include <health/releases.h>
@@ -83,6 +84,8 @@ static int switch_rules(struct session *s, const struct options *o, const struct
                      all->active, all->common);
     if (all->active >= RULES_SERVED) /* an older cluster answers no questions */
         show_changes(s, o->json ? stderr : stdout);
+    if (all->active >= RULES_SERVED && upgrade_steps_check(s) != EXIT_OK)
+        return EXIT_PROBLEM;
     if (!is_agreed(o, "Switch the cluster?"))
         return EXIT_PROBLEM;
     struct oneid_result *r = session_wait(oneid_upgrade(s->client, all->common, 0));
@@ -102,7 +105,10 @@ static int upgrade(const struct options *o, const struct releases *all, bool is_
         show_outcome(o, all->active, all->active, NULL);
     else if (rc == EXIT_OK)
         rc = switch_rules(&s, o, all);
-    if (rc == EXIT_OK && (is_switched ? all->active : all->common) >= RULES_ONE_MODEL)
+    const bool has_one_model = (is_switched ? all->active : all->common) >= RULES_ONE_MODEL;
+    if (rc == EXIT_OK && has_one_model)
+        rc = upgrade_steps_renew(&s);
+    if (rc == EXIT_OK && has_one_model)
         rc = upgrade_complete_schema(&s, o->json ? NULL : stdout);
     session_close(&s);
     return rc;

@@ -55,6 +55,8 @@ static const char *find_misuse(const struct options *o)
         return "--earn-again is for a table of orders, with --map or --guess";
     if (o->earn_again && (o->correct || o->as_of))
         return "--earn-again leaves each order's version as it is; leave out --correct and --as-of";
+    if (o->news && o->backfill)
+        return "the rows are either history (--backfill) or news (--news); give one";
     if (o->out && !o->guess)
         return "--out saves the mapping of --guess";
     if (o->out && o->n_args > 1)
@@ -103,6 +105,7 @@ static const struct command_option IMPORT_OPTIONS[] = {
                 "when the table was exported: the time of its balances, and the\n"
                 "`updated` of orders that have none"),
     OPTION_FLAG("backfill", backfill, "the rows are history: they let nobody enter an automation"),
+    OPTION_FLAG("news", news, "the rows are news: people who now match enter automations"),
     OPTION_FLAG("correct", correct,
                 "after a wrong mapping: the rows replace what their orders are now"),
     OPTION_FLAG("new-key", new_key,

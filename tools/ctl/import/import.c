@@ -540,6 +540,7 @@ static void fetch_news_of_lines(struct import *m)
     const bool is_backfill = m->options->backfill, is_terminal = isatty(STDOUT_FILENO) == 1;
     if (m->feeder.accepted < (is_backfill || is_terminal ? 1U : 2U))
         return;
+    m->setup.news.is_stated = m->options->news;
     if (session_may_read_all(&m->session))
         news_fetch(&m->setup.news, &m->session, is_backfill);
     else

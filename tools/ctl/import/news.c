@@ -33,6 +33,24 @@ bool news_has_automations(const struct news *n)
     return list_of(n) != NULL;
 }
 
+/* Without an answer, there may be automations. */
+bool news_is_settled(const struct news *n, const struct options *o)
+{
+    const struct oneid_automations *all = list_of(n);
+    if (o->backfill || o->news || o->preview || !n->list ||
+        (!all && oneid_result_automations(n->list)))
+        return true;
+    complain(
+        "nothing was sent, because these rows can start automations%s%s%s. Are they history or "
+        "news?\n  --backfill  old members or old orders: nobody enters an automation\n"
+        "  --news      new members or new orders: people who now match enter",
+        all ? " (" : "", all ? all->automations[0]->name : "",
+        !all                     ? ""
+        : all->n_automations > 1 ? " and more)"
+                                 : ")");
+    return false;
+}
+
 static void show(const struct news *n, FILE *out, const char *margin, const char *advice)
 {
     const struct oneid_automations *all = list_of(n);
@@ -45,13 +63,14 @@ static void show(const struct news *n, FILE *out, const char *margin, const char
         (void)fprintf(out, "%s %s%s", i ? "," : "", all->automations[i]->name,
                       all->automations[i]->paused ? " (when it resumes)" : "");
     (void)fputs(all ? "\n" : " any that run\n", out);
-    if (!n->is_backfill)
+    if (!n->is_backfill && !n->is_stated)
         (void)fprintf(out, "%s  %s\n", margin, advice);
 }
 
 void news_show_preview(const struct news *n)
 {
-    show(n, stdout, "# ", "If they are old members or old orders, add --backfill");
+    show(n, stdout, "# ",
+         "Import them with --news, or with --backfill if they are old members or old orders");
 }
 
 void news_show_summary(const struct news *n, FILE *out)

@@ -1,4 +1,5 @@
-/* Names the automations that an import's rows may start, in its preview and its summary. */
+/* Asks whether a table is history or news, and names the automations that an import's rows may
+ * start, in its preview and its summary. */
 #ifndef CTL_NEWS_H
 #define CTL_NEWS_H
 
@@ -10,6 +11,7 @@
 struct news {
     struct oneid_result *list;
     bool is_backfill;
+    bool is_stated;  /* by --news */
     bool are_hidden; /* the cluster has had automations, and the key may not list them */
 };
 
@@ -19,6 +21,8 @@ void news_fetch(struct news *n, struct session *s, bool is_backfill);
  * denials. */
 void news_fetch_unnamed(struct news *n, struct session *s, bool is_backfill);
 bool news_has_automations(const struct news *n);
+/* After news_fetch, for a table. False: it has asked for --backfill or --news. */
+bool news_is_settled(const struct news *n, const struct options *o);
 void news_show_preview(const struct news *n);
 void news_show_summary(const struct news *n, FILE *out);
 /* Into an object that is open. */

@@ -666,6 +666,9 @@ int table_setup_open(struct table_setup *s, const struct options *o, struct sess
         return rc;
     if (has_steps)
         news_fetch(&s->news, session, o->backfill);
+    s->news.is_stated = o->news;
+    if (!news_is_settled(&s->news, o))
+        return EXIT_PROBLEM;
     if (clock_set_timezone(s->schema->config->timezone) != 0) {
         complain("this machine does not know the cluster's time zone; install tzdata");
         return EXIT_PROBLEM;

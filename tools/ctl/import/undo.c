@@ -192,7 +192,7 @@ static const char *find_misuse(const struct options *o, uint32_t *id)
     if (o->n_args != 2 || !imports_parse_id(bytes_of_str(o->args[1]), id))
         return "give the ID of one import, not its file; oneidctl imports lists the IDs";
     if (o->map || o->guess || o->out || o->encoding || o->sheet || o->correct || o->earn_again ||
-        o->group || o->rejects || o->no_undo || o->backfill || o->paid || o->new_key)
+        o->group || o->rejects || o->no_undo || o->backfill || o->news || o->paid || o->new_key)
         return "of the options of an import, it takes only --preview, --opt-outs and --yes";
     if (o->opt_outs && strcmp(o->opt_outs, "keep") != 0 && strcmp(o->opt_outs, "remove") != 0)
         return "--opt-outs is keep or remove";

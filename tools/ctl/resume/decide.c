@@ -121,14 +121,9 @@ bool resume_is_well_before(enum resume_step step, const enum resume_state states
     return true;
 }
 
-/* With --yes a failed backup or check keeps no hold: a script may not look for one. */
 bool resume_ends_hold(const struct resume_wishes *w, const struct resume_facts *f)
 {
-    if (f->hold == HOLD_NONE || is_unfinished(f->states[RESUME_WITHDRAWALS]))
-        return false;
-    if (f->hold == HOLD_KEPT)
-        return w->releases;
-    return w->is_confirmed || resume_is_well_before(RESUME_STEPS, f->states);
+    return w->releases && f->hold != HOLD_NONE && !is_unfinished(f->states[RESUME_WITHDRAWALS]);
 }
 
 /* --- the later catalogue --- */
@@ -283,7 +278,7 @@ static bool has_automations(const struct resume_facts *f)
 static void add_resend(const struct listing *l)
 {
     static const char OPTIONS[] =
-        " Give imports their former --backfill and --as-of. If an automation has left "
+        " Give imports their former --backfill or --news, and --as-of. If an automation has left "
         "people out since, pause it first, and afterwards resume it with --leave-out.";
     const char *options = has_automations(l->f) ? OPTIONS : "";
     bool may_be_done = l->f->is_clearing_up && !has_automations(l->f);
@@ -299,12 +294,11 @@ static void add_hold(const struct listing *l)
 {
     if (has_automations(l->f))
         add(l, "posts",
-            "Warn the receivers of automations: posts after the restored time come again. For "
-            "people who were made since, they have new webhook ids.");
+            "Warn the receivers of automations: posts after the archive's end come again. For "
+            "people who were made since the restored time, they have new webhook ids.");
     if (l->f->has_campaigns)
         add(l, "campaigns",
-            "Campaigns that had not ended are paused. Resume each after '--release --leave-out', "
-            "or "
+            "Campaigns that had not ended are paused. Resume each after '--release', or "
             "its later messages go again: 'oneidctl campaign list --state paused'.");
     if (l->f->n_waiting > 0)
         add(l, "withdrawals_wait",

@@ -64,20 +64,6 @@ static int keep_hold(struct resuming *r)
     return interrupted() ? EXIT_PROBLEM : EXIT_OK;
 }
 
-static bool is_hold_wanted(const struct resuming *r)
-{
-    struct options asking = r->o;
-    asking.yes = false;
-    if (r->facts.hold != HOLD_RESTORED || r->wishes.is_confirmed || !r->wishes.can_ask)
-        return false;
-    (void)printf("\nThe automations are held. Until the events are sent again, their steps would "
-                 "run on old data.\n");
-    if (r->note.n_posts > 0)
-        (void)printf("Up to %lld posts and messages would be sent again.\n",
-                     (long long)r->note.n_posts);
-    return !is_agreed(&asking, "Let them run anyway? No holds them until 'resume --release'.");
-}
-
 int resume_choose_hold(struct resuming *r)
 {
     struct lease_bookmark b;
@@ -85,7 +71,8 @@ int resume_choose_hold(struct resuming *r)
         return EXIT_OK;
     int rc = read_bookmark(r, &b);
     r->facts.hold = b.hold;
-    return rc == EXIT_OK && (r->o.holds || is_hold_wanted(r)) ? keep_hold(r) : rc;
+    const bool keeps = r->o.holds || (b.hold == HOLD_RESTORED && !r->wishes.releases);
+    return rc == EXIT_OK && keeps ? keep_hold(r) : rc;
 }
 
 /* -1: the cluster cannot tell, as while it rebuilds its index. */

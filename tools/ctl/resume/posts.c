@@ -110,8 +110,9 @@ static int record_list(struct resuming *r, const struct oneid_automations *event
             complain("%s, line %zu: this is no post; correct or delete it", r->posts_path, line);
             rc = EXIT_PROBLEM;
         } else if (!*event_of(events, &batch[n++])) {
-            complain("the cluster has no %s yet; define it during --hold, and run this again",
-                     field_of(&batch[n - 1]));
+            complain("the cluster has no %s yet; define it or delete its lines from %s, and run "
+                     "this again",
+                     field_of(&batch[n - 1]), r->posts_path);
             rc = EXIT_PROBLEM;
         } else if (n == AT_ONCE) {
             rc = end_batch(r, events, batch, n, rc);
@@ -119,7 +120,8 @@ static int record_list(struct resuming *r, const struct oneid_automations *event
         }
     }
     if (!file || ferror(file)) {
-        complain("%s cannot be read; put it back, or release without --leave-out", r->posts_path);
+        complain("%s cannot be read; put it back. With an empty file, its posts are sent again",
+                 r->posts_path);
         rc = EXIT_PROBLEM;
     }
     if (file)

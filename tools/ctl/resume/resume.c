@@ -223,7 +223,7 @@ static int run_steps(struct resuming *r)
     if (interrupted())
         complain("interrupted; run this again to go on");
     interrupt_watch(r->session.client);
-    return rc == EXIT_OK ? resume_end_hold(r) : rc;
+    return rc;
 }
 
 /* The folder that the restore was given may be gone by now. */
@@ -296,6 +296,18 @@ static int prepare_release(struct resuming *r)
     return rc == EXIT_OK && resume_pause_automations(r) == RESUME_FAILED ? EXIT_PROBLEM : rc;
 }
 
+static bool has_note(struct resuming *r)
+{
+    char path[sizeof r->note_path];
+    if (!r->session.config && access(r->o.config, R_OK) == 0)
+        r->session.config = session_config(&r->o);
+    if (!r->session.config)
+        return false;
+    (void)snprintf(path, sizeof path, "%s/restore-%u.resume.json", r->session.config->data,
+                   r->generation);
+    return access(path, F_OK) == 0;
+}
+
 /* Without the withdrawals it needs no note, so a hold can always be ended. */
 static int release(struct resuming *r)
 {
@@ -305,7 +317,8 @@ static int release(struct resuming *r)
     int rc = session_open_interruptible(&r->session, &r->o);
     if (rc == EXIT_OK)
         rc = find_generation(r);
-    if (rc == EXIT_OK && (withdraws || r->o.leave_out))
+    const bool needs_note = rc == EXIT_OK && (withdraws || r->o.leave_out || has_note(r));
+    if (needs_note)
         rc = prepare_release(r);
     if (rc == EXIT_OK)
         rc = resume_choose_hold(r);
@@ -313,6 +326,7 @@ static int release(struct resuming *r)
         return rc;
     enum resume_state state = withdraws ? withdraw(r) : RESUME_DECLINED;
     r->facts.states[RESUME_WITHDRAWALS] = state;
+    r->o.leave_out |= r->facts.hold != HOLD_NONE && r->note.n_posts > 0;
     rc = r->o.leave_out ? resume_leave_out_posts(r) : EXIT_OK;
     return rc == EXIT_OK ? resume_end_hold(r) : rc;
 }
@@ -362,9 +376,10 @@ static void show_hold(const struct resuming *r)
     if (r->o.leave_out)
         (void)printf("posts        %lld of %lld left out\n", (long long)r->facts.n_left_out,
                      (long long)r->note.n_posts);
-    else if (r->note.n_posts > 0)
-        (void)printf("posts        up to %lld are sent again, except after --release --leave-out\n",
-                     (long long)r->note.n_posts);
+    else if (r->note.n_posts > 0 && r->facts.hold != HOLD_NONE)
+        (void)printf(
+            "posts        %lld went out after the restored time; --release leaves them out\n",
+            (long long)r->note.n_posts);
 }
 
 static void show_result(const struct resuming *r)
@@ -467,7 +482,7 @@ static int run_resume(const struct options *o)
         return EXIT_USAGE;
     }
     if (o->leave_out && !o->releases) {
-        complain("--leave-out goes with --release; use --hold until then");
+        complain("--leave-out goes with --release");
         return EXIT_USAGE;
     }
     if (o->skip && !resume_parse_skips(o->skip, wishes.is_skipped)) {
@@ -501,12 +516,11 @@ static int run_resume(const struct options *o)
 }
 
 static const struct command_option RESUME_OPTIONS[] = {
-    OPTION_FLAG("hold", holds,
-                "no automation runs until --release; send the events again meanwhile"),
+    OPTION_FLAG("hold", holds, "hold the automations again after a release"),
     OPTION_FLAG("release", releases,
-                "only repeat the remaining withdrawals, and let the automations run"),
-    OPTION_FLAG("leave-out", leave_out,
-                "with --release: skip the posts that went out after the restored time"),
+                "repeat the remaining withdrawals, and let the automations run. They skip\n"
+                "the posts that went out after the restored time"),
+    OPTION_FLAG("leave-out", leave_out, "with --release: skip those posts even if no hold is left"),
     OPTION_ONCE("skip", "A,B,...", skip,
                 "say no to: schema, definitions, withdrawals, webhooks, backup, check"),
     OPTION_ONCE("audit-log", "FILE", audit_log,
@@ -516,8 +530,9 @@ static const struct command_option RESUME_OPTIONS[] = {
     OPTIONS_END};
 static const char RESUME_ABOUT[] =
     "Starts the restored cluster, or waits for it: 120 s, or --deadline. Then it offers the later\n"
-    "schema, definitions and withdrawals of consent, restarts webhooks, takes a backup, checks\n"
-    "the cluster, and lets the automations run. It may be repeated. Run it on a machine on which\n"
-    "the restore has run.";
+    "schema, definitions and withdrawals of consent, restarts webhooks, takes a backup, and "
+    "checks\n"
+    "the cluster. Automations stay held until --release. It may be repeated. Run it on a machine\n"
+    "on which the restore has run.";
 COMMAND(RESUME_COMMAND, "resume", "", "Do the steps that follow a restore, and list what is left",
         .run = run_resume, .about = RESUME_ABOUT, .options = RESUME_OPTIONS);

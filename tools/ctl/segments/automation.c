@@ -44,7 +44,7 @@ static int define(struct session *s, const struct options *o)
         review_start_dry_run(&r, &arena, &a, config);
         rc = reviewed_run(s, o, &r);
     } else {
-        review_start_define(&r, &arena, &a, config);
+        review_start_define(&r, &arena, &a, config, o->leave_out, o->let_in);
         rc = store(s, o, &r);
     }
     buf_free(&text);
@@ -207,12 +207,11 @@ static int run_automation(const struct options *o)
         {NULL, 0, 0, NULL},
     };
     const bool resumes = strcmp(o->args[0], "resume") == 0;
-    if (o->leave_out && !resumes) {
-        complain("automation: only resume takes --leave-out");
+    if (!reviewed_has_one_choice(o))
         return EXIT_USAGE;
-    }
-    if (o->dry_run && !resumes && strcmp(o->args[0], "define") != 0) {
-        complain("automation: only define and resume take --dry-run");
+    if ((o->dry_run || o->leave_out || o->let_in) && !resumes &&
+        strcmp(o->args[0], "define") != 0) {
+        complain("automation: only define and resume take --dry-run, --leave-out and --let-in");
         return EXIT_USAGE;
     }
     const bool is_results = strcmp(o->args[0], "results") == 0;
@@ -231,7 +230,10 @@ static const struct command_option AUTOMATION_OPTIONS[] = {
     OPTION_FLAG("dry-run", dry_run,
                 "define: check it and count who would begin, but change nothing\n"
                 "resume: count who would enter, and the overdue steps"),
-    OPTION_FLAG("leave-out", leave_out, "resume: those who wait to enter get nothing"),
+    OPTION_FLAG("leave-out", leave_out,
+                "define: those whom an edit would let enter get nothing\n"
+                "resume: those who wait to enter get nothing"),
+    OPTION_FLAG("let-in", let_in, "define: those whom an edit would let enter do so"),
     OPTION_DAYS("show: the effect up to so many days after a step (default: 7)\n"
                 "results: count so many days after each entry"),
     OPTION_TEXT("from", "DATE", from, "results: only entries from this day on"),

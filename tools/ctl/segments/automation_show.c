@@ -250,6 +250,9 @@ void automation_show_review(const struct review *r)
         show_change(r);
     } else if (r->is_dry_run) {
         show_dry_run(r);
+        if (r->entrants[0].people > 0)
+            (void)printf("%" PRIu64 " would enter only because of this edit\n",
+                         r->entrants[0].people);
         show_choices(r);
         show_messages(r);
     } else {

@@ -64,8 +64,10 @@ static int run_trait(const struct options *o)
         {"define", 2, 2, define}, {"show", 1, 1, show}, {"list", 0, 0, show},
         {"drop", 1, 1, drop},     {NULL, 0, 0, NULL},
     };
-    if ((o->dry_run || o->leave_out) && strcmp(o->args[0], "define") != 0) {
-        complain("trait: only define takes --dry-run and --leave-out");
+    if (!reviewed_has_one_choice(o))
+        return EXIT_USAGE;
+    if ((o->dry_run || o->leave_out || o->let_in) && strcmp(o->args[0], "define") != 0) {
+        complain("trait: only define takes --dry-run, --leave-out and --let-in");
         return EXIT_USAGE;
     }
     return definitions_run(o, VERBS, "define, show, list or drop");
@@ -74,7 +76,8 @@ static int run_trait(const struct options *o)
 static const struct command_option TRAIT_OPTIONS[] = {
     OPTION_FLAG("dry-run", dry_run,
                 "define: count who would enter automations, but change nothing"),
-    OPTION_FLAG("leave-out", leave_out, "define: these people do not enter"), OPTIONS_END};
+    OPTION_FLAG("leave-out", leave_out, "define: these people do not enter"),
+    OPTION_FLAG("let-in", let_in, "define: these people enter"), OPTIONS_END};
 static const char TRAIT_ABOUT[] =
     "A computed trait is a named measure. It stands wherever a trait can, and holds for all old\n"
     "data at once. For example: trait define tier 'case points >= 5000: gold, else silver'\n"

@@ -2,6 +2,7 @@
 
 #include "automation_show.h"
 #include "definitions.h"
+#include "webhook.h"
 
 #include <baseline/baseline.h>
 
@@ -57,6 +58,13 @@ static int change(struct session *s, const struct options *o, const struct revie
     return rc;
 }
 
+bool reviewed_has_one_choice(const struct options *o)
+{
+    if (o->leave_out && o->let_in)
+        complain("--leave-out and --let-in exclude each other; give one");
+    return !o->leave_out || !o->let_in;
+}
+
 int reviewed_gather(struct session *s, struct review *r)
 {
     while (!review_is_over(r)) {
@@ -90,10 +98,14 @@ int reviewed_change(struct session *s, const struct options *o, enum review_chan
                                     .name = o->args[1],
                                     .text = o->n_args > 2 ? o->args[2] : o->skip,
                                     .is_dry_run = o->dry_run,
-                                    .leaves_out = o->leave_out};
+                                    .leaves_out = o->leave_out,
+                                    .lets_in = o->let_in};
     struct arena arena = {0};
     struct review r;
-    (kind == REVIEW_RESUME ? review_start_resume : review_start_edit)(&r, &arena, &c);
+    if (kind == REVIEW_RESUME)
+        review_start_resume(&r, &arena, &c, s->config ? webhooks_fetch(s, &arena) : NULL);
+    else
+        review_start_edit(&r, &arena, &c);
     int rc = reviewed_run(s, o, &r);
     arena_close(&arena);
     return rc;

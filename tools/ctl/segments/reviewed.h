@@ -12,5 +12,7 @@ int reviewed_gather(struct session *s, struct review *r);
 int reviewed_run(struct session *s, const struct options *o, struct review *r);
 /* `segment define`, `trait define` or `automation resume`, by the command line. */
 int reviewed_change(struct session *s, const struct options *o, enum review_change_kind kind);
+/* False: it has reported that both --leave-out and --let-in were given. */
+bool reviewed_has_one_choice(const struct options *o);
 
 #endif

@@ -182,8 +182,10 @@ static int run_segment(const struct options *o)
         complain("segment: only sizes takes --days and the options of a table");
         return EXIT_USAGE;
     }
-    if ((o->dry_run || o->leave_out) && strcmp(o->args[0], "define") != 0) {
-        complain("segment: only define takes --dry-run and --leave-out");
+    if (!reviewed_has_one_choice(o))
+        return EXIT_USAGE;
+    if ((o->dry_run || o->leave_out || o->let_in) && strcmp(o->args[0], "define") != 0) {
+        complain("segment: only define takes --dry-run, --leave-out and --let-in");
         return EXIT_USAGE;
     }
     return definitions_run(o, VERBS, "define, show, list, drop, refresh, overlap or sizes");
@@ -193,8 +195,10 @@ static const struct command_option SEGMENT_OPTIONS[] = {
     OPTION_FLAG("dry-run", dry_run,
                 "define: count who would enter automations, but change nothing"),
     OPTION_FLAG("leave-out", leave_out, "define: these people do not enter"),
+    OPTION_FLAG("let-in", let_in, "define: these people enter"),
     OPTION_DAYS("sizes: so many days up to yesterday (default: 30; at most 400)"),
-    OPTION_FLAG("counts", counts, "list: also count the members"), OPTIONS_END};
+    OPTION_FLAG("counts", counts, "list: also count the members"),
+    OPTIONS_END};
 static const char SEGMENT_ABOUT[] =
     "  segment define NAME EXPR   saves the expression under the name, or replaces it\n"
     "  segment show NAME          shows its expression\n"

@@ -139,7 +139,8 @@ int webhook_edit(struct oneid_client *c, const char *name, webhook_edit_cb edit,
         r = edit_once(c, bookmark, edit, ctx);
     }
     if (!r) {
-        complain("the automations are held after a restore; end that with oneidctl resume");
+        complain(
+            "the automations are held after a restore; end that with oneidctl resume --release");
         return EXIT_PROBLEM;
     }
     int rc = result_check(r);

@@ -15,6 +15,7 @@
 
 #include <base/arena.h>
 #include <base/bytes.h>
+#include <base/coded.h>
 #include <base/error.h>
 #include <cluster/gift.h>
 
@@ -38,6 +39,8 @@ enum {
     AUTOMATION_TEXT_MAX = 64 * 1024,
     AUTOMATION_KEY_SIZE = 101,
     AUTOMATION_FIELDS_MAX = 11,
+    AUTOMATION_TICKET_DAYS = 30,
+    AUTOMATION_MINUTES_FROM = 22000000, /* a greater run is an order's minute, and no period */
 };
 
 /* A gateway's reasons for a pause begin so. They are stored, and other programs test them. */
@@ -47,6 +50,10 @@ enum {
 /* Before the reason, in the `post` of a skipped message. The event has no room for another field.
  */
 #define AUTOMATION_SKIPPED_PREFIX "skipped:"
+#define AUTOMATION_POST_NEEDS_CONSENT                                                              \
+    CODED(post_needs_consent,                                                                      \
+          "a post needs a consent, or it would reach people who have said no; "                    \
+          "add one such as 'consent: marketing.sms', or mark a notice with 'service: true'")
 /* The `outcome` of a step whose gift a shard has taken back. */
 #define AUTOMATION_TAKEN_BACK "taken_back"
 /* The names of a budget of coupons or of grants. */
@@ -54,6 +61,10 @@ enum {
 #define AUTOMATION_GRANTS "grants"
 /* Before an automation's name, in the record of a post that a restore has taken back. */
 #define AUTOMATION_RESTORED_PREFIX "~"
+/* Before an automation's name, in the ticket of an order (docs/internals/order-runs.md). Its `step`
+ * is AUTOMATION_WAITING until the order's run begins, for at most AUTOMATION_TICKET_DAYS. */
+#define AUTOMATION_TICKET_PREFIX "+"
+#define AUTOMATION_WAITING "waiting"
 /* oneidctl writes "ask NAME STEP ONE_ID" here, and the gateway with the lease its answer. */
 #define AUTOMATION_TEST_BOOKMARK "webhook:automations.test"
 
@@ -114,6 +125,7 @@ struct automation_step {
     uint32_t skip_days;                  /* `skip_after`; 0: never */
     const char *condition;               /* `if` */
     const char *consent;
+    bool is_service; /* its post needs no consent; a `send` has that in its template */
     uint32_t opens_minute, closes_minute; /* `hours`, since midnight; equal: always open */
     uint32_t weekdays;                    /* `days`; bit 0 is Monday; 0: all */
     uint32_t rate, rate_seconds;          /* so many people in so many seconds; 0: no limit */
@@ -145,6 +157,7 @@ struct automation {
     const char *when; /* a campaign's `audience` */
     const char *exit; /* NULL: none */
     enum automation_once once;
+    bool lacks_tickets; /* set it to compile `once: order` for rules before RULES_ONE_MODEL */
     uint32_t rest_days, rest_minutes; /* at most one is set */
     uint32_t brake;                   /* entries a day; 0: none */
     uint32_t take_back_days;          /* 0: gifts stay */
@@ -186,6 +199,10 @@ enum error_code automation_check(const struct automation *a, const struct expr_s
  * that has not. */
 enum error_code automation_check_edit(const struct automation *old, const struct automation *a,
                                       struct error *err);
+/* A step that posts without `send` needs a consent of its own, or `service`. ERR_INVALID, or
+ * ERR_CONFLICT if it has `service` before the cluster has the `rules` for that. */
+enum error_code automation_check_posts(const struct automation *a, uint32_t rules,
+                                       struct error *err);
 /* It has `template`, `params`, `starts` or `ends`. */
 bool automation_has_message_keys(const struct automation *a);
 /* Its due values have three digits for the place. Stored definitions depend on this test. */
@@ -239,13 +256,16 @@ enum automation_expr {
     AUTOMATION_DUE_STEP,  /* the same, but only once its wait is over */
     AUTOMATION_LATE_STEP, /* the same, but only once its `skip_after` is over too */
     AUTOMATION_RUN,       /* the number of the run that a person would begin now */
+    /* Of the run that is under way or would begin: the fraction of its number, in millionths. */
+    AUTOMATION_ORDER_TAG,
     /* Conditions. */
-    AUTOMATION_MATCHES,    /* `when`, not `exit`, and the days. It adds no use of `step` */
-    AUTOMATION_BEGINS,     /* would enter now */
-    AUTOMATION_UNDER_WAY,  /* has a run that has not ended */
-    AUTOMATION_ENTERED,    /* has ever entered */
-    AUTOMATION_EXITED,     /* has ever left by `exit` */
-    AUTOMATION_IN_CONTROL, /* an entry would be in the control group */
+    AUTOMATION_GIVES_TICKET, /* an order that arrives now is to get a run */
+    AUTOMATION_MATCHES,      /* `when`, not `exit`, and the days. It adds no use of `step` */
+    AUTOMATION_BEGINS,       /* would enter now */
+    AUTOMATION_UNDER_WAY,    /* has a run that has not ended */
+    AUTOMATION_ENTERED,      /* has ever entered */
+    AUTOMATION_EXITED,       /* has ever left by `exit` */
+    AUTOMATION_IN_CONTROL,   /* an entry would be in the control group */
 };
 /* Appends the text. Use it only for a definition that has passed automation_check. */
 void automation_compile(const struct automation *a, enum automation_expr which, struct buf *out);
@@ -282,6 +302,7 @@ struct automation_due {
     const struct automation_choice *choice; /* with AUTOMATION_CHOICE */
     /* The period of the entry: 0 (ever), 20260000, 20261200 or 20261231; or the order's minute. */
     uint32_t run;
+    uint32_t order_tag; /* no due value has it: read AUTOMATION_ORDER_TAG. 0: the run has none */
     bool begins;        /* the run has no record yet */
     bool is_control;    /* the person's group */
     bool is_skipped;    /* by `if`, the consent or `skip_after`; or by the caller's own guards */
@@ -291,6 +312,12 @@ struct automation_due {
 
 /* Reads a value of AUTOMATION_DUE. False: it comes from another version of the definition. */
 bool automation_due_of(const struct automation *a, int64_t value, struct automation_due *out);
+
+/* `hash` is the hash64 of the order's key. */
+static inline uint32_t automation_order_tag(uint64_t hash)
+{
+    return (uint32_t)(hash % 999999) + 1;
+}
 
 /* The same without the definition. True: the person would enter now, into `run`. */
 bool automation_value_begins(int64_t value, uint32_t *run);
@@ -303,8 +330,9 @@ static inline bool automation_acts(const struct automation_due *d)
 
 struct automation_field {
     const char *name;
-    const char *text; /* NULL: it is `number`, which is whole */
+    const char *text; /* NULL: it is a number */
     int64_t number;
+    uint32_t millionths; /* beyond `number` */
 };
 
 /* `fields` has the key and `original` too, and points into the record itself. */

@@ -3,6 +3,7 @@
 #ifndef CLUSTER_PROVIDER_H
 #define CLUSTER_PROVIDER_H
 
+#include <base/coded.h>
 #include <base/emit.h>
 #include <cluster/config.h>
 
@@ -19,6 +20,12 @@ enum provider_kind {
 
 enum provider_receipts { RECEIPTS_OFF, RECEIPTS_PULL, RECEIPTS_CALLBACK };
 
+/* Takes the channel's name. */
+#define PROVIDER_NEEDS_RECEIPTS                                                                    \
+    CODED(channel_needs_receipts,                                                                  \
+          "the channel '%s' must say who reads the reply R, which is an opt-out; give it "         \
+          "'receipts: pull' or 'callback', or 'off' if another system sends you the opt-outs")
+
 enum { PROVIDER_SECRET_MAX = 256, PROVIDER_TOKEN_LEN = 32 };
 
 /* Its webhook is for steps, and has one namespace in `ids`, and a `url` without a path. */
@@ -32,6 +39,7 @@ struct cluster_provider {
     int64_t price;                        /* of one part, in millionths of the currency */
     uint32_t value_max;                   /* characters; 0: the provider's own limits */
     enum provider_receipts receipts;
+    bool states_receipts;                    /* its text has that key */
     const char *receipt_queue, *reply_queue; /* Aliyun's SmsReport and SmsUp; NULL: none */
     bool has_channel_keys;                   /* a term differs from its default */
 };

@@ -14,7 +14,7 @@ struct design_edit {
     struct bytes sample; /* JSON; empty: none */
     uint32_t version;
     uint32_t replaces; /* 0: not given */
-    bool convert, counts_moves, leaves_out;
+    bool convert, counts_moves, leaves_out, lets_in;
 };
 enum error_code design_read_edit(struct bytes body, struct arena *arena, struct design_edit *out,
                                  struct error *err);

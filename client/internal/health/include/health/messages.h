@@ -1,5 +1,4 @@
-/* Judges whether a step's post may reach somebody who has said no, or an old phone number. The
- * notes of a definition and the warnings of `check` both come from here. No I/O.
+/* Judges whether a step's post may reach somebody who has said no, or an old phone number. No I/O.
  *
  * `w` is the step's webhook. It is NULL if the caller cannot see it, as without the cluster file
  * or an admin key. */
@@ -8,13 +7,17 @@
 
 #include <automation/automation.h>
 #include <cluster/config.h>
+#include <oneid/oneid.h>
 
-/* True if the step posts, and neither it nor `w` is known to ask for a consent. */
-bool messages_lack_consent(const struct automation_step *s, const struct cluster_webhook *w);
-/* True if the step sends SMS and asks for a consent, but a no to the schema's channels `sms` would
- * not stop it. False if the schema has no such channel. */
-bool messages_ignore_sms_consent(const struct automation_step *s, const struct cluster_webhook *w,
-                                 const struct schema *schema);
+/* ERR_INVALID if the step posts, is no service, and lacks a consent that covers its channel, or
+ * if it sends SMS through a channel that leaves `receipts` open. `schema` may be NULL. */
+enum error_code messages_check_consent(const struct automation_step *s,
+                                       const struct cluster_webhook *w, const struct schema *schema,
+                                       struct error *err);
+/* For a step that has not passed that check, or whose webhook has changed since: has the person
+ * an opt-out that its consents do not test? `w` is not NULL. */
+bool messages_meet_unasked_no(const struct automation_step *s, const struct cluster_webhook *w,
+                              const struct oneid_profile *p);
 /* True if `ns` has phones but no current value, and the step may send to it. */
 bool messages_may_use_old_phone(const struct automation_step *s, const struct cluster_webhook *w,
                                 const struct schema_namespace *ns);

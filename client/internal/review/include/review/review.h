@@ -61,11 +61,17 @@ enum review_change_kind {
 struct review_change {
     enum review_change_kind kind;
     const char *name;
-    const char *text;  /* the new definition; for REVIEW_RESUME, the codes to skip or NULL */
-    uint32_t replaces; /* REVIEW_LEVELS: the version of the schema in force */
-    bool is_dry_run;   /* the change will not be made */
-    bool leaves_out;
+    const char *text;         /* the new definition; for REVIEW_RESUME, the codes to skip or NULL */
+    uint32_t replaces;        /* REVIEW_LEVELS: the version of the schema in force */
+    bool is_dry_run;          /* the change will not be made */
+    bool leaves_out, lets_in; /* an edit that would let people enter needs one of them */
 };
+
+/* Takes the automation's name. */
+#define REVIEW_NEEDS_CHOICE                                                                        \
+    CODED(edit_lets_people_in,                                                                     \
+          "this change would let people enter the automation '%s' at once; add --leave-out to "    \
+          "keep them out, or --let-in (over HTTP: leave_out=true or false)")
 
 /* The people whom a change lets into one automation. */
 struct review_entrants {
@@ -115,11 +121,14 @@ struct review {
     const char *step_events[2]; /* of automations and of campaigns; NULL: the cluster lacks it */
     size_t fork;                /* the step from which choices are counted next */
     size_t claimed;             /* the same for claims */
-    const char *missed;       /* selects those whose only day has passed; NULL: nothing to count */
-    bool has_counted_runless; /* the orders without a run are asked for once */
-    bool has_unjudged_posts;  /* the schema is needed for them */
-    const char *added_post;   /* a step of old_posts.c that is not yet known to be allowed */
-    bool has_compared_posts;  /* with those of the stored definition */
+    const char *missed;      /* selects those whose only day has passed; NULL: nothing to count */
+    const char *stored_text; /* of the automation that an edit replaces */
+    unsigned n_trials;       /* of that edit */
+    bool is_refused;
+    bool needs_consents;     /* its posts are to run, so one without a consent is refused */
+    bool has_unjudged_posts; /* the schema is needed for them */
+    const char *added_post;  /* a step of old_posts.c that is not yet known to be allowed */
+    bool has_compared_posts; /* with those of the stored definition */
     struct cluster_webhook *webhooks; /* for steps; without addresses and secrets */
     size_t n_webhooks;
     struct arena *arena;
@@ -129,8 +138,9 @@ struct review {
     bool is_of_default, has_records, has_begun, param_has_rows, has_checked_lists;
 };
 
-/* Parses a user's definition, and checks its webhooks unless `config` is NULL. A NUL follows the
- * canonical text. */
+/* Parses a user's definition, and checks its webhooks unless `config` is NULL. A `post` without a
+ * consent gets that of its webhook, because routers know no webhooks. A NUL follows the canonical
+ * text. */
 enum error_code review_read(const char *name, struct bytes text,
                             const struct cluster_config *config, struct arena *arena,
                             struct automation *out, struct error *err);
@@ -161,10 +171,11 @@ void review_start_messages(struct review *r, struct arena *arena, const struct a
 
 /* The reviews of changes. Missing figures fail only a dry run, or one that leaves people out. */
 void review_start_define(struct review *r, struct arena *arena, const struct automation *a,
-                         const struct cluster_config *config);
+                         const struct cluster_config *config, bool leaves_out, bool lets_in);
 /* Of a saved segment, a computed trait or the levels. */
 void review_start_edit(struct review *r, struct arena *arena, const struct review_change *change);
-void review_start_resume(struct review *r, struct arena *arena, const struct review_change *change);
+void review_start_resume(struct review *r, struct arena *arena, const struct review_change *change,
+                         const struct cluster_config *config);
 /* The next entrants from `*at` on that the owner must mark; NULL: no more. */
 const struct review_entrants *review_next_left_out(const struct review *r, size_t *at);
 struct oneid_call *review_ask_change(const struct review_change *c, struct oneid_client *client);

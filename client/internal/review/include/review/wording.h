@@ -33,6 +33,7 @@ struct wording_case {
     const struct oneid_sidebar_coupon *example; /* in place of the person's; may be NULL */
     /* The person's, after wording_add_lists. NULL: a text of ten characters stands for a value. */
     const struct recommend_fields *lists;
+    uint32_t order_tag; /* of the run */
 };
 
 struct wording_value {

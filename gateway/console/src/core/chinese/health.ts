@@ -222,7 +222,7 @@ export const HEALTH = {
   rehearsal_limits: '不会推送 Webhook，删除操作也不影响生产集群：',
   delete_rehearsal: '演练结束后请删除；只有不带 --rehearse 的恢复才能替代生产集群',
   restore_holds: '数据恢复后不会执行任何步骤，已挂起：',
-  release_restore_hold: '请先执行 oneidctl resume --hold，重新发送事件，再执行 oneidctl resume --release',
+  release_restore_hold: '请先执行 oneidctl resume，重新发送事件，再执行 oneidctl resume --release',
   key_lists_differ: '以下进程的许可名单与本机不同，可能仍信任已吊销的密钥，或缺少新密钥：',
   compare_key_lists: '请在各机器上比对 oneidctl key list，并统一为正确的名单',
   stray_cluster_keys: '以下密钥可访问全部数据，却不属于集群的任何进程：',

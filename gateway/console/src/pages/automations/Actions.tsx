@@ -11,7 +11,7 @@ import { consentName, menuName, valueName } from '../../core/words';
 import { type Names, traitOf } from '../../editor/names';
 import { Button, Field } from '../../ui/controls';
 import { Facts } from '../../ui/data';
-import type { Choices } from '../../ui/fields';
+import { Check, type Choices } from '../../ui/fields';
 import { LengthInputs } from '../../ui/gifts';
 import { Failure, Notice } from '../../ui/states';
 import { DateInput, NumberInput, Select } from '../audiences/inputs';
@@ -55,6 +55,7 @@ const t = texts({
   hours: [(hours: string) => `The channel sends at ${hours}.`, (hours: string) => `该通道在 ${hours} 发送，其他时间会等待。`],
   consent: ['Required consent', '所需授权'],
   noConsent: ['None', '不要求'],
+  service: ['A service notice, such as of an order; it is no marketing', '服务通知（如订单通知），不含营销内容'],
   outside: ['Your messaging service chooses the text by the step’s name.', '消息文案由您的消息服务按步骤名称选择。'],
   stored: ['The template and the values stay as they are saved.', '模板编号和变量保持不变。'],
   template: ['Template ID', '模板编号'],
@@ -196,6 +197,7 @@ function Post({ step, names: { schema }, webhooks, onSchema, onChange }: StepPro
   return (
     <>
       {consents.length > 0 && menu(t.consent, step.consent, [['', t.noConsent], ...consents], demand)}
+      <Check label={t.service} checked={step.service ?? false} onChange={(is) => onChange({ service: is || undefined })} />
       {stored.length > 0 && <Facts facts={stored} />}
       <Guards {...{ step, schema, webhooks, onSchema }} onConsent={demand} />
       <Hints step={step} webhook={webhookOf(webhooks, step.post)} first={stored.length > 0 ? t.stored : t.outside} />

@@ -1,5 +1,6 @@
 /** Shows whom a definition would reach, and then saves it. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
@@ -12,6 +13,7 @@ import { type DryRun, type Kind, pathOf, type Step } from './answers';
 import { Cost, TotalCost } from './Cost';
 import { CouponNotes } from './CouponNotes';
 import { budgetedCounter, budgetedCoupon, definitionOf, type Draft } from './draft';
+import { EntrantsNotice } from './Entrants';
 import { FaceValues } from './FaceValues';
 import type { Known } from './Guards';
 import { startText } from './Journey';
@@ -41,7 +43,7 @@ const t = texts({
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
 });
 
-function Outcome({ run, draft, hasBegun, known, onConsent }: Props & { run: DryRun }): JSX.Element {
+function Outcome({ run, draft, hasBegun, known }: Props & { run: DryRun }): JSX.Element {
   const { starts, at = 'now', control, budget = {}, steps } = definitionOf(draft);
   const day = at === 'now' ? starts && starts > format.today() && starts : !hasBegun && startText(at);
   const label = day ? t.enter(day) : t.begin;
@@ -74,7 +76,7 @@ function Outcome({ run, draft, hasBegun, known, onConsent }: Props & { run: DryR
       {all.map(({ id }) => <CouponNotes key={id} plan={draft} id={id} />)}
       {control ? <Notice tone="accent">{t.control(control)}</Notice> : null}
       {hasBegun && <Notice tone="warn">{t.edit}</Notice>}
-      <Remarks notes={run.notes} parts={run.notes_parts} steps={all} {...{ known, onConsent }} />
+      <Remarks notes={run.notes} parts={run.notes_parts} steps={all} known={known} />
     </>
   );
 }
@@ -85,7 +87,6 @@ interface Props {
   draft: Draft;
   hasBegun: boolean;
   known: Known;
-  onConsent: (post: string | undefined, consent: string) => void;
   onClose: () => void;
 }
 
@@ -96,8 +97,10 @@ export function DryRunDialog(props: Props): JSX.Element {
   // The input that was just left may still turn a display name into its code.
   const inputs = [JSON.stringify(definition), props.known.schema.version];
   const run = useLoad((signal) => call<DryRun>('PUT', `${path}?dry_run=true`, definition, signal), inputs);
+  const [leavesOut, setLeavesOut] = useState(false);
+  const entrants = run.data?.automations;
   const save = useAction(async () => {
-    await call('PUT', path, definition);
+    await call('PUT', entrants ? `${path}?leave_out=${leavesOut}` : path, definition);
     toast(t.saved(title));
     go(kind, 'saved', name);
   });
@@ -106,6 +109,7 @@ export function DryRunDialog(props: Props): JSX.Element {
   return (
     <Dialog title={t.title(title)} onClose={onClose} confirm={confirm}>
       <Loaded load={run}>{(data) => <Outcome {...props} run={data} />}</Loaded>
+      {entrants && <EntrantsNotice entrants={entrants} leavesOut={leavesOut} onChange={setLeavesOut} />}
     </Dialog>
   );
 }

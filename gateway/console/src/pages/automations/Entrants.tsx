@@ -61,6 +61,6 @@ export function useEdit(path: string, body: object): Edit {
       setFound({ key, entrants: automations });
       return automations !== undefined;
     },
-    save: () => call('PUT', entrants && leavesOut ? `${path}?leave_out=true` : path, body),
+    save: () => call('PUT', entrants ? `${path}?leave_out=${leavesOut}` : path, body),
   };
 }

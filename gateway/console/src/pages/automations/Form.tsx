@@ -74,8 +74,6 @@ export function Form({ start, hasBegun, takenNames, children, ...setting }: Rend
   const faults = faultsOf(draft, takenNames, saved);
   const whole = { ...draft, name: nameOf(draft, suffix), budget: draft.budget || String(ownLimit(draft) || '') };
   const close = (): void => setChecking(false);
-  const demand = (post: string | undefined, consent: string): void =>
-    set({ steps: mapSteps(steps, (step) => (step.post === post && !step.consent ? { ...step, consent } : step)) });
   const keep = useAction(async () => {
     if (faults.length > 0) return setChecking(true);
     await call('PUT', pathOf(whole.name, kind), { ...definitionOf(whole), at: undefined });
@@ -157,7 +155,7 @@ export function Form({ start, hasBegun, takenNames, children, ...setting }: Rend
       )}
       {isChecking && faults.length === 0 && (
         <DryRunDialog {...{ kind, hasBegun }} name={whole.name} draft={whole}
-          known={{ schema: names.schema, webhooks, onSchema }} onConsent={demand} onClose={close} />
+          known={{ schema: names.schema, webhooks, onSchema }} onClose={close} />
       )}
     </Page>
   );

@@ -1,7 +1,6 @@
-/** The warnings of a message that may reach the wrong people, and their remedies. */
+/** What a message needs before it may be sent, and the remedies. */
 import type { JSX } from 'preact';
 import type { Schema } from '../../core/schema';
-import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { consentName } from '../../core/words';
 import { Button } from '../../ui/controls';
@@ -10,9 +9,10 @@ import type { Step, Webhook } from './answers';
 import { channelOf, postingOf } from './templates';
 
 const t = texts({
-  unasked: ['This message also reaches members who have said no.', '该消息未要求授权，已退订的会员也会收到。'],
-  edit: ['Choose Edit, and require the consent in each message.', '请点击“编辑”，为每个消息步骤选择“所需授权”。'],
-  ask: ['Ask a marketer or an admin to require the consent.', '请联系会员运营或管理员，为消息步骤选择“所需授权”。'],
+  unasked: [
+    'This message needs a consent, unless it is a service notice.',
+    '该消息必须要求授权，除非它是服务通知。',
+  ],
   require: [(name: string) => `Require “${name}”`, (name: string) => `要求授权“${name}”`],
 });
 
@@ -23,7 +23,7 @@ export interface Known {
   onSchema: () => void;
 }
 
-type Posting = Pick<Step, 'post' | 'consent'>;
+type Posting = Pick<Step, 'post' | 'consent' | 'service'>;
 
 export const webhookOf = (webhooks: Webhook[], name = ''): Webhook =>
   webhooks.find((other) => other.name === name) ?? { name };
@@ -31,25 +31,23 @@ export const webhookOf = (webhooks: Webhook[], name = ''): Webhook =>
 const consentOf = ({ post, consent }: Posting, webhooks: Webhook[]): string | undefined =>
   consent ?? webhookOf(webhooks, post).consent;
 
-export const isUnguarded = (step: Posting, webhooks: Webhook[]): boolean =>
-  step.post !== undefined && !consentOf(step, webhooks);
+const isUnguarded = (step: Posting, webhooks: Webhook[]): boolean =>
+  step.post !== undefined && !step.service && !consentOf(step, webhooks);
 
 interface RemedyProps extends Known {
   step: Posting;
-  /** Absent: the step is not being edited. */
-  onConsent?: (consent: string) => void;
+  onConsent: (consent: string) => void;
 }
 
 /** For a step without a consent. It adds the channel's consent to the schema if that has none. */
-export function ConsentRemedy({ step, schema, webhooks, onSchema, onConsent }: RemedyProps): JSX.Element {
+function ConsentRemedy({ step, schema, webhooks, onSchema, onConsent }: RemedyProps): JSX.Element {
   const webhook = webhookOf(webhooks, step.post);
   const { consent } = postingOf(schema, webhook);
   const onAdded = (name: string): void => {
     onSchema();
-    onConsent?.(name);
+    onConsent(name);
   };
   if (!consent) return <PurposeOffer schema={schema} channel={channelOf(webhook)} onAdded={onAdded} />;
-  if (!onConsent) return <p>{may('automate') ? t.edit : t.ask}</p>;
   return (
     <div>
       <Button little onClick={() => onConsent(consent)}>

@@ -6,7 +6,7 @@ import { language } from '../../core/settings';
 import { Notice } from '../../ui/states';
 import { NewestOffer } from '../settings/Safeguards';
 import type { Step } from './answers';
-import { ConsentRemedy, isUnguarded, type Known, UnansweredOf } from './Guards';
+import { type Known, UnansweredOf } from './Guards';
 
 /** The server's English names keys of the definition. Its Chinese speaks of the form already. */
 const ENGLISH: Record<string, string> = {
@@ -16,10 +16,6 @@ const ENGLISH: Record<string, string> = {
     'Members who match already are left out. You can change that in the entry, but only before the start.',
   name_was_used: 'Members who were in a deleted automation of this name do not enter again. Choose another name.',
   runs_keep_steps: 'Members under way keep their finished steps, and go on by the new rules.',
-  steps_lack_consent: 'These messages require no consent, so they also reach members who have said no: $2',
-  schema_lacks_consents: 'No consent is recorded yet, so these messages also reach members who have said no: $1',
-  steps_ignore_sms_consent:
-    'These messages also reach members who have said no to SMS: $1. Require the consent of SMS in each.',
   steps_use_old_phone: '“$1” has no current value, so these messages may go to a member’s old number: $2',
   steps_lack_hours: 'These steps also send SMS at night: $1. Set their hours, or use a template.',
   steps_page_is_no_link: 'For an official account, “page” is no link: $1. Use a template with a link.',
@@ -31,10 +27,6 @@ const ENGLISH: Record<string, string> = {
     'Members who still match when the next period begins enter again at once. Set a rest between runs.',
   tag_gives_points: 'Anybody who may set its tag can give its gifts, outside any allowance. Set a budget or a brake.',
   people_missed: 'Members missed in $1 days: $2. Their day fell in a pause or an outage, or their data came later.',
-  orders_without_run:
-    'Orders without a run of their own in $1 days: $2. ' +
-    'They came after a newer order, in its minute or during a run, or did not meet the entry.',
-  order_may_miss_run: 'An order during a run may get no further run. Let the entry hold for $1 days after an order.',
   automations_held: 'After a restore, no step runs until your operator ends the hold, with oneidctl resume --release.',
   rehearsal_takes_no_steps: 'This cluster is a rehearsal, which takes no steps.',
   automations_unattended_now: 'No gateway runs the automations at the moment. If this lasts, tell your operator.',
@@ -45,8 +37,8 @@ function Remark(props: { note: string; parts?: Parts; children: ComponentChildre
   const { note, parts = [{ text: note }], children } = props;
   const warns =
     hasCode(parts, ...Object.keys(ENGLISH)) && !hasCode(parts, 'present_matches_left_out', 'runs_keep_steps');
-  // These notes end with a condition, which may have come apart at its commas.
-  const told = hasCode(parts, 'people_missed', 'orders_without_run') ? parts.slice(0, 1) : parts;
+  // This note ends with a condition, which may have come apart at its commas.
+  const told = hasCode(parts, 'people_missed') ? parts.slice(0, 1) : parts;
   const original = told.map((part) => part.text).join('');
   const text = language.value === 'zh' ? serverText(original, told) : reworded(told, (code) => ENGLISH[code], false);
   return (
@@ -65,18 +57,12 @@ interface Props {
   /** All of them, also those within others. */
   steps: Pick<Step, 'post' | 'consent'>[];
   known: Known;
-  /** The steps of this webhook are to require the consent. Absent: they are not being edited. */
-  onConsent?: (post: string | undefined, consent: string) => void;
 }
 
-export function Remarks({ notes, parts, steps, known, onConsent }: Props): JSX.Element {
-  const step = steps.find((one) => isUnguarded(one, known.webhooks));
+export function Remarks({ notes, parts, steps, known }: Props): JSX.Element {
   const remedyOf = (of?: Parts): ComponentChildren => {
     const [namespace] = argsOf(of, 'steps_use_old_phone') ?? [];
-    if (namespace) return <NewestOffer schema={known.schema} namespace={namespace} onApplied={known.onSchema} />;
-    if (!step || !hasCode(of, 'schema_lacks_consents', 'steps_lack_consent')) return null;
-    const demand = onConsent && ((consent: string): void => onConsent(step.post, consent));
-    return <ConsentRemedy {...known} step={step} onConsent={demand} />;
+    return namespace && <NewestOffer schema={known.schema} namespace={namespace} onApplied={known.onSchema} />;
   };
   return (
     <>

@@ -161,7 +161,7 @@ export const draftOf = (name: string, { audience, ...definition }: Definition): 
 export function stepOf({ changes, lanes, ...rest }: StepDraft): Step {
   const step: Step = { ...rest, ...{ id: undefined, copy: undefined }, name: rest.name.trim() };
   // The draft keeps a post's values, so that a change of mind does not lose them.
-  if (rest.send !== undefined) step.template = step.params = undefined;
+  if (rest.send !== undefined) step.template = step.params = step.service = undefined;
   for (const { name, share, steps: inner } of lanes ?? []) {
     const steps = inner.length > 0 ? inner.map(stepOf) : undefined;
     if (share === undefined) step[name as 'then' | 'else'] = steps;

@@ -58,7 +58,7 @@ interface Terms {
 
 function formOf(upload: Upload, content: Blob, mapping: string, terms: Terms = {}): FormData {
   const { file, sheet, encoding, expected } = upload;
-  const flags = { correct: terms.corrects, backfill: terms.isBackfill };
+  const flags = { correct: terms.corrects, backfill: terms.isBackfill?.toString() };
   const parts = { mapping, sheet, encoding, as_of: terms.asOf, expect: expected && `amount=${expected}`, ...flags };
   const form = new FormData();
   for (const [name, value] of Object.entries(parts)) {

@@ -42,9 +42,11 @@ const t = texts({
   hours: ['Hours of sending', '发送时段'],
   posts: ['Most messages for one member', '每人最多收到（条）'],
   per: ['Within', '在多长时间内'],
-  more: ['Receipts and technical settings', '送达回执和技术设置'],
+  more: ['Technical settings', '技术设置'],
   receipts: ['Receipts and replies', '送达回执和回复'],
-  off: ['Do not read them', '不接收'],
+  receiptsHint: ['A member who replies “R” has opted out.', '会员回复“R”即表示退订。'],
+  choose: ['Choose…', '请选择…'],
+  off: ['Do not read them; another system records the opt-outs', '不接收（退订由其他系统登记）'],
   pull: ['Fetch them; your other systems then get none', '主动拉取（其他系统将收不到）'],
   callback: ['The provider posts them', '由服务商推送'],
   SmsReport: ['Queue of receipts', '回执队列名称'],
@@ -89,7 +91,7 @@ type Start = Pick<Channel, 'provider'> & Partial<Channel>;
 const draftOf = ({ name, consent, ids, hours, receipts, queues, cap, ...rest }: Start) => ({
   ...BLANK,
   ...rest,
-  ...{ name, consent, to: ids?.[0], hours: hours ?? '09:00..20:00', receipts: receipts ?? 'off' },
+  ...{ name, consent, to: ids?.[0], hours: hours ?? '09:00..20:00', receipts: receipts ?? ('' as const) },
   ...{ SmsReport: '', SmsUp: '', ...queues, posts: String(cap?.posts ?? ''), per: cap?.per ?? '7d' },
   price: String(rest.price || ''),
   value_max: String(rest.value_max ?? ''),
@@ -118,6 +120,7 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
   const proposed = postingOf(schema, { name, provider }).consent;
   const consent = draft.consent ?? (entry ? '' : (proposed ?? ''));
   const consents: Choices = (schema.consents ?? []).map((one) => [one, consentName(one)]);
+  const ways: [typeof receipts, string][] = [['', t.choose], ['pull', t.pull], ['callback', t.callback], ['off', t.off]];
   const hasQueues = provider === 'aliyun_sms' && receipts === 'pull';
   const change = async (): Promise<void> => {
     const keys = inputs.map(([key]) => [key, draft[key].replace(/[【】]/g, '').trim() || undefined] as const);
@@ -129,7 +132,7 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
       consent: consent || undefined,
       url: moves ? draft.url : undefined,
       cap: draft.posts ? { posts: Number(draft.posts), per: draft.per } : undefined,
-      receipts: isSms ? receipts : undefined,
+      receipts: (isSms && receipts) || undefined,
       queues: hasQueues ? { SmsReport: SmsReport || undefined, SmsUp: SmsUp || undefined } : undefined,
     };
     finish((await call<ChannelChange>('PUT', pathOf('channels', name), body)).callback);
@@ -159,6 +162,9 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
         <Choice label={t.to} choices={including(ids, [to])} {...bind('to')} value={to} />
         <Choice label={webhookWords.consent} choices={including([['', common.none], ...consents], [consent])}
           {...bind('consent')} value={consent} />
+        {isSms && <Choice label={t.receipts} hint={t.receiptsHint} choices={ways} {...bind('receipts')} />}
+        {hasQueues &&
+          (['SmsReport', 'SmsUp'] as const).map((key) => <Entry key={key} label={t[key]} {...bind(key)} />)}
         <Entry label={t.price} hint={t.priceHint} placeholder="0.045" pattern="\d+(\.\d+)?" {...bind('price')} />
         <div class="field" role="group" aria-label={t.hours}>
           <span class="field-label">{t.hours}</span>
@@ -178,12 +184,6 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
         <details class="settings-more">
           <summary>{t.more}</summary>
           <div class="settings-grid">
-            {isSms && (
-              <Choice label={t.receipts} choices={(['off', 'pull', 'callback'] as const).map((one) => [one, t[one]])}
-                {...bind('receipts')} />
-            )}
-            {hasQueues &&
-              (['SmsReport', 'SmsUp'] as const).map((key) => <Entry key={key} label={t[key]} {...bind(key)} />)}
             <Entry type="number" label={t.value_max} {...bind('value_max')} />
             <Entry type="number" label={webhookWords.parallel} {...bind('parallel')} />
             <Entry type="number" label={webhookWords.timeout} {...bind('timeout_seconds')} />

@@ -31,6 +31,12 @@ const marks = texts({
   before: ['Matched before it began', '启动前已符合，未进入'],
 });
 
+/** An order's ticket is a record of the automation `+NAME`. */
+const tickets = texts({
+  waiting: ['An order waits for its run', '订单等待运行'],
+  taken: ['An order was counted', '订单已计入'],
+});
+
 const states = texts({
   sent: ['Sent', '已发送'],
   delivered: ['Delivered', '已送达'],
@@ -45,11 +51,12 @@ const sentBy = (channel: string): string => t.sent(channel === 'trial' ? t.trial
 function Row({ item: { fields, counters, ts } }: ItemProps): JSX.Element {
   const field = (key: string): string => String(fields[key] ?? '');
   const [campaign, outcome] = [field('campaign'), field('outcome')];
-  const name = campaign || field('automation');
+  const isTicket = field('automation').startsWith('+');
+  const name = campaign || field('automation').slice(Number(isTicket));
   const title = campaignTitle(name);
   const kind = campaign || isListed(name) ? seesCampaigns() && 'campaigns' : seesAutomations() && 'automations';
   const [step = '', choice] = field('step').split('.');
-  const isMark = Object.hasOwn(marks, step);
+  const isMark = isTicket || Object.hasOwn(marks, step);
   const channel = outcome ? outcome === 'done' && field('post') : field('channel');
   const facts = [
     format.time(ts),
@@ -68,7 +75,7 @@ function Row({ item: { fields, counters, ts } }: ItemProps): JSX.Element {
         <div class="muted small">{facts.filter(Boolean).join(' · ')}</div>
       </div>
       <Badge tone={lane ? 'accent' : TONES[outcome || field('state')]}>
-        {isMark ? textOf(marks, step) : (lane ?? state)}
+        {isMark ? textOf(isTicket ? tickets : marks, step) : (lane ?? state)}
       </Badge>
     </div>
   );
