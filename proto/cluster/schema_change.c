@@ -562,9 +562,9 @@ static void say_channel_removed(const struct comparing *c, const struct schema_c
     (void)snprintf(text, sizeof text,
                    CODED(consent_channel_removed, "consent %s goes, and with it its opt-outs."),
                    channel->name);
-    const int len = snprintf(held_by, sizeof held_by, "not consent(%s)", channel->name);
+    const int len = snprintf(held_by, sizeof held_by, "not (consent(%s))", channel->name);
     if (!gains)
-        (void)snprintf(held_by + len, sizeof held_by - (size_t)len, " and consent(%s)",
+        (void)snprintf(held_by + len, sizeof held_by - (size_t)len, " and (consent(%s))",
                        purpose[1].name);
     c->cb(c->ctx, &(struct schema_change){
                       SCHEMA_REMOVES, text, held_by,

@@ -422,8 +422,8 @@ class Stories:
             if way == "analyst":
                 self.cluster.call("analyst", "segments/vips", {"expr": condition}, "PUT")
             else:
-                self.cluster.ctl("segment", "define", "vips", condition, "--let-in" if way == "plain" else "--leave-out",
-                                 *PATIENT)
+                choice = "--let-in" if way == "plain" else "--leave-out"
+                self.cluster.ctl("segment", "define", "vips", condition, choice, *PATIENT)
             if way != "plain":
                 self.model.leave_out()
             yield

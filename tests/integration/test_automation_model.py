@@ -24,9 +24,11 @@ DEFINITIONS = {
     "yearly": {"when": "not tag(away)", "once": "year", "exit": "false", "control": 40, "steps": [
         GIFT, {"name": "last", "wait": "4d", "post": "sms", "service": True}]},
     "monthly": {"when": "tag(club)", "once": "month", "exit": "tag(away)", "steps": [
-        {"name": "ask", "wait": "1d", "post": "sms", "service": True}, {"name": "last", "wait": "2d", "add": {"points": 20}}]},
+        {"name": "ask", "wait": "1d", "post": "sms", "service": True},
+        {"name": "last", "wait": "2d", "add": {"points": 20}}]},
     "daily": {"when": "count(order, 2d) >= 1", "once": "day", "exit": "tag(away)", "steps": [
-        {"name": "thank", "add": {"points": 1}}, {"name": "last", "wait": "1d", "post": "sms", "service": True, "if": "tag(club)"}]},
+        {"name": "thank", "add": {"points": 1}},
+        {"name": "last", "wait": "1d", "post": "sms", "service": True, "if": "tag(club)"}]},
 }
 
 

@@ -113,7 +113,8 @@ class ChangeTest(ClockCase):
         c.launch("waits", "not stage = gone", [MARK], self.in_an_hour())
         for i in range(100):  # they fill the first page
             c.launch(f"other{i}", "true", [MARK], "2099-01-01T10:00")
-        c.launch("posts", "true", [{"name": "s", "post": "sms", "service": True, "template": "T", "params": {"a": "twice + 1"}}],
+        c.launch("posts", "true",
+                 [{"name": "s", "post": "sms", "service": True, "template": "T", "params": {"a": "twice + 1"}}],
                  self.in_an_hour())
         c.wait_state("over", "ended")
         self.edit_file("  - {name: stage, type: enum}\n", "")

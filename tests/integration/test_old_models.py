@@ -7,8 +7,9 @@ from browser import ConsoleTest, add_account, confirmed, session_headers
 from harness import ALL_RIGHTS, KEY, PATIENT, Cluster
 from marks import optimised
 from provider_mock import ProviderMock
-from test_automation_messages import SEND, MessagingCluster, reached
+from test_automation_messages import MessagingCluster, reached
 
+SEND = {"name": "send", "post": "sms", "template": "SMS_1", "consent": "marketing.sms"}
 PLAIN = """identities:
   - {name: member, limit: 1}
 traits:
@@ -212,7 +213,7 @@ class PostTest(unittest.TestCase):
 
         c.automation("pause", "old_automation")
         c.automation("resume", "old_automation")
-        phones = c.join("a", 1)
+        phones = c.join("a", 1, consent={"marketing.sms": True})
         self.assert_defined("campaign", "old_campaign", [stored], at="now")
         c.wait(lambda: len(self.mock.sent()) == 2, "both stored steps have sent")
         self.assertEqual(reached(self.mock.sent()), 2 * phones)
@@ -224,6 +225,7 @@ class PostTest(unittest.TestCase):
 class PagesTest(ConsoleTest):
     accounts = [("admin", "admin")]
     schema = with_models(*MODELS).replace("traits:", "  - {name: phone, limit: 1, normalize: phone}\ntraits:")
+    schema += "consents: {marketing: [sms]}\n"
     options = {"shards": 1, "rules": 25, "schema": schema,
                "sections": "accounts: ./accounts.yml\nchannels: [{name: sms, provider: trial, ids: [phone]}]"}
 

@@ -1,4 +1,5 @@
 """With `once: order`, each order gets one run: also late ones, and none twice."""
+import json
 import pathlib
 import random
 import time
@@ -6,6 +7,7 @@ import unittest
 
 from automating import GIFT, SCHEMA, AutomatedCluster, message
 from harness import PATIENT, SharedClusterTest
+from provider_mock import SECRET, ProviderMock
 
 KEYED = SCHEMA.replace("order: {fields: {amount: number},",
                        "order: {key: no, history_days: 1100, fields: {no: text, amount: number},")
@@ -107,6 +109,27 @@ class OrderRunsTest(SharedClusterTest):
         c.events([order(who, f"E{i}", i) for i in range(3)])
         self.settle("rest", 1)
         self.assertEqual(c.records("+rest"), 1)
+
+
+class MessageTest(unittest.TestCase):
+    def test_each_message_names_its_order_also_after_a_refusal(self):
+        mock = ProviderMock()
+        self.addCleanup(mock.close)
+        channel = mock.webhook("aliyun_sms", name="texts", secret_file="provider", hours="00:00..24:00")
+        phone = "  - {name: phone, limit: 1, normalize: phone, over_limit: newest}\ntraits:"
+        c = AutomatedCluster([channel], schema=KEYED.replace("traits:", phone))
+        self.addCleanup(c.stop)
+        pathlib.Path(c.folder, "provider").write_text(SECRET, "ascii")
+        c.start().ctl("template", "define", "paid", "-", *PATIENT, data=json.dumps({
+            "channel": "texts", "code": "SMS_1", "service": True, "text": "${no}",
+            "values": {"no": {"of": "run.order.no"}}}))
+        c.define("paid", RECENT, [{"name": "tell", "send": "paid"}], once="order")
+        c.events([message("member:m", "phone:13900010001")])
+        mock.answer("Throttling.User", times=1)
+        c.events([order("member:m", "A1"), order("member:m", "A2"), order("member:m", "A3", -60)])
+        c.wait(lambda: c.count("count(step where outcome = done, 2d) = 3") == 1, "each order has its message")
+        self.assertEqual((len(mock.requests()), sorted(r["params"]["no"] for r in mock.sent())),
+                         (4, ["A1", "A2", "A3"]))
 
 
 class UpgradeTest(unittest.TestCase):

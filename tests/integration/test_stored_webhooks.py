@@ -100,7 +100,8 @@ class SettingsTest(unittest.TestCase):
     def test_steps_follow_their_webhook(self):
         c = self.cluster
         made = self.put("sms", "/hooks/sms", ids=["phone"], cap={"posts": 2, "per": "7d"})
-        text = json.dumps({"when": "tag(new)", "from": "start", "steps": [{"name": "hello", "post": "sms", "service": True}]})
+        text = json.dumps({"when": "tag(new)", "from": "start",
+                           "steps": [{"name": "hello", "post": "sms", "service": True}]})
         c.ctl("automation", "define", "welcome", "-", *PATIENT, data=text)
         self.assertEqual([w["name"] for w in self.call("GET", "/v1/automations")["webhooks"]], ["filed", "sms"])
         c.events([tagged(11, "new")])

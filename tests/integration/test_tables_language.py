@@ -195,7 +195,8 @@ class ReadingTest(unittest.TestCase):
         admin = confirmed(c, session_headers(c, "boss"))
         self.assertEqual(c.http("PUT", "/v1/labels", labels, None, admin).status, 200)
         params = {"shop": "store", "address": "store.address", "other": "nearest(shops, 30, 120)"}
-        c.define("visit", "store.region in (华东, 华北)", [{"name": "send", "post": "own", "service": True, "params": params}])
+        c.define("visit", "store.region in (华东, 华北)",
+                 [{"name": "send", "post": "own", "service": True, "params": params}])
         c.wait(lambda: len(c.receiver.posts) == 2, "both have their message")
         self.assertCountEqual([post["params"] for post in c.receiver.posts],
                               [{"shop": "南京路店", "address": "南京路 1 号", "other": "s2"},

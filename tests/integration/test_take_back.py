@@ -151,7 +151,8 @@ class PointsTest(TakingTest):
 
     def test_a_cancelled_order_ends_its_run(self):
         c, (stays, cancels) = self.cluster, ("member:review0", "member:review1")
-        c.define("review", "tag(review) and last(order) >= 3d ago", [{"name": "ask", "wait": "2d", "post": "sms", "service": True}],
+        c.define("review", "tag(review) and last(order) >= 3d ago",
+                 [{"name": "ask", "wait": "2d", "post": "sms", "service": True}],
                  once="order", take_back="30d")
         earlier = {**order(cancels, "2", 50), "ts": str(self.now - timedelta(days=1)).replace(" ", "T")}
         self.send(earlier, *({**order(who, "1", 100), "tags": ["review"]} for who in (stays, cancels)))

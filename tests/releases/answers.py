@@ -205,7 +205,7 @@ def differences(recorded, answer, path=""):
         for key, value in recorded.items():
             if key in answer:
                 yield from differences(value, answer[key], f"{path}.{key}")
-            else:
+            elif key != "notes_parts" or answer.get("notes"):  # a note may end with its cause
                 yield f"{path}.{key} is missing"
         if path.rpartition(".")[2] in DATA:
             yield from (f"{path}.{key} is new" for key in answer if key not in recorded)

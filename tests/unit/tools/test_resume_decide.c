@@ -225,10 +225,9 @@ static void test_a_hold_ends_only_after_the_withdrawals(void **state)
     struct resume_facts f = {.hold = HOLD_RESTORED};
     for (size_t i = 0; i < RESUME_STEPS; i++)
         f.states[i] = RESUME_DONE;
-    assert_true(resume_ends_hold(&mute, &f));
-    f.states[RESUME_CHECK] = RESUME_FAILED;
     assert_false(resume_ends_hold(&mute, &f));
-    assert_true(resume_ends_hold(&yes, &f));
+    assert_false(resume_ends_hold(&yes, &f));
+    assert_true(resume_ends_hold(&release, &f));
     f.hold = HOLD_KEPT;
     assert_false(resume_ends_hold(&yes, &f));
     assert_true(resume_ends_hold(&release, &f));

@@ -197,7 +197,8 @@ function Post({ step, names: { schema }, webhooks, onSchema, onChange }: StepPro
   return (
     <>
       {consents.length > 0 && menu(t.consent, step.consent, [['', t.noConsent], ...consents], demand)}
-      <Check label={t.service} checked={step.service ?? false} onChange={(is) => onChange({ service: is || undefined })} />
+      <Check label={t.service} checked={step.service ?? false}
+        onChange={(is) => onChange({ service: is || undefined })} />
       {stored.length > 0 && <Facts facts={stored} />}
       <Guards {...{ step, schema, webhooks, onSchema }} onConsent={demand} />
       <Hints step={step} webhook={webhookOf(webhooks, step.post)} first={stored.length > 0 ? t.stored : t.outside} />

@@ -120,7 +120,8 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
   const proposed = postingOf(schema, { name, provider }).consent;
   const consent = draft.consent ?? (entry ? '' : (proposed ?? ''));
   const consents: Choices = (schema.consents ?? []).map((one) => [one, consentName(one)]);
-  const ways: [typeof receipts, string][] = [['', t.choose], ['pull', t.pull], ['callback', t.callback], ['off', t.off]];
+  const ways: [typeof receipts, string][] = [
+    ['', t.choose], ['pull', t.pull], ['callback', t.callback], ['off', t.off]];
   const hasQueues = provider === 'aliyun_sms' && receipts === 'pull';
   const change = async (): Promise<void> => {
     const keys = inputs.map(([key]) => [key, draft[key].replace(/[【】]/g, '').trim() || undefined] as const);
