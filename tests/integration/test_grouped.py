@@ -56,7 +56,7 @@ def events(rng):
         member, number = {"member": f"m{p}"}, phone(p)
         hashed = {"mixed": hashlib.md5(f"{number}{KEY}".encode()).hexdigest()}
         order = {"name": "order", "order_no": f"j{p}", "lines": [{"sku": "a", "qty": 2, "amount": 1.5}]}
-        yield {"ids": {**member, "device": f"d{p // 2}", "openid": "散客"}, "traits": {"city": "z", "shoe": True}}
+        yield {"ids": {**member, "device": f"d{p // 2}", "openid": "散客"}, "traits": {"city": "z", "score": ""}}
         for _ in range(3):
             yield {"ids": member, "counters": {"points": 10}, "traits": {"interests": ["a", "b"]}}
         yield {"ids": {**member, "phone": number}, "tags": ["new"], "source": "crm"}

@@ -165,7 +165,9 @@ class PreviousRelease(EachReleaseAfter02):
         done = subprocess.run([*answers.with_library(c), f"ONEID_ROUTER={c.router_ends[0]}", PYTHON, "-B",
                                f"{c.folder}/client/python/tests/test_oneid.py", "ClientTest"],
                               capture_output=True, text=True, timeout=WAIT_S)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        # These two send a part that cannot be stored, which the release notes announce as refused.
+        self.assertEqual(re.findall(r"(?m)^(?:ERROR|FAIL): (\w+)", done.stderr),
+                         ["test_an_event_comes_back_as_a_profile", "test_dirty_values"], done.stderr)
 
 
 class OnlyRelease03(EachReleaseAfter02):

@@ -67,8 +67,9 @@ class SupportBundleTest(unittest.TestCase):
     def plant(self):
         c = self.cluster
         c.wait_gateway(1)
-        c.events([{"ids": {"member": "canary-member", "phone": "13955550002"}, "source": "canary_channel",
-                   "traits": {"city": "canary-city", "canary_ignored": 1}}])
+        event = {"ids": {"member": "canary-member", "phone": "13955550002"}, "source": "canary_channel"}
+        c.events([event | {"traits": {"city": "canary-city"}}])
+        c.events([event | {"traits": {"canary_ignored": 1}}], check=False)
         c.ctl("segment", "define", "saved", 'city = "canary-city"')
         c.ctl("count", "true", "--key", self.top / "keys/canary_person.key")
         self.assertEqual(c.http("GET", "/v1/profiles/phone:13955550002", key="canary-key").status, 200)

@@ -101,7 +101,7 @@ class ClientTest(unittest.TestCase):
         ts = int(time.time() - 60) * 1000
         traits = {"city": "上海", "likes": ["milk", "tea"]}
         sent = self.client.ingest("a", {"member": "ann", "openid": ["o1", "null"]}, source="shop", ts_ms=ts,
-                                  traits={**traits, "nonsense": 1}, tags_add="vip", counters={"growth": 2**33},
+                                  traits={**traits, "birth": ""}, tags_add="vip", counters={"growth": 2**33},
                                   name="order", fields={"amount": 9.5})
         one_id = sent.pop("one_id")
         self.assertEqual(sent, {"duplicate": False, "ignored": 1, "refused": [("openid", "blocked")]})
@@ -204,7 +204,9 @@ class ClientTest(unittest.TestCase):
         self.assertRaisesRegex(TypeError, "not dict", self.client.ingest, "a", ids, tags_add={"vip": False})
         self.assertRaises(ValueError, self.client.ingest, "a", ids, traits={"city": "\ud83d"})
         self.fails("INVALID", self.client.ingest, "a", ids, name="sale", fields={"amount": float("nan")})
-        sent = self.client.ingest("a", ids, traits={"city": "x" * 1025}, counters={"points": 1, "qty": float("nan")})
+        self.fails("INVALID", self.client.ingest, "a", ids, traits={"city": "x" * 1025})
+        self.fails("INVALID", self.client.ingest, "a", ids, traits={"nonsense": 1})
+        sent = self.client.ingest("a", ids, traits={"city": float("nan")}, counters={"points": 1, "qty": float("nan")})
         self.assertEqual((sent["duplicate"], sent["ignored"]), (False, 2))
         self.assertEqual(self.client.get("member", "dirty")["counters"], {"points": 1})
 
