@@ -9,8 +9,9 @@
  *            bytes fields, bytes lines, bytes counters, bytes takes; if it is extended: u8 flags of
  *            its parts, and of these varint seq, varint charges, varint from_lines, in a void
  *            z void_day - day, bytes terms, bytes stamp, u8 keeps, bytes (z from, values)
- * inherited; if bit 7 of keeps is set, u8 flags of further parts, bytes gifts, bytes uses message
- * u32 event, bytes key, u64 plain message, version
+ * inherited; if bit 6 of keeps is set, u8 flags of a patch's parts, u32 sender, bytes notes, u32
+ * content, z late day and z late ms; if bit 7 of keeps is set, u8 flags of further parts, bytes
+ * gifts, bytes uses message u32 event, bytes key, u64 plain message, version
  */
 #include <proto/records.h>
 
@@ -32,6 +33,16 @@ enum {
     HAS_STAMP = 1 << 5,
     HAS_KEEPS = 1 << 6,
     HAS_INHERITED = 1 << 7
+};
+/* In the byte of `keeps`. */
+enum { IS_PATCH = 1 << 3, SUMS_LINES = 1 << 4, ENDS_TOTAL = 1 << 5, HAS_PATCH_PARTS = 1 << 6 };
+enum {
+    CORRECTS = 1 << 0,
+    HAS_SENDER = 1 << 1,
+    HAS_NOTES = 1 << 2,
+    HAS_CONTENT = 1 << 3,
+    IS_LATE = 1 << 4,
+    PATCH_PARTS_END = 1 << 5
 };
 enum { HAS_FURTHER_PARTS = 1 << 7 }; /* in the byte of `keeps` */
 enum {
@@ -250,6 +261,75 @@ static bool inherited_check(struct bytes in)
     return record_inherited_decode(in, room, &inherited);
 }
 
+/* --- patches --- */
+
+void version_note_put(struct buf *notes, enum version_note kind, name_id id)
+{
+    buf_put_u8(notes, (uint8_t)kind);
+    buf_put_u32(notes, id);
+}
+
+bool version_has_note(const struct version *v, enum version_note kind, name_id id)
+{
+    for (size_t at = 0; at + NOTE_BYTES <= v->notes.len; at += NOTE_BYTES) {
+        if (v->notes.data[at] == kind && bytes_load_u32(v->notes.data + at + 1) == id)
+            return true;
+    }
+    return false;
+}
+
+static uint8_t patch_parts(const struct version *v)
+{
+    return (uint8_t)((v->corrects ? CORRECTS : 0) | (v->sender ? HAS_SENDER : 0) |
+                     (v->notes.len ? HAS_NOTES : 0) | (v->content ? HAS_CONTENT : 0) |
+                     (v->late_day ? IS_LATE : 0));
+}
+
+static uint8_t patch_flags(const struct version *v)
+{
+    return (uint8_t)(IS_PATCH | (v->sums_lines ? SUMS_LINES : 0) |
+                     (v->ends_total ? ENDS_TOTAL : 0) | (patch_parts(v) ? HAS_PATCH_PARTS : 0));
+}
+
+static void put_patch_parts(struct buf *out, const struct version *v)
+{
+    buf_put_u8(out, patch_parts(v));
+    if (v->sender)
+        buf_put_u32(out, v->sender);
+    if (v->notes.len)
+        buf_put_bytes(out, v->notes);
+    if (v->content)
+        buf_put_u32(out, v->content);
+    if (v->late_day) {
+        buf_put_zigzag(out, v->late_day);
+        buf_put_zigzag(out, v->late_ms);
+    }
+}
+
+static void take_patch(struct reader *r, struct version *out)
+{
+    const uint8_t parts = out->keeps & HAS_PATCH_PARTS ? reader_u8(r) : 0;
+    out->is_patch = true;
+    out->sums_lines = (out->keeps & SUMS_LINES) != 0;
+    out->ends_total = (out->keeps & ENDS_TOTAL) != 0;
+    out->keeps &= (uint8_t) ~(IS_PATCH | SUMS_LINES | ENDS_TOTAL | HAS_PATCH_PARTS);
+    if (parts == 0)
+        return;
+    out->corrects = (parts & CORRECTS) != 0;
+    if (parts & HAS_SENDER)
+        out->sender = reader_u32(r);
+    if (parts & HAS_NOTES)
+        out->notes = reader_bytes(r);
+    if (parts & HAS_CONTENT)
+        out->content = reader_u32(r);
+    if (parts & IS_LATE) {
+        out->late_day = take_day(r);
+        out->late_ms = reader_zigzag(r);
+    }
+    r->ok = r->ok && parts < PATCH_PARTS_END && out->notes.len % NOTE_BYTES == 0 &&
+            out->late_ms >= 0 && out->late_ms <= TS_MAX && (out->late_day || !out->late_ms);
+}
+
 /* --- versions --- */
 
 static void put_extension(struct buf *out, const struct version *v)
@@ -257,6 +337,8 @@ static void put_extension(struct buf *out, const struct version *v)
     uint8_t further = (uint8_t)((v->gifts.len ? HAS_GIFTS : 0) | (v->uses.len ? HAS_USES : 0) |
                                 (v->is_wide ? IS_WIDE : 0) | (v->is_removed ? IS_REMOVED : 0));
     uint8_t keeps = (uint8_t)(v->keeps | (further ? HAS_FURTHER_PARTS : 0));
+    if (v->is_patch)
+        keeps |= patch_flags(v);
     buf_put_u8(out,
                (uint8_t)((v->is_exchange ? IS_EXCHANGE : 0) | (v->seq ? HAS_SEQ : 0) |
                          (v->charges ? HAS_CHARGES : 0) | (v->from_lines ? HAS_FROM_LINES : 0) |
@@ -278,6 +360,8 @@ static void put_extension(struct buf *out, const struct version *v)
         buf_put_u8(out, keeps);
     if (v->inherited.len)
         buf_put_bytes(out, v->inherited);
+    if (keeps & HAS_PATCH_PARTS)
+        put_patch_parts(out, v);
     if (further)
         buf_put_u8(out, further);
     if (v->gifts.len)
@@ -352,6 +436,8 @@ static void take_extension(struct reader *r, struct version *out)
         out->inherited = reader_bytes(r);
         r->ok = r->ok && out->inherited.len > 0;
     }
+    if (out->keeps & IS_PATCH)
+        take_patch(r, out);
     if (out->keeps & HAS_FURTHER_PARTS)
         take_further_parts(r, out);
     r->ok = r->ok && out->keeps < VERSION_KEEPS_END;
@@ -494,6 +580,6 @@ bool record_message_decode(struct bytes in, struct record_message *out)
     if (is_plain ? out->key.len > 0 || (v->flags & ~(unsigned)VERSION_IS_DATED) != VERSION_IS_PLAIN
                  : out->key.len == 0 || out->key.len > RECORD_KEY_MAX)
         return false;
-    return !(v->flags & VERSION_IS_RETIRED) &&
+    return !(v->flags & VERSION_IS_RETIRED) && !v->content && !v->late_day &&
            v->takes.len + v->stamp.len + v->inherited.len == 0 && version_check(v);
 }

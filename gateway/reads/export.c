@@ -320,7 +320,6 @@ static enum error_code open_exporter(struct stream *s, const struct oneid_schema
                                  .counter = q->counter ? q->counter : q->statement,
                                  .by = q->counter ? &q->by : NULL,
                                  .during = q->during,
-                                 .is_booked = q->booked,
                                  .has_lines = q->lines,
                                  .plan = &s->plan,
                                  .schema = schema_version_schema(s->schema),
@@ -433,7 +432,12 @@ void reads_export(struct exchange *x)
 void reads_points_report(struct exchange *x)
 {
     struct ask *a = ask_begin(x, "expr, counter, by, during, booked, progress");
-    if (a && ask_require(a, "expr", a->query.expr) && ask_require(a, "counter", a->query.counter))
+    if (a && query_is_given(&a->query, "booked") && !a->query.booked)
+        exchange_fail(x, 400, "invalid",
+                      "booked: the report counts each change on its own day; leave it out, or "
+                      "export the statements for the orders' days");
+    else if (a && ask_require(a, "expr", a->query.expr) &&
+             ask_require(a, "counter", a->query.counter))
         begin_stream(a, &(struct export_plan){0});
 }
 

@@ -30,6 +30,7 @@ oneid_layer(profiles
             records/records_move.c records/records_statement.c records/records_upkeep.c records/refunds.c
             records/bonuses.c records/reversals.c records/sheet.c records/stamp.c records/standing.c
             records/step_gifts.c records/take_back.c records/taken.c records/tickets.c records/write_offs.c
+            records/closing.c records/rivals.c
             records/keeps.c records/assigning.c records/derived.c records/order_entries.c records/row_holds.c records/inherited.c
             person/written.c records/rating.c records/rerating.c records/restamp.c
             records/coupon_rows.c records/coupons.c records/coupons_apply.c records/coupons_preview.c records/coupons_settle.c person/sidebar_coupons.c

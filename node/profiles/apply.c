@@ -549,12 +549,27 @@ static bool take_duplicate(struct applying *a)
     return true;
 }
 
+/* True: the message that the person has is an outdated version of an order, or a return to one. */
+static bool refuses_copy(struct applying *a)
+{
+    const char *why = records_refuse_copy(a->m, &a->p, a->c, a->record);
+    if (why)
+        *a->out = (struct reply){.status = REPLY_REFUSED,
+                                 .profile = a->p.id,
+                                 .error = ERR_INVALID,
+                                 .text = bytes_of_str(why)};
+    return why != NULL;
+}
+
 /* True if the reply is complete: DUP (the person has the message and nothing is left to link) or
  * MERGING. While the profile is merging, the router's skips may already be linked in the target. */
 static bool is_answered(struct applying *a)
 {
     bool knows_all = a->p.rec.state != PROFILE_MERGING || a->c->n_skips == 0;
-    if (!a->fresh && knows_all && has_message(a) && apply_is_linked(a) && take_duplicate(a)) {
+    const bool is_known = !a->fresh && knows_all && has_message(a) && apply_is_linked(a);
+    if (is_known && a->p.rec.state == PROFILE_LIVE && refuses_copy(a))
+        return true;
+    if (is_known && take_duplicate(a)) {
         reply_duplicate(a);
         return true;
     }

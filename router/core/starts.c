@@ -113,6 +113,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         .now_ms = now_ms,
         .receipt_us = s->receipt_us,
         .client_ms = w->task->client->client_ms,
+        .makes_patches = s->schemas->catalogue->rules >= RULES_ONE_MODEL,
         .on_ignored = on_ignored,
         .ctx = w->place};
     /* The gate may have tested the request before the schema had the event of coupons. */

@@ -186,6 +186,7 @@ static enum error_code complete_from_lines(struct preparing *r, struct event_val
         if (sum > MONEY_MAX || sum < -MONEY_MAX)
             return prepare_wrong_type(r, "lines", "amount",
                                       CODED(word_bounded_sum, "a sum within ±9e12"));
+        v->sums_lines = true;
         (void)insert(&v->fields,
                      &(struct record_value){amount, FIELD_NUMBER, true, (decimal_t)sum, {0}});
     }
@@ -367,7 +368,7 @@ static bool has_more_than_key(const struct schema_event *e, struct record_values
     return false;
 }
 
-/* A version replaces the whole record, so a message about its status must not pass for one. */
+/* A message about a record's status must not pass for a version. */
 static enum error_code check_not_empty(struct preparing *r, const struct event_values *v)
 {
     const struct event_message *e = r->event;
@@ -377,11 +378,12 @@ static enum error_code check_not_empty(struct preparing *r, const struct event_v
         return ERR_OK;
     for (size_t i = 0; i < e->n_fields; i++) {
         struct bytes name = e->fields[i].name;
-        if (!version_has_read(r, name) && !schema_any_field_by_name(r->declared, name))
+        if (!version_has_read(r, name) && !schema_any_field_by_name(r->declared, name) &&
+            e->fields[i].type != VALUE_NULL)
             return error_set(r->err, ERR_UNKNOWN_NAME,
                              CODED(version_would_empty,
                                    "event: '%s' has no field '%s', and without it this version "
-                                   "would empty the record; send its whole state, or void: true"),
+                                   "says nothing; send a declared field, or void: true"),
                              r->declared->name, prepare_show(name).text);
     }
     return ERR_OK;

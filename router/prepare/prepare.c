@@ -423,6 +423,8 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
     if (t->merge != MERGE_SUM)
         return error_set(r->err, ERR_INVALID,
                          CODED(event_not_counter, "counters: '%s' is not a counter"), t->name);
+    if (version_removes(r, v))
+        return ERR_OK;
     int64_t amount;
     enum error_code rc;
     if (t->type == TRAIT_COUNTER)
@@ -461,7 +463,7 @@ static enum error_code prepare_facts(struct preparing *r)
     if (rc == ERR_OK && e->n_traits > 0)
         rc = add_traits(r);
     for (size_t i = 0; i < e->n_spends && rc == ERR_OK; i++)
-        rc = add_spend(r, &e->spends[i]);
+        rc = version_removes(r, &e->spends[i]) ? ERR_OK : add_spend(r, &e->spends[i]);
     for (size_t i = 0; i < e->n_counters && rc == ERR_OK; i++)
         rc = prepare_leave_value(r, &e->counters[i], add_counter(r, &e->counters[i]));
     return rc == ERR_OK ? lists_add_changes(r) : rc;

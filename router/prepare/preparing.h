@@ -132,6 +132,7 @@ struct event_values {
     size_t n_lines;
     struct bytes currency; /* empty: none was named */
     decimal_t rate;
+    bool sums_lines;  /* `amount` was not sent */
     uint32_t derived; /* bit i: the i-th declared field is an enum of the greatest line */
 };
 /* Sets `behaviour` and `record`; for a record also `message_id` and `scope`. */
@@ -181,6 +182,12 @@ bool prepare_has_leaving_line(const struct preparing *r);
 enum error_code prepare_check_exchange(struct preparing *r, const struct event_values *v);
 void prepare_note_mixed_signs(struct preparing *r, const struct event_values *v);
 
+/* --- patch.c --- */
+
+/* For a patch that is no void and no refund: says which parts it keeps, and appends its notes.
+ * Returns what its digest must add for the parts that it removes; 0: it removes none. */
+uint64_t patch_finish(struct preparing *r, const struct event_values *values, struct buf *notes);
+
 /* --- version.c --- */
 
 /* Reads the key and what the event says about its version. */
@@ -192,6 +199,11 @@ enum error_code version_add_counter(struct preparing *r, const struct schema_tra
 /* A counter whose amount follows from the terms. The message must not have named it. */
 enum error_code version_add_earned(struct preparing *r, const struct schema_trait *t,
                                    size_t *place);
+/* Is `v` the null by which an order removes a counter or a spend? */
+static inline bool version_removes(const struct preparing *r, const struct named_value *v)
+{
+    return v->type == VALUE_NULL && r->key.len > 0 && r->is_whole;
+}
 enum error_code version_finish(struct preparing *r, const struct event_values *values,
                                struct saga_ingest *out);
 

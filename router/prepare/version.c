@@ -18,19 +18,20 @@ enum mark {
     MARK_EXCHANGE,
     MARK_SEQ,
     MARK_EARN_AGAIN,
+    MARK_CORRECTS,
     MARKS
 };
 
-static const char *const MARK_NAMES[MARKS] = {NULL,       "updated",  "void", "refund",
-                                              "original", "exchange", "seq",  "earn_again"};
+static const char *const MARK_NAMES[MARKS] = {
+    NULL, "updated", "void", "refund", "original", "exchange", "seq", "earn_again", "corrects"};
 
 static const char *name_of_mark(const struct preparing *r, enum mark mark)
 {
     return mark == MARK_KEY ? (const char *)r->version->key_name.data : MARK_NAMES[mark];
 }
 
-/* MARKS: none. A schema may declare a field `exchange`, `seq` or `earn_again`, and then that wins.
- */
+/* MARKS: none. A schema may declare a field with the name of `exchange` or a later mark, and then
+ * that wins. */
 static enum mark mark_of(const struct preparing *r, struct bytes name)
 {
     enum mark mark = MARK_UPDATED;
@@ -41,7 +42,7 @@ static enum mark mark_of(const struct preparing *r, struct bytes name)
     while (mark < MARKS && (name.data[0] != (uint8_t)MARK_NAMES[mark][0] ||
                             !bytes_equal(name, bytes_of_str(MARK_NAMES[mark]))))
         mark++;
-    if (mark == MARK_EARN_AGAIN && r->event->is_public)
+    if ((mark == MARK_EARN_AGAIN || mark == MARK_CORRECTS) && r->event->is_public)
         return MARKS;
     bool may_be_field = mark >= MARK_EXCHANGE;
     return may_be_field && schema_any_field_by_name(r->declared, name) ? MARKS : mark;
@@ -159,7 +160,8 @@ static bool is_meant_as_exchange(const struct preparing *r, const struct named_v
     if (prepare_has_leaving_line(r))
         return true;
     return may_be_id(v) && !(flags & VERSION_IS_REFUND) &&
-           (r->event->n_lines > 0 || (flags & VERSION_IS_VOID));
+           (r->event->n_lines > 0 || (flags & VERSION_IS_VOID) ||
+            (r->rules->makes_patches && !r->event->keeps_rest));
 }
 
 /* Unlike in `refund`, the number 1 is an id. */
@@ -336,6 +338,9 @@ enum error_code version_begin(struct preparing *r)
         r->version->v.seq = 0;
     }
     r->version->v.is_extended = r->key.len > 0;
+    r->version->v.is_patch =
+        r->version->v.is_extended && r->rules->makes_patches && !r->declared->is_built_in;
+    r->version->v.corrects = r->version->v.is_patch && !is_false(marks[MARK_CORRECTS]);
     r->version->v.is_wide =
         r->version->v.is_extended &&
         (r->declared->n_fields > EVENT_FIELDS_FORMER_MAX ||
@@ -553,8 +558,8 @@ static void put_parts(struct preparing *r, const struct event_values *values, st
     v->counters = bytes_of(parts->data + counters_at, parts->len - counters_at);
 }
 
-/* A version replaces the whole record, so one that lacks a figure would wipe the stored figure.
- * As a backdated original, it counts only until there is a complete version. Its digest keeps the
+/* The other parts of a version that lacks a figure may not fit the stored figure. As a backdated
+ * original, it counts only until there is a complete version. Its digest keeps the
  * flags and the time that it came with. */
 static enum error_code rank_last(struct preparing *r)
 {
@@ -573,18 +578,31 @@ static enum error_code rank_last(struct preparing *r)
                      r->declared->name));
 }
 
+/* Tells a retry from a return to an earlier version. A table's row, which has that bit of `keeps`,
+ * has the same id in every export. */
+static uint32_t sender_of(const struct preparing *r)
+{
+    const struct version *v = &r->version->v;
+    if ((v->flags & (VERSION_HAS_UPDATED | VERSION_IS_ORIGINAL | VERSION_IS_VOID)) ||
+        (r->event->keeps & EVENT_KEEPS_OTHER_SPENDS) || !has_message_id(r))
+        return 0;
+    return (uint32_t)hash64(r->event->message_id) | 1;
+}
+
 enum error_code version_finish(struct preparing *r, const struct event_values *values,
                                struct saga_ingest *out)
 {
     enum { USUAL_BYTES = 512 };
     struct version *v = &r->version->v;
     struct record_message message = {.event = r->declared->id, .key = r->key};
-    struct buf parts = {0}, uses = {0}, encoded = {0};
+    struct buf parts = {0}, uses = {0}, notes = {0}, encoded = {0};
     enum error_code rc = ERR_OK;
     (void)buf_reserve(&parts, USUAL_BYTES);
     (void)buf_reserve(&encoded, USUAL_BYTES);
     if (v->is_extended)
         extend(r, values);
+    const uint64_t removed = v->is_patch && r->is_whole ? patch_finish(r, values, &notes) : 0;
+    v->sender = v->is_patch ? sender_of(r) : 0;
     if (v->is_extended && r->declared->n_earn > 0)
         rc = prepare_terms(r, values, &parts);
     put_parts(r, values, &parts);
@@ -599,7 +617,7 @@ enum error_code version_finish(struct preparing *r, const struct event_values *v
         v->currency = values->currency;
     v->rate = values->rate;
     if (rc == ERR_OK && r->key.len > 0) {
-        v->digest = digest_of_version(r);
+        v->digest = digest_of_version(r) + removed;
         rc = r->is_whole && r->is_incomplete ? rank_last(r) : ERR_OK;
         message.plain_message = has_message_id(r) ? hash64_seed(out->message_id, out->scope) : 0;
         out->message_id = r->key;
@@ -612,6 +630,7 @@ enum error_code version_finish(struct preparing *r, const struct event_values *v
     out->record = arena_copy(r->arena, buf_bytes(&encoded));
     buf_free(&r->version->gifts);
     buf_free(&uses);
+    buf_free(&notes);
     buf_free(&parts);
     buf_free(&encoded);
     return out->record.data ? rc : error_set(r->err, ERR_NOMEM, "event");

@@ -256,7 +256,7 @@ class BrandCluster(YearCluster):
 
     def mapping(self, columns):
         path = pathlib.Path(self.folder, "mapping.yml")
-        event = {"source": "till", "event": "order", "keeps": ["lines"]} if "order_no" in columns else {"source": "crm"}
+        event = {"source": "till", "event": "order"} if "order_no" in columns else {"source": "crm"}
         path.write_text(json.dumps({"columns": {name: ROLES[name] for name in columns}, **event}), encoding="utf-8")
         return str(path)
 

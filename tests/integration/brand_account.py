@@ -93,7 +93,7 @@ class AccountCluster(YearCluster):
 
     def booked(self):
         """Like Accounts.booked of the model."""
-        table = self.json("points-report", "true", "--counter", "points", "--by", "month", "--booked", *PATIENT)
+        table = self.json("points-report", "true", "--counter", "points", "--by", "month", *PATIENT)
         rows = [dict(zip(table["columns"], row, strict=True)) for row in table["rows"]]
         return {row["month"]: [row[name] for name in (*COLUMNS, "owed", "debts")]
                 for row in rows if any(row[name] for name in COLUMNS)}

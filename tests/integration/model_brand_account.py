@@ -316,7 +316,8 @@ class Accounts:
                     self.add(Grant(person.who, gift.time, grant["level"], until, gift=gift))
 
     def settle(self):
-        """Follows each act. A new record is booked in its own month, and each change of it in the present one."""
+        """Follows each act. A new record is booked in its own month, unless it is an order of a closed one. Each
+        change of it is booked in the present month."""
         first_open_month = month_of(self.today - timedelta(1))
         for person in self.people():
             for order in person.all(Order):
@@ -330,7 +331,8 @@ class Accounts:
                 book = self.books.get(record, ())
                 changes = [now - sum(was[i] for _, was in book) for i, now in enumerate(person.columns(record))]
                 if any(changes) or not book:
-                    self.books[record] = (*book, (month_of(self.today if book else record.time), changes))
+                    is_late = isinstance(record, Order) and month_of(record.time) < first_open_month
+                    self.books[record] = (*book, (month_of(self.today if book or is_late else record.time), changes))
 
     def booked(self):
         """For each month with a change: COLUMNS, the points that are owed at its end, and the debts."""

@@ -1,5 +1,6 @@
 """What a person's messages of the event `order` add up to, written from docs/reference/orders.md alone.
-Nothing is kept from one message to the next: each record is worked out from the list of its messages.
+Nothing is kept from one message to the next: each record is worked out from the list of its messages. Each
+version names or removes all of its parts; tests/sim/sale.c has the model of those that are left out.
 """
 import calendar
 import collections
@@ -110,7 +111,7 @@ def order_of(messages):
     event = best["event"]
     rate = RATES[event.get("currency", "CNY")]
     lines = lines_of(event, rate)
-    amount = number(event["amount"]) * rate if "amount" in event else sum(line["amount"] for line in lines)
+    amount = number(event["amount"]) * rate if event.get("amount") is not None else sum(line["amount"] for line in lines)
     counters = {name: round(n) for name, n in best["add"].items()}
     order = Order(event.get("order_no"), time_of(versions), amount, event.get("category"), lines, counters)
     refunds = [r for r in map(winner, entries.values()) if r]

@@ -27,7 +27,8 @@ class HistoryTest(FolderTest):
                 b.choose("历史数据还是新数据？", "历史数据：老会员或历史订单")
             b.click("开始导入")
             b.see("导入完成")
-            self.assertEqual("行改变了已结月份的流水" in b.text(), not is_history)
             b.click("导入其他文件")
         self.assertEqual(json.loads(self.ctl("count", "sum(order.amount) = 120", "--json").stdout)["count"], 1)
+        booked = f"sum(order.entry.amount, 2d) = 60 and first(order.entry) = {day}"
+        self.assertEqual(json.loads(self.ctl("count", booked, "--json").stdout)["count"], 1)
         self.assertEqual(b.faults(), [])

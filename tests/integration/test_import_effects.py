@@ -39,12 +39,13 @@ class EffectsTest(ClusterTest):
         first = HEAD + "A1,m1,2026-03-01,已完成,300,\nA2,m2,2026-03-01,已完成,500,\nA3,m3,2026-03-01,已完成,100,30\n"
         self.assertEqual(figures(self.load(ORDERS, first)), {"new": (0, 870, [(2, "A1"), (3, "A2"), (4, "A3")])})
         self.assertEqual(figures(self.load(ORDERS, first)), {})
-        second = HEAD + "A1,m1,2026-03-16,已完成,80,\nA2,m2,2026-03-01,已取消,500,\nA3,m3,2026-03-01,已完成,100,50\n"
+        second = HEAD + "A1,m1,2026-03-01 18:00,已完成,80,\nA2,m2,2026-03-01,已取消,500,\nA3,m3,2026-03-01,已完成,100,50\n"
         self.assertEqual(figures(self.load(ORDERS, second)),
                          {"changed": (370, 130, [(2, "A1"), (4, "A3")]), "moved": (300, 80, [(2, "A1")]),
                           "cancelled": (500, 0, [(3, "A2")])})
-        self.assertEqual(figures(self.load(ORDERS, first)), {"differs": (130, 130, [(2, "A1"), (3, "A2"), (4, "A3")])})
-        self.assertRegex(self.cluster.ctl(*self.arguments(ORDERS, first)).stdout, "differs.*A2")
+        again = self.cluster.ctl(*self.arguments(ORDERS, first), check=False)
+        self.assertEqual((again.returncode, again.stderr.count("an earlier version of the order")), (1, 2))
+        self.assertRegex(again.stdout, "differs.*A2")
 
         head = "member,at,born,city,place\n"
         members = "source: %s\ncolumns: {member: id member, at: time, born: trait birthday, city: %s, place: %s}\n"

@@ -35,40 +35,48 @@ def written(rng, ns, value):
     return rng.choice([value, f" {value}\u3000", value.upper() if ns == "email" else value])
 
 
-def version(rng, line):
-    """No two lines have the same amount, and a line's share has no fraction."""
+def version(rng, line, has_all):
+    """No two lines have the same amount, and a line's share has no fraction. Its day may be any."""
     prices = dict(zip(SKUS, (70, 110, 130, 170)))
-    skus = {sku: rng.randint(1, 3) for sku in rng.sample(list(SKUS), rng.randrange(4))}
+    skus = {sku: rng.randint(1, 3) for sku in rng.sample(list(SKUS), len(SKUS) if has_all else rng.randrange(4))}
     fields = {"lines": [{"sku": s, "category": SKUS[s], "qty": n, "amount": n * prices[s]} for s, n in skus.items()]}
     if not skus or rng.random() < 0.4:
         fields |= {"amount": rng.choice([99.5, "120.00", "1,299.00", 420]), "category": rng.choice(TEXTS)}
     if rng.random() < 0.1:
         fields["original"] = True
+    fields = {"amount": None, "corrects": True} | fields
     line["add"] = {"points": rng.choice([1, 40, 110.00000000000001, 999]), "miles": rng.choice([1, 2, 40, 333])}
     return fields
 
 
-def refund(rng, line):
-    """Each id has lines of its own, so the refunds of an order may be taken in any order."""
+def refund(rng, line, has_all):
+    """Each id has lines of its own, so the refunds of an order may be taken in any order. Only an order that has all
+    products can price each line."""
     name, goods = rng.choice([("R1", {"sku": "N1"}), ("R2", {"sku": "D2"}), ("R3", {"category": TEXTS[2]})])
     numbers = rng.choice([{}, {"qty": 1}, {"qty": 2}, {"amount": 30}, {"qty": 1, "amount": 50}]) if "sku" in goods else {}
     amount, lines = {"amount": rng.choice([10, -10, "33.33", 420])}, {"lines": [goods | numbers]}
-    line["add"] = rng.choice([{}, {}, {"points": rng.choice([5, -5]), "miles": 7}])
-    return rng.choice([{"refund": name}, {"refund": True} | amount, {"refund": name, "void": True}]
-                      + 2 * [{"refund": name} | parts for parts in (amount, lines, lines, amount | lines)])
+    priced = lines if has_all or "amount" in numbers else amount
+    fields = rng.choice([{"refund": name}, {"refund": True} | amount, {"refund": name, "void": True}]
+                        + 2 * [{"refund": name} | parts for parts in (amount, priced, priced, amount | lines)])
+    if len(fields) > 1:
+        line["add"] = rng.choice([{}, {}, {"points": rng.choice([5, -5]), "miles": 7}])
+    return fields
 
 
 def record(rng, line, number, is_in_order):
     """Makes a message of a record out of the line. Only a stream that is sent in order may leave `updated` out."""
-    dice, line["add"] = rng.random(), {}
-    fields = version(rng, line) if dice < 0.6 else refund(rng, line) if dice < 0.92 else {"void": True}
+    dice, line["add"], key = rng.random(), {}, rng.choice(["A1", "A1", "双11-2"])
+    make = version if dice < 0.6 else refund
+    fields = make(rng, line, key != "A1") if dice < 0.92 else {"void": True}
     if not is_in_order or rng.random() < 0.6:
         fields["updated"] = (int(time.time()) // 3600 - rng.randint(1, 72)) * 3600000 + number % 3600000
         line["ts"] = rng.choice([fields["updated"]] + 4 * [line["ts"]])
+    else:
+        line["ts"] += number % 3600000  # a return to an earlier version would be refused
     if rng.random() < 0.2:
         fields["currency"] = rng.choice(["USD", "JPY", "RMB", "CNY"])
-    line["event"] = {"name": "order", "order_no": rng.choice(["A1", "A1", "双11-2"]), **fields}
-    if fields.get("refund") is not True and rng.random() < 0.3:
+    line["event"] = {"name": "order", "order_no": key, **fields}
+    if fields.get("refund") is not True and "updated" in fields and rng.random() < 0.3:
         line["message_id"] = line["event"]["order_no"]
     return line
 

@@ -235,7 +235,7 @@ class RealSdkOrderTest(OrderTest):
                 self.assertEqual(self.figures(f"user:{story}-{way}"), figures, f"{story}-{way}")
                 self.holds(f"{story}-{way}", condition)
         self.assertRegex("\n".join(sorted(self.ignored())),
-                         "^doubt: stripped: .*\ndoubt: unmatched: .*\nevent: its money is in JPY.*$")
+                         "^doubt: unmatched: .*\nevent: its money is in JPY.*$")
 
     def test_segment(self):
         self.check_the_specification(SEGMENT)

@@ -1,4 +1,4 @@
-"""The report of points with --booked, --during and --by source, and a guide's booked sales (cases 16 and 142)."""
+"""The report of points with --during and --by source, and a guide's booked sales (cases 16 and 142)."""
 import datetime
 import itertools
 import json
@@ -56,15 +56,16 @@ def paying(who, day, number, points):
     return f"{who},{number},{YEAR}-{day} 10:00:00,0,{points}\n"
 
 
-def send(cluster, *events):
+def send(cluster, *events, flags=("--backfill",)):
+    """By default as history, so that each event counts on its own day."""
     mapping = pathlib.Path(cluster.folder, "paid.yml")
     mapping.write_text("event: order\nsource: till\n"
                        "columns: {a: id member, b: field order_no, c: time, d: field amount, e: spend points}\n")
     for is_table, run in itertools.groupby(events, lambda one: isinstance(one, str)):
         if is_table:
-            cluster.ctl("import", "-", "--map", str(mapping), *PATIENT, data="a,b,c,d,e\n" + "".join(run))
+            cluster.ctl("import", "-", "--map", str(mapping), *flags, *PATIENT, data="a,b,c,d,e\n" + "".join(run))
         else:
-            cluster.events(list(run), [*PATIENT, "--in-flight", "1"])
+            cluster.events(list(run), [*flags, *PATIENT, "--in-flight", "1"])
 
 
 def report(cluster, store, *options, counter="points"):
@@ -85,7 +86,7 @@ class BookedTest(SharedClusterTest):
         send(self.cluster, *events)
 
     def months(self, store, *options):
-        return report(self.cluster, store, "--by", "month", "--booked", *options)
+        return report(self.cluster, store, "--by", "month", *options)
 
     def post(self, key=KEY, **more):
         return self.cluster.http("POST", "/v1/points/report", {"expr": "true", "counter": "points", **more}, key=key)
@@ -96,7 +97,7 @@ class BookedTest(SharedClusterTest):
                   order("ann", "11-05", "A", refund="R", amount=400))
         self.assertEqual(self.months("ann"), [{"month": "09", "given": 1000, "owed": 1000},
                                               {"month": "11", "given": -400, "owed": 600}])
-        self.assertEqual(report(c, "ann", "--by", "month"), [{"month": "09", "given": 600, "owed": 600}])
+        self.assertEqual(report(c, "ann", "--by", "month", "--booked"), self.months("ann"))
         right = [[f"{YEAR}-09-01", 1000], [f"{YEAR}-11-01", -400]]
         entries = c.json("report", "store = ann", "--of", "order.entry", "--by", "month_of(order.entry.day)",
                          "--measure", "sum(order.entry.amount)", *PATIENT)
@@ -113,28 +114,43 @@ class BookedTest(SharedClusterTest):
         self.send(void("bo", "05-02", "B2"))
         self.assertEqual(self.months("bo"), [*closed, {"month": "05", "spent": -300, "expired": 300}])
 
-    def test_a_removal_changes_the_month_of_its_order(self):
+    def test_a_removal_is_booked_on_its_arrival(self):
         self.send(order("rem", "01-10", "A", amount=1000), order("rem", "01-11", "B", amount=70),
                   order("rem", "02-10", "A", refund="R", amount=400), void("rem", "03-10", "A"))
         self.assertEqual([row["given"] for row in self.months("rem")], [1070, -400, -600])
         self.send(order("rem", "04-10", "A", void="removed", updated=f"{YEAR}-04-10T10:00:00"))
-        self.assertEqual(self.months("rem"), [{"month": "01", "given": 70, "owed": 70}])
+        self.assertEqual([row["given"] for row in self.months("rem")], [1070, -400, -600])
+
+    def test_what_arrives_after_its_month_has_closed_is_booked_today(self):
+        c, now = self.cluster, f"{datetime.date.today():%m}"
+        self.send(order("lo", "03-10", "A", amount=1000, shop="a"), order("lo", "04-10", "A", refund="R", amount=100))
+        closed = self.months("lo")
+        for late, owed in ((order("lo", "03-10", "A", amount=800), 700), (order("lo", "03-11", "B", amount=50), 750),
+                           (order("lo", "04-10", "A", refund="R", void=True), 850),
+                           (order("lo", "03-10", "A", shop="b", corrects=True), 850)):
+            send(c, late, flags=())
+            self.assertEqual(self.months("lo"), [*closed, {"month": now, "given": owed - 900, "owed": owed}])
+            entries = c.json("report", "store = lo", "--of", "order.entry", "--by", "month_of(order.entry.day)",
+                             "--measure", "sum(order.entry.amount)", *PATIENT)
+            self.assertEqual([row[1] for row in sorted(entries["rows"])], [1000, -100, owed - 900])
+        self.assertEqual([(row.get("order.shop"), row.get("given")) for row in report(c, "lo", "--by", "order.shop")],
+                         [(None, 50), ("a", None), ("b", 800)])
 
     def test_16_debts_have_a_column_and_stay_with_the_shop_that_caused_them(self):
         c = self.cluster
         self.send(order("cy1", "01-10", "C1", amount=1000, shop="a"),
                   order("cy2", "01-10", "C2", amount=1000, shop="b"),
                   paying("cy1", "02-10", "C3", 1000), order("cy1", "03-10", "C1", refund="R"))
-        self.assertEqual(report(c, "cy", "--booked"), [{"given": 1000, "spent": 1000, "debts": 1000}])
-        self.assertEqual(self.post(expr="store = cy").json["columns"][-1], "owed")
+        self.assertEqual(report(c, "cy"), [{"given": 1000, "spent": 1000, "debts": 1000}])
+        self.assertEqual(self.post(expr="store = cy", booked=False).status, 400)
         booked = self.post(expr="store = cy", booked=True).json
         self.assertEqual((booked["columns"][-3:], booked["rows"][0][-3:]),
                          (["owed", "written_off", "debts"], [0, 0, 1000]))
         self.send(order("cy1", "04-10", "C4", amount=300, shop="b"))
         self.assertEqual([row.get("debts") for row in self.months("cy")], [None, None, 1000, 700])
-        self.assertEqual([row.get("debts") for row in report(c, "cy", "--booked", "--by", "order.shop")],
+        self.assertEqual([row.get("debts") for row in report(c, "cy", "--by", "order.shop")],
                          [None, 700, None])
-        self.assertEqual(report(c, "cy", "--booked", "--during", f"{YEAR}-04-01..{YEAR}-04-30"),
+        self.assertEqual(report(c, "cy", "--during", f"{YEAR}-04-01..{YEAR}-04-30"),
                          [{"given": 300, "owed": 300, "debts": 700}])
 
     def test_no_later_refund_or_void_changes_an_earlier_month(self):
@@ -160,10 +176,10 @@ class BookedTest(SharedClusterTest):
             self.assertEqual(rows[:month - 1], closed)
             closed = rows[:month]
         self.assertTrue(any(row.get("debts") for row in closed))
-        plain, booked = (report(self.cluster, "di", *options)[0] for options in ([], ["--booked"]))
+        total, = report(self.cluster, "di")
         members = self.cluster.ctl("export", "store = di", "--fields", "points", *PATIENT).stdout.splitlines()
-        self.assertEqual(booked.pop("debts"), -sum(min(json.loads(row)["points"] or 0, 0) for row in members))
-        self.assertEqual(booked, plain)
+        balances = [json.loads(row)["points"] or 0 for row in members]
+        self.assertEqual((total["owed"], total["debts"]), (sum(balances), -sum(min(n, 0) for n in balances)))
 
     def test_during_carries_the_earlier_days_and_leaves_out_the_later(self):
         c, days = self.cluster, ["--during", f"{YEAR}-02-01..{YEAR}-03-31"]
@@ -174,7 +190,7 @@ class BookedTest(SharedClusterTest):
         self.assertEqual(report(c, "ed", *days, "--by", "month"),
                          [{"carried": 1, "owed": 1}, {"month": "02", "given": 20, "owed": 21},
                           {"month": "03", "given": 300, "owed": 321}])
-        self.assertEqual(self.post(expr="store = ed", during="30d").json["rows"], [[4321, 0, 0, 0, 0, 0, 4321]])
+        self.assertEqual(self.post(expr="store = ed", during="30d").json["rows"], [[4321, 0, 0, 0, 0, 0, 4321, 0, 0]])
         self.assertEqual(report(c, "ed", "--during", "30d", counter="later"), [{"given": 7, "pending": 7, "owed": 7}])
         self.assertEqual(report(c, "ed", *days, counter="later"), [{}])
         for window in ("soon", "24h", "", "30d where x", "first(order)..today", f"today..{YEAR}-01-01"):
@@ -187,9 +203,8 @@ class BookedTest(SharedClusterTest):
         c = self.cluster
         self.send(order("fay", "01-10", "F1", amount=100), event("fay", "01-11", source="app", counters={"points": 5}),
                   order("fay", "02-10", "F1", {"source": "desk"}, refund="R", amount=30))
-        for options in ([], ["--booked"]):
-            self.assertEqual([(row["source"], row["given"]) for row in report(c, "fay", "--by", "source", *options)],
-                             [("app", 5), ("desk", -30), ("till", 100)])
+        self.assertEqual([(row["source"], row["given"]) for row in report(c, "fay", "--by", "source")],
+                         [("app", 5), ("desk", -30), ("till", 100)])
         self.assertEqual(self.post("masked", by="source").status, 403)
         self.assertEqual(self.post("masked", booked=True).status, 200)
         c.ctl("trait", "define", "source", "count(order, 1000d)")
@@ -243,28 +258,29 @@ class ProgrammeTest(unittest.TestCase):
         c.ctl("coupon", "define", "cup", "-", data="{title: A cup, gift: cup, valid: {days: 90}, claim: {points: 500}}")
         c.define("thanks", "store = bo and count(order) > 0", [GIFT], take_back="60d")
         send(c, order("ann", None, "A1", amount=5000), order("bo", None, "B1", amount=10),
-             event("cy", counters={"points": 800}), order("di", None, "D1", {"counters": {"mug": 1}}, amount=10))
+             event("cy", counters={"points": 800}), order("di", None, "D1", {"counters": {"mug": 1}}, amount=10),
+             flags=())
         c.wait_records("thanks", 1)
         send(c, order("ann", None, "A2", amount=1000), event("ann", spend={"points": 300}),
-             event("bo", spend={"points": 70}), event("di", spend={"mug": 1}))
+             event("bo", spend={"points": 70}), event("di", spend={"mug": 1}), flags=())
         claim = c.http("POST", "/v1/people/redeem", {"key": "member:cy", "coupon": "cup", "request_id": "1"})
         self.assertEqual(report(c, "cy"), [{"given": 800, "spent": 500, "owed": 300}], claim.body)
-        march = {store: report(c, store, "--by", "month", "--booked") for store in ("ann", "bo", "cy")}
+        march = {store: report(c, store, "--by", "month") for store in ("ann", "bo", "cy")}
 
         c.travel(datetime.datetime(2027, 4, 10, 12))
         send(c, order("ann", None, "A1", refund="R", amount=100), order("bo", None, "B1", void=True),
-             order("di", None, "D1", void=True))
+             order("di", None, "D1", void=True), flags=())
         self.assertEqual(c.http("POST", f"/v1/coupons/{claim.json['number']}/cancel", {"reason": "correction"}).status,
                          200)
         c.travel(datetime.datetime(2027, 5, 10, 12))
-        send(c, event("ann", counters={"points": 100}))
+        send(c, event("ann", counters={"points": 100}), flags=())
         for store, later in (("ann", [{"month": "04", "given": -1000, "owed": -300, "debts": 300},
                                       {"month": "05", "given": 100, "owed": -200, "debts": 200}]),
                              ("bo", [{"month": "04", "given": -100, "written_off": 70}]),
                              ("cy", [{"month": "04", "spent": -500, "owed": 800}])):
-            self.assertEqual(report(c, store, "--by", "month", "--booked"), march[store] + later)
-        self.assertEqual(report(c, "bo"), [{"given": 70, "spent": 70}])
-        self.assertEqual(report(c, "di", "--booked", counter="mug"), [{"spent": 1, "written_off": 1}])
+            self.assertEqual(report(c, store, "--by", "month"), march[store] + later)
+        self.assertEqual(report(c, "bo"), [{"spent": 70, "written_off": 70}])
+        self.assertEqual(report(c, "di", counter="mug"), [{"spent": 1, "written_off": 1}])
 
 
 class PageTest(ConsoleTest):
@@ -277,14 +293,12 @@ class PageTest(ConsoleTest):
         b = self.browser("analyst")
         b.open("reports", "points")
         b.see("Expiring next", "In the next 90 days", "4,321")
-        b.click("Count refunds on their own days")
         b.click("Add up")
         b.see("Debts", "-400", "Members can spend Owed plus Debts")
         b.find("figure", "By month")
         b.set_look("zh", "light")
         b.open("reports", "points")
         b.choose("分组维度", "来源系统")
-        b.click("退款计入退款当天")
         b.click("限定日期")
         b.set_date("开始日期", f"{YEAR}-10-01")
         b.set_date("结束日期", f"{YEAR}-11-30")

@@ -110,9 +110,9 @@ class PointsTest(SharedClusterTest):
                   order("ann", "A2", {"spend": {"points": 500}}, amount=195, shop="s2"))
         self.assertEqual(report(c, expr), [{"given": 1195, "spent": 500, "owed": 695}])
         self.send(order("ann", "A2", refund="R1", amount=97.5))
-        self.assertEqual(report(c, expr, "store"), [{"store": "ann", "given": 1097, "spent": 500, "owed": 597}])
+        self.assertEqual(report(c, expr, "store"), [{"store": "ann", "given": 1097, "spent": 250, "owed": 847}])
         self.assertEqual(report(c, expr, "order.shop"), [{"order.shop": "s1", "given": 1000, "owed": 1000},
-                                                         {"order.shop": "s2", "given": 97, "spent": 500, "owed": -403}])
+                                                         {"order.shop": "s2", "given": 97, "spent": 250, "owed": -153}])
         self.send(order("ann", "A2", void=True),
                   order("ann", "A1", {"counters": {"points": 1000}, "last_day": "2020-01-01"}, amount=1000, shop="s1"))
         self.assertEqual(report(c, expr), [{"given": 1000, "expired": 1000}])
@@ -121,7 +121,7 @@ class PointsTest(SharedClusterTest):
     def test_owed_accumulates_over_the_months_of_each_shop(self):
         self.cluster.events([order("bo", str(amount), {"ts": f"{YEAR}-{day}T00:30:00"}, amount=amount, shop=shop)
                              for day, shop, amount in (("01-01", "a", 1), ("01-02", "b", 20), ("02-01", "a", 300),
-                                                       ("03-01", "b", 4000))])
+                                                       ("03-01", "b", 4000))], (*PATIENT, "--backfill"))
         self.assertEqual([(r["month"], r["owed"]) for r in report(self.cluster, "store = bo", "month,order.shop")],
                          [(f"{YEAR}-01", 1), (f"{YEAR}-01", 20), (f"{YEAR}-02", 301), (f"{YEAR}-03", 4020)])
         row = self.cluster.ctl("export", "store = bo", "--statement", "points", "--ids", "openid", "--format", "csv")
@@ -140,7 +140,8 @@ class PointsTest(SharedClusterTest):
         gift = {"key": "openid:cy3", "request_id": "1", "reason": "goodwill", "counters": {"points": 9}}
         self.assertEqual(c.http("POST", "/v1/people/adjust", gift).status, 200)
         self.assertEqual(self.kinds(expr), {"carried": 800, "earned": 7, "spent": -40, "adjusted": 9})
-        self.assertEqual(report(c, expr), [{"carried": 800, "given": 7, "spent": 40, "adjusted": 9, "owed": 776}])
+        self.assertEqual(report(c, expr),
+                         [{"carried": 800, "given": 7, "spent": 40, "adjusted": 9, "owed": 776, "debts": 31}])
         self.assertEqual(self.kinds(expr, "later"), {"earned": 60, "spent": -5, "pending": -60})
         self.assertEqual(report(c, expr, counter="later"), [{"given": 60, "spent": 5, "pending": 60, "owed": 55}])
         self.assertEqual(report(c, expr, "order.shop", "off20"),
@@ -155,7 +156,7 @@ class PointsTest(SharedClusterTest):
         c.events([event(f"ed{i}", message_id="x" * 120 + str(i), counters={"points": 10}) for i in range(n)])
         lines = [json.loads(line) for line in self.post(expr=expr, progress=True).body.splitlines()]
         self.assertEqual([line["read"] // 1000 for line in lines], [1, 2, 2])
-        self.assertEqual((lines[-1]["count"], lines[-1]["rows"]), (n, [[0, 10 * n, 0, 0, 0, 0, 10 * n]]))
+        self.assertEqual((lines[-1]["count"], lines[-1]["rows"]), (n, [[0, 10 * n, 0, 0, 0, 0, 10 * n, 0, 0]]))
         links = [{"ids": {"openid": [f"ed{i}", f"ed{n - 1 - i}"]}} for i in range(200)]
         text, warnings = export_around(c, expr, lambda: c.events(links))
         self.assertEqual((sums_of(text, "kind"), warnings), ({"earned": 10 * n}, ""))
@@ -191,7 +192,7 @@ class PointsTest(SharedClusterTest):
     def test_scopes_masks_and_the_audit_log(self):
         c = self.cluster
         self.send(order("ours", "O1", amount=31337, shop="a"), order("theirs", "T1", amount=5))
-        self.assertEqual(self.post("scoped", by="order.shop").json["rows"], [["a", 0, 31337, 0, 0, 0, 0, 31337]])
+        self.assertEqual(self.post("scoped", by="order.shop").json["rows"], [["a", 0, 31337, 0, 0, 0, 0, 31337, 0, 0]])
         log = pathlib.Path(c.folder, "data/router-1.audit.jsonl").read_text(encoding="utf-8")
         pages = [n for n in map(json.loads, log.splitlines()) if (n["action"], n.get("source")) == ("export", "scoped")]
         self.assertEqual((sum(n["rows"] for n in pages), pages[0]["fields"]), (1, ["points", 'last("order")']))
@@ -258,7 +259,7 @@ class YearsTest(unittest.TestCase):
     def test_the_complete_journey_in_order_and_shuffled_with_a_node_killed(self):
         c = Cluster(nodes=2, shards=2, schema=THREE_RULES, timezone="UTC")
         self.addCleanup(c.stop)
-        c.start().events(self.baskets("sorted"))
+        c.start().events(self.baskets("sorted"), (*PATIENT, "--backfill"))
         shuffled = self.baskets("shuffled")
         random.Random(1).shuffle(shuffled)
 
@@ -269,7 +270,7 @@ class YearsTest(unittest.TestCase):
                 c.wait_serving()
 
         lines = [json.dumps(one).encode() + b"\n" for one in shuffled]
-        with subprocess.Popen([f"{BIN}/oneidctl", "import", "-", "-c", c.file, *PATIENT],
+        with subprocess.Popen([f"{BIN}/oneidctl", "import", "-", "--backfill", "-c", c.file, *PATIENT],
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as importer:
             importer.stdin.writelines(lines[:len(lines) // 2])
             crash()

@@ -97,15 +97,14 @@ class OrdersTest(test_csv_shops.ShopTest):
             self.send(member, {"event": order(void=True)})
             self.assertEqual(self.points(member), 1000)
 
-    def test_returned_points_are_in_the_summary(self):
+    def test_only_a_spend_of_0_returns_the_points(self):
         adds = PLAIN + "columns: {使用积分: add points}\n"
-        for member, cell, mapping, points in (("r1", "", SPENDS, 200), ("r2", 0, SPENDS, 1200), ("r3", 7, adds, 1007),
+        for member, cell, mapping, points in (("r1", "", SPENDS, 200), ("r2", 0, SPENDS, 1200), ("r3", 7, adds, 7),
                                               ("r4", 7, adds + "keeps: [spend]", 7)):
             self.give(member, 1000)
             self.pay(member)
-            summary = self.run_import(table(member, cell), mapping).stdout
+            self.run_import(table(member, cell), mapping).check_returncode()
             self.assertEqual(self.points(member), points)
-            self.assertEqual("spent points back, 1000 points in all: line 2" in summary, points > 1000, summary)
 
     def test_the_guess_finds_the_spend(self):
         """Case 107."""
@@ -127,7 +126,7 @@ class OrdersTest(test_csv_shops.ShopTest):
     def test_an_upload_lists_its_debts(self):
         text = table("debtor", 500)
         preview = self.api.post("/v1/imports/preview", form(file=text), headers=TYPE)
-        self.assertEqual((preview["rows"][0]["spend"], preview["options"]["keeps"]), ({"points": 500}, ["lines"]))
+        self.assertEqual(preview["rows"][0]["spend"], {"points": 500})
         summary = self.api.post("/v1/imports", form(file=text, mapping=preview["mapping"]), headers=TYPE)[-1]["summary"]
         self.assertEqual(summary["doubts"], {"debts": {"rows": 1, "points": 300, "first": [{"line": 2}]}})
         self.assertEqual(self.points("debtor"), -300)
@@ -147,12 +146,13 @@ class OrdersTest(test_csv_shops.ShopTest):
             self.load("m,p\nredeemer,30\n", "reconcile: true\ncolumns: {m: id member, p: spend points}" + more)
             self.assertEqual(self.points("redeemer"), 70)
 
-    def test_lines_stay_or_their_loss_is_told(self):
-        for member, mapping, left in (("l1", None, LINES), ("l2", PLAIN, [])):
+    def test_lines_stay_until_they_are_removed(self):
+        for member, mapping in (("l1", None), ("l2", PLAIN)):
             self.send(member, {"ts": T, "event": order(lines=LINES)})
-            self.assertEqual("stripped" in self.load(table(member), mapping).get("doubts", {}), not left)
-            self.send(member, {"keeps": ["spend", "lines"], "event": order(amount=190)})
-            self.assertEqual(self.cluster.json("history", f"member:{member}")["items"][0]["lines"], left)
+            self.load(table(member), mapping)
+            for more, left in (({}, LINES), ({"lines": []}, [])):
+                self.send(member, {"event": order(amount=190, **more)})
+                self.assertEqual(self.cluster.json("history", f"member:{member}")["items"][0]["lines"], left)
 
     def test_wrong_input_is_refused(self):
         self.assertIn("without a sign", self.run_import(table("wrong", -5), SPENDS).stderr)
@@ -205,17 +205,15 @@ class OrdersTest(test_csv_shops.ShopTest):
         self.assertEqual(self.points("voided", "stars"), -200)
         self.assertEqual(self.cluster.count("stars = -200 and pending(stars) = 0"), 1)
 
-    def test_a_refund_says_what_it_has_left(self):
+    def test_a_refund_returns_its_share_of_the_spend_unless_it_names_one(self):
         self.give("part", 1000)
         self.pay("part", lines=LINES)
-        doubts = self.send("part", {"event": order(refund="R0", lines=[{"sku": "milk", "qty": 1}])},
-                           {"event": order(refund="R1", amount=190)})
-        self.assertEqual(doubts["unmatched_lines"]["first"], [{"line": 1}])
-        self.assertEqual(doubts["still_spent"]["first"], [{"line": 2}])
-        self.assertEqual(self.entries("part")[-1], ("A1 (still spent)", 0))
-        self.assertNotIn("still_spent",
-                         self.send("part", {"spend": {"points": 950}, "event": order(refund="R1", amount=190)}))
+        unpriced = {"ids": {"member": "part"}, "event": order(refund="R0", lines=[{"sku": "milk", "qty": 1}])}
+        self.assertIn("a line that its order lacks", self.lines([unpriced]).stderr)
+        self.send("part", {"event": order(refund="R1", amount=190)})
         self.assertEqual(self.entries("part")[-1], ("A1 (refund)", 950))
+        self.send("part", {"spend": {"points": 700}, "event": order(refund="R1", amount=190)})
+        self.assertEqual(self.entries("part")[-1], ("A1 (refund)", 700))
 
     def test_a_rate_that_depends_on_arrival_is_told(self):
         first = {"ts": day(-9), "counters": {"growth": 100}, "event": order(amount=100)}

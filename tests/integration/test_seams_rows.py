@@ -154,25 +154,39 @@ B2,{m}-yes,,{DAY},待付款,10,yes
         self.assertEqual([self.cluster.json("get", f"member:h{n}")["traits"] for n in (1, 2, 3, 4)],
                          [{"guide": guide, "city": "b"} for guide in ("heir", "third", "third", "heir")])
 
-    def test_an_order_that_changes_back_is_named(self):
-        self.assertEqual([self.post(order("back", amount)) for amount in (100, 80, 80, 100)],
-                         [[], [], [], ["lost_version"]])
-        self.assertEqual([self.post(order("back", 100), key) for key in ("till", "narrow")], [[], []])
-        self.assertEqual(self.post(order("back", 70, updated=f"{DAY}T11:00:00")), [])
-        self.assertRegex(self.cluster.events([order("back", 100)]).stderr, "lost_version: 1 time, .*: line 1")
-        line = f"event_doubt kind=lost_version one_id={self.cluster.json('get', 'member:back')['one_id']}"
-        self.cluster.wait(lambda: any(line in self.cluster.log(name) for name in self.cluster.processes), line)
+    def refusal(self, event):
+        """Empty if the event is accepted."""
+        out = self.cluster.events([event], check=False)
+        return out.stderr if out.returncode else ""
 
-    def test_one_number_in_two_shops_is_named(self):
-        self.assertEqual([self.post(order("shops", n, shop=shop)) for n, shop in enumerate("aab", 1)],
-                         [[], [], ["same_number"]])
-        self.assertEqual([self.post(order("times", 5, f"{DAY}T{at}")) for at in ("10:00:30", "10:00:00", "15:00:00")],
-                         [[], [], ["same_number"]])
+    def amount(self, member):
+        return self.cluster.json("history", f"member:{member}")["items"][0]["fields"]["amount"]
+
+    def test_an_order_that_changes_back_is_refused_but_a_retry_is_not(self):
+        first, second, third = ({**order("back", n), "message_id": f"try{i}"} for i, n in enumerate((100, 80, 100)))
+        self.assertEqual([self.refusal(event) for event in (first, second, second, first)], [""] * 4)
+        self.assertRegex(self.refusal(third), "earlier version.*--as-of.*'updated'")
+        self.assertEqual(self.amount("back"), 80)
+        self.assertEqual(self.refusal(order("back", 100, updated=f"{datetime.date.today() + datetime.timedelta(1)}")), "")
+        self.assertEqual(self.amount("back"), 100)
+
+    def test_an_unchanged_export_leaves_the_change_of_another_source(self):
+        text = HEAD + f"A,nightly,,{DAY} 10:00:00,已完成,100,\n"
+        self.load(text, ORDERS)
+        self.post({**order("nightly", 80), "source": "app"})
+        self.assertEqual((self.load(text, ORDERS)["duplicates"], self.amount("nightly")), (1, 80))
+
+    def test_one_number_in_two_shops_or_days_needs_a_correction(self):
+        self.post(order("shops", 1, shop="a"))
+        self.post(order("shops", 2, f"{DAY}T15:00:00"))
+        for other in (order("shops", 3, shop="b"), order("shops", 4, str(datetime.date.today()))):
+            self.assertIn("[shop, order_no]", self.refusal(other))
+        self.assertEqual(self.amount("shops"), 2)
+        self.assertEqual((self.refusal(order("shops", 3, shop="b", corrects=True)), self.amount("shops")), ("", 3))
 
     def test_a_confirmation_page_that_is_loaded_again_is_no_other_order(self):
-        self.assertEqual([self.post(order("page", amount, f"{DAY}T{at}:00:00", original=True))
-                          for at, amount in ((10, 5), (11, 5), (12, 9))], [[], [], ["same_number"]])
-        self.assertEqual(self.post(order("page", 5, f"{DAY}T09:55:00")), [])
+        for at in (f"{DAY}T10:00:00", str(datetime.date.today())):
+            self.assertEqual(self.refusal(order("page", 5, at, original=True)), "")
 
     def test_rows_without_a_key_are_named(self):
         for member, key, expected in (("k1", "", {"no_key": [2], "equal_row": [3]}), ("k2", "key: [m, n]", {})):
@@ -227,20 +241,14 @@ events:
         self.post({"message_id": "gift", "ids": {"member": member}, "counters": {"points": 1000}})
         self.assertEqual(self.post({**order(member, 200, lines=self.TEA), "spend": {"points": 1000}}), [])
 
-    def test_a_version_that_removes_parts(self):
-        self.pay("bare")
-        self.assertEqual(self.post({**order("bare", 190), "source": "app"}), ["returned", "stripped"])
-        self.wait_warning("events_doubtful", "app")
-
     def test_refunds_and_debts(self):
         self.pay("part")
-        self.assertEqual(self.post(order("part", 190, refund="R", lines=[{"sku": "milk"}])),
-                         ["still_spent", "unmatched_lines"])
-        self.assertEqual(self.post({**order("part", 1, order_no="B"), "spend": {"points": 9}, "paid": True}), ["debts"])
+        self.assertEqual(self.post(order("part", 190, refund="R", lines=[{"sku": "milk"}])), ["unmatched"])
+        self.assertEqual(self.post({**order("part", 1, order_no="B"), "spend": {"points": 999}, "paid": True}), ["debts"])
 
     def test_changes_that_say_what_they_mean_are_not_doubted(self):
         self.pay("sure")
-        for event in ({**order("sure", 190), "keeps": ["spend", "lines"]},
+        for event in (order("sure", 190),
                       {**order("sure", 180, lines=self.TEA), "spend": {"points": 800}},
                       {**order("sure", 20, refund="R"), "spend": {"points": 0}},
                       {**order("sure", 0, lines=self.TEA), "spend": {"points": 0}}, order("sure", 0, void=True)):
@@ -258,7 +266,6 @@ class FeedTest(RowsCase):
         self.addCleanup(broker.close)
         feed = Feed(self.cluster, broker, "orders", "rows", {"orders": ORDERS})
         self.subscribe("fed", [{"member": f"f{i}"} for i in range(4)])
-        self.post(order("f0", 5))
         rows = (("f0", "已完成", 1), ("f1", "待付款", 1), ("", "test", 1), ("f2", "test", 1), ("f3", "已完成", "much"))
         feed.send([json.dumps({"no": "A", "m": m, "t": DAY, "s": s, "sum": n, "sms": "no"}).encode()
                    for m, s, n in rows])
@@ -266,7 +273,7 @@ class FeedTest(RowsCase):
         self.addCleanup(feed.stop)
         self.cluster.wait(lambda: self.reached("fed") == 0, "all have opted out")
         self.assertEqual(set(re.findall(r"feed_doubt kind=(\w+) partition=0 offset=(\d)", feed.log())),
-                         {("same_number", "0"), ("lost_opt_out", "2")})
+                         {("lost_opt_out", "2")})
 
 
 if __name__ == "__main__":

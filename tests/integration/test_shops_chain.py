@@ -33,8 +33,8 @@ class RecordedTest(unittest.TestCase):
                 feed.send([value and STAMPS.sub(lambda m: f"{m[1]}{int(m[2]) + age}", value)], partition, key=key)
         for feed in mall.feeds:
             feed.settle()
-            # The shop pays some orders again at another time, and changes items that only the export had.
-            expected = {"same_number", "feed_waits"} if "exports" in recording else {"same_number"}
+            # The shop changes items that only the export had.
+            expected = {"feed_waits"} if "exports" in recording else set()
             self.assertLessEqual(set(re.findall(r" kind=(\w+)", feed.log())), expected)
         for name, rows in mall.stored().items():
             with self.subTest(name):

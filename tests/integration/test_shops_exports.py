@@ -174,7 +174,6 @@ class ExportsTest(unittest.TestCase):
                 self.assertEqual(self.report("order", "count, sum(order.amount)", "--walk-ins"), [[orders, money]])
                 out, stops = self.attempt(path, "--expect", f"amount={money},orders={orders}")
                 self.assertEqual((out.returncode, stops, self.sales()), (0, [], sales))
-                self.assertNotIn("kept_refund", out.stdout)
 
     def test_a_layout_stops_a_saved_mapping(self):
         self.start()
@@ -239,9 +238,10 @@ class ExportsTest(unittest.TestCase):
                              ([1, left], {"cup": 200} | money, {"cup": 1} | pieces))
         self.assertEqual(self.report("order.refund", "count, sum(order.refund.amount)"), [[1, 150]])
         path.write_text(path.read_text().replace(",150\n", ",0\n"))
-        for option in ("--yes", "--group"):
-            doubts = json.loads(self.attempt(path, option)[0].stdout)["doubts"]
-            self.assertEqual((doubts["kept_refund"]["first"], self.sales()), ([{"line": 2}], [1, 150]))
+        out, _ = self.attempt(path)
+        self.assertEqual(("--as-of" in out.stderr, self.sales()), (True, [1, 150]))
+        self.settle(path, "--correct")
+        self.assertEqual((self.sales(), self.products()), ([1, 300], {"cup": 200, "tea": 200}))
 
     def test_the_items_of_a_change_have_discounts_and_refunds(self):
         self.start()

@@ -161,9 +161,8 @@ class ItemsTest(FilesTest):
             "rows": 4, "repeated": {"rows": 1, "line": 3}, "dropped": {"rows": 1, "line": 5},
             "no_items": {"rows": 2, "line": 3}, "repeated_orders": {"rows": 2, "line": 4}})
         self.assertEqual((self.figures("member:re"), self.lines("re")), ((3, 316), (2, 290)))
-        self.join(order("re", hour=13), ITEMS, mapping=MAPPING + "keeps: [lines]")
+        self.join(order("re", hour=13), ITEMS)
         self.assertEqual(self.lines("re"), (2, 290))
-        self.assertIn("stripped", self.join(order("re", hour=14), ITEMS).stdout)
 
     def test_items_have_discounts_and_refunds(self):
         items = ITEMS.replace("\n", ",off,back\n") + "1,1,tea,2,120,0,20,0\n2,1,cup,1,80,0,0,80\n"

@@ -34,6 +34,7 @@ SOLD = str((NOW.date() - datetime.timedelta(70)).replace(day=1))
 RETURNED = str(NOW.date().replace(day=1))
 BY_MONTH = "order.entry.shop, month_of(order.entry.day)"
 MONTHS = [["north", SOLD, 1000], ["north", RETURNED, -400]]
+HISTORY = (*PATIENT, "--backfill")
 BLIND, NORTH = "blind-key-0123456789abcdef", "north-key-0123456789abcdef"
 
 
@@ -89,25 +90,24 @@ class PaidTest(SharedClusterTest):
     def test_a_month_stays_closed(self):
         """Case 116."""
         c = self.cluster
-        c.events(sale_and_refund("c1"))
+        c.events(sale_and_refund("c1"), HISTORY)
         self.assertEqual(rows(c, "tag(c1)", "order.entry.amount", BY_MONTH), MONTHS)
         self.assertEqual(rows(c, "tag(c1)", "order.refund.amount", "order.refund.guide"), [["li", 400]])
 
-    def test_a_correction_is_told_and_can_be_undone(self):
+    def test_a_correction_is_booked_today_and_can_be_undone(self):
         c = self.cluster
-        self.assertNotIn("closed_month", c.events(sale_and_refund("d1"), (*PATIENT, "--backfill")).stderr)
+        c.events(sale_and_refund("d1"), HISTORY)
         table, mapping = Path(c.folder, "d.csv"), Path(c.folder, "d.yml")
         table.write_text("who,no,sum,shop\nd1,d1,900,north\n", encoding="utf-8")
         mapping.write_text("event: order\ncolumns: {who: id member, 'no': field order_no, sum: field amount, "
                            "shop: field shop}\n", encoding="utf-8")
         summary = c.json("import", str(table), "--map", str(mapping), "--correct", *PATIENT)
-        self.assertEqual(summary["doubts"]["closed_month"], {"rows": 1, "first": [{"line": 2}]})
-        self.assertEqual(rows(c, "tag(d1)", "order.entry.amount", BY_MONTH)[0], ["north", SOLD, 900])
+        self.assertEqual(rows(c, "tag(d1)", "order.entry.amount", BY_MONTH), [MONTHS[0], ["north", RETURNED, -500]])
         c.ctl("import", "undo", str(summary["import"]["id"]), "--yes", *PATIENT)
         self.assertEqual(rows(c, "tag(d1)", "order.entry.amount", BY_MONTH), MONTHS)
 
     def test_segments_and_reads_agree(self):
-        self.cluster.events([*sale_and_refund("e1"), order("e1", 10, refund="R2")])
+        self.cluster.events([*sale_and_refund("e1"), order("e1", 10, refund="R2")], HISTORY)
         for condition in ("sum(order.line.paid where shop = north and sku = tea) = 295", "count(order.entry, 3h) >= 1",
                           "min(order.entry.amount) = -400", f"first(order.entry) = {SOLD}",
                           "last(order.entry) >= 3d ago", "top(order.refund.guide) = li"):
@@ -128,7 +128,8 @@ class PaidTest(SharedClusterTest):
 
     def test_a_scope_has_the_entries_of_its_people_in_all_shops(self):
         self.cluster.events([*sale_and_refund("g1"), *sale_and_refund("g2"),
-                             {**order("g1", 70, ts=SOLD, order_no="away", shop="south"), "traits": {"store": "north"}}])
+                             {**order("g1", 70, ts=SOLD, order_no="away", shop="south"), "traits": {"store": "north"}}],
+                            HISTORY)
         answer = self.cluster.http("POST", "/v1/segments/report", {
             "expr": "true", "of": "order.entry", "by": BY_MONTH, "measure": "sum(order.entry.amount)"}, key=NORTH)
         self.assertEqual(sorted(answer.json["rows"]), [*MONTHS, ["south", SOLD, 70]])
@@ -149,7 +150,7 @@ class PaidTest(SharedClusterTest):
 class RestoreTest(ArchiveCase):
     def test_shares_and_entries_come_back(self):
         c = self.new_cluster(nodes=1, shards=1, timezone=ZONE, schema=PLAIN + KEYS).start()
-        c.events(sale_and_refund("m1"))
+        c.events(sale_and_refund("m1"), HISTORY)
         self.backup(c, "run")
         c.events([order("m1", 100, refund="lost")])
         c.terminate("router-1", "node-1")
@@ -181,7 +182,7 @@ class StoredOrdersTest(ClusterTest):
     def test_the_keys_cover_stored_orders(self):
         c = self.cluster
         self.text = Path(c.file).read_text(encoding="utf-8")
-        c.events([event for i in range(20) for event in sale_and_refund(f"m{i}")])
+        c.events([event for i in range(20) for event in sale_and_refund(f"m{i}")], HISTORY)
         self.assertIn("'spread: paid'", report(c, "true", "order.line.amount", "order.line.sku")["notes"][0])
         self.assertRegex(self.apply("    entries: true\n"), "order.entry is new.*index is rebuilt")
         self.assertEqual(rows(c, "true", "order.entry.amount", "order.entry.kind"),

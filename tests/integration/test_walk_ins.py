@@ -135,7 +135,7 @@ class WalkInTest(ClusterTest):
         c.events([order("receipt:R2", "R2", 20)])
         self.assertEqual(c.count("points = 200"), 1)
 
-    def test_another_order_under_the_same_receipt_is_refused_or_told(self):
+    def test_another_order_under_the_same_receipt_is_refused_unless_it_corrects(self):
         c = self.cluster
         early, late = ({"ts": f"{date.today() - timedelta(days)}T10:00:00"} for days in (4, 3))
         c.events([order("receipt:R", "R", 120) | early, order("receipt:R", "R", 110) | early])
@@ -144,9 +144,8 @@ class WalkInTest(ClusterTest):
                 out = c.events([other], check=False)
                 self.assertIn("an order of another shop or day", out.stdout + out.stderr)
         self.assertEqual(sales(c), [[0, 110, 1]])
-        out = c.events([order("receipt:R", "R", 9, updated=f"{date.today() + timedelta(1)}T00:00:00") | late],
-                       check=False)
-        self.assertIn("same_number", out.stdout + out.stderr)
+        c.events([order("receipt:R", "R", 9, corrects=True) | late])
+        self.assertEqual(sales(c), [[0, 9, 1]])
 
     def test_a_claim_is_refused_if_she_has_another_order_of_that_number(self):
         c = self.cluster

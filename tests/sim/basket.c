@@ -203,8 +203,8 @@ static void check_reversals(struct world *w, const struct ghost *g, struct bytes
 /* Miles last for a month, unless they have their own day. */
 int32_t basket_last_day(const struct sale_outcome *o)
 {
-    if (o->winner->last_day)
-        return o->winner->last_day;
+    if (o->last_day)
+        return o->last_day;
     return schema_last_day(&(struct schema_expiry){.months = 1}, (int32_t)(o->ts / MSEC_PER_DAY));
 }
 

@@ -368,7 +368,8 @@ void client_on_answer(struct world *w, uint32_t message, const struct response *
     }
     if ((a->code == ERR_ERASED && w->seen.erases) ||
         (a->code == ERR_SHORT && client_has_spend(m)) || (a->code == ERR_NOT_FOUND && m->mandate) ||
-        ((a->code == ERR_TOO_OLD || a->code == ERR_TOO_LARGE) && m->key[0])) { /* till.c judges */
+        ((a->code == ERR_TOO_OLD || a->code == ERR_TOO_LARGE || a->code == ERR_INVALID) &&
+         m->key[0])) { /* till.c judges */
         w->seen.replays += a->code == ERR_ERASED;
         w->seen.shorts += a->code == ERR_SHORT;
         wishes_on_refusal(w, m);

@@ -643,6 +643,8 @@ void people_note(struct world *w, uint32_t shard, const struct command *c, const
     struct ghost *end = w->ghosts + w->n_ghosts;
 
     follow_index(w, c);
+    if (w->plan.has_sales && c->facts.len > 0)
+        till_note_form(w, c);
     if (m)
         note_event(w, shard, m, c, r);
     else if (c->is_relink && r->status == REPLY_OK)

@@ -139,7 +139,14 @@ int64_t rewards_points(const struct sale *version, enum sale_counter c, int32_t 
         int64_t units = bases[r->basis];
         if (r->per)
             units = (units + STEP_SLACK) / (r->per * SALE_UNIT) * SALE_UNIT;
-        if (r->counter == c && applies(r, version, day))
+        /* Kept lines earn by the terms that they came with. */
+        const struct sale *lender = r->basis == OF_LINES ? version->lender : NULL;
+        if (lender &&
+            (lender->says.earned[c] ||
+             (sale_is_dated(lender) && !applies(r, lender, (int32_t)(lender->ts / MSEC_PER_DAY)))))
+            continue;
+        if (r->counter == c &&
+            (lender ? sale_is_dated(lender) || applies(r, lender, day) : applies(r, version, day)))
             sum += units * r->percent;
     }
     return sum / (PERCENT * SALE_UNIT);

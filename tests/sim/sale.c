@@ -2,6 +2,8 @@
 
 #include "rewards.h"
 
+#include <string.h>
+
 static int64_t least(int64_t a, int64_t b)
 {
     return a < b ? a : b;
@@ -49,8 +51,8 @@ static bool is_newer(const struct sale *a, const struct sale *b)
 
 uint32_t sale_copy_rank(const struct sale *s)
 {
-    return 1000U * s->edition + 100U * s->stamp.exists + 10U * s->stamp.is_silver +
-           s->stamp.birthday;
+    return 100000U * s->is_patch + 1000U * s->edition + 100U * s->stamp.exists +
+           10U * s->stamp.is_silver + s->stamp.birthday;
 }
 
 /* The same content is a duplicate for good. */
@@ -158,7 +160,80 @@ static struct sale_state completed(const struct sale_state *says)
     return s;
 }
 
+/* --- kept parts --- */
+
+/* The next version from which `s` may keep parts; NULL: none. */
+static const struct sale *below(const struct sale *const *list, size_t n, const struct sale *s)
+{
+    const struct sale *next = NULL;
+
+    for (size_t i = 0; i < n && s->is_patch; i++) {
+        const struct sale *v = list[i];
+        if (!v->refund && !v->is_void && v->content != s->content && is_newer(s, v) &&
+            !is_late_copy(list, n, v) && is_newer(v, next))
+            next = v;
+    }
+    return next;
+}
+
+/* Only a patch says that its amount is a sum. */
+static int64_t named_amount(const struct sale *s)
+{
+    return s->says.amount || s->is_patch ? s->says.amount : sum_of_lines(&s->says);
+}
+
+static struct sale with_kept_parts(const struct sale *const *list, size_t n,
+                                   const struct sale *best)
+{
+    struct sale whole = *best;
+    struct sale_state *is = &whole.says;
+    const struct sale *priced = best->says.amount ? best : NULL;
+    const bool is_summed = !priced; /* each version has an amount or lines */
+
+    for (const struct sale *s = best; (s = below(list, n, s));) {
+        if (!is->kind && !count_lines(is))
+            is->kind = s->says.kind;
+        if (!count_lines(is) && count_lines(&s->says)) {
+            memcpy(is->lines, s->says.lines, sizeof is->lines);
+            whole.lender = s;
+        }
+        priced = !priced && named_amount(s) ? s : priced;
+        is->shipping = is->shipping ? is->shipping : s->says.shipping;
+        whole.last_day = is->earned[MILES] ? whole.last_day : s->last_day;
+        for (enum sale_counter c = 0; c < SALE_COUNTERS; c++) {
+            is->earned[c] = is->earned[c] ? is->earned[c] : s->says.earned[c];
+            is->spent[c] = is->spent[c] ? is->spent[c] : s->says.spent[c];
+        }
+    }
+    if (is_summed)
+        is->amount = sum_of_lines(is) + is->shipping;
+    if (is_summed && priced &&
+        (!count_lines(&priced->says) ||
+         sum_of_lines(&priced->says) + priced->says.shipping == is->amount))
+        is->amount = named_amount(priced);
+    return whole;
+}
+
 /* --- refunds --- */
+
+static bool names_points(const struct sale_state *s)
+{
+    return s->earned[COINS] || s->earned[MILES] || s->spent[COINS] || s->spent[MILES];
+}
+
+bool sale_may_be_refused(const struct sale *s, const struct sale *const *list, size_t n)
+{
+    bool is_copy = false;
+
+    for (size_t i = 0; i < n; i++)
+        is_copy = is_copy || list[i]->content == s->content;
+    if (!s->is_patch || s->is_void || n == 0)
+        return false;
+    if (is_copy && !s->updated && !s->is_original && n > 1)
+        return true;
+    return s->refund && s->refund != SALE_EXCHANGE && !s->says.amount &&
+           (count_lines(&s->says) || names_points(&s->says));
+}
 
 /* Returns what the refunded line is worth. */
 static int64_t lower_line(struct sale_line *line, const struct sale_line *by)
@@ -256,7 +331,8 @@ static struct net net_of(const struct parts *p)
         const struct sale_state *r = &p->of[id]->says;
         int64_t shipping = least(n.left.shipping, r->shipping);
         n.worth[id] = lower_lines(&n.left, r, &d) + (r->amount ? 0 : shipping * SALE_UNIT);
-        if (!r->amount && !r->shipping && !count_lines(r))
+        if (!r->amount && !r->shipping && !count_lines(r) &&
+            !(p->of[id]->is_patch && names_points(r)))
             n.worth[id] = n.paid;
         n.goods[id] = n.worth[id] - least(n.worth[id], shipping * SALE_UNIT);
         n.left.shipping -= shipping;
@@ -287,17 +363,20 @@ static int64_t earned_of(struct parts p, const struct net *n, enum sale_counter 
 }
 
 /* The order may have spent by a negative counter, so either word gives back. */
-static int64_t spent_of(const struct parts *p, enum sale_counter c)
+static int64_t spent_of(const struct parts *p, const struct net *n, enum sale_counter c)
 {
     bool earns = p->of[0]->says.earned[c] || p->of[0]->edition;
-    int64_t spent = p->of[0]->says.spent[c];
+    int64_t spent = p->of[0]->says.spent[c], named = 0, unnamed = 0;
 
     for (uint32_t id = 1; id <= SALE_REFUNDS; id++) {
         const struct sale_state *r = p->of[id] ? &p->of[id]->says : NULL;
-        if (r)
-            spent -= least(spent, r->spent[c] || earns ? r->spent[c] : r->earned[c]);
+        int64_t back = !r ? 0 : r->spent[c] || earns ? r->spent[c] : r->earned[c];
+        named += back;
+        unnamed += r && !back && p->of[id]->is_patch ? n->goods[id] : 0;
     }
-    return spent;
+    if (n->exchanged > 0)
+        spent -= spent * least(unnamed, n->exchanged) / n->exchanged;
+    return spent - least(spent, named);
 }
 
 /* Each takes what the earlier ones have left. Of one time, the exchange is the first. */
@@ -323,10 +402,12 @@ struct sale_outcome sale_outcome_of(const struct sale *const *list, size_t n)
 {
     struct contest order = contest_of(list, n, 0);
     struct sale_outcome o = {.ts = ts_of(list, n, 0), .winner = order.best};
-    struct parts p = {{order.best}};
 
     if (!order.best)
         return o;
+    const struct sale whole = with_kept_parts(list, n, order.best);
+    struct parts p = {{&whole}};
+    o.last_day = whole.last_day;
     for (uint32_t id = 1; id <= SALE_EXCHANGE; id++) {
         struct contest refund = contest_of(list, n, id);
         p.of[id] = refund.voided ? NULL : refund.best;
@@ -340,11 +421,11 @@ struct sale_outcome sale_outcome_of(const struct sale *const *list, size_t n)
     if (!o.counts)
         return o;
     o.is = net.left;
-    if (!order.best->says.kind && count_lines(&order.best->says))
+    if (!whole.says.kind && count_lines(&whole.says))
         o.is.kind = kind_of_lines(&o.is);
     for (enum sale_counter c = 0; c < SALE_COUNTERS && net.bought > 0; c++) {
         o.is.earned[c] = earned_of(p, &net, c, o.ts);
-        o.is.spent[c] = spent_of(&p, c);
+        o.is.spent[c] = spent_of(&p, &net, c);
     }
     return o;
 }

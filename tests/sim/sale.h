@@ -52,6 +52,9 @@ struct sale {
     /* The rest depends on when it arrives. */
     uint32_t edition; /* of the earning rules (rewards.h); 0: it earns by none */
     struct sale_stamp stamp;
+    bool is_patch; /* a router has made it under RULES_ONE_MODEL */
+    /* Of a version with its kept parts: the one that it has its lines from, if that is another. */
+    const struct sale *lender;
 };
 
 /* An event `sale.refund` or `sale.void`. */
@@ -68,6 +71,7 @@ struct sale_outcome {
     bool counts;
     msec_t ts;                 /* also if it does not count */
     const struct sale *winner; /* of equal copies, the first in the list */
+    int32_t last_day;          /* of the miles that it names or keeps */
     struct sale_state is;
     struct sale_reversal reversals[SALE_EXCHANGE + 1]; /* also if it does not count */
     size_t n_reversals;
@@ -78,6 +82,8 @@ uint32_t sale_kind_of_sku(uint32_t sku);
 int64_t sale_goods(const struct sale_state *s);
 /* Of two copies with one `updated`, the lower counts. */
 uint32_t sale_copy_rank(const struct sale *s);
+/* Could a shard refuse `s` as ambiguous, beside these messages of its key? */
+bool sale_may_be_refused(const struct sale *s, const struct sale *const *list, size_t n);
 bool sale_is_dated(const struct sale *s);
 /* That of the best version that has one. */
 struct sale_stamp sale_stamp_of(const struct sale *const *list, size_t n);

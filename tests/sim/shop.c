@@ -251,7 +251,7 @@ struct values {
 
 static struct values new_values(struct world *w)
 {
-    enum { VALUES_MAX = 10 };
+    enum { VALUES_MAX = 11 };
     return (struct values){arena_zalloc(&w->scratch, VALUES_MAX * sizeof(struct named_value)), 0};
 }
 
@@ -323,6 +323,7 @@ void shop_put(struct world *w, const struct message *m, struct event_message *e)
     add_number(&fields, "shipping", s->says.shipping);
     add_number(&fields, "void", s->is_void);
     add_number(&fields, "original", s->is_original);
+    add_number(&fields, "corrects", s->key > 0); /* versions differ in their days */
     e->event = bytes_of_str("sale");
     e->fields = fields.all;
     e->n_fields = fields.n;

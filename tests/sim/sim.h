@@ -849,6 +849,8 @@ const char *shop_kind(uint32_t kind); /* 0: empty */
 /* till.c: all but the last need plan.has_sales */
 void till_open(struct world *w);
 /* Call after people.c has applied a command. `m`: the sale of an APPLY, or NULL. */
+/* Before any other note of the command: is its sale a patch? */
+void till_note_form(struct world *w, const struct command *c);
 void till_note(struct world *w, uint32_t shard, const struct message *m, const struct command *c,
                const struct reply *r);
 /* The message may become a spare; an undo takes it away; its spare counts for this person. */

@@ -25,6 +25,7 @@ struct item {
 struct till {
     struct item entries[MESSAGES_MAX];
     const struct sale *spares[MESSAGES_MAX]; /* as the schema read them when they came */
+    bool is_patch[MESSAGES_MAX];             /* as it has last reached a shard */
     uint64_t shorts[2 * MESSAGES_MAX];       /* hashes of refused spends, with and without a key */
     size_t n_shorts;
     int64_t debt[GHOSTS_MAX]; /* of miles, after the profile's last command */
@@ -238,6 +239,8 @@ static bool has_outlived(const struct world *w, const struct sheet *s)
             continue;
         reversed = ts > reversed ? ts : reversed;
     }
+    if (sheet_late_day(s) > reversed / MSEC_PER_DAY) /* ... and for its last entry */
+        reversed = (msec_t)sheet_late_day(s) * MSEC_PER_DAY;
     return has_data && s->received + GRACE_DAYS < today &&
            reversed / MSEC_PER_DAY + w->plan.history_days + SCHEMAS_MAX + 1 < today;
 }
@@ -272,8 +275,9 @@ struct visit {
 };
 
 /* The first schema of some seeds knows no key and no lines. */
-static const struct sale *as_read(struct world *w, uint32_t shard, const struct sale *s)
+static const struct sale *as_read(struct world *w, uint32_t shard, const struct message *m)
 {
+    const struct sale *s = m->sale;
     const struct schema *schema = machine_schema(w->shards[shard].machine);
     struct sale *read = world_alloc(w, sizeof *read);
 
@@ -283,6 +287,7 @@ static const struct sale *as_read(struct world *w, uint32_t shard, const struct 
         return read;
     }
     *read = *s;
+    read->is_patch = w->till->is_patch[m - w->messages];
     if (s->refund && s->updated && !sale_is_dated(s))
         read->ts = s->updated;
     if (w->plan.has_programme && !(s->says.earned[COINS] && s->says.earned[MILES]))
@@ -399,6 +404,8 @@ static void judge_refusal(struct world *w, const struct visit *v, enum error_cod
 {
     bool is_full = w->plan.book_bytes_max > 0 && v->before.n == 0;
 
+    if (code == ERR_INVALID && sale_may_be_refused(v->sale, v->before.sales, v->before.n))
+        return;
     w->seen.too_old += code == ERR_TOO_OLD;
     w->seen.too_large += code == ERR_TOO_LARGE;
     if (!v->sale->key || (code == ERR_TOO_OLD ? !v->before.has_retired : !is_full))
@@ -451,7 +458,7 @@ static void count(struct world *w, uint32_t shard, const struct visit *v)
 
 void till_keep_spare(struct world *w, uint32_t shard, const struct message *m)
 {
-    w->till->spares[m - w->messages] = as_read(w, shard, m->sale);
+    w->till->spares[m - w->messages] = as_read(w, shard, m);
 }
 
 void till_take_back(struct world *w, uint32_t message)
@@ -473,6 +480,8 @@ bool till_may_refuse(const struct world *w, const struct message *m, const struc
     struct pile p;
 
     pile_up(w, g, m->sale->key, &p);
+    if (sale_may_be_refused(w->till->spares[m - w->messages], p.sales, p.n))
+        return true;
     return m->sale->key && (p.has_retired || (w->plan.book_bytes_max > 0 && p.n == 0));
 }
 
@@ -509,6 +518,17 @@ static void follow_debt(struct world *w, const struct ghost *g, const struct sal
 
 /* --- after each command --- */
 
+void till_note_form(struct world *w, const struct command *c)
+{
+    struct record_message r;
+    const struct message *m = c->type == COMMAND_APPLY && record_message_decode(c->record, &r)
+                                  ? ghost_message_of(w, c)
+                                  : NULL;
+
+    if (m)
+        w->till->is_patch[m - w->messages] = r.version.is_patch;
+}
+
 /* The import is refused, whatever its sale. client.c judges that. */
 static bool is_for_import(const struct command *c, const struct reply *r)
 {
@@ -520,7 +540,7 @@ static const struct sale *note_answer(struct world *w, uint32_t shard, const str
                                       const struct command *c, const struct reply *r)
 {
     struct visit v = {
-        .message = m, .sale = as_read(w, shard, m->sale), .person = ghost_find(w, r->profile)};
+        .message = m, .sale = as_read(w, shard, m), .person = ghost_find(w, r->profile)};
 
     look_up(w, &v);
     if (r->status == REPLY_SHORT)

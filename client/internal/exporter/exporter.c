@@ -228,7 +228,7 @@ static void ask_statement(struct exporter *x, struct walk *w, size_t row)
     w->values = x->is_late ? NULL : oneid_result_rows(w->page)->rows[row]->values;
     start(
         x, &w->history,
-        client_ask_statement_rows(x->o.client(x->o.ctx), w->member, x->o.counter, x->o.is_booked));
+        client_ask_statement_rows(x->o.client(x->o.ctx), w->member, x->o.counter, x->o.by != NULL));
 }
 
 static void take_unlisted(struct exporter *x)

@@ -8,10 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { BUCKETS = 1 << 18, BYTES_MAX = 256 << 20, PLAIN_FIGURES = 7, FIGURES = 9 };
+enum { BUCKETS = 1 << 18, BYTES_MAX = 256 << 20, FIGURES = 9 };
 
-/* In the order of the columns. Scripts read `owed` as the last one of a report that is not booked.
- * `sign` is 0 for `owed`, which is no sum of one kind. */
+/* In the order of the columns. `sign` is 0 for `owed`, which is no sum of one kind. */
 static const struct figure {
     const char *head;
     enum points_kind kind;
@@ -37,16 +36,15 @@ struct points_sums {
     struct oneid_table table;
 };
 
-struct points_sums *points_sums_open(const struct names *keys, unsigned periods, bool is_booked)
+struct points_sums *points_sums_open(const struct names *keys, unsigned periods)
 {
     assert(keys->n <= POINTS_KEYS_MAX);
     struct points_sums *s = calloc(1, sizeof *s);
     if (!s)
         return NULL;
     s->periods = periods;
-    s->table = (struct oneid_table){.names = s->names,
-                                    .n_columns = keys->n + (is_booked ? FIGURES : PLAIN_FIGURES),
-                                    .n_keys = keys->n};
+    s->table =
+        (struct oneid_table){.names = s->names, .n_columns = keys->n + FIGURES, .n_keys = keys->n};
     for (size_t k = 0; k < s->table.n_columns; k++)
         s->names[k] = k < keys->n ? keys->names[k] : FIGURE_LIST[k - keys->n].head;
     arena_init(&s->arena, BYTES_MAX);

@@ -166,7 +166,7 @@ static enum error_code plan_report(struct statements *s, const struct exporter_o
     }
     if (plan_days(s, o->during, err) != ERR_OK)
         return err->code;
-    s->sums = points_sums_open(o->by, periods, o->is_booked);
+    s->sums = points_sums_open(o->by, periods);
     return s->sums ? ERR_OK : error_set(err, ERR_NOMEM, "out of memory");
 }
 

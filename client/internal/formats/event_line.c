@@ -350,7 +350,7 @@ bool event_line_may_spend(const struct oneid_event *e)
     return e->n_spends + e->n_coupons > 0;
 }
 
-/* An invalid list refuses the event; otherwise it would remove the parts that it should keep. */
+/* Only a cluster that has not switched to RULES_ONE_MODEL needs it. */
 static bool read_keeps(struct event_line *l, const struct tree *v)
 {
     bool ok = tree_is_array(v) || tree_is_null(v);
@@ -484,8 +484,8 @@ static bool add_field(struct event_line *l, const char *name, struct tree *v,
     bool is_refund = tree_key_is(name, "refund");
     if (!add_value(l, "event", name, v, true, list, &l->event.n_fields))
         return false;
-    if (tree_is_boolean(v) &&
-        (is_refund || tree_key_is(name, "void") || tree_key_is(name, "original")))
+    if (tree_is_boolean(v) && (is_refund || tree_key_is(name, "void") ||
+                               tree_key_is(name, "original") || tree_key_is(name, "corrects")))
         *to = (struct oneid_value){.name = name, .type = ONEID_INTEGER, .integer = tree_is_true(v)};
     else if (is_refund && tree_integer_value(v) == 1)
         *to = (struct oneid_value){.name = name, .type = ONEID_TEXT, .text = oneid_str_of("1")};
@@ -503,7 +503,9 @@ static bool read_fields(struct event_line *l, struct tree *object, const struct 
     l->event.fields = fields;
     tree_object_foreach(object, name, v)
     {
-        if (tree_key_is(name, "lines") && are_lines(v))
+        if (ok && tree_key_is(name, "lines") && tree_is_array(v) && tree_array_size(v) == 0)
+            fields[l->event.n_fields++] = (struct oneid_value){.name = name, .type = ONEID_NULL};
+        else if (tree_key_is(name, "lines") && are_lines(v))
             ok = ok && read_lines(l, v);
         else if (v != event_name)
             ok = ok && add_field(l, name, v, fields);

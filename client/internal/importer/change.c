@@ -109,11 +109,8 @@ static void stamp_held(struct table *t, const struct envelope_held *held, const 
     out->sequel.hold_check = held->check;
     out->sequel.hold_revision = held->rank.seq % 2 && t->map.hold[0] ? held->rank.seq / 2 : 0;
     out->sequel.number_eraser = held->number_eraser;
-    out->sequel.is_emptied = held->lacks_lines && !held->keeps_lines && t->envelope;
     if (held->lacks_lines)
         event->n_lines = 0;
-    if (held->keeps_lines)
-        event->keeps |= ONEID_KEEPS_LINES;
     if (event->time.len == 0)
         event->ts_ms = held->order_ms;
     if (event->message_id.len > 0)

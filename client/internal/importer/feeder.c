@@ -24,7 +24,6 @@ struct pending {
     struct window_row row;
     struct waves_row wave;
     struct buf packed; /* its parcel, if it had to wait; the sequel borrows from it */
-    decimal_t unrefunded;
     struct reconciled_share share;
     bool spares_erased, is_refund, lacks_key, is_bare;
     bool is_duplicate; /* of another line or import, not of its own copy */
@@ -54,32 +53,21 @@ static void count_doubts(struct pending *p, uint32_t doubts)
         f->plan.on_doubts(f->plan.ctx, p->line, doubts);
 }
 
-/* A row that the effects name is not named twice. A shard does not doubt a spend that a version
- * lowers expressly, but a summary counts all points that came back. */
 static void on_doubts(void *pending, const struct oneid_outcome *out)
 {
     struct pending *p = pending;
     struct feeder *f = p->feeder;
     const struct oneid_effect *e = f->plan.wants_effects ? out->effect : NULL;
     uint32_t doubts = f->plan.may_not_read ? 0 : out->doubts & DOUBTS_OF_SHARDS;
-    if (e) {
-        doubts &=
-            ~(doubt_if(e->differs, DOUBT_LOST_VERSION) | doubt_if(e->is_moved, DOUBT_SAME_NUMBER));
-        doubts |= doubt_if(e->returned > 0, DOUBT_RETURNED);
-        f->doubts[DOUBT_RETURNED].after += e->returned;
+    if (e)
         f->doubts[DOUBT_DEBTS].after += e->debt;
-    }
     count_doubts(p, doubts);
 }
 
 /* No earlier file has had the row of a new person. */
 static void doubt_row(struct pending *p, const struct oneid_outcome *out)
 {
-    const struct oneid_effect *e = p->feeder->plan.wants_effects ? out->effect : NULL;
     on_doubts(p, out);
-    if (e && e->key.len > 0 && !e->differs && p->unrefunded > 0 &&
-        e->amount_after < p->unrefunded - DECIMAL_ONE / 100)
-        count_doubts(p, doubt_bit(DOUBT_KEPT_REFUND));
     if (p->lacks_key && p->is_duplicate)
         count_doubts(p, doubt_bit(DOUBT_EQUAL_ROW));
     else if (p->lacks_key && !out->duplicate && !p->is_bare &&
@@ -372,7 +360,6 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     e.is_backfill |= f->plan.is_backfill;
     /* The sequel needs to know whether the person is new. */
     e.want_effect |= parcel->sequel.n_balances > 0;
-    p->unrefunded = parcel->sequel.unrefunded;
     p->share = parcel->sequel.share;
     p->lacks_key = parcel->sequel.lacks_key;
     p->is_bare = parcel->sequel.is_bare;
@@ -381,7 +368,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     p->hold_revision = parcel->sequel.hold_revision;
     buf_reset(&p->number_eraser);
     buf_put(&p->number_eraser, parcel->sequel.number_eraser.data, parcel->sequel.number_eraser.len);
-    p->doubts = doubt_if(parcel->sequel.is_emptied, DOUBT_STRIPPED);
+    p->doubts = 0;
     if (parcel->sequel.is_opt_out)
         return send_opt_out(f, p, &e);
     count_doubts(p, (uint32_t)parcel->sequel.doubts);

@@ -58,14 +58,12 @@
     ONE(bytes, sequel.number_eraser)                                                               \
     ONE(u64, sequel.row)                                                                           \
     ONE(flag, sequel.counts)                                                                       \
-    ONE(flag, sequel.is_emptied)                                                                   \
     ONE(flag, sequel.lacks_key)                                                                    \
     ONE(flag, sequel.is_bare)                                                                      \
     ONE(flag, sequel.is_opt_out)                                                                   \
     ONE(flag, sequel.has_seq)                                                                      \
     ONE(flag, sequel.has_words)                                                                    \
     ONE(flag, sequel.adds)                                                                         \
-    ONE(signed, sequel.unrefunded)                                                                 \
     ONE(value, sequel.refunded)                                                                    \
     MANY(signed, sequel.returned, sequel.n_returned)                                               \
     ONE(u64, sequel.n_expiring)                                                                    \

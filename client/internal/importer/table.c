@@ -14,6 +14,7 @@
 #include <importer/export_holds.h>
 #include <importer/preview.h>
 #include <importer/reconcile.h>
+#include <importer/whole.h>
 #include <proto/doubt.h>
 #include <proto/request.h>
 
@@ -283,13 +284,6 @@ static void add_earn_again(struct table *t, struct oneid_event *e)
     e->fields = (const void *)t->fields.data;
 }
 
-/* A number in `add` may be net of the spend, so by default it replaces that of its counter. */
-static uint64_t keeps_of(const struct column_map *m)
-{
-    return ONEID_KEEPS_OTHER_SPENDS | (m->keeps_spend ? ONEID_KEEPS_SPEND : 0U) |
-           (m->keeps_lines ? ONEID_KEEPS_LINES : 0U);
-}
-
 static void plan_refund(const struct column_map *m, struct sequel_plan *plan)
 {
     plan->key = schema_any_field_by_id(m->event, m->event->key)->name;
@@ -309,6 +303,25 @@ static void plan_words(const struct table *t, struct table_event *out)
         out->sequel.restating = out->sequel.mapping ? out->sequel.mapping : is_list ? t->run : 0;
 }
 
+/* Call it last: the nulls that it adds are no values of the row. */
+static enum csv_status state_absences(struct table *t, const struct csv_row *row,
+                                      const struct csv_event *e, struct table_event *out,
+                                      struct complaint *why)
+{
+    const bool is_whole = row->change || t->corrected_ms;
+    if (!e->record || !out->event.name || out->is_early)
+        return CSV_ROW;
+    arena_reset(&t->arena);
+    bool ok = !is_whole || whole_state(&t->map, !row->change || !row->change->held.keeps_lines,
+                                       &t->arena, &out->event);
+    if (ok && !e->refunded.name && !e->is_refund &&
+        csv_events_is_unrefunded(t->events, row, is_whole))
+        ok = whole_end_refund(&t->arena, &out->event);
+    if (!ok)
+        *why = (struct complaint){.reason = COMPLAINT_NO_MEMORY};
+    return ok ? CSV_ROW : CSV_FAILED;
+}
+
 /* A replay must not restate a list's words, so their message is the row's only one. */
 static enum csv_status finish_change(struct table *t, const struct csv_row *row,
                                      const struct csv_event *e, struct table_event *out,
@@ -321,7 +334,7 @@ static enum csv_status finish_change(struct table *t, const struct csv_row *row,
         hold_back_listed(t, out);
     plan_words(t, out);
     out->sequel.restating = 0;
-    return CSV_ROW;
+    return state_absences(t, row, e, out, why);
 }
 
 enum csv_status table_make_event(struct table *t, const struct csv_row *row,
@@ -364,11 +377,9 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         row->change && csv_events_doubt_zone(t->events, row, t->stream ? t->stream->time_ms : 0);
     out->sequel.doubts = row->doubts | doubt_if(doubts_zone, DOUBT_WRONG_ZONE);
     if (e->record)
-        out->event.keeps = keeps_of(&t->map);
+        out->event.keeps = WHOLE_KEEPS_ALL;
     if (e->refunded.name)
         plan_refund(&t->map, &out->sequel);
-    else if (e->record && !is_early)
-        out->sequel.unrefunded = csv_events_unrefunded(t->events, row);
     if (!is_early && !t->stream && !table_foresees_refusal(t, e, why))
         out->sequel.share = reconcile_share_of(t->events, row);
     if (row->change)
@@ -396,7 +407,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         change_name_per_table(t, out, &err) != ERR_OK)
         return fail(&err, why);
     plan_words(t, out);
-    return CSV_ROW;
+    return state_absences(t, row, e, out, why);
 }
 
 enum csv_status table_next(struct table *t, struct csv_row *row, struct table_event *out,
@@ -613,7 +624,7 @@ enum error_code table_begin(struct table *t, bool corrects, struct error *err)
         return error_set(
             err, ERR_CONFIG,
             CODED(items_file_missing,
-                  "the mapping has 'items', and without them the orders would lose their "
+                  "the mapping has 'items', and without them the orders would lack their "
                   "lines; give both files to oneidctl import ORDERS --items ITEMS"));
     if ((t->items || t->sorts) && joiner_open(t, err) != ERR_OK)
         return err->code;

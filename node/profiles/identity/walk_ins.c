@@ -207,8 +207,7 @@ bool walk_ins_has_other_receipt(const struct machine *m, const struct record *r,
     return walk_ins_owner(m, r, c, NULL, owner) != owner && may_be_receipt(m, r, owner);
 }
 
-static bool is_earlier_sale(const struct machine *m, const struct sheet *other,
-                            const struct sheet *s)
+static bool is_earlier_sale(struct machine *m, const struct sheet *other, const struct sheet *s)
 {
     const struct sheet_version *v = s->versions;
     bool is_owned = false;

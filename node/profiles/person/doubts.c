@@ -2,8 +2,8 @@
 #include "coupons_apply.h"
 #include "bonuses.h"
 #include "debts.h"
-#include "derived.h"
 #include "erase.h"
+#include "keeps.h"
 #include "level.h"
 #include "openings.h"
 #include "points.h"
@@ -109,36 +109,16 @@ static struct bytes shop_of(const struct schema_event *e, const struct version *
     return shop && shop->type != FIELD_NUMBER ? shop->text : bytes_of(NULL, 0);
 }
 
-static bool is_other_order(const struct schema *schema, const struct sheet *was,
-                           const struct version *v)
-{
-    struct sheet_group g;
-    if ((v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) || !sheet_find_group(was, v, &g) ||
-        (g.best->v.flags & VERSION_IS_VOID))
-        return false;
-    const struct schema_event *e = schema_event_by_id(schema, was->event);
-    struct bytes shop = shop_of(e, v), known = shop_of(e, &g.best->v);
-    if (shop.len > 0 && known.len > 0)
-        return !bytes_equal(shop, known);
-    const struct version *timing = sheet_timing(was);
-    /* An original has the time at which a page was loaded, perhaps again. */
-    if (((v->flags | timing->flags) & VERSION_IS_ORIGINAL) &&
-        (!(v->flags & g.best->v.flags & VERSION_IS_ORIGINAL) ||
-         bytes_equal(v->fields, g.best->v.fields)))
-        return false;
-    wide_t gap_ms = (wide_t)v->ts - timing->ts;
-    return (v->flags & timing->flags & VERSION_IS_DATED) &&
-           (gap_ms >= SAME_TIME_MS || gap_ms <= -SAME_TIME_MS);
-}
-
-bool doubts_is_other_sale(const struct machine *m, const struct sheet *was, const struct version *v)
+bool doubts_is_other_sale(struct machine *m, const struct sheet *was, const struct version *v)
 {
     struct sheet_group g;
     if (was->kind == SHEET_RETIRED || (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) ||
         !sheet_find_group(was, v, &g) || (g.best->v.flags & VERSION_IS_VOID))
         return false;
     const struct schema_event *e = schema_event_by_id(m->o.schema, was->event);
-    const struct bytes shop = shop_of(e, v), known = shop_of(e, &g.best->v);
+    const struct sheet_version *best =
+        v->is_patch ? keeps_version(&g, g.best, &m->scratch) : g.best;
+    const struct bytes shop = shop_of(e, v), known = shop_of(e, &best->v);
     const struct version *timing = sheet_timing(was);
     const wide_t gap_ms = (wide_t)v->ts - timing->ts;
     return (shop.len > 0 && known.len > 0 && !bytes_equal(shop, known)) ||
@@ -146,21 +126,10 @@ bool doubts_is_other_sale(const struct machine *m, const struct sheet *was, cons
             (gap_ms >= SAME_TIME_MS || gap_ms <= -SAME_TIME_MS));
 }
 
-bool doubts_reuses_receipt(const struct machine *m, const struct command *c,
-                           const struct sheet *was, const struct version *v)
+bool doubts_reuses_receipt(struct machine *m, const struct command *c, const struct sheet *was,
+                           const struct version *v)
 {
     return walk_ins_has_receipt(m, c) && doubts_is_other_sale(m, was, v);
-}
-
-static uint32_t doubts_of_rivals(struct machine *m, const struct version *v,
-                                 const struct sheet *was, const struct sheet *now)
-{
-    if (was->kind == SHEET_RETIRED)
-        return 0;
-    if (is_other_order(m->o.schema, was, v))
-        return doubt_bit(DOUBT_SAME_NUMBER);
-    bool is_ranked = v->flags & (VERSION_HAS_UPDATED | VERSION_IS_ORIGINAL);
-    return doubt_if(!is_ranked && effect_differs(now, v, &m->scratch), DOUBT_LOST_VERSION);
 }
 
 /* --- earning --- */
@@ -287,51 +256,23 @@ static int64_t new_debt(struct machine *m, const struct effect_event *e,
     return wide_bounded(debt);
 }
 
-/* A number that the version names is meant, also if it is lower. */
-static uint32_t doubts_of_version(struct effect_event *e, const struct standing *before,
-                                  const struct standing *after)
+static int64_t returned_points(const struct standing *before, const struct standing *after)
 {
-    const struct version *v = &after->best->v;
-    struct record_counter named;
-    uint32_t doubts = doubt_if(before->best->v.lines.len > 0 && v->lines.len == 0, DOUBT_STRIPPED);
-    for (size_t i = 0; i < before->fields.n; i++)
-        doubts |= doubt_if(!record_values_find(after->fields, before->fields.items[i].id),
-                           DOUBT_STRIPPED);
+    wide_t returned = 0;
     for (size_t i = 0; i < before->n_counters; i++) {
         const struct record_counter *c = &before->counters[i];
-        wide_t less = (wide_t)c->amount - standing_amount(after, c->id, c->is_spent);
-        if (less > 0 && c->is_spent)
-            e->returned = wide_bounded(e->returned + less);
-        if (less > 0 && !record_counters_find(v->counters, c->id, c->is_spent, &named))
-            doubts |= doubt_bit(c->is_spent ? DOUBT_RETURNED : DOUBT_STRIPPED);
+        wide_t less = (wide_t)c->amount - standing_amount(after, c->id, true);
+        returned += c->is_spent && less > 0 ? less : 0;
     }
-    return doubts;
+    return wide_bounded(returned);
 }
 
-/* A refund may come before its order. Then the order's version gets its doubts. */
-static uint32_t doubts_of_refunds(const struct standing *s, const struct version *v)
+/* A refund may come before its order. Then the order's version gets the doubt. */
+static bool has_unmatched_line(const struct standing *s, const struct version *v)
 {
-    uint32_t doubts = 0;
     for (size_t i = 0; i < s->n_refunds; i++) {
-        if (!(v->flags & VERSION_IS_REFUND) || s->refunds[i].version->digest == v->digest)
-            doubts |= doubt_if(s->refunds[i].has_unmatched_line, DOUBT_UNMATCHED_LINES);
-    }
-    for (size_t i = 0; i < s->n_counters; i++)
-        doubts |= doubt_if(standing_still_spent(s, s->counters[i].id) > 0, DOUBT_STILL_SPENT);
-    return doubts;
-}
-
-/* A partial refund takes its share of a counter that the sender has named: a whole card. */
-static bool loses_card(const struct level_rules *rules, const struct version *v,
-                       const struct standing *s)
-{
-    struct record_counter c;
-    for (size_t i = 0; rules && s->state == STANDING_STANDS && i < rules->n_paid; i++) {
-        name_id card = rules->paid[i]->id;
-        if (!((v->flags & VERSION_IS_REFUND) &&
-              record_counters_find(v->counters, card, false, &c)) &&
-            record_counters_find(s->best->v.counters, card, false, &c) && !c.is_earned &&
-            standing_amount(s, card, false) < c.amount)
+        if (s->refunds[i].has_unmatched_line &&
+            (!(v->flags & VERSION_IS_REFUND) || s->refunds[i].version->digest == v->digest))
             return true;
     }
     return false;
@@ -346,9 +287,8 @@ static uint32_t doubts_of_change(struct machine *m, struct effect_event *e)
     const struct standing after = standing_of(&e->plan->now, &m->scratch);
     e->debt = new_debt(m, e, &before, &after);
     bool is_replaced = before.state == STANDING_STANDS && !(v->flags & VERSION_IS_REFUND);
-    return (is_replaced ? doubts_of_version(e, &before, &after) : doubts_of_refunds(&after, v)) |
-           doubt_if(!is_replaced && loses_card(m->o.schema->level_rules, v, &after),
-                    DOUBT_STRIPPED) |
+    e->returned = is_replaced ? returned_points(&before, &after) : 0;
+    return doubt_if(!is_replaced && has_unmatched_line(&after, v), DOUBT_UNMATCHED) |
            doubt_if(!before.best && is_late(m, e, &after.best->v), DOUBT_LATE);
 }
 
@@ -371,10 +311,8 @@ static uint32_t doubts_of_receipt(struct machine *m, const struct effect_event *
                             sheet_group_at(&plan->now, &(size_t){0}).is_cancelled,
                         DOUBT_UNMATCHED);
     const struct sheet_version *known = plan->has_was ? walk_ins_content(&plan->was) : NULL;
-    return doubt_if(known
-                        ? doubts_reuses_receipt(m, e->command, &plan->was, v) ||
-                              walk_ins_has_other_receipt(m, &e->person->rec, e->command, &plan->was)
-                        : walk_ins_repeats_receipt(m, &e->person->rec, e->command, &plan->now),
+    return doubt_if(known ? walk_ins_has_other_receipt(m, &e->person->rec, e->command, &plan->was)
+                          : walk_ins_repeats_receipt(m, &e->person->rec, e->command, &plan->now),
                     DOUBT_SAME_NUMBER);
 }
 
@@ -382,13 +320,9 @@ static uint32_t doubts_of_receipt(struct machine *m, const struct effect_event *
 static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
 {
     const struct records_plan *plan = e->plan;
-    const struct version *v = &e->record->version;
-    struct sheet stored;
-    if (!plan)
-        return effect_find_sheet(m, e, &stored) ? doubts_of_rivals(m, v, &stored, &stored) : 0;
-    uint32_t doubts = plan->has_was ? doubts_of_rivals(m, v, &plan->was, &plan->now) : 0;
-    if (!plan->is_kept)
-        return doubts;
+    uint32_t doubts = 0;
+    if (!plan || !plan->is_kept)
+        return 0;
     if (m->o.schema->has_walk_ins)
         doubts |= doubts_of_receipt(m, e);
     if (plan->has_was) {
@@ -403,15 +337,6 @@ static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
     return doubts | doubt_if(m->o.schema->has_loyalty && bonuses_are_late(plan), DOUBT_LATE);
 }
 
-/* A backfill says that it brings the past. A removal is one only to spare automations. */
-static bool changes_closed_month(struct machine *m, const struct effect_event *e)
-{
-    const struct records_plan *plan = e->plan;
-    return plan && plan->is_kept &&
-           (!e->command->is_backfill || (e->record && e->record->version.is_removed)) &&
-           derived_changes_closed_month(m, plan->has_was ? &plan->was : NULL, NULL, &plan->now);
-}
-
 uint32_t doubts_of_event(struct machine *m, struct effect_event *e)
 {
     uint32_t doubts = 0;
@@ -423,8 +348,6 @@ uint32_t doubts_of_event(struct machine *m, struct effect_event *e)
         doubts = doubts_of_record(m, e);
     doubts |= doubt_if(e->plan && e->plan->is_postponed, DOUBT_LATE);
     doubts |= doubt_if(e->plan && e->plan->has_bad_coupon, DOUBT_BAD_COUPON);
-    if (m->o.schema->has_paid_key)
-        doubts |= doubt_if(changes_closed_month(m, e), DOUBT_CLOSED_MONTH);
     if (e->has_counted && e->level_since)
         doubts |= doubts_of_stored_orders(m, e);
     return doubts | doubt_if(e->debt > 0, DOUBT_DEBTS);

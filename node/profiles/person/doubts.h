@@ -15,11 +15,10 @@ bool doubts_is_handed_over(struct machine *m, const struct profile *p, const str
 msec_t doubts_level_since(struct machine *m, const struct command *c, const struct profile *p,
                           struct bytes facts);
 /* Has the version `v` another shop or day than the order `was`? */
-bool doubts_is_other_sale(const struct machine *m, const struct sheet *was,
-                          const struct version *v);
+bool doubts_is_other_sale(struct machine *m, const struct sheet *was, const struct version *v);
 /* The same, if the command has a receipt. */
-bool doubts_reuses_receipt(const struct machine *m, const struct command *c,
-                           const struct sheet *was, const struct version *v);
+bool doubts_reuses_receipt(struct machine *m, const struct command *c, const struct sheet *was,
+                           const struct version *v);
 /* Of its record and its spends. It sets the points of `e`, and stores nothing. */
 uint32_t doubts_of_event(struct machine *m, struct effect_event *e);
 

@@ -1,6 +1,6 @@
 #include "derived.h"
 #include "assigning.h"
-#include "order_entries.h"
+#include "closing.h"
 #include "reversals.h"
 
 #include <base/clock.h>
@@ -13,12 +13,16 @@ enum { CLOSING_DAYS = 1 };
 
 /* --- fields --- */
 
-static struct record_values sent_fields(const struct standing *s, struct arena *arena)
+static struct record_values values_of(struct bytes fields, struct arena *arena)
 {
     struct standing read = {0};
-    if (s->best)
-        standing_read(&(struct version){.fields = s->best->v.fields}, arena, &read);
+    standing_read(&(struct version){.fields = fields}, arena, &read);
     return read.fields;
+}
+
+static struct record_values sent_fields(const struct standing *s, struct arena *arena)
+{
+    return s->best ? values_of(s->best->v.fields, arena) : (struct record_values){0};
 }
 
 /* Refunds may have removed fields, which moves the others. */
@@ -179,7 +183,7 @@ static void emit_entries(struct machine *m, one_id member, const struct derived 
         schema_reversal_of(m->o.schema, d->standing->event, REVERSAL_ENTRY);
     if (!e)
         return;
-    struct order_entries all = order_entries_of(d->standing, &m->scratch);
+    struct order_entries all = closing_entries(e, d->standing, &m->scratch);
     for (size_t i = 0; i < all.n; i++) {
         const struct order_entry *item = &all.items[i];
         struct behaviour b = {.ts = item->ts, .day = item->day, .count = sign};
@@ -187,7 +191,10 @@ static void emit_entries(struct machine *m, one_id member, const struct derived 
         row.fields[ENTRY_FIELD_AMOUNT].present = row.fields[ENTRY_FIELD_KIND].present = true;
         row.fields[ENTRY_FIELD_AMOUNT].sum = item->amount * sign;
         row.fields[ENTRY_FIELD_KIND].text = bytes_of_str(item->kind);
-        emit_carrying(m, member, d, e, &b, &row);
+        struct derived own = *d;
+        if (item->fields.data != d->standing->best->v.fields.data)
+            own.sent = values_of(item->fields, &m->scratch);
+        emit_carrying(m, member, &own, e, &b, &row);
     }
 }
 
@@ -218,14 +225,15 @@ static struct bytes weights_of(const struct standing *s)
 
 bool derived_is_same(struct machine *m, const struct standing *a, const struct standing *b)
 {
-    if (!a->best || !b->best) /* one has no rows, so neither has */
-        return true;
+    if (!a->best || !b->best) /* one has no rows, and the other at most those of late versions */
+        return !a->late && !b->late;
+    const struct schema_event *e = schema_reversal_of(m->o.schema, a->event, REVERSAL_ENTRY);
     return bytes_equal(a->best->v.fields, b->best->v.fields) &&
            bytes_equal(a->best->v.lines, b->best->v.lines) &&
            a->best->v.from_lines == b->best->v.from_lines &&
            bytes_equal(weights_of(a), weights_of(b)) && a->best->v.charges == b->best->v.charges &&
-           order_entries_are_equal(order_entries_of(a, &m->scratch),
-                                   order_entries_of(b, &m->scratch));
+           order_entries_are_equal(closing_entries(e, a, &m->scratch),
+                                   closing_entries(e, b, &m->scratch));
 }
 
 static wide_t sum_of_month(struct order_entries all, int32_t day)
@@ -247,6 +255,12 @@ static bool carries_the_same(const struct schema_event *e, struct record_values 
     return true;
 }
 
+bool derived_carry_the_same(const struct schema_event *e, struct bytes a, struct bytes b,
+                            struct arena *arena)
+{
+    return bytes_equal(a, b) || carries_the_same(e, values_of(a, arena), values_of(b, arena));
+}
+
 int32_t derived_first_open_day(int32_t today)
 {
     return clock_month_start(today - CLOSING_DAYS, 0);
@@ -259,12 +273,14 @@ struct booked_sheet {
 };
 
 /* `s` may be NULL. */
-static struct booked_sheet booked_sheet_of(const struct sheet *s, struct arena *arena)
+static struct booked_sheet booked_sheet_of(const struct schema_event *e, const struct sheet *s,
+                                           struct arena *arena)
 {
     if (!s)
         return (struct booked_sheet){0};
     const struct standing standing = standing_of(s, arena);
-    return (struct booked_sheet){order_entries_of(&standing, arena), sent_fields(&standing, arena)};
+    return (struct booked_sheet){closing_entries(e, &standing, arena),
+                                 sent_fields(&standing, arena)};
 }
 
 bool derived_changes_closed_month(struct machine *m, const struct sheet *was,
@@ -275,9 +291,9 @@ bool derived_changes_closed_month(struct machine *m, const struct sheet *was,
     int32_t open = derived_first_open_day(m->today);
     if (!e || (!was && !other && sheet_timing(now)->day >= open))
         return false;
-    const struct booked_sheet all[SHEETS] = {booked_sheet_of(was, &m->scratch),
-                                             booked_sheet_of(other, &m->scratch),
-                                             booked_sheet_of(now, &m->scratch)};
+    const struct booked_sheet all[SHEETS] = {booked_sheet_of(e, was, &m->scratch),
+                                             booked_sheet_of(e, other, &m->scratch),
+                                             booked_sheet_of(e, now, &m->scratch)};
     for (const struct booked_sheet *s = all; s < all + SHEETS; s++) {
         const bool has_moved = !carries_the_same(e, s->sent, all[NOW].sent);
         for (size_t i = 0; i < s->entries.n; i++) {

@@ -45,6 +45,9 @@ bool derived_is_same(struct machine *m, const struct standing *a, const struct s
  * erase asks the same question backwards. */
 bool derived_changes_closed_month(struct machine *m, const struct sheet *was,
                                   const struct sheet *other, const struct sheet *now);
+/* Do two versions' fields give the event `e` the same carried values? */
+bool derived_carry_the_same(const struct schema_event *e, struct bytes a, struct bytes b,
+                            struct arena *arena);
 /* A month closes on the second day of the next. */
 int32_t derived_first_open_day(int32_t today);
 

@@ -37,6 +37,9 @@ int64_t filing_expiry_day(const struct schema *schema, const struct sheet *s)
 {
     const struct schema_event *e = schema_event_by_id(schema, s->event);
     int32_t last = coupons_latest_day(s, reversals_last_day(s, sheet_timing(s)->day));
+    const int32_t late = sheet_late_day(s);
+    if (late > last && schema_reversal_of(schema, s->event, REVERSAL_ENTRY))
+        last = late;
     int64_t of_cells = behaviour_expiry_day(schema, s->event, last);
     int64_t day = e ? of_cells - e->keep_days + e->history_days : of_cells;
     if (s->kind == SHEET_PLAIN)
@@ -80,7 +83,7 @@ struct bytes facts_without_zeros(struct machine *m, struct bytes facts)
     return facts_without(m, facts, 0, 0);
 }
 
-/* False: it neither stands nor has reversals. */
+/* False: it does not stand, and has no reversals and no late version. */
 static bool read_standing(struct book *b, const struct sheet_head *h,
                           const struct number_set *owners, struct standing *out)
 {
@@ -91,7 +94,7 @@ static bool read_standing(struct book *b, const struct sheet_head *h,
         s = walk_ins_part_sheet(b->m, &s, owners, b->share);
     if (s.n > 0)
         *out = standing_of(&s, &b->m->scratch);
-    return s.n > 0 && (out->state == STANDING_STANDS || out->n_reversals > 0);
+    return s.n > 0 && (out->state == STANDING_STANDS || out->n_reversals > 0 || out->late);
 }
 
 /* Joins to `all`, which outlives the scratch arena. */

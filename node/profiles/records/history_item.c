@@ -1,6 +1,7 @@
 #include "history_item.h"
 #include "coupons.h"
 #include "derived.h"
+#include "keeps.h"
 #include "standing.h"
 
 #include <base/iso_time.h>
@@ -224,7 +225,7 @@ struct history_item history_item_of(const struct schema *schema, uint32_t rules,
                                .ts = standing.ts,
                                .source = (best ? best : sheet_timing(s))->source,
                                .state = state_of(standing.state),
-                               .corrected = standing.is_corrected,
+                               .corrected = keeps_is_corrected(s, arena),
                                .fields = own.fields,
                                .n_fields = own.n_fields};
     if (best && s->kind != SHEET_PLAIN)

@@ -91,8 +91,8 @@ static decimal_t add_refunds(const struct standing *s, msec_t until, struct aren
                              : difference(left, r->amount < 0 ? r->amount : r->taken);
         const char *kind = r->version->is_exchange && next > left ? "exchange" : "refund";
         if (next != left || !r->version->is_exchange)
-            out->items[out->n++] =
-                (struct order_entry){kind, r->timing->day, r->timing->ts, difference(next, left)};
+            out->items[out->n++] = (struct order_entry){kind, r->timing->day, r->timing->ts,
+                                                        difference(next, left), s->best->v.fields};
         left = next;
     }
     return left;
@@ -116,12 +116,12 @@ struct order_entries order_entries_of(const struct standing *s, struct arena *ar
     assert(s->best);
     decimal_t left = amount_after(s, NULL, arena);
     out.items = arena_must(arena, (s->n_refunds + 2) * sizeof *out.items);
-    out.items[out.n++] = (struct order_entry){ENTRY_SALE, s->day, s->ts, left};
+    out.items[out.n++] = (struct order_entry){ENTRY_SALE, s->day, s->ts, left, s->best->v.fields};
     if (s->n_refunds > 0)
         left = add_refunds(s, voided ? voided->ts : INT64_MAX, arena, &out);
     if (voided)
-        out.items[out.n++] =
-            (struct order_entry){"void", voided->day, voided->ts, difference(0, left)};
+        out.items[out.n++] = (struct order_entry){"void", voided->day, voided->ts,
+                                                  difference(0, left), s->best->v.fields};
     return out;
 }
 
@@ -131,7 +131,7 @@ bool order_entries_are_equal(struct order_entries a, struct order_entries b)
     for (size_t i = 0; i < a.n && same; i++) {
         const struct order_entry *x = &a.items[i], *y = &b.items[i];
         same = x->ts == y->ts && x->day == y->day && x->amount == y->amount &&
-               strcmp(x->kind, y->kind) == 0;
+               strcmp(x->kind, y->kind) == 0 && bytes_equal(x->fields, y->fields);
     }
     return same;
 }

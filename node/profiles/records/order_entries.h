@@ -11,14 +11,15 @@ struct order_entry {
     const char *kind;
     int32_t day;
     msec_t ts;
-    decimal_t amount; /* in the schema's currency */
+    decimal_t amount;    /* in the schema's currency */
+    struct bytes fields; /* of the version whose enums it carries */
 };
 struct order_entries {
     struct order_entry *items;
     size_t n;
 };
 
-/* The result lives in `arena`. */
+/* As if no version had come late (closing.h). The result lives in `arena`. */
 struct order_entries order_entries_of(const struct standing *s, struct arena *arena);
 bool order_entries_are_equal(struct order_entries a, struct order_entries b);
 

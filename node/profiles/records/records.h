@@ -50,6 +50,9 @@ void records_add_facts(struct machine *m, const struct record_message *r,
 /* Writes nothing. `p` holds ids[0], with its view loaded; NULL: nobody does. */
 struct records_plan records_plan(struct machine *m, const struct profile *p,
                                  const struct command *c, const struct record_message *r);
+/* For a message that the person has already: why it is refused; NULL: it is a duplicate. */
+const char *records_refuse_copy(struct machine *m, const struct profile *p, const struct command *c,
+                                const struct record_message *r);
 /* How much more of the counter the record would have spent; less than 1: no more. */
 int64_t records_spends_more(struct machine *m, const struct records_plan *plan, name_id counter);
 /* Adds the lines of a plain event to its fragment, as behaviour_add does. `cells`, unless NULL,

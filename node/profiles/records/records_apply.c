@@ -1,15 +1,18 @@
 #include "bonuses.h"
+#include "closing.h"
 #include "coupons_apply.h"
 #include "derived.h"
 #include "doubts.h"
 #include "effect.h"
 #include "inherited.h"
 #include "inside.h"
+#include "keeps.h"
 #include "layers.h"
 #include "points.h"
 #include "rating.h"
 #include "records.h"
 #include "rerating.h"
+#include "rivals.h"
 #include "stamp.h"
 #include "walk_ins.h"
 
@@ -103,14 +106,16 @@ bool records_version_is_early(const struct machine *m, const struct version *v)
            (v->keeps && machine_rules(m) < RULES_SPENDS) ||
            (v->gifts.len + v->uses.len > 0 && machine_rules(m) < RULES_ACCOUNT) ||
            (v->is_removed && machine_rules(m) < RULES_SENT_ROWS) ||
-           (v->is_wide && machine_rules(m) < RULES_TABLES);
+           (v->is_wide && machine_rules(m) < RULES_TABLES) ||
+           (v->is_patch && machine_rules(m) < RULES_ONE_MODEL);
 }
 
 bool records_is_early(const struct machine *m, const struct command *c)
 {
     struct record_message r;
     if (machine_rules(m) >= RULES_SPENDS)
-        return false;
+        return machine_rules(m) < RULES_ONE_MODEL && c->record.len > 0 &&
+               record_message_decode(c->record, &r) && r.version.is_patch;
     return c->is_backfill || c->adds_balance || bookings_have_paid(c->bookings) ||
            (c->record.len > 0 && record_message_decode(c->record, &r) &&
             records_version_is_early(m, &r.version));
@@ -274,18 +279,19 @@ static bool is_news(struct machine *m, const struct command *c, const struct rec
     return !sheet_has_digest(was, v->digest) || sheet_borrows_digest(was, v->digest, plan->import);
 }
 
-/* False: it is refused. A version with `updated` says that it is a correction. */
+/* False: it is refused. Before RULES_ONE_MODEL, `updated` said that a version is a correction. */
 static bool plan_receipt(struct machine *m, const struct profile *p, const struct command *c,
                          struct sheet *s, struct records_plan *plan)
 {
     const struct sheet *was = plan->has_was ? &plan->was : NULL;
     struct sheet_version *v = s->versions;
     v->owner = walk_ins_owner(m, &p->rec, c, was, v->owner);
-    if (was && !(v->v.flags & VERSION_HAS_UPDATED) && doubts_reuses_receipt(m, c, was, &v->v))
+    const bool corrects = v->v.is_patch ? v->v.corrects : v->v.flags & VERSION_HAS_UPDATED;
+    if (was && !corrects && doubts_reuses_receipt(m, c, was, &v->v))
         refuse(plan, ERR_INVALID,
                CODED(receipt_reused,
                      "this receipt has an order of another shop or day: put both into receipts and "
-                     "order numbers, or send a correction with 'updated'. A member who is named "
+                     "order numbers, or send a correction with 'corrects'. A member who is named "
                      "here has that order until you unlink the receipt"));
     return plan->refusal == ERR_OK;
 }
@@ -330,11 +336,45 @@ static void stamp_version(struct machine *m, const struct profile *p, const stru
         v->stamp = inside_stamp(m, c, was, s->versions);
 }
 
+static bool has_rule(const struct schema_event *e, name_id counter)
+{
+    for (size_t i = 0; i < e->n_earn; i++) {
+        if (e->earn[i].counter && e->earn[i].counter->id == counter)
+            return true;
+    }
+    return false;
+}
+
+/* A record goes on earning a counter whose rules have all left the schema. */
+static void keep_removed_rules(struct machine *m, const struct sheet *was, struct version *v)
+{
+    const struct schema_event *e = schema_event_by_id(m->o.schema, was->event);
+    const struct version *best = NULL;
+    struct sheet_group g;
+    struct record_counter c;
+    if (!e || !v->is_patch || (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) ||
+        !sheet_find_group(was, v, &g))
+        return;
+    for (struct reader r = reader_of(g.best->v.counters); record_counter_next(&r, &c);) {
+        if (!c.is_earned || has_rule(e, c.id))
+            continue;
+        best = best ? best : &keeps_version(&g, g.best, &m->scratch)->v;
+        if (record_counters_find(best->counters, c.id, false, &c) && c.is_earned)
+            keeps_add_rules(v, best, c.id, &m->scratch);
+    }
+}
+
 static void plan_record(struct machine *m, const struct profile *p, const struct command *c,
                         struct sheet *s, struct records_plan *plan)
 {
     plan->has_was = plan->book.number && book_get(&plan->book, s, &plan->was);
     plan->now = plan->was;
+    const char *why = NULL;
+    if (plan->has_was && !c->earns_again &&
+        (why = rivals_refuse_copy(m, &plan->was, &s->versions->v))) {
+        refuse(plan, ERR_INVALID, why);
+        return;
+    }
     if (plan->has_was && !is_news(m, c, plan, s))
         return;
     if (plan->has_was && has_barred_counter(&plan->was, c->barred)) {
@@ -347,7 +387,10 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
         return;
     if (plan->has_was)
         s->versions->v.counters = with_first_rules(m, &plan->was, s->versions->v.counters);
+    if (plan->has_was && !c->earns_again)
+        keep_removed_rules(m, &plan->was, &s->versions->v);
     stamp_version(m, p, c, s, plan);
+    closing_mark(m, c, plan->has_was ? &plan->was : NULL, s);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
     plan->is_kept = true;
     if (m->o.schema->has_rated && !(s->versions->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)))
@@ -356,6 +399,8 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
         refuse(plan, ERR_TOO_OLD,
                "the record is older than history_days, and cannot change: correct its points with "
                "an event without a key");
+    else if (plan->has_was && (why = rivals_refuse_new(m, &plan->was, &plan->now, &s->versions->v)))
+        refuse(plan, ERR_INVALID, why);
     else if (grows_too_large(plan))
         refuse(plan, ERR_TOO_LARGE,
                "the record has 100 refunds, 4000 refunded lines or 2 MiB: correct an earlier "
@@ -414,6 +459,16 @@ struct records_plan records_plan(struct machine *m, const struct profile *p,
         plan_message(m, p, owner, c, &plan);
     coupons_plan(m, p, owner, c, &plan);
     return plan;
+}
+
+const char *records_refuse_copy(struct machine *m, const struct profile *p, const struct command *c,
+                                const struct record_message *r)
+{
+    struct sheet s;
+    if (!records_is_keyed(r) || !rivals_may_return(&r->version) || c->earns_again ||
+        !effect_find_sheet(m, &(struct effect_event){.person = p, .record = r}, &s))
+        return NULL;
+    return rivals_refuse_copy(m, &s, &r->version);
 }
 
 int64_t records_spends_more(struct machine *m, const struct records_plan *plan, name_id counter)

@@ -191,7 +191,7 @@ bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids)
 
 bool records_are_early(struct machine *m, struct bytes book)
 {
-    if (machine_rules(m) >= RULES_SPENDS)
+    if (machine_rules(m) >= RULES_ONE_MODEL)
         return false;
     struct arena_mark mark = arena_mark(&m->scratch);
     struct reader r = reader_of(records_sheets_of(book));
@@ -200,7 +200,9 @@ bool records_are_early(struct machine *m, struct bytes book)
     bool is_early = false;
     while (!is_early && sheet_next(&r, &h) && sheet_decode(&h, &m->scratch, &s)) {
         for (size_t i = 0; i < s.n; i++)
-            is_early = is_early || records_version_is_early(m, &s.versions[i].v);
+            is_early = is_early || (machine_rules(m) >= RULES_SPENDS
+                                        ? s.versions[i].v.is_patch
+                                        : records_version_is_early(m, &s.versions[i].v));
         arena_rewind(&m->scratch, mark);
     }
     return is_early;

@@ -106,8 +106,6 @@ static void tell_doubts(struct telling *t, const struct record_counter *c)
     struct record_counter own;
     if (s->state != STANDING_STANDS)
         return;
-    if (c->is_spent && standing_still_spent(s, c->id) > 0)
-        put_entry(t, c, 0, s->refunds[s->n_refunds - 1].version, " (still spent)");
     ptrdiff_t place = find_counter(&s->best->v, c, &own);
     if (place >= 0 && own.is_earned && stamp_is_doubtful(t->m, s, (size_t)place, t->view))
         put_entry(t, c, 0, &s->best->v, RATED_ON_ARRIVAL);
@@ -232,6 +230,8 @@ static void tell_sheet(struct telling *t, const struct sheet *sheet)
 /* The sum and the lots by which the record changes the counter, in spends or in earnings. */
 static struct bytes sums_of(const struct telling *t, const struct sheet *sheet, int sign)
 {
+    if (sheet->n == 0)
+        return bytes_of(NULL, 0);
     struct standing s = standing_of(sheet, &t->m->scratch);
     struct facts_builder sums;
     const struct record_counter *all = s.counters, *end = all + s.n_counters;
@@ -306,6 +306,23 @@ static int month_of(int32_t day)
     return 12 * year + month;
 }
 
+static bool has_enums_of(const struct standing *s, const struct standing *other)
+{
+    for (size_t i = 0; i < other->fields.n; i++) {
+        const struct record_value *f = &other->fields.items[i];
+        const struct record_value *own = record_values_find(s->fields, f->id);
+        if (f->type == FIELD_ENUM && (!own || !bytes_equal(own->text, f->text)))
+            return false;
+    }
+    return true;
+}
+
+static struct standing standing_or_none(const struct sheet *s, struct arena *arena)
+{
+    return s->n > 0 ? standing_of(s, arena)
+                    : (struct standing){.state = STANDING_AWAITED, .event = s->event};
+}
+
 /* Each amendment costs a standing, so after many of them a sheet gets one entry a month. */
 static void tell_booked(struct telling *t, const struct sheet *stored, size_t bytes)
 {
@@ -313,14 +330,17 @@ static void tell_booked(struct telling *t, const struct sheet *stored, size_t by
     const struct sheet whole = book_write_offs(t, stored), *sheet = &whole;
     const struct amendments all = amendments_of(sheet, arena);
     const struct sheet first = amendments_undo(sheet, all, 0, arena);
-    tell_sheet(t, &first);
+    if (first.n > 0)
+        tell_sheet(t, &first);
     if (all.n == 0)
         return;
-    const struct standing sold = standing_of(&first, arena);
+    struct standing sold = standing_or_none(&first, arena);
     size_t told = 0;
+    bool is_late = false;
     t->replayed_bytes += bytes * all.n;
     for (size_t n = 1; n <= all.n; n++) {
         const struct amendment *a = &all.items[n - 1];
+        is_late |= a->kind == AMENDMENT_LATE;
         if (t->replayed_bytes > BYTES_READ_MAX && n < all.n &&
             month_of(a->day) == month_of(a[1].day))
             continue;
@@ -328,8 +348,18 @@ static void tell_booked(struct telling *t, const struct sheet *stored, size_t by
         const struct sheet before = amendments_undo(sheet, all, told, arena),
                            after = amendments_undo(sheet, all, n, arena);
         struct bytes undone = sums_of(t, &before, -1);
+        if (is_late) { /* the record may have moved to another shop */
+            const struct standing now = standing_or_none(&after, arena);
+            if (!has_enums_of(&sold, &now) || !has_enums_of(&now, &sold)) {
+                tell_amendment(t, &sold, a, undone);
+                undone = bytes_of(NULL, 0);
+            }
+            sold = now;
+        }
         tell_amendment(t, &sold, a, facts_joined(t->m, undone, sums_of(t, &after, 1)));
-        arena_rewind(arena, mark);
+        if (!is_late)
+            arena_rewind(arena, mark);
+        is_late = false;
         told = n;
     }
 }

@@ -18,8 +18,8 @@ struct refunding {
     decimal_t gross, goods; /* its amount before any refund, and that less its charges */
     /* The amounts of all its lines, and of what refunds without an amount have taken of them. */
     wide_t listed, returned;
-    size_t unmatched;  /* refunded lines that have matched none */
-    bool *is_gone;     /* by line */
+    size_t unmatched, unpriced; /* refunded lines that have matched none; those without money */
+    bool *is_gone;              /* by line */
     decimal_t *repaid; /* see proto/shares.h; NULL during exchanges, and without a discount */
     size_t *found;     /* room for find_lines: twice the lines */
     /* By counter: what refunds have named (-1: nothing), and the goods that the others took. */
@@ -162,6 +162,7 @@ static wide_t refund_line(struct refunding *r, struct record_values back)
     wide_t worth = named ? named->number : 0;
     bool is_whole = !has_number(back, 0);
     size_t n = find_lines(r, back);
+    r->unpriced += n == 0 && !named;
     r->unmatched += n == 0 && (!named || r->order->n_lines > 0);
     for (size_t k = 0; k < n && (is_whole || has_number(back, 1)); k++) {
         size_t i = r->found[k];
@@ -272,7 +273,9 @@ void refunds_derive_fields(struct standing *s)
 
 /* --- points --- */
 
-static void note_counters(struct refunding *r, const struct standing *back, decimal_t worth)
+/* Only a patch gives a share of a spend back. */
+static void note_counters(struct refunding *r, const struct standing *back, decimal_t worth,
+                          bool is_patch)
 {
     for (size_t i = 0; i < r->order->n_counters; i++) {
         const struct record_counter *own = &r->order->counters[i], *named = NULL;
@@ -286,18 +289,22 @@ static void note_counters(struct refunding *r, const struct standing *back, deci
         }
         if (named)
             r->named[i] = (r->named[i] > 0 ? r->named[i] : 0) + named->amount;
-        r->unnamed[i] += named || own->is_spent ? 0 : worth;
+        r->unnamed[i] += named || (own->is_spent && !is_patch) ? 0 : worth;
     }
 }
 
 static void lower_counters(struct refunding *r)
 {
+    /* An order that was paid only with points has no money but that of its lines. */
+    const wide_t paid_for = r->goods > 0 ? r->goods : wide_bounded(r->listed);
     for (size_t i = 0; i < r->order->n_counters; i++) {
         struct record_counter *c = &r->order->counters[i];
         wide_t left = c->amount, named = r->named[i] > 0 ? r->named[i] : 0;
         wide_t kept = r->goods - r->unnamed[i];
         if (r->bought > 0 && kept < r->bought && !c->is_spent)
             left = kept > 0 ? left * kept / r->bought : 0;
+        if (c->is_spent && paid_for > 0)
+            left -= r->unnamed[i] < paid_for ? left * r->unnamed[i] / paid_for : left;
         assert(left <= c->amount); /* a refund adds no points */
         c->amount = left > named ? (int64_t)(left - named) : 0;
     }
@@ -404,15 +411,17 @@ static bool refund_one(struct refunding *r, struct standing_refund *refund,
 {
     struct record_value *amount = number_of(r->order->fields, r->amount);
     const struct record_value *named = number_of(back->fields, r->amount);
-    refund->is_for_all =
-        back->n_lines == 0 && !has_number(back->fields, 0) && (amount || back->n_counters == 0);
+    const bool is_patch = refund->version->is_patch;
+    refund->is_for_all = back->n_lines == 0 && !has_number(back->fields, 0) &&
+                         ((amount && !is_patch) || back->n_counters == 0);
     if (refund->is_for_all) {
         refund->amount = lower(amount, INT64_MAX);
         return true;
     }
-    r->unmatched = 0;
+    r->unmatched = r->unpriced = 0;
     wide_t of_lines = refund_lines(r, back);
     refund->has_unmatched_line = r->unmatched > 0 && (!named || r->order->n_lines > 0);
+    refund->is_unpriced = r->unpriced > 0 && !named;
     decimal_t charges = charges_left(r);
     refund->amount = named ? named->number : 0;
     lower_all(r->order->fields, back->fields);
@@ -421,7 +430,9 @@ static bool refund_one(struct refunding *r, struct standing_refund *refund,
         refund->amount = wide_bounded(of_lines + charges);
         (void)lower(amount, refund->amount);
     }
-    note_counters(r, back, refund->amount > charges ? refund->amount - charges : 0);
+    note_counters(r, back, refund->amount > charges ? refund->amount - charges : 0, is_patch);
+    if (is_patch && r->gross <= 0 && back->n_lines > 0) /* only its lines say what is left */
+        return false;
     return amount && amount->number <= 0 && refund->amount > 0;
 }
 

@@ -160,6 +160,7 @@ static int copy_compare(const struct version *a, const struct version *b)
         return COMPARE(a->is_extended, b->is_extended);
     int c = COMPARE(earning_stamp_has(a->stamp, EARNING_WALK_IN, 0),
                     earning_stamp_has(b->stamp, EARNING_WALK_IN, 0));
+    c = c ? c : COMPARE(a->is_patch, b->is_patch);
     c = c ? c : COMPARE(a->keeps, b->keeps);
     c = c ? c : COMPARE(a->terms.len, b->terms.len);
     c = c ? c : bytes_compare(a->terms, b->terms);
@@ -231,6 +232,17 @@ static bool may_revive(const struct sheet_version *v)
     return is(v, VERSION_HAS_UPDATED) && !is(v, VERSION_IS_VOID | VERSION_IS_ORIGINAL);
 }
 
+/* The record's own versions come first. */
+static bool ends_total(const struct sheet *s, const struct sheet_version *refund)
+{
+    const struct sheet_group all = {.versions = s->versions};
+    for (const struct sheet_version *v = s->versions; !is(v, VERSION_IS_REFUND); v++) {
+        if (v->v.ends_total && change_compare(v, refund) > 0 && !sheet_is_copy(&all, v))
+            return bytes_equal(refund->v.refund_id, bytes_of_str(REFUND_OF_TOTAL));
+    }
+    return false;
+}
+
 struct sheet_group sheet_group_at(const struct sheet *s, size_t *at)
 {
     assert(*at < s->n);
@@ -249,6 +261,8 @@ struct sheet_group sheet_group_at(const struct sheet *s, size_t *at)
     }
     g.is_cancelled = voided && (!revived || change_compare(revived, voided) <= 0);
     g.is_removed = removed && (!revived || change_compare(revived, removed) <= 0);
+    g.is_ended = !g.is_cancelled && is(g.best, VERSION_IS_REFUND) && ends_total(s, g.best);
+    g.is_cancelled |= g.is_ended;
     return g;
 }
 
@@ -307,6 +321,14 @@ bool sheet_borrows_digest(const struct sheet *s, uint64_t digest, uint32_t impor
             return false;
     }
     return true;
+}
+
+int32_t sheet_late_day(const struct sheet *s)
+{
+    int32_t day = 0;
+    for (size_t i = 0; i < s->n; i++)
+        day = s->versions[i].v.late_day > day ? s->versions[i].v.late_day : day;
+    return day;
 }
 
 bool sheet_has_imports(const struct sheet *s)
@@ -404,6 +426,7 @@ static bool has_better(const struct sheet *s, size_t at, unsigned mask, unsigned
         if (w->v.digest == v->v.digest) /* it was filed again while an import was open */
             continue;
         if (w->owner == v->owner && outlasts(w, v->import) && (w->v.flags & mask) == flags &&
+            w->v.late_ms <= v->v.late_ms && /* else a closed month still has `v` */
             (w->v.is_removed || !v->v.is_removed) && keeps_nothing_of(&w->v, &v->v))
             return true;
     }
@@ -436,6 +459,28 @@ static struct bytes with_earned(const struct sheet *s, size_t at, struct arena *
     return counters;
 }
 
+/* The same for a patch. It takes no more terms from others once it has lost its data. */
+static struct bytes with_all_earned(const struct sheet *s, size_t at, struct arena *arena)
+{
+    const struct sheet_group all = {.versions = s->versions, .n = s->n};
+    const struct version *whole = &keeps_version(&all, &s->versions[at], arena)->v;
+    const int32_t day = sheet_timing(s)->day;
+    struct record_counter c, own;
+    struct buf out = {0};
+    for (struct reader r = reader_of(s->versions[at].v.counters); record_counter_next(&r, &c);) {
+        size_t place = 0;
+        for (struct reader in = reader_of(whole->counters);
+             c.is_earned && record_counter_next(&in, &own); place++) {
+            if (own.id == c.id && own.is_earned)
+                c.amount = earning_of_version(whole, place, day, arena);
+        }
+        record_counter_put(&out, &c);
+    }
+    struct bytes counters = arena_must_copy(arena, buf_bytes(&out));
+    buf_free(&out);
+    return counters;
+}
+
 /* A better version without `updated` is not enough: a merge may show that it is a late copy. */
 static bool strip_outdone(struct sheet *s, struct arena *arena)
 {
@@ -445,8 +490,13 @@ static bool strip_outdone(struct sheet *s, struct arena *arena)
         if (data_bytes(&s->versions[i]) + v->takes.len + v->terms.len == 0 ||
             !has_better(s, i, VERSION_HAS_UPDATED, VERSION_HAS_UPDATED))
             continue;
-        if (v->terms.len > 0)
+        if (v->is_patch && !(v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND))) {
+            v->counters = with_all_earned(s, i, arena);
+            v->content = keeps_content(&(struct sheet_group){.versions = s->versions, .n = s->n},
+                                       &s->versions[i], arena);
+        } else if (v->terms.len > 0) {
             v->counters = with_earned(s, i, arena);
+        }
         v->fields = v->lines = v->takes = v->terms = v->gifts = bytes_of(NULL, 0);
         has_stripped = true;
     }

@@ -69,6 +69,7 @@ struct sheet_group {
     const struct sheet_version *best; /* a void only if there is nothing else */
     bool is_cancelled;
     bool is_removed; /* it is cancelled, and one of the voids that keep it so is a removal */
+    bool is_ended;   /* a refund that is cancelled only by a later version with `ends_total` */
 };
 /* The group that begins at `*at`, which moves behind it. */
 struct sheet_group sheet_group_at(const struct sheet *s, size_t *at);
@@ -85,6 +86,8 @@ const struct version *sheet_refund_timing(const struct sheet_group *g);
 bool sheet_has_digest(const struct sheet *s, uint64_t digest);
 /* Has the sheet the digest only through imports other than `import`? */
 bool sheet_borrows_digest(const struct sheet *s, uint64_t digest, uint32_t import);
+/* The last day on which one of its versions came late; 0: none did. */
+int32_t sheet_late_day(const struct sheet *s);
 bool sheet_has_imports(const struct sheet *s);
 /* The version whose time is the record's. */
 const struct version *sheet_timing(const struct sheet *s);

@@ -51,15 +51,6 @@ void standing_read(const struct version *v, struct arena *arena, struct standing
     assert(out->n_counters <= v->counters.len / COUNTER_BYTES_MIN);
 }
 
-static bool is_corrected(const struct sheet_group *g)
-{
-    for (const struct sheet_version *v = g->versions; v < g->versions + g->n; v++) {
-        if (!(v->v.flags & VERSION_IS_VOID) && v->v.digest != g->best->v.digest)
-            return true;
-    }
-    return false;
-}
-
 /* Returns the void that has cancelled the record; NULL: none. */
 static const struct version *read_groups(const struct sheet *s, struct arena *arena,
                                          struct standing *out)
@@ -71,7 +62,6 @@ static const struct version *read_groups(const struct sheet *s, struct arena *ar
             out->best = keeps_version(&g, g.best, arena);
             if (g.n > 1 || g.best->v.inherited.len > 0)
                 out->best = inherited_fill(&g, out->best, out->day, arena);
-            out->is_corrected = is_corrected(&g);
             out->state = g.is_cancelled ? STANDING_VOID : STANDING_STANDS;
             out->is_removed = g.is_removed;
             voided = g.is_cancelled ? sheet_first_void(&g) : NULL;
@@ -341,6 +331,11 @@ struct standing standing_of(const struct sheet *s, struct arena *arena)
     if (s->n > 1 && out.best)
         settle_waits(&out, s, arena);
     taken_apply(s, &out);
+    if (sheet_late_day(s)) {
+        struct sheet *late = arena_must(arena, sizeof *late);
+        *late = *s;
+        out.late = late;
+    }
     return out;
 }
 
@@ -358,22 +353,6 @@ int64_t standing_amount(const struct standing *s, name_id counter, bool is_spent
             return s->counters[i].amount;
     }
     return 0;
-}
-
-int64_t standing_still_spent(const struct standing *s, name_id counter)
-{
-    struct record_counter c;
-    bool has_taken = false;
-    int64_t spent = standing_amount(s, counter, true);
-    for (size_t i = 0; i < s->n_refunds && spent > 0; i++) {
-        const struct version *v = s->refunds[i].version;
-        has_taken |= s->refunds[i].taken > 0 && !v->is_exchange;
-        if (record_counters_find(v->counters, counter, true, &c))
-            return 0;
-    }
-    bool is_whole = has_taken && record_counters_find(s->best->v.counters, counter, true, &c) &&
-                    c.amount == spent;
-    return is_whole ? spent : 0;
 }
 
 /* --- comparing --- */

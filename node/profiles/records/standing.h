@@ -22,7 +22,8 @@ struct standing_refund {
     decimal_t taken;  /* the part of that which earlier refunds had left of the order */
     bool is_for_all;  /* it names no part of the order */
     bool has_unmatched_line;
-    size_t n_lines; /* of an exchange */
+    bool is_unpriced; /* such a line has no amount, and neither has the refund */
+    size_t n_lines;   /* of an exchange */
 };
 
 /* See reversals.h. */
@@ -46,7 +47,6 @@ struct standing {
     name_id event;
     uint64_t hash;                    /* of its sheet */
     const struct sheet_version *best; /* with kept and inherited parts; NULL: awaited or retired */
-    bool is_corrected;                /* the record has several versions that are not void */
     bool is_removed;                  /* it is void, and has no reversals */
     bool has_no_goods;                /* all of them are back, and at most its charges stand */
     msec_t ts;
@@ -66,6 +66,7 @@ struct standing {
     size_t n_refunds;
     struct standing_reversal *reversals;
     size_t n_reversals;
+    const struct sheet *late; /* its sheet, if a version came after its month had closed */
 };
 
 /* The result borrows from the sheet and lives in `arena`. */
@@ -75,8 +76,6 @@ enum sheet_kind standing_kind(const struct standing *s);
 int64_t standing_amount(const struct standing *s, name_id counter, bool is_spent);
 /* The number of the gift with this gift_id. */
 int64_t standing_gift_count(const struct standing *s, uint32_t id);
-/* Its spend of the counter, if a refund has taken money and no refund names that spend; else 0. */
-int64_t standing_still_spent(const struct standing *s, name_id counter);
 bool standing_counts_the_same(const struct standing *a, const struct standing *b);
 
 /* The event (`line` 0) or one of its lines (from 1). `sign` is 1, or -1 to take it back. */

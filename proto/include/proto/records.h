@@ -102,6 +102,19 @@ enum version_keeps {
     VERSION_KEEPS_END = 1 << 3
 };
 
+/* What a patch says about a part that it has no value for. The numbers are stored. */
+enum version_note {
+    NOTE_REMOVED,  /* a field or a named counter */
+    NOTE_UNSPENT,  /* a counter: its spend is removed */
+    NOTE_NEGATIVE, /* a counter: its spend came as a negative number in `counters` */
+    NOTE_TESTED,   /* a field that it lacks, and that an earning rule has tested; 0: the lines */
+    NOTE_KINDS
+};
+enum { NOTE_BYTES = 5 }; /* u8 kind, u32 id */
+
+/* The id of the refund that holds the sum of a table's column of refunds. */
+#define REFUND_OF_TOTAL "total"
+
 struct version {
     unsigned flags;
     msec_t ts;
@@ -124,6 +137,20 @@ struct version {
     bool is_extended;
     bool is_exchange; /* a refund whose numbers keep their signs: negative ones leave */
     uint8_t keeps;    /* enum version_keeps; needs RULES_SPENDS. Never in a void or a refund */
+
+    /* A patch is a version that was made under RULES_ONE_MODEL. It leaves the parts that it does
+     * not name as they are. Without `is_patch`, this block is zero. */
+    bool is_patch;
+    bool sums_lines; /* its `amount` is that of its lines and charges */
+    bool ends_total; /* it withdraws an earlier REFUND_OF_TOTAL */
+    bool corrects;   /* it may give the record another shop or day */
+    uint32_t sender; /* a hash of its message id, if it lacks `updated`; else 0 */
+    struct bytes notes;
+    /* Shards set these. */
+    uint32_t content; /* a hash of what it said, once it has lost its data; else 0 */
+    int32_t late_day; /* it changed a closed month, and is booked on this day; else 0 */
+    msec_t late_ms;
+
     /* Bit i stands for the i-th of `fields`. */
     uint32_t charges;    /* money within `amount` that is not goods */
     uint32_t from_lines; /* enums that were taken from the greatest line */
@@ -149,6 +176,9 @@ static inline size_t version_fields_max(bool is_wide)
 {
     return is_wide ? EVENT_FIELDS_MAX : EVENT_FIELDS_FORMER_MAX;
 }
+
+void version_note_put(struct buf *notes, enum version_note kind, name_id id);
+bool version_has_note(const struct version *v, enum version_note kind, name_id id);
 
 void version_put(struct buf *out, const struct version *v);
 /* Borrows. It checks only the form of the outer parts. */

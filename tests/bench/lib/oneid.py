@@ -146,10 +146,11 @@ class Oneid(System):
     def import_options(self):
         return ["--in-flight", str(IN_FLIGHT), *self.without_undo()]
 
-    def ingest(self, path):
+    def ingest(self, path, *flags):
         """Reads the number of applied events from the cluster, because the import reports a retried event as a duplicate."""
         before = self.stats()["events"]
-        run = machine.run([f"{self.programs}/oneidctl", "import", path, "-c", self.cluster.file, "--json", *self.import_options()], self.pids())
+        run = machine.run([f"{self.programs}/oneidctl", "import", path, "-c", self.cluster.file, "--json", *flags,
+                           *self.import_options()], self.pids())
         r = json.loads(run.text)
         if r["rejected"] or r["refused_links"] or not r["complete"]:
             raise RuntimeError(f"the import is incomplete or had refusals: {run.text.strip()}")

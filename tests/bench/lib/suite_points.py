@@ -69,7 +69,7 @@ def write_orders(path: str, members: int) -> tuple[dict[tuple[str, str], int], i
 def loaded(ctx: Context, system: Oneid, path: str) -> Iterator[Oneid]:
     try:
         system.start()
-        system.ingest(path)
+        system.ingest(path, "--backfill")  # so that each order counts in its own month
         system.settle()
         ctx.quiet()
         yield system

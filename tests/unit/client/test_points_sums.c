@@ -25,7 +25,7 @@ static bool add(struct points_sums *s, int shop, const char *month, int64_t amou
 static void test_the_most_groups_fit_and_one_more_is_refused(void **state)
 {
     (void)state;
-    struct points_sums *s = points_sums_open(&KEYS, 2, false);
+    struct points_sums *s = points_sums_open(&KEYS, 2);
     for (int i = 0; i < POINTS_GROUPS_MAX; i++)
         assert_true(add(s, i, "2027-01", 1));
     assert_false(add(s, 0, "2027-02", 1));
@@ -43,7 +43,7 @@ static void test_the_most_groups_fit_and_one_more_is_refused(void **state)
         arrays += text.data[i] == '[';
     assert_int_equal(arrays, 2 + POINTS_GROUPS_MAX);
     text.data[512] = 0;
-    assert_non_null(strstr((const char *)text.data, "00\",\"2027-01\",0,2,0,0,0,0,2]"));
+    assert_non_null(strstr((const char *)text.data, "00\",\"2027-01\",0,2,0,0,0,0,2,0,0]"));
     buf_free(&text);
     points_sums_close(s);
 }
@@ -89,7 +89,7 @@ static void test_long_keys_are_refused_at_256_mib_with_advice(void **state)
 static void test_owed_begins_with_the_amounts_without_a_period(void **state)
 {
     (void)state;
-    struct points_sums *s = points_sums_open(&KEYS, 2, false);
+    struct points_sums *s = points_sums_open(&KEYS, 2);
     assert_true(add(s, 1, "2027-02", INT64_MAX) && add(s, 1, "2027-01", 20) && add(s, 1, "", 3));
     assert_true(points_sums_finish(s));
     const struct oneid_table *t = points_sums_table(s);

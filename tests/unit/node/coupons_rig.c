@@ -110,7 +110,8 @@ struct saga_answer act(struct world *w, struct more more, const char *fmt, ...)
         e.message_id = arena_copy(&w->arena, buf_bytes(&id));
         buf_free(&id);
     }
-    const struct prepare_rules rules = {.schema = w->schema, .kinds = &kinds, .now_ms = ++w->now};
+    const struct prepare_rules rules = {
+        .schema = w->schema, .kinds = &kinds, .now_ms = ++w->now, .makes_patches = true};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     if (prepare_event(&e, &rules, &w->arena, &start.in.ingest, &records_ignored, &err) != ERR_OK)

@@ -143,7 +143,10 @@ struct saga_start import_start(struct world *w, uint32_t import, const char *tex
     if (e.ts != 0 && e.ts / MSEC_PER_DAY < today(w) - 1) /* entries of one time are listed as they
                                                       have counted, and copies count late */
         e.ts += (msec_t)(hash64(e.message_id) % 1000000);
-    struct prepare_rules rules = {.schema = w->schema, .hashers = &hashers, .now_ms = ++w->now};
+    struct prepare_rules rules = {.schema = w->schema,
+                                  .hashers = &hashers,
+                                  .now_ms = ++w->now,
+                                  .makes_patches = records_rules >= RULES_ONE_MODEL};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     if (prepare_event(&e, &rules, &w->arena, &start.in.ingest, &records_ignored, &err) != ERR_OK)

@@ -157,8 +157,11 @@ uint32_t rated_send(struct world *w, uint32_t import, const char *fmt, ...)
     sort_names(w, &e);
     (void)snprintf(id, sizeof id, "m%u", w->next_message++);
     e.message_id = e.message_id.len > 0 ? e.message_id : bytes_of_str(id);
-    struct prepare_rules rules = {
-        .schema = w->schema, .kinds = &kinds, .is_strict = true, .now_ms = ++w->now};
+    struct prepare_rules rules = {.schema = w->schema,
+                                  .kinds = &kinds,
+                                  .is_strict = true,
+                                  .now_ms = ++w->now,
+                                  .makes_patches = true};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     if (prepare_event(&e, &rules, &w->arena, &start.in.ingest, &records_ignored, &err) != ERR_OK)

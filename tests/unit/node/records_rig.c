@@ -94,6 +94,8 @@ static struct named_value value_of(struct world *w, char *word)
     if (end > text && !*end)
         return v;
     v = (struct named_value){.name = v.name, .type = VALUE_TEXT, .text = bytes_of_str(text)};
+    if (strcmp(text, "null") == 0)
+        return (struct named_value){.name = v.name, .type = VALUE_NULL};
     if (!strchr(text, '~'))
         return v;
     v = (struct named_value){
@@ -149,6 +151,10 @@ static void read_head(struct world *w, char *text, struct event_message *e)
             read_change(word, v, e);
         } else if (strncmp(word, "keeps=", 6) == 0) {
             e->keeps = (uint32_t)v.integer;
+        } else if (strncmp(word, "backfill=", 9) == 0) {
+            e->is_backfill = true;
+        } else if (strncmp(word, "source=", 7) == 0) {
+            e->source = v.text;
         } else if (strncmp(word, "paid=", 5) == 0) {
             e->is_paid = v.integer != 0;
         } else if (strncmp(word, "spend=", 6) == 0) {
@@ -230,7 +236,8 @@ prepare(struct world *w, struct saga_start *out, struct error *err, const char *
     int n = vsnprintf(text, sizeof text, fmt, args);
     assert_true(n < TEXT_MAX);
     struct event_message e = read_event(w, memcpy(room(w, (size_t)n + 1), text, (size_t)n));
-    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now};
+    struct prepare_rules rules = {
+        .schema = w->schema, .now_ms = ++w->now, .makes_patches = records_rules >= RULES_ONE_MODEL};
     *out = (struct saga_start){.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct saga_ingest *in = &out->in.ingest;
     enum error_code rc = prepare_event(&e, &rules, &w->arena, in, &records_ignored, err);

@@ -33,7 +33,7 @@ static void test_the_kind_limits_shops_products_and_the_spend(void **state)
     EXPECT(ERR_INVALID, WITH(.uses = off, .also = off), "1 | no=A amount=100");
     EXPECT(ERR_INVALID, USING(off), "1 id=m");
     DO(WITH(.uses = tea, .also = off), "1 | no=A shop=s1 | sku=T amount=100");
-    DO(WITH(.uses = off, .also = tea), "1 | no=A shop=s2 | sku=X amount=5");
+    DO(WITH(.uses = off, .also = tea), "1 | no=A shop=s2 corrects=1 | sku=X amount=5");
     assert_coupons(1, "off20:used:A tea:used:A");
 }
 

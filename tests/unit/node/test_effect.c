@@ -72,7 +72,7 @@ static void test_an_order_is_new_changed_refunded_and_cancelled(void **state)
     expect(w, "1 | order_no=A void=1", "A 50.5>-");
     expect(w, "1 | order_no=A void=1", "A ->-");
     expect(w, "1 | order_no=B amount=10 currency=USD", "B ->70");
-    expect(w, "1 | order_no=B note=none", "B 70>0");
+    expect(w, "1 | order_no=B amount=null", "B 70>0");
     expect(w, "1 | order_no=B refund=all", "B 0>-");
     expect(w, "1 event=gift | gift_no=G", "G ->0");
     expect(w, "1 id=plain | amount=5", "");
@@ -86,10 +86,11 @@ static void test_a_copy_of_an_earlier_state_differs(void **state)
     expect(w, "1 ago=9 points=500 | order_no=A amount=500", "A ->- differs");
     SEND("1 ago=9 points=5 | order_no=B amount=100");
     SEND("1 ago=9 points=6 | order_no=B amount=100");
-    expect(w, "1 ago=9 points=5 | order_no=B amount=100", "B 100>100 differs");
+    assert_int_equal(send_event(w, "1 ago=9 points=5 | order_no=B amount=100").code, ERR_INVALID);
+    expect(w, "1 source=app ago=9 points=5 | order_no=B amount=100", "B 100>100 differs");
     SEND("1 | order_no=B refund=r amount=30");
     SEND("1 | order_no=B refund=r amount=50");
-    expect(w, "1 | order_no=B refund=r amount=30", "B 50>50 differs");
+    assert_int_equal(send_event(w, "1 | order_no=B refund=r amount=30").code, ERR_INVALID);
     expect(w, "1 | order_no=B refund=r amount=50", "B 50>50");
 }
 
@@ -99,16 +100,17 @@ static void test_a_losing_version_differs_unless_it_says_the_same(void **state)
     SEND("1 ago=3 | order_no=A amount=100 updated=9");
     expect(w, "1 ago=3 | order_no=A amount=90 updated=1", "A 100>100 differs");
     expect(w, "1 ago=3 | order_no=A amount=100 updated=2", "A 100>100");
-    expect(w, "1 ago=4 | order_no=A amount=100 updated=3", "A 100>100 differs");
+    expect(w, "1 ago=4 | order_no=A amount=100 updated=3 corrects=1", "A 100>100 differs");
     expect(w, "1 | order_no=A void=1 updated=4", "A 100>100 differs");
 }
 
-static void test_one_number_in_two_shops_moves_the_order(void **state)
+static void test_only_a_correction_moves_an_order(void **state)
 {
     struct world *w = *state;
     SEND("1 ago=20 | order_no=1001 amount=300");
-    expect(w, "1 ago=5 | order_no=1001 amount=300", "1001 300>300 moved");
-    expect(w, "1 ago=20 | order_no=1001 amount=300", "1001 300>300 differs");
+    assert_int_equal(send_event(w, "1 ago=5 | order_no=1001 amount=300").code, ERR_INVALID);
+    expect(w, "1 ago=5 | order_no=1001 amount=300 corrects=1", "1001 300>300 moved");
+    assert_int_equal(send_event(w, "1 ago=20 | order_no=1001 amount=300").code, ERR_INVALID);
 }
 
 static void test_a_trait_that_loses_is_overruled(void **state)
@@ -150,7 +152,7 @@ static void test_the_effect_is_that_after_the_links(void **state)
     expect(w, "2 1 ago=1 | order_no=A amount=60", "A 100>60");
     expect(w, "7 1 id=a ago=5 city=上海", " !city");
     SEND("13 id=b ago=9 city=上海");
-    expect(w, "13 1 ago=1 city=北京 | order_no=A amount=100", "A 60>60 differs");
+    expect(w, "13 1 source=app ago=1 city=北京 | order_no=A amount=100", "A 60>60 differs");
 }
 
 static void test_the_changes_add_up_to_the_persons_sum(void **state)
@@ -166,7 +168,8 @@ static void test_the_changes_add_up_to_the_persons_sum(void **state)
         for (int i = 0; i < 30; i++) {
             seed = seed * 6364136223846793005U + 1442695040888963407U;
             unsigned r = (unsigned)(seed >> 33), form = r % 6;
-            (void)snprintf(text, sizeof text, "%u ago=%u | order_no=n%u %s=%u", person,
+            (void)snprintf(text, sizeof text,
+                           "%u source=s%d ago=%u | order_no=n%u corrects=1 %s=%u", person, i,
                            1 + r / 6 % 2, r / 12 % 4, FORMS[form], form == 5 ? 1 : 1 + r / 48 % 9);
             const Oneid__V1__Effect *e = effect_of(w, text);
             sum += e->amount_after - e->amount_before;
@@ -209,7 +212,7 @@ int main(void)
         TEST(test_an_order_is_new_changed_refunded_and_cancelled),
         TEST(test_a_copy_of_an_earlier_state_differs),
         TEST(test_a_losing_version_differs_unless_it_says_the_same),
-        TEST(test_one_number_in_two_shops_moves_the_order),
+        TEST(test_only_a_correction_moves_an_order),
         TEST(test_a_trait_that_loses_is_overruled),
         TEST(test_a_value_of_an_earlier_policy_overrules_too),
         TEST(test_the_effect_is_that_after_the_links),

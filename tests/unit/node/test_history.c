@@ -36,6 +36,18 @@ static struct history_page page_of(struct world *w, struct history_query q)
     return page;
 }
 
+static void test_only_other_content_is_a_correction(void **state)
+{
+    struct world *w = *state;
+    const struct history_query q = {.limit = 1};
+    SEND("1 | order_no=A amount=500 updated=1 | sku=T amount=500");
+    SEND("1 | order_no=A amount=500 updated=2");
+    SEND("1 | order_no=A amount=500 updated=3 | sku=T amount=500");
+    assert_false(page_of(w, q).items[0].corrected);
+    SEND("1 | order_no=A amount=400 updated=4");
+    assert_true(page_of(w, q).items[0].corrected);
+}
+
 static void test_pages_of_any_size_give_the_same_items(void **state)
 {
     enum { ORDERS = 60, HASH_BITS_TOLD = 24 };
@@ -124,6 +136,7 @@ static void test_a_malformed_query_fails_alone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(test_only_other_content_is_a_correction),
         TEST(test_pages_of_any_size_give_the_same_items),
         TEST(test_an_old_order_is_left_only_as_the_last_event),
         TEST(test_a_removed_record_is_not_shown),

@@ -164,12 +164,15 @@ static void test_an_order_that_turns_out_older_inherits_nothing(void **state)
 static void test_a_handover_changes_no_closed_month(void **state)
 {
     struct world *w = *state;
-    SEND("1 city=g1 ago=15 | no=A amount=100 updated=1");
+    SEND("1 backfill=1 city=g1 ago=15 | no=A amount=100 updated=1");
     SEND("1 id=handover city=g2");
-    assert_int_equal(send_event(w, "1 ago=15 | no=A amount=100 updated=2").doubts, 0);
-    assert_int_equal(send_event(w, "1 ago=15 | no=A amount=100 updated=3 guide=g1").doubts, 0);
-    assert_int_equal(send_event(w, "1 ago=15 | no=A amount=100 updated=4 guide=g2").doubts,
-                     doubt_bit(DOUBT_CLOSED_MONTH));
+    SEND("1 ago=15 | no=A amount=100 updated=2");
+    SEND("1 ago=15 | no=A amount=100 updated=3 guide=g1");
+    assert_int_equal(count(w, "count(order.entry) = 1"), 1);
+    SEND("1 ago=15 | no=A amount=100 updated=4 guide=g2");
+    assert_int_equal(count(w, "sum(order.entry.amount where guide = \"g1\", 1d) = -100 and "
+                              "sum(order.entry.amount where guide = \"g2\", 1d) = 100"),
+                     1);
 }
 
 static void test_an_undo_leaves_the_guide_of_a_later_version(void **state)
@@ -250,7 +253,7 @@ static void test_a_merge_prefers_the_best_version(void **state)
 /* Guide 0 is none. */
 struct model_order {
     unsigned updated, voided, amount, refunded, guide;
-    unsigned guided; /* `updated` of the newest version that named or found a guide */
+    unsigned guided; /* `updated` of the newest version that named a guide */
 };
 
 /* Order 0 is a day too old. */
@@ -265,11 +268,10 @@ static void send_version(struct world *w, struct rng *rng, unsigned no, unsigned
     if (updated > o->updated) {
         o->updated = updated;
         o->amount = amount;
-        o->guide = no == 0 ? named : o->guide;
     }
-    if (no > 0 && updated > o->guided && (named || o->guide)) {
+    if (updated > o->guided && named) {
         o->guided = updated;
-        o->guide = named ? named : o->guide;
+        o->guide = named;
     }
 }
 
@@ -309,7 +311,7 @@ static void run_seed(struct world *w, unsigned seed)
             SEND("1 | no=N%u void=true updated=%u", no, updated);
             o->voided = updated > o->voided ? updated : o->voided;
         } else {
-            o->guide = o->updated ? o->guide : guide;
+            o->guide = o->updated || no == 0 ? o->guide : guide;
             send_version(w, &rng, no, updated, o);
         }
         assert_model(w, orders);

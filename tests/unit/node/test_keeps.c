@@ -25,19 +25,23 @@ static const char YAML[] =
     "traits:\n"
     "  - {name: points, type: counter, min: 0, expires: {months: 2}, ledger: true}\n"
     "  - {name: growth, type: counter}\n"
+    "  - {name: stars, type: counter}\n"
+    "  - {name: miles, type: counter}\n"
     "  - {name: gift, type: counter}\n"
     "events:\n"
     "  order:\n"
     "    key: no\n"
     "    keep_days: 90\n"
     "    metrics: [count, sum(amount)]\n"
-    "    fields: {no: text, amount: number, shipping: money, category: enum}\n"
+    "    fields: {no: text, amount: number, shipping: money, category: enum, shop: enum}\n"
     "    charges: [shipping]\n"
     "    lines: {sku: enum, category: enum, qty: number, amount: number}\n"
     "    earn:\n"
     "      - {counter: points, of: amount, rate: 1, from: 2026-09-01}\n"
     "      - {counter: growth, of: line.amount, rate: 0.1, from: 2026-09-01,\n"
     "         where: \"category = milk\"}\n"
+    "      - {counter: stars, gives: 3, from: 2026-09-01, where: \"shop = north\"}\n"
+    "      - {counter: miles, of: amount, rate: 1, from: 2026-09-01, where: \"sku != N\"}\n"
     "      - {counter: gift, gives: 500, first: true, from: 2026-09-01}\n"
     "currency: CNY\n"
     "rates: {USD: 7}\n";
@@ -74,9 +78,10 @@ static void test_a_kept_spend_keeps_its_lots_through_many_versions(void **state)
     world_check(w);
 }
 
-static void test_a_row_replaces_only_the_spend_of_a_counter_that_it_names(void **state)
+static void test_a_row_replaced_the_spend_of_a_counter_that_it_named(void **state)
 {
     struct world *w = *state;
+    records_rules = RULES_ONE_MODEL - 1;
     SEND("1 paid=1 spend=50 growth=-7 | no=A amount=200 updated=1");
     SEND("1 points=100" KEEPS_SPEND "| no=A amount=200 updated=2");
     assert_points(1, 50);
@@ -84,6 +89,94 @@ static void test_a_row_replaces_only_the_spend_of_a_counter_that_it_names(void *
     assert_points(1, 100);
     assert_counter(1, "growth", -7);
     assert_counter(1, "gift", 500);
+    world_check(w);
+}
+
+static void test_an_absent_part_stays_and_a_null_removes_it(void **state)
+{
+    struct world *w = *state;
+    SEND("1 paid=1 spend=50 points=70 stars=-2 | no=A amount=510 shipping=10 updated=1 " BASKET);
+    SEND("1 | no=A shop=south updated=2");
+    assert_summary(1, "1 orders of 510, 0 to 0 days ago, 20 points");
+    assert_counter(1, "growth", 30);
+    assert_counter(1, "stars", -2);
+    SEND("1 points=null stars=4 | no=A lines=null updated=3");
+    assert_points(1, 450);
+    assert_counter(1, "growth", 0);
+    assert_counter(1, "stars", 4);
+    SEND("1 spend=null | no=A shipping=null updated=4");
+    SEND("1 | no=A amount=510 updated=5");
+    assert_points(1, 510);
+    assert_int_equal(
+        count(w, "count(order where shop = \"south\", 7d) = 1 and count(order.line, 7d) = 0"), 1);
+    world_check(w);
+}
+
+static void test_a_named_amount_stays_until_the_lines_have_another_sum(void **state)
+{
+    struct world *w = *state;
+    SEND("1 | no=A amount=460 shipping=10 updated=1 " BASKET);
+    SEND("1 | no=A updated=2 " BASKET);
+    assert_summary(1, "1 orders of 460, 0 to 0 days ago, 450 points");
+    SEND("1 | no=A updated=3 | sku=M amount=300");
+    assert_summary(1, "1 orders of 310, 0 to 0 days ago, 300 points");
+    SEND("2 | no=A amount=460 updated=1");
+    SEND("2 | no=A updated=2 " BASKET);
+    assert_summary(2, "1 orders of 460, 0 to 0 days ago, 460 points");
+    world_check(w);
+}
+
+static void test_a_rule_sees_a_kept_field(void **state)
+{
+    struct world *w = *state;
+    SEND("1 | no=A amount=90 updated=2");
+    SEND("1 | no=A amount=100 shop=north updated=1");
+    SEND("1 | no=A amount=80 updated=3");
+    assert_counter(1, "stars", 3);
+    assert_string_equal(entries(w, 1), "A:100, A (corrected):-10, A (corrected):-10");
+    SEND("1 | no=A shop=null updated=4");
+    assert_counter(1, "stars", 0);
+    assert_points(1, 80);
+    SEND("2 | no=A amount=500 shop=north updated=1 " BASKET);
+    SEND("2 | no=A amount=250 updated=2");
+    assert_counter(2, "miles", 150);
+    SEND("2 | no=A amount=500 updated=3 " BASKET);
+    assert_counter(2, "miles", 300);
+    assert_counter(2, "stars", 3);
+    world_check(w);
+}
+
+static void test_a_refund_returns_its_share_of_the_spend(void **state)
+{
+    struct world *w = *state;
+    SEND("1 paid=1 spend=1001 points=0 | no=A amount=510 shipping=10 " BASKET);
+    SEND("1 | no=A refund=R shipping=10");
+    assert_points(1, -1001);
+    SEND("1 | no=A refund=S | sku=M qty=1");
+    assert_points(1, -701);
+    assert_int_equal(send_event(w, "1 spend=100 | no=A refund=T").code, ERR_INVALID);
+    assert_int_equal(send_event(w, "1 | no=A refund=T | sku=X").code, ERR_INVALID);
+    SEND("1 spend=100 | no=A refund=T amount=0");
+    assert_summary(1, "1 orders of 350, 0 to 0 days ago, -601 points");
+    SEND("2 paid=1 spend=100 | no=A amount=0 " BASKET);
+    SEND("2 | no=A refund=R | sku=N");
+    assert_points(2, -60);
+    world_check(w);
+}
+
+static void test_a_row_without_a_refund_withdraws_the_total(void **state)
+{
+    struct world *w = *state;
+    SEND("1 | no=A amount=100 refunded=null updated=1");
+    SEND("1 | no=A refund=total amount=40 updated=2");
+    SEND("1 | no=A refund=R amount=1 updated=2");
+    SEND("1 | no=A amount=100 updated=3");
+    assert_points(1, 59);
+    SEND("1 | no=A amount=100 refunded=null updated=4");
+    SEND("1 | no=A amount=100 updated=5");
+    assert_points(1, 99);
+    SEND("1 | no=A refund=total amount=40 updated=6");
+    assert_points(1, 59);
     world_check(w);
 }
 
@@ -192,11 +285,12 @@ static void assert_model(struct world *w, unsigned person, const struct drawn *v
         stands = !v->is_void;
         if (v->is_void)
             continue;
-        bool keeps_spend =
-            (v->keeps & EVENT_KEEPS_SPEND) || ((v->keeps & EVENT_KEEPS_OTHER_SPENDS) && !v->adds);
-        earned = v->adds ? 9 : 500;
+        const bool is_patch = records_rules >= RULES_ONE_MODEL;
+        bool keeps_spend = is_patch || (v->keeps & EVENT_KEEPS_SPEND) ||
+                           ((v->keeps & EVENT_KEEPS_OTHER_SPENDS) && !v->adds);
+        earned = v->adds || (is_patch && earned == 9) ? 9 : 500;
         spent = v->spend != NO_SPEND ? v->spend : keeps_spend ? spent : 0;
-        growth = v->has_lines ? i + 1 : v->keeps & EVENT_KEEPS_LINES ? growth : 0;
+        growth = v->has_lines ? i + 1 : is_patch || (v->keeps & EVENT_KEEPS_LINES) ? growth : 0;
     }
     assert_points(person, stands ? earned - spent : 0);
     assert_counter(person, "growth", stands ? growth : 0);
@@ -252,6 +346,7 @@ static void run_seed(struct world *w, unsigned seed)
 static void test_any_order_of_arrival_undo_and_unlink_gives_the_model(void **state)
 {
     for (unsigned seed = 0; seed < setting("KEEPS_SEEDS", 100); seed++) {
+        records_rules = RULES_ONE_MODEL - seed % 2;
         run_seed(*state, seed);
         assert_int_equal(world_teardown(state), 0);
         assert_int_equal(setup(state), 0);
@@ -298,7 +393,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_a_kept_spend_keeps_its_lots_through_many_versions),
-        TEST(test_a_row_replaces_only_the_spend_of_a_counter_that_it_names),
+        TEST(test_a_row_replaced_the_spend_of_a_counter_that_it_named),
+        TEST(test_an_absent_part_stays_and_a_null_removes_it),
+        TEST(test_a_named_amount_stays_until_the_lines_have_another_sum),
+        TEST(test_a_rule_sees_a_kept_field),
+        TEST(test_a_refund_returns_its_share_of_the_spend),
+        TEST(test_a_row_without_a_refund_withdraws_the_total),
         TEST(test_a_late_giver_is_tested),
         TEST(test_the_marks_make_no_new_message),
         TEST(test_kept_lines_earn_and_can_be_returned),

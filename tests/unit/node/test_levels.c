@@ -212,13 +212,12 @@ static void test_a_merge_keeps_the_best_running_gift(void **state)
     world_replay(w);
 }
 
-static void test_a_partial_refund_that_takes_a_card_is_told(void **state)
+static void test_a_partial_refund_takes_a_card_unless_it_names_0(void **state)
 {
     struct world *w = *state;
     for (unsigned who = 1; who <= 3; who++)
         SEND("%u card=1 | order_no=A amount=300", who);
-    assert_int_equal(send_event(w, "1 | order_no=A refund=R amount=10").doubts,
-                     doubt_bit(DOUBT_STRIPPED));
+    assert_int_equal(send_event(w, "1 | order_no=A refund=R amount=10").doubts, 0);
     assert_int_equal(send_event(w, "2 card=0 | order_no=A refund=R amount=10").doubts, 0);
     assert_int_equal(send_event(w, "3 | order_no=A refund=R").doubts, 0);
     assert_int_equal(count(w, "level = plus"), 1);
@@ -449,7 +448,7 @@ int main(void)
         TEST(test_a_second_card_begins_when_the_first_ends, setup),
         TEST(test_a_given_level_and_its_date_stay_together, setup),
         TEST(test_a_merge_keeps_the_best_running_gift, setup),
-        TEST(test_a_partial_refund_that_takes_a_card_is_told, setup),
+        TEST(test_a_partial_refund_takes_a_card_unless_it_names_0, setup),
         TEST(test_without_keep_the_balance_decides, setup_balance),
         cmocka_unit_test(test_levels_equal_a_replay_day_by_day),
     };

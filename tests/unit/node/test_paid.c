@@ -6,7 +6,6 @@
 #include <base/rng.h>
 #include <cluster/rules.h>
 #include <cluster/schema_version.h>
-#include <proto/doubt.h>
 #include <proto/shares.h>
 #include <segment/catalogue.h>
 
@@ -54,8 +53,6 @@ static int setup(void **state)
 #define assert_months(october, november)                                                           \
     assert_one("sum(order.entry.amount, last_month) = " october                                    \
                " and sum(order.entry.amount, this_month) = " november)
-#define assert_told(is_told, ...)                                                                  \
-    assert_int_equal(send_event(w, __VA_ARGS__).doubts >> DOUBT_CLOSED_MONTH & 1, is_told)
 #define FOOD "| sku=F category=food qty=2 amount=200 "
 #define TOBACCO "| sku=T category=tobacco qty=1 amount=200 "
 
@@ -197,14 +194,13 @@ static void test_late_and_kept_lines_earn(void **state)
 {
     struct world *w = *state;
     SEND("1 ago=20 | no=A amount=300 updated=1");
-    assert_told(false, "1 ago=20 | no=A amount=300 updated=2 | sku=F amount=200");
+    SEND("1 ago=20 | no=A amount=300 updated=2 | sku=F amount=200");
     assert_int_equal(balance(w, 1), 200);
-    assert_told(false,
-                "1 ago=20 | no=A amount=300 updated=3 | sku=F amount=200 | sku=T amount=200");
+    SEND("1 ago=20 | no=A amount=300 updated=3 | sku=F amount=200 | sku=T amount=200");
     assert_int_equal(balance(w, 1), 150);
-    assert_told(false, "1 keeps=%d | no=A amount=300 a=sent updated=4", EVENT_KEEPS_LINES);
+    SEND("1 | no=A amount=300 a=sent updated=4");
     assert_int_equal(balance(w, 1), 150);
-    assert_told(true, "1 keeps=%d | no=A amount=200 updated=5", EVENT_KEEPS_LINES);
+    SEND("1 | no=A amount=200 updated=5");
     assert_int_equal(balance(w, 1), 100);
     assert_paid("F", "100");
     world_check(w);
@@ -307,12 +303,12 @@ static void test_the_switch_gives_stored_lines_their_money(void **state)
 static void test_a_void_order_follows_its_shop_and_day(void **state)
 {
     struct world *w = *state;
-    SEND("1 ago=20 | no=A shop=north amount=100 updated=1");
+    SEND("1 backfill=1 ago=20 | no=A shop=north amount=100 updated=1");
     SEND("1 | no=A void=true");
     assert_months("100", "-100");
-    assert_told(true, "1 ago=20 | no=A shop=south amount=100 updated=2");
+    SEND("1 backfill=1 ago=20 | no=A shop=south amount=100 updated=2 corrects=1");
     assert_one("count(order.void where shop = \"south\") = 1");
-    assert_told(true, "1 ago=2 | no=A shop=south amount=100 updated=3");
+    SEND("1 backfill=1 ago=2 | no=A amount=100 updated=3 corrects=1");
     assert_months("0", "0");
     world_check(w);
 }
@@ -321,16 +317,16 @@ static void test_a_void_order_follows_its_shop_and_day(void **state)
 static void test_a_removed_order_leaves_no_void_no_refund_and_no_entry(void **state)
 {
     struct world *w = *state;
-    SEND("1 ago=20 | no=A amount=200 updated=450001 seq=2 " FOOD);
+    SEND("1 ago=5 | no=A amount=200 updated=450001 seq=2 " FOOD);
     SEND("1 ago=3 | no=A refund=R amount=50");
     SEND("1 | no=A void=true updated=450001 seq=2");
     assert_one("count(order.void) = 1 and count(order.refund) = 1 and count(order.entry) = 3");
-    assert_told(true, "1 | no=A void=removed updated=450001 seq=3");
+    SEND("1 | no=A void=removed updated=450001 seq=3");
     SEND("1 | no=A void=true updated=450002");
     assert_one("count(order) = 0 and count(order.void, ever) = 0 and count(order.refund, ever) = 0 "
                "and count(order.entry) = 0 and not points >= 1");
-    SEND("1 ago=20 | no=A amount=200 updated=450003 " FOOD); /* it returns under another id */
-    assert_months("200", "-50");
+    SEND("1 ago=5 | no=A amount=200 updated=450003 " FOOD); /* it returns under another id */
+    assert_months("0", "150");
     SEND("1 | no=A void=true updated=450004");
     assert_one("count(order.void, ever) = 1");
     world_check(w);
@@ -355,27 +351,50 @@ static void test_a_removal_starts_no_automation(void **state)
     assert_true(event_start(w, "1 | no=A void=removed").in.ingest.is_backfill);
 }
 
-static void test_only_changes_of_a_closed_month_are_told(void **state)
+static void test_a_change_of_a_closed_month_is_booked_on_its_arrival(void **state)
 {
     struct world *w = *state;
-    assert_told(true, "1 ago=20 | no=A amount=400 updated=1 " FOOD TOBACCO);
-    assert_told(false, "1 ago=20 | no=A amount=400 a=sent updated=2 " FOOD TOBACCO);
-    assert_told(false, "1 | no=A exchange=E | sku=T amount=-200 | sku=N amount=250");
-    assert_told(false, "1 | no=A refund=R amount=70");
+    SEND("1 backfill=1 ago=20 | no=A shop=north amount=400 updated=1 " FOOD TOBACCO);
+    SEND("1 ago=20 | no=A a=sent updated=2");
+    assert_one("count(order.entry) = 1");
+    SEND("1 | no=A exchange=E | sku=T amount=-200 | sku=N amount=250");
+    SEND("1 | no=A refund=R amount=70");
     assert_months("400", "-20");
     assert_one("sum(order.entry.amount where kind = \"exchange\") = 50");
-    assert_told(true, "1 ago=15 | no=A refund=S amount=5");
-    assert_told(true, "1 | no=A refund=S void=true");
-    assert_told(true, "1 | no=A amount=390 updated=3 " FOOD TOBACCO);
-    assert_months("390", "-20");
+    SEND("1 ago=15 | no=A refund=S amount=5");
+    assert_months("400", "-25");
+    SEND("1 | no=A refund=S void=true");
+    for (int i = 3; i < 130; i++)
+        SEND("1 | no=A amount=390 updated=%d", i);
+    assert_months("400", "-30");
+    assert_one(
+        "sum(order.entry.amount where kind = \"correction\") = -5 and count(order.entry) = 6");
+    SEND("1 | no=A shop=south corrects=1 updated=200");
+    assert_one("sum(order.entry.amount where shop = \"north\", last_month) = 400 and "
+               "sum(order.entry.amount where shop = \"south\") = 370");
+    SEND("1 ago=12 | no=B amount=7");
+    assert_months("400", "-23");
+    assert_one("count(order.entry where kind = \"sale\") = 2");
+    world_check(w);
     go_to_day(w, date("2026-12-01"));
-    assert_told(false, "1 ago=1 | no=B amount=1");
+    SEND("1 ago=1 | no=C amount=1");
+    assert_months("-22", "0");
+}
+
+static void test_a_late_removal_keeps_its_entries(void **state)
+{
+    struct world *w = *state;
+    SEND("1 backfill=1 ago=85 | no=A amount=100 updated=1");
+    SEND("1 | no=A void=removed updated=2");
+    pass_days(w, 30);
+    world_check(w);
+    assert_one("count(order) = 0 and sum(order.entry.amount) = -100");
 }
 
 static void test_a_refund_outlasts_its_sale(void **state)
 {
     struct world *w = *state;
-    SEND("1 ago=88 | no=A shop=north amount=1000");
+    SEND("1 backfill=1 ago=88 | no=A shop=north amount=1000");
     SEND("1 | no=A refund=R amount=400");
     pass_days(w, 30);
     world_check(w); /* also expires the index */
@@ -390,9 +409,9 @@ static void test_a_huge_order_adds_up_without_a_replay(void **state)
     struct buf lines = {0};
     for (int i = 0; i < 800; i++)
         buf_put(&lines, LINE, strlen(LINE));
-    SEND("1 ago=20 | no=A amount=900 %.*s", (int)lines.len, (const char *)lines.data);
+    SEND("1 backfill=1 ago=20 | no=A amount=900 %.*s", (int)lines.len, (const char *)lines.data);
     SEND("1 | no=A refund=S amount=30");
-    SEND("1 ago=15 | no=A refund=R %.*s", (int)lines.len, (const char *)lines.data);
+    SEND("1 backfill=1 ago=15 | no=A refund=R %.*s", (int)lines.len, (const char *)lines.data);
     buf_free(&lines);
     assert_months("100", "-30");
 }
@@ -405,9 +424,9 @@ static void draw_message(struct world *w, struct rng *rng, unsigned i, char *out
     static const char *const CHANGES[][2] = {{"refund", "amount=33.33"},
                                              {"refund", "amount=170"},
                                              {"refund", "shipping=5"},
-                                             {"refund", "| sku=F qty=1"},
-                                             {"refund", "| sku=F"},
-                                             {"refund", "| sku=T"},
+                                             {"refund", "amount=70 | sku=F qty=1"},
+                                             {"refund", "amount=140 | sku=F"},
+                                             {"refund", "amount=150 | sku=T"},
                                              {"refund", "| sku=T amount=70"},
                                              {"refund", ""},
                                              {"exchange", "| sku=T qty=-1 | sku=N amount=260"},
@@ -418,8 +437,9 @@ static void draw_message(struct world *w, struct rng *rng, unsigned i, char *out
     if (i < 2)
         (void)snprintf(
             out, MESSAGE_LEN,
-            "ago=25 | no=A%u shop=s%u amount=3%02u.07 shipping=9 currency=%s " FOOD TOBACCO, i, i,
-            number, pick % 2 ? "USD" : "CNY");
+            "ago=25 | no=A%u corrects=1 shop=s%u amount=3%02u.07 shipping=9 currency=%s " FOOD
+                TOBACCO,
+            i, i, number, pick % 2 ? "USD" : "CNY");
     else if (pick == N)
         (void)snprintf(out, MESSAGE_LEN, "| no=A%u void=true updated=%d", i % 2,
                        (today(w) - ago - date("2026-01-01")) * 24 * 60);
@@ -477,16 +497,16 @@ static void run_seed(struct world *w, uint64_t seed)
     for (unsigned i = 0; i < MESSAGES; i++)
         draw_message(w, &rng, i, messages[i]);
     for (size_t i = 0; i < MESSAGES / 2; i++)
-        SEND("1 %s", messages[i]);
+        SEND("1 backfill=1 %s", messages[i]);
     uint64_t october = entries_until(w, 1, CLOSED_AGO);
     assert_int_not_equal(october, 0);
     for (size_t i = MESSAGES / 2; i < MESSAGES; i++) {
-        assert_told(false, "1 %s", messages[i]);
+        SEND("1 %s", messages[i]);
         assert_true(entries_until(w, 1, CLOSED_AGO) == october);
     }
     for (size_t i = (size_t)2 * MESSAGES; i-- > 0;) {
         const char *message = messages[i < MESSAGES ? i : rng_below(&rng, MESSAGES)];
-        SEND("%u %s", rng_below(&rng, 2) ? 2 : other, message);
+        SEND("%u backfill=1 %s", rng_below(&rng, 2) ? 2 : other, message);
     }
     uint64_t alone = entries_until(w, 2, 0);
     assert_sound(w);
@@ -495,6 +515,12 @@ static void run_seed(struct world *w, uint64_t seed)
     assert_sound(w);
     unlink_people(w, 2, other);
     assert_true(entries_until(w, 2, 0) == alone);
+    assert_sound(w);
+    for (unsigned i = 0; i < MESSAGES; i++) { /* another October comes too late */
+        draw_message(w, &rng, i % (MESSAGES / 2), messages[0]);
+        SEND("1 %s", messages[0]);
+        assert_true(entries_until(w, 1, CLOSED_AGO) == october);
+    }
     assert_sound(w);
 }
 
@@ -529,7 +555,8 @@ int main(void)
         TEST(test_a_removed_order_leaves_no_void_no_refund_and_no_entry),
         TEST(test_a_removal_loses_to_a_later_row_in_any_order),
         TEST(test_a_removal_starts_no_automation),
-        TEST(test_only_changes_of_a_closed_month_are_told),
+        TEST(test_a_change_of_a_closed_month_is_booked_on_its_arrival),
+        TEST(test_a_late_removal_keeps_its_entries),
         TEST(test_a_refund_outlasts_its_sale),
         TEST(test_a_huge_order_adds_up_without_a_replay),
         TEST(test_a_closed_month_stays_in_any_order_of_arrival),

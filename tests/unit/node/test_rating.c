@@ -257,9 +257,9 @@ static void test_an_order_that_moves_takes_its_effect_along(void **state)
     RATED("1 at=2027-03-02T10:00:00 | no=A amount=5000 updated=1");
     RATED("1 at=2027-03-04T10:00:00 | no=B amount=100");
     assert_orders(1, "A:5500 B:200");
-    RATED("1 at=2027-03-06T10:00:00 | no=A amount=5000 updated=2");
+    RATED("1 at=2027-03-06T10:00:00 | no=A amount=5000 updated=2 corrects=1");
     assert_orders(1, "B:600 A:5000");
-    RATED("1 at=2027-03-03T10:00:00 | no=A amount=5000 updated=3");
+    RATED("1 at=2027-03-03T10:00:00 | no=A amount=5000 updated=3 corrects=1");
     assert_orders(1, "A:5500 B:200");
     end(w);
 }
@@ -502,8 +502,8 @@ static void test_all_goods_back_return_the_spend(void **state)
     struct world *w = begin(state, SCHEMA(""));
     RATED("1 points=1000");
     RATED("1 spend=1000 | no=A amount=180 shipping=10 | sku=T amount=100 | sku=F amount=70");
-    assert_int_equal(RATED("1 | no=A refund=R1 | sku=T"), doubt_bit(DOUBT_STILL_SPENT));
-    assert_int_equal(balance(w, 1), 70);
+    assert_quiet("1 | no=A refund=R1 | sku=T");
+    assert_int_equal(balance(w, 1), 70 + 588);
     assert_quiet("1 | no=A refund=R2 | sku=F");
     assert_int_equal(balance(w, 1), 1000);
     end(w);

@@ -256,7 +256,7 @@ static void add_act(struct post *p, const struct act *a)
     char head[64];
     (void)snprintf(head, sizeof head, "%u at=%sT10:%02u:00", id, iso_time_date(a->day).text, no);
     if (a->kind <= BUYS_CARD)
-        add(p, "%s | no=N%u amount=%lld updated=2 %s%s%s", head, no, amount,
+        add(p, "%s | no=N%u amount=%lld updated=2 corrects=1 %s%s%s", head, no, amount,
             a->value ? "guide=" : "", GUIDES[a->value],
             a->kind == BUYS_CARD ? " | sku=PLUS qty=1 amount=100" : "");
     else if (a->kind == GROWTH)
@@ -268,7 +268,7 @@ static void add_act(struct post *p, const struct act *a)
     else
         add(p, "%s guide=%s", head, GUIDES[a->value]);
     if (a->is_corrected)
-        add(p, "%s | no=N%u amount=%lld updated=1", head, no, amount + 4000);
+        add(p, "%s | no=N%u amount=%lld updated=1 corrects=1", head, no, amount + 4000);
     if (a->refunded)
         add(p, "%u | no=N%u refund=R amount=%lld", id, no, (long long)a->refunded);
     if (a->is_void)
@@ -306,8 +306,8 @@ static void write_post(struct post *p, const struct life *life, struct rng *rng)
     if (below(rng, 2))
         add(p, "%u | no=N%u void=true updated=4", first + hit->id, hit->number);
     if (below(rng, 2))
-        add(p, "%u at=2026-05-05T10:59:00 | no=N%u amount=7000 updated=5", first + hit->id,
-            hit->number);
+        add(p, "%u at=2026-05-05T10:59:00 | no=N%u amount=7000 updated=5 corrects=1",
+            first + hit->id, hit->number);
 }
 
 /* Each mistake is taken back at some time after it is complete. */

@@ -24,17 +24,19 @@ static void test_the_newest_version_counts(void **state)
     struct world *w = *state;
     SEND("1 id=x ago=3 points=9900 growth=9900 | order_no=A1 amount=9900 category=toys");
     assert_int_equal(count(w, "level = silver"), 1);
-    assert_false(send_event(w, "1 id=x points=99 growth=99 | order_no=A1 amount=99").duplicate);
+    assert_false(send_event(w, "1 id=x points=99 growth=99 | order_no=A1 amount=99 category=null")
+                     .duplicate);
     assert_summary(1, "1 orders of 99, 3 to 3 days ago, 99 points");
     assert_int_equal(count(w, "level = silver or count(order where category = \"toys\", 30d) >= 1"),
                      0);
-    assert_true(
+    assert_refused(
         send_event(
-            w, "1 id=y ago=3 growth=9900 points=9900 | category=toys amount=9900.00 order_no=A1")
-            .duplicate);
-    SEND("1 ago=3 points=9900 growth=9900 city=Ningbo | order_no=A1 amount=9900 category=toys");
+            w, "1 id=y ago=3 growth=9900 points=9900 | category=toys amount=9900.00 order_no=A1"),
+        ERR_INVALID, "an earlier version");
+    SEND("1 source=app ago=3 points=9900 growth=9900 city=Ningbo | order_no=A1 amount=9900 "
+         "category=toys");
     assert_int_equal(count(w, "city = \"Ningbo\" and sum(order.amount, 30d) = 99"), 1);
-    SEND("1 ago=8 | order_no=A1 amount=99");
+    SEND("1 ago=8 points=null | order_no=A1 amount=99 corrects=1");
     assert_summary(1, "1 orders of 99, 8 to 8 days ago, 0 points");
     assert_string_equal(entries(w, 1), "A1:9900, A1 (corrected):-9801, A1 (corrected):-99");
     world_check(w);
@@ -313,7 +315,7 @@ static void test_a_refund_that_has_lost_its_number_is_refused(void **state)
                    "has no lines");
     assert_refused(send_event(w, "1 | order_no=A1 refund=R1 amount="), ERR_INVALID, "is empty");
     assert_refused(send_event(w, "1 | order_no=A1 status=shipped"), ERR_UNKNOWN_NAME,
-                   "empty the record");
+                   "says nothing");
     SEND("1 | order_no=A1 refund=17 reason=broken updated=5");
     assert_summary(1, "no orders, 0 points");
 }

@@ -119,7 +119,7 @@ static void test_limits_refuse_only_what_they_must(void **state)
     SEND("1 | order_no=A refund=R5 amount=2");
     SEND("4 | order_no=A refund=elsewhere amount=1");
     SEND("4 1 id=link");
-    SEND("1 | order_no=A amount=500");
+    SEND("1 points=null | order_no=A amount=500");
     assert_summary(1, "1 orders of 398, 0 to 0 days ago, 0 points");
     w->options.book_bytes_max = 2000;
     world_reopen(w);
@@ -161,7 +161,8 @@ static void make_message(struct rng *rng, int number, char *out)
     int order = (int)rng_below(rng, ORDERS), amount = 1 + (int)rng_below(rng, 90);
     uint64_t kind = rng_below(rng, 9);
     (void)snprintf(
-        out, MESSAGE_MAX, "ago=%d points=%d | order_no=A%d amount=%d category=c%d updated=%d %s%s",
+        out, MESSAGE_MAX,
+        "ago=%d points=%d | order_no=A%d amount=%d category=c%d corrects=1 updated=%d %s%s",
         (order + (int)rng_below(rng, 2)) * 2, amount, order, amount, amount % 3, 1 + number,
         kind < 4 ? MARKS[kind] : "", amount % 2 ? " | sku=a qty=2 amount=9 | sku=b qty=1" : "");
 }

@@ -152,7 +152,7 @@ static void test_an_order_keeps_the_level_that_it_found(void **state)
     assert_points(1, 230);
 
     SEND("2 growth=1000 points=0 | no=A amount=100");
-    SEND("2 growth=1000 | no=A amount=100");
+    SEND("2 growth=1000 points=null | no=A amount=100");
     assert_points(2, 100); /* its own growth gives it no bonus */
     world_check(w);
     world_replay(w);
@@ -409,14 +409,15 @@ static void draw_message(struct rng *rng, char *out)
         "refund=R1 amount=120",
         "refund=R1 void=1",
         "refund=R2 | sku=M qty=1 amount=150",
-        "refund=R2 shipping=20 | sku=X",
+        "refund=R2 amount=30 shipping=20 | sku=X",
         "refund=R3",
         "exchange=E1 | sku=N qty=-1 | sku=X category=milk qty=1 amount=260",
         "exchange=E2 | sku=X qty=-1 amount=-260 | sku=Y qty=1 amount=60"};
     unsigned ago = 25 + (unsigned)rng_below(rng, 20), order = (unsigned)rng_below(rng, 2);
     unsigned updated = 1 + (unsigned)rng_below(rng, 3), seq = (unsigned)rng_below(rng, 2);
-    (void)snprintf(out, MESSAGE_LEN, "ago=%u | no=A%u updated=2026-11-0%uT10:00:00 seq=%u %s", ago,
-                   order, updated, seq, KINDS[rng_below(rng, sizeof KINDS / sizeof *KINDS)]);
+    (void)snprintf(out, MESSAGE_LEN,
+                   "ago=%u | no=A%u updated=2026-11-0%uT10:00:00 seq=%u corrects=1 %s", ago, order,
+                   updated, seq, KINDS[rng_below(rng, sizeof KINDS / sizeof *KINDS)]);
 }
 
 /* Both people of the world have the same figure: each step of a bisection counts both or none. */

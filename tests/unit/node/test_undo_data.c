@@ -31,7 +31,7 @@ static void test_corrections_voids_and_refunds_are_taken_back(void **state)
     const char *before = portrait(w, "a1");
     uint32_t import = import_begin(w, 7);
     for (unsigned i = 2; i < 40; i++)
-        IMPORT(import, "a1 points=1 ago=2 | order_no=A0 amount=%u updated=%u", i, i);
+        IMPORT(import, "a1 points=1 ago=2 | order_no=A0 amount=%u updated=%u corrects=1", i, i);
     IMPORT(import, "a1 | order_no=A1 void=1 updated=2");
     IMPORT(import, "a1 | order_no=A2 refund=R amount=40");
     Oneid__V1__UndoFigures f = import_preview(w, import);

@@ -106,7 +106,7 @@ static void write_order(struct story *s, char *text, unsigned account)
     else if (kind == 1)
         append(text, " refund=R%u amount=%u", below(s, 2), n);
     else
-        append(text, " amount=%u category=c%u", 1000 + n, below(s, 3));
+        append(text, " corrects=1 amount=%u category=c%u", 1000 + n, below(s, 3));
     if (kind == 0 || by_chance(s, 60))
         append(text, " updated=%u", below(s, 50) * MESSAGES + n);
     if (kind > 6)

@@ -166,7 +166,7 @@ static void test_racing_claims_count_the_order_once(void **state)
         bool is_known[4] = {0};
         struct saga_start starts[4];
         struct saga_answer answers[4];
-        char text[80], word[8];
+        char text[80], word[16];
         struct rng r = rng_of_seed(seed);
         for (unsigned i = 0; i < 4; i++) { /* each may be known already, in any order */
             const unsigned who = (i + seed) % 4;
@@ -258,7 +258,7 @@ static void test_a_feed_moves_an_order_in_any_order_of_its_messages(void **state
         const unsigned from = 2 * seed, to = from + 1;
         struct saga_start starts[4];
         struct saga_answer answers[4];
-        char text[96], word[8];
+        char text[96], word[16];
         FIRM("m%u a%u | order_no=R%u amount=10 updated=1 seq=1", from, seed, seed);
         for (unsigned i = 0; i < 4; i++) {
             (void)snprintf(text, sizeof text, "m%u a%u | order_no=R%u updated=2 %s",

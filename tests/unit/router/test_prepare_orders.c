@@ -183,7 +183,7 @@ static void test_a_key_needs_its_parts(void **state)
         bytes_equal(prepared(order("shop=b no=A1 void=true")).record.key, bytes_of_str("b\037A1")));
     expect_refusal(order("shop= no=A1 amount=5"), "'shop' is a part of the key");
     expect_refusal(order("shop=b\037c no=A1 amount=5"), "U+001F");
-    expect_refusal(order("shop=b no=A1 status=sent"), "would empty the record");
+    expect_refusal(order("shop=b no=A1 status=sent"), "says nothing");
 }
 
 static void test_seq_tells_versions_apart(void **state)
@@ -225,7 +225,7 @@ static void test_an_exchange_must_say_what_moves(void **state)
     expect_refusal(order("exchange=E1" SWAP), "an exchange needs 'no'");
     expect_refusal(order("no=A1 exchange=true" SWAP), "its id");
     expect_refusal(order("no=A1 exchange=E1 refund=R1" SWAP), "both");
-    expect_refusal(order("no=A1 exchange=E1"), "would empty the record");
+    expect_refusal(order("no=A1 exchange=E1"), "says nothing");
     expect_refusal(order("no=A1 exchange=E1 | sku=m amount=5"), "no line of the exchange leaves");
     expect_refusal(order("no=A1 exchange=E1 | sku=s"), "line 1 of the exchange needs a number");
     expect_refusal(order("no=A1 exchange=E1 | sku=s qty=-1 | sku=m qty=1"), "would be free");

@@ -339,7 +339,6 @@ static void export_events(struct export *x, const struct cluster_config *config)
                                  .counter = x->o->counter,
                                  .by = x->by,
                                  .during = x->o->during,
-                                 .is_booked = x->o->booked,
                                  .has_lines = x->o->lines,
                                  .plan = &x->plan,
                                  .schema = &config->schema,
@@ -593,9 +592,7 @@ static const struct command_option POINTS_REPORT_OPTIONS[] = {
     OPTION_ONCE("during", "WINDOW", during,
                 "only these days: last_month, 90d or 2026-11-01..2026-11-30\n"
                 "The total of the earlier days is in the column carried"),
-    OPTION_FLAG("booked", booked,
-                "a refund, a void or a new rating counts on its own day, not its order's\n"
-                "It adds the columns written_off and debts"),
+    OPTION_FLAG("booked", booked, NULL), /* every report is */
     OPTIONS_END};
 COMMAND(POINTS_REPORT_COMMAND, "points-report", "EXPR",
         "Add up the points that were given, spent and expired, and are owed",

@@ -3,10 +3,12 @@
 #include "difference.h"
 
 #include <base/order.h>
+#include <importer/whole.h>
 #include <proto/facts.h>
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 struct oneid_str difference_message_id(struct difference_stamp stamp, const char *suffix,
                                        uint64_t number, struct arena *arena)
@@ -88,9 +90,7 @@ static void make_version(const struct column_map *m, const struct csv_event *row
             fields[e->n_fields++] = *v;
     }
     out->sequel.has_seq = put_rank(m->schema, sent_rank_of_version(stamp.revision), fields, e);
-    e->keeps = (column_map_has_spend(m) ? 0U : ONEID_KEEPS_OTHER_SPENDS) |
-               (m->keeps_spend ? ONEID_KEEPS_SPEND : 0U) |
-               (m->keeps_lines ? ONEID_KEEPS_LINES : 0U);
+    e->keeps = WHOLE_KEEPS_ALL;
     e->spares_erased |= row->is_refund || oneid_find_value(fields, e->n_fields, "void");
     if (row->refunded.name)
         plan_refund(m->event, row, &out->sequel);
@@ -122,7 +122,8 @@ void difference_make_row(const struct difference *d, const struct difference_bas
         e->message_id = difference_message_id(stamp, e->name ? NULL : "r", stamp.revision, arena);
     if (row && row->record) {
         make_version(&q->map, row, stamp, arena, out);
-        e->keeps |= own->has_lines && e->n_lines == 0 ? ONEID_KEEPS_LINES : 0U;
+        if (!whole_state(&q->map, !own->has_lines, arena, e))
+            abort(); /* out of memory, as in difference_alloc */
         return;
     }
     e->n_counters = e->n_spends = e->last_day.len = 0;

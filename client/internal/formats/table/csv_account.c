@@ -162,12 +162,22 @@ struct csv_account csv_events_account(struct csv_events *e, const struct csv_row
     return account_for(e, rows, csv_outcome_of(e, rows));
 }
 
-decimal_t csv_events_unrefunded(struct csv_events *e, const struct csv_row *rows)
+static bool is_about_refunds(const struct column *c)
 {
+    bool is = c && (c->role == COLUMN_REFUNDED || c->role == COLUMN_LINE_REFUNDED);
+    for (size_t i = 0; c && c->role == COLUMN_VOID && i < c->n_values; i++)
+        is |= c->values[i].is_refunded;
+    return is || (c && c->role == COLUMN_AFTER_REFUNDS);
+}
+
+bool csv_events_is_unrefunded(struct csv_events *e, const struct csv_row *rows, bool is_whole)
+{
+    bool says = is_whole;
     if ((!e->derives_refund && e->first_of[COLUMN_REFUNDED] == e->n_places) || e->is_void)
-        return 0;
-    struct csv_account a = csv_events_account(e, rows);
-    return a.outcome == CSV_COUNTED && a.refunded == 0 ? a.money : 0;
+        return false;
+    for (size_t i = 0; i < e->n_places && !says; i++)
+        says = is_about_refunds(e->places[i].column) && csv_value(e, rows, i).len > 0;
+    return says;
 }
 
 bool csv_is_negative(struct csv_events *e, const struct csv_row *rows)

@@ -451,9 +451,6 @@ void guess_write(struct guess *g, struct buf *out)
         put(out, "# ", g->walk_ins_note, "\n");
     if (g->event && g->key)
         put_assumed_scopes(g, out);
-    if (g->event && g->key && g->event->lines && !g->is_of_refunds &&
-        !guess_find_role(g, COLUMN_LINE, NULL))
-        put(out, "keeps: [lines]", "  # the file has no lines, so stored ones stay", "\n");
     if (g->repeats_totals)
         put(out, "accept: {repeated_totals: yes}", "  # each item's row has its order's total",
             "\n");

@@ -326,23 +326,26 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
             pass
 
     def ingest(self, message_id, ids=None, *, source="", traits=(), tags_add=(), tags_remove=(), counters=(), spends=(),
-               name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0, lines=(), traits_remove=(), traits_replace=(),
+               name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0, lines=None, traits_remove=(), traits_replace=(),
                current=(), one_id=0, import_id=None, is_opening=False, consent=None, last_day=None, is_backfill=False,
                adds_balance=False, is_paid=False, keeps=(), coupon=None, coupons=(), grant=None):
         """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed.
 
         `lines` is a list of dicts. A version of a record (docs/reference/orders.md) may have None as its `message_id`.
+        It removes the stored lines by an empty list, and a field by None.
         `traits_remove` maps sets to elements that leave them, and `traits_replace` names sets that keep only those
         in `traits`. `current` maps namespaces to one of `ids`, or to None. `one_id` stands in place of `ids`.
         `import_id` is that of begin_import. `consent` maps names to True, False, or a dict with "given", "at" and
-        "proof". `last_day` is that of the points in `counters`. `keeps` names the parts of a record that this version
-        leaves as they are: "spend", "lines" or both. `coupon` is the kind of a coupon that the person gets, and `coupons`
-        has the numbers of those that the order uses. `grant` is a dict such as {"level": "silver", "days": 30}.
+        "proof". `last_day` is that of the points in `counters`. `coupon` is the kind of a coupon that the person
+        gets, and `coupons` has the numbers of those that the order uses. `grant` is a dict such as
+        {"level": "silver", "days": 30}.
         With `is_opening`, `counters` are opening balances, which include all points until `ts_ms`.
         """
         parts, kept = {"spend": 1, "lines": 2}, set(_many(keeps))
         if not kept <= parts.keys():
             raise ValueError('keeps: expected "spend", "lines" or both')
+        if lines is not None and not (lines := list(lines)) and name and "lines" not in kept:
+            fields = {**dict(fields), "lines": None}
         a = _Arguments()
         ts_ms, order = stamp or (ts_ms, 0)
         event = a.sized(
@@ -357,7 +360,7 @@ class Client(AutomationCalls, CouponKindCalls, TableCalls):
             **a.values("fields", {k: _field(k, v) for k, v in dict(fields).items()}),
             **a.values("traits_remove", traits_remove), **a.texts("traits_replace", traits_replace),
             **a.counted("current", "identity", [a.identity(ns, v or "") for ns, v in dict(current).items()]),
-            **a.counted("lines", "line", [a.values("fields", line) for line in lines]))
+            **a.counted("lines", "line", [a.values("fields", line) for line in lines or ()]))
         with self._call(lib.oneid_ingest, event, deadline_ms) as r:
             outcome = lib.oneid_result_outcome(r)
             return {"one_id": lib.oneid_result_one_id(r), "duplicate": outcome.duplicate, "ignored": outcome.ignored,

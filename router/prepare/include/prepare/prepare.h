@@ -49,6 +49,7 @@ struct prepare_rules {
     int64_t receipt_us;      /* `now_ms` in microseconds, made greater for each event; 0: not so */
     prepare_ignored_cb on_ignored;
     void *ctx;
+    bool makes_patches; /* see struct version; needs RULES_ONE_MODEL */
 };
 
 /* Prepares an event that passed request_check. Fills `out` (hints stay NULL) and sets `*n_ignored`

@@ -18,7 +18,6 @@ struct exporter_options {
     const char *counter;            /* in place of `event` */
     const struct names *by;         /* with `counter`: no rows, but a table with these keys */
     const char *during;             /* with `by`: a window; NULL: all days */
-    bool is_booked;                 /* with `by`: each change counts on its own day */
     bool has_lines;                 /* a row for each line */
     const struct export_plan *plan; /* with `event` it has no fields */
     const struct schema *schema;

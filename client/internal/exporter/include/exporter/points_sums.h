@@ -25,8 +25,8 @@ enum points_kind {
 struct points_sums;
 
 /* Keeps `keys`. Bit i of `periods` says that key i is a period, over which `owed` and `debts`
- * accumulate. Only a booked report has `written_off` and `debts`. NULL: out of memory. */
-struct points_sums *points_sums_open(const struct names *keys, unsigned periods, bool is_booked);
+ * accumulate. NULL: out of memory. */
+struct points_sums *points_sums_open(const struct names *keys, unsigned periods);
 /* Accepts NULL. */
 void points_sums_close(struct points_sums *s);
 /* `cells` has a text for each key; an empty one is no value. False: no room for another group. */

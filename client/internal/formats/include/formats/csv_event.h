@@ -152,9 +152,9 @@ struct csv_account {
 };
 
 struct csv_account csv_events_account(struct csv_events *e, const struct csv_row *rows);
-/* The money of the sale that was just read, if the mapping reads refunds and it has none; else 0.
- */
-decimal_t csv_events_unrefunded(struct csv_events *e, const struct csv_row *rows);
+/* For a sale without a refund that was just read: does a cell say so? With `is_whole`, an empty one
+ * does too. */
+bool csv_events_is_unrefunded(struct csv_events *e, const struct csv_row *rows, bool is_whole);
 /* Converts from that currency; an empty code is the schema's own. 0: the schema has no rate. */
 decimal_t csv_rate_of(const struct schema *s, struct bytes code);
 /* Does the row count for nothing, even if others of its order do? */

@@ -32,7 +32,6 @@ struct sequel_plan {
     struct oneid_value refunded; /* these three are as in struct csv_event */
     const decimal_t *returned;
     size_t n_returned;
-    decimal_t unrefunded; /* the order's money, if the row says that it has no refund; else 0 */
     const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
     uint64_t doubts;    /* those that reading the row has raised (proto/doubt.h) */
@@ -40,8 +39,7 @@ struct sequel_plan {
     uint64_t unused;    /* the rows that a feed of release 0.6 holds have it */
     /* The row hold that has this version's cells; `hold_revision` 0: none. */
     uint64_t hold_id, hold_check, hold_revision;
-    struct bytes number_eraser; /* as in struct envelope_held */
-    bool is_emptied; /* the database has removed all its items, so the lines are meant to go */
+    struct bytes number_eraser;    /* as in struct envelope_held */
     struct reconciled_share share; /* of the file's totals */
     int64_t sent_us;               /* the stamp of the refund; 0: the client stamps it */
 };

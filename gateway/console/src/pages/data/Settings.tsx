@@ -20,8 +20,6 @@ const t = texts({
   currency: ['Currency of all rows', '所有行的币种'],
   timezone: ['Time zone of the file, such as UTC', '文件中时间的时区，如 UTC'],
   cents: [(name: string) => `“${name}” is in cents`, (name: string) => `“${name}”的单位是分`],
-  lines: ['Keep an order’s stored items if its row has none', '文件没有商品明细时，保留订单已有的明细'],
-  spend: ['Keep an order’s spent points also if its row changes points', '行内有积分变动时，仍保留订单已使用的积分'],
   again: ['Give tags again to people who have lost them', '对已移除标签的客户重新打标签'],
   revive: ['Bring erased people back', '允许重新导入已删除的客户'],
   asOf: ['When the orders were exported, in the cluster’s time', '订单的导出时刻（集群时区）'],
@@ -77,14 +75,6 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
           />
         </Field>
         {check('revive_erased', t.revive, true)}
-        {(['lines', 'spend'] as const).map((part) => (
-          <Check
-            key={part}
-            label={t[part]}
-            checked={options.keeps?.includes(part) ?? false}
-            onChange={(on) => set({ keeps: (options.keeps ?? []).filter((k) => k !== part).concat(on ? part : []) })}
-          />
-        ))}
         {mapping.columns.filter((one) => isMoney(one) || options.scale?.[one.name] === '0.01').map(({ name }) => (
           <Check
             key={name}

@@ -49,12 +49,11 @@ const t = texts({
 });
 
 const REMARKED =
-  /^(.*) \((corrected|refund|exchange|void|merged|taken back|written off|still spent|rated on arrival|rated again)\)$/;
+  /^(.*) \((corrected|refund|exchange|void|merged|taken back|written off|rated on arrival|rated again)\)$/;
 const versions = texts({
   merged: ['Counts once after a merge', '客户合并后只计一次'],
   'taken back': ['Taken back after a refund', '退款后收回'],
   'written off': ['Already spent, so not taken back', '已使用，不再追回'],
-  'still spent': ['The partial refund returned no spent points', '部分退款未退还已使用的积分'],
   'rated on arrival': ['By the level and birthday known on arrival', '按订单写入时的等级和生日计算'],
   'rated again': ['Rated again after late data', '数据补齐后重新计算'],
   corrected: ['corrected', '改单'],

@@ -28,7 +28,6 @@ const t = texts({
   run: ['Add up', '开始统计'],
   lacks: ['This needs a counter with a ledger, and the right to export.', '需要记录明细的积分，以及导出权限。'],
   some: ['Only some dates', '限定日期'],
-  booked: ['Count refunds on their own days', '退款计入退款当天'],
   source: ['Sending system', '来源系统'],
   chart: ['By month', '每月变动'],
   hint: [
@@ -36,13 +35,9 @@ const t = texts({
       'Carried has opening balances and older entries. ',
     '结余为月末累计，含待生效部分，各月不能相加。“以往转入”包括导入的原有余额和较早的记录。',
   ],
-  plainHint: [
-    'A later refund, undo or erase changes earlier months, so keep each month’s file.',
-    '之后的退款、撤销导入或删除会员会改变以往月份，请按月保存文件。',
-  ],
   bookedHint: [
-    'Members can spend Owed plus Debts. A late order, an undo or an erase still changes earlier months.',
-    '会员可用的积分为结余加欠分。补录订单、撤销导入或删除会员仍会改变以往月份。',
+    'Members can spend Owed plus Debts. A backfill, an undo or an erase changes earlier months.',
+    '会员可用的积分为结余加欠分。导入历史数据、撤销导入或删除会员会改变以往月份。',
   ],
   merging: [
     (n: number) => `People were merging, so up to ${n} may be missing or included twice. Add up again.`,
@@ -99,7 +94,7 @@ function Answer({ report, by, byName }: { report: PointsReport; by: string; byNa
     number: i >= keys.length,
     cell: (row: Row) => (i < keys.length ? row[i] : format.number(Number(row[i]))),
   }));
-  const hint = t.hint + (figures.includes('debts') ? t.bookedHint : t.plainHint);
+  const hint = t.hint + t.bookedHint;
   const save = <Button onClick={() => download(csvFile([heads, ...rows]), 'points.csv')}>CSV</Button>;
   return (
     <Card flush title={words.table} hint={hint} actions={save}>
@@ -117,12 +112,11 @@ export function Points(props: Omit<QuestionProps<never>, 'draft' | 'onDraft'>): 
   const [counter, setCounter] = useState(counters.includes('points') ? 'points' : (counters[0] ?? ''));
   const [by, setBy] = useState('');
   const [range, setRange] = useState<string>();
-  const [booked, setBooked] = useState(false);
   const [asked, setAsked] = useState<{ text: string }>();
   const [done, setDone] = useState<PointsReport>();
   const [expr, today] = [exprOf(props.audience), format.today()];
   const during = range && windowOf(daysOf(range, today));
-  const query = { expr, counter, by: by ? ['month', by] : ['month'], during, booked, progress: true };
+  const query = { expr, counter, by: by ? ['month', by] : ['month'], during, progress: true };
   const text = JSON.stringify(query);
   const read = async (signal: AbortSignal): Promise<PointsReport> => {
     setDone(undefined);
@@ -153,7 +147,6 @@ export function Points(props: Omit<QuestionProps<never>, 'draft' | 'onDraft'>): 
           <Choice label={words.by} choices={choices} value={by} onChange={setBy} />
           <Check label={t.some} checked={!!range} onChange={(isOn) => setRange(isOn ? '12_month' : undefined)} />
           {range && <RangeInput today={today} value={range} onChange={setRange} />}
-          <Check label={t.booked} checked={booked} onChange={setBooked} />
           <Button kind="primary" busy={load.isLoading} onClick={() => setAsked({ text })}>
             {t.run}
           </Button>
