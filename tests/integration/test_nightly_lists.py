@@ -179,3 +179,17 @@ class CellsTest(ListsCase):
         lee = self.get("lee")
         self.assertEqual((lee["identities"], lee["traits"], self.is_reached("lee")), ({"member": ["lee"]}, {}, False))
         self.cluster.ctl("check", *PATIENT)
+
+
+class SwitchTest(ListsCase):
+    options = {**ListsCase.options, "rules": 25}
+
+    def test_an_upgrade_counts_the_members_whose_current_phone_changes(self):
+        phones = {f"m{n}": (next(PHONES), next(PHONES)) for n in range(PEOPLE)}
+        for member, (own, typo) in phones.items():
+            self.link(member, own, ts=ago(9), **({} if member == "m0" else {"current": {"phone": own}}))
+            self.link(member, typo)
+        self.assertEqual([self.phone(m) for m in phones], [typo for _, typo in phones.values()])
+        self.assertIn(f"current phone changes: {PEOPLE - 1};", self.cluster.ctl("upgrade", "--yes", *PATIENT).stdout)
+        self.cluster.wait(lambda: [self.phone(m) for m in phones] == [pair[m == "m0"] for m, pair in phones.items()],
+                          "each stated number is current")

@@ -13,6 +13,8 @@
 
 enum { WORDS_MAX = 8, TEXT_MAX = 1024 };
 
+static msec_t router_ahead_ms;
+
 static const char YAML[] =
     "{cluster: consent, data: ./data, shards: 6, security: none, replicas: 1, timezone: UTC,\n"
     " nodes: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}],\n"
@@ -67,6 +69,8 @@ static void add_word(struct world *w, char *word, struct event_message *e)
         e->profile = owner(w, rest);
     } else if (strcmp(word, "listed") == 0) {
         e->is_listed = e->spares_erased = true;
+    } else if (strcmp(word, "fast") == 0) {
+        router_ahead_ms = 60000;
     } else if (strcmp(word, "public") == 0) {
         e->is_public = true;
     } else if (strcmp(word, "sdk") == 0) {
@@ -108,8 +112,9 @@ struct saga_answer tell(struct world *w, const char *fmt, ...)
     va_start(args, fmt);
     (void)vsnprintf(text, TEXT_MAX, fmt, args);
     va_end(args);
+    router_ahead_ms = 0;
     struct event_message e = event_of(w, text);
-    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now};
+    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now + router_ahead_ms};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     struct saga_answer refusal = {

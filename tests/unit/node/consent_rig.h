@@ -10,8 +10,9 @@ int consent_setup(void **state);
 #define CONSENT_TEST(name) cmocka_unit_test_setup_teardown(name, consent_setup, world_teardown)
 
 /* As import_event, with these words: yes:NAME or no:NAME, perhaps with @TIME and #PROOF;
- * from:SOURCE; import:NUMBER; of:IDENTITY for its One-ID; listed; public; sdk. Each takes a
- * millisecond. As in a router, a refused event still withdraws. */
+ * from:SOURCE; import:NUMBER; of:IDENTITY for its One-ID; listed; public; sdk; fast for a router
+ * whose clock is a minute ahead. Each takes a millisecond. As in a router, a refused event still
+ * withdraws. */
 struct saga_answer tell(struct world *w, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 #define TELL(...) assert_int_equal(tell(w, __VA_ARGS__).code, ERR_OK)

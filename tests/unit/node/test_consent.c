@@ -63,6 +63,16 @@ static void test_a_no_on_a_bare_day_covers_that_day(void **state)
     world_check(w);
 }
 
+static void test_a_no_follows_the_yes_of_a_fast_router(void **state)
+{
+    struct world *w = *state;
+    TELL("a1 fast yes:ads.sms@%lld", (long long)w->now + 60000);
+    assert_states("a1", "--y-");
+    TELL("a1 no:ads");
+    assert_states("a1", "nnn-");
+    world_check(w);
+}
+
 static void test_a_wrong_clock_loses_no_withdrawal(void **state)
 {
     struct world *w = *state;
@@ -391,6 +401,7 @@ int main(void)
         CONSENT_TEST(test_a_wrong_clock_loses_no_withdrawal),
         CONSENT_TEST(test_a_router_whose_time_lags_loses_no_withdrawal),
         CONSENT_TEST(test_a_public_source_only_withdraws),
+        CONSENT_TEST(test_a_no_follows_the_yes_of_a_fast_router),
         CONSENT_TEST(test_a_refused_event_still_withdraws),
         CONSENT_TEST(test_a_refused_spend_still_withdraws),
         CONSENT_TEST(test_an_order_with_another_statement_is_no_copy),

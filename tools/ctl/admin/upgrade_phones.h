@@ -4,10 +4,9 @@
 
 #include "session.h"
 
-/* Counts them, for a switch from rules before 26 to `rules`. It reads every person. Returns an exit
- * status, and has complained of a failure. */
-int upgrade_phones_count(struct session *s, uint32_t rules, uint64_t *members);
-/* Prints nothing for 0. */
-void upgrade_phones_show(uint64_t members);
+#include <stdio.h>
+
+/* Reads every person. Prints nothing if nobody's changes. */
+void upgrade_show_phones(struct session *s, FILE *out);
 
 #endif
