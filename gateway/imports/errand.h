@@ -95,8 +95,6 @@ void errand_learn(struct errand *a, void (*then)(struct errand *a));
 /* Likewise looks up the formatted numbers of a first pass, if the source may read them. A preview
  * waits only briefly. `spellings.failure` then tells whether the cluster was away. */
 void errand_look_up(struct errand *a, bool for_preview, void (*then)(struct errand *a));
-/* Likewise counts the members whose current phone would change. */
-void errand_count_phones(struct errand *a, void (*then)(struct errand *a));
 /* With `into`, after errand_take_map: the cluster tries all rows. Then it runs `then`, unless the
  * errand is cancelled and has ended. */
 void errand_try_rows(struct errand *a, void (*then)(struct errand *a));

@@ -3,7 +3,6 @@
 #include "errand.h"
 
 #include <client/tables.h>
-#include <importer/phones.h>
 #include <importer/reconcile.h>
 #include <oneid/segments.h>
 #include <proto/grant.h>
@@ -133,22 +132,5 @@ void errand_look_up(struct errand *a, bool for_preview, void (*then)(struct erra
                                   .on_end = on_looked_up};
     a->then = then;
     if (a->err.code != ERR_OK || !plan.reconcile || !spellings_start_lookup(&a->spellings, &plan))
-        then(a);
-}
-
-static void on_phone(void *errand, const struct oneid_result *r)
-{
-    struct errand *a = errand;
-    phones_take(a->table.reconcile, r);
-    errand_count_phones(a, a->then);
-}
-
-void errand_count_phones(struct errand *a, void (*then)(struct errand *a))
-{
-    struct oneid_call *call = NULL;
-    a->then = then;
-    if (a->table.reconcile && a->err.code == ERR_OK && !a->is_cancelled && errand_may_read(a))
-        call = phones_ask(a->table.reconcile, a->is_backfill, a->grant, exchange_client(a->x));
-    if (!start_if_asked(a, call, on_phone))
         then(a);
 }

@@ -377,14 +377,9 @@ static void sum_up(struct errand *a)
     go_on(a, end_answer, answer);
 }
 
-static void on_learned(struct errand *a)
-{
-    errand_count_phones(a, sum_up);
-}
-
 static void on_looked_up(struct errand *a)
 {
-    errand_learn(a, on_learned);
+    errand_learn(a, sum_up);
 }
 
 static void on_tried(struct errand *a)

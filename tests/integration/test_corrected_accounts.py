@@ -321,32 +321,6 @@ class CorrectedTest(SharedClusterTest):
         self.undo(filling)
         self.assert_phones("repeated", late, old)
 
-    def test_a_preview_counts_the_members_whose_current_phone_changes(self):
-        def changes(rows, *options, current=""):
-            path = Path(self.cluster.folder, "phones.yml")
-            path.write_text("columns: {m: id member, p: id phone}\n" + current, encoding="utf-8")
-            shown = self.cluster.ctl("import", "-", "--map", str(path), "--preview", *options, *PATIENT,
-                                     data="m,p\n" + rows, check=False).stdout
-            self.assertIn("the file", shown)
-            return shown.partition("current phone changes: ")[2].partition("\n")[0]
-
-        for n in range(4):
-            self.send(f"list{n} phone:1390003000{n}", ts=ago(3))
-        self.send("list3 phone:13900030013", ts=ago(2))
-        rows = ("list0,13900030020\nlist0,13900030021\nlist1,13900030022\nlist2,+86 139 0003 0002\n"
-                "list3,13900030003\nstranger,13900030023\n")
-        self.assertEqual(changes(rows), "2")
-        found = self.cluster.json("import", "-", "--map", str(Path(self.cluster.folder, "phones.yml")), "--preview",
-                                  *PATIENT, data="m,p\n" + rows)
-        self.assertEqual(found["reconciliation"]["changed_phones"], {"members": 2, "estimated": False})
-        self.assertEqual(changes(rows, "--backfill"), "")
-        self.assertEqual(changes(rows, "--backfill", current="current: [phone]"), "3")
-        members = "m,p\n" + "".join(f"many{n},{13911140000 + 7 * n}\n" for n in range(600))
-        self.table(members, "columns: {m: id member, p: id phone}")
-        about, estimate = changes(members[4:].replace(",139", ",137")).split()
-        self.assertEqual(about, "about")
-        self.assertAlmostEqual(int(estimate), 600, delta=100)
-
     def test_earning_again_leaves_later_changes(self):
         members = ("void", "lower", "same", "refunded", "later")
         text = "no,card,time,amount\n" + "".join(f"1,{m},{day(-5)} 10:00,6000\n" for m in members)

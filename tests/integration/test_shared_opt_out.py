@@ -7,7 +7,6 @@ import unittest
 from automating import SCHEMA, AutomatedCluster
 from harness import ALL_RIGHTS, KEY, PATIENT
 from provider_mock import SECRET, ProviderMock
-from test_gateway_imports import TYPE, form
 from test_public import SECRET as TOKEN_SECRET
 from test_public import sign
 
@@ -16,7 +15,7 @@ IDENTITIES = """  - {name: phone, limit: 3, over_limit: newest, normalize: phone
   - {name: phone_md5, hash: {of: phone, recipe: md5(national)}}
 traits:
 """
-SOURCES = {"test": (KEY, ALL_RIGHTS), "blind": ("blind", "import"),
+SOURCES = {"test": (KEY, ALL_RIGHTS),
            "web": ("web", "write", None, 'public: true, token_secret_file: web.secret, write: ["consent:marketing"]')}
 PHONES = (str(n) for n in itertools.count(13900150001))
 
@@ -80,13 +79,6 @@ class SharedOptOutTest(unittest.TestCase):
                           headers={"Oneid-Token": sign({"ids": ids})})
         self.assertIn("withdrawn", self.cluster.ctl("consent", f"member:b{phone}", *PATIENT).stdout)
         self.assertEqual(self.withdrawn(phone), [])
-
-    def test_a_preview_tells_a_reader_of_changed_phones(self):
-        (phone,) = self.families(1)
-        body = form(file=f"m,p\na{phone},{next(PHONES)}\n", mapping="columns: {m: id member, p: id phone}")
-        found = [self.cluster.http("POST", "/v1/imports/preview", body, key=key, headers=TYPE).json["reconciliation"]
-                 for key in (KEY, "blind")]
-        self.assertEqual([one.get("changed_phones") for one in found], [{"members": 1, "estimated": False}, None])
 
     def test_an_undo_takes_the_shared_no_away(self):
         c, (phone,) = self.cluster, self.families(1)

@@ -7,7 +7,7 @@ oneid_layer(importer
             include/importer/reconcile.h include/importer/reconciliation.h include/importer/spellings.h
             include/importer/window.h include/importer/lookup_batch.h include/importer/lookup_load.h
             include/importer/lookup_queue.h include/importer/lookup_readers.h include/importer/past.h
-            include/importer/phones.h include/importer/key_notes.h include/importer/stock_load.h
+            include/importer/key_notes.h include/importer/stock_load.h
             include/importer/stock_search.h include/importer/twins.h include/importer/waves.h
             include/importer/whole.h
     PARTS reconcile
@@ -19,7 +19,7 @@ oneid_layer(importer
             reconcile/expected.c reconcile/items.c reconcile/names.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
             reconcile/answers.c reconcile/formatted.c reconcile/seen.c reconcile/stop.c
-            reconcile/former_key.c reconcile/phones.c reconcile/spends.c reconcile/structure.c reconcile/zones.c
+            reconcile/former_key.c reconcile/spends.c reconcile/structure.c reconcile/zones.c
             reconcile/receipts.c
     USES oneid_client oneid_formats oneid_unpack
     OWNS oneid_automation oneid_entries)

@@ -3,6 +3,7 @@
 #include "session.h"
 #include "health/probe.h"
 #include "upgrade_changes.h"
+#include "upgrade_phones.h"
 #include "upgrade_steps.h"
 
 #include <cluster/rules.h>
@@ -70,6 +71,7 @@ static void show_outcome(const struct options *o, uint32_t was, uint32_t rules,
 /* One call for each part of the cluster that behaves differently after the switch. */
 static void show_changes(struct session *s, FILE *out)
 {
+    upgrade_show_phones(s, out);
     upgrade_show_senders(s, out);
     upgrade_show_schema(s, out);
 }

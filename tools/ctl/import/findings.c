@@ -439,12 +439,6 @@ void findings_show(FILE *out, const struct reconciliation *r)
     show_groups(out, r);
     show_fresh(out, r);
     show_refusals(out, r);
-    if (r->changed_phones > 0)
-        (void)fprintf(out,
-                      "# members whose current phone changes: %s%" PRIu64 "\n"
-                      "#   Messages go to that phone. If the list is old, use --backfill, without "
-                      "`current`\n",
-                      r->are_phones_sampled ? "about " : "", r->changed_phones);
 }
 
 /* --- stops --- */

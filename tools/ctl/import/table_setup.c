@@ -13,7 +13,6 @@
 #include <client/tables.h>
 #include <formats/clause.h>
 #include <importer/feeder.h>
-#include <importer/phones.h>
 #include <importer/reconcile.h>
 #include <importer/spellings.h>
 #include <oneid/directory.h>
@@ -289,16 +288,6 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
     return fclose(out) == 0 ? r : NULL;
 }
 
-static void count_changed_phones(const struct table_setup *s, const struct table *t)
-{
-    for (struct oneid_call *call;
-         (call = phones_ask(t->reconcile, s->options->backfill, NULL, s->session->client));) {
-        struct oneid_result *r = oneid_wait(call);
-        phones_take(t->reconcile, r);
-        oneid_result_free(r);
-    }
-}
-
 static void show_skipped(const struct table_setup *s)
 {
     bool has_any = false;
@@ -436,8 +425,6 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     if (rc != ERR_OK)
         return rc;
     tell_known_values(s, t);
-    if ((o->guess || o->preview) && !is_again)
-        count_changed_phones(s, t);
     const struct reconciliation *r = keep_findings(s, file, t);
     if (!r)
         return error_set(err, ERR_NOMEM, "out of memory");

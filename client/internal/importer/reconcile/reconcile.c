@@ -173,7 +173,6 @@ void reconcile_close(struct reconcile *r)
     seen_close(&r->spends);
     seen_close(&r->receipts);
     traces_close(&r->traces);
-    buf_free(&r->phones);
     buf_free(&r->stops);
     buf_free(&r->choices);
     buf_free(&r->edits);
@@ -302,8 +301,6 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
         orders_compare(r, &o);
     o.counts = o.e && (o.outcome == RECONCILED_COUNTED || o.outcome == RECONCILED_REFUNDS);
     o.is_negative = o.outcome == RECONCILED_COUNTED && o.account.money < 0;
-    if (o.counts)
-        phones_add(r, &o.e->event);
     cells_add(r, &o);
     orders_add(r, &o);
     structure_add(r, &o);
@@ -417,8 +414,6 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     refusals_judge(r);
     items_judge(r, out);
     expected_judge(r, out);
-    out->changed_phones = r->n_changed_phones << r->phone_halvings;
-    out->are_phones_sampled = r->phone_halvings > 0;
     out->is_whole = r->has_ended;
     /* The table itself refuses a key that comes again, unless as a version. */
     out->is_partial =

@@ -377,10 +377,6 @@ struct reconcile {
     /* receipts.c */
     struct seen receipts;
     struct share reused_receipts;
-    struct buf phones; /* struct phone_row */
-    unsigned phone_halvings;
-    size_t n_asked_phones;
-    uint64_t n_changed_phones;
 
     /* zones.c */
     struct share local; /* rows that count, and whose time has no offset */
@@ -480,7 +476,6 @@ void structure_add(struct reconcile *r, const struct order *o);
 /* True: the layout explains why amounts repeat. */
 bool structure_judge(struct reconcile *r);
 /* After people_name. */
-void phones_add(struct reconcile *r, const struct oneid_event *e);
 void former_key_add_receipt(struct reconcile *r, const struct order *o);
 void former_key_add(struct reconcile *r, const struct order *o);
 /* As spellings_next_question, for one column. */

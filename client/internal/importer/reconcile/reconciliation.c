@@ -332,12 +332,6 @@ void reconciliation_emit(struct emit *e, const char *key, const struct reconcili
         emit_money(e, "money", r->walk_in_money);
         emit_end(e);
     }
-    if (r->changed_phones > 0) {
-        emit_object(e, "changed_phones");
-        emit_unsigned(e, "members", r->changed_phones);
-        emit_bool(e, "estimated", r->are_phones_sampled);
-        emit_end(e);
-    }
     emit_spends(e, r);
     if (r->items)
         emit_items(e, r->items);

@@ -163,8 +163,6 @@ struct reconciliation {
     bool has_unchecked_formats; /* some were not looked up (importer/spellings.h) */
     struct reconciled_expected expected;
     struct reconciled_old old;
-    uint64_t changed_phones; /* members, as importer/phones.h counts them */
-    bool are_phones_sampled;
     /* With `walk_ins`: the counted orders without a member, and their money after `refunded`. */
     bool has_walk_ins;
     uint64_t walk_in_orders;

@@ -42,13 +42,6 @@ const t = texts({
     'The file has more people or orders than the gateway can compare. Split it to have all checked.',
     '文件中的客户或订单过多，网关无法全部比对。拆分文件后可完整核对。',
   ],
-  phones: [
-    (n: string, isEstimated: boolean) =>
-      `${isEstimated ? 'About ' : ''}${n} members would get their messages at another phone. ` +
-      'If the list is old, import it as history.',
-    (n: string, isEstimated: boolean) =>
-      `${isEstimated ? '约 ' : ''}${n} 位会员的消息将改发到另一个手机号。如果这是旧名单，请作为历史数据导入。`,
-  ],
   formats: [
     'The formatted numbers could not be looked up. If the cluster has the plain numbers, they may be added twice.',
     '未能在集群中核对带格式的编号。如果集群中已有不带格式的原始数字，可能会重复导入。',
@@ -228,11 +221,6 @@ export function Verdict(props: Deciding): JSX.Element {
         )}
         {found?.partial && <Notice tone="warn">{t.tooMany}</Notice>}
         {found?.unchecked_formats && <Notice tone="warn">{t.formats}</Notice>}
-        {found?.changed_phones && (
-          <Notice tone="warn">
-            {t.phones(format.number(found.changed_phones.members), found.changed_phones.estimated)}
-          </Notice>
-        )}
         {joining && <Notice tone="warn">{`${joining.name} · ${t.joining}`}</Notice>}
         <Stops {...props} />
         {check.isLarge && (
