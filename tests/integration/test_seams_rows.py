@@ -167,7 +167,8 @@ B2,{m}-yes,,{DAY},待付款,10,yes
         self.assertEqual([self.refusal(event) for event in (first, second, second, first)], [""] * 4)
         self.assertRegex(self.refusal(third), "earlier version.*--as-of.*'updated'")
         self.assertEqual(self.amount("back"), 80)
-        self.assertEqual(self.refusal(order("back", 100, updated=f"{datetime.date.today() + datetime.timedelta(1)}")), "")
+        soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
+        self.assertEqual(self.refusal(order("back", 100, updated=soon.isoformat(timespec="seconds"))), "")
         self.assertEqual(self.amount("back"), 100)
 
     def test_an_unchanged_export_leaves_the_change_of_another_source(self):
