@@ -54,53 +54,17 @@ const t = texts({
 
 /** By kind (docs/reference/doubts.md). */
 const doubtTexts: Record<string, (n: string, points: string) => string> = texts({
-  lost_version: [
-    (n: string) => `Orders that differ from the stored one, which stays: ${n}. Give the time of each change.`,
-    (n: string) => `${n} 笔订单与已有订单不一致，已有订单保持不变。请提供每次变更的时间。`,
-  ],
   same_number: [
-    (n: string) =>
-      `Orders whose number or receipt the person has from another shop or time: ${n}. Each number counts once.`,
-    (n: string) => `${n} 笔订单与该客户在其他店铺或其他时间的订单同号或同小票，同号的只计入一笔。`,
-  ],
-  repeated_no: [
-    (n: string) =>
-      `Rows that repeated an undated no, and ended a later yes: ${n}. ` +
-      'If the no is the old one, undo the import. Give each no its date.',
-    (n: string) => `${n} 行重复了未注明日期的退订，使客户后来的同意失效。如果是旧的退订，请撤销导入，并为退订注明日期。`,
-  ],
-  taken_back: [
-    (n: string) =>
-      `Rows that replaced a given level or a value from a handover or an update: ${n}. ` +
-      'If the file is out of date, undo the import, and correct the system that made the file.',
-    (n: string) => `${n} 行覆盖了指定的等级，或通过交接或批量更新设置的值。如果文件已过时，请撤销导入，并在来源系统中更正。`,
+    (n: string) => `Orders with the receipt of an earlier order: ${n}.`,
+    (n: string) => `${n} 笔订单与此前的订单使用了同一张小票。`,
   ],
   unmarked: [
     (n: string) => `Rows of people with too many events to treat as history: ${n}. They may enter automations.`,
     (n: string) => `${n} 行所属客户的事件过多，无法按历史数据处理，这些客户仍可能触发自动化。`,
   ],
-  old_spend: [
-    (n: string) =>
-      `Orders that spent points, but are older than the person’s opening balance: ${n}. ` +
-      'If the balance includes these spends, undo the import.',
-    (n: string) => `${n} 笔订单早于客户的原有余额，但仍扣除了积分。如果原有余额已扣除这些积分，请撤销导入。`,
-  ],
-  old_refund: [
-    (n: string) =>
-      `Refunds or cancellations that took no points back, because the order is older than the opening balance: ${n}. ` +
-      'If the balance includes points of these orders, deduct them on the member’s page.',
-    (n: string) =>
-      `${n} 笔退款或取消没有扣回积分，因为订单早于客户的原有余额。如果原有余额包含这些订单的积分，请在客户页面扣减。`,
-  ],
   closed_month: [
     (n: string) => `Rows that changed the entries of a closed month: ${n}. Report that month again.`,
     (n: string) => `${n} 行改变了已结月份的流水，请重新出具该月报表。`,
-  ],
-  tag_limit: [
-    (n: string) =>
-      `Rows with a tag that was not set, because the person has too many tags: ${n}. ` +
-      'Remove unused tags, or have the limit raised. Then import the file again.',
-    (n: string) => `${n} 行的标签未能添加，因为客户的标签数已达上限。请移除不再使用的标签，或请管理员提高上限，然后重新导入。`,
   ],
   bad_coupon: [
     (n: string) => `Orders that counted with a coupon that was used, expired or not valid: ${n}.`,
@@ -118,12 +82,6 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'Their points may be wrong. Complete the table, and then run oneidctl import --earn-again.',
     (n: string) => `${n} 笔订单中的商品或门店缺少积分规则或优惠券所需的资料，积分可能不正确。请补全资料表，再运行 oneidctl import --earn-again。`,
   ],
-  former_number: [
-    (n: string) =>
-      `Rows that say yes with a number or address that another customer had before: ${n}. ` +
-      'Her opt-outs do not apply to them. If the list is out of date, undo the import, and correct the list.',
-    (n: string) => `${n} 行表示同意，但其号码或地址曾属于另一位客户，原客户的退订对这些行不生效。如果名单已过时，请撤销导入并更正名单。`,
-  ],
   no_key: [
     (n: string) =>
       `Rows without a number that have counted: ${n}. ` +
@@ -135,10 +93,6 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       `Rows without a number that were skipped, because an earlier import had equal rows: ${n}. ` +
       'If they are other events, give them a time or a number.',
     (n: string) => `${n} 行没有单号，且与之前导入的行完全相同，已跳过。如果它们是新的记录，请补充时间或单号。`,
-  ],
-  kept_refund: [
-    (n: string) => `Orders that have no refund in the file, but keep an earlier one: ${n}.`,
-    (n: string) => `${n} 笔订单在文件中没有退款，但此前导入的退款仍然有效。`,
   ],
   wrong_zone: [
     (n: string) =>
@@ -152,43 +106,18 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'Correct them, and import the file again.',
     (n: string) => `${n} 行无法识别客户或无法读取，其中的退订可能未生效。请更正后重新导入。`,
   ],
-  returned: [
-    (n: string, points: string) =>
-      `Orders that gave spent points back: ${n}, with ${points} points. If that is wrong, undo the import.`,
-    (n: string, points: string) => `${n} 笔订单退还了已使用的积分，共 ${points} 分。如非本意，请撤销导入。`,
-  ],
   debts: [
     (n: string, points: string) =>
       `Rows that spent or refunded more than the person had: ${n}, by ${points} points.`,
     (n: string, points: string) => `${n} 行使用或因退款扣回的积分超过了客户的余额，共欠 ${points} 分。`,
-  ],
-  still_spent: [
-    (n: string) => `Partial refunds that gave no spent points back: ${n}.`,
-    (n: string) => `${n} 笔部分退款未退还订单使用的积分。`,
-  ],
-  stripped: [
-    (n: string) => `Orders that lost items, fields or points which the file does not have: ${n}.`,
-    (n: string) => `${n} 笔订单原有的商品明细、字段或积分因文件中没有而被移除。`,
   ],
   late: [
     (n: string) => `Orders, levels or traits that came late: ${n}. Their bonus or guide may be wrong.`,
     (n: string) => `${n} 条订单、等级或属性未按时间顺序导入，积分和导购归属以订单导入时的会员资料为准。`,
   ],
   unmatched: [
-    (n: string) => `Refunds of an order that the person does not have: ${n}. They count once the order arrives.`,
-    (n: string) => `${n} 笔退款对应的订单不在该客户名下，订单导入后才会生效。`,
-  ],
-  unmatched_lines: [
-    (n: string) => `Refunds with an item that the order does not have: ${n}. Without an amount, it refunds nothing.`,
-    (n: string) => `${n} 笔退款中的商品不在原订单中。如果没有金额，该商品不计退款。`,
-  ],
-  earned_before_opening: [
-    (n: string) =>
-      `Orders that earned points, but are older than the person’s opening balance: ${n}. ` +
-      'If the balance includes them, they count twice: undo the import, and let the earning rule begin later.',
-    (n: string) =>
-      `${n} 笔订单早于客户的原有余额，但仍获得了积分。` +
-      '如果原有余额已包含这些订单，积分会重复计算：请撤销导入，并推迟积分规则的开始日期。',
+    (n: string) => `Refunds of an order or a line that the person does not have: ${n}. They count once it arrives.`,
+    (n: string) => `${n} 笔退款对应的订单或商品不在该客户名下，导入后才会生效。`,
   ],
 });
 
