@@ -111,7 +111,8 @@ def order_of(messages):
     event = best["event"]
     rate = RATES[event.get("currency", "CNY")]
     lines = lines_of(event, rate)
-    amount = number(event["amount"]) * rate if event.get("amount") is not None else sum(line["amount"] for line in lines)
+    has_amount = event.get("amount") is not None
+    amount = number(event["amount"]) * rate if has_amount else sum(line["amount"] for line in lines)
     counters = {name: round(n) for name, n in best["add"].items()}
     order = Order(event.get("order_no"), time_of(versions), amount, event.get("category"), lines, counters)
     refunds = [r for r in map(winner, entries.values()) if r]

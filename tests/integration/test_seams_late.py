@@ -9,7 +9,7 @@ import unittest
 from automating import message
 from harness import BIN, PATIENT
 from test_permissions import KeyedTest
-from test_seams_imports import BALANCES, SCHEMA, points, welcome
+from test_seams_imports import SCHEMA, welcome
 from test_seams_rows import DAY, OPTIONS, RowsCase, doubts_of, order
 
 LEVELS = """identities: [{name: member, limit: 1}]

@@ -245,7 +245,8 @@ events:
     def test_refunds_and_debts(self):
         self.pay("part")
         self.assertEqual(self.post(order("part", 190, refund="R", lines=[{"sku": "milk"}])), ["unmatched"])
-        self.assertEqual(self.post({**order("part", 1, order_no="B"), "spend": {"points": 999}, "paid": True}), ["debts"])
+        self.assertEqual(self.post({**order("part", 1, order_no="B"), "spend": {"points": 999}, "paid": True}),
+                         ["debts"])
 
     def test_changes_that_say_what_they_mean_are_not_doubted(self):
         self.pay("sure")

@@ -133,7 +133,8 @@ def shopify(o, line):
            "Cancelled at": o.time * (o.fate == "cancelled"), "Refunded Amount": o.back,
            "Outstanding Balance": o.paid * (o.fate == "unpaid"), "Risk Level": "Low", "Source": "web"}
     return {"Name": f"#{1001 + o.i}", "Email": f"wide{o.i % 23}@example.com", "Created at": o.time + " +0800",
-            "Lineitem quantity": line.qty, "Lineitem name": "Tea", "Lineitem price": line.price, "Lineitem sku": line.sku,
+            "Lineitem quantity": line.qty, "Lineitem name": "Tea", "Lineitem price": line.price,
+            "Lineitem sku": line.sku,
             "Lineitem fulfillment status": "fulfilled" if o.done_time else "pending",
             **(dict.fromkeys(own, "") if line.k else own)}
 
@@ -141,7 +142,8 @@ def shopify(o, line):
 def woocommerce(o, line):
     return {
         "Order Number": 9100 + o.i, "Order Date": o.time, "Email (Billing)": f"woo{o.i % 23}@example.com",
-        "Order Status": o.word("Completed|Processing|Processing|Cancelled|Pending payment|Refunded|Completed|Processing"),
+        "Order Status": o.word(
+            "Completed|Processing|Processing|Cancelled|Pending payment|Refunded|Completed|Processing"),
         "Payment Method Title": "Card", "Cart Discount Amount": o.goods - o.paid, "Order Subtotal Amount": o.goods,
         "Order Shipping Amount": 0, "Order Refund Amount": o.back, "Order Total Amount": o.paid, "SKU": line.sku,
         "Item #": line.k + 1, "Item Name": "Tea", "Quantity (- Refund)": 0 if line.back else line.qty,

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* NOLINT: libc requires it for memmem */
 #include "tickets.h"
 #include "apply_internal.h"
 #include "person.h"
@@ -62,11 +63,7 @@ static bool may_have_tickets(const struct segment *trait)
 {
     static const char ONCE[] = "\"once\":\"order\"";
     const struct bytes packed = segment_automation(trait);
-    for (size_t at = 0; at + strlen(ONCE) <= packed.len; at++) {
-        if (memcmp(packed.data + at, ONCE, strlen(ONCE)) == 0)
-            return true;
-    }
-    return false;
+    return packed.len > 0 && memmem(packed.data, packed.len, ONCE, strlen(ONCE));
 }
 
 static bool has_tickets(const struct catalogue *c)
