@@ -88,9 +88,10 @@ static void offer_grants(struct reconcile *r, const struct evidence *level)
 
 static bool may_name_end(const struct evidence *c)
 {
-    static const char *const WORDS[] = {"止",   "到期", "失效", "过期", "有效",
-                                        "结束", "xpir", "ntil", "End",  "end"};
-    bool may = csv_level_end_rank(c->name) > 0;
+    static const char *const WORDS[] = {"止",   "到期", "失效", "过期", "有效", "结束",
+                                        "xpir", "ntil", "End",  "_end", " end"};
+    bool may =
+        csv_level_end_rank(c->name) > 0 || strncmp((const char *)c->name.data, "end", 3) == 0;
     for (size_t i = 0; i < sizeof WORDS / sizeof *WORDS; i++)
         may |= strstr((const char *)c->name.data, WORDS[i]) != NULL;
     return may;
