@@ -424,8 +424,8 @@ static void test_backfill_is_what_came_before_the_start(void **state)
     assert_true(change("1|C|M|1699999999|")->is_backfill);
     assert_false(change("1|E|M|1700000001|5")->is_backfill);
     g.base = (struct difference_base){0};
-    g.e = query_row_read(&g.file, fill("1|D|M|2020-01-01|5"), &(struct complaint){0});
-    assert_false(difference_of_row(&g.d, &g.base, &g.file, g.e, g.history, &g.arena));
+    assert_true(change("1|D|M|2020-01-01|5")->is_backfill);
+    assert_int_equal(message().n_spends, 1); /* the shard counts it as inside the balance */
 
     bind_query(FILE_HEAD, "id|id member");
     assert_false(change("1|M")->is_backfill);
