@@ -108,7 +108,8 @@ static void test_an_identity_that_returns_is_current_again(void **state)
     struct world *w = *state;
     SEND("1 id=a ago=9 !mail=a");
     SEND("1 id=b ago=8 mail=b");
-    SEND("1 id=c ago=7 mail=c");
+    assert_int_equal(current_mail(w, 1), 'a');
+    SEND("1 id=c ago=7 !mail=c");
     SEND("1 id=list ago=6 mail=a");
     assert_int_equal(current_mail(w, 1), 'c');
     SEND("1 id=back ago=5 !mail=a");
