@@ -543,18 +543,19 @@ static void test_the_json_shows_values_extremes_and_shapes(void **state)
     static const char *const PARTS[] = {
         "\"least\":\"1930-12-30\",\"greatest\":\"1990-05-21\"",
         "\"new_values\":[{\"value\":\"女\",\"rows\":2,\"money\":0,\"line\":2}]",
-        "\"role\":\"trait birth\",\"unreadable\":1,",
+        "\"refused\":{\"rows\":1,\"money\":0}",
         "\"odd\":[{\"shape\":\"9/9\",\"example\":\"13900010003/13900010004\",\"rows\":1,",
         "\"groups\":[{\"column\":\"m\",\"namespace\":\"member\",\"value\":\"m1\",\"rows\":2,",
-        "\"skipped\":[{\"column\":\"免打扰\",\"holds\":\"texts\",\"empty\":2,",
+        "\"skipped\":[{\"column\":\"免打扰\",\"holds\":\"texts\",\"empty\":3,",
         "\"edits\":[{\"path\":[\"accept\",\"skipped_opt_out 免打扰\"],\"value\":\"yes\"}]"};
     struct run run = {0};
     struct buf json = {0};
     struct emit e;
     (void)state;
     begin(&run, LIST ", g: trait gender, b: trait birth, p: id phone}\n",
-          bytes_of_str("m,g,b,p,免打扰\nm1,女,1990/5/21,13900010001,是\nm1,女,soon,13900010001,\n"
-                       "m3,female,1930-12-30,13900010003/13900010004,\n"));
+          bytes_of_str(
+              "m,g,b,p,免打扰\nm1,女,1990/5/21,13900010001,是\nm1,女,,13900010001,\n"
+              "m3,female,1930-12-30,13900010003/13900010004,\nm4,female,soon,13900010005,\n"));
     assert_string_equal(reconcile_wish(run.table.reconcile), "gender");
     reconcile_know(run.table.reconcile, bytes_of("female", sizeof "female"));
     emit_init_buf(&e, &json);
