@@ -4,7 +4,7 @@
 #include <segment/joined.h>
 
 struct search {
-    const struct lookup *tables;
+    struct row_names names;
     struct error *err; /* NULL: the first comparison with keys ends the walk */
 };
 
@@ -32,12 +32,14 @@ static bool check_texts(const struct search *s, const struct schema_table *table
         return true;
     if (!s->err)
         return false;
-    const struct lookup_table *t = lookup_table(s->tables, table->id);
+    const struct lookup_table *t = lookup_table(s->names.tables, table->id);
     const struct lookup_column *names = lookup_column(t, &table->columns[TABLE_NAME_COLUMN]);
     const uint32_t end = are_keys(t, texts, n) ? 0 : lookup_places(t);
     for (uint32_t row = 0; row < end; row++) {
         const struct bytes name = lookup_text(names, row);
         if (!is_among(name, texts, n) || !lookup_has_row(t, row) || are_keys(t, &name, 1))
+            continue;
+        if (s->names.is_stored && s->names.is_stored(s->names.ctx, table, name))
             continue;
         const struct bytes key = lookup_key(t, row);
         (void)error_set(s->err, ERR_INVALID,
@@ -96,7 +98,7 @@ bool row_names_matter(const struct expr *e)
 }
 
 enum error_code row_names_check(const struct expr *e, const struct measure *m,
-                                const struct lookup *tables, struct error *err)
+                                struct row_names names, struct error *err)
 {
-    return walk(e, m, (struct search){tables, err}) ? ERR_OK : ERR_INVALID;
+    return walk(e, m, (struct search){names, err}) ? ERR_OK : ERR_INVALID;
 }

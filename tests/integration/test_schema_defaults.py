@@ -82,6 +82,8 @@ class NewClusterTest(DefaultsTest):
 
             c.wait(is_refused, f"{args} is refused")
         self.assertEqual([c.count(f"guide {test}") for test in ("= g1", "= nobody", 'like "王芳*"')], [1, 0, 0])
+        c.events([{"ids": {"member": f"m{i}"}, "traits": {"guide": "王芳"}} for i in range(40)])
+        self.assertEqual(c.count("guide = 王芳"), 40)
 
 
 class SwitchTest(DefaultsTest):

@@ -227,8 +227,10 @@ static enum error_code check_row_names(const struct machine *m, struct catalogue
                                        const struct command *change, struct error *err)
 {
     if (change->type == COMMAND_SEGMENT_DEFINE)
-        return row_names_check(catalogue_expr(c, change->name), NULL, m->tables, err);
-    return row_names_check(NULL, catalogue_trait(c, change->name), m->tables, err);
+        return row_names_check(catalogue_expr(c, change->name), NULL,
+                               (struct row_names){.tables = m->tables}, err);
+    return row_names_check(NULL, catalogue_trait(c, change->name),
+                           (struct row_names){.tables = m->tables}, err);
 }
 
 /* A stored automation with such a condition can still be paused. */

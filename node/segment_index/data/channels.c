@@ -56,3 +56,25 @@ enum error_code index_name_channels(struct index *ix, const struct index_query *
     session_close(&s);
     return rc;
 }
+
+bool index_knows_key(struct index *ix, const struct index_query *q,
+                     const struct schema_table *table, struct bytes key)
+{
+    const struct index_query plain = {
+        .schema = q->schema, .deadline_mono_ms = q->deadline_mono_ms, .cancelled = q->cancelled};
+    const struct core *c = &ix->core;
+    struct session s;
+    struct error unheard;
+    bool knows = false;
+    if (session_enter(&s, ix, &plain, &unheard) != ERR_OK)
+        return true;
+    for (const struct trait_index *t = c->traits; t < c->traits + c->schema->n_traits; t++)
+        knows |= t->schema->table == table && dict_find(&t->dict, key) != DICT_NONE;
+    for (const struct event_index *e = c->events; e < c->events + c->schema->n_events; e++) {
+        for (size_t i = 0; i < e->schema->n_fields; i++)
+            knows |= e->schema->fields[i].table == table &&
+                     dict_find(&e->metric.values[e->metric.enum_of[i]], key) != DICT_NONE;
+    }
+    session_close(&s);
+    return knows;
+}

@@ -20,6 +20,12 @@ static enum error_code nomem(struct query_run *r)
     return error_set(&r->err, ERR_NOMEM, "no memory left for the answer");
 }
 
+static bool is_stored(void *run, const struct schema_table *table, struct bytes name)
+{
+    const struct query_run *r = run;
+    return index_knows_key(r->state->index, &r->query, table, name);
+}
+
 /* By the node's newest rows, as in a search for names: the shard's own may be seconds old. */
 enum error_code query_check_names(struct query_run *r, const struct expr *e,
                                   const struct measure *m)
@@ -31,7 +37,8 @@ enum error_code query_check_names(struct query_run *r, const struct expr *e,
         (!m && (!e || !row_names_matter(e))) ||
         state_tables_of_query(r->state, &SEARCH, &tables, &unheard) != ERR_OK)
         return ERR_OK;
-    const enum error_code rc = row_names_check(e, m, tables, &r->err);
+    const enum error_code rc =
+        row_names_check(e, m, (struct row_names){tables, is_stored, r}, &r->err);
     lookup_release(tables);
     return rc;
 }
