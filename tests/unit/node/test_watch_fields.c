@@ -641,6 +641,8 @@ static void test_a_change_of_identities_is_reported_without_a_value(void **state
     assert_string_equal(news(), "");
     SEND("3 id=link mail=b");
     assert_non_null(strstr(news(), "-|]"));
+    SEND("3 id=moved !mail=b");
+    assert_string_equal(news(), "[-|]");
     SEND("3 id=back !mail=a");
     assert_string_equal(news(), "[-|]");
     SEND("3 id=again !mail=a");
