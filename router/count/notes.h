@@ -12,9 +12,9 @@
 void notes_take_expr(struct gather *g, const struct expr *e);
 void notes_take_measure(struct gather *g, const struct measure *m);
 void notes_take_field(struct gather *g, const struct expr_field *f);
-/* Also says where a report of members is easily taken for one of events. */
 /* A report of orders has become one of their lines, because it reads this field. */
 void notes_take_lines_field(struct gather *g, const struct schema_field *f);
+/* Also says where a report of members is easily taken for one of events. */
 void notes_take_report(struct gather *g, const struct report *r);
 /* A paid level is guessed from its counter's lots, so a step's `last_day` misleads it. */
 void notes_take_short_card(struct gather *g, const char *step, const struct schema_trait *counter);

@@ -127,7 +127,12 @@ static enum error_code turn_to_lines(struct texts *t, struct report_query q)
     q.events.of = arena_copy(&g->arena, buf_bytes(&name));
     buf_free(&name);
     notes_take_lines_field(g, l.found);
-    return q.events.of.len ? open_join(t, &q) : error_set(&g->err, ERR_NOMEM, "report");
+    if (q.events.of.len == 0)
+        return error_set(&g->err, ERR_NOMEM, "report");
+    if (open_join(t, &q) == ERR_OK)
+        return ERR_OK;
+    return error_wrap(&g->err, CODED(in_report_of_lines, "as '%s' is a field of the lines"),
+                      l.found->name);
 }
 
 static enum error_code plan_report(struct texts *t)

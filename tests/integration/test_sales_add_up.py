@@ -19,7 +19,7 @@ traits: [{name: city, type: enum}, {name: store, type: enum}, {name: points, typ
 events:
   order:
     key: order_no
-    fields: {order_no: text, amount: number, category: enum, shop: enum}
+    fields: {order_no: text, amount: number, category: enum, shop: enum, pay: enum}
     lines: {sku: enum, category: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 400
@@ -73,6 +73,7 @@ class ReportsTest(ClusterTest):
         self.assertIn("(walk-ins),10", self.ask("city", "--format", "csv").stdout)
         unclear = self.ask("order.category", "--where", "amount > 9", check=False)
         self.assertIn("'amount' is the order's", unclear.stderr)
+        self.assertRegex(self.ask("order.category, order.pay", check=False).stderr, "field of the lines.*'carry'")
         refused = self.cluster.http("POST", "/v1/segments/report", {"expr": "true", "of": "order", "walk_ins": False})
         self.assertEqual(refused.status, 400)
 

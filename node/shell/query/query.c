@@ -33,7 +33,7 @@ enum error_code query_check_names(struct query_run *r, const struct expr *e,
     static const struct command SEARCH = {.type = COMMAND_TABLE_SEARCH};
     const struct lookup *tables = NULL;
     struct error unheard;
-    if (r->catalogue->rules < RULES_ONE_MODEL || !r->schema->has_copied_tables ||
+    if (!r->schema->has_copied_tables || !r->catalogue || r->catalogue->rules < RULES_ONE_MODEL ||
         (!m && (!e || !row_names_matter(e))) ||
         state_tables_of_query(r->state, &SEARCH, &tables, &unheard) != ERR_OK)
         return ERR_OK;

@@ -4,6 +4,7 @@ export const SCHEMA = {
   walk_ins_scoped: '散客不属于任何数据范围，限定了范围的账号不能统计散客',
   walk_ins_need_event: '散客不是会员，只能统计其事件：请选择事件，例如订单',
   walk_ins_false: '全部会员的事件报表总是包含散客：请去掉 walk_ins，并按 walk_in 分组来区分',
+  in_report_of_lines: '“$1”是商品明细的字段',
   note_field_of_lines: '“$1”是商品明细的字段，因此金额按明细分摊，数量为明细行数',
   where_of_order_and_lines: '“$1”是订单的字段，而“$2”是商品明细的字段：请去掉其中一个，或改为统计 $3',
   key_needs_walk_ins: '第 $1 列：walk_in 只能用于全部会员的事件报表，且数据模型须支持散客',
