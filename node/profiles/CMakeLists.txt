@@ -2,7 +2,8 @@ oneid_layer(profiles
     HEADERS include/profiles/lineage.h include/profiles/machine.h include/profiles/reshard.h include/profiles/split.h
             include/profiles/tables.h include/profiles/withdrawn.h
     PARTS identity records points person catalogue imports upkeep
-    SOURCES apply.c apply_adjustment.c apply_enrolment.c apply_links.c apply_past.c apply_walk_ins.c
+    SOURCES apply.c apply_adjustment.c apply_enrolment.c apply_links.c apply_past.c apply_refusals.c
+            apply_walk_ins.c
             kinds.c machine.c number_set.c rows.c table.c
             catalogue/allowances.c catalogue/stocks.c
             catalogue/activity.c catalogue/archives.c catalogue/bookmarks.c catalogue/directory.c

@@ -401,65 +401,6 @@ static void count_event(struct applying *a, struct records_plan *plan)
     m->dirty = true;
 }
 
-static struct refused_row row_of(const struct applying *a, const struct skip *s,
-                                 struct identity with)
-{
-    return (struct refused_row){.at = a->m->clock,
-                                .profile = a->p.id,
-                                .id = s->id,
-                                .with = with,
-                                .reason = s->reason,
-                                .message_id = a->c->message_id,
-                                .source = a->c->source,
-                                .ts = a->c->is_undated ? -a->c->ts : a->c->ts, /* see add_edge */
-                                .import = a->import};
-}
-
-static void record_refusal(struct applying *a, const struct skip *s, struct identity with)
-{
-    struct refused_row row = row_of(a, s, with);
-    refused_note(a->m, &row);
-    if (a->out->refused)
-        a->out->refused[a->out->n_refused++] = *s;
-}
-
-/* Adds the message's refusals to the refusal log and to the reply: those found here, and the
- * router's skips that are still unlinked. */
-static void record_refusals(struct applying *a)
-{
-    size_t n = a->c->n_skips + a->n_refused;
-    if (n == 0)
-        return;
-    a->out->refused = arena_alloc(a->arena, n * sizeof *a->out->refused);
-    for (size_t i = 0; i < a->c->n_skips; i++) {
-        if (record_find(&a->p.rec, a->c->skips[i].id) < 0)
-            record_refusal(a, &a->c->skips[i], a->c->ids[0]);
-    }
-    for (size_t i = 0; i < a->n_refused; i++)
-        record_refusal(a, &a->refused[i].skip, a->refused[i].with);
-}
-
-static void keep_refusal(struct applying *a, const struct skip *s)
-{
-    struct refused_row row = row_of(a, s, a->c->ids[0]);
-    if (marks_decision_of(s->reason) != DECISION_REFUSED_LINK || record_find(&a->p.rec, s->id) >= 0)
-        return;
-    refused_note_for_undo(a->m, &row);
-    marks_decide(a->m, &a->p, DECISION_REFUSED_LINK, a->import);
-}
-
-/* The refusals of the message that has counted go with its import, so the copy keeps its own. */
-static void keep_copy(struct applying *a, struct bytes lenders)
-{
-    if (lenders.len == 0)
-        return;
-    copies_keep(a->m, &a->p, a->sent, lenders);
-    for (size_t i = 0; i < a->c->n_skips; i++)
-        keep_refusal(a, &a->c->skips[i]);
-    for (size_t i = 0; i < a->n_refused; i++)
-        keep_refusal(a, &a->refused[i].skip);
-}
-
 static void reply_missing(struct applying *a)
 {
     struct reply *out = a->out;
@@ -543,7 +484,7 @@ static bool take_duplicate(struct applying *a)
     if (a->p.rec.state != PROFILE_LIVE)
         return false;
     apply_add_edges(a);
-    keep_copy(a, lenders);
+    apply_keep_copy(a, lenders);
     a->p.has_no_cover = a->p.had_no_cover;
     profile_save(a->m, &a->p);
     return true;
@@ -715,7 +656,7 @@ static void accept_event(struct applying *a)
     if (may_touch_book && plan.number.len > 0)
         a->out->coupon = arena_copy(a->arena, plan.number);
     tell_effect(a, &a->p, may_touch_book ? &plan : NULL);
-    record_refusals(a);
+    apply_record_refusals(a);
 }
 
 /* False: the event is malformed. */
@@ -802,7 +743,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     } else if (c->mandate == MANDATE_HASHES) {
         emit_view(m, &a.p);
         *out = (struct reply){.status = REPLY_OK, .profile = a.p.id, .epoch = a.p.rec.epoch};
-        record_refusals(&a);
+        apply_record_refusals(&a);
     } else if (c->is_relink) {
         emit_view(m, &a.p);
         *out = (struct reply){.status = REPLY_OK, .profile = a.p.id, .epoch = a.p.rec.epoch};
@@ -810,7 +751,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     } else if (has_message(&a) /* a merge has just added the id */ ||
                apply_enrols_known_person(&a) || (c->is_opening && copies_is_withheld(m, &a.p, c))) {
         emit_view(m, &a.p);
-        keep_copy(&a, lenders_of(&a));
+        apply_keep_copy(&a, lenders_of(&a));
         reply_duplicate(&a);
         out->other = newest_trim(m, &a.p, c);
     } else if (apply_would_restore_erased(&a)) {

@@ -105,6 +105,12 @@ void apply_date_row(struct applying *a);
 /* For the previews of the person's imports, once the reply is complete. */
 void apply_note_decisions(struct applying *a);
 
+/* apply_refusals.c. Adds the message's refusals to the refusal log and to the reply: those found
+ * here, and the router's skips that are still unlinked. */
+void apply_record_refusals(struct applying *a);
+/* Keeps a duplicate as a spare, unless `lenders` is empty. */
+void apply_keep_copy(struct applying *a, struct bytes lenders);
+
 /* apply_walk_ins.c. True: the reply is the event's refusal. This one is for a walk-in, or for an
  * event that would open one. */
 bool apply_refuses_walk_in(struct applying *a);

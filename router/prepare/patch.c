@@ -95,6 +95,7 @@ uint64_t patch_finish(struct preparing *r, const struct event_values *values, st
     const struct event_message *e = r->event;
     struct version *v = &r->version->v;
     v->keeps = VERSION_KEEPS_SPEND | (values->n_lines > 0 ? 0 : VERSION_KEEPS_LINES);
+    v->keeps |= e->keeps & VERSION_KEEPS_OTHER_SPENDS; /* it now only marks a table's row */
     v->sums_lines = values->sums_lines;
     uint64_t sum = note_fields(r, notes);
     sum += note_counters(r, e->counters, e->n_counters, NOTE_REMOVED, notes);

@@ -8,7 +8,7 @@ from test_init import FolderTest
 
 @needs_browser
 class HistoryTest(FolderTest):
-    def test_old_orders_change_no_closed_month(self):
+    def test_old_orders_of_a_new_member_count_on_their_own_day(self):
         self.init()
         self.run_command("sh", "-c", f"echo '{PASSWORD}' | oneidctl account add admin --role admin --password-stdin")
         self.ctl("up")
@@ -29,6 +29,6 @@ class HistoryTest(FolderTest):
             b.see("导入完成")
             b.click("导入其他文件")
         self.assertEqual(json.loads(self.ctl("count", "sum(order.amount) = 120", "--json").stdout)["count"], 1)
-        booked = f"sum(order.entry.amount, 2d) = 60 and first(order.entry) = {day}"
+        booked = f"count(order.entry) = 2 and last(order.entry) = {day}"
         self.assertEqual(json.loads(self.ctl("count", booked, "--json").stdout)["count"], 1)
         self.assertEqual(b.faults(), [])

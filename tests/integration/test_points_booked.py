@@ -128,13 +128,21 @@ class BookedTest(SharedClusterTest):
         for late, owed in ((order("lo", "03-10", "A", amount=800), 700), (order("lo", "03-11", "B", amount=50), 750),
                            (order("lo", "04-10", "A", refund="R", void=True), 850),
                            (order("lo", "03-10", "A", shop="b", corrects=True), 850)):
-            send(c, late, flags=())
+            self.assertEqual(c.http("POST", "/v1/events", late).status, 200)
             self.assertEqual(self.months("lo"), [*closed, {"month": now, "given": owed - 900, "owed": owed}])
             entries = c.json("report", "store = lo", "--of", "order.entry", "--by", "month_of(order.entry.day)",
                              "--measure", "sum(order.entry.amount)", *PATIENT)
             self.assertEqual([row[1] for row in sorted(entries["rows"])], [1000, -100, owed - 900])
         self.assertEqual([(row.get("order.shop"), row.get("given")) for row in report(c, "lo", "--by", "order.shop")],
                          [(None, 50), ("a", None), ("b", 800)])
+
+    def test_a_first_import_counts_in_its_own_months_and_its_correction_today(self):
+        for event in (order("mo", "03-10", "A", amount=1000), order("mo", "04-10", "A", refund="R", amount=100),
+                      void("mo", "05-10", "A"), order("mo", "03-11", "B", amount=50),
+                      order("mo", "03-11", "B", amount=70)):
+            send(self.cluster, event, flags=())
+        self.assertEqual([(row["month"], row["given"]) for row in self.months("mo")],
+                         [("03", 1050), ("04", -100), ("05", -900), (f"{datetime.date.today():%m}", 20)])
 
     def test_16_debts_have_a_column_and_stay_with_the_shop_that_caused_them(self):
         c = self.cluster

@@ -46,7 +46,8 @@ if(ONEID_LTO)
         router/core/sagas.c router/core/shards.c
         node/segment_index/query/hold.c node/segment_index/data/gate.c node/segment_index/query/eval.c)
     foreach(name records/book person/content person/emit identity/erase records/filing upkeep/forgetting
-            person/fragment person/read apply apply_links machine identity/peek imports/import_queue imports/notes imports/undo
+            person/fragment person/read apply apply_links apply_refusals
+            machine identity/peek imports/import_queue imports/notes imports/undo
             identity/merge person/profile records/records_apply records/records_move records/records_upkeep records/standing
             points/spend)
         list(APPEND callers node/profiles/${name}.c)

@@ -35,9 +35,39 @@ static bool books_the_same(const struct sheet *was, const struct sheet *sent, st
     return same;
 }
 
+static bool is_row(const struct version *v)
+{
+    return (v->keeps & VERSION_KEEPS_OTHER_SPENDS) || v->corrects;
+}
+
+/* Does a file or a table bring the version as a part of its order's past, and not as a change of
+ * what an earlier one has said? */
+static bool is_history(const struct command *c, const struct sheet *was,
+                       const struct sheet_version *sent)
+{
+    enum { SAME_ROW_US = 60000000 };
+    const struct version *v = &sent->v;
+    struct sheet_group g;
+    bool is_loaded = c->import || is_row(v), is_of_one_import = sent->import != 0;
+    for (size_t i = 0; was && i < was->n; i++) {
+        is_loaded |=
+            (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) && is_row(&was->versions[i].v);
+        is_of_one_import &= was->versions[i].import == sent->import;
+    }
+    if (!is_loaded || !was || is_of_one_import)
+        return is_loaded;
+    if (bytes_equal(v->refund_id, bytes_of_str(REFUND_OF_TOTAL))) /* it has no time of its own */
+        return was->n == 1 && !c->import && v->updated - SAME_ROW_US < was->versions->v.updated;
+    if (!sheet_find_group(was, v, &g))
+        return true;
+    if (v->flags & VERSION_IS_VOID)
+        return !(v->flags & VERSION_IS_REFUND) && !v->is_removed;
+    return g.best->v.flags & VERSION_IS_VOID;
+}
+
 /* A removal is a backfill only to spare automations. */
-void closing_mark(struct machine *m, const struct command *c, const struct sheet *was,
-                  struct sheet *sent)
+void closing_mark(struct machine *m, const struct command *c, msec_t known_ms,
+                  const struct sheet *was, struct sheet *sent)
 {
     struct version *v = &sent->versions->v;
     if (!v->is_patch || (c->is_backfill && !v->is_removed) || (was && was->kind == SHEET_RETIRED))
@@ -45,6 +75,9 @@ void closing_mark(struct machine *m, const struct command *c, const struct sheet
     const int32_t day = first_day_of(was, v);
     if (day >= m->today - 1 || day >= derived_first_open_day(m->today))
         return;
+    const int32_t known_day = m->today - (int32_t)((m->clock - known_ms) / MSEC_PER_DAY);
+    if (day < derived_first_open_day(known_day) && is_history(c, was, sent->versions))
+        return; /* the month closed without this buyer */
     const struct schema_event *e = schema_event_by_id(m->o.schema, sent->event);
     const int32_t own_day = was ? sheet_timing(was)->day : day;
     if (!e || (int64_t)(day > own_day ? day : own_day) + e->keep_days <= m->today)

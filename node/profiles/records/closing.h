@@ -6,9 +6,10 @@
 #include "machine_internal.h"
 #include "order_entries.h"
 
-/* Marks the only version of `sent` if it is late. `was` may be NULL. */
-void closing_mark(struct machine *m, const struct command *c, const struct sheet *was,
-                  struct sheet *sent);
+/* Marks the only version of `sent` if it is late. `was` may be NULL. The buyer has been in the
+ * cluster since `known_ms`. */
+void closing_mark(struct machine *m, const struct command *c, msec_t known_ms,
+                  const struct sheet *was, struct sheet *sent);
 /* The sheet without the versions that came late after `ms`; perhaps it has none. */
 struct sheet closing_sheet_at(const struct sheet *s, msec_t ms, struct arena *arena);
 /* The first late version that came after `ms`; NULL: none did. */

@@ -390,7 +390,7 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
     if (plan->has_was && !c->earns_again)
         keep_removed_rules(m, &plan->was, &s->versions->v);
     stamp_version(m, p, c, s, plan);
-    closing_mark(m, c, plan->has_was ? &plan->was : NULL, s);
+    closing_mark(m, c, p ? p->rec.created : m->clock, plan->has_was ? &plan->was : NULL, s);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
     plan->is_kept = true;
     if (m->o.schema->has_rated && !(s->versions->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)))

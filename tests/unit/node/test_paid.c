@@ -381,6 +381,16 @@ static void test_a_change_of_a_closed_month_is_booked_on_its_arrival(void **stat
     assert_months("-22", "0");
 }
 
+static void test_a_file_is_late_only_for_months_that_closed_with_its_buyer(void **state)
+{
+    struct world *w = *state;
+    IMPORT(import_begin(w, 7), "a1 ago=20 | no=A amount=100");
+    assert_months("100", "0");
+    go_to_day(w, date("2026-12-10"));
+    IMPORT(import_begin(w, 7), "a1 ago=20 | no=B amount=7");
+    assert_months("0", "7");
+}
+
 static void test_a_late_removal_keeps_its_entries(void **state)
 {
     struct world *w = *state;
@@ -556,6 +566,7 @@ int main(void)
         TEST(test_a_removal_loses_to_a_later_row_in_any_order),
         TEST(test_a_removal_starts_no_automation),
         TEST(test_a_change_of_a_closed_month_is_booked_on_its_arrival),
+        TEST(test_a_file_is_late_only_for_months_that_closed_with_its_buyer),
         TEST(test_a_late_removal_keeps_its_entries),
         TEST(test_a_refund_outlasts_its_sale),
         TEST(test_a_huge_order_adds_up_without_a_replay),
