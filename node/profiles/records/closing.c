@@ -35,9 +35,10 @@ static bool books_the_same(const struct sheet *was, const struct sheet *sent, st
     return same;
 }
 
+/* A database's row with an empty spend lacks the bit, but corrects, and has a `seq`. */
 static bool is_row(const struct version *v)
 {
-    return (v->keeps & VERSION_KEEPS_OTHER_SPENDS) || v->corrects;
+    return (v->keeps & VERSION_KEEPS_OTHER_SPENDS) || (v->corrects && v->seq > 0);
 }
 
 /* Does a file or a table bring the version as a part of its order's past, and not as a change of
