@@ -66,7 +66,10 @@ static void put_values(FILE *out, const struct oneid_value *v, size_t n)
     for (size_t i = 0; i < n; i++) {
         if (v[i].type == ONEID_TEXT)
             (void)fprintf(out, " %s=%.*s", v[i].name, (int)v[i].text.len, v[i].text.data);
-        else if (strcmp(v[i].name, "updated") != 0 && strcmp(v[i].name, "seq") != 0)
+        else if (v[i].type == ONEID_NULL && strcmp(v[i].name, "lines") == 0)
+            (void)fputs(" lines=null", out);
+        else if (strcmp(v[i].name, "updated") != 0 && strcmp(v[i].name, "seq") != 0 &&
+                 strcmp(v[i].name, "corrects") != 0)
             (void)fprintf(out, " %s=%g", v[i].name,
                           v[i].type == ONEID_REAL ? v[i].real : (double)v[i].integer);
     }
@@ -154,6 +157,22 @@ static void test_an_event_without_a_key_counts_once(void **state)
     canal(ledger, UPDATE(ROW(",'c':'x'"), "{'c':'y'}"), "M1 city=x;update");
     canal(ledger, UPDATE(ROW(",'c':'x'"), "{'c':'test'}"), "M1 city=x points=100;");
     canal(ledger, CANAL("DELETE", ROW("")), "delete");
+}
+
+static void test_a_change_may_correct_the_shop_or_day_of_its_order(void **state)
+{
+    struct messages *m = open_with(ENVELOPE_CANAL, ORDERS(""));
+    struct csv_row row;
+    struct table_event e;
+    struct complaint why;
+    int64_t corrects = 0;
+    (void)state;
+    take(m, UPDATE(ROW(""), "{'a':'80'}"), 7);
+    assert_int_equal(messages_next(m, &row, &e, &why), CSV_ROW);
+    for (size_t i = 0; i < e.event.n_fields; i++)
+        corrects += strcmp(e.event.fields[i].name, "corrects") == 0 ? e.event.fields[i].integer : 0;
+    assert_int_equal(corrects, 1);
+    messages_close(m);
 }
 
 static void test_other_messages_are_counted_or_refused(void **state)
@@ -246,7 +265,8 @@ static void test_lines_come_as_an_array(void **state)
     canal(map, CANAL("INSERT", ROW(",'i':[{'s':'x','q':2},{'s':'y'}]")), both);
     canal(map, CANAL("INSERT", ROW(",'i':'[{\\'s\\':\\'x\\',\\'q\\':2},{\\'s\\':\\'y\\'}]'")),
           both);
-    canal(map, CANAL("INSERT", ROW(",'i':null") "," ROW(",'i':'[]'")), STANDS STANDS);
+    canal(map, CANAL("INSERT", ROW(",'i':null") "," ROW(",'i':'[]'")),
+          "M1 no=A amount=100 lines=null;M1 no=A amount=100 lines=null;");
     canal(map, CANAL("INSERT", ROW(",'i':'[{'")), "1! i: expected a JSON object;");
     canal(map, CANAL("DELETE", ROW(",'i':[{'s':'x'},{'q':'?'}]")), VOID);
     canal(ORDERS("") "joined: {item: {of: [s], as: line sku}}", CANAL("INSERT", ROW(",'s':'x'")),
@@ -528,6 +548,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rows_are_versions_and_voids),
         cmocka_unit_test(test_an_event_without_a_key_counts_once),
+        cmocka_unit_test(test_a_change_may_correct_the_shop_or_day_of_its_order),
         cmocka_unit_test(test_other_messages_are_counted_or_refused),
         cmocka_unit_test(test_debeziums_types),
         cmocka_unit_test(test_a_mapping_names_its_instants),
