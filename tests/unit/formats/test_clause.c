@@ -33,6 +33,7 @@ static const char *const RELEASED[][3] = {
     {"row_name_for_key",
      "column 1: this is the name of a row in the table 'guides'; write its key 'g1'",
      "1|guides|g1|"},
+    {"opt_out_lost", "the row names nobody. Its opt-out has not counted", ""},
     {"json_one_id_with_ids", "one_id: it counts only in an event without ids", ""},
     {"json_text_mended", "half a character or a NUL in a text: U+FFFD stands there instead", ""},
     {"level_in_earlier_row",
