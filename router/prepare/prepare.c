@@ -585,11 +585,13 @@ static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *ou
     return finish_bookings(r, rc, &out->bookings);
 }
 
-/* An old list does not say when its phones were in use, unless it calls one current. */
+/* An old list does not say when its phones were in use, unless it calls one current, or has
+ * balances with the time of their export. */
 static bool is_undated_history(const struct event_message *e)
 {
-    bool has_time = e->time.len > 0 || (e->ts != 0 && !prepare_is_stamped(e) && !e->spares_erased);
-    return e->is_backfill && (!has_time || e->is_opening) && e->n_current == 0;
+    bool has_time = e->time.len > 0 ||
+                    (e->ts != 0 && !prepare_is_stamped(e) && !e->spares_erased && !e->is_opening);
+    return e->is_backfill && !has_time && e->n_current == 0;
 }
 
 /* A table's balance counts once for good, also from a source whose ids begin anew each day. */

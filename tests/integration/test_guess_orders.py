@@ -96,6 +96,7 @@ class GuessOrdersTest(unittest.TestCase):
         self.cluster.ctl("import", "-", "--guess", "--yes", *PATIENT, check=False,
                          data=f"子订单编号,主订单编号,商家编码,买家应付货款,买家实付金额,订单创建时间\n43000001,43000001,A,90,90,{T}\n")
         self.assertEqual(self.sales(), before)
+        self.assertEqual(self.cluster.json("get", "tmall:tb43")["metrics"]["order"]["count"], 1)
 
     def test_youzans_items(self):
         self.load("订单号,订单商品状态,订单创建时间,商品名称,规格编码,商品单价,商品数量,商品实际成交金额,买家手机号,商品退款状态,"

@@ -29,6 +29,7 @@ struct noted {
     uint64_t line, one_id;
     bool is_dated_only; /* its time is a bare day */
     bool is_refund_one; /* no sale, but the refund with the id 1 */
+    bool is_walk_in;
 };
 
 struct order {
@@ -86,6 +87,14 @@ static bool is_dated_only(const struct oneid_event *e)
            (time.len >= day + clock && !memcmp(time.data + day, "T00:00:00", clock));
 }
 
+/* Its only identity is its receipt, which ends with the order's number. */
+static bool is_walk_in(const struct oneid_event *e, struct bytes key)
+{
+    struct bytes id = e->n_ids == 1 ? bytes_of_str_of(e->ids[0].value) : bytes_of(NULL, 0);
+    struct bytes number = schema_key_number(key);
+    return id.len == key.len && memcmp(id.data + id.len - number.len, number.data, number.len) == 0;
+}
+
 /* Orders that the cluster had already are noted too, so that a second run ends a broken one. */
 void twins_note(struct twins *t, uint64_t line, const struct oneid_result *r)
 {
@@ -102,7 +111,8 @@ void twins_note(struct twins *t, uint64_t line, const struct oneid_result *r)
         t->search->listed.memory_max = t->search->fd < 0 ? TALLY_BYTES : 0;
     }
     struct twins_search *s = t->search;
-    const struct noted n = {line, oneid_result_one_id(r), is_dated_only(e), refund != NULL};
+    const struct noted n = {line, oneid_result_one_id(r), is_dated_only(e), refund != NULL,
+                            is_walk_in(e, key)};
     struct error err;
     if (tally_raise(&s->listed, hash_owner(line, n.one_id, schema_key_number(key)), 1, &err)) {
         t->unchecked++;
@@ -311,9 +321,11 @@ static bool withdraw_former(struct twins_search *s)
 
 /* --- a move --- */
 
+/* A file that names no buyer takes no order from a member. */
 static bool is_own_older(const struct twins_search *s)
 {
-    return s->own.item->updated_ms < s->other.item->updated_ms;
+    return s->batch[s->order].noted.is_walk_in ||
+           s->own.item->updated_ms < s->other.item->updated_ms;
 }
 
 static void on_cancelled(void *search, const struct oneid_result *r)

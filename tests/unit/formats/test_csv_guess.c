@@ -327,6 +327,8 @@ static void test_guess_numbers_that_begin_again(void **state)
         {SLIPS("小票号,原单号") "17,," T ",甲,M1,5\n18,17," NEXT_DAY ",甲,M1,-5\n",
          .has = "小票号: field order_no|原单号: refund_of|"},
         {SLIPS("小票号,原单号") "0017,," T ",甲,M1,5\n", .has = "[门店, 销售时间, 小票号]|"},
+        {SLIPS("小票号,原单号,类型") "0017,,销售," T ",甲,M1,5\n0018,0017,退货," T ",甲,M1,-5\n",
+         .has = "类型: skip|", .lacks = "negative|refund_of|"},
         /* Each line has a time of its own. */
         {SLIPS("小票号") "17," T ",甲,M1,5\n17,2026-12-01 10:00:09,甲,M1,6\n",
          .lacks = "order_no|"},

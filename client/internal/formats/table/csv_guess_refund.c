@@ -249,10 +249,13 @@ static void leave_out_negative(struct guess *g)
 
 bool guess_returns(struct guess *g)
 {
-    /* A number that begins again each day names no sale. */
-    struct proposal *id = g->daily ? NULL : guess_choose(g, "refund id", NULL);
-    struct proposal *sale = g->daily ? NULL : guess_choose(g, "original", NULL);
-    struct proposal *type = find_type(g);
+    struct proposal *id = guess_choose(g, "refund id", NULL);
+    struct proposal *sale = guess_choose(g, "original", NULL), *type = find_type(g);
+    if (g->daily) { /* such a number does not tell which sale is meant, so the check asks */
+        if ((sale && guess_any(g, sale, is_id)) || (id && guess_any(g, id, is_id)))
+            return true;
+        sale = id = NULL;
+    }
     type = type ? type : take_status_as_type(g, id);
     if (!type && !marks_returns(g, sale, guess_is_negative)) {
         if (sale)
