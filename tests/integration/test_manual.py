@@ -47,7 +47,8 @@ class CompletionTest(unittest.TestCase):
         sources = "".join(path.read_text() for path in (ROOT / "tools/ctl").rglob("*.[ch]"))
         parsed = re.findall(r'OPTION_[A-Z]+\(\s*"([a-z-]+)",', sources)
         handed_over = described_options("backup") | described_options("restore")
-        self.assertEqual(offered, {f"--{name}" for name in parsed} - {"--retail"} | handed_over)  # it changes nothing
+        needless = {"--retail", "--booked"}  # they change nothing
+        self.assertEqual(offered, {f"--{name}" for name in parsed} - needless | handed_over)
         theirs = set(re.findall(r"^  (--[a-z-]+)", output("oneid-backup", "--help"), re.M))
         self.assertEqual(handed_over - {"--config"}, theirs)
 
