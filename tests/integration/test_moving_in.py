@@ -102,7 +102,8 @@ class Brand:
 
     def typos(self):
         """Today a cashier mistypes the phones of the other members."""
-        events = [{"message_id": f"till-{m.card}", "source": "till", "ids": {"member": m.card, "phone": self.phone(i, 1)},
+        events = [{"message_id": f"till-{m.card}", "source": "till",
+                   "ids": {"member": m.card, "phone": self.phone(i, 1)},
                    "event": {"name": "order", "order_no": f"T{m.card}", "amount": 0}}
                   for i, m in enumerate(self.members) if i % 2 == 0]
         return Step("typos", lambda: self.cluster.events(events))
