@@ -220,8 +220,8 @@ class CalendarTest(unittest.TestCase):
     def monday(self, c):
         c.travel(datetime(2027, 1, 4, 12))
         self.assertEqual(c.outcome("member:week", "week/call/ever"), "done")
-        c.wait_records("review", 4)  # two orders during the first run have got one further run
-        self.assertEqual((due(c, "review"), c.records("review")), (0, 4))
+        c.wait_records("review", 5)  # each order gets its run, and the third has just begun
+        self.assertEqual((due(c, "review"), c.records("review")), (0, 5))
 
     def resume(self, c):
         c.travel(datetime(2027, 1, 10, 12))
