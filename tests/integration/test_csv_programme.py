@@ -120,8 +120,9 @@ class ProgrammeTest(test_csv_shops.ShopTest):
         self.assertEqual(self.value("mem1", "expiring(points, 30d)"), 800)
 
     def test_a_refunded_sum_finds_the_order_of_its_shop(self):
-        text = f"店铺名称,订单号,会员号,下单时间,实付金额,已退款金额\nb,7,two1,{T},300,100\na,7,two1,{T},80,0\n"
-        self.assertEqual([order["key"] for order in self.load(text)["effects"]["orders"]["new"]["first"]], ["b 7", "7"])
+        text = f"店铺名称,订单号,会员号,下单时间,实付金额,已退款金额\nb,72,two1,{T},300,100\na,72,two1,{T},80,0\n"
+        new = self.load(text)["effects"]["orders"]["new"]["first"]
+        self.assertEqual([order["key"] for order in new], ["b 72", "72"])
         self.assertEqual(self.figures("member:two1"), (2, 280))
 
     def test_a_refund_without_its_shop_is_named(self):
@@ -155,9 +156,9 @@ class ProgrammeTest(test_csv_shops.ShopTest):
     def test_as_of_restores_a_cancelled_order(self):
         mapping = "event: order\ncolumns: {no: field order_no, m: id member, t: time, s: void, sum: field amount}"
         for ago, status in ((-3, "已完成"), (-2, "已取消"), (-1, "已完成"), (-2, "已取消")):
-            text = f"no,m,t,s,sum\nU1,%s,{T},{status},500\n"
-            summary = self.summary(text % "day1", mapping, "--as-of", f"{day(ago)}T06:00:00")
-            self.post("/v1/imports", file=text % "day2", mapping=mapping, as_of=f"{day(ago)}T06:00")
+            text = f"no,m,t,s,sum\n%s,{T},{status},500\n"
+            summary = self.summary(text % "U1,day1", mapping, "--as-of", f"{day(ago)}T06:00:00")
+            self.post("/v1/imports", file=text % "U2,day2", mapping=mapping, as_of=f"{day(ago)}T06:00")
         self.assertRegex(summary, "differs: 1 .*U1")
         self.assertIn("The stored version is as new or newer", summary)
         self.assertIn("--as-of is for tables", self.cluster.ctl("import", "a.jsonl", "--as-of", T, check=False).stderr)
