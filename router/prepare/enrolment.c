@@ -138,6 +138,8 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
         rc = error_set(err, ERR_NOMEM, "event");
     if (rc == ERR_OK)
         rc = prepare_event(&timeless, &noting, arena, out, &n_ignored, err);
+    if (rc == ERR_UNKNOWN_NAME && !rules->is_strict) /* as for a part that is left out */
+        rc = err->code = ERR_INVALID;
     if (rc != ERR_OK)
         return rc;
     if (left_out.code != ERR_OK)
