@@ -22,7 +22,7 @@ class RefundsTest(unittest.TestCase):
                             "event": {"name": "order", "order_no": number, "updated": time, **fields}})
 
     def train(self, **keys):
-        self.cluster.events(self.events, (*PATIENT, "--no-undo"))
+        self.cluster.events(self.events, (*PATIENT, "--no-undo", "--backfill"))
         report = self.cluster.train("predict", "p", AGAIN | {"consent": "none"} | keys)["reports"][0]["prediction"]
         return report, " ".join(self.cluster.ctl("predict", "show", "p", *PATIENT).stdout.split())
 

@@ -226,11 +226,12 @@ const char *measures_changed(const struct schema *schema, const struct measures 
         char *reversed =
             measures_text(arena, "last(\"%s\".refund) > %ud ago or last(\"%s\".void) > %ud ago", e,
                           days_ago, e, days_ago);
-        char *exact = measures_text(
-            arena,
-            "sum(\"%s\".entry.amount, %ud) != sum(\"%s\".amount, %ud) or "
-            "(%s) and sum(\"%s\".refund.amount, %ud) + sum(\"%s\".void.amount, %ud) = 0",
-            e, days_ago, e, days_ago, reversed, e, days_ago, e, days_ago);
+        /* Entries alone would also differ for an old order that has arrived late. */
+        char *exact =
+            measures_text(arena,
+                          "(%s) and (sum(\"%s\".entry.amount, %ud) != sum(\"%s\".amount, %ud) or "
+                          "sum(\"%s\".refund.amount, %ud) + sum(\"%s\".void.amount, %ud) = 0)",
+                          reversed, e, days_ago, e, days_ago, e, days_ago, e, days_ago);
         char *alone =
             measures_text(arena, "(%s) and not (last(\"%s\") > %ud ago)", reversed, e, days_ago);
         if (is_read && is_valid(schema, alone))
