@@ -79,7 +79,7 @@ class OpenWork:
         c, kept, measures = self.cluster, f"member:kept{n}", ("points", "sum(order.amount)", "count(view)")
         wrong, = (entry for entry in c.json("imports", *PATIENT)["imports"] if entry["file"] == f"wrong{n}.jsonl")
         self.assertEqual((wrong["state"], self.figures(kept, *measures)), ("open", [1028, 0, 1]))
-        self.assertTrue(c.json("import", "undo", wrong["id"], "--yes", *PATIENT)["done"])
+        self.assertTrue(c.json("import", "undo", wrong["id"], "--opt-outs", "remove", "--yes", *PATIENT)["done"])
         self.assertEqual(self.figures(kept, *measures), [25, 80, 0])
         self.assertEqual(c.count("city = 武汉 and consent(profiling)"), n)
         self.assertEqual(self.figures(f"openid:other{n}", "points"), [3])
