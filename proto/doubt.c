@@ -3,81 +3,33 @@
 #include <base/coded.h>
 
 const struct doubt_words DOUBT_WORDS[DOUBTS] = {
-    [DOUBT_LOST_VERSION] =
-        {"lost_version",
-         CODED(
-             doubt_undated_version,
-             "a version without 'updated' was not taken, and the stored order says something else"),
-         "If it is no old copy, send it again with the time of its change as 'updated'"},
     [DOUBT_SAME_NUMBER] = {"same_number",
-                           CODED(doubt_shared_number,
-                                 "the person has this order number from another shop or time, and "
-                                 "only one order counts; or an earlier order has this receipt"),
-                           "If two shops number their orders alike, put the shop into the key"},
-    [DOUBT_REPEATED_NO] = {"repeated_no",
-                           CODED(doubt_undated_no,
-                                 "the source has repeated an undated no, which ended a later yes"),
-                           "If the no is the old one, undo the import. Give each no its date"},
-    [DOUBT_TAKEN_BACK] = {"taken_back",
-                          CODED(
-                              doubt_value_replaced,
-                              "a given level or a value from a handover or an update was replaced"),
-                          "If the sender is out of date, correct it there. Then undo the import, "
-                          "or hand over again"},
-    [DOUBT_RETURNED] = {"returned",
-                        CODED(doubt_spend_returned, "a version gave its order's spent points back"),
-                        "If the order was paid with them, undo the import, and add keeps: [spend] "
-                        "or correct the spend"},
-    [DOUBT_DEBTS] =
-        {"debts", CODED(doubt_overdrawn, "a paid spend or a refund took more than the person had"),
-         "Later points pay a debt. If the opening balance includes the spend, undo the import"},
-    [DOUBT_STILL_SPENT] = {"still_spent",
-                           CODED(doubt_spend_kept,
-                                 "a partial refund gave none of its order's spent points back"),
-                           "Name the points to give back in the refund's 'spend', or 0"},
-    [DOUBT_STRIPPED] =
-        {"stripped",
-         CODED(doubt_parts_removed,
-               "a version removed lines or fields or points that its order had"),
-         "If they should stay, undo the import, and send them too or add keeps: [lines]"},
+                           CODED(doubt_shared_number, "an earlier order has this receipt"),
+                           "Give each order its own receipt"},
+    [DOUBT_DEBTS] = {"debts",
+                     CODED(doubt_overdrawn,
+                           "a paid spend or a refund took more than the person had"),
+                     "Later points pay a debt"},
     [DOUBT_LATE] =
         {"late",
          CODED(doubt_late_order,
                "an order or a level or a trait came late, so a bonus or a guide may be wrong"),
          "An order takes the level and traits of its arrival. Send members first, and orders by "
          "time or with their own points and guide"},
-    [DOUBT_UNMATCHED_LINES] = {"unmatched_lines",
-                               CODED(doubt_refund_line,
-                                     "a refund has a line that its order does not have"),
-                               "Without an amount, such a line refunds nothing. Send the refund "
-                               "again with the order's sku"},
-    [DOUBT_EARNED_BEFORE_OPENING] =
-        {"earned_before_opening",
-         CODED(doubt_earned_before_opening,
-               "an order from before the person's opening balance has earned points"),
-         "If the balance includes them, they count twice: undo the import, and let the earning "
-         "rule begin later"},
     [DOUBT_UNMARKED] =
         {"unmarked",
          CODED(doubt_backfill_too_large,
                "the person has too many events for a backfill, and may enter automations"),
          "Read the person's steps. Keep an account for walk-ins out of each automation's 'when'"},
-    [DOUBT_OLD_SPEND] =
-        {"old_spend",
-         CODED(doubt_spent_before_opening,
-               "an order has spent points, but is older than the person's opening balance"),
-         "If the balance includes the spend, undo the import, or send the order with a spend of 0"},
     [DOUBT_CLOSED_MONTH] =
         {"closed_month",
          CODED(doubt_closed_month,
                "a correction or a late message has changed the entries of a closed month"),
-         "Report that month again. Send returns as refunds with their own time, and history with "
-         "--backfill"},
+         "Report that month again"},
     [DOUBT_TAG_LIMIT] = {"tag_limit",
                          CODED(doubt_tag_limit,
                                "a tag was not set, because the person has too many tags"),
-                         "Remove unused tags, or raise tags.max_per_profile in the schema. Then "
-                         "send the tag again"},
+                         "Remove unused tags, or raise tags.max_per_profile in the schema"},
     [DOUBT_BAD_COUPON] =
         {"bad_coupon",
          CODED(doubt_bad_coupon,
@@ -88,7 +40,7 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
                          CODED(doubt_refund_alone,
                                "a refund names an order that the person does not have"),
                          "It counts once the order arrives. If somebody else has the order, send "
-                         "the refund with that buyer"},
+                         "the refund with that buyer. A refunded line needs its order's sku"},
     [DOUBT_BETTER_LEVEL] =
         {"better_level",
          CODED(
@@ -101,33 +53,12 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
          CODED(doubt_unknown_row,
                "a rule or a coupon has tested a product or a shop whose table lacks that value"),
          "Add the value to the table. Then import the orders again with --earn-again"},
-    [DOUBT_FORMER_NUMBER] =
-        {"former_number",
-         CODED(doubt_former_number,
-               "a first yes came with a number or address that another person had before, whose "
-               "opt-outs do not apply"),
-         "If the list is out of date, undo the import or send a no, and correct the list"},
-    [DOUBT_OLD_REFUND] =
-        {"old_refund",
-         CODED(doubt_refund_before_opening,
-               "a refund or a void took no points back, because its order is older than the "
-               "person's opening balance"),
-         "If the balance includes points of that order, deduct them by an adjustment"},
     [DOUBT_NO_KEY] =
         {"no_key",
          CODED(doubt_keyless_counted,
                "a row without a key has counted, and counts again whenever its text changes"),
          "If an earlier file had it with other text, undo the import. See 'key' in "
          "docs/reference/csv-repeats.md"},
-    [DOUBT_KEPT_REFUND] =
-        {"kept_refund",
-         CODED(doubt_refund_kept, "a row has no refund, but its order keeps an earlier one"),
-         "If that was withdrawn, send the order's refund 'total' with void: true"},
-    [DOUBT_OTHER_BUYER] =
-        {"other_buyer",
-         CODED(doubt_order_of_two, "another person has this new order too, and it counts for both"),
-         "If they are one person, link them. Otherwise void it for the wrong one: see "
-         "docs/recipes/move-an-order.md"},
     [DOUBT_EQUAL_ROW] =
         {"equal_row",
          CODED(doubt_keyless_skipped,

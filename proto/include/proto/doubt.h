@@ -7,33 +7,20 @@
 #include <stdint.h>
 
 enum doubt {
-    /* Shards find these. Their numbers are on the wire. */
-    DOUBT_LOST_VERSION,
-    DOUBT_SAME_NUMBER,
-    DOUBT_REPEATED_NO,
-    DOUBT_TAKEN_BACK,
-    DOUBT_RETURNED,
-    DOUBT_DEBTS,
-    DOUBT_STILL_SPENT,
-    DOUBT_STRIPPED,
-    DOUBT_LATE,
-    DOUBT_UNMATCHED_LINES,
-    DOUBT_EARNED_BEFORE_OPENING,
-    DOUBT_UNMARKED,
-    DOUBT_OLD_SPEND,
-    DOUBT_CLOSED_MONTH,
-    DOUBT_TAG_LIMIT, /* the router reads it from the shard's refusals */
-    DOUBT_BAD_COUPON,
-    DOUBT_UNMATCHED,
-    DOUBT_BETTER_LEVEL,
-    DOUBT_UNKNOWN_ROW, /* the router finds it */
-    DOUBT_FORMER_NUMBER,
-    DOUBT_OLD_REFUND,
+    /* Shards find these. Their numbers are on the wire, and earlier releases use those between. */
+    DOUBT_SAME_NUMBER = 1,
+    DOUBT_DEBTS = 5,
+    DOUBT_LATE = 8,
+    DOUBT_UNMARKED = 11,
+    DOUBT_CLOSED_MONTH = 13,
+    DOUBT_TAG_LIMIT = 14, /* only in stored rows of proto/ignored.h, which need its text */
+    DOUBT_BAD_COUPON = 15,
+    DOUBT_UNMATCHED = 16,
+    DOUBT_BETTER_LEVEL = 17,
+    DOUBT_UNKNOWN_ROW = 18, /* the router finds it */
     /* The importer finds the rest. */
-    DOUBT_NO_KEY,
+    DOUBT_NO_KEY = 21,
     DOUBT_EQUAL_ROW,
-    DOUBT_KEPT_REFUND,
-    DOUBT_OTHER_BUYER,
     DOUBT_WRONG_ZONE,
     DOUBT_WHOLE_MONEY,
     DOUBT_ENUM_NUMBER,
@@ -46,8 +33,12 @@ enum doubt {
 
 _Static_assert(DOUBTS <= 32, "a set of doubts is a uint32_t");
 
-/* A set has one bit for each. A later release may send bits beyond these. */
-enum { DOUBTS_OF_SHARDS = (1 << DOUBT_NO_KEY) - 1 };
+/* A set has one bit for each. Another release may send other bits. */
+enum {
+    DOUBTS_OF_SHARDS = 1 << DOUBT_SAME_NUMBER | 1 << DOUBT_DEBTS | 1 << DOUBT_LATE |
+                       1 << DOUBT_UNMARKED | 1 << DOUBT_CLOSED_MONTH | 1 << DOUBT_BAD_COUPON |
+                       1 << DOUBT_UNMATCHED | 1 << DOUBT_BETTER_LEVEL | 1 << DOUBT_UNKNOWN_ROW
+};
 
 static inline uint32_t doubt_bit(enum doubt d)
 {
@@ -62,6 +53,7 @@ static inline uint32_t doubt_if(bool applies, enum doubt d)
 struct doubt_words {
     const char *name, *text, *advice;
 };
+/* All NULL for a number that no doubt has. */
 extern const struct doubt_words DOUBT_WORDS[DOUBTS];
 
 /* Begins a doubt's row in the list of proto/ignored.h. */
