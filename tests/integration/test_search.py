@@ -89,9 +89,9 @@ class ModelTest(ClusterTest):
     def test_the_search_agrees_with_the_model(self):
         c, self.random, self.logins, self.people = self.cluster, random.Random(1), [], []
         self.add_people(20)
-        self.assertEqual(c.http("POST", "/v1/people/search", {"text": "A1"}).json,
-                         {"matches": [], "tried": ["login", "card"]})
-        self.assertIn("event order: the search finds people by it", use_schema(c, UNMARKED, SCHEMA).stdout)
+        self.assertEqual((len(search(c, "A1")["matches"]), search(c, "A1")["searched"]), (2, ["order"]))
+        self.assertEqual(search(c, self.logins[0].name)["matches"], [])
+        self.assertIn("trait name: the search finds people by it", use_schema(c, UNMARKED, SCHEMA).stdout)
         self.add_people(20)
         self.check()
 
