@@ -95,7 +95,7 @@ class CommandTest(UnservedCase):
                 self.assertEqual(rejects.read_text(), "")
         self.switch()
         for words in imports:
-            self.assertEqual(c.json("import", *words, *PATIENT)["accepted"], 5)
+            self.assertEqual(c.json("import", *words, "--news", *PATIENT)["accepted"], 5)
         self.wait_count("city = Oslo", 10)
 
 

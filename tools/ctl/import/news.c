@@ -33,21 +33,25 @@ bool news_has_automations(const struct news *n)
     return list_of(n) != NULL;
 }
 
-/* Without an answer, there may be automations. */
+/* Without an answer, there may be automations. A cluster that awaits its switch takes no row, and
+ * the import says so itself. */
 bool news_is_settled(const struct news *n, const struct options *o)
 {
     const struct oneid_automations *all = list_of(n);
     if (o->backfill || o->news || o->preview || !n->list ||
-        (!all && oneid_result_automations(n->list)))
+        (!all && oneid_result_automations(n->list)) ||
+        oneid_result_code(n->list) == ONEID_ERR_CONFLICT)
         return true;
     complain(
         "nothing was sent, because these rows can start automations%s%s%s. Are they history or "
-        "news?\n  --backfill  old members or old orders: nobody enters an automation\n"
-        "  --news      new members or new orders: people who now match enter",
+        "news?",
         all ? " (" : "", all ? all->automations[0]->name : "",
         !all                     ? ""
         : all->n_automations > 1 ? " and more)"
                                  : ")");
+    (void)fputs("  --backfill  old members or old orders: nobody enters an automation\n"
+                "  --news      new members or new orders: people who now match enter\n",
+                stderr);
     return false;
 }
 
