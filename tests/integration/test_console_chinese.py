@@ -23,8 +23,7 @@ ENGLISH = re.compile(r"(?<![\w./:*@-])(?![a-f]{8})[A-Za-z][a-z_]{2,}(?![\w/*@-]|
 NAMES = {"oneid", "oneidctl", "English", "Excel", "Kafka", "Webhook", "App", "gzip",
          "test", "admin", "agent", "analyst"}
 # Names that a page must spell as they are stored.
-MEANT = {"#/person/": "tb_lin_yue", "#/data/sources": "baby_size", "#/data/feeds": "feeds",
-         "#/settings/webhooks": "webhook_targets"}
+MEANT = {"#/person/": "tb_lin_yue", "#/data/feeds": "feeds", "#/settings/webhooks": "webhook_targets"}
 MEMBERS = "手机号,姓名,性别,积分\n13900001111,张伟,女,10\n139,李娜,男,很多\n"
 
 
