@@ -65,7 +65,9 @@ class PlainInitTest(FolderTest):
         b.click("更多选项")
         b.click("限定时段")
         b.click("检查并启动…")
-        b.see("系统尚未记录任何授权，步骤“消息1”也会发给已拒收的会员")
+        b.see("步骤“消息1”：消息必须要求授权")
+        b.click("取消")
+        b.see("该消息必须要求授权，除非它是服务通知")
 
     def test_nobody_who_said_no_gets_the_campaign(self):
         mock = ProviderMock()
@@ -116,7 +118,6 @@ class PlainInitTest(FolderTest):
 
         b.click("导入授权列")
         give(b, members)
-        b.date_balances()
         b.see("本次只导入手机号、卡号等号码和授权")
         self.assertEqual([b.find("select", name).get_property("value") for name in ("手机号", "姓名", "是否接收短信")],
                          ["id phone", "skip", "consent marketing.sms"])

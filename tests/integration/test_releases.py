@@ -165,9 +165,11 @@ class PreviousRelease(EachReleaseAfter02):
         done = subprocess.run([*answers.with_library(c), f"ONEID_ROUTER={c.router_ends[0]}", PYTHON, "-B",
                                f"{c.folder}/client/python/tests/test_oneid.py", "ClientTest"],
                               capture_output=True, text=True, timeout=WAIT_S)
-        # These two send a part that cannot be stored, which the release notes announce as refused.
+        # The release notes announce each break. The first two send a part that cannot be stored. The third expects
+        # a balance to be withheld, and the last expects a version to drop the amount that it leaves out.
         self.assertEqual(re.findall(r"(?m)^(?:ERROR|FAIL): (\w+)", done.stderr),
-                         ["test_an_event_comes_back_as_a_profile", "test_dirty_values"], done.stderr)
+                         ["test_an_event_comes_back_as_a_profile", "test_dirty_values", "test_an_import_is_undone",
+                          "test_versions_lines_and_refunds"], done.stderr)
 
 
 class OnlyRelease03(EachReleaseAfter02):

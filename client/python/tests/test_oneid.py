@@ -231,7 +231,7 @@ class ClientTest(unittest.TestCase):
         ts = int(time.time() - 60) * 1000
         with self.assertRaises(oneid.Error) as caught:
             send(self.silent_router()[1], {"deadline_ms": 20}, amount=1)
-        send(options={"lines": [{"sku": "N1", "amount": 30}, {"sku": "N2", "amount": 12}]})
+        send(options={"lines": [{"sku": "N1", "amount": 30}, {"sku": "N2", "amount": 12}]}, amount=42)
         send(options={"stamp": pickle.loads(pickle.dumps(caught.exception)).stamp}, amount=1)
         send(refund=1, amount=2)
         self.assertEqual(figures(), (1, 40))

@@ -31,6 +31,9 @@ export function onlyConsents(mapping: Mapping): Mapping {
   let changed = withEvent(mapping, '');
   for (const column of mapping.columns) {
     if (column.role !== 'id' && !isConsent(column)) changed = withMeaning(changed, column.name, 'skip');
+    if (column.role === 'grant' && column.target === 'level') {
+      changed = withOption(changed, ['accept', `skipped_level ${column.name}`], 'yes');
+    }
   }
   const others = Object.entries(mapping.options.joined ?? {}).filter(([, { as }]) => !as.startsWith('id '));
   const gone = others.flatMap(([name]) => [['joined', name], ['values', name]]);
