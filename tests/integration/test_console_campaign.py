@@ -125,6 +125,8 @@ class CampaignTest(ConsoleTest):
             b.click("修改服务商的接口地址")
             for label, text in {"推送地址": self.mock.url, "名称": name, **keys}.items():
                 b.fill(label, text)
+            if "短信" in provider:
+                b.choose("送达回执和回复", "不接收（退订由其他系统登记）")
             if name == "mp":
                 b.choose("发送到", "openid_mp")
             self.fits(name)
