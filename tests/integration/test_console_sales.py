@@ -21,6 +21,7 @@ events:
     lines: {sku: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 500
+    carry: []
   view: {metrics: [count], keep_days: 90}
 """
 MEMBERS = 300

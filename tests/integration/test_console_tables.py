@@ -112,7 +112,8 @@ class FirstDayTest(TablesTest):
         b.choose("分组维度", "门店 › 大区")
         self.see_rows("明细", ["华东", 420], ["华北", 180], ["合计", 600])
         b.choose("分组维度", "商品 › 品牌")
-        self.see_rows("明细", ["倍康", 320, 3, 2], ["安贝", 250, 2, 2], ["（无）", 30, 1, 1], ["合计", 600, 6, 2])
+        self.see_rows("明细", ["倍康", 320, 3, 2], ["安贝", 250, 2, 2], ["（未分配）", 30, 1, 1],
+                      ["合计", 600, 6, 2])
         b.see("有 1 个编码不在资料表中")
         self.assertEqual([self.cluster.count(expr) for _, expr in b.selections("tbody td:nth-child(2)")], [2, 2, 1])
         b.choose("分组维度", "商品编码")

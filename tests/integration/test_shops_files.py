@@ -180,7 +180,7 @@ class ItemsTest(FilesTest):
         out = self.run_import(self.write("o.csv", text), "--map", self.write("m.yml", MAPPING), status=1)
         for message in (out.stderr, self.post("/v1/imports", 400, file=text, mapping=MAPPING)["error"]["message"],
                         self.post("/v1/imports/preview", 200, file=text, mapping=MAPPING)["problem"]):
-            self.assertIn("would lose their lines", message)
+            self.assertIn("would lack their lines", message)
         for mapping, status, message in ((MAPPING.split("items:")[0], 2, "needs the section 'items'"),
                                          (MAPPING.replace("order_id: id", "id: order_id"), 1, "the orders have no"),
                                          (MAPPING.replace("[id]", "[no]"), 1, "the items have no column 'no'")):
