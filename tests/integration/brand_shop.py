@@ -57,7 +57,7 @@ class Shop:
     def deliver(self, messages, table="orders"):
         """Returns the summary."""
         return self.cluster.json("import", "-", "--envelope", "canal", "--table", table, "--map", self.mapping(table),
-                                 *PATIENT, data=lines(messages))
+                                 "--news", *PATIENT, data=lines(messages))
 
     def export(self, table, rows):
         path = f"{self.cluster.folder}/shop-{table.name}.csv"
@@ -73,4 +73,4 @@ class Shop:
         items = self.export(ITEMS, [item for key in reversed(keys) for item in self.items[key]])
         return self.cluster.json("import", orders, "--items", items, "--map", self.mapping("orders"),
                                  "--expect", f"amount={sum(self.amounts(key)[0] for key in keys)}",
-                                 "--as-of", self.moment().isoformat(), *PATIENT)
+                                 "--as-of", self.moment().isoformat(), "--news", *PATIENT)
