@@ -254,13 +254,14 @@ class BrandCluster(YearCluster):
     def own_tasks(self):
         return {task["name"]: task["count"] for task in self.call("guide", "tasks", None, "GET").json["tasks"]}
 
-    def mapping(self, columns):
+    def mapping(self, columns, **answers):
         path = pathlib.Path(self.folder, "mapping.yml")
         event = {"source": "till", "event": "order"} if "order_no" in columns else {"source": "crm"}
-        path.write_text(json.dumps({"columns": {name: ROLES[name] for name in columns}, **event}), encoding="utf-8")
+        path.write_text(json.dumps({"columns": {name: ROLES[name] for name in columns}, **event, **answers}),
+                        encoding="utf-8")
         return str(path)
 
-    def import_words(self, rows, *flags):
+    def import_words(self, rows, *flags, **answers):
         """Writes the table and its mapping."""
         path, columns = f"{self.folder}/table.csv", [name for name in ROLES if any(name in row for row in rows)]
         with open(path, "w", encoding="utf-8", newline="") as f:
@@ -269,11 +270,11 @@ class BrandCluster(YearCluster):
             writer.writerows(rows)
         before_all_orders = time.strftime("%F", time.gmtime(self.seconds() - 500 * 86400))
         as_of = ("--as-of", before_all_orders) if "balance" in columns else ()
-        return "import", path, "--map", self.mapping(columns), *as_of, *with_kind(flags), *PATIENT
+        return "import", path, "--map", self.mapping(columns, **answers), *as_of, *with_kind(flags), *PATIENT
 
-    def table(self, rows, *flags, check=True):
+    def table(self, rows, *flags, check=True, **answers):
         """Returns the summary."""
-        return self.json(*self.import_words(rows, *flags), check=check)
+        return self.json(*self.import_words(rows, *flags, **answers), check=check)
 
     def as_member(self, who, *request, refusal=None):
         token = sign({"ids": dict([who.split(":")]), "exp": int(self.seconds()) + 3600})

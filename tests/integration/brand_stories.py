@@ -410,7 +410,8 @@ class Stories:
         buyer, = self.join([self.newcomer("tmall")])
         self.erase(buyer)
         rows = [self.member_row((buyer[0], *self.newcomer()))[0] for _ in range(12)]
-        self.test.assertEqual(self.cluster.table(rows, "--backfill")["erased"], len(rows), "she stays out")
+        summary = self.cluster.table(rows, "--backfill", accept={"shared_identity tmall": "yes"})
+        self.test.assertEqual(summary["erased"], len(rows), "she stays out")
         yield
 
     def wider_audience(self):
