@@ -20,8 +20,8 @@ static struct bytes in_force(struct machine *m, struct bytes noes, struct bytes 
 
 void opt_outs_keep(struct machine *m, struct record *r, struct bytes view)
 {
-    for (struct reader imports = reader_of(r->imports); reader_left(&imports) > 0;) {
-        const uint32_t import = bytes_load_u32(reader_take(&imports, RECORD_IMPORT_SIZE).data);
+    for (size_t at = 0; at + RECORD_IMPORT_SIZE <= r->imports.len; at += RECORD_IMPORT_SIZE) {
+        const uint32_t import = bytes_load_u32(r->imports.data + at);
         if (!catalogue_has_undone(m->catalogue, opt_outs_decision(import)))
             continue;
         for (struct record_id *id = r->ids; id < r->ids + r->n_ids; id++) {
