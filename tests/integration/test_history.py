@@ -163,7 +163,7 @@ class HistoryTest(ClusterTest):
         send(self.cluster, [order(f"A{i}", NOW - DAY - i, lines=lines) for i in range(3)])
         pages = pages_of(lambda c: self.history("--cursor", c))
         self.assertEqual([names(p) for p in pages], [["A0", "A1"], ["A2"]])
-        self.assertEqual(pages[1]["items"][0]["lines"], lines)
+        self.assertEqual(pages[1]["items"][0]["lines"], [{**line, "paid": 2} for line in lines])
 
     def test_an_order_without_its_key_is_a_plain_event(self):
         send(self.cluster, [event("order", NOW - DAY, parts={"counters": {"points": 21}}, currency="JPY", lines=LINES)])
