@@ -34,7 +34,7 @@ is member:c83m 'consent(marketing.email)' false
 is email:c83d@example.org 'consent(marketing.email)' true
 
 # Tags: a list takes back its own no, and nobody else's.
-printf 'columns:\n  Email: id email\n  News: tag newsletter\n' > "$t"/tags.yml
+printf 'columns:\n  Email: id email\n  News: tag newsletter\naccept: {consent_as_tag News: yes}\n' > "$t"/tags.yml
 week=0
 for word in yes no yes; do
     week=$((week + 1))
