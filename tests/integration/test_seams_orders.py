@@ -43,8 +43,15 @@ def order(number="A1", **fields):
     return {"name": "order", "order_no": number, **fields}
 
 
+def of_member(member, message):
+    """Each member has order numbers of her own, because a number under another buyer moves the order."""
+    if event := message.get("event"):
+        message = message | {"event": event | {"order_no": f"{member}-{event['order_no']}"}}
+    return {"ids": {"member": member}, **message}
+
+
 def table(member, spent="", amount=200):
-    return f"{HEAD}{member},A1,{amount},{T},{spent}\n"
+    return f"{HEAD}{member},{member}-A1,{amount},{T},{spent}\n"
 
 
 class OrdersTest(test_csv_shops.ShopTest):
@@ -60,7 +67,7 @@ class OrdersTest(test_csv_shops.ShopTest):
 
     def send(self, member, *events):
         """Returns the doubts."""
-        out = self.lines([{"ids": {"member": member}, **e} for e in events], "--json")
+        out = self.lines([of_member(member, e) for e in events], "--json")
         self.assertEqual(out.returncode, 0, out.stderr)
         return json.loads(out.stdout).get("doubts", {})
 
@@ -77,11 +84,12 @@ class OrdersTest(test_csv_shops.ShopTest):
         return self.account(member, counter)["balance"]
 
     def entries(self, member):
-        return [(e["message_id"], e["amount"]) for e in self.account(member)["entries"]]
+        return [(e["message_id"].removeprefix(f"{member}-"), e["amount"]) for e in self.account(member)["entries"]]
 
     def automate(self, tag):
         definition = {"when": f"tag({tag})", "from": "start", "steps": [{"name": "gift", "add": {"points": 100}}]}
         self.cluster.ctl("automation", "define", tag, "-", *PATIENT, data=json.dumps(definition))
+        self.addCleanup(self.cluster.ctl, "automation", "drop", tag, *PATIENT)
 
     def test_a_file_keeps_the_spend_of_the_app(self):
         """Case 08."""
@@ -119,7 +127,7 @@ class OrdersTest(test_csv_shops.ShopTest):
                                            ("gross", "实付金额,获得积分", ["50,200,200"], 150),
                                            ("items", "商品编码,数量,商品金额", ["10,a,1,100", "5,b,1,60"], 160)):
             out = self.run_import(f"会员号,订单号,支付时间,使用积分,{head}\n"
-                                  + "".join(f"{member},A1,{T},{row}\n" for row in rows), None)
+                                  + "".join(f"{member},{member}-A1,{T},{row}\n" for row in rows), None)
             self.assertEqual((out.returncode, "not deducted" in out.stdout), (0, member != "gross"), out.stdout)
             self.assertEqual(self.points(member), points)
 
@@ -134,7 +142,7 @@ class OrdersTest(test_csv_shops.ShopTest):
     def test_changes_of_a_database_spend(self):
         for envelope in ("canal", "debezium"):
             self.give(envelope, 1000)
-            row = {"会员号": envelope, "订单号": "A1", "实付金额": 200, "支付时间": T, "使用积分": 900}
+            row = {"会员号": envelope, "订单号": f"{envelope}-A1", "实付金额": 200, "支付时间": T, "使用积分": 900}
             message = ({"type": "INSERT", "database": "d", "table": "t", "data": [row]} if envelope == "canal"
                        else {"op": "c", "source": {"db": "d", "table": "t"}, "before": None, "after": row})
             out = self.run_import(json.dumps(message) + "\n", SPENDS, "--envelope", envelope)
@@ -150,7 +158,7 @@ class OrdersTest(test_csv_shops.ShopTest):
         for member, mapping in (("l1", None), ("l2", PLAIN)):
             self.send(member, {"ts": T, "event": order(lines=LINES)})
             self.load(table(member), mapping)
-            for more, left in (({}, LINES), ({"lines": []}, [])):
+            for more, left in (({}, [LINES[0] | {"paid": 190}]), ({"lines": []}, [])):
                 self.send(member, {"event": order(amount=190, **more)})
                 self.assertEqual(self.cluster.json("history", f"member:{member}")["items"][0]["lines"], left)
 
@@ -208,7 +216,7 @@ class OrdersTest(test_csv_shops.ShopTest):
     def test_a_refund_returns_its_share_of_the_spend_unless_it_names_one(self):
         self.give("part", 1000)
         self.pay("part", lines=LINES)
-        unpriced = {"ids": {"member": "part"}, "event": order(refund="R0", lines=[{"sku": "milk", "qty": 1}])}
+        unpriced = of_member("part", {"event": order(refund="R0", lines=[{"sku": "milk", "qty": 1}])})
         self.assertIn("a line that its order lacks", self.lines([unpriced]).stderr)
         self.send("part", {"event": order(refund="R1", amount=190)})
         self.assertEqual(self.entries("part")[-1], ("A1 (refund)", 950))
