@@ -196,8 +196,9 @@ class PinnedCluster(Cluster):
             text = text.replace(f"- {{name: {name}, ", f"- {{name: {name}, {key}, ")
         file.write_text(text, "utf-8")
         said = self.ctl("upgrade", "--yes", "-c", str(file), *PATIENT).stdout
-        rules = self.switched_to = int(said.partition("switched to rules ")[2].split()[0].rstrip(";"))
-        self.has_gained_keys = "has the new keys" in said
+        told = said.partition("switched to rules ")[2] or said.partition("nothing to do: the cluster has rules ")[2]
+        rules = self.switched_to = int(told.split()[0].rstrip(";,"))
+        self.has_gained_keys |= "has the new keys" in said
         self.wait(lambda: {replica.get("rules") for shard in self.json("status", check=False)["shards"]
                            for replica in shard["replicas"]} == {rules}, "all replicas have switched")
 
