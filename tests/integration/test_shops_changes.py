@@ -38,9 +38,9 @@ class ChangesTest(test_csv_shops.ShopTest):
         """Case 117."""
         text = f"n,m,a,date_created_gmt\nA,c117,500,{DAY} 16:05:00\n"
         mapping = ORDERS + "columns: {date_created_gmt: time}\n"
-        first = self.load(text, mapping)
-        self.assertEqual(first["doubts"], {"wrong_zone": {"rows": 1, "first": [{"line": 2}]}})
-        self.cluster.ctl("import", "undo", str(first["import"]["id"]), "--yes")
+        stopped = self.run_import(text, mapping, "--json")
+        self.assertEqual((stopped.returncode, "other_zone" in stopped.stdout), (1, True))
+        self.assertEqual(self.cluster.ctl("get", "member:c117", check=False).returncode, 1)
         self.assertNotIn("doubts", self.load(text, mapping + "timezone: UTC"))
         self.assertEqual(self.measure("member:c117", "last(order)"), str(DAY + timedelta(days=1)))
 
