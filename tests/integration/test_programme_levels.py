@@ -172,8 +172,7 @@ class LevelsTest(LevelsCase):
         self.assertEqual(self.exported(), [f"{level},{NOW.year + 1}-12-31" for level in ("gold", "silver")])
         c.events([gift("cy", "gold"), gift("di", "gold", "2020-01-01"), gift("ed", "silver")])
         self.load("l: trait given_level", "m,l\ncy,普通会员\ndi,普通会员\ned,金卡\n")
-        self.assertEqual([c.json("get", f"member:{m}")["level"]["name"] == "gold" for m in ("cy", "di", "ed")],
-                         [False, False, True])
+        self.assertEqual([c.json("get", f"member:{m}")["level"] for m in ("cy", "di", "ed")], [None, None, "gold"])
 
     def test_the_card_of_a_rule_stays_until_its_line_is_returned(self):
         c = self.start()

@@ -125,6 +125,10 @@ class Shop:
                 for name, (_, row) in self.orders.items() if row["buyer"] == buyer and row["status"] in (1, 2)}
 
 
+def news_or(options):
+    return options if "--backfill" in options else (*options, "--news")
+
+
 class Importing:
     """For a test with `folder` and `ctl`."""
 
@@ -132,7 +136,7 @@ class Importing:
         (self.folder / "map.yml").write_text(mapping)
         (self.folder / "in.jsonl").write_text("".join(json.dumps(m) + "\n" for m in messages))
         return self.ctl("import", str(self.folder / "in.jsonl"), "--envelope", "canal", "--table", "order_*",
-                        "--map", str(self.folder / "map.yml"), *options, *PATIENT, **how)
+                        "--map", str(self.folder / "map.yml"), *news_or(options), *PATIENT, **how)
 
     def send(self, messages, mapping=JOIN, *options):
         return json.loads(self.run_import(messages, mapping, "--json", *options).stdout)
@@ -147,7 +151,7 @@ class Importing:
                 writer.writerows(rows)
         as_of = ("--as-of", str(at(seconds))) if seconds else ()
         return self.ctl("import", f"{self.folder / ORDERS.name}.csv", "--items", f"{self.folder / ITEMS.name}.csv",
-                        "--map", str(self.folder / "map.yml"), *as_of, *options, *PATIENT, **how)
+                        "--map", str(self.folder / "map.yml"), *as_of, *news_or(options), *PATIENT, **how)
 
     def standing(self, buyer):
         page = json.loads(self.ctl("history", f"member:{buyer}", "--limit", "1000", "--json", *PATIENT).stdout)
@@ -240,11 +244,11 @@ class HoldsTest(Importing, SharedClusterTest):
         """Case 122, the table of another shape."""
         wide = Table(ITEMS.name, {**ORDERS.columns, "sku": TEXT})
         messages = DB.insert(ORDERS, T, order("mixed")) + DB.insert(wide, T, order("mixed", amount=80))
-        self.assertRegex(self.refusal(messages, PLAIN + "reconcile: true\n"), "(?s)order_item_01.*nothing was sent")
-        self.assertIn("warning: mixed_tables: 'order_03' and 'order_item_01'", self.run_import(messages, PLAIN).stderr)
+        self.assertRegex(self.refusal(messages, PLAIN),
+                         "(?s)stop mixed_tables: 'order_03' and 'order_item_01'.*nothing was sent")
         self.assertNotIn("mixed_tables", self.run_import(messages, PLAIN + "accept: {mixed_tables: yes}\n").stderr)
         for row in order("mixed"), order("online", amount=80):
-            self.send(messages[:1] + DB.insert(wide, T, row), PLAIN + "reconcile: true\n")
+            self.send(messages[:1] + DB.insert(wide, T, row), PLAIN)
         messages[1]["table"] = MOVED.name
         self.assertNotIn("mixed_tables", self.run_import(messages, PLAIN).stderr)
 

@@ -235,6 +235,9 @@ static const struct evidence *find_bare_sum(const struct reconcile *r, const str
     if (!f || o->rows->next || f->now.own < 0 ||
         (f->now.own == f->all_runs ? f->terms : f->run_terms) + (r->n_sums > 0) < RUN_MIN)
         return NULL;
+    if (f->counted_terms == 1 && f->now.own == f->counted_run && f->now.own != f->run &&
+        f->now.own != f->all_runs)
+        return NULL; /* it only has the price of the one row that has counted */
     for (struct evidence *c = r->columns; c < r->columns + r->n_cells; c++) {
         if (c->now.filled > 0 && (r->has_events ? c == r->key : role_of(c) == COLUMN_ID))
             return c;
@@ -265,6 +268,7 @@ static void find_totals(struct reconcile *r, const struct order *o)
         c->run = is_total ? 0 : c->run + term;
         c->counted_run = is_total ? 0 : c->counted_run + (o->counts ? term : 0);
         c->run_terms = is_total ? 0 : c->run_terms + (term != 0);
+        c->counted_terms = is_total ? 0 : c->counted_terms + (o->counts && term != 0);
         c->all_runs += is_total ? 0 : term;
         c->terms += term != 0;
     }

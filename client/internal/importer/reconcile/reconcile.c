@@ -277,7 +277,7 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
         share_add(&r->outcomes[RECONCILED_LEFT_OUT], 1, 0, rows->line);
         r->n_footers++;
         for (struct evidence *c = r->columns; c < r->end; c++)
-            c->run = c->counted_run = c->run_terms = 0;
+            c->run = c->counted_run = c->run_terms = c->counted_terms = 0;
         return;
     }
     if (rows->n_cells == 0) {

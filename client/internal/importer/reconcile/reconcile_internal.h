@@ -164,7 +164,7 @@ struct evidence {
     uint64_t above; /* the hash of the order above */
     /* For rows of totals: the numbers since the last one, and all but such rows. */
     wide_t run, counted_run, all_runs;
-    uint64_t terms, run_terms;
+    uint64_t terms, run_terms, counted_terms;
 
     /* Of the orders that count. */
     struct share filled;    /* with a number other than 0, or any other value but "no" */
