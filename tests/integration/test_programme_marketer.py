@@ -90,7 +90,8 @@ class MarketerTest(unittest.TestCase):
         self.cluster.events([{"message_id": "old", "ids": {"member": "old"}, "tags": ["old"]}])
         self.call("PUT", "segments/few", {"expr": "tag(nobody)"})
         self.call("PUT", "automations/large", gift(when="segment(few)"), by=self.root)
-        self.refuses("let people into 'large'", "PUT", "segments/few", {"expr": "tag(old)"})
+        self.call("PUT", "segments/few", {"expr": "tag(old)"}, 409)
+        self.refuses("let people into 'large'", "PUT", "segments/few?leave_out=false", {"expr": "tag(old)"})
         self.call("PUT", "segments/few?leave_out=true", {"expr": "tag(old)"})
         self.call("POST", "automations/large/pause")
         for method, path, body in (("PUT", "", gift({"points": 10})), ("POST", "/resume", None), ("DELETE", "", None)):
