@@ -80,7 +80,8 @@ def events(rng):
 
 def table(rng, amount):
     orders = [[[f"t{p}", f"t{p}-{n}", str(amount), sku, "1", str(amount // 10), str(amount + n), "vip", "tea;rice",
-                "x" if p == 3 else str(amount + n)] for sku in "ab"] for p in range(PEOPLE) for n in range(2)]
+                "x" if (p, n) == (3, 0) else str(amount + n)] for sku in "ab"]
+              for p in range(PEOPLE) for n in range(2)]
     rng.shuffle(orders)
     return [HEAD, *(row for order in orders for row in order), ["t1", "bad", "much", "a", "1", *[""] * 5]]
 
@@ -163,7 +164,8 @@ class GroupedTest(unittest.TestCase):
             self.assertEqual(self.load(grouped, *args, "--group"), results[-1])
             self.assertEqual(self.load(repeated, *args, "--group")[0], results[-1][0])
         self.assertEqual([(status, summary["rejected"], summary["short"]) for status, summary, _, _ in results],
-                         [(1, 2 * PEOPLE + 1, PEOPLE), (0, 2, 0)])
+                         [(1, 2 * PEOPLE + 1, PEOPLE), (0, 4, 0)])
+        self.assertEqual(sum("score" in row for row in results[1][2]), 2)  # an unreadable one refuses its order
         expected = self.profiles(plain)
         self.assertEqual(self.profiles(grouped), expected)
         self.assertEqual(self.profiles(repeated), expected)
