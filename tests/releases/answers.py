@@ -202,10 +202,10 @@ def differences(recorded, answer, path=""):
         gained = [right for right in GAINED_RIGHTS.get(recorded["role"], ()) if right not in recorded["rights"]]
         recorded = recorded | {"rights": recorded["rights"] + gained}
     if isinstance(recorded, dict) and isinstance(answer, dict):
-        for key, value in recorded.items():
+        for key, value in recorded.items():  # a note may end with its cause, and notes that vary may be none
             if key in answer:
                 yield from differences(value, answer[key], f"{path}.{key}")
-            elif key != "notes_parts" or answer.get("notes"):  # a note may end with its cause
+            elif key != "notes_parts" or answer.get("notes") not in (None, [], "<any list>"):
                 yield f"{path}.{key} is missing"
         if path.rpartition(".")[2] in DATA:
             yield from (f"{path}.{key} is new" for key in answer if key not in recorded)
@@ -271,6 +271,17 @@ class WithGainedKeys(str):
         return own != others or len(other) <= len(self)
 
 
+def announce(args, answer):
+    """Changes a recorded answer of oneidctl as the release notes announce for all rules."""
+    out = answer.get("out")
+    if args[0] == "points-report" and isinstance(out, dict) and "debts" not in out["columns"]:
+        out["columns"] += ["written_off", "debts"]
+        out["rows"] = [row + [0, 0] for row in out["rows"]]
+    elif args[:3] == ["import", "-", "--envelope"] and isinstance(out, dict) and out.get("reconciliation"):
+        # A pipe that ends is checked ahead, as a file is. Its one item makes no order without the cluster's hold.
+        out["reconciliation"] = {"totals": {"file": {"rows": 0, "money": 0}, "events": 0}}
+
+
 def load(path):
     """The recorded steps, with today's spelling of flags and keys."""
     steps = json.loads(path.read_text("utf-8"))
@@ -280,6 +291,7 @@ def load(path):
             args[:] = ["--cursor-file" if arg == "--token-file" else arg for arg in args]
             step["ask"]["varies"] = [names.get(key) or key for key in step["ask"].get("varies", ())]
             step["answer"] = respelled(step["answer"], names)
+            announce(args, step["answer"])
     return steps
 
 
