@@ -40,8 +40,9 @@ class ValuesTest(unittest.TestCase):
         return self.feed
 
     def orders(self, cells, table="t", **mapping):
-        """The buyer has the database's name."""
-        return query(table, f"""SELECT id, CONCAT('o', no) AS "field order_no", '{self.db.name}' AS "id member",
+        """The buyer and the orders have the database's name."""
+        return query(table, f"""SELECT id, CONCAT('{self.db.name}-', no) AS "field order_no",
+                                '{self.db.name}' AS "id member",
                                 TIMESTAMP '{ago(days=1):%F %T}' AS "time", {cells} FROM {table}""",
                      event="order", **mapping)
 
@@ -130,7 +131,8 @@ class ValuesTest(unittest.TestCase):
             self.db.insert(table, *({"id": n, "card": self.db.name + card} for n, card in enumerate(cards, 1)))
         return self.declare({
             "members": query("u", 'SELECT id, card AS "id member" FROM u', changed="SELECT 0 FROM u WHERE 0"),
-            "orders": query("t", f"""SELECT id, id AS "field order_no", card AS "id member", 10 AS "field amount",
+            "orders": query("t", f"""SELECT id, CONCAT('{self.db.name}-', id) AS "field order_no",
+                                     card AS "id member", 10 AS "field amount",
                                      TIMESTAMP '{ago(days=1):%F %T}' AS "time" FROM t""", event="order",
                             compare_where="amount = 0", changed="SELECT id FROM t WHERE id > 3")}, **ON_DEMAND)
 
