@@ -361,11 +361,13 @@ class CorrectionTest(ShopTest):
         return self.run_import(text, f"event: order\ncolumns:\n{lines}", *options)
 
     def test_a_mapping_can_go_back_or_undo_a_cancellation(self):
-        for buyer, wrong in (("c1", "m: id member, at: time, fee: field amount"), ("c2", self.RIGHT + ", s: void")):
+        for buyer, wrong, advice in (("c1", "m: id member, at: time, fee: field amount", "an earlier version.*--as-of"),
+                                     ("c2", self.RIGHT + ", s: void", "add --correct")):
             self.orders(buyer, self.RIGHT)
             self.orders(buyer, wrong)
             mistaken = self.figures(f"member:{buyer}")
-            self.assertIn("add --correct", self.orders(buyer, self.RIGHT).stdout)
+            again = self.orders(buyer, self.RIGHT)
+            self.assertRegex(again.stdout + again.stderr, advice)
             self.assertEqual(self.figures(f"member:{buyer}"), mistaken)
             self.orders(buyer, self.RIGHT, "--correct")
             self.orders(buyer, wrong)
