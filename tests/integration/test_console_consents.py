@@ -184,8 +184,6 @@ class OlderSchemaTest(ConsoleTest):
         path.write_text(text, "utf-8")
         self.b.open("data")
         give(self.b, path)
-        if "积分余额" in text:
-            self.b.date_balances()
 
     def consent_of(self, member):
         return self.cluster.json("get", f"member:{member}")["consents"]["marketing.sms"]
@@ -205,7 +203,7 @@ class OlderSchemaTest(ConsoleTest):
         b.click("导入其他文件")
 
         self.drop_consents()
-        self.import_list(f"会员卡号,手机号,积分余额,是否接收短信\nM3,{phone(3)},5,是\nM4,{phone(4)},5,否\n")
+        self.import_list(f"会员卡号,手机号,是否接收短信\nM3,{phone(3)},是\nM4,{phone(4)},否\n")
         run_import(b)
         b.click(ADD_PURPOSE)
         b.click("再次导入该列")
