@@ -99,7 +99,7 @@ class GrantsTest(test_csv_shops.ShopTest):
     def test_a_member_is_known_by_her_strongest_usable_identity(self):
         mapping = self.MAPPING.replace("{", "{手机号: id phone, 入会: trait joined, ")
         rows = ("13912340001,h1,金卡,", "13912340001,h2,银卡,", "0,h3,金卡,", "0,h4,银卡,", "13912340002,NULL,金卡,",
-                "13912340003,NULL,银卡,", "+86 139 1234 0002,,银卡,some day")
+                "13912340003,NULL,银卡,", "+86 139 1234 0002,,银卡,", "13912340003,,金卡,some day")
         out = self.run_import("手机号,会员号,会员等级,入会,等级有效期\n" + "".join(f"{row},\n" for row in rows), mapping)
         keys = [f"member:h{n}" for n in range(1, 5)] + ["phone:13912340002", "phone:13912340003"]
         self.assertEqual([self.get(key).get("level") for key in keys], ["gold", "silver"] * 3)
