@@ -148,6 +148,7 @@ class StopTest(FileTest):
         browser.choose("会员号: VIP000124 集群中已有这些编号，但不带单元格格式，客户或订单将被重复导入",
                        "是已有的记录：使用不带格式的原始数字")
         browser.see("已确认", "数字格式")
+        browser.date_balances()
         browser.click("开始导入")
         browser.see("导入完成")
         self.assertEqual(self.cluster.count("true"), people + 2)
