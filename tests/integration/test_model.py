@@ -90,7 +90,7 @@ def body(rng, number, is_in_order=False):
     """Few different times, so that many are equal."""
     ts = int(time.time()) // 3600 * 3600000 - rng.choice([0, 0, 1, 2, 29, 30, 99, 100, 500]) * 86400000
     traits = {"city": rng.choice(TEXTS + [None]), "shop": rng.choice(TEXTS), "nick": rng.choice(TEXTS + [None]),
-              "best": rng.choice([0, -1, 1.5, 40]), "interests": set_change(rng), "undeclared": True}
+              "best": rng.choice([0, -1, 1.5, 40]), "interests": set_change(rng)}
     line = {"message_id": f"m{number}", "ts": ts, "source": rng.choice(SOURCES + ["app"]),
             "traits": dict(rng.sample(list(traits.items()), rng.randrange(3))),
             "tags": {verb: rng.sample(TEXTS, rng.randrange(2)) for verb in ("add", "remove")},
