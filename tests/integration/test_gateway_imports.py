@@ -97,16 +97,16 @@ class ImportTest(FormTest):
         self.addCleanup(other.stop)
         book = workbook(sheet(["说明"]), sheet(*ORDERS))
         changes = gzip.compress(b'[{"no": "m1", "gain": 5}, {"no": "m1", "gain": 5}, {"gain": 1}]')
-        for data, mapping, name in ((MEMBERS.encode("gbk"), MEMBERS_MAP, ""),
-                                    (book, self.preview(file=book, sheet="表1")["mapping"], "表1"),
-                                    (changes, "columns: {no: id member, gain: add points}", "")):
+        for data, mapping, name, good in ((MEMBERS.encode("gbk"), MEMBERS_MAP, "", 1),
+                                          (book, self.preview(file=book, sheet="表1")["mapping"], "表1", 2),
+                                          (changes, "columns: {no: id member, gain: add points}", "", 2)):
             options = ("--sheet", name) if name else ()
             lines = self.send(file=data, mapping=mapping, sheet=name)
             refused = sorted(of_kind(lines, "refused"), key=lambda row: row["line"])
             self.assertEqual((counts(lines[-1]["summary"]), refused), self.by_oneidctl(other, data, mapping, *options))
             self.assertTrue(refused)
             again, _ = self.by_oneidctl(self.cluster, data, mapping, *options)
-            self.assertEqual((again["accepted"], again["duplicates"]), (0, 2))
+            self.assertEqual((again["accepted"], again["duplicates"]), (0, good))
         for member in ("member:m1", "member:m2"):
             mine, theirs = (cluster.json("get", member) for cluster in (self.cluster, other))
             for part in ("traits", "counters", "tags", "metrics"):
