@@ -52,7 +52,7 @@ class Release04Test(ContinuedCase):
 
     def test_its_files_are_duplicates_and_its_orders_take_the_later_keys(self):
         c = self.cluster
-        self.assertEqual([self.load(name)["duplicates"] for name in ("orders", "balances")], [1, 1])
+        self.assertEqual([self.load(name, "--news")["duplicates"] for name in ("orders", "balances")], [1, 1])
         self.assertEqual(points(c, "listed"), [70])
         self.edit_schema(("    key: order_no\n",
                           "    key: order_no\n    spread: paid\n    carry: [shop]\n    entries: true\n"))
