@@ -311,9 +311,11 @@ class AgainTest(ShopTest):
         self.assertEqual([self.load(text, mapping + more)["rows_added"] for more in ("", "key: [m]")], [0, 1])
 
     def test_the_refunded_sum_of_a_later_export_replaces_the_earlier(self):
-        for refunded, expected in (("0", (1, 100, 50)), ("20.00", (1, 80, 40)), ("20", (1, 80, 40)),
-                                   ("-30", (1, 70, 35)), ("20", (1, 70, 35)), ("100", (0, 0, 0))):
-            self.load(f"订单号,会员号,下单时间,实付金额,退款金额,获得积分\nA,back,{T},100,{refunded},50\n")
+        for refunded, is_old, expected in (("0", False, (1, 100, 50)), ("20.00", False, (1, 80, 40)),
+                                           ("20", False, (1, 80, 40)), ("-30", False, (1, 70, 35)),
+                                           ("20", True, (1, 70, 35)), ("100", False, (0, 0, 0))):
+            out = self.run_import(f"订单号,会员号,下单时间,实付金额,退款金额,获得积分\nA,back,{T},100,{refunded},50\n")
+            self.assertEqual((out.returncode, "an earlier version" in out.stderr), (is_old, is_old), out.stderr)
             self.assertEqual((*self.figures("member:back"), self.get("member:back")["counters"].get("points", 0)),
                              expected, refunded)
 
