@@ -347,4 +347,5 @@ class TableTest(OrderTest):
         self.assertEqual(self.get("email:shen.c45@example.org")["traits"], {})
         history = self.cluster.ctl("history", "email:shen.c45@example.org", "--json").stdout
         self.assertEqual([json.loads(line) for line in re.findall(r'\{"amount":\d+,"qty"[^}]*\}', history)],
-                         [{"qty": 1, "amount": 100}, {"qty": 2, "amount": 50}, {"qty": 1, "amount": 30}])
+                         [{"qty": 1, "amount": 100, "paid": 105.55}, {"qty": 2, "amount": 50, "paid": 52.78},
+                          {"qty": 1, "amount": 30, "paid": 31.67}])
