@@ -81,15 +81,17 @@ class FilesTest(ChangesCase):
         self.assertRegex(self.load(deleted, status=1), "line 1: .*REPLICA IDENTITY FULL")
 
     def test_warnings_name_their_lines_once(self):
-        messages = sum(lock_wait("slow", 61), []) + DB.insert(ORDERS, T, order("flag", 1), order("code", 2)) + [None]
+        messages = sum(lock_wait("slow", 61), []) + DB.insert(ORDERS, T, order("one"), order("two")) + [None]
         for options in (["--preview"], ["--group"], []):
             told = self.load(messages, options=options)
-            self.assertRegex(told, r"feed_status_codes: .*: orders.status, line 4\n")
             self.assertRegex(told, r"feed_lost_delete: .*: line 5\n")
             self.assertRegex(told, r"feed_out_of_order: .*: shop.orders, line 2\n")
-            self.assertEqual(told.count("warning:"), 3)
-        self.assertEqual(self.orders("flag"), 0)
+            self.assertEqual(told.count("warning:"), 2)
         self.assertRegex(self.load(messages, options=["--table", "mall.orders"]), r"feed_skips: .*: shop.orders\n")
+
+    def test_a_status_code_needs_its_reading(self):
+        self.load(DB.insert(ORDERS, T, order("paid"), order("flag", 1), order("code", 2)), status=1)
+        self.assertEqual(self.cluster.ctl("get", "member:paid", check=False).returncode, 1)
 
 
 @needs_kafka
@@ -144,9 +146,8 @@ class FeedsTest(ChangesCase):
         self.assertIn("(shop.carts)", self.expect(feed, "feed_skips", "feed_source_silent")["feed_skips"])
         feed.send(DB.insert(ORDERS, behind, order("behind")))
         self.assertIn(f"{behind:%M:%S}Z", self.expect(feed, "feed_source_lags")["feed_source_lags"])
-        feed.send(DB.insert(ORDERS, T, order("private", 2)) + without_old_row(order("private"), amount=1) + [None])
-        told = self.expect(feed, "feed_status_codes", "feed_no_old_row", "feed_lost_delete")
-        self.assertIn("(orders.status)", told["feed_status_codes"])
+        feed.send(DB.insert(ORDERS, T, order("private")) + without_old_row(order("private"), amount=1) + [None])
+        told = self.expect(feed, "feed_no_old_row", "feed_lost_delete")
         self.assertIn("kind=feed_no_old_row partition=0 offset=3", feed.log())
         self.assertNotIn("private", feed.log() + str(told))
         self.cluster.terminate("gateway-1")  # it has read the cluster file before the feed was added
