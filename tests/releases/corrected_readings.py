@@ -57,6 +57,32 @@ def set_notes_apart(recorded: dict[str, Any], today: dict[str, Any]) -> None:
     now["stops"] = [stop for stop in now["stops"] if stop["kind"] not in new]
 
 
+# By table and line: the cells of `birth` that were left out. None: it is no birthday, and refuses its row.
+BIRTHDAYS: dict[str, dict[int, str | None]] = {
+    "shop-mailchimp.csv": {2: "--05-21"}, "case-files-birthdays.csv": {2: "--05-21"},
+    "case-exports-mailchimp-unsub.csv": {3: "--02-21", 5: "--04-23", 7: "--06-25", 9: "--08-27"},
+    "case-imports-members-as-typed.csv": {4: None}}
+
+
+def correct_birthdays(reading: dict[str, Any], births: dict[int, str | None]) -> None:
+    found = reading["out"]["reconciliation"]
+    only(found["columns"], "role", "trait birth")["unreadable"] = 0
+    for line, birth in births.items():
+        row = only(reading["rows"], "line", line)
+        row["left_out"] = None
+        if birth:
+            row["traits"] = {"birth": birth}
+            continue
+        row.update(ids=None, traits=None, refused=True)
+        found["refusals"].append({"line": line})
+        found["totals"]["counted"]["rows"] -= 1
+        found["totals"]["refused"]["rows"] += 1
+        found["totals"]["events"] -= 1
+
+
 def correct(release: str, mapping: str, reading: dict[str, Any]) -> None:
     if (release, mapping) == ("0.4", "shipped/case-exports-wangdiantong.csv.yml"):
         correct_wangdiantong(reading)
+    births = BIRTHDAYS.get(mapping.partition("/")[2].removesuffix(".yml"))
+    if births and any(row["left_out"] for row in reading["rows"]):
+        correct_birthdays(reading, births)
