@@ -387,6 +387,8 @@ class Cluster:
         out = subprocess.run(cmd, input=data, capture_output=True, text=True, timeout=timeout)
         if dates_balances and out.returncode == 2 and "give that time, as in --as-of" in out.stderr:
             moment = subprocess.check_output(self.command("client", ["date", "+%FT%T.%3N%:z"]), text=True).strip()
+            if "--out" in args:  # the refused run has saved its guess
+                os.remove(args[args.index("--out") + 1])
             return self.ctl(*args, "--as-of", moment, router=router, data=data, check=check, timeout=timeout)
         if check and out.returncode != 0:
             raise AssertionError(f"{cmd} exited with {out.returncode}\n{out.stdout}\n{out.stderr}\n{self.log_tails()}")
