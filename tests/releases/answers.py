@@ -251,7 +251,8 @@ def after_switch(c, step):
     if c.switched_to >= ONE_MODEL and args[:2] == ["import", "{folder}/events.jsonl"]:
         if unknown := (c.path / "events.jsonl").read_text("utf-8").count('"shoe'):  # the story's undeclared traits
             answer["status"] = 1
-            answer["out"] |= {"duplicates": answer["out"]["duplicates"] - unknown, "rejected": unknown}
+            answer["out"]["duplicates"] -= unknown
+            answer["out"]["rejected"] += unknown
     elif c.has_gained_keys and args[:2] == ["schema", "show"]:
         answer["out"] |= {"version": answer["out"]["version"] + 1, "schema": WithGainedKeys(answer["out"]["schema"])}
     elif c.has_gained_keys and args[:2] == ["schema", "history"]:
