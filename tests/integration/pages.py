@@ -19,7 +19,8 @@ ONE_ID = re.compile(r"\b[0-9a-f]{16}\b")
 TIME_OR_SPEED = re.compile(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d:[\d.]+Z|(?<=valid until )\d{4}-\d\d-\d\d"
                            r"|[\d.]+ s, \d+ events/s")
 # The recipes' index announces these notes.
-DEMO_NOTE = re.compile(r"^(# )?automations: these rows are (news.* enter newborn_gift\n.*|history.* newborn_gift)\n"
+DEMO_NOTE = re.compile(r"^(# )?automations: these rows are (news.* enter|history.*) newborn_gift\n"
+                       r"((# )?  (If they are old|Import them with) .*\n)?"
                        r"|^Campaigns that have started and not ended: 1\n  comeback\n.*\n.*\n", re.M)
 END_OF_STEP = "-- end of step --\n"
 
