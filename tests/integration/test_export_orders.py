@@ -105,8 +105,10 @@ class ExportOrdersTest(SharedClusterTest):
             f"{self.ann},{DAY} 00:59:59.999+08:00,{DAY},,A2,123456789.123456,,"])
         lines = self.export("tag(ann)", "--lines", "--format", "csv", "--raw", "--ids", "phone")
         self.assertEqual(lines.stdout.splitlines(), [
-            "one_id,time,day,source,order_no,shop,order.source,line,line.amount,line.category,line.qty,line.sku,phone",
-            f'{start},"西湖,店",=1,1,300,奶粉,1,N1,+8613912340001', f'{start},"西湖,店",=1,2,60,纸尿裤,1,D2,+8613912340001'])
+            "one_id,time,day,source,order_no,shop,order.source,line,line.amount,line.category,line.qty,line.sku,"
+            "line.paid,phone",
+            f'{start},"西湖,店",=1,1,300,奶粉,1,N1,300,+8613912340001',
+            f'{start},"西湖,店",=1,2,60,纸尿裤,1,D2,60,+8613912340001'])
         text = self.export("tag(ann)").stdout
         self.assertEqual(json.loads(text.splitlines()[1], parse_float=str), {
             "one_id": self.ann, "time": f"{DAY} 00:59:59.999+08:00", "day": DAY, "source": None, "order_no": "A2",

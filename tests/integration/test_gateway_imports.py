@@ -125,8 +125,8 @@ class ImportTest(FormTest):
         self.assertEqual(guess["rows"][0], {
             "line": 2, "ids": [{"id": "member:m1"}, {"id": "phone:+8613900170001"}], "balances": {"points": 120},
             "traits": {"city": "上海", "birth": "1990-01-02"}, "tags_add": ["vip"]})
-        self.assertEqual([row["line"] for row in guess["rows"] if "refused" in row], [4, 5, 6])
-        self.assertEqual((guess["checked"], guess["refused"], guess["whole"]), (5, 3, True))
+        self.assertEqual([row["line"] for row in guess["rows"] if "refused" in row], [3, 4, 5, 6])
+        self.assertEqual((guess["checked"], guess["refused"], guess["whole"]), (5, 4, True))
         self.assertEqual(self.preview(file=MEMBERS, mapping=MEMBERS_MAP)["options"], {"source": "crm"})
         for mapping, problem in (("columns: {会员号: id card}", "mapping:1:"),
                                  ("columns: {会员号: what, 城市: skip}", "expected id"),
