@@ -89,7 +89,7 @@ class UpdatesTest(KeyedTest):
                                     (2, "COUNTER=NUMBER", "--job", "j", "--add", "points=many"),
                                     (2, "TRAIT=VALUE", "--job", "j", "--set", "city"),
                                     (1, "unknown trait 'ctiy'", "--job", "j", "--tag", "t", "--set", "ctiy=x"),
-                                    (1, "expects a date", "--dry-run", "--set", "birth=soon")):
+                                    (1, "expects a birthday", "--dry-run", "--set", "birth=soon")):
             out = self.cluster.ctl("update", "true", *args, check=False)
             self.assertEqual(out.returncode, status, out.stderr)
             self.assertIn(text, out.stderr)
