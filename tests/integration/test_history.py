@@ -92,8 +92,8 @@ class HistoryTest(ClusterTest):
         self.assertEqual(first, {
             "event": "order", "key": "A1", "ts": ts, "source": "天猫", "state": "stands", "corrected": False,
             "updated": ts + 1, "fields": {"order_no": "A1", "amount": 360, "shop": "旗舰店", "note": "ring twice"},
-            "lines": [LINES[0], {**LINES[1], "qty": 1, "amount": 60}], "counters": {"points": 360}, "spend": {},
-            "refunds": [{"id": "R1", "ts": ts + DAY, "amount": 60}]})
+            "lines": [{**LINES[0], "paid": 300}, {**LINES[1], "qty": 1, "amount": 60, "paid": 60}],
+            "counters": {"points": 360}, "spend": {}, "refunds": [{"id": "R1", "ts": ts + DAY, "amount": 60}]})
         self.assertEqual([corrected[k] for k in ("corrected", "updated", "spend", "converted")],
                          [True, ts + 4, {"points": 50}, {"from": "JPY", "rate": 0.05}])
         self.assertEqual(corrected["fields"], {"order_no": "A2", "amount": 99})
@@ -105,8 +105,8 @@ class HistoryTest(ClusterTest):
 
         table = self.cluster.ctl("history", "member:ann").stdout
         self.assertRegex(table, r"Z  order  A1      360  stands    天猫\n +shop = 旗舰店, note = ring twice, points \+360\n")
-        self.assertIn("  sku  category  qty  amount\n" + " " * 24 + "N1   奶粉        1     300\n"
-                      + " " * 24 + "D2   纸尿裤      1      60\n", table)
+        self.assertIn("  sku  category  paid  qty  amount\n" + " " * 24 + "N1   奶粉       300    1     300\n"
+                      + " " * 24 + "D2   纸尿裤      60    1      60\n", table)
         self.assertRegex(table, r"refunded .*Z  60  \(R1\)")
 
         with open(self.cluster.file, "r+", encoding="utf-8") as f:
