@@ -156,7 +156,7 @@ class CounterTest(ConsoleTest):
         b.fill("手机号", "139 0018 5678")
         b.fill("姓名", "陈静")
         b.choose("性别", "女")
-        b.set_date("生日", "1992-03-04")
+        b.fill("生日", "1992-03-04")
         self.confirm(b, "确认录入")
         b.find("h1", "陈静")
         self.assertEqual(self.person("phone:13900185678")["traits"],
@@ -287,7 +287,7 @@ class CounterTest(ConsoleTest):
         self.assertNotRegex(b.find("[role=alert]").text.splitlines()[0], "[a-z]")
         self.shows(b, "当前：上海")
         b.choose("修改项目", "生日")
-        b.set_date("修改为", "1990-05-01")
+        b.fill("修改为", "1990-05-01")
         self.confirm(b, "保存")
         b.click("登记退订")
         b.click("营销 · 短信")

@@ -225,7 +225,7 @@ class GuidesDayTest(ConsoleTest):
         b.find("h1", "周敏")
         b.click("修改资料")
         b.choose("修改项目", "生日")
-        b.set_date("修改为", "1990-05-01")
+        b.fill("修改为", "1990-05-01")
         b.choose("原因", "更正错误")
         b.click("保存")
         b.wait(lambda: not b.peek("footer"), "the dialog closes")
