@@ -130,9 +130,13 @@ void former_key_judge(struct reconcile *r)
         stop_begin(r, kind_of(r, c), c, (struct bytes){0}, &found,
                    "has the numbers under which the cluster knows these orders, so they "
                    "count twice; undo that earlier import, or keep each part as an order");
-        if (r->key < r->columns + r->n_cells) {
+        /* A stored amount stays if a version leaves it out, so each part must state its own. */
+        if (r->key < r->columns + r->n_cells && r->line_amount) {
             stop_choose(r, "use_column", c);
-            stop_edit_role(r, r->amount, "skip");
+            if (r->amount != r->line_amount) {
+                stop_edit_role(r, r->amount, "skip");
+                stop_edit_role(r, r->line_amount, "field amount");
+            }
             stop_edit_role(r, r->key, "skip");
             stop_edit_role(r, c, orders_key_role(r));
         }
