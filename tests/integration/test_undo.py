@@ -195,7 +195,7 @@ class UndoTest(unittest.TestCase):
 
     def test_the_files_of_one_command_are_one_import(self):
         paths = [self.write(name, members(f"several{i},,上海,,")) for i, name in enumerate(("会员\udcbb.csv", "b.csv"))]
-        shown = self.cluster.ctl("import", *paths, "--map", self.write("map.yml", MEMBERS)).stdout
+        shown = self.cluster.ctl("import", *paths, "--map", self.write("map.yml", MEMBERS), "--as-of", str(DAY)).stdout
         newest = self.listed()[0]
         self.assertIn(f"undo: until {newest['undo_until']}, oneidctl import undo {newest['id']} ", shown)
         self.assertEqual((newest["state"], newest["rows"], newest["complete"]), ("open", 2, True))
