@@ -268,7 +268,7 @@ class UndoTest(FileTest):
         browser.see("All 4 rows were checked.")
         browser.click("Start the import")
         browser.see("The import is complete", "Orders that got another time: 1.", "In the rows 2 (A100001)",
-                    "Orders that differ from the stored one, which stays: 1.", "In the rows 3 (A100002)")
+                    "Imported 3 + Refused 1", "this is an earlier version of the order")
         self.assertNotEqual(everybody(), before)
 
         # Enter on the dialog's first button must not undo anything.
