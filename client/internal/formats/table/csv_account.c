@@ -175,8 +175,10 @@ bool csv_events_is_unrefunded(struct csv_events *e, const struct csv_row *rows, 
     bool says = is_whole;
     if ((!e->derives_refund && e->first_of[COLUMN_REFUNDED] == e->n_places) || e->is_void)
         return false;
-    for (size_t i = 0; i < e->n_places && !says; i++)
-        says = is_about_refunds(e->places[i].column) && csv_value(e, rows, i).len > 0;
+    for (const struct csv_row *row = rows; row && !says; row = row->next) {
+        for (size_t i = 0; i < e->n_places && !says; i++)
+            says = is_about_refunds(e->places[i].column) && csv_value(e, row, i).len > 0;
+    }
     return says;
 }
 
