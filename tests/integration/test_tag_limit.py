@@ -65,7 +65,7 @@ class TagLimitTest(unittest.TestCase):
         table, mapping = (pathlib.Path(self.cluster.folder, name) for name in ("list.csv", "list.yml"))
         table.write_text("m,t,id\n" + rows.replace("\n", ",row1\n"))
         mapping.write_text("columns: {m: id member, t: tags}\n" + more)
-        return self.cluster.ctl("import", table, "--map", mapping, *PATIENT, check=False)
+        return self.cluster.ctl("import", table, "--map", mapping, "--news", *PATIENT, check=False)
 
     def check_lists(self):
         for who, more in (("plain", ""), ("keyed", BY_ID)):
