@@ -146,7 +146,8 @@ class UndoTest(unittest.TestCase):
         with open(os.path.join(self.cluster.folder, "data", "router-1.audit.jsonl"), encoding="utf-8") as f:
             lines = [line for line in map(json.loads, f) if line.get("import") == import_id]
         self.assertEqual({(line["action"], line["source"]) for line in lines},
-                         {("import_begin", "account:cleo"), ("import_end", "account:cleo"), ("undo", "account:anna")})
+                         {("import_begin", "account:cleo"), ("import_end", "account:cleo"),
+                          ("undo_preview", "account:anna"), ("undo", "account:anna")})  # it looks for opt-outs first
 
 
 class WriterGatewayTest(ClusterTest):
