@@ -38,14 +38,15 @@ CREATE TABLE orders (id INT PRIMARY KEY, buyer VARCHAR(40), paid_at DATETIME, am
                      status VARCHAR(12));
 CREATE TABLE items (order_id INT, sku VARCHAR(9), qty INT, price INT);
 CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, buyer VARCHAR(40), amount INT, sku VARCHAR(9), qty INT)"""
+# The shops share a cluster, so each order's number begins with its shop's name.
 QUERIES = {
-    "orders": ("orders", """SELECT id, id AS "field order_no", buyer AS "id member", paid_at AS "time",
-        amount AS "field amount", shipping AS "field shipping", status AS "void", sku AS "line sku", qty AS "line qty",
-        price AS "line price" FROM orders LEFT JOIN items ON order_id = id"""),
-    "refunds": ("refunds", """SELECT id, id AS "refund", order_id AS "field order_no", buyer AS "id member",
-        amount AS "field amount" FROM refunds WHERE sku IS NULL"""),
-    "returns": ("refunds", """SELECT id, id AS "refund", order_id AS "field order_no", buyer AS "id member",
-        sku AS "line sku", qty AS "line qty" FROM refunds WHERE sku IS NOT NULL""")}
+    "orders": ("orders", """SELECT id, CONCAT(DATABASE(), '-', id) AS "field order_no", buyer AS "id member",
+        paid_at AS "time", amount AS "field amount", shipping AS "field shipping", status AS "void", sku AS "line sku",
+        qty AS "line qty", price AS "line price" FROM orders LEFT JOIN items ON order_id = id"""),
+    "refunds": ("refunds", """SELECT id, id AS "refund", CONCAT(DATABASE(), '-', order_id) AS "field order_no",
+        buyer AS "id member", amount AS "field amount" FROM refunds WHERE sku IS NULL"""),
+    "returns": ("refunds", """SELECT id, id AS "refund", CONCAT(DATABASE(), '-', order_id) AS "field order_no",
+        buyer AS "id member", sku AS "line sku", qty AS "line qty" FROM refunds WHERE sku IS NOT NULL""")}
 SHOPS = itertools.count(10)
 
 
@@ -100,7 +101,7 @@ class TotalsTest(unittest.TestCase):
 
     def other_sender(self, n, **event):
         self.cluster.events([{"ids": {"member": f"{self.name}-{n}"},
-                              "event": {"name": "order", "order_no": str(n), **event}}])
+                              "event": {"name": "order", "order_no": f"{self.name}-{n}", **event}}])
 
     def check(self):
         return self.cluster.ctl("check", "--quick", *PATIENT, check=False)
@@ -159,9 +160,9 @@ class TotalsTest(unittest.TestCase):
             orders.append(self.order(n, r.choice([paid] * 5 + [None]), r.randrange(1000), shipping=shipping,
                                      status=r.choice(["paid"] * 8 + ["cancelled", "pending"])))
             items += lines
-            for _ in range(r.choice([0, 1, 1, 3])):
+            for line in lines[:r.choice([0, 1, 1, 3])]:
                 refunds.append(self.refund(len(refunds) + 1, n, **r.choice([
-                    {"amount": r.choice([0, 5, 100, 9000])}, {"sku": r.choice("abcd"), "qty": r.randint(1, 5)}])))
+                    {"amount": r.choice([0, 5, 100, 9000])}, {"sku": line["sku"], "qty": r.randint(1, 5)}])))
         for table, rows in ("orders", orders), ("items", items), ("refunds", refunds):
             self.db.insert(table, *rows)
         self.start(*QUERIES)
@@ -248,7 +249,7 @@ class TotalsTest(unittest.TestCase):
         self.addCleanup(self.feed.close)
         self.feed.start()
         self.assertEqual(self.until(equal=1)[month_of(3)]["oneid"], {"orders": 3, "amount": "239"})
-        self.cluster.events([{"ids": {"member": f"{self.name}-claims", "receipt": "902"}}])
+        self.cluster.events([{"ids": {"member": f"{self.name}-claims", "receipt": f"{self.name}-902"}}])
         self.db.update("orders", 903, buyer=f"{self.name}-903")
         self.feed.wait_equal()
         self.cluster.ctl("erase", f"member:{self.name}-claims", "--yes", *PATIENT)
