@@ -165,7 +165,7 @@ class GrantsTest(LevelsCase):
         sale = {"ids": {"member": "bo"}, "grant": {"card": "max"}, "event": {"name": "order", "order_no": "S1"}}
         before = c.count("card(max)")
         answer = c.http("POST", "/v1/events", sale, key="pos").json
-        self.assertEqual((answer["accepted"], answer["refused"], c.count("card(max)")), (0, 1, before))
+        self.assertEqual((answer["accepted"], answer["ignored"], c.count("card(max)")), (1, 1, before))
 
     def language(self):
         c = self.cluster
