@@ -84,7 +84,8 @@ class HostileTest(unittest.TestCase):
         c = self.start()
         many = [("a", "".join(line(f"m{i}-{j}", traits={"city": "a"}) for j in range(3))) for i in range(100)]
         # Fewer lines than a batch may pull in one turn, but more than a fast machine parses in a turn's time.
-        heavy = [("a", "".join(line(f"h{j}", "bo", traits={"city": "a"}, junk=[{}] * 10000) for j in range(100)))]
+        refused = "".join(line(f"h{j}", "bo", junk=[{}] * 10000) for j in range(99))
+        heavy = [("a", refused + line("last", "bo", traits={"city": "a"}))]
         for greedy, member in ((many, "ann"), (heavy, "bo")):
             modest = [(key, line(f"{key}-{member}", member, traits={"city": "b"})) for key in "bc"]
             self.assertEqual(self.post_at_once([modest[0], *greedy, modest[1]]), {200})

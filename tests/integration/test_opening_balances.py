@@ -107,7 +107,7 @@ class OpeningsTest(SharedClusterTest):
 
     def test_a_column_of_refunds_counts_as_far_as_it_rises(self):
         self.open("daily", "history", options=["--group"])
-        rows = f"m,no,t,n,r\ndaily,A,{ago(40)},500,%d\nhistory,A,{ago(40)},500,%d\n"
+        rows = f"m,no,t,n,r\ndaily,daily-A,{ago(40)},500,%d\nhistory,history-A,{ago(40)},500,%d\n"
         for days, sums, left in ((4, (0, 200), [800, 800]), (3, (200, 200), [600, 800]), (2, (200, 350), [600, 650])):
             table(self.cluster, rows % sums, ORDERS % "r: refunded", "--as-of", ago(days))
             self.assertEqual(points(self.cluster, "daily", "history"), left)
