@@ -220,7 +220,8 @@ class RestrictedTest(test_permissions.KeyedTest):
         self.key("guide", "reader", "--fields", "order,points")
         pages = pages_of(lambda c: self.ask("guide", "history", "member:ann", "--limit", "2", "--cursor", c))
         self.assertEqual([names(p) for p in pages], [["A0", "A1"], ["A2", "A3"]])
-        self.assertEqual([pages[0]["items"][1][k] for k in ("counters", "lines")], [{"points": 5}, LINES])
+        lines = [{**LINES[0], "paid": 6.43}, {**LINES[1], "paid": 2.57}]
+        self.assertEqual([pages[0]["items"][1][k] for k in ("counters", "lines")], [{"points": 5}, lines])
         for secret in ("clinic", "ward", "growth", "receipt-1"):
             self.assertIn(secret, json.dumps(self.ask("admin", "history", "member:ann")))
             self.assertNotIn(secret, json.dumps(pages))
