@@ -48,9 +48,10 @@ static const char *refuse_refund(struct machine *m, const struct sheet *now,
                      "everything");
     for (size_t i = 0; i < s.n_refunds; i++) {
         if (s.refunds[i].version->digest == v->digest && s.refunds[i].is_unpriced)
-            return CODED(refund_line_unknown,
-                         "the refund has a line that its order lacks, so it has no price: send the "
-                         "order's 'sku', or the refund's 'amount'");
+            return CODED(
+                refund_line_unknown,
+                "the refund has a line that its order lacks or has got back already, so it has no "
+                "price: send the order's 'sku', or the refund's 'amount'");
     }
     return NULL;
 }

@@ -245,7 +245,7 @@ export const REQUESTS = {
   refund_bad_lines: '“lines”应为对象列表，缺少它会变成全额退款',
   refund_empty_field: '退款的“$1”为空；请填写，全额退款则请去掉它',
   refund_only_points: '退款只写了积分，但原订单有金额：请补上退款的 amount（未退钱则填 0）；如需全额退款，请去掉积分',
-  refund_line_unknown: '退款中有一行商品不在原订单里，无法计价：请使用原订单的 sku，或提供退款的 amount',
+  refund_line_unknown: '退款中有一行商品不在原订单里或已退过，无法计价：请使用原订单的 sku，或提供退款的 amount',
   order_number_taken:
     '该客户已有同号订单，但门店或日期不同：如是另一笔销售，请把订单主键设为 [shop, order_no]，或把日期并入订单号；如是更正，请勾选“更正之前的导入”或带上 corrects: true',
   version_returns: '这是该订单较早的版本，可能已过时，也可能是改回了原样：请提供变更时间，文件填写导出时刻，事件带上 updated',
