@@ -27,6 +27,8 @@ class CouponsAndGrantsGuideTest(PageTest):
         c = self.cluster = self.enterContext(PinnedCluster(OPENED_AT, gateways=1))
         c.thaw(HERE / "0.5/stopped.tar.xz")
         c.upgrade_and_serve()
+        file = c.path / "cluster.yml"  # as the upgrade has demanded
+        file.write_text(file.read_text("utf-8").replace("- {name: texts, ", "- {name: texts, receipts: off, "), "utf-8")
 
     def follow_part(self, page):
         """The page's oneidctl gets the cluster's clock."""
