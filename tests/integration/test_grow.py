@@ -251,8 +251,9 @@ class Release02Test(unittest.TestCase):
         answers = test_releases.answers
         for step in steps:
             if not re.match(ABOUT_SHARDS, name := answers.name_of(step["ask"])):
+                announced = answers.after_switch(c, step)["answer"]
                 recorded, answer = (unordered(answers.masked(value, ["catalogue"]))  # the upgrade raises it
-                                    for value in (step["answer"], answers.ask(c, step["ask"])))
+                                    for value in (announced, answers.ask(c, step["ask"])))
                 self.assertEqual(list(answers.differences(recorded, answer))[:5], [], name[:120])
 
     def test_the_killed_folder_splits(self):
