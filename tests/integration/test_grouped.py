@@ -180,7 +180,8 @@ class GroupedTest(unittest.TestCase):
         profile = cluster.json("get", "member:m")
         self.assertEqual((profile["traits"], profile["metrics"]["order"]["sums"]), ({"city": "a"}, {"amount": 1}))
 
-        files = [self.write("a.csv", "member,points\nm,50\n"), self.write("b.csv", "member,points earned\nm,7\n")]
+        files = [self.write("a.csv", "member,points earned\nm,50\n"),
+                 self.write("b.csv", "member,points earned\nm,7\n")]
         cluster.ctl("import", *files, "--guess", "--yes", *one_by_one)
         entries = cluster.json("points", "member:m")["counters"]["points"]["entries"]
         times = {e["amount"]: e["ts"] for e in entries}  # a statement has no order within a millisecond
