@@ -111,7 +111,9 @@ class Person:
         return [o for o in self.all_orders if today - days < day_of(o.ts) <= today and category in (None, o.category)]
 
     def order_lines(self, today, days, sku):
-        return [line for o in self.orders(today, days, None) for line in o.lines if sku in (None, line["sku"])]
+        """An order with a category and no lines counts as one line (docs/reference/paid.md)."""
+        return [line for o in self.orders(today, days, None)
+                for line in o.lines or [{"sku": None, "qty": 0}] * bool(o.category) if sku in (None, line["sku"])]
 
 
 class Model:
