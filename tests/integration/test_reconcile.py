@@ -337,10 +337,12 @@ class OrdinaryFilesTest(ImportTest):
 
     def test_members_as_they_were_typed(self):
         self.guess("会员号,手机号,性别,生日,城市\nG1,13900200001,1,19900521,上海市\n"
-                   'G2,13900200002/13900200012,2,1990/5/21 0:00,上海\nG3,"13900200003,13900200013",男,1990-05,上海 \n'
+                   'G2,13900200002/13900200012,2,1990/5/21 0:00,上海\nG3,"13900200003,13900200013",男,1990-05-01,上海 \n'
                    "G4,139 0020 0004,M,0001-01-01 00:00:00,shanghai\nG5,13900200005（微信同号）,女,1970-01-01,上海\n"
                    "G6,13900200006、13900200016,未知,1899-12-30,无\n")
         self.assertNotIn("birth", self.get("member:G4")["traits"])
+        out = self.guess("会员号,生日\nG7,1990-05-21\nG8,1990-05\nG9,1991-06-22\n", status=1)
+        self.assertIn("生日: not a date", out.stdout)
         self.assertFalse({"birth", "city"} & set(self.get("member:G6")["traits"]))
         for i in (2, 3, 6):
             self.assertEqual({self.get(f"phone:139002000{k}{i}")["one_id"] for k in (0, 1)},

@@ -19,6 +19,7 @@
 #include <base/text.h>
 #include <cluster/schema.h>
 #include <formats/event_line.h>
+#include <importer/spellings.h>
 #include <importer/feeder.h>
 
 #include <inttypes.h>
@@ -626,7 +627,8 @@ static int import_open(struct import *m)
     m->input.ctx = m;
     m->name = undo_name_files(m->options);
     struct options o = *m->options;
-    o.in_flight = (o.in_flight ? o.in_flight : WINDOW_MOST) + 1; /* and a write of names */
+    /* The window bounds the events. The check's look-ups and a write of names need room too. */
+    o.in_flight = (o.in_flight ? o.in_flight : WINDOW_MOST) + SPELLINGS_IN_FLIGHT;
     int status = session_open(&m->session, &o);
     const struct cluster_config *config = m->session.config;
     struct feeder_plan plan = {.client = m->session.client,
