@@ -65,7 +65,7 @@ class EnvelopeTest(test_csv_shops.ShopTest):
         summary = self.send(canal, [canal(None, old), canal(old, new)], None, "--json")
         self.assertEqual(summary["reconciliation"]["totals"]["counted"], {"rows": 1, "money": 60})
         history = self.cluster.ctl("history", "member:lines").stdout
-        self.assertRegex(history, r"kept +2 +60")
+        self.assertRegex(history, r"kept +60 +2 +60")
         self.assertNotIn("gone", history)
 
     def test_a_table_is_chosen_also_far_into_the_file(self):
