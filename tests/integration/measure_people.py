@@ -114,10 +114,12 @@ class People:
                 "day": (second + ZONE_S) // DAY_S, "category": self.maybe(rng.choice(CATEGORIES))}
 
     def content(self, order):
+        """An order with a category and no lines would be a line within windows, but not in totals of all time."""
         rng = self.rng
         lines = [{**order, "category": rng.choice(CATEGORIES), "qty": rng.randint(1, 3) * 100,
                   "amount": rng.choice([1000, 9950, rng.randint(1, 40000)])} for _ in range(rng.randint(0, 3))]
-        return {**order, "category": rng.choice(CATEGORIES), "lines": lines,
+        category = rng.choice(CATEGORIES)
+        return {**order, "category": category if lines else None, "lines": lines,
                 "amount": sum(line["amount"] for line in lines) or rng.choice([5000, rng.randint(1, 90000)]),
                 "discount": rng.choice([None, 0, 200, rng.randint(1, 2000)])}
 
@@ -130,7 +132,7 @@ class People:
         event = {"name": "order", **sent(order, "amount", "discount", "category"),
                  "lines": [sent(line, "category", "qty", "amount") for line in order["lines"]]}
         if key.startswith("T"):
-            event.update(order_no=key, updated=updated * 1000)
+            event = {"discount": None, "category": None, **event, "order_no": key, "updated": updated * 1000}
         self.orders[key] = order
         return self.message(order["pid"], ts=order["second"] * 1000, event=event)
 
