@@ -216,7 +216,7 @@ class SessionTest(AccountsCase):
         own, name = session_headers(c.start(), "li.na@brand.com"), "account:li.na@brand.com"
         lines = ('no JSON\n{"message_id": "1", "ids": {"phone": "none"}}\n'
                  '{"message_id": "2", "ids": {"member": "m1"}, "traits": {"birth": "soon"}}\n')
-        self.assertEqual(self.ask(("POST", "/v1/events", lines), own).json["refused"], 2)
+        self.assertEqual(self.ask(("POST", "/v1/events", lines), own).json["refused"], 3)
 
         def sources():
             return [row["source"] for row in self.ask(("GET", "/v1/ignored", None), own).json["ignored"]]
