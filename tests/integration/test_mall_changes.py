@@ -67,7 +67,7 @@ class Mall:
 
 def two_sales(name):
     """Two shops each have a sale 7."""
-    sales = [{"shop": shop, "id": "7", "sn": f"SO-{shop}", "buyer": f"{name}-{shop}", "amount": amount}
+    sales = [{"shop": shop, "id": "7", "sn": f"{name}-SO-{shop}", "buyer": f"{name}-{shop}", "amount": amount}
              for shop, amount in (("east", 100), ("west", 50))]
     goods = [{"id": s["shop"], "shop": s["shop"], "sale": "7", "sku": "tea", "price": s["amount"]} for s in sales]
     return sales, goods
@@ -251,7 +251,7 @@ class FilesTest(MallCase):
         self.run_import(files[0], CHAIN % ("files", "{shop: shop, sale: id}"), "--items", files[1])
         for name in "pairs", "files":
             self.assertEqual([self.standing(f"{name}-{shop}") for shop in ("east", "west")],
-                             [{"SO-east": (100, 100)}, {"SO-west": (50, 50)}])
+                             [{f"{name}-SO-east": (100, 100)}, {f"{name}-SO-west": (50, 50)}])
 
     def test_one_table_cannot_insert_another_order_under_a_held_value(self):
         (east, west), _ = two_sales("single")
@@ -265,7 +265,7 @@ class FilesTest(MallCase):
             self.assertEqual(self.standing("single-east"), {"SO-new": (100,)})
         self.load(renamed + DB.delete(SALES, T, east | {"sn": "SO-new"}) + DB.insert(SALES, T, west), "sales", mapping,
                   form="canal")
-        self.assertEqual(self.standing("single-west"), {"SO-west": (50,)})
+        self.assertEqual(self.standing("single-west"), {"single-SO-west": (50,)})
 
     def test_wrong_mappings_say_what_to_do(self):
         m = Mall("wrong")
