@@ -211,8 +211,9 @@ class OutputTest(KeyedTest):
 
     def test_text_output_has_no_terminal_controls(self):
         evil = "a\x1b[2J\x9b2Jz"
-        self.cluster.events([{"message_id": evil, "source": evil, "ids": {"member": "ann", "openid": "o"}, "traits": {"city": evil, evil: 1},
-                              "add": {"points": 1}}])
+        event = {"message_id": evil, "source": evil, "ids": {"member": "ann", "openid": "o"}, "add": {"points": 1}}
+        self.assertNotRegex(self.cluster.events([event | {"traits": {evil: 1}}], check=False).stderr, "[\x1b\x9b]")
+        self.cluster.events([event | {"traits": {"city": evil}}])
         for args in (("get", "member:ann"), ("graph", "member:ann"), ("graph", "member:ann", "--dot"), ("points", "member:ann"),
                      ("breakdown", "true", "--by", "city"), ("ignored",)):
             text = self.cluster.ctl(*args).stdout
