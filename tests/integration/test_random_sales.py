@@ -17,7 +17,8 @@ from outsider import python_client
 SCHEMA = (measure_people.SCHEMA.replace("order_no: text,", "order_no: text, shop: enum,")
           .replace("lines: {", "lines: {sku: enum, "))
 SHOPS, SKUS = ["旗舰店", "north", "south"], [f"k{i}" for i in range(300)]
-ENUMS = {"order": ["shop", "category"], "order.line": ["sku", "category"], "view": ["category"]}
+# A report of orders by `category` is one of their lines, so orders go by `shop`.
+ENUMS = {"order": ["shop"], "order.line": ["sku", "category"], "view": ["category"]}
 
 
 class DuckDB(measure_people.DuckDB):
@@ -39,6 +40,8 @@ class Buyers(measure_people.People):
 
     def version(self, key, order, updated):
         message = super().version(key, order, updated)
+        if key.startswith("T"):  # versions arrive in any order, so each may be the one that changes the shop
+            message["event"].update(shop=None, corrects=True)
         message["event"].update(measure_people.sent(order, "shop"))
         for sent, line in zip(message["event"]["lines"], order["lines"]):
             sent["sku"] = line["sku"]
@@ -90,6 +93,7 @@ class RandomTest(measures.RandomTest):
         name, unit, n = rng.choice(ENUMS[event]), rng.choice(["week", "month", "quarter"]), rng.choice([1, 7, 30])
         field, day = Term(f"{event}.{name}", lambda m: f"e.{name}"), Term(f"{event}.day", lambda m: "e.day")
         own, condition = g.day(0), g.condition(0)
+        tested, a, b = ("shop", *SHOPS[:2]) if event == "order" else ("category", "toys", "奶粉")
         age = Term(f"{day.text} - {own.text}", lambda m: f"(e.day - {own.sql(m)})")
 
         def truth(text, sql):
@@ -103,8 +107,16 @@ class RandomTest(measures.RandomTest):
             Term(f"(case {day.text} <= {own.text}: new, else back)",
                  lambda m: f"if(e.day <= {own.sql(m)}, 'new', 'back')"),
             truth(f"{age.text} between 1 and {n}", lambda m: f"{age.sql(m)} between 1 and {n}"),
-            truth(f"{event}.category in (toys, 奶粉) and {condition.text}",
-                  lambda m: f"e.category in ('toys', '奶粉') and {condition.sql(m)}")])
+            truth(f"{event}.{tested} in ({a}, {b}) and {condition.text}",
+                  lambda m: f"e.{tested} in ('{a}', '{b}') and {condition.sql(m)}")])
+
+    def event_where(self, event):
+        """Its text and its SQL."""
+        text, sql = self.grammar.where(event)
+        if event != "order" or "category" not in text:
+            return text, sql
+        test, shop = self.rng.choice(["in", "not in"]), self.rng.choice(SHOPS)
+        return f" where shop {test} ({shop})", f" and shop {test} ('{shop}')"
 
     def set_key(self):
         """A report over events takes no sets."""
@@ -128,7 +140,7 @@ class RandomTest(measures.RandomTest):
         rng, g = self.rng, self.grammar
         event = rng.choice(["order", *ENUMS])
         members = rng.choice([Term("true", lambda m: "true"), g.condition(0)])
-        (where, where_sql), window = g.where(event), g.window(event)
+        (where, where_sql), window = self.event_where(event), g.window(event)
         keys = [(self.event_key(event), measures.shown) if rng.random() < 0.7 else self.key()
                 for _ in range(rng.choice([0, 1, 1, 1, 2, 2, 3, 4]))]
         columns = dict(self.event_column(event) for _ in range(rng.randint(1, 4)))
