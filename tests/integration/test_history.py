@@ -204,7 +204,8 @@ class PythonTest(ClusterTest):
                          ("void", "", "CNY", None))
         self.assertEqual(rest["items"], [{
             "event": "order", "key": "A1", "ts_ms": ts, "source": "", "state": "stands", "corrected": False,
-            "updated_ms": ts, "fields": {"order_no": "A1", "amount": 15}, "lines": [{**LINES[0], "amount": 15}],
+            "updated_ms": ts, "fields": {"order_no": "A1", "amount": 15},
+            "lines": [{**LINES[0], "amount": 15, "paid": 15}],
             "counters": {"points": 30}, "spends": {}, "refunds": [{"id": "R1", "ts_ms": ts + 1, "amount": 6}],
             "converted": {"from": "JPY", "rate": 0.05}}])
 
@@ -272,7 +273,8 @@ class GatewayTest(unittest.TestCase):
         self.assertEqual(keys("include=nope"), [])
         first, _, view, void, *_ = shown("")
         self.assertEqual((first["source_id"], first["state"], void["state"]), ("pos", "stands", "void"))
-        self.assertEqual((first["properties"]["products"], view["properties"]), (LINES, {"sku": "N1"}))
+        products = [{**line, "paid": line["amount"]} for line in LINES]
+        self.assertEqual((first["properties"]["products"], view["properties"]), (products, {"sku": "N1"}))
         self.api.get(f"{test_gateway_reads.PROFILES}/member:ann/events?next=x", status=400)
         self.api.post("/v1/identify", {"userId": "u7"})
         ids = self.api.get(f"{test_gateway_reads.PROFILES}/user_id:u7/external_ids?include=user_id")["data"]
