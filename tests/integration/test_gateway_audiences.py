@@ -74,6 +74,7 @@ class AudiencesTest(unittest.TestCase):
             "traits": [{"name": "city", "type": "enum", "ledger": False, "latest": True},
                        {"name": "points", "type": "counter", "ledger": True}],
             "events": [{"name": "order", "key": "order_no", "counted": True, "keep_days": 400, "history_days": 500,
+                        "entries": True,
                         "fields": [{"name": "amount", "type": "number", "summed": True},
                                    {"name": "order_no", "type": "text", "summed": False}],
                         "lines": [{"name": "sku", "type": "enum", "summed": False}]}],
