@@ -126,28 +126,41 @@ static bool applies(const struct rule *r, const struct sale *version, int32_t da
            version->stamp.birthday >= r->birthday;
 }
 
+/* Kept lines earn by the terms that they came with, and the line of an exchange by its own. */
+static int64_t earning_lines(const struct rule *r, const struct sale *version, int32_t day,
+                             const struct sale_state *left)
+{
+    const struct sale *lender = version->lender ? version->lender : version;
+    const bool is_of_own_day = version->lender && sale_is_dated(lender);
+    const bool own_earn =
+        !lender->says.earned[r->counter] &&
+        applies(r, lender, is_of_own_day ? (int32_t)(lender->ts / MSEC_PER_DAY) : day);
+    int64_t sum = 0;
+
+    for (uint32_t sku = 0; sku < SALE_SKUS; sku++) {
+        if (sale_kind_of_sku(sku) == 1 &&
+            (sku == SALE_SKU_OF_EXCHANGES ? applies(r, version, day) : own_earn))
+            sum += left->lines[sku].amount * SALE_UNIT;
+    }
+    return sum;
+}
+
 int64_t rewards_points(const struct sale *version, enum sale_counter c, int32_t day,
                        const struct sale_state *left)
 {
-    int64_t goods = sale_goods(left), lines = 0, sum = 0;
+    int64_t goods = sale_goods(left), sum = 0;
 
-    for (uint32_t sku = 0; sku < SALE_SKUS; sku++)
-        lines += sale_kind_of_sku(sku) == 1 ? left->lines[sku].amount * SALE_UNIT : 0;
-    const int64_t bases[] = {
-        [OF_AMOUNT] = goods, [OF_LINES] = lines < goods ? lines : goods, [FIXED] = SALE_UNIT};
-    for (const struct rule *r = RULES; r < RULES + N_RULES && goods > 0; r++) {
-        int64_t units = bases[r->basis];
+    for (const struct rule *r = RULES; r < RULES + N_RULES; r++) {
+        if (r->counter != c || (r->basis != OF_LINES && !applies(r, version, day)))
+            continue;
+        int64_t units = r->basis == FIXED ? SALE_UNIT : goods;
+        if (r->basis == OF_LINES) {
+            const int64_t lines = earning_lines(r, version, day, left);
+            units = lines < goods ? lines : goods;
+        }
         if (r->per)
             units = (units + STEP_SLACK) / (r->per * SALE_UNIT) * SALE_UNIT;
-        /* Kept lines earn by the terms that they came with. */
-        const struct sale *lender = r->basis == OF_LINES ? version->lender : NULL;
-        if (lender &&
-            (lender->says.earned[c] ||
-             (sale_is_dated(lender) && !applies(r, lender, (int32_t)(lender->ts / MSEC_PER_DAY)))))
-            continue;
-        if (r->counter == c &&
-            (lender ? sale_is_dated(lender) || applies(r, lender, day) : applies(r, version, day)))
-            sum += units * r->percent;
+        sum += units * r->percent;
     }
     return sum / (PERCENT * SALE_UNIT);
 }

@@ -297,6 +297,7 @@ struct parts {
 struct net {
     struct sale_state left;
     int64_t bought, exchanged;        /* its goods at first, and after the exchange */
+    int64_t paid_for;                 /* by spent points: the goods, or without any its lines */
     int64_t paid;                     /* all that the customer has paid */
     int64_t worth[SALE_EXCHANGE + 1]; /* what each refund asks for */
     int64_t goods[SALE_EXCHANGE + 1]; /* ... without shipping */
@@ -324,6 +325,7 @@ static struct net net_of(const struct parts *p)
     if (p->of[SALE_EXCHANGE])
         take_exchange(&n, p->of[SALE_EXCHANGE]->says);
     n.exchanged = sale_goods(&n.left);
+    n.paid_for = n.exchanged > 0 ? n.exchanged : sum_of_lines(&n.left) * SALE_UNIT;
     struct discount d = discount_of(&n.left);
     for (uint32_t id = 1; id <= SALE_REFUNDS; id++) {
         if (!p->of[id])
@@ -354,10 +356,13 @@ static int64_t earned_of(struct parts p, const struct net *n, enum sale_counter 
         p.of[id] = named ? NULL : p.of[id];
     }
     if (order->says.earned[c]) {
-        points = order->says.earned[c] * least(kept, n->bought) / n->bought;
+        points = n->bought ? order->says.earned[c] * least(kept, n->bought) / n->bought
+                           : order->says.earned[c];
     } else if (order->edition) {
         struct net others = net_of(&p);
-        points = rewards_points(order, c, (int32_t)(ts / MSEC_PER_DAY), &others.left);
+        /* Kept shipping may leave an order no goods. It then has none to get back. */
+        if (n->bought == 0 || sale_goods(&others.left) > 0)
+            points = rewards_points(order, c, (int32_t)(ts / MSEC_PER_DAY), &others.left);
     }
     return points - least(points, taken);
 }
@@ -374,8 +379,8 @@ static int64_t spent_of(const struct parts *p, const struct net *n, enum sale_co
         named += back;
         unnamed += r && !back && p->of[id]->is_patch ? n->goods[id] : 0;
     }
-    if (n->exchanged > 0)
-        spent -= spent * least(unnamed, n->exchanged) / n->exchanged;
+    if (n->paid_for > 0)
+        spent -= spent * least(unnamed, n->paid_for) / n->paid_for;
     return spent - least(spent, named);
 }
 
@@ -423,7 +428,7 @@ struct sale_outcome sale_outcome_of(const struct sale *const *list, size_t n)
     o.is = net.left;
     if (!whole.says.kind && count_lines(&whole.says))
         o.is.kind = kind_of_lines(&o.is);
-    for (enum sale_counter c = 0; c < SALE_COUNTERS && net.bought > 0; c++) {
+    for (enum sale_counter c = 0; c < SALE_COUNTERS && net.paid > 0; c++) {
         o.is.earned[c] = earned_of(p, &net, c, o.ts);
         o.is.spent[c] = spent_of(&p, &net, c);
     }

@@ -423,6 +423,8 @@ static void trace_sale(struct world *w, const struct visit *v)
            " amount %" PRId64 " shipping %" PRId64,
            v->message - w->messages, s->key, s->content, s->refund, s->is_void, sale_copy_rank(s),
            s->ts / MSEC_PER_DAY - FIRST_DAY, says->amount, says->shipping);
+    printf(" updated %" PRId64 " seq %u sent %" PRId64 " dated %d original %d", s->updated, s->seq,
+           s->sent, sale_is_dated(s), s->is_original);
     for (enum sale_counter c = 0; c < SALE_COUNTERS; c++)
         printf(" %s +%" PRId64 " -%" PRId64, shop_counter(c), says->earned[c], says->spent[c]);
     for (uint32_t sku = 0; sku < SALE_SKUS; sku++) {

@@ -372,6 +372,10 @@ struct patching {
     /* The amount is a sum of lines and charges, and a lower version may still name one. */
     bool is_summed;
     wide_t of_lines;
+    /* What that lower version has named, and the sum of its own lines and charges. */
+    bool is_settled, has_named, has_listed;
+    decimal_t named;
+    wide_t listed;
     const struct sheet_version *judged; /* the best one that has given a tested field */
 };
 
@@ -397,19 +401,28 @@ static decimal_t converted(wide_t money, const struct version *from, const struc
                : record_share(wide_bounded(money), from->rate, to->rate);
 }
 
-/* A named amount may hold a discount. It stays unless the lines and charges have another sum. */
-static void settle_amount(struct patching *p, const struct version *from,
-                          struct record_values given)
+/* `from` is the best version below the sum that names or removes the amount. */
+static void note_named(struct patching *p, const struct version *from, struct record_values given)
 {
-    struct record_value *own = record_values_find(p->fields, amount_id());
-    const struct record_value *named = from ? record_values_find(given, own->id) : NULL;
-    own->number = record_share(
+    const struct record_value *named = record_values_find(given, amount_id());
+    p->is_settled = true;
+    p->has_named = !from->sums_lines && named && named->type == FIELD_NUMBER;
+    if (!p->has_named)
+        return;
+    p->named = named->number;
+    p->has_listed = from->lines.len > 0;
+    p->listed = converted(sum_of_lines(from), from, p->v) +
+                (wide_t)record_values_charges(given, from->charges);
+}
+
+/* Once all charges are known. A named amount may hold a discount, so it stays unless the lines and
+ * charges have another sum. */
+static void settle_amount(struct patching *p)
+{
+    const decimal_t sum = record_share(
         wide_bounded(p->of_lines + record_values_charges(p->fields, p->v->charges)), 1, 1);
-    if (named && named->type == FIELD_NUMBER &&
-        (from->lines.len == 0 || converted(sum_of_lines(from), from, p->v) +
-                                         (wide_t)record_values_charges(given, from->charges) ==
-                                     own->number))
-        own->number = named->number;
+    record_values_find(p->fields, amount_id())->number =
+        p->has_named && (!p->has_listed || p->listed == sum) ? p->named : sum;
 }
 
 static void note_sum(struct patching *p, const struct version *of)
@@ -485,14 +498,13 @@ static const struct sheet_version *take_all_fields(struct version *v, const stru
         if (p.judged == from || (!p.judged && has_the_lines && version_has_note(v, NOTE_TESTED, 0)))
             p.judged = &g->versions[n];
         note_removed(&p, lower);
-        if (p.is_summed && (version_has_note(lower, NOTE_REMOVED, amount_id()) ||
-                            (!lower->sums_lines && record_values_find(given, amount_id())))) {
-            settle_amount(&p, lower->sums_lines ? NULL : &from->v, given);
-            p.is_summed = false;
-        }
+        if (p.is_summed && !p.is_settled &&
+            (version_has_note(lower, NOTE_REMOVED, amount_id()) ||
+             (!lower->sums_lines && record_values_find(given, amount_id()))))
+            note_named(&p, &from->v, given);
     }
     if (p.is_summed)
-        settle_amount(&p, NULL, (struct record_values){0});
+        settle_amount(&p);
     if (p.fields.n > 0)
         record_values_put(&out, p.fields);
     v->fields = moved_to(arena, &out);

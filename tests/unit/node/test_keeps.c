@@ -120,6 +120,10 @@ static void test_a_named_amount_stays_until_the_lines_have_another_sum(void **st
     assert_summary(1, "1 orders of 460, 0 to 0 days ago, 450 points");
     SEND("1 | no=A updated=3 | sku=M amount=300");
     assert_summary(1, "1 orders of 310, 0 to 0 days ago, 300 points");
+    SEND("3 | no=A amount=70 shipping=10 updated=1");
+    SEND("3 | no=A amount=80 updated=2 | sku=M amount=90");
+    SEND("3 | no=A updated=3 | sku=M amount=300");
+    assert_summary(3, "1 orders of 310, 0 to 0 days ago, 300 points");
     SEND("2 | no=A amount=460 updated=1");
     SEND("2 | no=A updated=2 " BASKET);
     assert_summary(2, "1 orders of 460, 0 to 0 days ago, 460 points");
