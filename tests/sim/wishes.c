@@ -16,10 +16,20 @@ static const char *const NAMES[CONSENTS] = {"marketing", "marketing.email", "mar
 
 /* --- making up --- */
 
+/* At worst it is a patch, and meets a copy of itself among other versions. */
+static bool may_be_ambiguous(const struct sale *s)
+{
+    struct sale patch = *s;
+
+    patch.is_patch = true;
+    return sale_may_be_refused(&patch, (const struct sale *[]){s, s}, 2);
+}
+
 static bool may_be_refused(const struct world *w, const struct message *m)
 {
     return client_has_spend(m) ||
-           (m->key[0] && (w->plan.book_bytes_max || w->plan.history_days <= SALE_KEEP_DAYS));
+           (m->key[0] && (w->plan.book_bytes_max || w->plan.history_days <= SALE_KEEP_DAYS ||
+                          may_be_ambiguous(m->sale)));
 }
 
 /* Withdrawals are not modelled for an event that a router may take for one of the future, nor for
