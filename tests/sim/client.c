@@ -344,8 +344,10 @@ void client_send(struct world *w, uint32_t message)
  * the future, and such a shard the id of a new import. */
 static bool may_retry(const struct world *w, const struct message *m, enum error_code code)
 {
+    bool may_seem_future = m->is_ahead || m->import || (m->wish.has_statement && m->wish.is_dated);
+
     return error_is_retryable(code) || (code == ERR_IO && m->mandate) ||
-           (code == ERR_INVALID && (m->is_ahead || m->import) && w->days_ms > 0);
+           (code == ERR_INVALID && may_seem_future && w->days_ms > 0);
 }
 
 bool client_has_spend(const struct message *m)
@@ -367,6 +369,7 @@ void client_on_answer(struct world *w, uint32_t message, const struct response *
         return;
     }
     if ((a->code == ERR_ERASED && w->seen.erases) ||
+        (a->code == ERR_UNKNOWN_NAME && m->sale && w->plan.gains_key) ||
         (a->code == ERR_SHORT && client_has_spend(m)) || (a->code == ERR_NOT_FOUND && m->mandate) ||
         ((a->code == ERR_TOO_OLD || a->code == ERR_TOO_LARGE || a->code == ERR_INVALID) &&
          m->key[0])) { /* till.c judges */

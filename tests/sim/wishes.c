@@ -135,7 +135,9 @@ static void put_statement(struct world *w, struct message *m, struct event_messa
     struct wish *s = &m->wish;
     char at[48] = "";
 
-    s->at = s->at ? s->at : world_wall(w);
+    /* A router that has missed a jump of the clocks would refuse the event, and keep its no. */
+    if (!s->at)
+        s->at = world_wall(w) - (s->is_dated && !s->is_given ? w->days_ms : 0);
     int ms = (int)(s->at % MSEC_PER_DAY);
     if (s->is_dated)
         (void)snprintf(at, sizeof at, "%sT%02d:%02d:%02d.%03dZ",
