@@ -4,6 +4,15 @@
 
 #include <merge/saga.h>
 #include <peek.h>
+#include <proto/facts.h>
+#include <records.h>
+
+/* A shard that awaits the switch answers such an event with STALE. PEEK has no event. */
+static bool needs_newer_rules(const struct machine *m, const struct command *c)
+{
+    return records_is_early(m, c) ||
+           (machine_rules(m) < RULES_ONE_MODEL && facts_has_kind(c->facts, FACT_SAID));
+}
 
 struct reply peeks_predict(struct world *w, uint32_t shard, msec_t now, const struct command *c)
 {
@@ -18,7 +27,7 @@ struct reply peeks_predict(struct world *w, uint32_t shard, msec_t now, const st
     struct reply r = {0};
 
     if (c->type == COMMAND_APPLY && saga_may_peek(&event) && !c->is_relink &&
-        w->mutation == MUTATION_NONE)
+        w->mutation == MUTATION_NONE && !needs_newer_rules(w->shards[shard].machine, c))
         machine_read(w->shards[shard].machine, now, &peek, &w->scratch, &r);
     return r;
 }
