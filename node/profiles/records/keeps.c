@@ -339,12 +339,27 @@ static const struct version *find_lines(const struct version *v, const struct sh
     return from && from != v && from->lines.len > 0 ? from : NULL;
 }
 
-/* The terms of `from` may ask more. */
+/* Does `stamp` say what this answer is about: the person's level, or a birthday? */
+static bool is_answered(struct bytes stamp, uint8_t kind, uint32_t id)
+{
+    if (kind == EARNING_LEVEL || kind == EARNING_CARD)
+        return earning_stamped_level(stamp, &(name_id){0});
+    return kind <= EARNING_ON_DAY &&
+           earning_stamped_birthday(stamp, id, &(enum earning_birthday){0});
+}
+
+/* The terms of `from` may ask more. After a merge its answers may be about another person, so a
+ * patch keeps those that it has. */
 static void add_stamp(struct version *v, const struct version *from, struct arena *arena)
 {
     struct buf stamp = {0};
     buf_put(&stamp, v->stamp.data, v->stamp.len);
-    buf_put(&stamp, from->stamp.data, from->stamp.len);
+    const struct bytes more = v->is_patch ? earning_stamp_present(from->stamp) : from->stamp;
+    for (size_t at = 0; at + EARNING_ANSWER_BYTES <= more.len; at += EARNING_ANSWER_BYTES) {
+        const uint8_t *answer = more.data + at;
+        if (!v->is_patch || !is_answered(v->stamp, answer[0], bytes_load_u32(answer + 1)))
+            buf_put(&stamp, answer, EARNING_ANSWER_BYTES);
+    }
     v->stamp = moved_to(arena, &stamp);
 }
 
