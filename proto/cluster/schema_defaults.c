@@ -57,7 +57,7 @@ static void each_default(const struct schema *s, default_cb *cb, void *ctx)
 
 /* --- the canonical text, which has one line for each identity, trait and event --- */
 
-/* What follows the first `part`; NULL data: there is none. */
+/* The text behind the first `part`; NULL data: there is none. */
 static struct bytes behind(struct bytes text, const char *part)
 {
     const size_t n = strlen(part);

@@ -85,7 +85,7 @@ bool past_concerns(struct machine *m, struct profile *p, const struct command *c
 
 /* --- erased people --- */
 
-/* What is left of a refused event has no time of its own. */
+/* The rest of a refused event has no time of its own. */
 static bool only_withdraws(struct machine *m, const struct command *c)
 {
     buf_reset(&m->row);

@@ -21,8 +21,8 @@ bool inside_has_additions(struct machine *m, const struct profile *p);
 struct bytes inside_stamp(struct machine *m, const struct command *c, const struct sheet *was,
                           const struct sheet_version *v);
 
-/* What the change of a sheet adds to `inside`; either sheet may be NULL. `openings` are any facts
- * that have the person's. In the scratch arena. */
+/* The points that a sheet's change adds to `inside`; either sheet may be NULL. `openings` are any
+ * facts that have the person's. In the scratch arena. */
 struct bytes inside_change(struct machine *m, struct bytes openings, const struct sheet *was,
                            const struct sheet *now);
 /* The whole of it, from the fragments of `p` and the book, which may be NULL. `owners` is as for

@@ -19,7 +19,7 @@ static wide_t sum_of(const decimal_t *numbers, size_t n)
     return sum;
 }
 
-/* What was paid for goods, and is in no share. It has the sign of the order's amount. */
+/* The money for goods that is in no share. It has the sign of the order's amount. */
 static decimal_t open_of(const struct standing *s, uint32_t charges, const decimal_t *shares)
 {
     const struct record_value *amount = value_of(s->fields, "amount", FIELD_NUMBER);

@@ -387,7 +387,7 @@ struct patching {
     /* The amount is a sum of lines and charges, and a lower version may still name one. */
     bool is_summed;
     wide_t of_lines;
-    /* What that lower version has named, and the sum of its own lines and charges. */
+    /* The amount that the lower version has named, and the sum of its own lines and charges. */
     bool is_settled, has_named, has_listed;
     decimal_t named;
     wide_t listed;

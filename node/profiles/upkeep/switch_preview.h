@@ -1,4 +1,4 @@
-/* What a switch of the rules would change for this shard's people. */
+/* Counts the changes that a switch of the rules would bring to this shard's people. */
 #ifndef PROFILES_SWITCH_PREVIEW_H
 #define PROFILES_SWITCH_PREVIEW_H
 

@@ -28,7 +28,7 @@ enum reconciled_outcome {
     RECONCILED_OUTCOMES
 };
 
-/* What one order or row adds to the totals. */
+/* The share of one order or row in the totals. */
 struct reconciled_share {
     uint64_t rows; /* 0: nothing */
     decimal_t money, refunded;
