@@ -160,8 +160,8 @@ msec_t earn_rule_last_write(const struct schema_earn *rule, struct bytes facts)
     return last;
 }
 
-void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,
-                   size_t counter, bool with_days)
+static void put_term(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,
+                     size_t counter, bool with_days, bool waits)
 {
     static const enum earning_base BASES[] = {[EARN_FIXED] = EARNING_FIXED,
                                               [EARN_FIELD] = EARNING_OF_FIELD,
@@ -172,7 +172,9 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
     uint8_t bits[(EVENT_LINES_MAX + 7) / 8], levels[SCHEMA_LEVELS_MAX * sizeof(name_id)],
         cards[SCHEMA_LEVELS_MAX * sizeof(name_id)];
     size_t n_matching = rule->n_where > 0 ? match_lines(rule, v, bits) : v->n_lines;
-    if (n_matching == 0 && (rule->basis == EARN_LINES || v->n_lines > 0))
+    const bool gives = (n_matching > 0 || (rule->basis != EARN_LINES && v->n_lines == 0)) &&
+                       (!waits || earn_rule_holds(rule, v));
+    if (!gives && !waits)
         return;
     const bool is_of_amount = rule->of && strcmp(rule->of->name, "amount") == 0;
     if (rule->basis != EARN_LINES && !is_of_amount)
@@ -189,7 +191,8 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
                          .rule = rule->id,
                          .base = is_of_shares ? EARNING_OF_SHARES : BASES[rule->basis],
                          .field = rule->of && !is_of_shares && !is_of_amount ? rule->of->id : 0,
-                         .rate = rule->rate,
+                         .rate = gives ? rule->rate : 0,
+                         .awaits = waits ? rule->id : 0,
                          .has_from = with_days,
                          .has_until = with_days && rule->until != INT32_MAX,
                          .from = rule->from,
@@ -206,6 +209,29 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
                          .once = earn_rule_once(rule),
                          .birthday = SPANS[rule->birthday],
                          .birthday_of = rule->birthday_of ? rule->birthday_of->id : 0});
+}
+
+void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,
+                   size_t counter, bool with_days)
+{
+    put_term(out, rule, v, counter, with_days, false);
+}
+
+bool earn_rule_lacks_row(const struct schema_earn *rule, const struct earn_values *v)
+{
+    uint8_t bits[(EVENT_LINES_MAX + 7) / 8];
+    if (!v->rows || !earn_rule_joins(rule))
+        return false;
+    v->rows->lacks_value = false;
+    if (earn_rule_holds(rule, v) || v->rows->lacks_value)
+        (void)match_lines(rule, v, bits);
+    return v->rows->lacks_value;
+}
+
+void earn_rule_put_waiting(struct buf *out, const struct schema_earn *rule,
+                           const struct earn_values *v, size_t counter, bool with_days)
+{
+    put_term(out, rule, v, counter, with_days, true);
 }
 
 uint32_t earn_rules_charges(const struct schema_event *e, struct record_values fields)

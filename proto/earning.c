@@ -27,6 +27,7 @@ enum {
 };
 enum {
     BIRTHDAY_MASK = 3,
+    AWAITS_ROW = BIRTHDAY_MASK, /* this byte and u32 `awaits` precede the usual one */
     FOR_FIRST = 1 << 2,
     HAS_PER = 1 << 3,
     HAS_DAYS = 1 << 4,
@@ -48,6 +49,10 @@ static void put_occasion(struct buf *out, const struct earning_term *t)
         (uint8_t)((int)t->birthday | (t->is_first ? FOR_FIRST : 0) | (t->per ? HAS_PER : 0) |
                   (t->days || t->weekdays ? HAS_DAYS : 0) | (t->condition ? HAS_CONDITION : 0) |
                   (t->once ? HAS_ONCE : 0) | (t->at_least || t->cards.len ? HAS_ACCOUNT : 0));
+    if (t->awaits) {
+        buf_put_u8(out, AWAITS_ROW);
+        buf_put_u32(out, t->awaits);
+    }
     buf_put_u8(out, flags);
     if (t->birthday || flags < HAS_PER)
         buf_put_u32(out, t->birthday_of);
@@ -72,6 +77,10 @@ static void put_occasion(struct buf *out, const struct earning_term *t)
 static void take_occasion(struct reader *r, struct earning_term *out)
 {
     uint8_t flags = reader_u8(r);
+    if (flags == AWAITS_ROW) {
+        out->awaits = reader_u32(r);
+        flags = reader_u8(r);
+    }
     out->is_first = (flags & FOR_FIRST) != 0;
     out->birthday = (enum earning_birthday)(flags & BIRTHDAY_MASK);
     out->birthday_of = out->birthday || flags < HAS_PER ? reader_u32(r) : 0;
@@ -91,7 +100,7 @@ static void take_occasion(struct reader *r, struct earning_term *out)
 void earning_term_put(struct buf *out, const struct earning_term *t)
 {
     bool occasion = t->birthday || t->is_first || t->per || t->days || t->weekdays ||
-                    t->condition || t->at_least || t->cards.len;
+                    t->condition || t->at_least || t->cards.len || t->awaits;
     buf_put_u8(out,
                (uint8_t)((int)t->base | (t->field ? HAS_FIELD : 0) | (t->has_from ? HAS_FROM : 0) |
                          (t->has_until ? HAS_UNTIL : 0) | (t->lines.len ? HAS_LINES : 0) |
@@ -134,6 +143,18 @@ bool earning_term_next(struct reader *r, struct earning_term *out)
         take_occasion(r, out);
     r->ok = r->ok && out->rate >= 0 && out->levels.len % sizeof(uint32_t) == 0;
     return r->ok;
+}
+
+bool earning_awaits_row(struct bytes terms)
+{
+    struct earning_term t;
+    if (terms.len == 0 || !memchr(terms.data, AWAITS_ROW, terms.len))
+        return false;
+    for (struct reader r = reader_of(terms); earning_term_next(&r, &t);) {
+        if (t.awaits)
+            return true;
+    }
+    return false;
 }
 
 bool earning_days_have(uint32_t days, uint8_t weekdays, int32_t day)

@@ -158,6 +158,10 @@ enum kind_check {
       rules(6),                                                                                    \
       merge(ADDS), unlink(NOTHING), undo(NOTHING), erase(NOTHING),                                 \
       split(FOLLOWS), restore_by(take_tombstone), check(REQUIRED))                                 \
+    X(AWAITING, letter('?'), "be64 One-ID", "a person whose order may wait for a table's row",     \
+      owner(SLOT), rules(26),                                                                      \
+      merge(NOTHING), unlink(ADDS), undo(ADDS), erase(NOTHING),                                    \
+      split_by(is_foreign_profile, prune_row), restore_by(take_awaiting), check(CHECKSUM))         \
     X(TOMBSTONE_ENDS, letter('T'), "", "the ends of the queues of tombstones", owner(SHARD),       \
       rules(7),                                                                                    \
       merge(REWRITES), unlink(NOTHING), undo(NOTHING), erase(NOTHING),                             \

@@ -3,6 +3,7 @@
 #include "import_list.h"
 #include "part.h"
 #include "peek.h"
+#include "rejudge.h"
 #include "row_holds.h"
 #include "sent_rows.h"
 #include "undo.h"

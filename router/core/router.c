@@ -12,6 +12,7 @@
 #include "kind_requests.h"
 #include "table_requests.h"
 #include "row_holds.h"
+#include "rejudge_job.h"
 #include "sent_rows.h"
 #include "status_polls.h"
 #include "sweeps.h"
@@ -48,6 +49,7 @@ struct router {
     struct catalogue_sync catalogue_sync;
     struct kind_sync kind_sync;
     struct table_sync table_sync;
+    struct rejudge_job rejudge_job;
     struct sagas sagas;
     struct undo_job undo_job;
     struct sweeps sweeps;
@@ -275,6 +277,7 @@ static msec_t wake_ms(const struct router *r)
     at = min_i64(at, callers_wake_ms(&r->gate.callers));
     at = min_i64(at, listing_wake_ms(&r->listing));
     at = min_i64(at, min_i64(kind_sync_wake_ms(&r->kind_sync), table_sync_wake_ms(&r->table_sync)));
+    at = min_i64(at, rejudge_job_wake_ms(&r->rejudge_job));
     if (ready_ms(r) > r->turn.now)
         at = min_i64(at, ready_ms(r));
     return min_i64(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
@@ -293,6 +296,7 @@ msec_t router_end_turn(struct router *r)
     intake_serve(&r->intake);
     kind_sync_tick(&r->kind_sync);
     table_sync_tick(&r->table_sync);
+    rejudge_job_tick(&r->rejudge_job);
     uint32_t n_used = r->tasks.n_used;
     sagas_start_prepared(&r->sagas);
     shards_flush(r->shards);
@@ -398,6 +402,7 @@ static bool init_modules(struct router *r)
     r->catalogue_sync.gathers = &r->gathers;
     kind_sync_init(&r->kind_sync, &r->catalogue_sync);
     table_sync_init(&r->table_sync, &r->kind_sync);
+    rejudge_job_init(&r->rejudge_job, &r->table_sync);
     r->sweeps.sagas = r->undo_job.relinks.sagas = &r->sagas;
     r->sweeps.undo_job = &r->undo_job;
     return sagas_init(&r->sagas);
@@ -431,6 +436,7 @@ void router_close(struct router *r)
     undo_job_close(&r->undo_job);
     sagas_close(&r->sagas);
     kind_sync_close(&r->kind_sync);
+    rejudge_job_close(&r->rejudge_job);
     table_sync_close(&r->table_sync);
     watch_batches_close(&r->watch_batches);
     cross_checks_close(&r->cross_checks);

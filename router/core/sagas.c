@@ -216,8 +216,7 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     if (resp.code != ERR_OK && request_has_event(t->type) &&
         (resp.code != ERR_NOT_FOUND || !p->is_by_one_id))
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
-    resp.doubts = a->doubts |
-                  doubt_if(p->lacks_row && resp.code == ERR_OK && !a->duplicate, DOUBT_UNKNOWN_ROW);
+    resp.doubts = a->doubts;
     resp.ignored += resp.code == ERR_OK && has_dropped_tag(a);
     if (resp.doubts)
         listing_note_doubts(s->listing, p->source, resp.doubts, a->profile);
@@ -468,7 +467,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     p->rank = ++s->last_rank;
     p->time_ms = t->deadline_ms - t->began_us / 1000;
     p->has_lost_copy = p->has_written = false;
-    p->is_claim = p->lacks_row = false;
+    p->is_claim = false;
     p->sidebar = NULL;
     p->record_key = bytes_of(NULL, 0);
     p->outcome = NULL;

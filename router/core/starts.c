@@ -127,7 +127,6 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         return error_set(err, ERR_BUSY, "the router lacks a kind of coupon");
     if (s->rows->is_unsure)
         return error_set(err, ERR_BUSY, "the router has no copy of a table yet");
-    w->place->lacks_row = s->rows->lacks_value;
     if (rc != ERR_OK)
         return rc;
     if (in->import && catalogue_has_undone(s->schemas->catalogue, in->import))

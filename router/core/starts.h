@@ -41,7 +41,6 @@ struct saga_place {
     uint32_t open_call; /* the APPLY or UPDATE whose first copy has no reply; 0: none */
     bool has_lost_copy; /* of such a call, which may have counted */
     bool is_claim;
-    bool lacks_row;    /* its event has tested a value that a table lacks */
     bool is_by_one_id; /* of an event */
 };
 

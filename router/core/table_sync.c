@@ -118,6 +118,7 @@ static void seal(struct table_sync *s)
     lookup_release(s->rows.copy);
     s->rows.copy = lookup_draft_seal(s->draft, s->after);
     s->rows.n_held = s->n_asked;
+    s->n_copies++;
     s->draft = NULL;
 }
 

@@ -1,10 +1,10 @@
 /* Keeps the router's copy of the columns that earning rules and coupons test. While there are any,
  * a round reads the changes from shard 0 each second. A further column makes a whole new copy.
  *
- * Points stay as they were judged, so an event first waits for a round if it may be ahead of the
- * copy: if a value is missing, or if it begins an import. Nothing waits while shard 0 is silent,
- * and only imports wait for a long round. An event is then judged by the copy as it is, or gets
- * ERR_BUSY if that lacks a column. */
+ * Most points stay as they were judged, so an event first waits for a round if it may be ahead of
+ * the copy: if a value is missing, or if it begins an import. Nothing waits while shard 0 is
+ * silent, and only imports wait for a long round. An event is then judged by the copy as it is, or
+ * gets ERR_BUSY if that lacks a column. */
 #ifndef ROUTE_TABLE_SYNC_H
 #define ROUTE_TABLE_SYNC_H
 
@@ -19,6 +19,7 @@ struct table_sync {
     struct gathers *gathers;
     const struct kind_sync *kind_sync;
     struct judged_rows rows;
+    uint64_t n_copies;    /* that `rows` has had */
     uint32_t seen_schema; /* the columns of this schema, and of so many changes of kinds, */
     uint64_t seen_kinds;  /* are wanted */
     uint32_t imports[TABLE_SYNC_IMPORTS]; /* the copy is newer than the beginnings of these */

@@ -37,8 +37,11 @@ enum error_code prepare_terms(struct preparing *r, const struct event_values *va
         const struct schema_earn *rule = &e->earn[i];
         if ((knows_day && !earn_rule_covers(rule, v->day)) ||
             (v->is_exchange && rule->basis != EARN_LINES) ||
-            (r->is_whole && is_named(r->event, rule->counter)) ||
-            (rule->n_where > 0 && !earn_rule_holds(rule, &given)))
+            (r->is_whole && is_named(r->event, rule->counter)))
+            continue;
+        const bool waits =
+            rule->n_where > 0 && r->rules->makes_patches && earn_rule_lacks_row(rule, &given);
+        if (rule->n_where > 0 && !waits && !earn_rule_holds(rule, &given))
             continue;
         bool is_new = !added || earn_rule_target(rule) != earn_rule_target(added);
         enum error_code rc =
@@ -52,7 +55,7 @@ enum error_code prepare_terms(struct preparing *r, const struct event_values *va
         if (rc != ERR_OK)
             return rc;
         added = rule;
-        earn_rule_put(out, rule, &given, place, !knows_day);
+        (waits ? earn_rule_put_waiting : earn_rule_put)(out, rule, &given, place, !knows_day);
     }
     return ERR_OK;
 }

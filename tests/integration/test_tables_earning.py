@@ -85,13 +85,22 @@ class EarningTest(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = start(cls.addClassCleanup, nodes=1, shards=2)
 
-    def test_a_missing_row_acts_as_a_missing_field_and_raises_a_doubt(self):
+    def await_balances(self, **expected):
         c = self.cluster
-        self.assertNotIn("unknown_row", json.dumps(send(c, order("li", "L1", N1=200, N2=100))))
-        self.assertIn("unknown_row", json.dumps(send(c, order("wang", "W1", N2=100, D1=50, X9=30))))
-        self.assertEqual([balance(c, "li"), balance(c, "wang"), balance(c, "wang", "beans")], [300, 100, 180])
-        put(c, "products", X8={"name": "只有名称"})
-        self.assertIn("unknown_row", json.dumps(send(c, order("wang", "W2", X8=1))))
+        c.wait(lambda: {who: [balance(c, who), balance(c, who, "beans")] for who in expected} == expected,
+               f"the points and beans are {expected}")
+
+    def test_a_missing_row_acts_as_a_missing_field_until_it_comes(self):
+        c = self.cluster
+        send(c, order("wang", "W1", N2=100, D1=50, X9=30, X8=7))
+        send(c, order("qian", "Z1", X8=40))
+        send(c, {"ids": {"member": "qian"}, "event": {"name": "order", "order_no": "Z1", "refund": "R",
+                                                      "lines": [{"sku": "X8", "amount": 10}]}})
+        self.await_balances(wang=[100, 187], qian=[0, 30])
+        put(c, "products", X8={"name": "只有名称"}, X9={"category": "烟草"})
+        self.await_balances(wang=[100, 157], qian=[0, 30])
+        put(c, "products", X8={"category": "奶粉"})
+        self.await_balances(wang=[107, 157], qian=[30, 30])
 
     def test_an_order_right_after_its_product_finds_the_row(self):
         for i in range(1, 6):
@@ -111,19 +120,21 @@ class EarningTest(unittest.TestCase):
         c.ctl("import", str(orders), "--map", str(mapping), "--correct", *PATIENT)
         self.assertEqual([balance(c, "ann"), balance(c, "bo")], [200, 0])
 
-    def test_earning_again_mends_the_orders_of_an_unknown_row(self):
+    def test_many_orders_of_an_import_follow_their_rows(self):
         c = self.cluster
+        rows = [f"many{i},M{i},L1,200\nmany{i},M{i},L2,100\n" for i in range(400)]
         orders, mapping = Path(c.folder, "late.csv"), Path(c.folder, "late.yml")
-        orders.write_text("who,no,sku,paid\ncy,C1,L1,200\ncy,C1,L2,100\ndee,D1,L1,50\n", "utf-8")
+        orders.write_text("who,no,sku,paid\n" + "".join(rows) + "many400,D1,L1,50\n", "utf-8")
         mapping.write_text(MAPPING, "utf-8")
-        command = ("import", str(orders), "--map", str(mapping), *PATIENT)
-        out = c.ctl(*command)
-        self.assertRegex(out.stdout + out.stderr, "unknown_row.*\n.*--earn-again")
-        send(c, {**order("dee", "D1", L1=20), "message_id": "later"})
+        summary = c.json("import", str(orders), "--map", str(mapping), *PATIENT)
+        c.events([order("large", f"G{i}", **{f"{'Y' * 50}{k}": 1 for k in range(50)}, L1=1) for i in range(120)])
+        send(c, {**order("many400", "D1", L1=20), "message_id": "later"})
         put(c, "products", L1={"category": "奶粉"}, L2={"category": "烟草"})
-        c.ctl(*command, "--earn-again")
-        self.assertEqual([balance(c, "cy"), balance(c, "cy", "beans")], [200, 200])
-        self.assertEqual(c.count("sum(order.line.amount where sku = L1, 30d) = 20"), 1, "a later change stays")
+        c.wait(lambda: c.count("points = 200 and beans = 200 and count(order.line where sku = L2, 30d) = 1") == 400,
+               "the orders are judged again")
+        self.await_balances(many400=[20, 20], large=[120, 120 * 51])
+        c.ctl("import", "undo", str(summary["import"]["id"]), "--yes", *PATIENT)
+        self.assertEqual(c.json("check", *PATIENT, check=False)["findings"], [])
 
     def test_a_plain_event_earns_by_a_number_and_a_date(self):
         for shop in ("s1", "s2", "s3", "s9"):

@@ -4,6 +4,7 @@
 #include "derived.h"
 #include "inside.h"
 #include "points.h"
+#include "rejudge.h"
 #include "rerating.h"
 #include "reversals.h"
 #include "runs.h"
@@ -345,6 +346,7 @@ static struct bytes put_sheet(struct filing *f, const struct sheet *was, struct 
         coupon_rows_emit(m, f->member, now, 1);
     }
     searched_emit_sheet(m, f->member, was, now);
+    f->awaits_row |= rejudge_is_due(m, now);
     book_put(&f->book, was, now);
     if (m->o.schema->has_rated)
         rerating_note(f, was, now);
@@ -445,5 +447,7 @@ void filing_close(struct filing *f, struct profile *p)
     rerating_run(f, p);
     coupons_settle(f);
     renew_cover(f, p, is_regrouped);
+    if (f->awaits_row)
+        rejudge_note(b->m, p->id);
     book_save(b);
 }

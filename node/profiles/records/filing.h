@@ -14,6 +14,7 @@ struct filing {
     struct book book;
     one_id member;      /* whose rows in the index change; 0: nobody's */
     bool is_stale;      /* the view must be folded anew */
+    bool awaits_row;    /* a sheet that was put does (rejudge.h) */
     bool renews_inside; /* filing_close must compute the book's `inside` anew */
     struct coupons_due coupons;
     /* For rerating_run: the records that were put since, and the earliest time that has changed. */

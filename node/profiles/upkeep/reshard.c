@@ -168,6 +168,12 @@ static void take_receipt(struct resharding *g, struct bytes key, struct bytes va
         store_put(g->to->o.store, key, moved_receipt(g, value));
 }
 
+static void take_awaiting(struct resharding *g, struct bytes key, struct bytes value)
+{
+    if (takes_profile(g, key))
+        store_put(g->to->o.store, key, value);
+}
+
 static void take_entry(struct resharding *g, struct bytes key, struct bytes value)
 {
     if (takes(g, slot_of_identity(inspect_identity_of(key))))

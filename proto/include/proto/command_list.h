@@ -168,7 +168,8 @@ enum command_flag {
     X(SENT_READ, 124, READ, sent_rows_serve_read, IS(WHOLE), 0, 0, F(content), )                   \
     X(SENT_WRITE, 125, WRITE, sent_rows_serve, IS(WHOLE), 0, 0, F(content), )                      \
     X(MODELS, 126, READ, models_read, , 0, 0, , F(name))                                           \
-    X(MODEL_SET, 127, WRITE, models_set, IS(SLOW), 0, 0, F(name) F(content), )
+    X(MODEL_SET, 127, WRITE, models_set, IS(SLOW), 0, 0, F(name) F(content), )                     \
+    X(REJUDGE, 128, WRITE, rejudge_serve, IS(SLOW) IS(WHOLE), 0, 0, F(content), )
 /* clang-format on */
 
 /* Initializes an array, indexed by type, with the handlers of one place. */

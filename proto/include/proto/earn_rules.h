@@ -43,6 +43,12 @@ bool earn_rule_holds(const struct schema_earn *rule, const struct earn_values *v
 void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,
                    size_t counter, bool with_days);
 
+/* Does the rule's `where` test a value that a table lacks? */
+bool earn_rule_lacks_row(const struct schema_earn *rule, const struct earn_values *v);
+/* For such a rule: appends a term with `awaits`, even if it gives nothing for now. */
+void earn_rule_put_waiting(struct buf *out, const struct schema_earn *rule,
+                           const struct earn_values *v, size_t counter, bool with_days);
+
 /* The `charges` of a version with these fields. */
 uint32_t earn_rules_charges(const struct schema_event *e, struct record_values fields);
 /* A new event's points on that day, without the rules that ask about the person. Its money must be

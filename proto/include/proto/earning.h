@@ -44,11 +44,15 @@ struct earning_term {
     /* The rest needs RULES_ACCOUNT. */
     decimal_t at_least; /* of the goods' `amount` */
     struct bytes cards; /* each the u32 id of its name; the term needs EARNING_CARD for one */
+    /* Needs RULES_ONE_MODEL: the id of its rule, if that has tested a value that a table lacked. */
+    uint32_t awaits;
 };
 
 void earning_term_put(struct buf *out, const struct earning_term *t);
 /* False at the end, and at an invalid one (then `r->ok` is false). Borrows. */
 bool earning_term_next(struct reader *r, struct earning_term *out);
+/* Has one of the terms `awaits`? */
+bool earning_awaits_row(struct bytes terms);
 /* Do the term's days include this one? */
 bool earning_term_covers(const struct earning_term *t, int32_t day);
 /* Is the day in both sets? They are as in struct schema_earn. */

@@ -12,6 +12,7 @@
 #include <proto/directory.h>
 #include <proto/ignored.h>
 #include <proto/model.h>
+#include <proto/earning.h>
 #include <proto/row_hold.h>
 #include <proto/sent_row.h>
 
@@ -130,10 +131,29 @@ static void add_plain_events(struct world *w, uint32_t import, unsigned person)
         SEND_IN(import, "%u id=m%u points=1 event=cart", person, w->next_message++);
 }
 
+/* Its term gives nothing, and waits for a table's row. */
+static void add_waiting_order(struct world *w, unsigned person)
+{
+    struct saga_start start = event_start(w, "%u | order_no=W%u amount=1", person, person);
+    struct buf terms = {0}, record = {0};
+    struct record_message message;
+    assert_true(record_message_decode(start.in.ingest.record, &message));
+    earning_term_put(&terms, &(struct earning_term){.awaits = 1});
+    message.version.is_extended = true;
+    message.version.terms = buf_bytes(&terms);
+    record_message_encode(&message, &record);
+    start.in.ingest.record = buf_bytes(&record);
+    send_start(w, 0, start);
+    buf_free(&terms);
+    buf_free(&record);
+}
+
 static void add_person(struct world *w, uint32_t import, unsigned person, unsigned ago)
 {
     add_orders(w, 0, person, ago);
     add_orders(w, 0, person + 3, ago);
+    if (records_rules >= RULES_ONE_MODEL)
+        add_waiting_order(w, person + 3);
     samples_link(w, person, person + 3);
     samples_link(w, person, person + 6);
     unlink_people(w, person, person + 6);
@@ -156,6 +176,8 @@ static void add_import(struct world *w, uint32_t import)
     hold_order(w, import, IMPORTED, IMPORTED);
     add_plain_events(w, import, IMPORTED + 6);
     add_orders(w, 0, CHEN + 9, 2);
+    if (records_rules >= RULES_ONE_MODEL)
+        add_waiting_order(w, CHEN + 9);
     SEND_IN(import, "%u %u id=joins", CHEN, CHEN + 9);
     SEND_IN(import, "%u %u id=refused", CHEN + 3, CHEN + 6);
 }
