@@ -1,7 +1,5 @@
 #include <importer/preview.h>
 
-#include "joiner.h"
-
 #include <base/coded.h>
 #include <base/clock.h>
 #include <base/iso_time.h>
@@ -76,8 +74,6 @@ struct preview_count table_preview(struct table *t, preview_row_cb show, void *c
         if (n.checked++ < PREVIEW_ROWS || (is_refused && later++ < PREVIEW_ROWS))
             show(ctx, row.line, is_refused ? NULL : e, &why);
     }
-    csv_events_rewind(t->events, t->csv);
-    joiner_rewind(t);
-    tally_close(&t->tally);
+    table_rewind(t);
     return n;
 }

@@ -651,6 +651,13 @@ enum error_code table_begin(struct table *t, bool corrects, struct error *err)
     return t->joiner ? joiner_load(t, err) : ERR_OK;
 }
 
+void table_rewind(struct table *t)
+{
+    csv_events_rewind(t->events, t->csv);
+    joiner_rewind(t);
+    tally_close(&t->tally);
+}
+
 void table_close(struct table *t)
 {
     buf_free(&t->traits);

@@ -22,6 +22,23 @@ static struct table_stage *find(struct table_stages *s, uint64_t id)
     return NULL;
 }
 
+static bool is_storing(const struct table_stage *stage)
+{
+    return stage->state == STAGE_WHOLE && stage->first < stage->end;
+}
+
+/* A free place, or else that of a file that has ended. */
+static struct table_stage *make_room(struct table_stages *s)
+{
+    if (s->n < TABLE_FILES_MAX)
+        return &s->all[s->n++];
+    for (size_t i = 0; i < s->n; i++) {
+        if (s->all[i].state != STAGE_FILLING && s->all[i].first == s->all[i].end)
+            return &s->all[i];
+    }
+    return NULL;
+}
+
 /* A batch fits its table, unless other writes have used up the room since the file's trial. */
 static void store_next(struct machine *m, struct table_stage *stage)
 {
@@ -46,7 +63,7 @@ static uint64_t step(struct machine *m, struct table_stages *s, struct table_sta
         (void)table_stage_pop(m, stage);
     assert(stage->first <= stage->end);
     const uint64_t left = stage->end - stage->first;
-    if (left == 0 && (stage->state == STAGE_WHOLE || m->clock >= table_stage_due(stage)))
+    if (left == 0 && m->clock >= table_stage_due(stage))
         *stage = s->all[--s->n];
     table_stages_put(m, s);
     return left;
@@ -72,15 +89,14 @@ static enum error_code refuse_dropped(struct error *err)
               "the import has paused for ten minutes, or the table has changed or is full"));
 }
 
-/* The upkeep may have stored the rest meanwhile. */
+/* The upkeep may have stored the rest meanwhile. A file that is forgotten may have been dropped. */
 static enum error_code await(struct machine *m, struct table_stages *s, uint64_t id,
                              Oneid__V1__TableWritten *out, struct error *err)
 {
     struct table_stage *stage = find(s, id);
-    if (stage && stage->state == STAGE_WHOLE)
+    if (stage && is_storing(stage))
         out->staged = (uint32_t)step(m, s, stage);
-    stage = find(s, id);
-    return stage && stage->state != STAGE_WHOLE ? refuse_dropped(err) : ERR_OK;
+    return stage && stage->state == STAGE_WHOLE ? ERR_OK : refuse_dropped(err);
 }
 
 enum error_code table_stages_take(struct machine *m, const struct schema_table *t,
@@ -95,14 +111,14 @@ enum error_code table_stages_take(struct machine *m, const struct schema_table *
     if (w->awaits)
         return await(m, &s, w->stage, out, err);
     if (!stage && w->staged_before == 0) {
-        if (s.n == TABLE_FILES_MAX)
+        stage = make_room(&s);
+        if (!stage)
             return error_set(
                 err, ERR_CONFLICT,
                 CODED(
                     table_files_open,
                     "%d imports of tables are running or were interrupted; wait up to ten minutes"),
                 TABLE_FILES_MAX);
-        stage = &s.all[s.n++];
         *stage = (struct table_stage){.id = w->stage, .table = t->id};
     }
     if (!stage || stage->state != STAGE_FILLING || stage->end != w->staged_before)
@@ -120,7 +136,7 @@ bool table_stages_are_storing(struct machine *m, name_id table)
     struct table_stages s;
     table_stages_get(m, &s);
     for (size_t i = 0; i < s.n; i++) {
-        if (s.all[i].state == STAGE_WHOLE && (table == 0 || s.all[i].table == table))
+        if (is_storing(&s.all[i]) && (table == 0 || s.all[i].table == table))
             return true;
     }
     return false;
@@ -141,7 +157,8 @@ void table_stages_take_schema(struct machine *m, const struct schema *next)
     struct table_stages s;
     table_stages_get(m, &s);
     for (struct table_stage *stage = s.all; stage < s.all + s.n; stage++) {
-        if (!keeps_columns(schema_table_by_id(machine_schema(m), stage->table),
+        if (stage->first < stage->end &&
+            !keeps_columns(schema_table_by_id(machine_schema(m), stage->table),
                            schema_table_by_id(next, stage->table)))
             stage->state = STAGE_DROPPED;
     }

@@ -91,7 +91,7 @@ void table_stages_put(struct machine *m, const struct table_stages *s)
     tables_load_summary(m);
 }
 
-/* A dropped file stays for a while without its batches, so that its sender hears of it. */
+/* A file stays for a while without its batches, so that its sender hears how it has ended. */
 msec_t table_stage_due(const struct table_stage *s)
 {
     return s->state != STAGE_FILLING && s->first < s->end ? 0 : s->heard_ms + TABLE_HOLD_MS;

@@ -682,6 +682,24 @@ static void test_a_whole_file_is_stored_without_its_sender(void **state)
     assert_int_equal(machine_table_version(w->machines[0]), 5);
     assert_string_equal(ALL(), "N1 B;N3;");
     assert_string_equal(STAGE("", 1, 4, .awaits = true), "");
+    w->now += 11 * MINUTE;
+    keep_up();
+    assert_non_null(strstr(STAGE("", 1, 5, .awaits = true), "ten minutes"));
+}
+
+static void test_files_that_have_ended_make_room_for_new_ones(void **state)
+{
+    (void)state;
+    assert_int_equal(declare_under(GOODS, RULES_ONE_MODEL), ERR_OK);
+    assert_string_equal(WRITE("N1 brand=A;N2 brand=A"), "+2");
+    for (uint64_t id = 1; id <= 100; id++) {
+        assert_string_equal(STAGE(id % 2 ? "N1 brand=B" : "N1 brand=C", id, 0, .more = true), "~1");
+        assert_string_equal(STAGE(id % 2 ? "N2 brand=B" : "N2 brand=C", id, 1, .more = false),
+                            "~1");
+        keep_up();
+        assert_string_equal(STAGE("", id, 2, .awaits = true), "");
+    }
+    assert_string_equal(ALL(), "N1 C;N2 C;");
 }
 
 int main(void)
@@ -693,6 +711,7 @@ int main(void)
                                        TEST(test_nobody_sees_half_a_file),
                                        TEST(test_an_unfinished_file_changes_nothing),
                                        TEST(test_a_whole_file_is_stored_without_its_sender),
+                                       TEST(test_files_that_have_ended_make_room_for_new_ones),
                                        TEST(test_a_router_sees_the_rows_of_an_open_file),
                                        TEST(test_a_table_of_places_has_its_own_limit),
                                        TEST(test_pages_keep_their_order_while_rows_change),

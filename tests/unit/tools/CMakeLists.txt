@@ -36,7 +36,7 @@ oneid_test(NAME test_workload SOURCES test_workload.c USES oneid_load)
 
 if(NOT ONEID_FUZZ AND NOT ONEID_COVERAGE)
     if(NOT ONEID_SANITIZE)
-        add_test(NAME test_hardened COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_hardened.sh ${oneid_is_fortified}
+        add_test(NAME test_hardened COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_hardened.sh $<CONFIG:Release,RelWithDebInfo,MinSizeRel>
             $<TARGET_FILE:oneid-node> $<TARGET_FILE:oneid-router> $<TARGET_FILE:oneid-gateway> $<TARGET_FILE:oneidctl> $<TARGET_FILE:oneid-load>
             $<TARGET_FILE:oneid>)
         set_tests_properties(test_hardened PROPERTIES TIMEOUT 60 LABELS release)

@@ -1,8 +1,6 @@
 /* Reads a table into its reconciliation. */
 #include "reconcile_internal.h"
 
-#include "../joiner.h"
-
 #include <base/clock.h>
 
 #include <inttypes.h>
@@ -78,9 +76,7 @@ enum error_code reconcile_reread(struct table *t, struct unpack *input, bool is_
     enum csv_status status = CSV_WAIT;
     if (t->joiner) { /* it has all rows */
         t->input = input;
-        csv_events_rewind(t->events, t->csv);
-        joiner_rewind(t);
-        tally_close(&t->tally);
+        table_rewind(t);
         return ERR_OK;
     }
     enum error_code rc = table_open(&fresh, input, is_converted, t->schema, err);

@@ -125,6 +125,8 @@ enum error_code table_take_map(struct table *t, const char *name, struct bytes t
  * head. ERR_USAGE: it does not go with `corrects` or `as_of`.
  */
 enum error_code table_begin(struct table *t, bool corrects, struct error *err);
+/* Goes back to the first of the rows that it has in memory, or has joined. */
+void table_rewind(struct table *t);
 void table_close(struct table *t);
 /* Was the cell left out because another row has a better level? */
 bool table_is_worse_level(const struct complaint *c);
