@@ -162,6 +162,7 @@ static void read_changes(struct config_node root, struct column_map *m)
         read_seconds(config_item(seconds, i), m);
     m->message_ids =
         (unsigned)config_choice(config_get(root, "message_ids"), SCOPES, 2, COLUMN_IDS_UNSAID);
+    m->says_deleted = config_exists(config_get(root, "keep_deleted"));
     read_refunds(config_get(root, "refunds"), m);
     if (m->n_row_id > COLUMN_MATCH_MAX || (m->n_row_id > 0 && !m->hold[0]))
         config_fail(config_get(root, "row_id"), "expected up to four columns, beside 'hold: NAME'");

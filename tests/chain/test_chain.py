@@ -149,4 +149,4 @@ class MistakesTest(unittest.TestCase):
         shop = chains.shops[1]
         shop.sql("CREATE TABLE sales (id BIGINT PRIMARY KEY, member_id BIGINT, pay_amount DECIMAL(10,2))")
         shop.update("sales", shop.insert("sales", (1, 100)), member_id=2)
-        self.assert_told(feed, "feed_no_old_row", "REPLICA IDENTITY FULL")
+        self.assert_told(feed, "feed_stopped", "REPLICA IDENTITY FULL")

@@ -2,6 +2,7 @@
 import http.client
 import json
 import pathlib
+import re
 import subprocess
 from datetime import datetime
 from decimal import Decimal
@@ -42,6 +43,9 @@ class Feed:
             cluster.ctl("keygen", "--all")
 
     def write(self, ending, text):
+        """A mapping of events that does not say otherwise lets a delete cancel its order."""
+        if re.search("^event:", text, re.M) and "keep_deleted" not in text:
+            text = f"{text.rstrip()}\nkeep_deleted: false\n"
         path = pathlib.Path(self.cluster.folder, f"{self.name}.{ending}")
         path.touch(0o600)
         path.write_text(text, "utf-8")

@@ -206,12 +206,18 @@ class FilesTest(MallCase):
         self.run_import(path, m.plain)
         self.assertIn("was 'number' and is now 'id'", self.run_import(path, m.by_id, status=1))
 
-    def test_one_pattern_over_two_ledgers_of_a_person_is_told(self):
+    def test_one_pattern_over_two_ledgers_stops(self):
         messages = recorded("3-two-tables", buyer="patterned")
         for mapping, is_told in (POINTS, True), (PER_TABLE, True), (POINTS + "message_ids: shared\n", False):
-            self.assertEqual("feed_shared_ids" in self.load(messages, "*_points", mapping), is_told)
+            told = self.load(messages, "*_points", mapping, status=int(is_told))
+            self.assertEqual("its own pattern" in told, is_told)
         messages[1]["after"]["buyer"] = "sharded"
-        self.assertNotIn("feed_shared_ids", self.load(messages, "*_points", PER_TABLE))
+        self.assertIn("its own pattern", self.load(messages, "*_points", PER_TABLE, status=1))
+        for i, m in enumerate(messages):
+            m["source"]["table"] = f"{i}_points"
+        self.assertIn("accepted 2,", self.load(messages, "*_points", PER_TABLE))
+        messages[1]["after"]["buyer"] = "patterned"
+        self.assertIn("its own pattern", self.load(messages, "*_points", PER_TABLE, status=1))
 
     def test_two_ledgers_keep_their_rows_apart(self):
         by_key = PER_TABLE.replace("id: message_id, ", "") + "key: [id]\n"
@@ -223,13 +229,6 @@ class FilesTest(MallCase):
         self.assertIn("--table PATTERN", self.run_import(export, PER_TABLE, status=1))
         self.run_import(export, PER_TABLE, "--table", "checkin_points")
         self.assertEqual(self.person("apart")["counters"]["points"], 111)
-
-    def test_only_a_guess_that_is_previewed_names_ids_per_table(self):
-        ledger = Table("ledger", {"message_id": TEXT, "member_id": TEXT, "points_change": "bigint"})
-        messages = DB.insert(ledger, T, {"message_id": "1", "member_id": "guessed", "points_change": 5})
-        self.assertIn("message_ids: per_table", self.load(messages, "ledger", None, "--preview", form="canal"))
-        for options in (), ("--out", f"{self.cluster.folder}/guess.yml"):
-            self.assertNotIn("per_table", self.load(messages, "ledger", None, "--yes", *options, form="canal"))
 
     def test_birthdays_in_seconds(self):
         messages = recorded("5-birthday")
@@ -336,7 +335,7 @@ class FeedsTest(MallCase):
         feed.start().settle()
         self.assertEqual(self.standing(m.name), {"SO-7001": (300,)})
 
-    def test_two_ledgers_warn_unless_their_ids_are_per_table(self):
+    def test_two_feeds_of_ledgers_keep_their_rows_apart(self):
         first = self.feed("bought", {"order_points": POINTS})
         second = self.feed("checked", {"checkin_points": PER_TABLE}, reads=first.topic).start()
         first.start().send(recorded("3-two-tables", buyer="fed"))
@@ -344,8 +343,6 @@ class FeedsTest(MallCase):
             feed.settle()
             self.assertEqual(feed.metric("warning"), 0)
         self.assertEqual(self.person("fed")["counters"]["points"], 110)
-        third = self.feed("gifted", {"gift_points": POINTS}).start()
-        self.await_told(third, "feed_shared_ids", "gift_points, order_points")
 
     def test_another_cluster_does_not_inherit_the_offsets(self):
         m = Mall("inherited")

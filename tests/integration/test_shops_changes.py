@@ -132,13 +132,14 @@ class ChangesTest(test_csv_shops.ShopTest):
         told = self.send(map(stamped, "ABC", (ZONE, UTC, UTC)), ORDERS + "columns: {t: time}")
         self.assertRegex(told, "wrong_zone: .*: line 3\n")
 
-    def test_an_order_that_moves_without_a_hold_is_told(self):
+    def test_an_order_that_moves_without_a_hold_stops_its_file(self):
         """Case 122."""
         first = canal({"n": "A", "m": "c122", "a": "300.00", "t": f"{DAY} 10:00:00"})
         copy, delete, mapping = first | {"table": "t2"}, first | {"type": "DELETE"}, ORDERS + "columns: {t: time}\n"
         for changes, more, is_told in (([first, copy, delete], "", True), ([delete, copy], "", False),
                                        ([first, copy, delete], "hold: moved", False)):
-            self.assertEqual("feed_moved_order" in self.send(changes, mapping + more, "--table", "t*"), is_told)
+            told = self.send(changes, mapping + more, "--table", "t*", status=int(is_told))
+            self.assertEqual("add 'hold: NAME'" in told, is_told)
 
     def test_zero_times_are_no_birthdays(self):
         mapping = "columns: {m: id member, b: trait birth}"

@@ -74,8 +74,8 @@ class FilesTest(ChangesCase):
         """Case 119."""
         self.assertEqual(self.load(DB.insert(ORDERS, T, order("pg"))), "")
         for changes in ({"buyer": "heir"}, {"status": "unpaid"}):
-            self.assertRegex(self.load(without_old_row(order("pg"), **changes)),
-                             r"feed_no_old_row: .*shop.orders, line 1\n.*REPLICA IDENTITY FULL")
+            self.assertRegex(self.load(without_old_row(order("pg"), **changes), status=1),
+                             "line 1: a change of 'orders' lacks its old row.*REPLICA IDENTITY FULL")
         deleted = DB.delete(ORDERS, T, {"no": "pg"})
         deleted[0]["source"]["connector"] = "postgresql"
         self.assertRegex(self.load(deleted, status=1), "line 1: .*REPLICA IDENTITY FULL")
@@ -146,9 +146,9 @@ class FeedsTest(ChangesCase):
         self.assertIn("(shop.carts)", self.expect(feed, "feed_skips", "feed_source_silent")["feed_skips"])
         feed.send(DB.insert(ORDERS, behind, order("behind")))
         self.assertIn(f"{behind:%M:%S}Z", self.expect(feed, "feed_source_lags")["feed_source_lags"])
-        feed.send(DB.insert(ORDERS, T, order("private")) + without_old_row(order("private"), amount=1) + [None])
-        told = self.expect(feed, "feed_no_old_row", "feed_lost_delete")
-        self.assertIn("kind=feed_no_old_row partition=0 offset=3", feed.log())
+        feed.send(DB.insert(ORDERS, T, order("private")) + [None])
+        told = self.expect(feed, "feed_lost_delete")
+        self.assertIn("kind=feed_lost_delete partition=0 offset=3", feed.log())
         self.assertNotIn("private", feed.log() + str(told))
         self.cluster.terminate("gateway-1")  # it has read the cluster file before the feed was added
         self.cluster.start_gateway(1)

@@ -240,15 +240,12 @@ class HoldsTest(Importing, SharedClusterTest):
         self.send(DB.delete(MOVED, at(3), row), HOLD)
         self.assertEqual(self.standing("moved"), {})
 
-    def test_a_pattern_that_catches_the_items_is_told(self):
+    def test_a_pattern_that_catches_the_items_stops(self):
         """Case 122, the table of another shape."""
         wide = Table(ITEMS.name, {**ORDERS.columns, "sku": TEXT})
         messages = DB.insert(ORDERS, T, order("mixed")) + DB.insert(wide, T, order("mixed", amount=80))
-        self.assertRegex(self.refusal(messages, PLAIN),
-                         "(?s)stop mixed_tables: 'order_03' and 'order_item_01'.*nothing was sent")
+        self.assertRegex(self.refusal(messages, PLAIN), "line 2: 'order_03' and 'order_item_01'.*mixed_tables")
         self.assertNotIn("mixed_tables", self.run_import(messages, PLAIN + "accept: {mixed_tables: yes}\n").stderr)
-        for row in order("mixed"), order("online", amount=80):
-            self.send(messages[:1] + DB.insert(wide, T, row), PLAIN)
         messages[1]["table"] = MOVED.name
         self.assertNotIn("mixed_tables", self.run_import(messages, PLAIN).stderr)
 
@@ -454,11 +451,7 @@ class HoldsTest(Importing, SharedClusterTest):
         self.assert_equals(shop)
 
         items.send(db.update(ITEMS, T, item("unknown", 80), qty=2))
-        orders.send(db.insert(ORDERS, T, order("log"))
-                    + db.insert(Table("order_log", {**ORDERS.columns, "note": TEXT}), T, order("log")))
-        for warning in "feed_waits", "feed_mixed_tables":
-            c.wait(lambda w=warning: w in c.ctl("check", "--quick", check=False).stdout, f"check says {warning}")
-        self.assertIn(", order_log)", c.ctl("check", "--quick", check=False).stdout)
+        c.wait(lambda: "feed_waits" in c.ctl("check", "--quick", check=False).stdout, "check says feed_waits")
 
 
 class RestoreTest(Importing, test_init.FolderTest):

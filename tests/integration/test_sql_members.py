@@ -247,7 +247,6 @@ class MembersTest(test_sql_rows.Rows):
         self.assertEqual(self.may_text(self.b), [False])
         self.feed.start()
         self.cluster.wait(lambda: self.state(self.b) == ([], True), "the feed catches up with the merge")
-        self.assertNotIn("feed_misses_merges", self.feed.log())
 
     def test_a_lost_watch_is_made_up_for_by_a_full_pass(self):
         self.db.insert("users", {"id": 1, "card": self.a, "deleted": 1}, {"id": 2, "card": self.b, "deleted": 0})
@@ -259,7 +258,7 @@ class MembersTest(test_sql_rows.Rows):
         self.feed.start()
         self.cluster.wait(lambda: self.state(self.b) == ([], True), "the merged person is open")
 
-    def test_a_feed_without_room_for_its_watch_works_and_takes_the_next_place(self):
+    def test_a_feed_has_its_watch_beside_all_others(self):
         c = self.cluster
         c.ctl("watch", "--fields", "id(member)", "--stop", *PATIENT)
         for name in (f"watched{i}" for i in range(16)):
@@ -271,9 +270,6 @@ class MembersTest(test_sql_rows.Rows):
         self.addCleanup(self.feed.close)
         self.feed.start().full_pass()
         self.assertEqual(self.state(self.a), (["closed"], False))
-        c.wait(lambda: "feed_misses_merges" in self.feed.log(), "the feed tells that it has no watch")
-        c.ctl("watch", "--fields", "watched0", "--stop", *PATIENT)
-        c.wait(lambda: "feed_sees_merges" in self.feed.log(), "the feed has its watch")
         self.do("link", f"member:{self.a}", f"member:{self.b}", "--force")
         c.wait(lambda: self.state(self.b) == ([], True), "the merged person is open")
 

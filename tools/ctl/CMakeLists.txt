@@ -11,7 +11,7 @@ add_library(oneid_ctl STATIC
     child.c commands.c complete.c interrupt.c lines.c options.c session.c show.c terminal.c usage.c
     admin/account.c admin/account_file.c admin/account_password.c admin/given_terms.c
     admin/backup.c admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
-    admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c admin/upgrade_phones.c
+    admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c admin/upgrade_phones.c admin/upgrade_feeds.c
     admin/node_plan.c admin/plan.c admin/plan_show.c admin/rebalance.c admin/schema.c admin/shard.c admin/survey.c
     admin/schema_history.c admin/upgrade.c admin/upgrade_changes.c
     audit/job_end.c audit/kept_jobs.c audit/verbs.c

@@ -269,7 +269,8 @@ static void rest_if_needed(struct consumer *c, msec_t now)
  * bookmarks, and call none of your own `feeds`. Then restart the feed. */
 static enum error_code claim_keys(struct consumer *c, struct error *err)
 {
-    const struct key_notes_plan plan = {.deadline_ms = QUESTION_MS};
+    const struct key_notes_plan plan = {
+        .config = c->process->config, .has_run = c->contact.has_run, .deadline_ms = QUESTION_MS};
     c->has_claimed = !decoder_claim_keys(&c->decoder, c->process->client, plan, &c->notes, err);
     if (!c->has_claimed && err->code == ERR_CONFLICT) {
         leave(c);
@@ -282,8 +283,31 @@ static enum error_code claim_keys(struct consumer *c, struct error *err)
     else
         log_event(c->process->log, LOG_LEVEL_WARN, "feed_without_notes", "bookmark=feeds");
     c->notes_hash = c->contact.notes_hash;
-    consumer_find_shared_ids(c);
     return ERR_OK;
+}
+
+/* Another copy, or this one after a restart, would not know why the message is unsafe. */
+static enum error_code note_halts(struct consumer *c, struct error *err)
+{
+    for (int32_t i = 0; c->notes.cluster && i < c->n_partitions; i++) {
+        struct consumer_partition *p = &c->partitions[i];
+        const struct key_notes_plan plan = {.halt = &p->halt, .deadline_ms = QUESTION_MS};
+        if (p->owes_halt && key_notes_claim(c->process->client, &plan, &c->notes, err))
+            return err->code;
+        p->owes_halt = false;
+    }
+    return ERR_OK;
+}
+
+static void recall_halts(struct consumer *c)
+{
+    for (int32_t i = 0; i < c->n_partitions; i++) {
+        struct consumer_partition *p = &c->partitions[i];
+        p->halt = (struct key_notes_halt){
+            .feed = c->process->feed->name, .partition = i, .files = c->decoder.files};
+        if (p->is_placed)
+            key_notes_find_halt(&c->notes, &p->halt);
+    }
 }
 
 static enum error_code resume(struct consumer *c, struct error *err)
@@ -296,7 +320,7 @@ static enum error_code resume(struct consumer *c, struct error *err)
     }
     if (c->feeder.failure)
         consumer_note_trouble(c, c->feeder.why);
-    if (consumer_open_rows(c, err))
+    if (note_halts(c, err) || consumer_open_rows(c, err))
         return err->code;
     if (needs_decoder(c) || needs_survey(c)) {
         decoder_close(&c->decoder);
@@ -311,6 +335,7 @@ static enum error_code resume(struct consumer *c, struct error *err)
         return join(c, err);
     if (needs_survey(c) && survey(c, err))
         return err->code;
+    recall_halts(c);
     return topic_error(&c->topic, assign(c, true), err);
 }
 
@@ -357,7 +382,10 @@ static void take(struct consumer *c, rd_kafka_message_t *m)
     bool is_data = !m->err || m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF;
     bool is_wanted = c->is_reading && m->partition >= 0 && m->partition < c->n_partitions &&
                      c->partitions[m->partition].is_placed;
-    if (is_data && is_wanted) {
+    const struct key_notes_halt *halt = is_wanted ? &c->partitions[m->partition].halt : NULL;
+    if (halt && !m->err && halt->reason[0] && halt->offset == m->offset) {
+        consumer_stop_partition(c, m->partition, m->offset, halt->reason);
+    } else if (is_data && is_wanted) {
         consumer_monitor(c, m);
         consumer_take(c, m);
         return;

@@ -30,6 +30,8 @@ struct consumer_partition {
     int64_t resumed_at;         /* these two are for struct envelope_position */
     uint64_t n_deletes;
     struct consumer_wait wait;
+    struct key_notes_halt halt;
+    bool owes_halt; /* the notes lack it */
     int64_t stopped_at;
     char stopped[288]; /* the reason; "": it runs */
 };
@@ -120,8 +122,7 @@ struct consumer {
 
     struct envelope_monitor monitor;
     struct feed_intake intake;
-    char shared_ids[FEED_WARNING_DETAIL_SIZE]; /* two tables that bring ids; may be "" */
-    uint64_t n_warned[FEED_WARNINGS];          /* in the minute of the last one */
+    uint64_t n_warned[FEED_WARNINGS]; /* in the minute of the last one */
 };
 
 /* consumer_rows.c */
@@ -147,8 +148,6 @@ void consumer_on_wake(void *kafka, int fd, unsigned events);
 /* consumer_warnings.c */
 /* After each opening of the decoder. */
 void consumer_open_monitor(struct consumer *c);
-/* After each change of `notes`. */
-void consumer_find_shared_ids(struct consumer *c);
 /* Before each consumer_take. */
 void consumer_monitor(struct consumer *c, const rd_kafka_message_t *m);
 /* Logs the message's position, and raises the warning for a day. `detail` may be "". */

@@ -199,35 +199,39 @@ void consumer_take(struct consumer *c, rd_kafka_message_t *m)
                                           time_ms > 0 ? time_ms : 0, &p->stamp});
 }
 
-static void warn_of_mixture(struct consumer *c, const rd_kafka_message_t *m)
-{
-    const struct envelope_mixture *mixture = messages_mixture(c->decoder.tables);
-    char tables[sizeof mixture->first + sizeof mixture->other + 2];
-    if (mixture->messages == c->decoder.mixed)
-        return;
-    c->decoder.mixed = mixture->messages;
-    (void)snprintf(tables, sizeof tables, "%s, %s", mixture->first, mixture->other);
-    consumer_warn(c, FEED_WARNING_MIXED_TABLES, m->partition, m->offset, tables);
-}
-
 static void end_message(struct consumer *c, bool is_whole)
 {
     const rd_kafka_message_t *m = c->current->message;
     c->current->after.stamp = c->partitions[m->partition].stamp;
-    if (c->decoder.tables)
-        warn_of_mixture(c, m);
     consumer_hold_message(c);
     offsets_end_part(c->current, is_whole);
     c->current = NULL;
     c->has_row = false;
 }
 
+/* Unlike a refused row, such a message does not go to the rejects. */
+static void halt(struct consumer *c, const struct complaint *why)
+{
+    const rd_kafka_message_t *m = c->current->message;
+    struct consumer_partition *p = &c->partitions[m->partition];
+    p->halt.offset = m->offset;
+    (void)snprintf(p->halt.reason, sizeof p->halt.reason, "%s", why->reason);
+    p->owes_halt = p->is_placed;
+    c->resume_due_ms = 0;
+    consumer_stop_partition(c, m->partition, m->offset, why->reason);
+    end_message(c, false);
+}
+
 static void read_row(struct consumer *c)
 {
-    struct complaint why;
+    struct complaint why = {0};
     enum csv_status status = decoder_next(&c->decoder, &c->row_number, &c->row, &why);
     if (status == CSV_END) {
         end_message(c, true);
+        return;
+    }
+    if (status == CSV_FAILED && why.reason[0] && strcmp(why.reason, COMPLAINT_NO_MEMORY) != 0) {
+        halt(c, &why);
         return;
     }
     consumer_take_row(c, line_of_row(c), status, &why);

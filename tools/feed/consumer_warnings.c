@@ -47,27 +47,6 @@ void consumer_open_monitor(struct consumer *c)
         messages_set_monitor(c->decoder.tables, &c->monitor);
 }
 
-/* Debezium has a topic for each table, so the other one may be in another feed. */
-void consumer_find_shared_ids(struct consumer *c)
-{
-    const struct cluster_config *config = c->process->config;
-    const struct cluster_feed *own = c->process->feed;
-    const char *first = NULL;
-    c->shared_ids[0] = '\0';
-    for (size_t i = 0; !first && i < own->n_tables; i++)
-        first = key_notes_shares_ids(&c->notes, own->name, own->tables[i].name)
-                    ? own->tables[i].name
-                    : NULL;
-    for (const struct cluster_feed *f = config->feeds; first && f < config->feeds + config->n_feeds;
-         f++) {
-        for (const struct cluster_feed_table *t = f->tables; t && t < f->tables + f->n_tables;
-             t++) {
-            if (strcmp(t->name, first) != 0 && key_notes_shares_ids(&c->notes, f->name, t->name))
-                (void)snprintf(c->shared_ids, sizeof c->shared_ids, "%.70s, %.70s", first, t->name);
-        }
-    }
-}
-
 void consumer_monitor(struct consumer *c, const rd_kafka_message_t *m)
 {
     struct consumer_partition *p = &c->partitions[m->partition];
@@ -95,7 +74,5 @@ const struct feed_intake *consumer_intake(struct consumer *c, msec_t now_ms)
     c->intake.changed_ms = m->changed_ms;
     if (m->n_skipped >= SKIPS_MIN || (!m->has_taken && now_ms - m->skipped_ms > FEW_SKIPS_WAIT_MS))
         note(c, FEED_WARNING_SKIPS, m->skipped_ms, m->skipped);
-    if (c->shared_ids[0])
-        note(c, FEED_WARNING_SHARED_IDS, now_ms, c->shared_ids);
     return &c->intake;
 }

@@ -110,6 +110,7 @@ static void on_state(void *ctx, const struct oneid_result *r)
     struct buf value = {0};
     if (has_failed(c, r))
         return;
+    c->has_run = feed_state_sum(b, c->generation).rows > 0;
     c->report(c->ctx, &report);
     c->sent = report;
     report.rows -= c->stored.rows;

@@ -22,6 +22,7 @@ struct contact {
     bool has_reported;               /* in the last round; another copy may have been faster */
     struct feed_report sent, stored; /* only their counts are used */
     struct feed_summary summary;     /* of all copies, with the last report */
+    bool has_run;                    /* a copy has reported rows */
     struct schema_version *schema;   /* it changes with the text */
     uint64_t schema_hash;
     uint32_t generation;

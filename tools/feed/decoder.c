@@ -26,7 +26,9 @@ static enum error_code add_tables(const struct cluster_feed *feed, struct decode
         else if (text.len > TABLE_MAP_MAX)
             rc = error_set(err, ERR_CONFIG, "%s: a mapping has at most 1 MiB", t->mapping);
         else if (into)
-            rc = messages_add_table(into->tables, t->name, t->mapping, buf_bytes(&text), err);
+            rc = messages_add_feed_table(into->tables, feed, t, buf_bytes(&text), err);
+        if (into && rc == ERR_OK)
+            into->files += hash64_seed(buf_bytes(&text), hash64(bytes_of_str(t->name)));
     }
     buf_free(&text);
     return rc;
@@ -39,10 +41,7 @@ enum error_code decoder_check_files(const struct cluster_feed *feed, struct erro
 
 static enum error_code open_tables(struct decoder *d, struct error *err)
 {
-    enum envelope_format format = d->feed->format == FEED_CANAL      ? ENVELOPE_CANAL
-                                  : d->feed->format == FEED_DEBEZIUM ? ENVELOPE_DEBEZIUM
-                                                                     : ENVELOPE_ROWS;
-    d->tables = messages_open(format, d->schema);
+    d->tables = messages_open(messages_format_of(d->feed), d->schema);
     return add_tables(d->feed, d, err);
 }
 
@@ -85,11 +84,18 @@ enum error_code decoder_claim_keys(const struct decoder *d, struct oneid_client 
 {
     struct key_notes_claim claims[FEED_TABLES_MAX];
     for (size_t i = 0; i < d->feed->n_tables; i++)
-        claims[i] = (struct key_notes_claim){d->feed->name, d->feed->tables[i].name,
-                                             messages_map(d->tables, i)};
+        claims[i] = (struct key_notes_claim){.feed = d->feed->name,
+                                             .table = d->feed->tables[i].name,
+                                             .map = messages_map(d->tables, i)};
     plan.claims = claims;
     plan.n_claims = d->feed->n_tables;
-    return key_notes_claim(client, &plan, out, err);
+    if (key_notes_claim(client, &plan, out, err) != ERR_OK)
+        return err->code;
+    for (size_t i = 0; i < plan.n_claims; i++) {
+        if (claims[i].is_per_table)
+            messages_map(d->tables, i)->message_ids = COLUMN_IDS_PER_TABLE;
+    }
+    return ERR_OK;
 }
 
 uint64_t decoder_skipped(const struct decoder *d, enum envelope_skip kind)

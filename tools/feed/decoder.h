@@ -24,7 +24,7 @@ struct decoder {
     struct sdk_places *places;
     uint64_t skipped[ENVELOPE_SKIPS]; /* without those of `tables`; it outlasts a close */
     uint64_t news;                    /* rows of snapshots that were no backfill; likewise */
-    uint64_t mixed; /* the messages of its envelope_mixture that the owner has counted */
+    uint64_t files;                   /* a hash of its patterns and mappings */
     /* Of the current message. */
     struct decoder_message message;
     char stream[FEED_NAME_MAX + FEED_TOPIC_MAX + 40], message_id[64];
@@ -40,7 +40,8 @@ enum error_code decoder_check_files(const struct cluster_feed *feed, struct erro
 enum error_code decoder_open(struct decoder *d, const struct cluster_feed *feed,
                              const struct mapping *mapping, struct schema_version *schema,
                              struct error *err);
-/* As key_notes_claim, for all its tables. `plan` has no claims. */
+/* As key_notes_claim, for all its tables. `plan` has no claims. Call it before the first message,
+ * because it settles their message ids. */
 enum error_code decoder_claim_keys(const struct decoder *d, struct oneid_client *client,
                                    struct key_notes_plan plan, struct key_notes *out,
                                    struct error *err);

@@ -146,7 +146,9 @@ enum error_code rewind_accept_keys(struct process *p, struct error *err)
     bool has_failed =
         process_open_client(p, err) || ask_cluster(c, err) ||
         decoder_open(&d, p->feed, &p->config->mapping, c->schema, err) ||
-        decoder_claim_keys(&d, p->client, (struct key_notes_plan){.replaces = true}, &notes, err);
+        decoder_claim_keys(&d, p->client,
+                           (struct key_notes_plan){.config = p->config, .replaces = true}, &notes,
+                           err);
     if (!has_failed)
         (void)puts(
             "noted: the mappings' keys are the feed's now. Records under former keys still count");

@@ -28,7 +28,7 @@ oneid_layer(formats
             sdk/sdk_batch.c sdk/sdk_details.c sdk/sdk_event.c sdk/sdk_identities.c sdk/sdk_money.c sdk/sdk_names.c
             sdk/sdk_order.c sdk/sdk_places.c sdk/sdk_segment.c sdk/sdk_sensors.c sdk/sdk_slim.c sdk/sdk_time.c
             sdk/sdk_values.c
-            table/envelope_holds.c table/holding.c table/holding_join.c table/holding_trial.c
+            table/envelope_holds.c table/holding.c table/holding_join.c table/holding_trial.c table/envelope_ddl.c
             table/charset.c table/csv.c table/csv_account.c table/csv_answer.c table/csv_cell.c table/csv_code.c table/csv_consent.c
             table/csv_early.c table/csv_event.c table/csv_guess.c table/csv_guess_consent.c table/csv_guess_ledger.c
             table/csv_guess_figures.c table/csv_guess_key.c table/csv_guess_refunded.c table/csv_zone_names.c

@@ -16,18 +16,36 @@ enum {
     SILENCE_MAX_MS = 3 * DAY_MS
 };
 
+/* Earlier releases have used the places in between. */
+static const uint8_t STORED_AT[FEED_WARNINGS] = {
+    [FEED_WARNING_SKIPS] = 0,
+    [FEED_WARNING_SOURCE_SILENT] = 1,
+    [FEED_WARNING_SOURCE_LAGS] = 2,
+    [FEED_WARNING_LOST_DELETE] = 5,
+    [FEED_WARNING_OUT_OF_ORDER] = 6,
+    [FEED_WARNING_ROLLBACK] = 7,
+    [FEED_WARNING_WAITS] = 8,
+    [FEED_WARNING_DOUBTS] = 10,
+    [FEED_WARNING_UNMATCHED_REFUNDS] = 12,
+};
+
 static void load(const Oneid__V1__FeedIntake *stored, struct feed_intake_message *out)
 {
     out->intake = *stored;
     out->intake.base.n_unknown_fields = 0;
     out->intake.warnings = out->list;
-    out->intake.n_warnings = FEED_WARNINGS;
+    out->intake.n_warnings = FEED_INTAKE_PLACES;
+    out->unused = (Oneid__V1__FeedWarning){GENERATED(feed_warning)};
+    for (size_t at = 0; at < FEED_INTAKE_PLACES; at++)
+        out->list[at] = &out->unused;
     for (size_t i = 0; i < FEED_WARNINGS; i++) {
-        Oneid__V1__FeedWarning *w = out->list[i] = &out->warnings[i];
-        *w = (Oneid__V1__FeedWarning){GENERATED(feed_warning)};
-        if (i < stored->n_warnings && stored->warnings[i]->detail.len < FEED_WARNING_DETAIL_SIZE) {
-            w->seen_ms = stored->warnings[i]->seen_ms;
-            w->detail = stored->warnings[i]->detail;
+        const size_t at = STORED_AT[i];
+        Oneid__V1__FeedWarning *w = out->list[at] = &out->warnings[i];
+        *w = out->unused;
+        if (at < stored->n_warnings &&
+            stored->warnings[at]->detail.len < FEED_WARNING_DETAIL_SIZE) {
+            w->seen_ms = stored->warnings[at]->seen_ms;
+            w->detail = stored->warnings[at]->detail;
         }
     }
 }

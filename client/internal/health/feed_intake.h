@@ -5,10 +5,12 @@
 #include <health/feed_state.h>
 #include <oneid/v1/feeds.pb-c.h>
 
+enum { FEED_INTAKE_PLACES = 14 }; /* of the stored warnings */
+
 /* A message with room for its parts. It must not move. */
 struct feed_intake_message {
     Oneid__V1__FeedIntake intake;
-    Oneid__V1__FeedWarning warnings[FEED_WARNINGS], *list[FEED_WARNINGS];
+    Oneid__V1__FeedWarning warnings[FEED_WARNINGS], unused, *list[FEED_INTAKE_PLACES];
 };
 
 /* `stored` may be NULL. `out` borrows from it and from `r`. */

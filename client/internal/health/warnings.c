@@ -208,22 +208,6 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
           CODED(await_feed_source, "wait if that time catches up; else check Canal or Debezium, "
                                    "and the database's replica "
                                    "and clock")},
-     [WARNING_OF_FEEDS + FEED_WARNING_STATUS_CODES] =
-         {"feed_status_codes",
-          CODED(
-              status_codes_unlisted,
-              "a status has codes that its mapping does not list, so the wrong orders may count: "),
-          CODED(list_status_codes, "give each code of the table its reading under `values`; then "
-                                   "import an export of its "
-                                   "orders with --correct")},
-     [WARNING_OF_FEEDS + FEED_WARNING_NO_OLD_ROW] =
-         {"feed_no_old_row",
-          CODED(changes_lack_old_row,
-                "changes lack their old row, so an order still counts after it "
-                "was deleted, moved or made unpaid: "),
-          CODED(set_replica_identity,
-                "in PostgreSQL, run `ALTER TABLE name REPLICA IDENTITY FULL`; "
-                "cancel such orders by an import with --correct")},
      [WARNING_OF_FEEDS + FEED_WARNING_LOST_DELETE] =
          {"feed_lost_delete",
           CODED(tombstone_without_delete,
@@ -249,23 +233,11 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
                 "feeds in the last 24 hours: "),
           CODED(snapshot_both_tables,
                 "send a snapshot of both tables, as docs/reference/holds.md says")},
-     [WARNING_OF_FEEDS + FEED_WARNING_MIXED_TABLES] =
-         {"feed_mixed_tables",
-          CODED(feed_tables_mixed,
-                "one pattern reads tables with different columns as orders in these feeds: "),
-          CODED(narrow_table_pattern, "narrow the pattern, or accept mixed_tables in the mapping")},
      [WARNING_OF_FEEDS + FEED_WARNING_DOUBTS] =
          {"feed_doubts",
           CODED(feed_column_misread, "these feeds seem to misread a column, by the doubt shown: "),
           CODED(correct_misread_column,
                 "correct the mapping or the producer, as docs/reference/doubts.md says")},
-     [WARNING_OF_FEEDS + FEED_WARNING_MOVED_ORDER] =
-         {"feed_moved_order",
-          CODED(delete_cancelled_order,
-                "a delete has cancelled an order that another table still has: "),
-          CODED(hold_deletes, "add `hold` or `keep_deleted` to the mapping; then import an export "
-                              "of its orders with "
-                              "--correct")},
      [WARNING_OF_FEEDS + FEED_WARNING_UNMATCHED_REFUNDS] =
          {"feed_unmatched_refunds",
           CODED(feed_refunds_unmatched,
@@ -273,14 +245,6 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
           CODED(match_feed_refunds,
                 "a refund needs its order's number and buyer; join them in the query, or with "
                 "Kafka add `refunds` to the mapping (docs/reference/holds.md#refunds)")},
-     [WARNING_OF_FEEDS + FEED_WARNING_SHARED_IDS] =
-         {"feed_shared_ids",
-          CODED(feed_ids_shared, "two tables bring message ids, so a row is dropped if the other "
-                                 "has its id and person: "),
-          CODED(
-              name_ids_per_table,
-              "give each table its own pattern, add `message_ids: per_table` to the newer mapping, "
-              "and run oneid-feed --new-key; or add `message_ids: shared` if no id is in both")},
      [WARNING_TABLES_LAG] =
          {"tables_lag",
           CODED(shards_read_old_tables,

@@ -130,7 +130,7 @@ enum error_code change_name_per_table(struct table *t, struct table_event *out, 
     char named[sizeof t->message_id];
     if (t->map.message_ids != COLUMN_IDS_PER_TABLE || !out->sequel.counts || out->is_record)
         return ERR_OK;
-    const char *table = t->envelope ? envelope_table_name(t->envelope) : t->pattern;
+    const char *table = t->pattern || !t->envelope ? t->pattern : envelope_table_name(t->envelope);
     if (!table)
         return error_set(err, ERR_CONFIG, CHANGE_LACKS_TABLE);
     struct bytes own = bytes_of(id->data, id->len);

@@ -10,6 +10,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <stdio.h>
 #include <sys/random.h>
 
 enum { SHOWN_MAX = 40, ATTEMPTS = 20 };
@@ -79,7 +80,7 @@ bool key_notes_map_shares_ids(const struct column_map *m)
     return brings_ids(m) && m->message_ids == COLUMN_IDS_UNSAID;
 }
 
-static Oneid__V1__FeedKey key_of(const struct column_map *m, struct arena *arena)
+static Oneid__V1__FeedKey key_of(const struct column_map *m, bool is_per_table, struct arena *arena)
 {
     const struct column *id = column_map_find(m, COLUMN_MESSAGE_ID);
     struct key_text k = {0};
@@ -89,7 +90,7 @@ static Oneid__V1__FeedKey key_of(const struct column_map *m, struct arena *arena
     }
     for (size_t i = 0; brings_ids(m) && !id && i < m->n_key; i++)
         add_name(&k, m->key[i], 0);
-    if (brings_ids(m) && m->message_ids == COLUMN_IDS_PER_TABLE)
+    if (is_per_table || (brings_ids(m) && m->message_ids == COLUMN_IDS_PER_TABLE))
         add_name(&k, "per_table", 1);
     if (m->refunds.match.n > 0)
         add_name(&k, "refunds", 1);
@@ -129,6 +130,7 @@ static Oneid__V1__FeedKey *find(const Oneid__V1__FeedNotes *notes, uint64_t owne
 struct noting {
     Oneid__V1__FeedNotes notes; /* `keys` has room for all claims */
     bool replaces;
+    bool is_unnoted; /* the feed has applied rows under keys that are not known */
     struct arena arena;
 };
 
@@ -155,26 +157,114 @@ static bool has_key_of_hold(struct noting *n, const struct key_notes_plan *plan,
     const Oneid__V1__FeedKey *noted = find(&n->notes, owner_of("", hold));
     for (size_t i = 0; noted && i < plan->n_claims; i++) {
         const struct column_map *m = plan->claims[i].map;
-        if (strcmp(m->hold, hold) == 0 && key_of(m, &n->arena).hash == noted->hash)
+        if (strcmp(m->hold, hold) == 0 && key_of(m, false, &n->arena).hash == noted->hash)
             return true;
     }
     return false;
 }
 
+/* --- message ids --- */
+
+/* The pattern of the cluster file's table that has this note, or NULL. */
+static const char *table_of(const struct cluster_config *config, const Oneid__V1__FeedKey *key)
+{
+    for (size_t i = 0; i < config->n_feeds; i++) {
+        const struct cluster_feed *f = &config->feeds[i];
+        for (size_t k = 0; k < f->n_tables; k++) {
+            if (owner_of(f->name, f->tables[k].name) == key->owner)
+                return f->tables[k].name;
+        }
+    }
+    return NULL;
+}
+
+static bool notes_any_claim(const Oneid__V1__FeedNotes *notes, const struct key_notes_plan *plan)
+{
+    for (size_t i = 0; i < plan->n_claims; i++) {
+        if (find(notes, owner_of(plan->claims[i].feed, plan->claims[i].table)))
+            return true;
+    }
+    return false;
+}
+
+static enum error_code ask_for_ids(const struct key_notes_claim *c, struct error *err)
+{
+    return error_set(
+        err, ERR_CONFLICT,
+        CODED(message_ids_unsaid,
+              "rows of '%s' may have come in before, and would count twice; if so, add "
+              "'message_ids: shared' to its mapping, else 'message_ids: per_table'"),
+        c->table);
+}
+
+/* A table keeps the ids that it has had, and a new one gets its own. */
+static enum error_code choose_ids(struct noting *n, const struct key_notes_plan *plan,
+                                  struct key_notes_claim *c, struct error *err)
+{
+    const uint64_t plain = key_of(c->map, false, &n->arena).hash;
+    const Oneid__V1__FeedKey *own = find(&n->notes, owner_of(c->feed, c->table));
+    c->is_per_table = !own || (!own->shares_ids && own->hash != plain);
+    if (!own && n->is_unnoted)
+        return ask_for_ids(c, err);
+    for (size_t i = 0; i < n->notes.n_keys; i++) {
+        const Oneid__V1__FeedKey *key = n->notes.keys[i];
+        const char *table = key->shares_ids ? table_of(plan->config, key) : NULL;
+        const bool is_other = table && strcmp(table, c->table) != 0;
+        if (!own && !is_other && key->shares_ids && key->hash == plain)
+            return ask_for_ids(c, err);
+        if (is_other && !c->is_per_table)
+            return error_set(
+                err, ERR_CONFLICT,
+                CODED(
+                    message_ids_collide,
+                    "'%s' and '%s' may share ids; give one 'message_ids: per_table' "
+                    "and run oneid-feed --new-key, or if no id is in both, 'message_ids: shared'"),
+                c->table, table);
+    }
+    return ERR_OK;
+}
+
+static bool leaves_ids_open(const struct key_notes_claim *c)
+{
+    return c->feed && key_notes_map_shares_ids(c->map);
+}
+
+/* --- halts --- */
+
+static uint64_t owner_of_halt(const struct key_notes_halt *halt)
+{
+    return owner_of(halt->feed, "") + (uint64_t)halt->partition;
+}
+
+/* Halts must not push keys out. */
+static void note_halt(struct noting *n, const struct key_notes_halt *halt)
+{
+    const Oneid__V1__FeedKey key = {GENERATED(feed_key), .owner = owner_of_halt(halt),
+                                    .hash = halt->files + (uint64_t)halt->offset,
+                                    .columns = binary_of_bytes(bytes_of_str(halt->reason))};
+    n->replaces = true;
+    if (protobuf_c_message_get_packed_size(&n->notes.base) < BOOKMARK_VALUE_MAX / 2)
+        (void)note(n, "", key, &(struct error){0});
+}
+
+/* --- claims --- */
+
 /* Two tables of one hold may name their columns differently. So a feed's table meets its hold's
  * note only once, and it is enough if one table of the feed has that key. */
 static enum error_code note_claim(struct noting *n, const struct key_notes_plan *plan,
-                                  const struct key_notes_claim *c, struct error *err)
+                                  struct key_notes_claim *c, struct error *err)
 {
     if (!counts(c->map))
         return ERR_OK;
-    Oneid__V1__FeedKey of_hold = key_of(c->map, &n->arena), of_table = of_hold;
+    if (leaves_ids_open(c) && choose_ids(n, plan, c, err) != ERR_OK)
+        return err->code;
+    Oneid__V1__FeedKey of_hold = key_of(c->map, c->is_per_table, &n->arena), of_table = of_hold;
     of_hold.owner = owner_of("", c->map->hold);
-    of_table.owner = c->feed ? owner_of(c->feed, c->table) : 0;
-    of_table.shares_ids = key_notes_map_shares_ids(c->map);
+    of_table.owner = c->feed ? owner_of(c->feed, c->table) : of_table.hash;
+    of_table.shares_ids = key_notes_map_shares_ids(c->map) && !c->is_per_table;
     bool is_known = c->feed && !n->replaces &&
                     (find(&n->notes, of_table.owner) || has_key_of_hold(n, plan, c->map->hold));
-    if (c->feed && note(n, c->table, of_table, err) != ERR_OK)
+    if ((c->feed || of_table.shares_ids) && note(n, c->table, of_table, err) != ERR_OK)
         return err->code;
     return c->map->hold[0] && !is_known ? note(n, c->map->hold, of_hold, err) : ERR_OK;
 }
@@ -198,8 +288,14 @@ static enum error_code merge(const struct key_notes_plan *plan, struct key_notes
     }
     if (!n.notes.cluster && getrandom(&n.notes.cluster, sizeof(uint64_t), 0) != sizeof(uint64_t))
         rc = error_set_sys(err, ERR_UNAVAILABLE, errno, "getrandom");
-    for (size_t i = 0; rc == ERR_OK && i < plan->n_claims; i++)
-        rc = note_claim(&n, plan, &plan->claims[i], err);
+    n.is_unnoted = plan->has_run && !notes_any_claim(&n.notes, plan);
+    for (size_t i = 0; rc == ERR_OK && i < 2 * plan->n_claims; i++) {
+        struct key_notes_claim *c = &plan->claims[i % plan->n_claims];
+        if (leaves_ids_open(c) == (i >= plan->n_claims)) /* last, since they depend on the others */
+            rc = note_claim(&n, plan, c, err);
+    }
+    if (plan->halt)
+        note_halt(&n, plan->halt);
     for (; n.notes.n_keys > 0 &&
            protobuf_c_message_get_packed_size(&n.notes.base) > BOOKMARK_VALUE_MAX;
          n.notes.n_keys--)
@@ -244,23 +340,35 @@ enum error_code key_notes_claim(struct oneid_client *client, const struct key_no
         if (try_claim(client, plan, out, &code, err) != ERR_OK)
             return err->code;
     }
+    if (code == ONEID_OK && out->cluster)
+        return ERR_OK;
+    const bool has_no_notes =
+        code == ONEID_OK || code == ONEID_ERR_DENIED || code == ONEID_ERR_INVALID;
+    for (size_t i = 0; has_no_notes && i < plan->n_claims; i++) {
+        if (leaves_ids_open(&plan->claims[i]))
+            return ask_for_ids(&plan->claims[i], err);
+    }
     if (code == ONEID_OK)
         return ERR_OK;
     /* A restricted key, or a cluster with 128 other bookmarks, goes on without notes. */
     buf_reset(&out->value);
     out->cluster = 0;
-    return (code == ONEID_ERR_DENIED || code == ONEID_ERR_INVALID) && !plan->replaces
+    return has_no_notes && !plan->replaces
                ? ERR_OK
                : error_set(err, ERR_UNAVAILABLE, "the cluster's notes of keys: %s",
                            oneid_code_text(code));
 }
 
-bool key_notes_shares_ids(const struct key_notes *notes, const char *feed, const char *table)
+void key_notes_find_halt(const struct key_notes *notes, struct key_notes_halt *halt)
 {
     struct arena arena = {0};
     const Oneid__V1__FeedNotes all = unpack(buf_bytes(&notes->value), &arena);
-    const Oneid__V1__FeedKey *key = find(&all, owner_of(feed, table));
-    bool shares = key && key->shares_ids;
+    const Oneid__V1__FeedKey *key = find(&all, owner_of_halt(halt));
+    halt->reason[0] = '\0';
+    if (key && key->columns.len > 0) {
+        halt->offset = (int64_t)(key->hash - halt->files); /* of no message, after an edit */
+        (void)snprintf(halt->reason, sizeof halt->reason, "%.*s", (int)key->columns.len,
+                       (const char *)key->columns.data);
+    }
     arena_close(&arena);
-    return shares;
 }

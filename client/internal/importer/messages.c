@@ -3,6 +3,7 @@
 #include "opt_out.h"
 
 #include <base/alloc.h>
+#include <base/coded.h>
 #include <base/hash.h>
 
 #include <stdlib.h>
@@ -19,6 +20,13 @@ struct messages {
     struct buf partitions;       /* struct partition */
     struct table_stream *stream; /* of the current message */
 };
+
+enum envelope_format messages_format_of(const struct cluster_feed *feed)
+{
+    return feed->format == FEED_CANAL      ? ENVELOPE_CANAL
+           : feed->format == FEED_DEBEZIUM ? ENVELOPE_DEBEZIUM
+                                           : ENVELOPE_ROWS;
+}
 
 struct messages *messages_open(enum envelope_format format, struct schema_version *schema)
 {
@@ -68,7 +76,25 @@ enum error_code messages_add_table(struct messages *m, const char *table, const 
     return rc == ERR_OK ? table_begin(t, false, err) : rc;
 }
 
-const struct column_map *messages_map(const struct messages *m, size_t i)
+enum error_code messages_add_feed_table(struct messages *m, const struct cluster_feed *feed,
+                                        const struct cluster_feed_table *t, struct bytes mapping,
+                                        struct error *err)
+{
+    const size_t at = m->tables.len / sizeof(struct table *);
+    if (messages_add_table(m, t->name, t->mapping, mapping, err) != ERR_OK)
+        return err->code;
+    const struct column_map *map = messages_map(m, at);
+    if (feed->format == FEED_ROWS || map->says_deleted || !column_map_has_key(map))
+        return ERR_OK;
+    return error_set(
+        err, ERR_CONFIG,
+        CODED(feed_deletes_unsaid,
+              "the mapping of '%s' must say what a delete means: add 'keep_deleted: true' "
+              "if old orders are archived, or 'keep_deleted: false' if it cancels the order"),
+        t->name);
+}
+
+struct column_map *messages_map(const struct messages *m, size_t i)
 {
     return &table_at(m, i)->map;
 }
@@ -147,11 +173,6 @@ enum csv_status messages_next_held(struct messages *m, struct holding_batch *b, 
                                    struct table_event *out, struct complaint *why)
 {
     return make_event(m, holding_next(messages_holding(m), b, row, why), row, out, why);
-}
-
-const struct envelope_mixture *messages_mixture(const struct messages *m)
-{
-    return envelope_mixture(m->envelope);
 }
 
 const uint64_t *messages_skipped(const struct messages *m)

@@ -12,6 +12,7 @@
 enum { ROW_VERSION = 1, ROW_VERSION_FIELDS = 2, ROW_VERSION_FILLING = 3 };
 enum { BELOW_ALL_ONE_IDS = 1 };
 enum { WATCHES_OLD_MAX = 64 }; /* before RULES_CAMPAIGNS */
+enum { ID_PLACES = 4 };        /* that only a watch on one namespace may take */
 enum { LISTED_BYTES = 120 };   /* of fields in an error */
 
 _Static_assert((int)WATCH_FIELDS_MARK == (int)INDEX_WATCH_FIELDS_MARK &&
@@ -262,9 +263,18 @@ static bool is_of_automation(const struct machine *m, struct bytes fields)
     return catalogue_automation(m->catalogue, reader_bytes(&r)).len > 0 && reader_left(&r) == 0;
 }
 
+/* So has a watch on just one namespace, which a SQL feed needs to see merges. */
+static bool is_of_ids(const struct machine *m, struct bytes name, const struct buf *fields)
+{
+    struct reader r = reader_of(buf_bytes(fields));
+    return machine_rules(m) >= RULES_ONE_MODEL && index_watch_is_of_fields(name) &&
+           watch_field_names_ids(reader_bytes(&r), &(struct bytes){0}) && reader_left(&r) == 0;
+}
+
 static bool takes_field_place(const struct machine *m, struct bytes name, const struct buf *fields)
 {
-    return index_watch_is_of_fields(name) && !is_of_automation(m, buf_bytes(fields));
+    return index_watch_is_of_fields(name) && !is_of_automation(m, buf_bytes(fields)) &&
+           !is_of_ids(m, name, fields);
 }
 
 /* A watch is stopped by its fields, and nothing else lists them. */
@@ -294,16 +304,21 @@ static enum error_code refuse_fields(const struct machine *m, struct error *err)
     return ERR_TOO_LARGE;
 }
 
-static enum error_code check_room(const struct machine *m, bool has_fields, struct error *err)
+static enum error_code check_room(const struct machine *m, struct bytes name,
+                                  const struct buf *fields, struct error *err)
 {
-    const int most = machine_rules(m) < RULES_CAMPAIGNS ? WATCHES_OLD_MAX : INDEX_WATCHES_MAX;
+    int most = machine_rules(m) < RULES_CAMPAIGNS ? WATCHES_OLD_MAX : INDEX_WATCHES_MAX;
+    int reserved = machine_rules(m) < RULES_ONE_MODEL || is_of_ids(m, name, fields) ? 0 : ID_PLACES;
+    size_t taken = 0;
+    for (const struct machine_watch *w = m->watches.list; w < m->watches.list + m->watches.n; w++) {
+        taken += takes_field_place(m, name_of(w), &w->fields);
+        reserved -= reserved > 0 && is_of_ids(m, name_of(w), &w->fields);
+    }
+    most -= reserved;
     if (m->watches.n >= (size_t)most)
         return error_set(err, ERR_TOO_LARGE, "%d segments are watched already: stop a watch first",
                          most);
-    size_t taken = 0;
-    for (const struct machine_watch *w = m->watches.list; w < m->watches.list + m->watches.n; w++)
-        taken += takes_field_place(m, name_of(w), &w->fields);
-    if (has_fields && taken >= INDEX_FIELD_WATCHES_MAX)
+    if (takes_field_place(m, name, fields) && taken >= INDEX_FIELD_WATCHES_MAX)
         return refuse_fields(m, err);
     return ERR_OK;
 }
@@ -333,7 +348,7 @@ void watch_start(struct machine *m, const struct command *c, struct arena *arena
     struct machine_watch *w = find(m, c->name);
     bool is_new = !w;
     if (code == ERR_OK && is_new)
-        code = check_room(m, takes_field_place(m, c->name, &fields), &err);
+        code = check_room(m, c->name, &fields, &err);
     bool fills = code == ERR_OK && machine_rules(m) >= RULES_BOUNDED &&
                  (is_new ? followed_lacks(m, buf_bytes(&fields)) : w->filled != 0);
     if (fills)

@@ -3,23 +3,17 @@
 #ifndef PROTO_FEED_WARNING_H
 #define PROTO_FEED_WARNING_H
 
-/* The numbers are stored, so add new ones at the end. Each lasts for a day after its last message,
- * except the first three. */
+/* Each lasts for a day after its last message, except the first three. */
 enum feed_warning {
     FEED_WARNING_SKIPS,
     FEED_WARNING_SOURCE_SILENT,
     FEED_WARNING_SOURCE_LAGS,
-    FEED_WARNING_STATUS_CODES,
-    FEED_WARNING_NO_OLD_ROW,
     FEED_WARNING_LOST_DELETE,
     FEED_WARNING_OUT_OF_ORDER,
     FEED_WARNING_ROLLBACK,
     FEED_WARNING_WAITS,
-    FEED_WARNING_MIXED_TABLES,
     FEED_WARNING_DOUBTS,
-    FEED_WARNING_MOVED_ORDER,
     FEED_WARNING_UNMATCHED_REFUNDS,
-    FEED_WARNING_SHARED_IDS,
     FEED_WARNINGS
 };
 

@@ -21,6 +21,7 @@ static const char SCHEMA[] = "timezone: Asia/Shanghai\n"
 #define ROW(status) "{'n':'A','m':'M1','a':100,'s':" status "}"
 #define PAID ROW("'paid'")
 #define BIT(kind) (1U << FEED_WARNING_##kind)
+#define STOPS (1U << FEED_WARNINGS)
 #define START INT64_C(1700000000)
 
 static struct messages *messages;
@@ -62,7 +63,7 @@ static void open_with(const char *mapping)
     messages_set_monitor(messages, &monitor);
 }
 
-/* Returns its warnings as bits. */
+/* Returns its warnings as bits, and perhaps STOPS. */
 static unsigned take(const char *text)
 {
     struct csv_row row;
@@ -74,6 +75,7 @@ static unsigned take(const char *text)
     for (enum csv_status s; (s = messages_next(messages, &row, &e, &why)) != CSV_END;) {
         rank_ms = row.change->time_ms;
         refusal = s == CSV_ROW ? refusal : why;
+        warned |= s == CSV_FAILED ? STOPS : 0;
     }
     monitor.at.offset++;
     return warned;
@@ -165,20 +167,22 @@ static void test_only_events_need_their_old_rows(void **state)
     (void)state;
     const char *key = "{'n':'A','m':null,'a':null,'s':null}";
     open_with(ORDERS(""));
-    assert_int_equal(change("orders", 'u', 0, "null", PAID), BIT(NO_OLD_ROW));
-    assert_int_equal(refusal.reason[0], 0);
-    assert_int_equal(change("orders", 'd', 0, key, "null"), BIT(NO_OLD_ROW));
+    assert_int_equal(change("orders", 'u', 0, "null", PAID), STOPS);
+    assert_int_equal(change("orders", 'd', 0, key, "null"), STOPS);
     assert_non_null(strstr(refusal.reason, "REPLICA IDENTITY FULL"));
-    assert_int_equal(change("orders", 'd', 0, "{'n':'','m':0,'a':'0.00','s':''}", "null"),
-                     BIT(NO_OLD_ROW));
+    assert_int_equal(change("orders", 'd', 0, "{'n':'','m':0,'a':'0.00','s':''}", "null"), STOPS);
     const char *zeros = "{'n':'A','m':0,'a':'0.00','s':''}";
-    assert_int_equal(change("orders", 'd', 0, zeros, "null"), BIT(NO_OLD_ROW));
+    assert_int_equal(change("orders", 'd', 0, zeros, "null"), STOPS);
     assert_non_null(strstr(refusal.reason, "REPLICA IDENTITY FULL"));
     assert_int_equal(change("orders','connector':'mysql", 'd', 0, zeros, "null"), 0);
     open_with(GUESTS);
-    assert_int_equal(change("orders", 'd', 0, key, "null"), BIT(NO_OLD_ROW));
-    assert_int_equal(refusal.reason[0], 0);
+    assert_int_equal(change("orders", 'd', 0, key, "null"), STOPS);
     assert_int_equal(change("orders", 'd', 0, "{'n':'A','m':null,'a':5,'s':''}", "null"), 0);
+    open_with(ORDERS("") "accept: {no_old_row: yes}");
+    assert_int_equal(change("orders", 'u', 0, "null", PAID), 0);
+    assert_int_equal(refusal.reason[0], 0);
+    assert_int_equal(change("orders", 'd', 0, key, "null"), 0);
+    assert_non_null(strstr(refusal.reason, "only the primary key"));
     open_with("columns: {m: id member}");
     assert_int_equal(change("orders", 'u', 0, "null", PAID), 0);
     assert_int_equal(change("orders", 'd', 0, key, "null"), 0);

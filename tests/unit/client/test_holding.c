@@ -158,14 +158,19 @@ static void test_an_items_lock_wait_wins_far_behind_its_partition(void **state)
     close_sender(&s);
 }
 
-static void test_items_warn_of_a_missing_old_row(void **state)
+static void test_an_item_without_its_old_row_stops(void **state)
 {
     struct sender s;
+    struct csv_row row;
+    struct table_event e;
+    struct complaint why;
     (void)state;
     open_sender(&s, ENVELOPE_DEBEZIUM);
-    take(&s, "{'op':'u','source':{'table':'items'},'before':null,'after':" ITEM_ROW("A", "2") "}",
-         0);
-    assert_int_equal(s.warnings, 1U << FEED_WARNING_NO_OLD_ROW);
+    const char *text = "{\"op\":\"u\",\"source\":{\"table\":\"items\"},\"before\":null,"
+                       "\"after\":{\"id\":1,\"n\":\"A\",\"p\":9,\"gone\":0}}";
+    messages_take(s.messages, bytes_of_str(text), (struct message_position){.stream = "f/t/0"});
+    assert_int_equal(messages_next(s.messages, &row, &e, &why), CSV_FAILED);
+    assert_non_null(strstr(why.reason, "no_old_row"));
     close_sender(&s);
 }
 
@@ -176,7 +181,7 @@ int main(void)
         cmocka_unit_test(test_a_snapshots_items_have_a_day_for_their_orders),
         cmocka_unit_test(test_the_doubts_of_both_tables_reach_a_version),
         cmocka_unit_test(test_an_items_lock_wait_wins_far_behind_its_partition),
-        cmocka_unit_test(test_items_warn_of_a_missing_old_row),
+        cmocka_unit_test(test_an_item_without_its_old_row_stops),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

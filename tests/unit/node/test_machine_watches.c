@@ -1,6 +1,7 @@
 /* Watched segments: the rows of the machine, and the events that commands give in the index. */
 #include "machine_rig.h"
 
+#include <proto/watch.h>
 #include <segment/catalogue.h>
 
 #include <setjmp.h>
@@ -174,6 +175,25 @@ static void test_watch_of_too_many_is_refused(void **state)
     assert_int_equal(run_named(w, 1, COMMAND_WATCH_START, "s0").status, REPLY_OK);
 }
 
+static void test_the_last_places_are_kept_for_namespaces(void **state)
+{
+    struct world *w = *state;
+    char text[NAME_MAX_LEN + 8];
+    struct command rules = {
+        .type = COMMAND_RULES, .rules = RULES_ONE_MODEL, .catalogue = version(w)};
+    assert_int_equal(world_run_at(w, HOME, &rules).status, REPLY_OK);
+    fill_up(w, 0, 188);
+    (void)snprintf(text, sizeof text, "id(%s)", w->schema->namespaces[0].name);
+    struct bytes field = bytes_of_str(text);
+    struct watch_name name = watch_name_of_fields(&field, 1);
+    struct command start = {.type = COMMAND_WATCH_START,
+                            .name = bytes_of(name.bytes, sizeof name.bytes),
+                            .fields = &field,
+                            .n_fields = 1};
+    assert_int_equal(world_run_at(w, 1, &start).status, REPLY_OK);
+    assert_int_equal(run_named(w, 1, COMMAND_WATCH_START, "s188").error, ERR_TOO_LARGE);
+}
+
 static void test_watch_of_a_segment_too_large_to_write_out_is_refused(void **state)
 {
     struct world *w = *state;
@@ -286,6 +306,7 @@ int main(void)
         TEST(test_watch_ends_with_its_segment),
         TEST(test_watch_ends_when_nobody_asks),
         TEST(test_watch_of_too_many_is_refused),
+        TEST(test_the_last_places_are_kept_for_namespaces),
         TEST(test_watch_of_a_segment_too_large_to_write_out_is_refused),
         TEST(test_watch_follows_orders_returns_days_and_merges),
     };

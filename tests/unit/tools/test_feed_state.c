@@ -184,12 +184,12 @@ static void test_skips_count_only_if_no_copy_takes_messages(void **state)
 static void test_a_warning_outlasts_its_copy_for_a_day(void **state)
 {
     (void)state;
-    assert_int_equal(AT(NOW, .seen_ms[FEED_WARNING_NO_OLD_ROW] = NOW,
-                        .details[FEED_WARNING_NO_OLD_ROW] = "订单\033"),
-                     BIT(NO_OLD_ROW));
-    assert_int_equal(AT(NOW + 23 * HOUR, .heard_ms = NOW + 23 * HOUR), BIT(NO_OLD_ROW));
+    assert_int_equal(AT(NOW, .seen_ms[FEED_WARNING_OUT_OF_ORDER] = NOW,
+                        .details[FEED_WARNING_OUT_OF_ORDER] = "订单\033"),
+                     BIT(OUT_OF_ORDER));
+    assert_int_equal(AT(NOW + 23 * HOUR, .heard_ms = NOW + 23 * HOUR), BIT(OUT_OF_ORDER));
     struct feed_summary s = feed_state_sum(&stored, 0);
-    assert_string_equal((const char *)s.details[FEED_WARNING_NO_OLD_ROW], "订单?");
+    assert_string_equal((const char *)s.details[FEED_WARNING_OUT_OF_ORDER], "订单?");
     assert_int_equal(AT(NOW + DAY, 0), 0);
 }
 

@@ -3,6 +3,7 @@
 #include "session.h"
 #include "health/probe.h"
 #include "upgrade_changes.h"
+#include "upgrade_feeds.h"
 #include "upgrade_phones.h"
 #include "upgrade_steps.h"
 
@@ -73,6 +74,7 @@ static void show_changes(struct session *s, FILE *out)
 {
     upgrade_show_phones(s, out);
     upgrade_show_senders(s, out);
+    upgrade_show_feeds(s, out);
     upgrade_show_schema(s, out);
 }
 

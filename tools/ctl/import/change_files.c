@@ -83,15 +83,18 @@ void change_files_warn(const struct change_files *files, const char *path)
     }
 }
 
+static bool is_same_file(const char *a, const char *b)
+{
+    struct stat one, other;
+    return a && stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
+           one.st_ino == other.st_ino;
+}
+
 static bool is_mapping_of_feed(const struct cluster_config *config, const char *path)
 {
-    struct stat own, other;
-    if (!config || !path || stat(path, &own) != 0)
-        return false;
-    for (size_t i = 0; i < config->n_feeds; i++) {
+    for (size_t i = 0; config && i < config->n_feeds; i++) {
         for (size_t k = 0; k < config->feeds[i].n_tables; k++) {
-            if (stat(config->feeds[i].tables[k].mapping, &other) == 0 &&
-                other.st_dev == own.st_dev && other.st_ino == own.st_ino)
+            if (is_same_file(path, config->feeds[i].tables[k].mapping))
                 return true;
         }
     }
@@ -111,15 +114,50 @@ void change_files_tell_undated(const struct table *t, const struct cluster_confi
                  "(docs/reference/envelopes.md#members)");
 }
 
-void change_files_extend_guess(const struct table *t, struct buf *text)
+/* The table that --table names, or else one with this mapping. False: several have it. */
+static bool find_table(const struct cluster_config *config, const struct options *o,
+                       struct key_notes_claim *c)
 {
-    static const char LINE[] =
-        "message_ids: per_table # remove it if these rows have been imported without it\n";
-    struct column_map map;
-    struct error err;
-    if (!column_map_parse("the guess", buf_bytes(text), schema_version_schema(t->schema), &map,
-                          &err) &&
-        key_notes_map_shares_ids(&map))
-        buf_put(text, LINE, strlen(LINE));
-    column_map_close(&map);
+    bool is_clear = true;
+    for (size_t i = 0; config && i < config->n_feeds; i++) {
+        const struct cluster_feed *f = &config->feeds[i];
+        for (size_t k = 0; k < f->n_tables; k++) {
+            const bool is_named = o->table && strcmp(f->tables[k].name, o->table) == 0;
+            if (!is_named && !is_same_file(o->map, f->tables[k].mapping))
+                continue;
+            is_clear &= !c->table || strcmp(c->table, f->tables[k].name) == 0;
+            c->feed = f->name;
+            c->table = f->tables[k].name;
+            if (is_named)
+                return true;
+        }
+    }
+    return is_clear;
+}
+
+enum error_code change_files_choose_ids(struct session *s, const struct options *o, struct table *t,
+                                        struct error *err)
+{
+    struct key_notes_claim c = {.map = &t->map};
+    struct key_notes_plan plan = {.claims = &c, .n_claims = 1, .config = s->config};
+    struct key_notes notes = {0};
+    enum error_code rc = ERR_OK;
+    if (!key_notes_map_shares_ids(&t->map))
+        return ERR_OK;
+    if (!find_table(s->config, o, &c))
+        return error_set(err, ERR_CONFIG,
+                         "several tables of feeds have this mapping; give the pattern as --table");
+    plan.is_trial = c.feed != NULL;
+    if (c.feed) {
+        rc = key_notes_claim(s->client, &plan, &notes, err);
+        t->pattern = c.is_per_table ? c.table : NULL;
+    } else if (o->table && !o->envelope) {
+        c.is_per_table = true;
+    } else if (!o->preview && session_may_be_admin(s)) {
+        (void)key_notes_claim(s->client, &plan, &notes, &(struct error){0});
+    }
+    if (c.is_per_table)
+        t->map.message_ids = COLUMN_IDS_PER_TABLE;
+    buf_free(&notes.value);
+    return rc;
 }

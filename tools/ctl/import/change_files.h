@@ -3,12 +3,15 @@
 #ifndef CTL_CHANGE_FILES_H
 #define CTL_CHANGE_FILES_H
 
+#include <base/error.h>
+
 #include <stddef.h>
 
-struct buf;
 struct change_files;
 struct cluster_config;
 struct envelope;
+struct options;
+struct session;
 struct table;
 
 /* Before each reading of a file. `*files` is NULL at first; free it in the end. */
@@ -19,8 +22,9 @@ void change_files_warn(const struct change_files *files, const char *path);
  * `map_path` may be NULL. */
 void change_files_tell_undated(const struct table *t, const struct cluster_config *config,
                                const char *map_path);
-/* Adds `message_ids: per_table` to a preview's guess, if its rows bring ids. A guess that is
- * imported at once does without, so that a job which repeats it keeps its ids. */
-void change_files_extend_guess(const struct table *t, struct buf *text);
+/* Between table_take_map and table_begin. Gives the rows the message ids that their feed does.
+ * Without a feed, it notes that they have come in under their own ids. ERR_CONFIG, ERR_CONFLICT. */
+enum error_code change_files_choose_ids(struct session *s, const struct options *o, struct table *t,
+                                        struct error *err);
 
 #endif

@@ -100,7 +100,7 @@ static const struct command_option IMPORT_OPTIONS[] = {
                 "canal or debezium: each line is a message with a database's changes"),
     OPTION_ONCE("table", "PATTERN", table,
                 "with --envelope: the table to read, such as orders or 'shop.orders_*'.\n"
-                "For an export with `message_ids: per_table`: the feed's pattern"),
+                "For an export of a ledger: its pattern in the feed"),
     OPTION_ONCE("as-of", "TIME", as_of,
                 "when the table was exported: the time of its balances, and the\n"
                 "`updated` of orders that have none"),

@@ -38,7 +38,7 @@ static void on_answer(void *held, const struct oneid_result *r)
 static enum error_code claim_key(struct oneid_client *client, const struct column_map *map,
                                  struct key_notes_plan plan, struct error *err)
 {
-    const struct key_notes_claim claim = {.map = map};
+    struct key_notes_claim claim = {.map = map};
     struct key_notes notes = {0};
     plan.claims = &claim;
     plan.n_claims = 1;

@@ -119,18 +119,6 @@ enum error_code table_save_map(const char *path, struct bytes text, struct error
     return save_map(path, text, err);
 }
 
-static void tell_mixture(struct table_setup *s, const struct table *t)
-{
-    const struct envelope_mixture *m = t->envelope ? envelope_mixture(t->envelope) : NULL;
-    if (!m || m->messages == 0)
-        return;
-    s->n_stops += m->has_replaced;
-    complain("%s mixed_tables: '%s' and '%s' have different columns, but both are read as orders. "
-             "Narrow --table, as in 'order_[0-9]*'. If both have orders, add to the mapping: "
-             "accept: {mixed_tables: yes}",
-             m->has_replaced ? "stop" : "warning:", m->first, m->other);
-}
-
 /* --- a file --- */
 
 static void open_envelope(struct table_setup *s, struct table *t)
@@ -194,6 +182,8 @@ static enum error_code take_map(struct table_setup *s, size_t file, bool for_pre
     enum error_code rc = table_take_map(t, o->guess ? "the guess" : o->map, text, for_preview, err);
     if (rc == ERR_OK && !o->preview && !o->envelope)
         rc = balances_check_time(&t->map, o->as_of, err);
+    if (rc == ERR_OK)
+        rc = change_files_choose_ids(s->session, o, t, err);
     return rc == ERR_OK ? begin_table(s, t, err) : rc;
 }
 
@@ -272,7 +262,6 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
     if (!out)
         return NULL;
     f->checked = *r;
-    tell_mixture(s, t);
     table_tell_skipped_key(t);
     table_tell_assumed_times(t);
     if (t->envelope)
@@ -335,8 +324,6 @@ static enum error_code guess(struct table_setup *s, size_t file, struct pass *p,
     enum error_code rc = table_guess_whole(&p->table, text, NULL, problem, err);
     buf_free(&known);
     progress_clear(&p->progress);
-    if (rc == ERR_OK && o->envelope && o->preview)
-        change_files_extend_guess(&p->table, text);
     if (rc == ERR_OK && !o->json)
         (void)fwrite(text->data, 1, text->len, stdout);
     if (rc == ERR_OK && o->out)

@@ -82,24 +82,6 @@ static void set_cursor(struct tracker_merges *m, const char *cursor)
     buf_put(&m->cursor, cursor, strlen(cursor) + 1);
 }
 
-/* A failure holds up nothing else, because full passes follow merges too.
- * @log feed_misses_merges: A SQL feed cannot watch its members' numbers, for the reason in `text`.
- * Meanwhile, a member who is merged with a closed account stays closed until the next full pass.
- * Action: If `feed_sees_merges` does not follow, see the text. Stop unused watches on fields.
- * @log feed_sees_merges: The cause of `feed_misses_merges` is gone. */
-static void note_outcome(struct tracker *t, const struct oneid_result *r)
-{
-    struct tracker_merges *m = &t->work.merges;
-    struct error why;
-    const bool fails = cluster_facts_check(r, &why) != ERR_OK;
-    if (fails && !m->has_failed)
-        log_event(t->shared->log, LOG_LEVEL_WARN, "feed_misses_merges", "query=%s text=\"%s\"",
-                  t->report->name, why.msg);
-    if (!fails && m->has_failed)
-        log_event(t->shared->log, LOG_LEVEL_INFO, "feed_sees_merges", "query=%s", t->report->name);
-    m->has_failed = fails;
-}
-
 /* Fills the batch, and moves the cursor past its changes. */
 static enum error_code find_keys(struct tracker *t, struct error *err)
 {
@@ -124,7 +106,7 @@ static enum error_code find_keys(struct tracker *t, struct error *err)
         set_cursor(m, "");
         tracker_want_pass(t); /* for the merges that the cursor has lost */
     } else {
-        note_outcome(t, r);
+        m->has_failed = code != ONEID_OK; /* the cursor stays, so a later request catches up */
     }
     if (all && rc == ERR_OK)
         set_cursor(m, oneid_result_cursor(r));

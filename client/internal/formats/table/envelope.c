@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ARENA_KEPT = 1 << 20, TABLE_NAME_MAX = 512, RECENT_ORDERS = 4096 };
+enum { ARENA_KEPT = 1 << 20, TABLE_NAME_MAX = 512 };
 
 struct mapped_table {
     struct buf pattern; /* with a NUL; empty: any */
@@ -22,7 +22,9 @@ struct mapped_table {
     struct csv_events *events; /* NULL: not bound yet */
     /* Of the first table that has fitted: hashes of its name without digits, and of its columns. */
     uint64_t stem, shape;
-    char name[sizeof((struct envelope_mixture *)0)->first];
+    struct shown name;
+    uint64_t home;   /* a hash of its whole name */
+    bool is_sharded; /* another one has fitted too */
     char primary[COLUMN_NAME_MAX + 1];
     /* With `hold`; else NULL. */
     struct envelope_items *items;
@@ -49,15 +51,9 @@ struct envelope {
     size_t next_row;
     struct envelope_change change;
     struct csv_row former; /* without cells: no void is due */
-    bool is_of_items, is_unlike;
+    bool is_of_items;
     bool has_lost_member; /* a complaint is due after the void */
 
-    struct envelope_mixture mixture;
-    struct recent_order {
-        uint32_t record;
-        bool is_unlike;
-        decimal_t amount;
-    } recent[RECENT_ORDERS];
     struct holding holding;
     struct holding_file file;
     bool is_tagged;
@@ -207,58 +203,79 @@ static struct mapped_table *find_items(const struct envelope *v)
     return t;
 }
 
-/* The shards of a table differ only in digits, also while a new column reaches one after another.
- */
-static void compare_with_first(struct envelope *v, struct mapped_table *t)
-{
-    const struct envelope_frame *f = &v->frame;
-    const struct tree *columns = tree_is_object(f->declared) ? f->declared : f->rows;
-    uint64_t stem = 1, shape = 0;
-    for (const char *c = f->table; *c; c++)
-        stem = (*c >= '0' && *c <= '9') || *c == '_' ? stem : 131 * stem + (uint8_t)*c;
-    v->is_unlike = false;
-    if (stem == t->stem)
-        return;
-    for (size_t i = 0; i < tree_object_size(columns); i++)
-        shape += hash64(bytes_of_str(columns->items[i].key));
-    v->is_unlike = t->stem != 0 && shape != t->shape;
-    if (t->stem == 0) {
-        t->stem = stem;
-        t->shape = shape;
-        (void)snprintf(t->name, sizeof t->name, "%.90s", document_show(f->table).text);
-    } else if (shape != t->shape && v->mixture.messages++ == 0) {
-        memcpy(v->mixture.first, t->name, sizeof t->name);
-        (void)snprintf(v->mixture.other, sizeof t->name, "%.90s", document_show(f->table).text);
-    }
-}
-
-/* Tables of online and of shop orders are unlike too, and so may be an archive. */
-static void compare_amounts(struct envelope *v, const struct csv_events *e,
-                            const struct csv_row *row)
-{
-    struct recent_order now = {.record = holding_record(e, row), .is_unlike = v->is_unlike};
-    struct recent_order *was = &v->recent[now.record / 2 % RECENT_ORDERS];
-    struct bytes amount = csv_first_value(e, row, csv_place_of(e, COLUMN_FIELD, "amount"));
-    if (amount.len == 0 || !csv_order_has_key(e, row) ||
-        csv_cell_number(amount, &e->map->notation, &now.amount))
-        return;
-    v->mixture.has_replaced |= v->change.op < ENVELOPE_UPDATE && was->record == now.record &&
-                               was->is_unlike != now.is_unlike && was->amount != now.amount;
-    *was = now;
-}
-
-static bool accepts_mixture(const struct column_map *map)
+bool envelope_accepts(const struct column_map *map, const char *stop)
 {
     for (size_t i = 0; i < map->n_accepted; i++) {
-        if (strcmp(map->accepted[i], "mixed_tables") == 0)
+        if (strcmp(map->accepted[i], stop) == 0)
             return true;
     }
     return false;
 }
 
-const struct envelope_mixture *envelope_mixture(const struct envelope *v)
+/* A new column reaches the shards of a table one after another. */
+static bool is_like_first(const struct envelope_frame *f, struct mapped_table *t)
 {
-    return &v->mixture;
+    const struct tree *columns = tree_is_object(f->declared) ? f->declared : f->rows;
+    uint64_t shape = 0;
+    if (envelope_frame_table(f) == t->home)
+        return true;
+    const uint64_t stem = envelope_frame_stem(f);
+    for (size_t i = 0; stem != t->stem && i < tree_object_size(columns); i++)
+        shape += hash64(bytes_of_str(columns->items[i].key));
+    t->is_sharded = t->home != 0;
+    if (t->is_sharded)
+        return stem == t->stem || shape == t->shape;
+    t->home = envelope_frame_table(f);
+    t->stem = stem;
+    t->shape = shape;
+    t->name = document_show(f->table);
+    return true;
+}
+
+/* A feed may have read the other tables before its last start. */
+static bool may_be_sharded(const struct envelope *v)
+{
+    const struct mapped_table *t = v->table;
+    return t->is_sharded || (v->is_tagged && v->change.op == ENVELOPE_DELETE &&
+                             strpbrk((const char *)t->pattern.data, "*?["));
+}
+
+/* `table` NULL: any of the database. */
+static bool has_fitted(const char *pattern, const char *database, const char *table)
+{
+    const char *dot = pattern ? strchr(pattern, '.') : NULL;
+    char outer[TABLE_NAME_MAX];
+    if (table || !dot)
+        return fits(&(struct envelope_frame){.database = database, .table = table}, pattern);
+    (void)snprintf(outer, sizeof outer, "%.*s", (int)(dot - pattern), pattern);
+    return fnmatch(outer, database, 0) == 0;
+}
+
+struct ending {
+    const struct envelope *envelope;
+    struct complaint *why;
+};
+
+/* No deletes come for its held rows, so they would outlast the delete in another table. */
+static bool leaves_held_rows(void *ending, const char *database, const char *table)
+{
+    const struct ending *e = ending;
+    for (const struct mapped_table *t = e->envelope->first; t; t = t->next) {
+        const struct column_map *map = t->events ? t->events->map : NULL;
+        if (!map || !map->hold[0] || map->keeps_deleted ||
+            envelope_accepts(map, "dropped_tables") ||
+            !(has_fitted((const char *)t->pattern.data, database, table) ||
+              (t->items && has_fitted(map->items.table, database, table))))
+            continue;
+        (void)snprintf(
+            e->why->reason, sizeof e->why->reason,
+            CODED(envelope_table_gone,
+                  "'%s' was dropped or renamed, but its rows are still held; give 'hold' a "
+                  "new name, import an export, and add accept: {dropped_tables: yes}"),
+            document_show(table ? table : database).text);
+        return true;
+    }
+    return false;
 }
 
 static bool is_second_table(const struct envelope_frame *f, struct mapped_table *t)
@@ -289,7 +306,6 @@ void envelope_rewind(struct envelope *v)
     holding_file_reset(&v->file, &v->holding);
     envelope_take(v, bytes_of(NULL, 0), 0);
     v->is_unread = false;
-    memset(v->recent, 0, sizeof v->recent);
     memset(v->skipped, 0, sizeof v->skipped);
     envelope_monitor_rewind(v->monitor);
 }
@@ -320,6 +336,9 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
     while (t && !with_items && !is_of(f, t))
         t = t->next;
     envelope_monitor_take(v->monitor, f, v->text, v->line, t != NULL);
+    if ((f->skip == ENVELOPE_SKIP_DDL || f->skip == ENVELOPE_SKIP_CONTROL) &&
+        envelope_ddl_ends(f, leaves_held_rows, &(struct ending){v, why}))
+        return CSV_FAILED;
     if (f->skip < ENVELOPE_SKIPS || !t) {
         v->skipped[f->skip < ENVELOPE_SKIPS ? f->skip : ENVELOPE_SKIP_TABLE]++;
         return CSV_END;
@@ -341,9 +360,15 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
                        document_show(f->table).text);
         return CSV_FAILED;
     }
-    if (!with_items && f->table && t->events && t->events->has_keys &&
-        !accepts_mixture(t->events->map))
-        compare_with_first(v, t);
+    if (!with_items && f->table && t->events && t->events->has_keys && !is_like_first(f, t) &&
+        !envelope_accepts(t->events->map, "mixed_tables")) {
+        (void)snprintf(why->reason, sizeof why->reason,
+                       CODED(envelope_tables_mixed,
+                             "'%s' and '%s' have different columns; narrow the pattern, or if both "
+                             "have orders, add accept: {mixed_tables: yes}"),
+                       t->name.text, document_show(f->table).text);
+        return CSV_FAILED;
+    }
     if (!t->primary[0] && !with_items && tree_array_size(f->primary) == 1 &&
         tree_is_string(f->primary->items))
         (void)snprintf(t->primary, sizeof t->primary, "%s", f->primary->items->text);
@@ -520,14 +545,12 @@ static enum csv_status read_item(struct envelope *v, bool is_old, struct csv_row
 
 static struct holding_change change_of(const struct envelope *v, const struct csv_row *now)
 {
-    const struct envelope_frame *f = &v->frame;
-    return (struct holding_change){
-        .is_item = v->is_of_items,
-        .table = hash64_seed(bytes_of_str(f->table), hash64(bytes_of_str(f->database))) | 1,
-        .now = now,
-        .rank = v->table->rank(v->table->rank_ctx, now),
-        .line = v->is_tagged ? v->tag : v->line,
-        .text = v->is_tagged ? bytes_of(NULL, 0) : v->text};
+    return (struct holding_change){.is_item = v->is_of_items,
+                                   .table = envelope_frame_table(&v->frame),
+                                   .now = now,
+                                   .rank = v->table->rank(v->table->rank_ctx, now),
+                                   .line = v->is_tagged ? v->tag : v->line,
+                                   .text = v->is_tagged ? bytes_of(NULL, 0) : v->text};
 }
 
 /* CSV_END: it is in the batch. */
@@ -557,9 +580,10 @@ static enum csv_status hold_item(struct envelope *v, struct complaint *why)
     if (status != CSV_ROW)
         return is_skipped ? CSV_END : status;
     arena_reset(&v->table->events->made);
-    envelope_monitor_check_item(v->monitor, &v->frame, holding_item_hash(v->table->held, &item),
-                                &v->change.time_ms);
-    return hold_row(v, &item, why);
+    status = envelope_monitor_check_item(v->monitor, &v->frame, v->table->events->map,
+                                         holding_item_hash(v->table->held, &item),
+                                         &v->change.time_ms, why);
+    return status == CSV_ROW ? hold_row(v, &item, why) : status;
 }
 
 /* --- the next row --- */
@@ -587,15 +611,14 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     if (e->map->into)
         return status == CSV_ROW && v->change.op == ENVELOPE_UPDATE ? compare_keys(v, row, why)
                                                                     : status;
-    if (status == CSV_ROW &&
-        !envelope_monitor_check(v->monitor, &v->frame, e, row, &v->change.time_ms, why))
-        return CSV_REFUSED;
-    if (event && event->key && !v->is_tagged)
-        compare_amounts(v, e, row);
+    if (status == CSV_ROW)
+        status = envelope_monitor_check(v->monitor, &v->frame, e, row, may_be_sharded(v),
+                                        &v->change.time_ms, why);
+    if (status != CSV_ROW)
+        return status;
     if (event && event->key && e->map->hold[0])
         return hold_row(v, row, why);
-    return status == CSV_ROW && v->change.op == ENVELOPE_UPDATE ? compare_with_old(v, row, why)
-                                                                : status;
+    return v->change.op == ENVELOPE_UPDATE ? compare_with_old(v, row, why) : CSV_ROW;
 }
 
 /* Under `refunds`, a row that is to be sent first gets its order's number in a batch. */
@@ -643,7 +666,7 @@ enum csv_status envelope_next(struct envelope *v, struct csv_row *row, struct co
         if (status == CSV_END && v->former.cells)
             status = give_former(v, row, why);
     }
-    if (status == CSV_FAILED && v->holding.open) /* those lines are not settled either */
+    if (status == CSV_FAILED && v->holding.open && v->file.cluster.put) /* nor are those settled */
         row->line = holding_first_line(v->holding.open);
     if (status != CSV_END || v->is_tagged)
         return status;

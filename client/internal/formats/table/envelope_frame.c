@@ -4,6 +4,7 @@
 #include "envelope_internal.h"
 
 #include <base/coded.h>
+#include <base/hash.h>
 
 #include <stdlib.h>
 
@@ -187,4 +188,17 @@ bool envelope_frame_read(struct envelope_frame *f, enum envelope_format format, 
         (format == ENVELOPE_CANAL ? read_canal : read_debezium)(f, f->document.root);
     }
     return true;
+}
+
+uint64_t envelope_frame_table(const struct envelope_frame *f)
+{
+    return hash64_seed(bytes_of_str(f->table), hash64(bytes_of_str(f->database))) | 1;
+}
+
+uint64_t envelope_frame_stem(const struct envelope_frame *f)
+{
+    uint64_t stem = 1;
+    for (const char *c = f->table; *c; c++)
+        stem = (*c >= '0' && *c <= '9') || *c == '_' ? stem : 131 * stem + (uint8_t)*c;
+    return stem << 1 | 1;
 }

@@ -30,18 +30,38 @@ struct envelope_frame {
 bool envelope_frame_read(struct envelope_frame *f, enum envelope_format format, struct arena *arena,
                          struct bytes text, struct complaint *why);
 
+/* Hashes of its table, and never 0. The shards of a table have one stem: they differ only in
+ * digits. */
+uint64_t envelope_frame_table(const struct envelope_frame *f);
+uint64_t envelope_frame_stem(const struct envelope_frame *f);
+
+/* --- envelope_ddl.c --- */
+
+/* `table` NULL: all tables of the database. */
+typedef bool (*envelope_ddl_cb)(void *ctx, const char *database, const char *table);
+/* Does the message's statement drop or rename a wanted table? */
+bool envelope_ddl_ends(const struct envelope_frame *f, envelope_ddl_cb is_wanted, void *ctx);
+
+/* --- envelope.c --- */
+
+/* Does the mapping have `accept: {STOP: yes}`? */
+bool envelope_accepts(const struct column_map *map, const char *stop);
+
 /* --- envelope_monitor.c: each does nothing if `m` is NULL --- */
 
 /* Once for each message, before its time is used. It may raise `f->time_ms`. */
 void envelope_monitor_take(struct envelope_monitor *m, struct envelope_frame *f, struct bytes text,
                            uint64_t line, bool is_mapped);
-/* For each row of that message that is not skipped. Sets its time. False: it is refused. */
-bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_frame *f,
-                            struct csv_events *e, const struct csv_row *row, msec_t *time_ms,
-                            struct complaint *why);
+/* For each row of that message that is not skipped. Sets its time. `is_sharded`: its mapping may
+ * read other tables too. CSV_FAILED: the reading must stop here. */
+enum csv_status envelope_monitor_check(struct envelope_monitor *m, const struct envelope_frame *f,
+                                       struct csv_events *e, const struct csv_row *row,
+                                       bool is_sharded, msec_t *time_ms, struct complaint *why);
 /* The same for a row of the items, which has no made cells. `item`: a hash of its key. */
-void envelope_monitor_check_item(struct envelope_monitor *m, const struct envelope_frame *f,
-                                 uint64_t item, msec_t *time_ms);
+enum csv_status envelope_monitor_check_item(struct envelope_monitor *m,
+                                            const struct envelope_frame *f,
+                                            const struct column_map *map, uint64_t item,
+                                            msec_t *time_ms, struct complaint *why);
 void envelope_monitor_rewind(struct envelope_monitor *m);
 
 /* --- envelope_labels.c --- */

@@ -137,28 +137,37 @@ static bool has_only(struct bytes cell, const char *characters)
     return true;
 }
 
-/* Resharding copies an order, and then deletes the original. */
-static void check_home(struct envelope_monitor *m, const struct envelope_frame *f,
-                       const struct csv_events *e, const struct csv_row *row)
+/* Resharding copies an order, and then deletes the original. Only a hold remembers every copy. */
+static bool may_have_moved(struct envelope_monitor *m, const struct envelope_frame *f,
+                           const struct csv_events *e, const struct csv_row *row, bool is_sharded)
 {
     const struct schema_event *event = csv_event_of(e, row);
     struct bytes key = csv_key_of(e, event, row);
     if (key.len == 0 || !f->table || e->map->hold[0])
-        return;
+        return false;
     uint64_t seed = hash64_seed(csv_refund_of(e, row), hash64(csv_role_value(e, row, COLUMN_ID)));
     uint64_t order = hash64_seed(key, seed + event->id + csv_scope_hash(e, event, row));
-    uint64_t table = hash64_seed(bytes_of_str(f->table), hash64(bytes_of_str(f->database)));
     struct envelope_home *home = &m->homes[order % ENVELOPE_RECENT];
-    if (f->op != ENVELOPE_DELETE)
-        *home = (struct envelope_home){order, table};
-    else if (home->order == order && home->table != table)
-        m->warn(m->ctx, FEED_WARNING_MOVED_ORDER, join(f->database, f->table).text);
+    const bool is_known = home->order == order, is_delete = f->op == ENVELOPE_DELETE;
+    const bool is_elsewhere =
+        is_known && !home->is_deleted && home->table != envelope_frame_table(f);
+    if (is_delete && (is_known ? is_elsewhere : is_sharded))
+        return true;
+    *home = (struct envelope_home){order, is_elsewhere ? 0 : envelope_frame_table(f), is_delete};
+    return false;
 }
 
-/* One pattern gives its tables the same ids. That is safe if each person's rows are in one table.
- */
-static void check_ledger(struct envelope_monitor *m, const struct envelope_frame *f,
-                         const struct csv_events *e, const struct csv_row *row)
+static bool had_other(struct envelope_monitor *m, uint64_t owner, uint64_t table)
+{
+    struct envelope_home *home = &m->homes[owner % ENVELOPE_RECENT];
+    if (home->order != owner)
+        *home = (struct envelope_home){.order = owner, .table = table};
+    return home->table != table;
+}
+
+/* One pattern gives its tables the same ids. That is safe for shards that part the people. */
+static bool may_share_ids(struct envelope_monitor *m, const struct envelope_frame *f,
+                          const struct csv_events *e, const struct csv_row *row)
 {
     const struct column_map *map = e->map;
     struct bytes id = csv_role_value(e, row, COLUMN_ID);
@@ -167,13 +176,10 @@ static void check_ledger(struct envelope_monitor *m, const struct envelope_frame
                   e->first_of[COLUMN_SPEND] < e->n_places;
     if (!brings_ids || !counts || id.len == 0 || !f->table ||
         map->message_ids == COLUMN_IDS_SHARED || column_map_has_key(map))
-        return;
-    uint64_t person = hash64_seed(id, (uintptr_t)map);
-    uint64_t table = hash64_seed(bytes_of_str(f->table), hash64(bytes_of_str(f->database)));
-    struct envelope_home *home = &m->homes[person % ENVELOPE_RECENT];
-    if (home->order == person && home->table != table)
-        m->warn(m->ctx, FEED_WARNING_SHARED_IDS, join(f->database, f->table).text);
-    *home = (struct envelope_home){person, table};
+        return false;
+    return (had_other(m, hash_u64((uintptr_t)map), envelope_frame_stem(f)) ||
+            had_other(m, hash64_seed(id, (uintptr_t)map), envelope_frame_table(f))) &&
+           !envelope_accepts(map, "shared_ids");
 }
 
 /* For a NOT NULL column that PostgreSQL has left out, Debezium writes the zero of its type. */
@@ -242,33 +248,66 @@ static msec_t rank_in_order(struct envelope_monitor *m, const struct envelope_fr
     return rank_in_record(m, f, record);
 }
 
-void envelope_monitor_check_item(struct envelope_monitor *m, const struct envelope_frame *f,
-                                 uint64_t item, msec_t *time_ms)
+static enum csv_status demand_old_row(const struct envelope_frame *f, const struct column_map *map,
+                                      struct complaint *why)
 {
-    if (!m)
-        return;
-    *time_ms = rank_in_record(m, f, item + (uint64_t)m->at.partition);
-    if (f->format == ENVELOPE_DEBEZIUM && f->op == ENVELOPE_UPDATE && !f->old)
-        m->warn(m->ctx, FEED_WARNING_NO_OLD_ROW, join(f->database, f->table).text);
+    if (envelope_accepts(map, "no_old_row"))
+        return CSV_ROW;
+    (void)snprintf(
+        why->reason, sizeof why->reason,
+        CODED(envelope_lacks_old_row,
+              "a change of '%s' lacks its old row; give the table REPLICA IDENTITY FULL, "
+              "and pass the earlier changes with accept: {no_old_row: yes}"),
+        document_show(f->table ? f->table : "").text);
+    return CSV_FAILED;
 }
 
-bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_frame *f,
-                            struct csv_events *e, const struct csv_row *row, msec_t *time_ms,
-                            struct complaint *why)
+enum csv_status envelope_monitor_check_item(struct envelope_monitor *m,
+                                            const struct envelope_frame *f,
+                                            const struct column_map *map, uint64_t item,
+                                            msec_t *time_ms, struct complaint *why)
 {
     if (!m)
-        return true;
+        return CSV_ROW;
+    *time_ms = rank_in_record(m, f, item + (uint64_t)m->at.partition);
+    return f->format == ENVELOPE_DEBEZIUM && f->op == ENVELOPE_UPDATE && !f->old
+               ? demand_old_row(f, map, why)
+               : CSV_ROW;
+}
+
+enum csv_status envelope_monitor_check(struct envelope_monitor *m, const struct envelope_frame *f,
+                                       struct csv_events *e, const struct csv_row *row,
+                                       bool is_sharded, msec_t *time_ms, struct complaint *why)
+{
+    if (!m)
+        return CSV_ROW;
     *time_ms = rank_in_order(m, f, e, row);
-    check_home(m, f, e, row);
-    check_ledger(m, f, e, row);
-    if (!lacks_old_row(f, e, row))
-        return true;
-    m->warn(m->ctx, FEED_WARNING_NO_OLD_ROW, join(f->database, f->table).text);
-    if (f->op != ENVELOPE_DELETE || csv_outcome_of(e, row) == CSV_LEFT_OUT)
-        return true;
-    *why = (struct complaint){.reason =
-                                  CODED(envelope_delete_incomplete,
-                                        "the delete has only the primary key, so its order still "
-                                        "counts; give the table REPLICA IDENTITY FULL")};
-    return false;
+    if (lacks_old_row(f, e, row)) {
+        if (demand_old_row(f, e->map, why) != CSV_ROW)
+            return CSV_FAILED;
+        if (f->op == ENVELOPE_DELETE && csv_outcome_of(e, row) != CSV_LEFT_OUT) {
+            *why = (struct complaint){
+                .reason = CODED(envelope_delete_incomplete,
+                                "the delete has only the primary key, so its order still "
+                                "counts; give the table REPLICA IDENTITY FULL")};
+            return CSV_REFUSED;
+        }
+    }
+    if (may_have_moved(m, f, e, row, is_sharded))
+        (void)snprintf(
+            why->reason, sizeof why->reason,
+            CODED(envelope_order_moved,
+                  "'%s' deletes an order that another table may still have; add 'hold: NAME' "
+                  "to the mapping, and read again from before the order was copied"),
+            document_show(f->table).text);
+    else if (may_share_ids(m, f, e, row))
+        (void)snprintf(
+            why->reason, sizeof why->reason,
+            CODED(envelope_ids_shared,
+                  "'%s' and another table of its pattern may have the same ids; give each "
+                  "its own pattern, or if no id is in both, add accept: {shared_ids: yes}"),
+            document_show(f->table).text);
+    else
+        return CSV_ROW;
+    return CSV_FAILED;
 }

@@ -313,11 +313,14 @@ static struct holding_group *put_row(const struct adding *a, struct address at,
 
 /* A deleted item whose key is `len` zeros, which no real one has. */
 static struct holding_group *put_mark(const struct adding *a, struct address at, size_t len,
-                                      struct envelope_rank rank)
+                                      uint64_t table, struct envelope_rank rank)
 {
-    Oneid__V1__HeldRow row = {GENERATED(held_row), .state = HELD(DELETED),
+    Oneid__V1__HeldRow row = {GENERATED(held_row),
+                              .table = table,
+                              .state = HELD(DELETED),
                               .item = {len, holding_alloc(&a->batch->arena, len)},
-                              .time_ms = (uint64_t)rank.time_ms, .seq = rank.seq};
+                              .time_ms = (uint64_t)rank.time_ms,
+                              .seq = rank.seq};
     return put_row(a, at, copy_of(a, &row, sizeof row));
 }
 
@@ -325,7 +328,7 @@ static struct holding_group *put_mark(const struct adding *a, struct address at,
 static void put_start(const struct adding *a, struct address at, struct envelope_rank rank)
 {
     if (!group_at(a, at)->has_start)
-        put_mark(a, at, 1, rank)->has_start = true;
+        put_mark(a, at, 1, 0, rank)->has_start = true;
 }
 
 /* --- items --- */
@@ -400,8 +403,8 @@ static const char *add_item(const struct adding *a)
         row->item = binary_of_bytes(key);
         put_row(a, at, row)->put.knows_items |=
             a->op != ENVELOPE_UPDATE || !is_same_address(at, was);
-        if (a->op == ENVELOPE_SNAPSHOT && c->table)
-            put_start(a, at, (struct envelope_rank){0});
+        if (a->op == ENVELOPE_SNAPSHOT && c->table) /* above the start of an insert */
+            put_start(a, at, (struct envelope_rank){.seq = 1});
     }
     return NULL;
 }
@@ -483,7 +486,7 @@ static void outrank_deleted(const struct adding *a, struct address at)
     for (const struct holding_group *g = a->batch->first; g; g = g->next)
         rank.time_ms += g->order && g->order->state == HELD(DELETED) && g->now->record == record;
     if (rank.time_ms > a->change->rank.time_ms)
-        (void)put_mark(a, at, 2, rank);
+        (void)put_mark(a, at, 2, 0, rank);
 }
 
 /* An export may correct a number. A part of the key that has a default may be newer than the held
@@ -561,7 +564,7 @@ static const char *add_order(const struct adding *a)
         return "the order's column of 'match' is empty; match on a column that each order has";
     bool is_new = a->op < ENVELOPE_UPDATE || !is_same_address(at, was);
     if (a->table->has_items && is_new && a->op != ENVELOPE_SNAPSHOT) /* its items may never come */
-        put_start(a, at, (struct envelope_rank){0});
+        (void)put_mark(a, at, 1, c->table, (struct envelope_rank){0});
     if (!has_key && holding_counts(outcome_of(e, *c->now)))
         return "a mapping with 'hold' needs each order's number; fill it in";
     if (had_key && was.check && (!has_key || !is_same_address(at, was)))

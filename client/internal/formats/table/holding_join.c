@@ -142,13 +142,54 @@ static bool read_order(const struct joining *j, const Oneid__V1__HeldRow *image)
     return last != NULL;
 }
 
+/* --- the start --- */
+
+static bool is_start(const Oneid__V1__HeldRow *row)
+{
+    return row->item.len == 1 && !is_item(row);
+}
+
+static bool has_start_in(const Oneid__V1__RowHold *h, uint64_t table)
+{
+    for (size_t i = row_hold_count_orders(h); i < h->n_rows && is_start(h->rows[i]); i++) {
+        if (!table || !h->rows[i]->table || h->rows[i]->table == table)
+            return true;
+    }
+    return false;
+}
+
+static bool has_moved_item(const Oneid__V1__RowHold *h)
+{
+    for (size_t i = 1; i < h->n_rows; i++) {
+        if (is_item(h->rows[i]) &&
+            bytes_equal(bytes_of_binary(h->rows[i]->item), bytes_of_binary(h->rows[i - 1]->item)))
+            return true;
+    }
+    return false;
+}
+
+/* An insert may be the copy of an order from before the hold. Its former table then has a row of
+ * the order, but no start. NULL: the hold does not know all items. */
+static const Oneid__V1__HeldRow *find_start(const Oneid__V1__RowHold *h)
+{
+    const Oneid__V1__HeldRow *start = h->knows_items ? row_hold_start(h) : NULL;
+    const size_t n_orders = row_hold_count_orders(h);
+    for (size_t i = n_orders; start && i < h->n_rows && is_start(h->rows[i]); i++)
+        start = row_hold_compare_ranks(h->rows[i], start) > 0 ? h->rows[i] : start;
+    for (size_t i = 0; start && n_orders > 1 && i < n_orders; i++) {
+        if (h->rows[i] != row_hold_order(h) && !has_start_in(h, h->rows[i]->table))
+            return has_moved_item(h) ? start : NULL;
+    }
+    return start;
+}
+
 /* The order counts, so only an item's own cells can drop its line. */
 static enum csv_status read_items(const struct joining *j)
 {
     const Oneid__V1__RowHold *h = j->batch->hold;
     struct csv_row order = *j->row, *last = NULL;
     size_t n_lines = 0, at = row_hold_count_orders(h);
-    const Oneid__V1__HeldRow *start = h->knows_items ? row_hold_start(h) : NULL;
+    const Oneid__V1__HeldRow *start = find_start(h);
     bool is_whole = start || !has_items(h);
     order.next = NULL;
     while (start && at < h->n_rows) {

@@ -198,6 +198,7 @@ struct column_map {
     struct column_refunds refunds;
     enum { COLUMN_IDS_SHARED, COLUMN_IDS_PER_TABLE, COLUMN_IDS_UNSAID } message_ids;
     bool keeps_deleted;    /* a deleted order stands */
+    bool says_deleted;     /* it has `keep_deleted`, with either value */
     const char **instants; /* the columns whose numbers are no local times */
     size_t n_instants;
     const struct schema_table *into; /* the rows are its rows, and no events; may be NULL */

@@ -52,13 +52,6 @@ struct envelope_held {
     struct bytes number_eraser;
 };
 
-/* Tables with other names and columns that one pattern of orders has fitted. */
-struct envelope_mixture {
-    uint64_t messages;         /* of tables that are unlike the first */
-    char first[96], other[96]; /* two such names, fit for printing */
-    bool has_replaced; /* a new row gave an unlike table's order another amount; with `reconcile` */
-};
-
 /* The origin of a row. */
 struct envelope_change {
     struct envelope_held held;
@@ -114,13 +107,13 @@ void envelope_explore(struct envelope *v, bool is_on);
 void envelope_take(struct envelope *v, struct bytes text, uint64_t line);
 /* The next row, with a further one for each further line. It lives until the next call. A refused
  * row has its `change` too. CSV_END: the message has no more. CSV_FAILED: out of memory, a second
- * table where one is allowed, or money that a guess cannot read. */
+ * table where one is allowed, money that a guess cannot read, or a message that must not be passed
+ * until the mapping says what it means. */
 enum csv_status envelope_next(struct envelope *v, struct csv_row *row, struct complaint *why);
 /* Forgets the message, and the counts. */
 void envelope_rewind(struct envelope *v);
 /* By enum envelope_skip. */
 const uint64_t *envelope_skipped(const struct envelope *v);
-const struct envelope_mixture *envelope_mixture(const struct envelope *v);
 
 /* --- mappings with `hold`: envelope_next adds their rows to a batch (holding.h) --- */
 

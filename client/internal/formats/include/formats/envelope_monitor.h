@@ -1,5 +1,6 @@
 /* Follows the messages of a partition or a file in their order. It keeps their times from stepping
- * back, and warns of those that may leave a wrong result (docs/internals/feeds.md#ranks). No I/O.
+ * back, and stops at or warns of those that may leave a wrong result (docs/internals/feeds.md).
+ * No I/O.
  *
  * Invariant: an order's last change wins, at least if no earlier one has a later time.
  */
@@ -43,8 +44,9 @@ struct envelope_monitor {
         msec_t own_ms, rank_ms;
     } recent[ENVELOPE_RECENT]; /* the winning changes of orders, by their hashes */
     struct envelope_home {
-        uint64_t order, table;
-    } homes[ENVELOPE_RECENT]; /* hashes: the table that has last written each order */
+        uint64_t order, table; /* hashes; `table` 0: several have the order */
+        bool is_deleted;
+    } homes[ENVELOPE_RECENT];
 };
 
 struct envelope;

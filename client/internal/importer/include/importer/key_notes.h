@@ -4,19 +4,33 @@
 #define IMPORTER_KEY_NOTES_H
 
 #include <cluster/column_map.h>
+#include <cluster/config.h>
 #include <oneid/oneid.h>
 
 /* A mapping that is about to be used. */
 struct key_notes_claim {
-    const char *feed, *table; /* NULL: an import, of which only the hold is noted */
+    const char *feed, *table; /* NULL: an import, of which only the hold or its ids are noted */
     const struct column_map *map;
+    bool is_per_table; /* the claim's answer for a feed's table that leaves `message_ids` open */
+};
+
+/* A feed has stopped a partition at a message, because of earlier ones that a restart forgets. */
+struct key_notes_halt {
+    const char *feed;
+    int32_t partition;
+    uint64_t files; /* a hash of the feed's patterns and mappings; with others, the halt is void */
+    int64_t offset;
+    char reason[200]; /* "": there is none */
 };
 
 struct key_notes_plan {
-    const struct key_notes_claim *claims;
+    struct key_notes_claim *claims;
     size_t n_claims;
-    bool replaces; /* --new-key */
-    bool is_trial; /* nothing is stored */
+    const struct cluster_config *config; /* for the claims of feeds */
+    const struct key_notes_halt *halt;   /* may be NULL */
+    bool has_run;                        /* the feed has applied rows */
+    bool replaces;                       /* --new-key */
+    bool is_trial;                       /* nothing is stored */
     uint32_t deadline_ms;
 };
 
@@ -27,12 +41,13 @@ struct key_notes {
 };
 
 /* Compares the claims with the notes, and notes those that are new. It waits for the answers.
- * ERR_CONFLICT: a key has changed, and nothing is noted. ERR_UNAVAILABLE. */
+ * ERR_CONFLICT: a key has changed, or `message_ids` must be stated, and nothing is noted.
+ * ERR_UNAVAILABLE. */
 enum error_code key_notes_claim(struct oneid_client *client, const struct key_notes_plan *plan,
                                 struct key_notes *out, struct error *err);
-/* Do the rows of that table bring message ids, under a mapping without `message_ids`? */
-bool key_notes_shares_ids(const struct key_notes *notes, const char *feed, const char *table);
-/* The same for a mapping. */
+/* Sets the offset and the reason from the rest. */
+void key_notes_find_halt(const struct key_notes *notes, struct key_notes_halt *halt);
+/* Do its rows bring message ids, while it leaves `message_ids` open? */
 bool key_notes_map_shares_ids(const struct column_map *map);
 
 #endif

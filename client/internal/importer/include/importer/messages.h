@@ -4,6 +4,7 @@
 #ifndef IMPORTER_MESSAGES_H
 #define IMPORTER_MESSAGES_H
 
+#include <cluster/feeds.h>
 #include <formats/holding.h>
 #include <formats/envelope_monitor.h>
 #include <importer/table.h>
@@ -15,6 +16,7 @@ struct message_position {
 };
 
 struct messages;
+enum envelope_format messages_format_of(const struct cluster_feed *feed);
 /* Keeps `schema`; after a change of it, open anew. */
 struct messages *messages_open(enum envelope_format format, struct schema_version *schema);
 /* No event may be pending, because sequels borrow names. Takes NULL. */
@@ -26,8 +28,12 @@ void messages_set_monitor(struct messages *m, struct envelope_monitor *monitor);
  * then close it. */
 enum error_code messages_add_table(struct messages *m, const char *table, const char *name,
                                    struct bytes mapping, struct error *err);
+/* The same for a table of a feed, whose mapping must also say what the delete of an order means. */
+enum error_code messages_add_feed_table(struct messages *m, const struct cluster_feed *feed,
+                                        const struct cluster_feed_table *t, struct bytes mapping,
+                                        struct error *err);
 /* Of the table that was added as number `i`, from 0. */
-const struct column_map *messages_map(const struct messages *m, size_t i);
+struct column_map *messages_map(const struct messages *m, size_t i);
 
 /* Borrows `value` and the stream's name until the next call. An empty value is a tombstone. */
 void messages_take(struct messages *m, struct bytes value, struct message_position at);
@@ -38,7 +44,6 @@ enum csv_status messages_next(struct messages *m, struct csv_row *row, struct ta
                               struct complaint *why);
 /* Since messages_open, by enum envelope_skip. */
 const uint64_t *messages_skipped(const struct messages *m);
-const struct envelope_mixture *messages_mixture(const struct messages *m);
 
 /* Under a mapping with `hold`, messages_next adds the rows to this, and the owner sends its
  * batches.

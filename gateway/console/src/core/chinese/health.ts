@@ -259,10 +259,6 @@ export const HEALTH = {
   check_producer: '若并非停业，请检查 Canal、Debezium 或其他生产者是否在运行',
   feed_sources_behind: '以下数据流的上游延迟超过一小时，目前只同步到所示的数据库时间：',
   await_feed_source: '若该时间正在追上，请等待；否则请检查 Canal 或 Debezium，以及数据库的从库和时钟',
-  status_codes_unlisted: '状态列含有对应关系未列出的代码，计入的订单可能有误：',
-  list_status_codes: '请在 `values` 中写明该表每个代码的含义；然后导出其订单，用 --correct 导入',
-  changes_lack_old_row: '变更缺少旧行，订单被删除、转给他人或改为未付款后仍会计入：',
-  set_replica_identity: '请在 PostgreSQL 中执行 `ALTER TABLE name REPLICA IDENTITY FULL`；请用 --correct 导入来取消这些订单',
   tombstone_without_delete: '收到墓碑消息但缺少对应的删除消息，已删除的订单可能仍被计入：',
   set_cleanup_policy: '请为主题设置 `cleanup.policy=delete`；墓碑消息的键指明了是哪一行；请用 --correct 导入来取消这些订单',
   change_came_late: '有变更迟到超过一分钟，未能覆盖同一订单较早的消息：',
@@ -271,19 +267,28 @@ export const HEALTH = {
   compare_xa_rows: '请将该消息之前的行与数据库核对；请用 --correct 导入来取消这些订单',
   feed_refunds_unmatched: '以下数据流有退款找不到订单，因此未从销售额中扣除：',
   match_feed_refunds: '退款需要订单号和买家；请在查询中关联它们，使用 Kafka 时请在映射中添加 `refunds`（docs/reference/holds.md#refunds）',
-  feed_ids_shared: '有两张表自带消息 ID，若同一人在两张表中的 ID 相同，其中一行会被丢弃：',
-  name_ids_per_table:
-    '请为每张表单独写一个表名模式，在较新的映射中添加 `message_ids: per_table`，再运行 oneid-feed --new-key；若两张表没有相同的 ID，请添加 `message_ids: shared`',
+  envelope_ids_shared:
+    '“$1”与同一模式下的另一张表可能有相同的 ID；请为每张表单独写一个模式，若两张表没有相同的 ID，请添加 accept: {shared_ids: yes}',
+  envelope_lacks_old_row:
+    '“$1”的变更缺少旧行；请为该表设置 REPLICA IDENTITY FULL，并用 accept: {no_old_row: yes} 放行此前的变更',
+  envelope_order_moved:
+    '“$1”删除的订单可能仍在另一张表中；请在映射中添加 hold: NAME，并从复制该订单之前重新读取',
+  envelope_table_gone:
+    '“$1”已被删除或改名，但它的行仍在暂存中；请给 hold 换一个名字，导入一份导出文件，并添加 accept: {dropped_tables: yes}',
+  envelope_tables_mixed:
+    '“$1”与“$2”的列不同；请缩小模式的范围，若两张表都是订单，请添加 accept: {mixed_tables: yes}',
+  feed_deletes_unsaid:
+    '“$1”的映射必须说明删除的含义：若旧订单会被归档，请添加 keep_deleted: true；若删除即取消订单，请添加 keep_deleted: false',
+  message_ids_collide:
+    '“$1”与“$2”可能有相同的 ID；请给其中一个映射添加 message_ids: per_table 并运行 oneid-feed --new-key，若两张表没有相同的 ID，请添加 message_ids: shared',
+  message_ids_unsaid:
+    '“$1”的行可能已经导入过，会被重复计算；若确实如此，请在映射中添加 message_ids: shared，否则添加 message_ids: per_table',
   key_columns_changed: '“$1”的键原为“$2”，现为“$3”，同一行会被重复计算；请改回，或参阅 docs/reference/feed-operations.md 中的 --new-key',
   offsets_of_other_cluster: '此消费组的位点是另一个集群提交的；若该集群已不存在，请运行 oneid-feed --rewind start；否则请在 options_file 中设置其他 group.id',
   lines_missed_items: '以下数据流在过去 24 小时内有订单的商品行未能随明细表更新：',
   snapshot_both_tables: '请对两张表重新做全量快照，见 docs/reference/holds.md',
-  feed_tables_mixed: '以下数据流的表名模式把列不同的表都当作订单读取：',
-  narrow_table_pattern: '请缩小模式的范围，或在映射的 accept 中加入 mixed_tables',
   feed_column_misread: '以下数据流可能读错了某一列，括号内为疑点：',
   correct_misread_column: '请修正映射或生产者的配置，见 docs/reference/doubts.md',
-  delete_cancelled_order: '有订单因删除而被取消，但另一张表中仍有该订单：',
-  hold_deletes: '请在映射中加入 `hold` 或 `keep_deleted`；然后导出其订单，用 --correct 导入',
   shards_large: '以下分片已大到需要拆分：',
   replicas_share_zone: '以下分片有多个副本位于同一可用区，而另有可用区没有副本：',
   rehearsal_cluster: '此集群是恢复演练',
