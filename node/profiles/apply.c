@@ -615,15 +615,15 @@ static void accept_event(struct applying *a)
 {
     struct records_plan plan;
     apply_date_row(a);
-    /* Bookings leave no lot negative, so they make no cover. A merge may, and changes the record.
-     */
+    /* Only the bookings of lots_leave_debt make a cover. A merge may, and changes the record. */
     a->p.has_no_cover = a->p.had_no_cover && !a->p.changed;
     bool has_points = a->c->bookings.len ||
                       (machine_rules(a->m) >= RULES_ACCOUNT && a->m->o.schema->has_coupons &&
                        facts_has_kind(a->c->facts, FACT_SUM));
     bool may_touch_book =
         a->record || a->c->gifts.len > 0 || (a->p.rec.book && has_points && !a->p.has_no_cover);
-    const bool renews_inside = !records_is_keyed(a->record) && inside_is_due(a->m, &a->p, a->c);
+    const bool renews_inside = !records_is_keyed(a->record) &&
+                               (inside_is_due(a->m, &a->p, a->c) || lots_leave_debt(a->m, a->c));
     may_touch_book = may_touch_book || renews_inside || records_read_facts(a->m, &a->p, a->c);
     if (may_touch_book) {
         plan = records_plan(a->m, &a->p, a->c, a->record);

@@ -160,6 +160,38 @@ void lots_take(struct bytes view, name_id counter, int64_t amount, int32_t day, 
         record_take_put(out, &t);
 }
 
+static bool is_past_spend(const struct machine *m, const struct booking *b, int32_t day)
+{
+    if (!b->is_paid || day >= m->today || machine_rules(m) < RULES_ONE_MODEL)
+        return false;
+    const struct schema_trait *t = schema_trait_by_id(m->o.schema, b->counter);
+    return t && t->expires.months && !t->coupon;
+}
+
+bool lots_leave_debt(const struct machine *m, const struct command *c)
+{
+    struct booking b;
+    for (struct reader r = reader_of(c->bookings); booking_next(&r, &b);) {
+        if (is_past_spend(m, &b, (int32_t)c->day))
+            return true;
+    }
+    return false;
+}
+
+/* The points that it has spent may arrive later. So the cover pays what the lots of its time lack.
+ */
+static void debit_past(struct bytes view, const struct schema_expiry *rule, const struct booking *b,
+                       int32_t day, struct facts_builder *out)
+{
+    const int32_t newest = schema_last_day(rule, day);
+    struct buf takes = {0};
+    struct record_take t;
+    lots_take(view, b->counter, wide_bounded(-(wide_t)b->amount), day, &takes);
+    for (struct reader r = reader_of(buf_bytes(&takes)); record_take_next(&r, &t);)
+        lots_add(out, t.counter, t.last_day <= newest ? t.last_day : day, -t.amount);
+    buf_free(&takes);
+}
+
 /* A negative addition reports the past, so it takes from the lots of its own day. */
 static struct bytes book(struct machine *m, struct bytes view, struct bytes cover,
                          const struct schema_trait *t, const struct booking *b, int32_t day)
@@ -170,6 +202,8 @@ static struct bytes book(struct machine *m, struct bytes view, struct bytes cove
         credit(m, lasting_debt(m, view, cover, t->id), t, b, day, &lots);
     else if (b->is_spend)
         debit(pending_left_out(m, view), b, m->today, &lots);
+    else if (is_past_spend(m, b, day))
+        debit_past(pending_left_out(m, view), &t->expires, b, day, &lots);
     else
         debit(b->is_paid ? pending_left_out(m, view) : view, b, day, &lots);
     return facts_built(m, &lots);

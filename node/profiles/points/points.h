@@ -40,6 +40,8 @@ void lots_add_earned(struct facts_builder *b, const struct record_counter *c, in
 /* The changes to the lots of `view` that the bookings make: facts in the scratch arena. */
 struct bytes lots_book(struct machine *m, struct bytes view, struct bytes cover,
                        const struct command *c);
+/* Has it a paid spend of a past day? That takes its lots as lots_take does, and needs a cover. */
+bool lots_leave_debt(const struct machine *m, const struct command *c);
 /* Appends what a record's spend takes from the lots that last until `day` (proto/records.h). What
  * the person does not have is taken from the lot of `day`, and so left to the cover. */
 void lots_take(struct bytes view, name_id counter, int64_t amount, int32_t day, struct buf *out);

@@ -6,6 +6,7 @@
 #include "points.h"
 #include "rejudge.h"
 #include "rerating.h"
+#include "retake.h"
 #include "reversals.h"
 #include "runs.h"
 #include "searched.h"
@@ -445,6 +446,8 @@ void filing_close(struct filing *f, struct profile *p)
     if (f->renews_inside || is_regrouped)
         inside_renew(f, p);
     rerating_run(f, p);
+    if (f->has_late_points)
+        retake_run(f, p, f->late_since);
     coupons_settle(f);
     renew_cover(f, p, is_regrouped);
     if (f->awaits_row)

@@ -16,6 +16,9 @@ struct filing {
     bool is_stale;      /* the view must be folded anew */
     bool awaits_row;    /* a sheet that was put does (rejudge.h) */
     bool renews_inside; /* filing_close must compute the book's `inside` anew */
+    /* Points of this time may have come after later spends (retake.h). */
+    bool has_late_points;
+    msec_t late_since;
     struct coupons_due coupons;
     /* For rerating_run: the records that were put since, and the earliest time that has changed. */
     size_t n_put;

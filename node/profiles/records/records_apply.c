@@ -526,6 +526,10 @@ void records_file(struct machine *m, struct profile *p, uint64_t handle, struct 
     if (is_read)
         filing_note(&f, plan->command->ts);
     f.is_backfill = plan->command->is_backfill;
+    f.has_late_points = plan->is_kept ? !plan->is_last : plan->renews_inside;
+    f.late_since = plan->is_kept ? plan->now.place.ts : plan->command->ts;
+    if (plan->renews_inside && lots_leave_debt(m, plan->command))
+        book_set_covered(&f.book);
     if (plan->coupon.n > 0) {
         struct sheet was;
         const bool is_renewed = coupons_find(&f.book, plan->coupon.key, &was);

@@ -89,6 +89,8 @@ static void close_winner(struct filing *f, struct profile *w)
     if (rerating_follows_merge(f->book.m, w))
         filing_note(f, INT64_MIN);
     f->renews_inside |= openings_in(f->book.m, w->view).len > 0;
+    f->has_late_points = true;
+    f->late_since = INT64_MIN;
     take_back_close(f, w);
 }
 
