@@ -366,7 +366,7 @@ enum error_code prepare_book(struct preparing *r, const struct schema_trait *t, 
                              bool is_in_spend)
 {
     const char *where = is_in_spend ? "spend" : "counters";
-    bool is_spend = is_in_spend || (t->has_min && amount < 0);
+    bool is_spend = is_in_spend || (t->has_min && amount < 0 && !r->event->is_opening);
     bool is_bounded = is_spend || t->expires.months || t->pending_days;
     if (is_bounded && (amount > BOOKING_AMOUNT_MAX || amount < -BOOKING_AMOUNT_MAX))
         return prepare_wrong_type(r, where, t->name,

@@ -58,6 +58,66 @@ class OpeningsTest(SharedClusterTest):
     def tearDown(self):
         self.assertEqual(self.cluster.json("check", *PATIENT, check=False)["findings"], [])
 
+    def lots(self, card):
+        account = self.cluster.json("points", f"member:{card}", *PATIENT)["counters"]["points"]
+        return account["balance"], [lot["amount"] for lot in account["lots"]]
+
+    def test_spends_of_orders_take_the_oldest_points_in_any_order(self):
+        for i, turns in enumerate(itertools.permutations(range(4))):
+            card = f"R{i}"
+            facts = [order(card, f"{card}A", 300, 500), order(card, f"{card}B", 200, 250),
+                     {**order(card, f"{card}C", 10, 200), "spend": {"points": 350}, "paid": True},
+                     order(card, f"{card}D", 400, 100)]
+            self.send(*(facts[turn] for turn in turns), options=("--backfill",))
+            self.assertEqual(self.lots(card), (560, [150, 10, 400]), turns)
+
+    def test_a_redemption_waits_for_the_points_of_its_time(self):
+        """The first order's points had expired before it, and those of the second would have since."""
+        for i, turns in enumerate(itertools.permutations(range(3))):
+            for place in (0, 3):
+                card = f"W{i}{place}"
+                orders = [order(card, f"{card}{turn}", *((100, 900), (300, 500), (400, 100))[turn]) for turn in turns]
+                orders.insert(place, message(f"member:{card}", ts=ago(200), spend={"points": 350}, paid=True))
+                self.send(*orders, options=("--backfill",))
+                self.assertEqual(self.lots(card), (350, [350]), (turns, place))
+
+    def test_a_waiting_redemption_follows_merges_unlinks_and_undos(self):
+        mapping = "columns: {card: id member, t: time, n: spend points, k: message_id}"
+        text = f"card,t,n,k\nV1,{ago(200)},350,v1\n"
+        first, second = (json.loads(table(self.cluster, text, mapping, "--json").stdout) for _ in range(2))
+        self.assertEqual(self.lots("V1"), (-350, []))
+        self.send(order("openid:v1", "V1A", 300, 500), order("openid:v1", "V1B", 400, 100),
+                  message("member:V1", "openid:v1"))
+        self.assertEqual(self.lots("V1"), (350, [350]))
+        self.cluster.ctl("unlink", "member:V1", "openid:v1", "--yes", *PATIENT)
+        self.assertEqual(self.lots("V1"), (-350, []))
+        self.send(order("V1", "V1C", 50, 1))
+        self.undo(first)
+        self.assertEqual(self.lots("V1"), (-300, []))
+        self.undo(second)
+        self.assertEqual(self.lots("V1"), (50, [50]))
+
+    def test_a_spend_takes_from_a_balance_that_arrives_later(self):
+        self.send(order("S1", "S1A", 500, 100), {**order("S1", "S1B", 0, 50), "spend": {"points": 300}, "paid": True})
+        table(self.cluster, "card,points\nS1,800\n", BALANCES, "--as-of", ago(200))
+        self.assertEqual(self.lots("S1"), (1000, [500, 500]))
+
+    def test_a_date_alone_includes_its_day_and_a_balance_may_be_a_debt(self):
+        day = ago(10)[:10]
+        table(self.cluster, "card,points\nZ1,800\nZ2,-20\n", BALANCES, "--as-of", day)
+        self.assertEqual(self.lots("Z2"), (-20, []))
+        self.send(*({**order(card, f"{card}A", 200), "ts": f"{day}T21:00:00"} for card in ("Z1", "Z2")),
+                  order("Z2", "Z2B", 50, 1))
+        self.assertEqual((self.lots("Z1"), self.lots("Z2")), ((800, [800]), (30, [30])))
+
+    def test_cards_that_have_lost_their_zeros_stop_the_list(self):
+        self.open("000701", "000702")
+        text = "card,points\n703,800\n701,800\n"
+        stopped = json.loads(table(self.cluster, text, BALANCES, "--as-of", ago(10), "--json", check=False).stdout)
+        stop, = stopped["reconciliation"]["stops"]
+        self.assertEqual((stopped["sent"], stop["kind"]), (0, "other_zeros"))
+        self.assertEqual(self.open("000703", "000701")["sent"], 2)
+
     def test_the_order_of_arrival_does_not_matter(self):
         def old(who):
             return [order(who, "A", 300, 500), order(who, "B", 200, 40), order(who, "B", 50, 30, refund="R0"),

@@ -19,7 +19,7 @@ oneid_layer(importer
             reconcile/expected.c reconcile/items.c reconcile/names.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
             reconcile/answers.c reconcile/formatted.c reconcile/seen.c reconcile/stop.c
-            reconcile/former_key.c reconcile/spends.c reconcile/structure.c reconcile/zones.c
+            reconcile/former_key.c reconcile/spends.c reconcile/structure.c reconcile/zeros.c reconcile/zones.c
             reconcile/receipts.c
     USES oneid_client oneid_formats oneid_unpack
     OWNS oneid_automation oneid_entries)

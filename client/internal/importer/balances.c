@@ -3,6 +3,7 @@
 #include <base/coded.h>
 
 #include <stdio.h>
+#include <string.h>
 
 const struct balances_counter *balances_counters(const struct balances *all, size_t *n)
 {
@@ -61,6 +62,11 @@ void balances_emit(struct emit *e, const struct balances *all, effects_line_cb e
 void balances_close(struct balances *all)
 {
     buf_free(&all->counters);
+}
+
+const char *balances_end_of_day(const char *as_of)
+{
+    return strlen(as_of) == strlen("2024-01-31") ? "T23:59:59.999" : "";
 }
 
 enum error_code balances_check_time(const struct column_map *m, const char *as_of,

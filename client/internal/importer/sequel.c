@@ -4,6 +4,7 @@
 #include <client/routes.h>
 #include <formats/csv_event.h>
 #include <formats/value.h>
+#include <importer/balances.h>
 #include <proto/facts.h>
 #include <proto/request.h>
 
@@ -31,7 +32,10 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->all = all;
     s->ctx = ctx;
     s->mapping = plan->mapping;
-    s->as_of = plan->as_of;
+    s->as_of[0] = '\0';
+    if (plan->as_of && plan->n_balances > 0)
+        (void)snprintf(s->as_of, sizeof s->as_of, "%s%s", plan->as_of,
+                       balances_end_of_day(plan->as_of));
     s->counts = plan->counts;
     s->adds = plan->adds;
     s->has_seq = plan->has_seq;
@@ -302,7 +306,7 @@ static bool open_balance(struct sequel *s)
                                .n_counters = 1,
                                .is_opening = !s->tests_balances,
                                .want_effect = true};
-    if (s->as_of) {
+    if (s->as_of[0]) {
         part.time = oneid_str_of(s->as_of);
     } else { /* a database's change has the balance of its moment */
         part.time = oneid_result_event(s->row)->time;

@@ -342,10 +342,12 @@ static void show_path(const struct table_setup *s, size_t file)
 
 static void tell_of_balances(const struct table_setup *s, const struct column_map *m)
 {
+    const char *as_of = s->options->as_of;
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
         if (c->role == COLUMN_BALANCE && !s->options->envelope)
-            (void)printf("# balances: each includes the person's %s until %s\n", c->target,
-                         s->options->as_of ? s->options->as_of : "the time that --as-of must give");
+            (void)printf("# balances: each includes the person's %s until %s%s\n", c->target,
+                         as_of ? as_of : "the time that --as-of must give",
+                         as_of ? balances_end_of_day(as_of) : "");
     }
 }
 

@@ -191,7 +191,7 @@ bool spellings_next_question(struct reconcile *r, struct spellings_question *out
         if ((c->sample && next_question(c->sample, out)) || former_key_next_question(r, c, out))
             return true;
     }
-    return false;
+    return zeros_next_question(r, out);
 }
 
 /* --- judging --- */

@@ -313,8 +313,10 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     /* A member whose name or phone has changed is no second person. */
     if (o.e && !why && (!rows->change || rows->change->op < ENVELOPE_UPDATE))
         people_add(r, &o);
-    if (o.e && !why)
+    if (o.e && !why) {
         formatted_add(r, &o);
+        zeros_add(r, &o);
+    }
     if (o.outcome == RECONCILED_REFUSED && why)
         refusals_add(r, why, &(struct share){o.n_rows, rows->line, o.account.money});
     count(r, &o);
@@ -403,6 +405,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     for (size_t i = 0; i < r->n_columns; i++)
         cells_describe(r, &r->columns[i], &columns[i]);
     formatted_judge(r, out);
+    zeros_judge(r);
     meanings_judge(r);
     orders_judge(r);
     receipts_judge(r);

@@ -354,8 +354,9 @@ struct reconcile {
     /* answers.c */
     struct share lost_opt_outs;
 
-    /* formatted.c */
+    /* formatted.c and zeros.c */
     size_t n_samples;
+    struct zeros_sample *zeros; /* may be NULL */
 
     /* structure.c and former_key.c */
     struct pattern heads;
@@ -498,6 +499,13 @@ void people_judge(struct reconcile *r, struct reconciliation *out);
 void formatted_add(struct reconcile *r, const struct order *o);
 void formatted_judge(struct reconcile *r, struct reconciliation *out);
 void formatted_close(struct evidence *c);
+
+/* --- zeros.c --- */
+
+void zeros_add(struct reconcile *r, const struct order *o);
+/* As spellings_next_question. */
+bool zeros_next_question(struct reconcile *r, struct spellings_question *out);
+void zeros_judge(struct reconcile *r);
 
 /* --- names.c --- */
 

@@ -31,6 +31,8 @@ void balances_emit(struct emit *e, const struct balances *all, effects_line_cb e
                    void *ctx);
 void balances_close(struct balances *all);
 
+/* The text to append to a balance's time. A date alone includes that whole day. */
+const char *balances_end_of_day(const char *as_of);
 /* For the mapping of a file. ERR_USAGE: it has a balance, and `as_of` is NULL. */
 enum error_code balances_check_time(const struct column_map *m, const char *as_of,
                                     struct error *err);

@@ -82,7 +82,7 @@ struct sequel {
     char last_day[sizeof "2024-01-31"];
     uint64_t restating;
     bool checks_words; /* a look-up is to tell whether the row's yes has counted */
-    const char *as_of;
+    char as_of[64];    /* empty: none */
     int64_t sent_us;
     bool counts, adds, has_seq, has_words, lacks_element;
     bool owes_values;           /* the row's traits and tags are still to follow */

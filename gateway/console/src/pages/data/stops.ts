@@ -102,6 +102,10 @@ const kinds = texts({
     'The cluster has some numbers plain and others formatted. Either choice adds some twice: split the file',
     '集群中的这些编号有的不带单元格格式，有的带格式。两种选择都会造成部分重复，请拆分文件后分别导入',
   ],
+  other_zeros: [
+    'The cluster has this number with other leading zeros, so members would be added twice. Take the original export',
+    '集群中已有此编号，但开头的 0 不同，会员将被重复导入。请使用未经表格软件另存的原始导出文件',
+  ],
   formatted_number: [
     'The cluster has these numbers only without their format, so people or orders would be added twice',
     '集群中已有这些编号，但不带单元格格式，客户或订单将被重复导入',
