@@ -27,9 +27,9 @@ struct probe {
 struct probes {
     const struct gateway *g;
     const struct cluster_config *config;
-    bool has_asked_schemas, has_asked_live_schema, has_asked_campaigns; /* in this look */
-    struct cluster_status *look; /* NULL: none is under way */
-    size_t n_open;               /* its calls */
+    bool has_asked_schemas, has_asked_campaigns; /* in this look */
+    struct cluster_status *look;                 /* NULL: none is under way */
+    size_t n_open;                               /* its calls */
     probes_cb done;
     void *ctx;
     size_t n;
@@ -69,11 +69,6 @@ static void read_results(struct probes *p)
     for (struct probe *r = p->list; r < p->list + p->n; r++) {
         if (r->state->results[ROUTER_STATUS])
             router_state_read(r->state);
-        if (!p->has_asked_live_schema && router_state_has_posts(r->state)) {
-            p->has_asked_live_schema = true;
-            ask(r, ROUTER_LIVE_SCHEMA, oneid_schema_get(r->direct.client, DEADLINE_MS));
-            direct_send(&r->direct);
-        }
         struct oneid_call *page =
             p->has_asked_campaigns && !r->state->has_asked_campaigns
                 ? NULL
@@ -106,7 +101,7 @@ void probes_look(struct probes *p, probes_cb done, void *ctx)
 {
     p->look = zalloc_or_abort(sizeof *p->look);
     p->look->is_of_gateway = true;
-    p->has_asked_schemas = p->has_asked_live_schema = p->has_asked_campaigns = false;
+    p->has_asked_schemas = p->has_asked_campaigns = false;
     p->done = done;
     p->ctx = ctx;
     for (struct probe *r = p->list; r < p->list + p->n; r++) {

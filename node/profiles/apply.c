@@ -734,8 +734,8 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         reply_duplicate(&a);
         return;
     }
-    if (c->is_backfill && !a.fresh)
-        a.waiting = backfill_waiting(m, c, &a.p);
+    if (c->is_backfill && !a.fresh && !backfill_admits(m, c, &a.p, &a.waiting, out))
+        return;
     apply_settle_links(&a);
     if (a.n_missing) {
         emit_view(m, &a.p);
@@ -772,6 +772,6 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     tickets_after_event(m, a.p.id, a.tickets);
     if (!c->is_backfill)
         out->doubts |= a.merge_doubts;
-    if (c->is_backfill && !backfill_mark(m, c, a.p.id, a.waiting, a.import))
-        out->doubts |= doubt_bit(DOUBT_UNMARKED);
+    if (c->is_backfill)
+        backfill_mark(m, c, a.p.id, a.waiting, a.import);
 }

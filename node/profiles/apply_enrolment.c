@@ -1,5 +1,6 @@
 /* Enrolments, and the other tests of whether a profile is new. */
 #include "apply_internal.h"
+#include "awaiting.h"
 #include "erase.h"
 #include "marks.h"
 #include "part.h"
@@ -74,15 +75,15 @@ static bool has_data(const struct profile *p)
 
 /* A new profile is visible before its event counts, so marks and steps may reach it first. Each
  * has one message id. 0 also if the view shows another event. */
-static uint64_t count_early_steps(const struct applying *a)
+static uint64_t count_early_steps(struct machine *m, const struct profile *p)
 {
     uint64_t steps = 0;
     struct fact f;
-    if (machine_rules(a->m) < RULES_BACKFILL || memory_count(&a->p.memory) >= a->m->o.dedup_min)
+    if (machine_rules(m) < RULES_BACKFILL || memory_count(&p->memory) >= m->o.dedup_min)
         return 0;
-    for (struct facts_iter it = facts_iter_of(a->p.view); facts_next(&it, &f);) {
+    for (struct facts_iter it = facts_iter_of(p->view); facts_next(&it, &f);) {
         if (f.kind == FACT_CHANNEL || (f.kind == FACT_HAS && f.name == NAMESPACE_FORMER) ||
-            (f.kind == FACT_TOTAL && !runs_is_own(a->m, f.name)))
+            (f.kind == FACT_TOTAL && !runs_is_own(m, f.name)))
             return 0;
         if (f.kind == FACT_TOTAL && f.sub.len == 0)
             steps += (uint64_t)f.number;
@@ -102,7 +103,7 @@ static bool is_being_enrolled(const struct applying *a)
 {
     if (!memory_has(a->m, &a->p.memory, enrolment_mark(&a->p)))
         return false;
-    const uint64_t steps = count_early_steps(a);
+    const uint64_t steps = count_early_steps(a->m, &a->p);
     return steps > 0 ? has_n_message_ids(a, steps + 1) : !has_data(&a->p);
 }
 
@@ -119,7 +120,7 @@ bool apply_enrols_known_person(const struct applying *a)
 
 bool apply_has_empty_profile(const struct applying *a)
 {
-    const uint64_t steps = count_early_steps(a);
+    const uint64_t steps = count_early_steps(a->m, &a->p);
     if (steps == 0 && has_data(&a->p))
         return false;
     for (size_t i = 0; i < a->p.rec.n_ids && memory_count(&a->p.memory) > steps; i++) {
@@ -139,4 +140,15 @@ bool apply_would_restore_erased(const struct applying *a)
             return apply_has_empty_profile(a) || is_being_enrolled(a);
     }
     return false;
+}
+
+bool profile_awaits_event(struct machine *m, struct profile *p)
+{
+    const uint64_t steps = count_early_steps(m, p);
+    struct barrier barrier;
+    if (steps == 0 && has_data(p))
+        return false;
+    (void)barrier_get(m, p->rec.ids[0].id, &barrier);
+    return memory_count(&p->memory) == steps + memory_has(m, &p->memory, enrolment_mark(p)) +
+                                           barrier_count_messages(m, &barrier);
 }

@@ -4,6 +4,7 @@
 #include "backfill.h"
 #include "erase.h"
 #include "marks.h"
+#include "records.h"
 #include "runs.h"
 #include "searched.h"
 #include "walk_ins.h"
@@ -241,6 +242,37 @@ static void link_one(struct applying *a, size_t j)
         add_missing(a, j, e.profile);
 }
 
+static bool keeps_newest(const struct applying *a, uint32_t at)
+{
+    const struct schema_namespace *ns =
+        schema_namespace_by_id(a->m->o.schema, a->p.rec.ids[at].id.ns);
+    return ns && ns->keeps_newest;
+}
+
+/* OPEN and merges do not know the message's kind, so its APPLY marks their edges afterwards. A
+ * list's row counts like an order, because its cell already says since when the list has the
+ * identity. */
+static enum shown_by shown_after(const struct applying *a, const struct evidence *was)
+{
+    const bool is_order = records_is_keyed(a->record) || facts_has_kind(a->c->facts, FACT_SAID);
+    if (was && was->shown_by != SHOWN_BY_ANY)
+        return is_order ? was->shown_by : SHOWN_BY_BOTH;
+    if (is_order && (!was || bytes_equal(was->message_id, a->c->message_id)))
+        return SHOWN_BY_ORDERS;
+    return is_order && was->is_undated ? SHOWN_BY_BOTH : SHOWN_BY_ANY;
+}
+
+static void note_kind(struct applying *a, struct record_edge *link)
+{
+    struct record_edge *e = record_find_edge(&a->p.rec, link->a, link->b);
+    link->by.shown_by = (uint8_t)shown_after(a, e ? &e->by : NULL);
+    if (!e || e->by.shown_by == link->by.shown_by)
+        return;
+    e->by.shown_by = link->by.shown_by;
+    overflow_update_edge(a->m, &a->p.rec, e);
+    a->p.changed = true;
+}
+
 /* `other` is -1 if the profile does not hold it. The row of a refused or displaced link has no
  * flag for an undated one, so it negates the time, and its relink brings that back. */
 static void add_edge(struct applying *a, ptrdiff_t primary, ptrdiff_t other)
@@ -255,6 +287,8 @@ static void add_edge(struct applying *a, ptrdiff_t primary, ptrdiff_t other)
         e.by.is_undated = true;
         e.by.ts = -e.by.ts;
     }
+    if (machine_rules(a->m) >= RULES_ONE_MODEL && (keeps_newest(a, e.b) || keeps_newest(a, e.a)))
+        note_kind(a, &e);
     marks_link(a->m, &a->p, e);
 }
 

@@ -20,6 +20,16 @@ typedef void default_cb(void *ctx, struct default_key d);
 
 /* --- which keys --- */
 
+static void each_of_phones(const struct schema *s, const struct schema_namespace *ns,
+                           default_cb *cb, void *ctx)
+{
+    if (ns->normalize != NORMALIZE_PHONE)
+        return;
+    cb(ctx, (struct default_key){OF_IDENTITY, ns->name, "over_limit", "newest"});
+    if (s->n_consents > 0)
+        cb(ctx, (struct default_key){OF_IDENTITY, ns->name, "shared_opt_out", "true"});
+}
+
 static void each_of_orders(const struct schema_event *e, default_cb *cb, void *ctx)
 {
     static const char *const CARRIED[] = {"shop", "channel", "guide"};
@@ -43,11 +53,8 @@ static void each_default(const struct schema *s, default_cb *cb, void *ctx)
 {
     const struct schema_trait *birth = schema_trait_by_name(s, bytes_of_str("birth"));
     const struct schema_event *order = schema_event_by_name(s, bytes_of_str("order"));
-    for (size_t i = 0; s->n_consents > 0 && i < s->n_namespaces; i++) {
-        if (s->namespaces[i].normalize == NORMALIZE_PHONE)
-            cb(ctx,
-               (struct default_key){OF_IDENTITY, s->namespaces[i].name, "shared_opt_out", "true"});
-    }
+    for (size_t i = 0; i < s->n_namespaces; i++)
+        each_of_phones(s, &s->namespaces[i], cb, ctx);
     if (birth && birth->type == TRAIT_DATE && birth->merge != MERGE_MIN &&
         birth->merge != MERGE_MAX)
         cb(ctx, (struct default_key){OF_TRAIT, birth->name, "birthday", "true"});
@@ -152,7 +159,7 @@ struct refusing {
 
 static bool is_off(struct bytes text, struct default_key d)
 {
-    static const char *const NO[] = {"false", "False", "FALSE"};
+    static const char *const NO[] = {"false", "False", "FALSE", "refuse"};
     char pair[64];
     bool is_stated = false;
     for (size_t i = 0; i < sizeof NO / sizeof *NO; i++) {

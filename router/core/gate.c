@@ -301,6 +301,9 @@ static unsigned role_of(const struct request *q, enum request_type like, bool is
         return ROLE_WRITER;
     if (q->force)
         return ROLE_ADMIN;
+    /* Otherwise a reader could find erased phones by trying all numbers. */
+    if (q->aspect == ASPECT_RECEIPT && q->id.ns.len > 0)
+        return ROLE_WRITER;
     return like == REQUEST_LIST && audit_job_is_in(q) ? ROLE_WRITER : request_role(like);
 }
 

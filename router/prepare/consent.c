@@ -27,17 +27,17 @@ static enum error_code take_time(struct preparing *r, const struct consent_messa
     if (text.len == 0 || r->event->is_public)
         return ERR_OK;
     enum error_code rc = prepare_moment("consent.at", text, r->rules, &at, r->err);
-    /* Such a yes is kept, or a list that repeats it would lift a no once its time has come. */
+    /* Such a yes refuses nothing, and is stored with its receipt. Otherwise a list that repeats it
+     * would lift a no once its time has come. */
     bool is_ahead = c->is_given && at > r->rules->now_ms + CONSENT_AHEAD_MS && at <= LAST_MS;
     if (rc != ERR_OK && !is_ahead)
         return rc;
     out->is_dated = true;
     out->at = c->is_given ? at : time_of_no(text, at);
     if (is_ahead)
-        return error_set(r->err, ERR_INVALID,
-                         CODED(consent_in_future,
-                               "consent.at: a yes that is dated in the future lifts no "
-                               "withdrawal; check the sender's clock and time zone"));
+        prepare_note(r, CODED(consent_in_future,
+                              "consent.at: a yes that is dated in the future lifts no "
+                              "withdrawal; check the sender's clock and time zone"));
     return ERR_OK;
 }
 
@@ -109,7 +109,7 @@ static enum error_code add_statement(struct preparing *r, const struct consent_m
                                   .first_received = r->rules->now_ms,
                                   .last_received = r->rules->now_ms};
     enum error_code of_time = take_time(r, c, &s), rc = prepare_leave_out(r, of_time);
-    if (rc != ERR_OK || (of_time != ERR_OK && c->is_given && !s.is_dated))
+    if (rc != ERR_OK || (of_time != ERR_OK && c->is_given))
         return rc;
     if (!s.is_given && !s.is_dated)
         s.first_received = s.last_received = receipt_of_no(r->rules);

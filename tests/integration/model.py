@@ -9,7 +9,7 @@ from decimal import Decimal
 
 from model_orders import last_day_of_miles, orders_of
 
-LIMITS = {"member": 1, "openid": 4, "order": 1000, "email": 2, "phone": 3, "device": 3}  # strongest first
+LIMITS = {"member": 1, "openid": 4, "order": 1000, "email": 2, "phone": 1000, "device": 3}  # strongest first
 SOURCES = ["crm", "tmall"]
 KEEP_DAYS = 100
 SCHEMA = """identities:
@@ -17,7 +17,7 @@ SCHEMA = """identities:
   - {name: openid, limit: 4}
   - {name: order, limit: 1000}
   - {name: email, limit: 2, normalize: email, block: ["noreply@*"]}
-  - {name: phone, limit: 3, normalize: phone}
+  - {name: phone, limit: 1000, normalize: phone}  # it would displace, which is not modelled
   - {name: device, limit: 3, bridges: false}
 traits:
   - {name: city, type: enum}

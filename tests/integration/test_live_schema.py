@@ -22,13 +22,13 @@ class SchemaTest(ClusterTest):
         return self.cluster.ctl("schema", "apply", "--yes", *options).stdout
 
     def meet(self, first, n, members=10):
-        """Each member with n phones of its own."""
+        """Each member with n accounts of its own."""
         self.cluster.events([{"message_id": f"m{m}-{k}", "ts": T0 + k, "source": "crm",
-                              "ids": {"member": f"member{m}", "phone": f"138{m:04}{k:04}"}}
+                              "ids": {"member": f"member{m}", "tmall": f"138{m:04}{k:04}"}}
                              for m in range(members) for k in range(first, first + n)])
 
-    def phones(self, members=10):
-        return [len(self.cluster.json("get", f"member:member{m}")["identities"]["phone"]) for m in range(members)]
+    def accounts(self, members=10):
+        return [len(self.cluster.json("get", f"member:member{m}")["identities"]["tmall"]) for m in range(members)]
 
     def restart_all(self):
         """kill -9: nothing is in a checkpoint, so that the whole log is applied again."""
@@ -39,21 +39,21 @@ class SchemaTest(ClusterTest):
         self.cluster.wait_serving()
 
     def test_limits_count_from_their_change_on(self):
-        self.meet(0, 5)
-        self.assertEqual(self.phones(), [3] * 10)
-        self.edit("{name: phone, limit: 3,", "{name: phone, limit: 5,")
-        self.restart_all()  # the files say 5, the log says 3
-        self.assertEqual(self.phones(), [3] * 10)
+        self.meet(0, 7)
+        self.assertEqual(self.accounts(), [5] * 10)
+        self.edit("{name: tmall, limit: 5}", "{name: tmall, limit: 7}")
+        self.restart_all()  # the files say 7, the log says 5
+        self.assertEqual(self.accounts(), [5] * 10)
         self.assertIn("schema_mismatch", self.cluster.log("node-1"))
-        self.assertIn("a person may hold 5, not 3", self.apply())
-        self.meet(5, 3)
-        self.assertEqual(self.phones(), [5] * 10)
+        self.assertIn("a person may hold 7, not 5", self.apply())
+        self.meet(7, 3)
+        self.assertEqual(self.accounts(), [7] * 10)
         people = self.cluster.count("true")
-        self.edit("{name: phone, limit: 5,", "{name: phone, limit: 1,")
+        self.edit("{name: tmall, limit: 7}", "{name: tmall, limit: 1}")
         self.assertIn("keep them", self.apply())
-        self.meet(8, 1)
+        self.meet(10, 1)
         self.restart_all()
-        self.assertEqual(self.phones(), [5] * 10)
+        self.assertEqual(self.accounts(), [7] * 10)
         self.assertGreaterEqual(self.cluster.count("true"), people)
         self.assertIn("matches the schema in force", self.cluster.ctl("schema", "diff").stdout)
 

@@ -158,13 +158,13 @@ class Brand:
         return Step(f"web {n}", run)
 
     def steps(self):
-        """The nights keep their order. The till follows the balances, whose list says which phones are right."""
+        """The nights keep their order."""
         balances, till = self.balances(), self.typos()
         steps = [balances, *self.old_orders(), self.new_orders(), self.returns(), self.web(0), self.web(1)]
         steps += self.rng.sample(steps, 3)
         self.rng.shuffle(steps)
         for _ in range(2):
-            steps.insert(self.rng.randint(steps.index(balances) + 1, len(steps)), till)
+            steps.insert(self.rng.randint(0, len(steps)), till)
         nights = self.nights()
         places = sorted(self.rng.randint(0, len(steps)) for _ in nights)
         for place, night in reversed(list(zip(places, nights))):

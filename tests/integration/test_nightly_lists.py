@@ -16,7 +16,7 @@ events:
   order: {key: order_no, fields: {order_no: text, amount: number}, metrics: [count], keep_days: 400}
 """
 ROLES = {"m": "id member", "p": "id phone", "t": "id tmall", "g": "trait guide", "c": "trait city",
-         "sms": "consent marketing.sms"}
+         "sms": "consent marketing.sms", "at": "consent_at marketing.sms"}
 PHONES = (str(n) for n in itertools.count(13900170001))
 NIGHTS = itertools.count()
 PEOPLE = 6  # on both shards
@@ -131,6 +131,45 @@ class CellsTest(ListsCase):
         self.link("gil", app, current={"phone": app})
         self.night(m="gil", p=typo, more="current: [phone]")
         self.assertEqual(self.phone("gil"), app)
+
+    def test_a_lists_phone_beats_those_on_orders_in_any_order(self):
+        for n, steps in enumerate(itertools.permutations(range(3))):
+            member, (own, *former) = f"olga{n}", itertools.islice(PHONES, 3)  # beyond the limit
+            for step in steps * 2:
+                if step == 2:
+                    self.night(m=member, p=own)
+                else:
+                    self.link(member, former[step], ts=f"2026-0{step + 1}-01T10:00:00",
+                              event={"name": "order", "order_no": f"{member}-{step}"})
+            self.night("till", m=member, p=former[1])
+            self.assertEqual(self.phone(member), own, steps)
+
+    def test_a_first_list_replaces_no_phone_that_is_also_beyond_orders(self):
+        for member, turn in ("pia", 1), ("quin", -1):
+            own, old = itertools.islice(PHONES, 2)
+            order = {"event": {"name": "order", "order_no": member}, "ts": ago(9)}
+            for event in (order, {"ts": ago(8)})[::turn] + (order,):
+                self.link(member, own, **event)
+            self.night(m=member, p=old)
+            self.assertEqual(self.phone(member), own)
+
+    def test_a_yes_from_the_future_counts_as_undated_and_refuses_nothing(self):
+        ahead = ago(-0.3)
+        self.night(m="rex", c="a", sms="yes", at=ahead)
+        self.assertEqual((self.get("rex")["traits"], self.is_reached("rex")), ({"city": "a"}, True))
+        self.send("rex", consent={"marketing.sms": False})
+        self.night(m="rex", c="b", sms="yes", at=ahead)
+        self.assertEqual((self.get("rex")["traits"], self.is_reached("rex")), ({"city": "b"}, False))
+
+    def test_no_refusal_and_no_clock_loses_a_no(self):
+        faults = [{"traits": {"shoe": "38"}}, {"ts": ago(-9)}, {"event": {"name": "order", "order_no": "X", "amount": "?"}},
+                  *({"consent": {"marketing.sms": {"given": False, "at": at}}} for at in (ago(-9), "1970-01-02", "soon")),
+                  {"consent": {"marketing.sms": False, "marketing": {"given": True, "at": "soon"}}}]
+        for n, fault in enumerate(faults):
+            self.say_yes(f"sam{n}", -0.002)  # from a clock that is 3 minutes ahead
+            event = {"ids": {"member": f"sam{n}"}, "consent": {"marketing.sms": False}, **fault}
+            self.assertEqual(self.cluster.events([event], check=False).returncode, 1, fault)
+            self.assertIs(self.is_reached(f"sam{n}"), False, fault)
 
     def test_no_phone_is_current_after_the_free_of_the_current_one(self):
         for member, left in ("hal", ""), ("ian", None):

@@ -277,7 +277,10 @@ class Roles(People, ClusterTest):
         self.assertEqual(c.json("why", a, b)["apart"][0]["operator"], "the-writer")
         c.ctl("link", a, b, "--yes", *writer)
         c.ctl("free", b, "--yes", *writer)
-        c.ctl("erase", a, "--yes")
+        one_id = c.json("erase", a, "--yes")["one_id"]
+        for key in (a, "tmall:nobody"):
+            self.fails("role writer", "erased", key, *reader)
+        self.assertEqual([c.json("erased", *args)["one_id"] for args in ((one_id, *reader), (a, *writer))], [one_id] * 2)
         with open(os.path.join(c.folder, "data", "router-1.audit.jsonl"), encoding="utf-8") as f:
             text = f.read()
         self.assertNotIn("secret", text)

@@ -23,7 +23,8 @@ tables:
   guides: {for: [order.guide, guide]}
 consents: {marketing: [sms]}
 """
-GAINS = ["identity phone: shared_opt_out: true", "trait birth: birthday: true", "event order: search: true",
+GAINS = ["identity phone: over_limit: newest",
+         "identity phone: shared_opt_out: true", "trait birth: birthday: true", "event order: search: true",
          "event order: entries: true", "event order: spread: paid", "event order: carry: [shop, guide]"]
 OPTIONS = {"nodes": 1, "shards": 2, "gateways": 1, "schema": SCHEMA, "sources": {"test": (KEY, ALL_RIGHTS)}}
 ORDER = {"ids": {"member": "ann"}, "counters": {"points": 80},
@@ -53,6 +54,15 @@ class NewClusterTest(DefaultsTest):
         pathlib.Path(c.file).write_text(pathlib.Path(c.file).read_text().replace("key: order_no", "key: order_no\n"
                                                                                  "    entries: false"))
         self.assertIn("refused: 'entries' cannot be turned off for 'order'",
+                      c.ctl("schema", "apply", "--yes", check=False).stdout)
+
+    def test_a_phone_has_a_current_value_and_cannot_refuse_new_ones(self):
+        c, file = self.cluster, pathlib.Path(self.cluster.file)
+        for n in range(4):
+            c.events([{"ids": {"member": "ann", "phone": f"1390001000{n}"}}])
+        self.assertEqual(c.json("get", "member:ann")["current"], {"phone": "+8613900010003"})
+        file.write_text(file.read_text().replace("limit: 3,", "limit: 3, over_limit: refuse,"))
+        self.assertIn("refused: 'over_limit' cannot be turned off for 'phone'",
                       c.ctl("schema", "apply", "--yes", check=False).stdout)
 
     def test_a_refused_event_still_opts_out_and_an_sdk_is_not_refused(self):

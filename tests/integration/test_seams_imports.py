@@ -100,13 +100,20 @@ class BalancesTest(SharedClusterTest):
         self.assertEqual(out.stdout.count("\n"), 1)
         self.assertRegex(out.stderr, "automations: these rows are news.* welcome\n.*--backfill")
 
-    def test_a_large_person_is_marked_by_a_list_and_named_by_an_order(self):
+    def test_a_large_person_is_marked_and_only_a_huge_ones_order_is_refused(self):
         c = self.cluster
-        orders = [message("member:large", event={"name": "order", "order_no": f"L{i:059}"}) for i in range(1500)]
-        c.events(orders[1:])
-        self.assertNotIn("unmarked", table(c, "card,wx,city,points\nlarge,wx,large,\n", MEMBERS, "--backfill").stdout)
+        orders = [message("member:large", event={"name": "order", "order_no": f"L{i:059}"}) for i in range(12000)]
+        c.events(orders[2:1500])
+        c.events([orders[0] | {"ids": {"member": "large", "openid": "large"}, "traits": {"city": "large"}}],
+                 (*PATIENT, "--backfill"))
         self.assertEqual(c.count("city = large and count(step where step = before) = 1"), 1)
-        self.assertRegex(c.events(orders[:1], (*PATIENT, "--backfill")).stderr, "unmarked: 1 time, .*: line 1\n")
+        c.events(orders[1500:])
+        table(c, "card,wx,city,points\nlarge,large,huge,\n", MEMBERS, "--backfill")
+        out = c.events([orders[1] | {"consent": {"marketing": False}}], (*PATIENT, "--backfill"), check=False)
+        self.assertIn("import this row as news", out.stderr)
+        person = c.json("get", "member:large")
+        self.assertEqual((person["metrics"]["order"]["count"], person["traits"], person["consents"]["marketing.sms"]),
+                         (11999, {"city": "huge"}, False))
 
     def test_the_opt_out_of_a_refused_row_is_history_too(self):
         text = "wx,sms,points\nrefused,no,many\n"

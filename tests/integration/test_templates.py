@@ -15,7 +15,6 @@ SCHEMA = """identities:
   - {name: member, limit: 1}
   - {name: openid, limit: 5}
   - {name: phone, limit: 3, over_limit: newest, normalize: phone, country: CN}
-  - {name: fax, limit: 3, normalize: phone, country: CN}
 traits:
   - {name: name, type: string}
   - {name: city, type: enum}
@@ -37,7 +36,6 @@ class SendingCluster(AutomatedCluster):
         terms = {"secret_file": "provider", "consent": "marketing.sms"}
         channels = [mock.webhook("tencent_sms", name="sms", price=0.045, **terms) | {"sign_name": "示例"},
                     mock.webhook("aliyun_sms", name="evening", hours="19:00..20:00", **terms),
-                    mock.webhook("aliyun_sms", name="fax", ids=["fax"], **terms),
                     mock.webhook("wechat_subscribe", name="mini", ids=["openid"], secret_file="provider")]
         Cluster.__init__(self, nodes=1, shards=2, gateways=1, schema=SCHEMA, timezone=timezone,
                          sources={"test": (KEY, ALL_RIGHTS), "shop": ("shop", "read", None, "scope: city = a")},
@@ -112,17 +110,16 @@ class TemplateTest(unittest.TestCase):
 
     def test_send_has_safe_defaults(self):
         c = self.cluster
-        for channel in ("mini", "fax", "evening"):
+        for channel in ("mini", "evening"):
             c.template(channel, {"channel": channel, "code": "C", "text": "你好"})
-        for step, reason in (({"send": "mini"}, "has no consent"), ({"send": "fax"}, "over_limit: newest"),
-                             ({"send": "typo"}, "no template 'typo'"),
+        for step, reason in (({"send": "mini"}, "has no consent"), ({"send": "typo"}, "no template 'typo'"),
                              ({"send": "coupon_sms"}, "no earlier step gives"),
                              ({"send": "evening", "hours": "09:00..10:00"}, "is closed")):
             for query in ("", "?dry_run=true"):
                 self.assertIn(reason, self.put("bad", "false", [{"name": "s", **step}], query, 400)["error"]["message"])
-        campaign = {"audience": "false", "steps": [{"name": "s", "send": "fax"}]}
+        campaign = {"audience": "false", "steps": [{"name": "s", "send": "mini"}]}
         out = c.ctl("campaign", "define", "bad", "-", data=json.dumps(campaign), check=False)
-        self.assertIn("over_limit: newest", out.stderr)
+        self.assertIn("has no consent", out.stderr)
         old = self.put("old", "false", [{"name": "s", "post": "sms", "template": "1"}], "?dry_run=true", 409)
         self.assertIn("name it with 'send'", old["error"]["message"])
         c.events([message("phone:13900136009", tags=["c"], **YES)])
@@ -147,7 +144,7 @@ class TemplateTest(unittest.TestCase):
                          ("09:00..20:00", 0.045, None))
         api.call("DELETE", "/v1/channels/back", status=204, **boss)
         self.assertEqual([ch["name"] for ch in c.json("channel", "list")["channels"]],
-                         ["sms", "evening", "fax", "mini", "try"])
+                         ["sms", "evening", "mini", "try"])
 
         hello = {"channel": "try", "text": "${phone}好", "values": {"phone": {"of": "id(phone)"}}, "shops": True}
         c.events([message("member:T1", "phone:13900136010", tags=["d"], **YES)])

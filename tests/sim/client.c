@@ -368,7 +368,7 @@ void client_on_answer(struct world *w, uint32_t message, const struct response *
         client_on_acked(w, message);
         return;
     }
-    if ((a->code == ERR_ERASED && w->seen.erases) ||
+    if ((a->code == ERR_ERASED && w->seen.erases) || wishes_refuses_yes(w, m, a) ||
         (a->code == ERR_UNKNOWN_NAME && m->sale && w->plan.gains_key) ||
         (a->code == ERR_SHORT && client_has_spend(m)) || (a->code == ERR_NOT_FOUND && m->mandate) ||
         ((a->code == ERR_TOO_OLD || a->code == ERR_TOO_LARGE || a->code == ERR_INVALID) &&

@@ -75,7 +75,10 @@ static const uint64_t RARE_SEEDS[] = {790001886, 790008651};
 #define BOOK_COUNTS(X) X(blocks) X(retirements) X(too_old) X(too_large) X(late_keys) X(debts)
 #define PROGRAMME_COUNTS(X)                                                                        \
     X(earnings)                                                                                    \
-    X(bonuses) X(exchanges) X(held_spends) X(statements) X(refused_withdrawals) X(lost_withdrawals)
+    X(bonuses)                                                                                     \
+    X(exchanges)                                                                                   \
+    X(held_spends) X(statements) X(refused_withdrawals) X(lost_withdrawals) X(unchanged_cells)     \
+        X(freed_yeses)
 #define SALE_COUNTS(X)                                                                             \
     PROGRAMME_COUNTS(X) X(corrections) X(refunds) X(voids) X(reunions) X(partings) BOOK_COUNTS(X)
 #define ARCHIVE_COUNTS(X) X(backups) X(spans) X(gaps) X(holds) X(reerases) X(mends) X(losses)

@@ -417,6 +417,9 @@ static void note_event(struct world *w, uint32_t shard, struct message *m, const
     wishes_on_count(w, m, c->facts, machine_clock(w->shards[shard].machine));
     if (machine_catalogue(w->shards[shard].machine)->rules >= RULES_ONE_MODEL)
         wishes_date_no(w, m, ghost_find(w, r->profile));
+    wishes_date_cell(w, m, ghost_find(w, r->profile));
+    if (r->created)
+        wishes_on_opening(w, m);
 }
 
 static void check_commit(struct world *w, const struct message *m, const struct ghost *g)

@@ -167,8 +167,10 @@ struct wish {
     uint32_t consent;
     msec_t at; /* 0: that of its first sending */
     msec_t received;
-    uint32_t list; /* the source whose list it is a row of; 0: it is an event */
-    int32_t born;  /* a day; 0: it does not say */
+    uint32_t list;     /* the source whose list it is a row of; 0: it is an event */
+    int32_t born;      /* a day; 0: it does not say */
+    bool is_nightly;   /* a file's row, whose cells are compared with its source's last ones */
+    msec_t born_since; /* the moment at which `born` counts */
 };
 
 /* See guides.h. */
@@ -629,7 +631,7 @@ struct world {
             cut_devices, spares, spare_sales, spare_openings, stale_absorbs, retried_links,
             returned, previews, second_imports, undone_restores;
         uint64_t earnings, bonuses, exchanges, held_spends, statements, refused_withdrawals,
-            lost_withdrawals;
+            lost_withdrawals, unchanged_cells, freed_yeses;
         uint64_t first_applies, first_freezes, first_absorbs, first_unlinks, first_frees,
             first_erases;
         uint64_t enrolments, known_enrolments, scoped_writes, outside_writes, overtaken_writes,

@@ -1,15 +1,18 @@
 #include "wishes.h"
 
 #include "imports.h"
+#include "lives.h"
 #include "rewards.h"
 
 #include <base/hash.h>
+#include <base/order.h>
 #include <proto/consent.h>
 
 #include <assert.h>
 #include <inttypes.h>
 
 enum { MARKETING, EMAIL, SMS, PROFILING, CONSENTS };
+enum { MEMBER, PHONE }; /* namespaces */
 enum { LISTS = 2, DAYS_OF_28_YEARS = 10227, AHEAD_MS = 5 * 60000 };
 static const char *const NAMES[CONSENTS] = {"marketing", "marketing.email", "marketing.sms",
                                             "profiling"};
@@ -43,6 +46,16 @@ static bool may_say_no(const struct world *w, const struct message *m)
     return !m->is_ahead;
 }
 
+/* Neither a sale, nor a row that an undo may apply again, nor one of several copies. */
+static bool is_plain(const struct world *w, const struct message *m)
+{
+    for (const struct message *o = w->messages; o < w->messages + w->plan.n_messages; o++) {
+        if (o != m && strcmp(o->text, m->text) == 0)
+            return false;
+    }
+    return !m->sale && w->plan.n_imports == 0 && w->plan.first_rules >= RULES_ONE_MODEL;
+}
+
 /* The copies of a sale must say the same. Dates are few, so that a yes and a no meet. */
 static void plan_statement(const struct world *w, struct message *m, bool may_withdraw)
 {
@@ -52,8 +65,8 @@ static void plan_statement(const struct world *w, struct message *m, bool may_wi
     s->has_statement = rng_below(&dice, 2) == 0;
     s->consent = (uint32_t)rng_below(&dice, CONSENTS);
     s->is_given = rng_below(&dice, 2) == 0 || !may_withdraw;
-    /* An undated yes would be refused for a phone that was displaced meanwhile. */
-    s->is_dated = rng_below(&dice, 3) > 0 || (s->is_given && w->plan.keeps_newest);
+    /* An undated yes is refused for a phone that was given up. Only plain messages model that. */
+    s->is_dated = s->is_given && w->plan.keeps_newest ? !is_plain(w, m) : rng_below(&dice, 3) > 0;
     if (m->sale || rng_below(&dice, 2) == 0)
         s->at = (msec_t)FIRST_DAY * MSEC_PER_DAY - 60000 * (1 + (msec_t)rng_below(&dice, 4));
 }
@@ -69,6 +82,21 @@ static void plan_traits(const struct world *w, struct message *m)
     m->wish.has_tag = !m->sale;
     m->wish.is_tag_on = rng_below(&dice, 3) > 0;
     m->wish.list = m->sale ? 0 : (uint32_t)rng_below(&dice, LISTS + 1);
+}
+
+/* The members' listed rows, which mostly repeat one birthday. Their time is their own, so that no
+ * tie needs a rule. */
+static void plan_row(const struct world *w, struct message *m)
+{
+    if (m->wish.list == 0 || !(w->of_namespace[MEMBER] & bit(m->ids[0])) || !is_plain(w, m) ||
+        w->plan.rates_people)
+        return;
+    for (const struct message *o = w->messages; o < w->messages + w->plan.n_messages; o++) {
+        if (o != m && o->ts == m->ts && o->withdraws != m)
+            return;
+    }
+    m->wish.is_nightly = m->wish.is_dated = true;
+    m->wish.born = FIRST_DAY - DAYS_OF_28_YEARS - (m->first % 4 == 0);
 }
 
 static bool spares_erased(const struct world *w, struct bytes message_id)
@@ -103,6 +131,7 @@ void wishes_plan(struct world *w)
         plan_statement(w, m, has_room && may_say_no(w, m));
         if (!m->is_ahead)
             plan_traits(w, m);
+        plan_row(w, m);
         if (m->wish.has_statement && !m->wish.is_given &&
             (may_be_refused(w, m) || (m->import && m->import != IMPORT_OF_DRILL)))
             add_withdrawal(w, m);
@@ -160,6 +189,7 @@ static void put_tag(struct world *w, const struct wish *s, struct event_message 
     e->tags_remove = &tags[1];
     e->n_tags_remove = !s->is_tag_on;
     e->is_listed = s->list > 0;
+    e->is_list_row = s->is_nightly;
     e->source = bytes_of_str(SOURCES[s->list]);
 }
 
@@ -209,6 +239,24 @@ bool wishes_has_proof(const struct message *m, struct bytes facts)
     return false;
 }
 
+void wishes_date_cell(struct world *w, struct message *m, const struct ghost *g)
+{
+    const struct message *last = NULL;
+
+    for (uint32_t k = 0; k < w->plan.n_messages && m->wish.is_nightly; k++) {
+        const struct message *o = &w->messages[k];
+        if (o != m && o->wish.is_nightly && o->wish.born && o->wish.list == m->wish.list &&
+            o->ids[0] == m->ids[0] && people_owns(w, g, k) && (!last || o->ts > last->ts))
+            last = o;
+    }
+    if (!last || !m->wish.born)
+        return;
+    const bool is_same = last->wish.born == m->wish.born;
+    w->seen.unchanged_cells += is_same;
+    if (is_same || m->ts < last->ts)
+        m->wish.born_since = min_i64(m->wish.born_since, last->wish.born_since - !is_same);
+}
+
 void wishes_on_count(struct world *w, struct message *m, struct bytes facts, msec_t logged_ms)
 {
     struct facts_iter it = facts_iter_of(facts);
@@ -219,6 +267,7 @@ void wishes_on_count(struct world *w, struct message *m, struct bytes facts, mse
         m->wish.has_tag = false;
         m->wish.born = 0;
     }
+    m->wish.born_since = m->ts * MOMENTS_A_MS;
     if (!m->wish.has_statement)
         return;
     if (!next_statement(&it, &s) || s.last_received > world_wall(w) + CLOCK_SLACK_MS)
@@ -241,6 +290,39 @@ void wishes_on_refusal(struct world *w, const struct message *m)
         world_fail(w, "%s is refused, and its no is lost (P5)", m->text);
 }
 
+static bool is_undated_yes(const struct message *m)
+{
+    return m->wish.has_statement && m->wish.is_given && !m->wish.is_dated && !m->withdraws;
+}
+
+bool wishes_refuses_yes(struct world *w, const struct message *m, const struct response *a)
+{
+    bool is_given_up = false;
+
+    if (a->code != ERR_INVALID || !is_undated_yes(m) || !is_plain(w, m))
+        return false;
+    for (const struct life *l = w->lives->all; l < w->lives->all + w->lives->n; l++)
+        is_given_up |= l->is_former && (bit(l->id) & lives_named_by(m) & w->of_namespace[PHONE]);
+    w->seen.freed_yeses += is_given_up;
+    return is_given_up && w->plan.keeps_newest;
+}
+
+void wishes_on_opening(struct world *w, const struct message *m)
+{
+    const struct life *now = w->lives->now[m->ids[0]];
+
+    if (!w->plan.keeps_newest || !is_undated_yes(m) || !is_plain(w, m) ||
+        !(w->of_namespace[PHONE] & bit(now->id)))
+        return;
+    for (size_t i = (size_t)(now - w->lives->all); i-- > 0;) {
+        const struct life *l = &w->lives->all[i];
+        if (l->id == now->id && l->is_former && !l->erased_with)
+            world_fail(w, "%s gives a number that was given up an undated yes (P8)", m->text);
+        if (l->id == now->id)
+            return;
+    }
+}
+
 void wishes_on_rebirth(struct world *w, const struct command *c)
 {
     for (const struct message *m = w->messages; m < w->messages + w->plan.n_messages; m++) {
@@ -258,7 +340,8 @@ int32_t wishes_born(const struct world *w, const struct ghost *g)
 
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
         const struct message *m = &w->messages[k];
-        if (m->wish.born && people_owns(w, g, k) && (!last || m->ts > last->ts))
+        if (m->wish.born && people_owns(w, g, k) &&
+            (!last || m->wish.born_since > last->wish.born_since))
             last = m;
     }
     return last ? last->wish.born : 0;
@@ -352,6 +435,25 @@ static void check_statements(struct world *w, const struct ghost *g, struct byte
         world_fail(w, "%" PRIx64 " has other statements than its messages (P4)", g->id);
 }
 
+static void check_birthday(struct world *w, const struct ghost *g, struct bytes view)
+{
+    msec_t since = INT64_MIN;
+    struct fact f;
+
+    if (w->plan.rates_people || w->plan.n_imports > 0)
+        return;
+    for (uint32_t k = 0; k < w->plan.n_messages; k++) {
+        if (w->messages[k].wish.born && people_owns(w, g, k))
+            since = max_i64(since, w->messages[k].wish.born_since);
+    }
+    if (facts_find(view, FACT_LATEST, name_id_of(NAME_TRAIT, bytes_of_str("birth")),
+                   bytes_of(NULL, 0), &f)
+            ? f.ts != since
+            : since != INT64_MIN)
+        world_fail(w, "the birthday of %" PRIx64 " has another time than its cells give (P9)",
+                   g->id);
+}
+
 void wishes_check_view(struct world *w, const struct ghost *g, struct bytes view)
 {
     if (!w->plan.has_programme)
@@ -365,6 +467,7 @@ void wishes_check_view(struct world *w, const struct ghost *g, struct bytes view
                        NAMES[c], (int)is, (int)want);
     }
     check_statements(w, g, view);
+    check_birthday(w, g, view);
     if (facts_tag_is_on(view, bytes_of_str(WISHES_TAG)) != has_tag(w, g))
         world_fail(w, "the tag of %" PRIx64 " is not as its lists and events say (P6)", g->id);
 }

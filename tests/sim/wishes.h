@@ -24,6 +24,12 @@ bool wishes_has_proof(const struct message *m, struct bytes facts);
 void wishes_on_count(struct world *w, struct message *m, struct bytes facts, msec_t logged_ms);
 /* Afterwards, from rules 26: an undated no follows each yes that the person has. */
 void wishes_date_no(const struct world *w, struct message *m, const struct ghost *g);
+/* Afterwards: a list's unchanged or overtaken cell gets its earlier moment. */
+void wishes_date_cell(struct world *w, struct message *m, const struct ghost *g);
+/* The message has counted in the command that opened its person. */
+void wishes_on_opening(struct world *w, const struct message *m);
+/* May this answer refuse the message's undated yes, because somebody has given up its phone? */
+bool wishes_refuses_yes(struct world *w, const struct message *m, const struct response *a);
 /* Its sender has heard that a shard refused it. */
 void wishes_on_refusal(struct world *w, const struct message *m);
 /* The command takes an identity of an erased person. */

@@ -70,9 +70,6 @@ void health_warn_of_tasks(const struct cluster_status *v, struct findings *f);
 /* --- health_pauses.c --- */
 void health_warn_of_pauses(const struct cluster_status *v, struct findings *f);
 
-/* --- health_messages.c --- */
-void health_warn_of_messages(const struct cluster_status *v, struct findings *f);
-
 /* --- health_layout.c --- */
 void health_warn_of_layout(const struct cluster_status *v, struct findings *f);
 

@@ -127,13 +127,6 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
           CODED(campaigns_full, "no further campaign can start, because so many are running: "),
           CODED(end_campaigns, "end some of oneidctl campaign list --state running or --state "
                                "paused; a campaign that waits for a day pauses")},
-     [WARNING_NO_CURRENT_PHONE] =
-         {"no_current_phone",
-          CODED(
-              posts_to_old_phones,
-              "the phone has no current value, so these steps may send to a member's old number: "),
-          CODED(keep_newest_phone, "give the namespace `over_limit: newest` in the schema; see "
-                                   "docs/reference/messages.md")},
      [WARNING_RECEIPTS_GAP] =
          {"receipts_gap",
           CODED(receipts_may_be_lost,
@@ -366,7 +359,6 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
     health_warn_of_tasks(v, f);
     health_warn_of_pauses(v, f);
     health_warn_of_gaps(v, f);
-    health_warn_of_messages(v, f);
     health_warn_of_layout(v, f);
     health_warn_of_tables(v, f);
     health_warn_of_feeds(v, f);

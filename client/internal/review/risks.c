@@ -106,24 +106,6 @@ static void refuse_without_consent(struct review *r, const struct schema *schema
     }
 }
 
-static void note_old_phones(struct review *r, const struct schema_namespace *ns)
-{
-    const char *steps = "";
-    for (size_t i = 0; i < r->definition.n_steps; i++) {
-        const struct automation_step *s = &r->definition.steps[i];
-        if (messages_may_use_old_phone(s, risks_webhook_of(r, s), ns))
-            steps = with_step(r, steps, s);
-    }
-    if (*steps)
-        review_note(
-            r, review_text(
-                   r,
-                   CODED(steps_use_old_phone,
-                         "the namespace '%s' has no current value, so these steps may send to a "
-                         "member's old number: %s; give it 'over_limit: newest' in the schema"),
-                   ns->name, steps));
-}
-
 /* Steps with `post` lack what `send` has. */
 static void note_posts(struct review *r)
 {
@@ -167,8 +149,6 @@ void risks_take_schema(struct review *r, const struct oneid_result *result)
             : NULL;
     if (r->needs_consents)
         refuse_without_consent(r, s, live->rules);
-    for (size_t i = 0; s && i < s->n_namespaces; i++)
-        note_old_phones(r, &s->namespaces[i]);
     note_posts(r);
     r->currency = s && s->currency ? review_text(r, "%s", s->currency) : NULL;
     schema_version_drop(v);

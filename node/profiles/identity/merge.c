@@ -502,8 +502,8 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
     const uint32_t doubts = absorb(m, &w, c, &content, view);
     reply_absorbed(&w, first, &content, arena, out);
     out->doubts = content.evidence.is_backfill ? 0 : doubts;
-    if (content.evidence.is_backfill) /* the APPLY that follows tells of a doubt */
-        (void)backfill_mark(m, c, w.id, waiting, content.evidence.import);
+    if (content.evidence.is_backfill)
+        backfill_mark(m, c, w.id, waiting, content.evidence.import);
 }
 
 /* --- DONE and ABORT --- */

@@ -22,10 +22,11 @@ enum { DISPLACEMENTS_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
 #define UNDATED_MOMENT (INT64_MIN / 2) /* before that of any event */
 
 struct aged {
-    msec_t linked; /* a moment */
-    msec_t listed; /* the arrival of its first undated link, as a moment */
-    msec_t stated; /* when it was last called current; INT64_MIN: never */
-    bool is_named; /* by the current event */
+    msec_t linked;         /* a moment */
+    msec_t listed;         /* the arrival of its first undated link, as a moment */
+    msec_t stated;         /* when it was last called current; INT64_MIN: never */
+    bool is_beyond_orders; /* something but orders and lists has linked it */
+    bool is_named;         /* by the current event */
     size_t place;
 };
 
@@ -63,6 +64,7 @@ static void note_edge(struct aged *aged, const struct evidence *by)
 {
     msec_t *first = by->is_undated ? &aged->listed : &aged->linked, at = fact_moment_of(by->ts);
     *first = at < *first ? at : *first;
+    aged->is_beyond_orders |= by->shown_by != SHOWN_BY_ORDERS;
 }
 
 /* The identities of an undated event pass the other undated ones, except the current one. */
@@ -134,33 +136,48 @@ static size_t sort_by_age(struct machine *m, const struct record *r, struct byte
 
 /* --- the current one. `list` is sorted by age. --- */
 
-/* Was it the newest when a list first had it? `next` is the next newer one; NULL: none. */
-static bool is_confirmed(struct bytes view, struct identity id, const struct aged *next)
+/* The moment at which a list first had it. INT64_MAX: no list has it. */
+static msec_t listed_since(struct bytes view, struct identity id)
 {
     const struct facts_mark mark = facts_mark_of(id.value);
     struct said said;
+    msec_t since = INT64_MAX;
     for (struct facts_iter it = said_iter_of(view, id.ns); said_next(&it, id.ns, &said);) {
-        if ((said.digest & SAID_MARK_BITS) == said_digest_of_mark(mark.bytes) &&
-            (!next || next->linked > said.since))
+        if ((said.digest & SAID_MARK_BITS) == said_digest_of_mark(mark.bytes))
+            since = min_i64(since, said.since);
+    }
+    return since;
+}
+
+/* Had anything but orders linked one of these by then? A list may be older than a registration. */
+static bool has_rival(const struct aged *a, const struct aged *end, msec_t moment)
+{
+    for (; a < end && a->linked <= moment; a++) {
+        if (a->is_beyond_orders || a->linked <= UNDATED_MOMENT)
             return true;
     }
     return false;
 }
 
-/* The one that was last called current, or else the oldest that a list has confirmed. NULL: all
- * were only linked. */
+/* The one that was last called current, or else the first that a list had while no newer one was
+ * its rival. NULL: all were only linked. */
 static const struct aged *find_stated(const struct record *r, struct bytes view,
                                       const struct aged *list, size_t n, msec_t cleared)
 {
     const struct aged *best = NULL, *end = list + n;
+    msec_t first = INT64_MAX;
     for (const struct aged *a = list; a < end; a++) {
         if (a->stated > INT64_MIN && a->stated >= (best ? best->stated : cleared))
             best = a;
     }
-    for (const struct aged *a = list; a < end && !best; a++) {
-        if (a->linked >= cleared &&
-            is_confirmed(view, r->ids[a->place].id, a + 1 < end ? a + 1 : NULL))
+    if (best)
+        return best;
+    for (const struct aged *a = list; a < end; a++) {
+        const msec_t since = listed_since(view, r->ids[a->place].id);
+        if (since < first && a->linked >= cleared && !has_rival(a + 1, end, since)) {
             best = a;
+            first = since;
+        }
     }
     return best;
 }
@@ -268,6 +285,16 @@ static bool states(struct machine *m, struct profile *p, const struct command *c
     return false;
 }
 
+/* Is the event a list's row whose identity beats all these, because only orders have them? */
+static bool beats_orders(const struct record *r, struct bytes view, const struct command *c,
+                         name_id ns, const struct aged *list, size_t n)
+{
+    struct facts_iter it = said_iter_of(c->facts, ns);
+    struct said said;
+    return said_next(&it, ns, &said) && facts_cleared(view, ns) <= UNDATED_MOMENT &&
+           !find_stated(r, view, list, n, INT64_MIN) && !has_rival(list, list + n, INT64_MAX);
+}
+
 uint32_t newest_room(struct machine *m, struct profile *p, const struct command *c,
                      const struct schema_namespace *ns)
 {
@@ -275,7 +302,9 @@ uint32_t newest_room(struct machine *m, struct profile *p, const struct command 
     struct aged *list;
     size_t n = sort_by_age(m, &all, p->view, ns->id, c, &list);
     uint32_t room = ns->limit;
-    const bool is_stating = states(m, p, c, ns->id), is_undated = c->is_undated && !is_stating;
+    const bool is_stating =
+        states(m, p, c, ns->id) || beats_orders(&all, p->view, c, ns->id, list, n);
+    const bool is_undated = c->is_undated && !is_stating;
     const bool keeps_last =
         (!is_stating && lift_stated(m, &all, p->view, ns->id, list, n)) || is_undated;
     const msec_t since = is_undated ? UNDATED_MOMENT / MOMENTS_A_MS : c->ts;

@@ -4,6 +4,8 @@
 #include <base/coded.h>
 #include <proto/consent.h>
 
+#include <assert.h>
+
 struct past {
     msec_t erased_ms; /* 0: no owner was erased */
     one_id freed_from;
@@ -20,6 +22,7 @@ static struct past past_of_barrier(struct machine *m, const struct barrier *b, s
 
 void past_note(struct machine *m, const struct barrier *b, struct profile *p)
 {
+    assert(p->rec.n_ids == 1 && p->rec.ids[0].version == b->next_version);
     const struct record_id *id = &p->rec.ids[0];
     const struct past past = past_of_barrier(m, b, id->id);
     struct fragment f;
@@ -46,6 +49,7 @@ struct bytes past_without(struct bytes facts)
     struct fact none;
     (void)facts_seek(&from, FACT_PAST, 0, bytes_of(NULL, 0), &none);
     (void)facts_seek(&after, FACT_PAST + 1, 0, bytes_of(NULL, 0), &none);
+    assert(after.len <= from.len && from.len <= facts.len);
     return after.len > 0 ? facts : bytes_of(facts.data, facts.len - from.len);
 }
 
@@ -97,6 +101,7 @@ static bool only_withdraws(struct machine *m, const struct command *c)
 static bool is_of_erased(struct machine *m, const struct profile *p, const struct command *c,
                          const struct record_message *record, msec_t erased_ms)
 {
+    assert(erased_ms != 0);
     if (c->ts <= erased_ms)
         return !only_withdraws(m, c);
     return record && record->key.len > 0 &&
@@ -138,6 +143,7 @@ static bool applies(const struct machine *m, const struct command *c)
 bool past_refuses_opening(struct machine *m, const struct barrier *b, const struct command *c,
                           struct reply *out)
 {
+    assert(c->n_ids > 0);
     return applies(m, c) && barrier_is_former_number(m, b, c->ids[0]) &&
            refuses_yes(m, bytes_of(NULL, 0), c, out);
 }
@@ -145,6 +151,7 @@ bool past_refuses_opening(struct machine *m, const struct barrier *b, const stru
 bool past_refuses(struct machine *m, const struct profile *p, const struct command *c,
                   const struct record_message *record, struct reply *out)
 {
+    assert(record_find(&p->rec, c->ids[0]) >= 0);
     for (size_t i = 0; i < c->n_ids && applies(m, c); i++) {
         const struct past past = past_of(m, p, c->ids[i]);
         /* A person from before the erase has old events of her own. */

@@ -6,6 +6,7 @@
 #include "runs.h"
 
 #include <automation/automation.h>
+#include <base/coded.h>
 
 #include <assert.h>
 
@@ -13,14 +14,20 @@ _Static_assert(CATALOGUE_AUTOMATIONS_MAX <= 8 * sizeof(backfill_set),
                "each automation needs a bit");
 
 /* A test may read all events of its person. A list names a person once, but a till's account for
- * walk-ins has no end of orders. */
-static const struct person_bounds *bounds_of(const struct command *c)
+ * walk-ins has no end of orders. From rules 26 only backfill_admits has a bound. */
+static const struct person_bounds NARROW = {.event_bytes = 128 << 10, .steps = UINT64_MAX};
+static const struct person_bounds WIDE = {.event_bytes = 1 << 20, .steps = UINT64_MAX};
+
+static bool has_event(const struct command *c)
 {
-    static const struct person_bounds OF_EVENT = {.event_bytes = 128 << 10, .steps = UINT64_MAX};
-    static const struct person_bounds OF_LIST = {.event_bytes = 1 << 20, .steps = UINT64_MAX};
-    if (!c)
+    return c->record.len > 0 || c->behaviour.len > 0;
+}
+
+static const struct person_bounds *bounds_of(const struct machine *m, const struct command *c)
+{
+    if (!c || machine_rules(m) >= RULES_ONE_MODEL)
         return NULL;
-    return c->record.len > 0 || c->behaviour.len > 0 ? &OF_EVENT : &OF_LIST;
+    return has_event(c) ? &NARROW : &WIDE;
 }
 
 struct entries {
@@ -90,19 +97,40 @@ backfill_set backfill_waiting(struct machine *m, const struct command *c, const 
 {
     struct entries found = {0};
     if (has_automations(m))
-        (void)find_entries(m, p, bounds_of(c), 0, &found);
+        (void)find_entries(m, p, bounds_of(m, c), 0, &found);
     return found.bits;
 }
 
+bool backfill_admits(struct machine *m, const struct command *c, const struct profile *p,
+                     backfill_set *waiting, struct reply *out)
+{
+    const bool may_refuse = machine_rules(m) >= RULES_ONE_MODEL && has_event(c);
+    struct entries found = {0};
+    if (has_automations(m))
+        (void)find_entries(m, p, may_refuse ? &WIDE : bounds_of(m, c), 0, &found);
+    *waiting = found.bits;
+    if (!may_refuse || !found.is_unsure)
+        return true;
+    *out = (struct reply){
+        .status = REPLY_REFUSED,
+        .profile = p->id,
+        .error = ERR_TOO_LARGE,
+        .text = bytes_of_str(CODED(backfill_of_large_person,
+                                   "the person has too many events to be kept out of automations; "
+                                   "import this row as news, or as a walk-in's if the card is a "
+                                   "till's"))};
+    return false;
+}
+
 /* Another automation's `when` may count a mark, so the rest is tested again. */
-bool backfill_mark(struct machine *m, const struct command *c, one_id person, backfill_set waiting,
+void backfill_mark(struct machine *m, const struct command *c, one_id person, backfill_set waiting,
                    uint32_t import)
 {
     struct entries found = {0};
     struct profile p;
     while (has_automations(m) && profile_load(m, person, &p) && p.rec.state == PROFILE_LIVE) {
         profile_load_view(m, &p);
-        const backfill_set all = find_entries(m, &p, bounds_of(c), waiting, &found);
+        const backfill_set all = find_entries(m, &p, bounds_of(m, c), waiting, &found);
         assert((found.bits & waiting) == 0);
         for (size_t i = 0; i < CATALOGUE_AUTOMATIONS_MAX && found.bits != 0; i++) {
             if (found.bits >> i & 1)
@@ -112,7 +140,6 @@ bool backfill_mark(struct machine *m, const struct command *c, one_id person, ba
         if (found.bits == 0 || waiting == all)
             break;
     }
-    return !found.is_unsure;
 }
 
 /* A preview would show the marks as a change of the import's events. */
@@ -138,5 +165,5 @@ void backfill_mark_again(struct machine *m, one_id person, backfill_set waiting)
         marks_decide(m, &p, DECISION_BACKFILL, 0);
         profile_save(m, &p);
     }
-    (void)backfill_mark(m, NULL, person, waiting, heir);
+    backfill_mark(m, NULL, person, waiting, heir);
 }

@@ -9,11 +9,14 @@
 __extension__ typedef unsigned __int128 backfill_set __attribute__((aligned(8)));
 
 /* The automations that the person would enter now, also paused ones. The profile is as stored, and
- * has its view loaded. `c` bounds the events that are read; NULL: all are. */
+ * has its view loaded. Before rules 26, `c` bounds the events that are read; NULL: all are. */
 backfill_set backfill_waiting(struct machine *m, const struct command *c, const struct profile *p);
-/* For a person who is saved: marks those that are not in `waiting`. `import` may be 0. False: the
- * person has too many events, and may enter. */
-bool backfill_mark(struct machine *m, const struct command *c, one_id person, backfill_set waiting,
+/* As backfill_waiting, before the links of the event `c`. False: the person has too many events for
+ * the test, and `out` has the refusal. */
+bool backfill_admits(struct machine *m, const struct command *c, const struct profile *p,
+                     backfill_set *waiting, struct reply *out);
+/* For a person who is saved: marks those that are not in `waiting`. `import` may be 0. */
+void backfill_mark(struct machine *m, const struct command *c, one_id person, backfill_set waiting,
                    uint32_t import);
 
 /* A later backfill relies on the marks and the data of earlier imports. Has one named the person

@@ -7,6 +7,8 @@
 enum { FLAG_BORN_MERGING = 1, FLAG_TOO_LARGE = 2, FLAG_UNDONE = 4, FLAG_WALK_IN = 8 };
 /* Beside the mandate. */
 enum { EVIDENCE_HAS_IMPORT = 0x80, EVIDENCE_IS_BACKFILL = 0x40, EVIDENCE_IS_UNDATED = 0x20 };
+enum { SHOWN_BY_SHIFT = 3, SHOWN_BY_BITS = 3 << SHOWN_BY_SHIFT };
+_Static_assert(MANDATE_END <= 1 << SHOWN_BY_SHIFT, "they share a byte");
 enum { TAG_HAS_LEFT = 1, TAG_IS_FREE = 2 };
 
 enum section {
@@ -73,7 +75,8 @@ void evidence_put(struct buf *out, const struct evidence *e)
     buf_put_bytes(out, e->message_id);
     buf_put_bytes(out, e->source);
     buf_put_zigzag(out, e->ts);
-    buf_put_u8(out, (uint8_t)(e->mandate | (e->import ? EVIDENCE_HAS_IMPORT : 0) |
+    buf_put_u8(out, (uint8_t)(e->mandate | e->shown_by << SHOWN_BY_SHIFT |
+                              (e->import ? EVIDENCE_HAS_IMPORT : 0) |
                               (e->is_backfill ? EVIDENCE_IS_BACKFILL : 0) |
                               (e->is_undated ? EVIDENCE_IS_UNDATED : 0)));
     if (e->import == 0)
@@ -88,8 +91,9 @@ static bool take_one_evidence(struct reader *r, struct evidence *out)
     out->source = reader_bytes(r);
     out->ts = reader_zigzag(r);
     uint8_t mandate = reader_u8(r);
-    out->mandate =
-        mandate & (uint8_t) ~(EVIDENCE_HAS_IMPORT | EVIDENCE_IS_BACKFILL | EVIDENCE_IS_UNDATED);
+    out->mandate = mandate & (uint8_t) ~(EVIDENCE_HAS_IMPORT | EVIDENCE_IS_BACKFILL |
+                                         EVIDENCE_IS_UNDATED | SHOWN_BY_BITS);
+    out->shown_by = (mandate & SHOWN_BY_BITS) >> SHOWN_BY_SHIFT;
     out->is_undated = (mandate & EVIDENCE_IS_UNDATED) != 0;
     out->is_backfill = (mandate & EVIDENCE_IS_BACKFILL) != 0;
     out->import = mandate & EVIDENCE_HAS_IMPORT ? reader_u32(r) : 0;

@@ -37,6 +37,10 @@ struct record_id {
     struct bytes marks; /* the imports that alone back it, each as u32 (marks.h); empty: firm */
 };
 
+/* From rules 26, of an edge to an identity with `over_limit: newest`: what has shown it. Only
+ * SHOWN_BY_ORDERS gives way to a list. SHOWN_BY_BOTH keeps a repeated order from setting that. */
+enum shown_by { SHOWN_BY_ANY, SHOWN_BY_ORDERS, SHOWN_BY_BOTH };
+
 /* The message that named two identities together. Aliases have none (aliases.h). */
 struct evidence {
     struct bytes message_id, source;
@@ -44,6 +48,7 @@ struct evidence {
     uint8_t mandate;  /* enum mandate */
     bool is_backfill; /* only while its merge is under way */
     bool is_undated;  /* of a backfill's row without a time, so `ts` is only its arrival */
+    uint8_t shown_by; /* enum shown_by */
     uint32_t import;  /* of the message; 0: none */
     /* With an import, in an edge: the evidences that stand in if it is undone, encoded. Only the
      * last may be of no import. */

@@ -2,12 +2,14 @@
  * for the measures and segments, with the same catalogue. */
 #include "sidebar.h"
 
+#include "awaiting.h"
 #include "history.h"
 #include "person.h"
 #include "points.h"
 #include "sidebar_coupons.h"
 
 #include <base/iso_time.h>
+#include <base/text.h>
 #include <proto/sidebar.h>
 #include <segment/joined.h>
 
@@ -90,7 +92,10 @@ static void add_value(struct answering *a, struct person *person,
     }
     Oneid__V1__SidebarValue *value = arena_must(&m->scratch, sizeof *value);
     *value = (Oneid__V1__SidebarValue){GENERATED(sidebar_value), .field = field};
-    set_value(a, measure, &v, value);
+    /* A gateway reads this before each post, which must not go to an erased person. */
+    if (!text_begins_with(bytes_of_binary(field), CATALOGUE_AUTOMATION_PREFIX) ||
+        !profile_awaits_event(m, a->p))
+        set_value(a, measure, &v, value);
     a->out.values[a->out.n_values++] = value;
 }
 

@@ -6,8 +6,8 @@ import { load } from './load.mjs';
 Object.defineProperty(globalThis, 'navigator', { value: { language: 'en' } });
 Object.assign(globalThis, { document: { documentElement: { dataset: {} } }, matchMedia: () => ({}) });
 const { definitionOf, draftOf, faultsOf, isName, mostBudget, mostOf, nameOf, postingOf, reasonName, session, wayTo,
-  withName, withNewest, withOwnMarks, withoutSuffix, withValues, distinctTitles } = await load(['core/session',
-    'pages/settings/newest', 'pages/messages/variables',
+  withName, withOwnMarks, withoutSuffix, withValues, distinctTitles } = await load(['core/session',
+    'pages/messages/variables',
     ...['draft', 'naming', 'templates', 'tree', 'reasons'].map((name) => `pages/automations/${name}`)]);
 
 session.set({ timezone: 'Asia/Shanghai' });
@@ -156,13 +156,6 @@ test('a template’s points become one coupon, and come back', () => {
   let change = { kind: 'add', name: 'points', value: '300' };
   const amounts = ['growth', 'off30', 'off50', 'points'].map((name) => (change = withName(change, name, schema)).value);
   assert.deepEqual(amounts, ['300', '1', '1', '300']);
-});
-
-test('only the named namespace gets a current value, unless it refuses new ones on purpose', () => {
-  const lines = ['identities:', '  - {name: phone2, limit: 1, over_limit: refuse}', '  - {name: phone, limit: 3}', ''];
-  assert.equal(withNewest(lines.join('\n'), 'phone'),
-    lines.join('\n').replace('phone, ', 'phone, over_limit: newest, '));
-  for (const name of ['phone2', 'mobile']) assert.equal(withNewest(lines.join('\n'), name), undefined);
 });
 
 test('campaigns with one title are told apart by their names', () => {

@@ -3,6 +3,7 @@
 
 #include <automation/automation.h>
 #include <proto/records.h>
+#include <proto/sidebar.h>
 #include <segment/catalogue.h>
 
 #include <setjmp.h>
@@ -297,6 +298,56 @@ static void test_an_early_gift_brings_no_erased_person_back(void **state)
     world_check(w);
 }
 
+/* What a gateway reads before a post. */
+static bool reads_due(struct world *w, one_id person)
+{
+    Oneid__V1__SidebarNote field = {GENERATED(sidebar_note),
+                                    .name = binary_of_bytes(bytes_of_str("automation__a"))};
+    const Oneid__V1__SidebarQuery q = {GENERATED(sidebar_query),
+                                       .catalogue = machine_catalogue(w->machines[0])->version,
+                                       .today = today(w),
+                                       .now = w->now / 1000,
+                                       .measures = (Oneid__V1__SidebarNote *[]){&field},
+                                       .n_measures = 1};
+    struct buf packed = {0};
+    struct error err;
+    generated_pack(&q.base, &packed);
+    const struct reply r = world_run(w, &(struct command){.type = COMMAND_GET,
+                                                          .profile = person,
+                                                          .aspect = ASPECT_SIDEBAR,
+                                                          .content = buf_bytes(&packed)});
+    buf_free(&packed);
+    const Oneid__V1__Sidebar *s =
+        generated_unpack(&oneid__v1__sidebar__descriptor, r.content, &w->arena, &err);
+    assert_true(s && s->n_values == 1);
+    return s->values[0]->number > 0;
+}
+
+static void assert_no_post(struct world *w, unsigned shard, const struct command *c)
+{
+    (void)shard;
+    if (c->type != COMMAND_CLAIM)
+        return;
+    w->before_write = NULL;
+    assert_int_equal(due(w), 1);
+    assert_false(reads_due(w, c->profile));
+}
+
+static void test_no_post_precedes_the_test_of_the_barriers(void **state)
+{
+    struct world *w = found(state);
+    define(w, "a", "has(member)", "ever");
+    send_as(w, NEWS, 0, "a2");
+    assert_int_equal(change_person(w, COMMAND_ERASE, "a2").code, ERR_OK);
+    struct saga_start row = import_start(w, 0, "m1 a2 city=x");
+    row.in.ingest.schema = machine_catalogue(w->machines[0])->schema->number;
+    row.in.ingest.spares_erased = true;
+    w->before_write = assert_no_post;
+    assert_int_equal(run_saga(w, &row).code, ERR_ERASED);
+    assert_null(w->before_write);
+    assert_true(reads_due(w, send_as(w, NEWS, 0, "m2").profile));
+}
+
 static void test_an_early_gift_makes_no_enrolment_a_duplicate(void **state)
 {
     struct world *w = found(state);
@@ -319,6 +370,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_shard_under_older_rules_takes_neither_flag,
                                         setup_older, world_teardown),
         IMPORTS_TEST(test_an_early_gift_brings_no_erased_person_back),
+        IMPORTS_TEST(test_no_post_precedes_the_test_of_the_barriers),
         IMPORTS_TEST(test_an_early_gift_makes_no_enrolment_a_duplicate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

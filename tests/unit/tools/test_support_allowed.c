@@ -150,7 +150,6 @@ static void test_each_finding_and_warning_is_shown_or_withheld(void **state)
         "webhook_too_old webhook_unattended automation_fails automation_unattended "
         "automation_braked automation_budget_spent automation_refused campaign_paused "
         "campaigns_full "
-        "no_current_phone "
         "feed_waits feed_rollback feed_doubts "
         "feed_unmatched_refunds "
         "feed_differs feed_braked feed_not_compared feed_rows_refused feed_uncomparable "

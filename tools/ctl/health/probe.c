@@ -62,8 +62,6 @@ static void *ask(void *probe)
     router_state_read(r);
     for (struct oneid_call *page; (page = router_state_ask_campaigns(r, c, time_left(p, began)));)
         r->results[ROUTER_CAMPAIGNS] = session_wait(page);
-    if (router_state_has_posts(r))
-        r->results[ROUTER_LIVE_SCHEMA] = session_wait(oneid_schema_get(c, time_left(p, began)));
     return NULL;
 }
 

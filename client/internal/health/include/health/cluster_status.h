@@ -15,10 +15,9 @@ enum router_result {
     ROUTER_STATS,
     ROUTER_BOOKMARKS,
     ROUTER_AUTOMATIONS,
-    ROUTER_WEBHOOKS,    /* of the directory; only admins and gateways get them */
-    ROUTER_SCHEMAS,     /* the history; asked for only if router_state_has_other_schema */
-    ROUTER_LIVE_SCHEMA, /* asked for only if router_state_has_posts */
-    ROUTER_CAMPAIGNS,   /* the last page of the paused ones; see router_state_ask_campaigns */
+    ROUTER_WEBHOOKS,  /* of the directory; only admins and gateways get them */
+    ROUTER_SCHEMAS,   /* the history; asked for only if router_state_has_other_schema */
+    ROUTER_CAMPAIGNS, /* the last page of the paused ones; see router_state_ask_campaigns */
     ROUTER_RESULTS
 };
 
@@ -52,8 +51,6 @@ struct cluster_status {
 void router_state_read(struct router_state *r);
 /* Does it serve, with another schema than that of the file? `file` may be NULL. */
 bool router_state_has_other_schema(const struct router_state *r, const struct cluster_config *file);
-/* Does a step of one of its automations post? */
-bool router_state_has_posts(const struct router_state *r);
 /* Frees the results, the cluster file and the list of keys. */
 void cluster_status_close(struct cluster_status *v);
 

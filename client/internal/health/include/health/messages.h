@@ -1,4 +1,4 @@
-/* Judges whether a step's post may reach somebody who has said no, or an old phone number. No I/O.
+/* Judges whether a step's post may reach somebody who has said no. No I/O.
  *
  * `w` is the step's webhook. It is NULL if the caller cannot see it, as without the cluster file
  * or an admin key. */
@@ -18,8 +18,5 @@ enum error_code messages_check_consent(const struct automation_step *s,
  * an opt-out that its consents do not test? `w` is not NULL. */
 bool messages_meet_unasked_no(const struct automation_step *s, const struct cluster_webhook *w,
                               const struct oneid_profile *p);
-/* True if `ns` has phones but no current value, and the step may send to it. */
-bool messages_may_use_old_phone(const struct automation_step *s, const struct cluster_webhook *w,
-                                const struct schema_namespace *ns);
 
 #endif

@@ -223,8 +223,6 @@ export const GATEWAY = {
   end_campaigns: '请结束一些进行中或已暂停的活动；等待超过一天的活动会自动暂停',
   mend_campaign: 'oneidctl campaign show NAME 会显示原因；处理后恢复活动，或结束它',
   mend_provider: 'oneidctl automation list 会显示服务商的错误码；处理账户或步骤的问题后恢复',
-  posts_to_old_phones: '手机号不区分新旧，以下步骤的消息可能发到会员的旧号码：',
-  keep_newest_phone: '请在“自动化”中打开这些自动化，按提示改为使用最新号码；或在数据模型中为该识别号设置 `over_limit: newest`',
   budget_pause_figures: '：$3 已用 $1，预算为 $2；请调高预算后恢复',
   brake_pause_figures: '：$2 已有 $1 人进入，还有人在等待；请恢复运行，如需跳过他们，请加上 --leave-out',
   public_unknown_consent: '未定义的授权“$1”',

@@ -328,7 +328,6 @@ export const IMPORTS = {
   import_history_or_news: '这些数据可能触发自动化，请先选择它们是历史数据还是新数据',
   consent_channel_removed: '删除授权 $1，它的退订记录将随之失效。',
   keep_consent_channel: '这些客户可能已经退订。请保留该授权，且不要改名。',
-  steps_use_old_phone: '识别号“$1”不区分新旧号码，步骤“$2”可能发到会员的旧号码。',
   param_lacks_names: '步骤“$1”：有 $3 位符合条件的会员，其变量“$2”在资料表中没有名称，消息将使用显示名称或编码。请补全名称。',
   entry_holds_one_day: '进入条件只在一天内成立，暂停或故障期间会漏掉会员。建议放宽到几天，并设置再次进入的间隔。',
   enters_again_at_once: '下一周期开始时仍符合条件的会员会立即再次进入，建议设置再次进入的间隔。',

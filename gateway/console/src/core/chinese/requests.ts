@@ -253,6 +253,7 @@ export const REQUESTS = {
   refund_needs_amount: '“$1”没有明细，部分退款须提供 amount',
   refund_line_incomplete: '退款的第 $1 条明细须提供 sku 或 amount',
   version_would_empty: '“$1”没有字段“$2”，此版本没有任何内容；请发送已声明的字段，或 void: true',
+  backfill_of_large_person: '该客户的事件过多，无法排除在自动化之外；请将此行作为新数据导入，如果是收银台的公用卡，请按散客导入',
   consent_of_freed_number: '该号码或地址已被原主人停用，对它的同意必须注明日期；请补上日期，或去掉这条同意',
   consent_in_future: '时间在未来的同意不能解除退订，请检查发送方的时钟和时区',
   event_misspelt_consent: '未定义的授权“$1”，是否想写“$2”？',

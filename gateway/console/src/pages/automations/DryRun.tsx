@@ -76,7 +76,7 @@ function Outcome({ run, draft, hasBegun, known }: Props & { run: DryRun }): JSX.
       {all.map(({ id }) => <CouponNotes key={id} plan={draft} id={id} />)}
       {control ? <Notice tone="accent">{t.control(control)}</Notice> : null}
       {hasBegun && <Notice tone="warn">{t.edit}</Notice>}
-      <Remarks notes={run.notes} parts={run.notes_parts} steps={all} known={known} />
+      <Remarks notes={run.notes} parts={run.notes_parts} steps={all} webhooks={known.webhooks} />
     </>
   );
 }

@@ -4,7 +4,7 @@ import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { consentName } from '../../core/words';
 import { Button } from '../../ui/controls';
-import { OldPhones, PurposeOffer, Unanswered, Warning } from '../settings/Safeguards';
+import { PurposeOffer, Unanswered, Warning } from '../settings/Safeguards';
 import type { Step, Webhook } from './answers';
 import { channelOf, postingOf } from './templates';
 
@@ -65,7 +65,7 @@ export function UnansweredOf({ steps, webhooks }: { steps: Posting[]; webhooks: 
 
 /** Beneath a message in the editor. */
 export function Guards(props: RemedyProps): JSX.Element {
-  const { step, schema, webhooks, onSchema } = props;
+  const { step, webhooks } = props;
   return (
     <>
       {isUnguarded(step, webhooks) && (
@@ -75,7 +75,6 @@ export function Guards(props: RemedyProps): JSX.Element {
         </Warning>
       )}
       <UnansweredOf steps={[step]} webhooks={webhooks} />
-      <OldPhones schema={schema} ids={webhookOf(webhooks, step.post).ids} onApplied={onSchema} />
     </>
   );
 }

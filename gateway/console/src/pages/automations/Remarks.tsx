@@ -1,10 +1,9 @@
 /** The notes of a dry run or of an automation's figures. */
-import type { ComponentChildren, JSX } from 'preact';
-import { argsOf, hasCode, type Parts, reworded } from '../../core/parts';
+import type { JSX } from 'preact';
+import { hasCode, type Parts, reworded } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { language } from '../../core/settings';
 import { Notice } from '../../ui/states';
-import { NewestOffer } from '../settings/Safeguards';
 import type { Step } from './answers';
 import { type Known, UnansweredOf } from './Guards';
 
@@ -16,7 +15,6 @@ const ENGLISH: Record<string, string> = {
     'Members who match already are left out. You can change that in the entry, but only before the start.',
   name_was_used: 'Members who were in a deleted automation of this name do not enter again. Choose another name.',
   runs_keep_steps: 'Members under way keep their finished steps, and go on by the new rules.',
-  steps_use_old_phone: '“$1” has no current value, so these messages may go to a member’s old number: $2',
   steps_lack_hours: 'These steps also send SMS at night: $1. Set their hours, or use a template.',
   steps_page_is_no_link: 'For an official account, “page” is no link: $1. Use a template with a link.',
   param_lacks_names: 'In step “$1”, “$2” has no name in its table for $3 of the members, who may read a code.',
@@ -33,8 +31,7 @@ const ENGLISH: Record<string, string> = {
   gateway_reports_failure: 'A step fails. Tell your operator: $2',
 };
 
-function Remark(props: { note: string; parts?: Parts; children: ComponentChildren }): JSX.Element {
-  const { note, parts = [{ text: note }], children } = props;
+function Remark({ note, parts = [{ text: note }] }: { note: string; parts?: Parts }): JSX.Element {
   const warns =
     hasCode(parts, ...Object.keys(ENGLISH)) && !hasCode(parts, 'present_matches_left_out', 'runs_keep_steps');
   // This note ends with a condition, which may have come apart at its commas.
@@ -43,10 +40,7 @@ function Remark(props: { note: string; parts?: Parts; children: ComponentChildre
   const text = language.value === 'zh' ? serverText(original, told) : reworded(told, (code) => ENGLISH[code], false);
   return (
     <Notice tone={hasCode(parts, 'gateway_reports_failure') ? 'bad' : warns ? 'warn' : 'plain'}>
-      <div class="stack tight">
-        <p>{text}</p>
-        {children}
-      </div>
+      <p>{text}</p>
     </Notice>
   );
 }
@@ -56,22 +50,14 @@ interface Props {
   parts?: Parts[];
   /** All of them, also those within others. */
   steps: Pick<Step, 'post' | 'consent'>[];
-  known: Known;
+  webhooks: Known['webhooks'];
 }
 
-export function Remarks({ notes, parts, steps, known }: Props): JSX.Element {
-  const remedyOf = (of?: Parts): ComponentChildren => {
-    const [namespace] = argsOf(of, 'steps_use_old_phone') ?? [];
-    return namespace && <NewestOffer schema={known.schema} namespace={namespace} onApplied={known.onSchema} />;
-  };
+export function Remarks({ notes, parts, steps, webhooks }: Props): JSX.Element {
   return (
     <>
-      {notes.map((note, i) => (
-        <Remark key={note} note={note} parts={parts?.[i]}>
-          {remedyOf(parts?.[i])}
-        </Remark>
-      ))}
-      <UnansweredOf steps={steps} webhooks={known.webhooks} />
+      {notes.map((note, i) => <Remark key={note} note={note} parts={parts?.[i]} />)}
+      <UnansweredOf steps={steps} webhooks={webhooks} />
     </>
   );
 }

@@ -136,8 +136,7 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
       )}
       <Loaded load={report}>
         {({ notes, notes_parts }) => state !== 'ended' && (
-          <Remarks notes={notes} parts={notes_parts} steps={allSteps(draft.steps)}
-            known={{ schema, webhooks, onSchema }} />
+          <Remarks notes={notes} parts={notes_parts} steps={allSteps(draft.steps)} webhooks={webhooks} />
         )}
       </Loaded>
       <Progress {...setting} records={records} report={state === 'draft' ? undefined : report.data}

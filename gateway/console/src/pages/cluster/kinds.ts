@@ -52,7 +52,6 @@ export const kinds = texts({
   campaign_paused: ['A campaign has paused by itself', '有活动已自动暂停'],
   campaigns_full: ['Too many campaigns are running', '进行中的活动已达上限'],
   receipts_gap: ['Replies to SMS may have been lost', '短信回复可能有遗漏'],
-  no_current_phone: ['Messages may go to old phone numbers', '消息可能发到旧手机号'],
   automation_braked: ['The brake has paused an automation', '自动化因进入人数超限而暂停'],
   automation_budget_spent: ['An automation has spent its budget', '自动化的预算已用完'],
   feed_unattended: ['A feed does not run', '数据流未运行'],

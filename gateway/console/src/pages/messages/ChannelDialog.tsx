@@ -12,7 +12,7 @@ import { channelOf, postingOf } from '../automations/templates';
 import { Hours, Quantity } from '../automations/times';
 import { ChangeDialog, type FormProps, pathOf, SecretDialog, useSecret } from '../settings/changes';
 import { choicesOf, including, numberOf, useDraft } from '../settings/inputs';
-import { NoPurpose, OldPhones, Unanswered, Warning } from '../settings/Safeguards';
+import { NoPurpose, Unanswered, Warning } from '../settings/Safeguards';
 import { NAME, webhookWords } from '../settings/WebhookDialog';
 import { words } from '../settings/words';
 import type { Channel } from './answers';
@@ -180,7 +180,6 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
         )}
       </div>
       {!consent && !proposed && <NoPurpose schema={schema} channel={channelOf({ name, provider })} onAdded={onAdded} />}
-      <OldPhones schema={schema} ids={[to]} onApplied={onSchema} />
       {isReal && (
         <details class="settings-more">
           <summary>{t.more}</summary>
@@ -212,7 +211,6 @@ export function Risks(props: { channels: Channel[]; schema: Schema; onSchema: ()
       {lacking && <NoPurpose schema={schema} channel={channelOf(lacking)} onAdded={onSchema} />}
       {unasked.map(({ name }) => <Warning key={name}>{t.unasked(name)}</Warning>)}
       {[...consents].map((consent) => <Unanswered key={consent} consent={consent} />)}
-      <OldPhones schema={schema} ids={channels.flatMap(({ ids }) => ids)} onApplied={onSchema} />
     </>
   );
 }

@@ -1,7 +1,7 @@
-/** What a schema needs for safe messages: a consent purpose, its answers, and a current phone. */
-import type { SchemaEdit, SchemaPreview, SchemaText } from 'openapi';
+/** What a schema needs for safe messages: a consent purpose, and its answers. */
+import type { SchemaEdit, SchemaPreview } from 'openapi';
 import type { JSX, RenderableProps } from 'preact';
-import { get, post, send } from '../../core/api';
+import { post, send } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { serverText } from '../../core/refusals';
@@ -9,11 +9,10 @@ import { href } from '../../core/route';
 import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { sentences, texts } from '../../core/texts';
-import { consentName, namespaceName } from '../../core/words';
+import { consentName } from '../../core/words';
 import { quotedPath } from '../../editor/tokens';
 import { Button } from '../../ui/controls';
 import { Failure, Loaded, Notice, toast } from '../../ui/states';
-import { withNewest } from './newest';
 
 const t = texts({
   applied: ['The schema is changed.', '数据模型已更新。'],
@@ -25,15 +24,6 @@ const t = texts({
   askPurpose: [
     (name: string) => `Ask an admin to add the consent “${name}”, under Settings, Fields.`,
     (name: string) => `请联系管理员，在“设置 > 字段”中添加授权用途“${name}”。`,
-  ],
-  oldPhone: [
-    (name: string) => `“${name}” has no current value, so messages may go to a member’s old number.`,
-    (name: string) => `“${name}”不区分新旧号码，会员换号后，消息可能仍发到旧号码。`,
-  ],
-  useNewest: ['Use the newest number', '改为使用最新号码'],
-  askNewest: [
-    (name: string) => `Ask an admin to give ${name} “over_limit: newest”, under Settings, Schema.`,
-    (name: string) => `请联系管理员，在“设置 > 数据模型”中为 ${name} 设置 over_limit: newest。`,
   ],
   nobody: [
     (name: string) => `No member has the consent “${name}” yet, so nobody gets this message.`,
@@ -138,33 +128,6 @@ export const NoPurpose = (props: PurposeProps): JSX.Element => (
     <PurposeOffer {...props} />
   </Warning>
 );
-
-export function NewestOffer(props: { schema: Schema; namespace: string; onApplied: () => void }): JSX.Element {
-  const { schema, namespace, onApplied } = props;
-  const readEdit = async (signal: AbortSignal): Promise<SchemaEdit | undefined> => {
-    const { version } = await get<Schema>('/v1/schema', signal);
-    const text = withNewest((await get<SchemaText>(`/v1/schema/versions/${version}`, signal)).text, namespace);
-    return text ? { text, replaces: version } : undefined;
-  };
-  return <Offer label={t.useNewest} ask={t.askNewest(namespace)} {...{ schema, readEdit, onApplied }} />;
-}
-
-/** Warns of each of `ids` that has phones, but no current one. */
-export function OldPhones(props: { schema: Schema; ids?: string[]; onApplied: () => void }): JSX.Element {
-  const { schema, ids = [], onApplied } = props;
-  const old = schema.identities.filter(({ name, normalize, current }) =>
-    ids.includes(name) && normalize === 'phone' && !current);
-  return (
-    <>
-      {old.map(({ name }) => (
-        <Warning key={name}>
-          <p>{t.oldPhone(namespaceName(name))}</p>
-          <NewestOffer schema={schema} namespace={name} onApplied={onApplied} />
-        </Warning>
-      ))}
-    </>
-  );
-}
 
 /** An import makes these tags of a column whose consent the schema lacks. */
 const TAGS: Record<string, string> = { 'marketing.sms': 'sms', 'marketing.email': 'newsletter' };
