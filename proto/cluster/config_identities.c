@@ -17,7 +17,8 @@ enum { WILD_MAX = 32, WILD_LEN_MAX = 64 };
 /* @keys identities[]
  * @key name: Any name but `former`.
  * @key limit (required without `hash`): Values per person. With 1, two values mean two people.
- * @key over_limit (`refuse`): With `newest`, one more value frees the oldest.
+ * @key over_limit (`newest` for phones, else `refuse`): With `newest`, one more value frees the
+ * oldest.
  * @key priority (place in the list): 1 is strongest. No two may be equal.
  * @key normalize (`none`): `lower`, `email` or `phone` unifies the spellings of a value.
  * @key country (`CN`): The country of phone numbers without a calling code.

@@ -70,7 +70,8 @@ class AudiencesTest(unittest.TestCase):
             self.assertIn("expected a measure", self.cluster.ctl("count", f"{name}() > 0", check=False).stderr)
         self.assertEqual(schema, {
             "version": 1, "timezone": "Asia/Shanghai", "currency": "CNY",
-            "identities": [{"name": "member", "normalize": "none"}, {"name": "phone", "normalize": "phone"}],
+            "identities": [{"name": "member", "normalize": "none"},
+                           {"name": "phone", "normalize": "phone", "current": True}],
             "traits": [{"name": "city", "type": "enum", "ledger": False, "latest": True},
                        {"name": "points", "type": "counter", "ledger": True}],
             "events": [{"name": "order", "key": "order_no", "counted": True, "keep_days": 400, "history_days": 500,

@@ -171,10 +171,11 @@ class RoutesTest(PeopleTest):
         self.assertEqual(self.person("member:M9"), self.person("douyin:dora"))
 
     def free(self):
-        self.cluster.events([{"message_id": f"e{i}", "ids": {"tmall": "eve", "phone": f"1390002000{i}"}}
-                             for i in range(3)])
-        self.assertEqual(self.preview("free", {"key": PHONE, "to": "tmall:eve"})["obstacles"],
-                         [{"reason": "limit", "namespace": "phone", "limit": 3, "forceable": False}])
+        self.cluster.events([{"message_id": f"e{i}", "ids": {"tmall": "eve", "phone": f"1390002000{i}",
+                                                             "email": f"eve{i}@example.com"}} for i in range(3)])
+        self.assertEqual([self.preview("free", {"key": key, "to": "tmall:eve"})["obstacles"]
+                          for key in (PHONE, "email:anna@example.com")],
+                         [[], [{"reason": "limit", "namespace": "email", "limit": 3, "forceable": False}]])
         body = {**self.agreed("free", {"key": PHONE, "to": "member:M9"}), "reason": "number_changed_hands"}
         self.assertEqual([self.ask("free", body)["one_id"] for _ in range(2)], [self.person("member:M9")] * 2)
         self.assertEqual(self.person(PHONE), self.person("member:M9"))

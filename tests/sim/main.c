@@ -77,8 +77,8 @@ static const uint64_t RARE_SEEDS[] = {790001886, 790008651};
     X(earnings)                                                                                    \
     X(bonuses)                                                                                     \
     X(exchanges)                                                                                   \
-    X(held_spends) X(statements) X(refused_withdrawals) X(lost_withdrawals) X(unchanged_cells)     \
-        X(freed_yeses)
+    X(held_spends) X(statements) X(refused_withdrawals) X(lost_withdrawals) X(unchanged_cells)
+
 #define SALE_COUNTS(X)                                                                             \
     PROGRAMME_COUNTS(X) X(corrections) X(refunds) X(voids) X(reunions) X(partings) BOOK_COUNTS(X)
 #define ARCHIVE_COUNTS(X) X(backups) X(spans) X(gaps) X(holds) X(reerases) X(mends) X(losses)

@@ -631,7 +631,7 @@ struct world {
             cut_devices, spares, spare_sales, spare_openings, stale_absorbs, retried_links,
             returned, previews, second_imports, undone_restores;
         uint64_t earnings, bonuses, exchanges, held_spends, statements, refused_withdrawals,
-            lost_withdrawals, unchanged_cells, freed_yeses;
+            lost_withdrawals, unchanged_cells;
         uint64_t first_applies, first_freezes, first_absorbs, first_unlinks, first_frees,
             first_erases;
         uint64_t enrolments, known_enrolments, scoped_writes, outside_writes, overtaken_writes,

@@ -84,17 +84,23 @@ static void plan_traits(const struct world *w, struct message *m)
     m->wish.list = m->sale ? 0 : (uint32_t)rng_below(&dice, LISTS + 1);
 }
 
-/* The members' listed rows, which mostly repeat one birthday. Their time is their own, so that no
- * tie needs a rule. */
-static void plan_row(const struct world *w, struct message *m)
+/* One member's row in a list, which comes again and again and mostly repeats her birthday. Each
+ * has a time of its own, so that no tie needs a rule. `last` is NULL until she is chosen. */
+static void plan_row(const struct world *w, struct message *m, const struct message **last)
 {
-    if (m->wish.list == 0 || !(w->of_namespace[MEMBER] & bit(m->ids[0])) || !is_plain(w, m) ||
-        w->plan.rates_people)
+    if (!m->wish.has_tag || w->plan.rates_people || !is_plain(w, m) ||
+        (*last ? m->first % 3 == 0 : !(w->of_namespace[MEMBER] & bit(m->ids[0]))))
         return;
     for (const struct message *o = w->messages; o < w->messages + w->plan.n_messages; o++) {
-        if (o != m && o->ts == m->ts && o->withdraws != m)
+        if (o != m && o->ts == m->ts)
             return;
     }
+    if (*last) {
+        memcpy(m->ids, (*last)->ids, sizeof m->ids);
+        m->n_ids = (*last)->n_ids;
+    }
+    *last = m;
+    m->wish.list = 1;
     m->wish.is_nightly = m->wish.is_dated = true;
     m->wish.born = FIRST_DAY - DAYS_OF_28_YEARS - (m->first % 4 == 0);
 }
@@ -122,7 +128,7 @@ static void add_withdrawal(struct world *w, struct message *of)
 
 void wishes_plan(struct world *w)
 {
-    const struct message *end = w->messages + w->plan.n_messages;
+    const struct message *end = w->messages + w->plan.n_messages, *row = NULL;
     bool has_room = w->plan.n_messages <= MESSAGES_MAX / 2;
 
     for (struct message *m = w->messages; m < end && w->plan.has_programme; m++) {
@@ -131,7 +137,7 @@ void wishes_plan(struct world *w)
         plan_statement(w, m, has_room && may_say_no(w, m));
         if (!m->is_ahead)
             plan_traits(w, m);
-        plan_row(w, m);
+        plan_row(w, m, &row);
         if (m->wish.has_statement && !m->wish.is_given &&
             (may_be_refused(w, m) || (m->import && m->import != IMPORT_OF_DRILL)))
             add_withdrawal(w, m);
@@ -245,8 +251,8 @@ void wishes_date_cell(struct world *w, struct message *m, const struct ghost *g)
 
     for (uint32_t k = 0; k < w->plan.n_messages && m->wish.is_nightly; k++) {
         const struct message *o = &w->messages[k];
-        if (o != m && o->wish.is_nightly && o->wish.born && o->wish.list == m->wish.list &&
-            o->ids[0] == m->ids[0] && people_owns(w, g, k) && (!last || o->ts > last->ts))
+        if (o != m && o->wish.is_nightly && o->wish.born && people_owns(w, g, k) &&
+            (!last || o->ts > last->ts))
             last = o;
     }
     if (!last || !m->wish.born)
@@ -295,7 +301,7 @@ static bool is_undated_yes(const struct message *m)
     return m->wish.has_statement && m->wish.is_given && !m->wish.is_dated && !m->withdraws;
 }
 
-bool wishes_refuses_yes(struct world *w, const struct message *m, const struct response *a)
+bool wishes_refuses_yes(const struct world *w, const struct message *m, const struct response *a)
 {
     bool is_given_up = false;
 
@@ -303,7 +309,6 @@ bool wishes_refuses_yes(struct world *w, const struct message *m, const struct r
         return false;
     for (const struct life *l = w->lives->all; l < w->lives->all + w->lives->n; l++)
         is_given_up |= l->is_former && (bit(l->id) & lives_named_by(m) & w->of_namespace[PHONE]);
-    w->seen.freed_yeses += is_given_up;
     return is_given_up && w->plan.keeps_newest;
 }
 

@@ -29,7 +29,7 @@ void wishes_date_cell(struct world *w, struct message *m, const struct ghost *g)
 /* The message has counted in the command that opened its person. */
 void wishes_on_opening(struct world *w, const struct message *m);
 /* May this answer refuse the message's undated yes, because somebody has given up its phone? */
-bool wishes_refuses_yes(struct world *w, const struct message *m, const struct response *a);
+bool wishes_refuses_yes(const struct world *w, const struct message *m, const struct response *a);
 /* Its sender has heard that a shard refused it. */
 void wishes_on_refusal(struct world *w, const struct message *m);
 /* The command takes an identity of an erased person. */
