@@ -49,9 +49,9 @@ class MessageRisksTest(unittest.TestCase):
         self.cluster.ctl("automation", "define", "a", "-", *PATIENT, data=json.dumps(definition(*steps)))
 
     def test_a_template_needs_the_current_phone_that_the_upgrade_brings(self):
-        c, step = self.cluster, {"name": "s", "send": "hello", "consent": "marketing.sms"}
-        self.apply(lambda text: text + CONSENTS)
-        c.ctl("template", "define", "hello", "-", *PATIENT, data=json.dumps({"channel": "sms", "code": "C", "text": "你好"}))
+        c, step = self.cluster, {"name": "s", "send": "hello"}
+        notice = {"channel": "sms", "code": "C", "text": "你好", "service": True}
+        c.ctl("template", "define", "hello", "-", *PATIENT, data=json.dumps(notice))
         self.assertIn("over_limit: newest", self.api.call("PUT", "/v1/automations/a", definition(step), status=400)
                       .body["error"]["message"])
         c.upgrade()

@@ -162,8 +162,10 @@ class CellsTest(ListsCase):
         self.assertEqual((self.get("rex")["traits"], self.is_reached("rex")), ({"city": "b"}, False))
 
     def test_no_refusal_and_no_clock_loses_a_no(self):
-        faults = [{"traits": {"shoe": "38"}}, {"ts": ago(-9)}, {"event": {"name": "order", "order_no": "X", "amount": "?"}},
-                  *({"consent": {"marketing.sms": {"given": False, "at": at}}} for at in (ago(-9), "1970-01-02", "soon")),
+        faults = [{"traits": {"shoe": "38"}}, {"ts": ago(-9)},
+                  {"event": {"name": "order", "order_no": "X", "amount": "?"}},
+                  *({"consent": {"marketing.sms": {"given": False, "at": at}}}
+                    for at in (ago(-9), "1970-01-02", "soon")),
                   {"consent": {"marketing.sms": False, "marketing": {"given": True, "at": "soon"}}}]
         for n, fault in enumerate(faults):
             self.say_yes(f"sam{n}", -0.002)  # from a clock that is 3 minutes ahead

@@ -280,7 +280,8 @@ class Roles(People, ClusterTest):
         one_id = c.json("erase", a, "--yes")["one_id"]
         for key in (a, "tmall:nobody"):
             self.fails("role writer", "erased", key, *reader)
-        self.assertEqual([c.json("erased", *args)["one_id"] for args in ((one_id, *reader), (a, *writer))], [one_id] * 2)
+        for args in ((one_id, *reader), (a, *writer)):
+            self.assertEqual(c.json("erased", *args)["one_id"], one_id)
         with open(os.path.join(c.folder, "data", "router-1.audit.jsonl"), encoding="utf-8") as f:
             text = f.read()
         self.assertNotIn("secret", text)
