@@ -5,6 +5,8 @@ void said_add(struct facts_builder *b, const struct said *s)
     struct buf text = {0};
     buf_put_u32(&text, s->digest);
     buf_put_varint(&text, (uint64_t)s->last - (uint64_t)s->since);
+    if (s->is_change)
+        buf_put_u8(&text, 1);
     const struct fact f = {.kind = FACT_SAID,
                            .name = s->name,
                            .sub = s->speaker,
@@ -24,6 +26,7 @@ bool said_take(const struct fact *f, struct said *out)
     *out = (struct said){.name = f->name, .speaker = f->sub, .last = f->ts};
     out->digest = reader_u32(&r);
     out->since = wide_bounded((wide_t)f->ts - reader_varint(&r));
+    out->is_change = reader_left(&r) > 0;
     return r.ok;
 }
 

@@ -172,7 +172,7 @@ void options_emit(struct emit *e, const struct column_map *m, const struct csv_r
         emit_string(e, "timezone", m->timezone);
     if (m->maps_elements)
         emit_string(e, "translate", "elements");
-    if (m->sets_only_changed)
+    if (m->names_updates)
         emit_string(e, "updates", "changed");
     if (m->n_accepted > 0) {
         emit_object(e, "accept");

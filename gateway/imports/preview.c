@@ -175,7 +175,7 @@ static void emit_consents(struct emit *e, const struct oneid_event *event)
     emit_end(e);
 }
 
-static void emit_event(struct preview *p, uint64_t line, const struct csv_event *row)
+static void emit_event(struct preview *p, const struct csv_event *row)
 {
     const struct oneid_event *event = &row->event;
     struct emit *e = &p->e;
@@ -203,15 +203,6 @@ static void emit_event(struct preview *p, uint64_t line, const struct csv_event 
         emit_value(e, "refunded", &row->refunded);
     emit_unless_empty(e, "time", event->time);
     emit_unless_empty(e, "source", event->source);
-    if (event->n_ignored == 0)
-        return;
-    emit_array(e, "left_out");
-    for (size_t i = 0; i < event->n_ignored; i++) {
-        emit_object(e, NULL);
-        feeder_emit_refusal(e, line, &row->left_out[i], bytes_of(NULL, 0));
-        emit_end(e);
-    }
-    emit_end(e);
 }
 
 static void emit_row(void *preview, uint64_t line, const struct csv_event *row,
@@ -227,7 +218,7 @@ static void emit_row(void *preview, uint64_t line, const struct csv_event *row,
     else if (row->is_unpaid)
         emit_string(&p->e, "waits", row->is_refund ? "refund_not_made" : "unpaid");
     else
-        emit_event(p, line, row);
+        emit_event(p, row);
     if (!row && why->column)
         emit_unsigned(&p->e, "column", why->column);
     emit_end(&p->e);

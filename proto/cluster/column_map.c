@@ -656,12 +656,12 @@ static void read_map(struct config_node root, const struct column_aliases *alias
         {"items", false},        {"hold", false},         {"timezone", false},
         {"current", false},      {"updates", false},      {"first_row", false},
         {"walk_ins", false},     {"row_id", false},       {"refunds", false},
-        {"message_ids", false},  {"seconds", false}};
+        {"message_ids", false},  {"seconds", false},      {"types", false}};
     static const struct config_key INTO_KEYS[] = {
         {"columns", true},   {"joined", false},   {"constants", false},    {"values", false},
         {"formats", false},  {"scale", false},    {"into", true},          {"deletes", false},
         {"dates", false},    {"decimal", false},  {"serial_dates", false}, {"lists", false},
-        {"verbatim", false}, {"instants", false}, {"timezone", false}};
+        {"verbatim", false}, {"instants", false}, {"timezone", false},     {"types", false}};
     /* The sections may come again, and so may `scale` and `translate`. */
     bool has_good_keys =
         aliases ? column_query_check_keys(root)

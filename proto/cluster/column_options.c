@@ -53,6 +53,39 @@ bool column_is_number(const struct column_map *m, const struct column *c)
     return column_role_is_money(c->role) || column_number_field(m, c);
 }
 
+bool column_is_unscaled_money(const struct column_map *m, const struct column *c)
+{
+    const struct schema_field *f = column_number_field(m, c);
+    const char *currency = m->currency[0] ? m->currency : m->schema->currency;
+    return (f ? f->is_money : column_role_is_money(c->role)) && !c->scale &&
+           (!currency || !strstr("JPY KRW VND", currency) || column_map_find(m, COLUMN_CURRENCY));
+}
+
+bool column_map_accepts(const struct column_map *m, const char *kind, const char *column)
+{
+    const size_t len = strlen(kind);
+    for (size_t i = 0; i < m->n_accepted; i++) {
+        const char *key = m->accepted[i];
+        if (strncmp(key, kind, len) == 0 &&
+            (key[len] == ' ' ? !column || strcasecmp(key + len + 1, column) == 0
+                             : !column && !key[len]))
+            return true;
+    }
+    return false;
+}
+
+bool column_map_counts(const struct column_map *m)
+{
+    return m->event || column_map_find(m, COLUMN_EVENT) || column_map_find(m, COLUMN_ADD) ||
+           column_map_has_spend(m);
+}
+
+bool column_map_risks_repeats(const struct column_map *m)
+{
+    return column_map_counts(m) && !column_map_has_key(m) && m->n_key == 0 &&
+           !column_map_find(m, COLUMN_MESSAGE_ID) && !column_map_accepts(m, "no_key", NULL);
+}
+
 static void read_scale(struct config_node name, struct config_node factor, struct column_map *m)
 {
     struct column *c = find_column(m, config_text(name, COLUMN_NAME_MAX));
@@ -103,13 +136,24 @@ static void read_current(struct config_node n, struct column_map *m)
 
 static void read_updates(struct config_node n, struct column_map *m)
 {
-    static const char *const WORDS[] = {"all", "changed"};
-    m->sets_only_changed = config_choice(n, WORDS, 2, 0) == 1;
-    if (m->sets_only_changed && (m->event || column_map_find(m, COLUMN_EVENT) ||
-                                 column_map_find(m, COLUMN_ADD) || column_map_has_spend(m)))
-        config_fail(n, CODED(mapping_changed_not_members,
-                             "'changed' is for a table of members, without an "
-                             "event, 'add' or 'spend'; remove it"));
+    static const char *const WORDS[] = {"changed", "all"};
+    m->names_updates = config_exists(n);
+    if (config_choice(n, WORDS, 2, 0) == 1)
+        config_fail(n, CODED(mapping_updates_all,
+                             "an update sets only the cells that have changed; remove this key"));
+}
+
+static void read_types(struct config_node n, struct column_map *m)
+{
+    static const char *const TYPES[] = {"datetime", "unsigned"};
+    if (!config_exists(n) || !config_free_map(n, "column", 1, COLUMNS_MAX))
+        return;
+    m->types = config_doc_alloc(n.doc, config_count(n), sizeof *m->types);
+    for (size_t i = 0; m->types && i < config_count(n); i++)
+        m->types[m->n_types++] = (struct column_type){
+            config_text(config_pair_key(n, i), COLUMN_NAME_MAX),
+            config_choice(config_pair_value(n, i), TYPES, 2, 0) == 0 ? COLUMN_SQL_DATETIME
+                                                                     : COLUMN_SQL_UNSIGNED};
 }
 
 static void read_seconds(struct config_node n, struct column_map *m)
@@ -163,6 +207,7 @@ static void read_changes(struct config_node root, struct column_map *m)
     m->message_ids =
         (unsigned)config_choice(config_get(root, "message_ids"), SCOPES, 2, COLUMN_IDS_UNSAID);
     m->says_deleted = config_exists(config_get(root, "keep_deleted"));
+    read_types(config_get(root, "types"), m);
     read_refunds(config_get(root, "refunds"), m);
     if (m->n_row_id > COLUMN_MATCH_MAX || (m->n_row_id > 0 && !m->hold[0]))
         config_fail(config_get(root, "row_id"), "expected up to four columns, beside 'hold: NAME'");
@@ -196,7 +241,7 @@ void column_options_read(struct config_node root, struct column_map *m)
 
 uint64_t column_options_hash(const struct column_map *m)
 {
-    uint64_t hash = (m->zone ? hash64(bytes_of_str(m->timezone)) : 0) + m->sets_only_changed;
+    uint64_t hash = (m->zone ? hash64(bytes_of_str(m->timezone)) : 0) + m->names_updates;
     hash += m->maps_elements ? 2 : 0;
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
         if (c->scale || c->is_current || c->is_seconds)

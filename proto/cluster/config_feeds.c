@@ -51,10 +51,11 @@ static void read_tables(struct config_node feed, struct cluster_feed *f)
     }
 }
 
-static void read_snapshots(struct config_node n, struct cluster_feed *f)
+static void read_snapshots(struct config_node n, const struct cluster_feed *f)
 {
-    static const char *const KINDS[] = {"news", "backfill"};
-    f->backfills_snapshots = config_choice(n, KINDS, 2, 0) == 1;
+    static const char *const KINDS[] = {"backfill", "news"};
+    if (config_choice(n, KINDS, 2, 0) == 1)
+        config_fail(n, "expected no such key: the rows of a snapshot start no automation");
     if (config_exists(n) && f->format != FEED_CANAL && f->format != FEED_DEBEZIUM)
         config_fail(n, "expected no such key: only canal and debezium mark the rows of a snapshot");
 }
@@ -106,8 +107,7 @@ static void check_kafka_keys(struct config_node n)
      * one for `rows`.
      * @key from (`start`): A group without offsets begins at `start` or `now`. A partition that is
      * added later is read from its start.
-     * @key snapshots (`news`): With `backfill`, snapshot rows of `canal` and `debezium` start no
-     * automation.
+     * @key snapshots: Not needed. A snapshot is always a backfill.
      * @key rejects: A topic for refused rows. Create it first.
      * @key options_file: A file with librdkafka's options, such as SASL and TLS.
      * @key missing_for (`10m`): A database's row is removed once it has been missing this long. A

@@ -71,7 +71,7 @@ static bool is_element_of_row(const struct event_message *e)
 void cells_add(struct preparing *r, struct saga_ingest *out)
 {
     const struct event_message *e = r->event;
-    if (!r->rules->compares_cells || e->time.len > 0 || out->n_ids == 0)
+    if (!r->rules->compares_cells || out->n_ids == 0)
         return;
     /* Two rows of one list may belong to one person, and must not take turns. */
     const struct identity *key = find_key(r->schema, out);
@@ -80,6 +80,7 @@ void cells_add(struct preparing *r, struct saga_ingest *out)
         {(uint8_t)hash, (uint8_t)(hash >> 8), (uint8_t)(hash >> 16)}};
     struct said said = {.speaker =
                             arena_copy(r->arena, bytes_of(speaker.bytes, sizeof speaker.bytes))};
+    const bool is_change = said.is_change = e->time.len > 0;
     for (size_t i = 0, n = r->builder.n; i < n; i++) {
         const struct fact f = r->builder.items[i];
         struct consent_statement statement;
@@ -93,12 +94,14 @@ void cells_add(struct preparing *r, struct saga_ingest *out)
             continue;
         said_add(&r->builder, &said);
     }
-    out->is_undated |= e->event.len == 0;
+    out->is_undated |= e->event.len == 0 && !is_change;
     said.since = said.last = r->moment;
     for (size_t i = 0; i < r->schema->n_namespaces && !is_element_of_row(e); i++) {
         said.name = r->schema->namespaces[i].id;
-        if (r->schema->namespaces[i].keeps_newest &&
-            digest_identity(r, out, said.name, key && e->event.len == 0, &said.digest))
-            said_add(&r->builder, &said);
+        if (!r->schema->namespaces[i].keeps_newest ||
+            !digest_identity(r, out, said.name, key && e->event.len == 0, &said.digest))
+            continue;
+        said.is_change = is_change && (said.digest & SAID_IS_CURRENT);
+        said_add(&r->builder, &said);
     }
 }

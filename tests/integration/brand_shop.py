@@ -12,7 +12,7 @@ MEMBERS = Table("members", {"member": TEXT, "birth": "date", "guide": TEXT})
 ORDERS = Table("orders", {"id": TEXT, **dict.fromkeys(NAMESPACES, TEXT), "fen": "bigint", "time": "datetime"})
 ITEMS = Table("items", {"id": "bigint", "order_id": TEXT, "qty": "bigint", "fen": "bigint"})
 MAPPINGS = {
-    "members": {"source": "shop", "updates": "changed",
+    "members": {"source": "shop",
                 "columns": {"member": "id member", "birth": "trait birth", "guide": "trait guide"}},
     "orders": {"source": "shop", "event": "order", "hold": "shop", "scale": {"fen": 0.01, "items.fen": 0.01},
                "columns": {"id": "field order_no", "fen": "field amount", "time": "time",

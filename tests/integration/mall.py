@@ -27,8 +27,7 @@ events:
     keep_days: 1100
     history_days: 36600
 """
-MEMBERS = """updates: changed
-lists: ","
+MEMBERS = """lists: ","
 columns:
   id: id member
   city: trait city

@@ -123,7 +123,7 @@ class CorrectedTest(SharedClusterTest):
 
     def test_an_undo_takes_only_the_imported_coupon(self):
         self.use_and_return("undone", "off20", 200)
-        summary = self.table("m,n\nundone,1\n", "columns: {m: id member, n: add off20}")
+        summary = self.table("m,n\nundone,1\n", "columns: {m: id member, n: add off20}\nkey: [m]")
         self.assertEqual(self.has("undone", "off20"), (1,))
         self.undo(summary)
         account = self.statement("undone", "off20")

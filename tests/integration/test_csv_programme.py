@@ -143,7 +143,8 @@ class ProgrammeTest(test_csv_shops.ShopTest):
 
     def test_a_refused_row_tells_of_its_opt_out(self):
         out = self.run_import("m,p,c,o\nbad1,x,no,\nbad2,x,yes,\n,x,,yes\n",
-                              "columns: {m: id member, p: add points, c: consent marketing.sms, o: optout marketing}")
+                              "columns: {m: id member, p: add points, c: consent marketing.sms, o: optout marketing}"
+                              "\nkey: [m]")
         self.assertEqual(re.findall(r"line (\d).*Its opt-out has not counted", out.stderr), ["4"])
         self.assertIn("opt-outs: 1 taken", out.stdout)
 

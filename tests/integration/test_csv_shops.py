@@ -9,6 +9,8 @@ from marks import promise
 from shop_exports import DAY, EXPORTS, T
 from test_sdks import CASES, shipped_schema, small_schema
 
+KEYLESS = "accept: {no_key: yes}\n"
+
 
 class ShopTest(unittest.TestCase):
     """The tests share a cluster, and each has its own people."""
@@ -254,7 +256,7 @@ class AgainTest(ShopTest):
             text = f"m,at,n,c,t\n{member},{DAY},7,上海,vip\n"
             second = ", n: add growth, c: trait city, t: tags" + (", at: time" if "time" in first else "")
             for columns in (first, second, second):
-                self.load(text, f"columns: {{m: id member{columns}}}")
+                self.load(text, f"{KEYLESS}columns: {{m: id member{columns}}}")
             person = self.get(f"member:{member}")
             self.assertEqual((person["traits"], person["counters"], person["tags"]),
                              ({"city": "上海"}, {"growth": 7}, ["vip"]), first)
@@ -270,7 +272,7 @@ class AgainTest(ShopTest):
         self.assertEqual((person["counters"], person["traits"]), ({"points": 7}, {"city": "上海"}))
 
     def test_the_same_file_again_undoes_nothing(self):
-        text, mapping = "m,n,c\ns1,7,上海\n", "columns: {m: id member, n: add growth, c: trait city}"
+        text, mapping = "m,n,c\ns1,7,上海\n", KEYLESS + "columns: {m: id member, n: add growth, c: trait city}"
         self.load(text, mapping)
         self.cluster.events([{"message_id": "moved", "ids": {"member": "s1"}, "traits": {"city": "杭州"}}])
         self.assertIn("accepted 0, duplicates 1,", self.run_import(text, mapping).stdout)
@@ -295,7 +297,7 @@ class AgainTest(ShopTest):
                                     ("t3", ", no: field order_no, n: field amount", "event: order")):
             text = f"m,at,no,n,a,b,c\n{member},{T},A,7,Wuxi,Suzhou,Anqing\n"
             for column, city in (("a", "Wuxi"), ("a", "Wuxi"), ("b", "Suzhou"), ("c", "Anqing")):
-                self.load(text, f"columns: {{m: id member, at: time, {column}: trait city{more}}}\n{event}")
+                self.load(text, f"{KEYLESS}columns: {{m: id member, at: time, {column}: trait city{more}}}\n{event}")
                 self.assertEqual(self.get(f"member:{member}")["traits"], {"city": city}, member)
 
     def test_a_correction_loses_to_a_later_value(self):
@@ -306,7 +308,7 @@ class AgainTest(ShopTest):
         self.assertEqual(self.get("member:t4")["traits"], {"city": "Anqing"})
 
     def test_rows_that_add_to_counters_are_told(self):
-        text, mapping = "m,n\nadd1,7\nadd2,\n", "columns: {m: id member, n: add growth}\n"
+        text, mapping = "m,n\nadd1,7\nadd2,\n", KEYLESS + "columns: {m: id member, n: add growth}\n"
         self.assertIn("counters: changed by 1 event\n", self.run_import(text, mapping).stdout)
         self.assertEqual([self.load(text, mapping + more)["rows_added"] for more in ("", "key: [m]")], [0, 1])
 
@@ -382,7 +384,7 @@ class CorrectionTest(ShopTest):
         for member, more in (("g1", ""), ("g2", ", at: time"), ("g3", ", at: time, n: add growth")):
             for column, *options in (("a",), ("b",), ("a", "--correct")):
                 self.run_import(f"m,at,n,a,b\n{member},{T},7,Suzhou,Wuxi\n",
-                                f"columns: {{m: id member, {column}: trait city{more}}}", *options)
+                                f"{KEYLESS}columns: {{m: id member, {column}: trait city{more}}}", *options)
             self.assertEqual(self.get(f"member:{member}")["traits"], {"city": "Suzhou"}, member)
         self.assertEqual(self.get("member:g3")["counters"], {"growth": 7})
 

@@ -19,7 +19,7 @@ from test_restore import ArchiveCase
 SCHEMA = """identities: [{name: member, limit: 1}]
 traits: [{name: points, type: counter}]
 """
-MAPPING = "columns: {member: id member, points: add points}\n"
+MAPPING = "columns: {member: id member, points: add points}\naccept: {no_key: yes}\n"
 SMALL = {"nodes": 1, "shards": 2, "schema": SCHEMA}
 
 

@@ -28,7 +28,7 @@ ORDER = "event: order\ncolumns: {no: field order_no, buyer: id user, paid: time,
 TABLES = {"orders_*": ORDER % "", "stamped": ORDER % ", modified: updated",
           "baskets": ORDER % ", items.sku: line sku, items.qty: line qty, items.amount: line amount",
           "members": "columns: {id: id user, city: trait city, birth: trait birth}\n",
-          "gifts": "columns: {buyer: id user, points: add points}\n"}
+          "gifts": "columns: {buyer: id user, points: add points}\naccept: {no_key: yes}\n"}
 DIALECTS = {"canal": Canal(), "plain": Debezium(), "schemas": Debezium(schemas=True, decimals="double")}
 T = now() - timedelta(minutes=10)
 LATER = T + timedelta(seconds=5)

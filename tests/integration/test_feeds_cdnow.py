@@ -31,7 +31,7 @@ PARTS = KILLS + 2
 
 def mappings(name):
     return {"orders": cdnow.MAPPING.replace("event: order", f"event: {name}").replace("id customer", f"id {name}_id"),
-            "gifts": f"columns: {{customer_id: id {name}_id, points: add {name}_points}}\n"}
+            "gifts": f"columns: {{customer_id: id {name}_id, points: add {name}_points}}\naccept: {{no_key: yes}}\n"}
 
 
 @long_form

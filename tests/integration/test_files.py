@@ -170,7 +170,8 @@ class FilesTest(ClusterTest):
         rounded = workbook(sheet(["no", "member", "amount", "sku"],
                                  [number("2.0261220000000001E+18"), "m", number(1), "a"]))
         self.assertIn("rounded", self.refusal(rounded, mapping=ORDERS))
-        self.pipe(book, mapping="event: order\ncolumns: {member: id member, amount: field amount}")
+        self.pipe(book, mapping="event: order\ncolumns: {member: id member, amount: field amount}\n"
+                                "accept: {no_key: yes}")
         self.assertEqual(self.cluster.count("sum(order.amount) = 70"), 1)
 
     def test_json_comes_in_however_it_is_written(self):

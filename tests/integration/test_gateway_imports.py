@@ -30,6 +30,7 @@ OPTIONS = {"nodes": 1, "shards": 1, "schema": SCHEMA, "gateways": 1, "sources": 
 DAY = time.strftime("%Y-%m-%d", time.gmtime(time.time() - 3 * 86400))
 MEMBERS = ("会员号,手机号,城市,生日,积分,标签\nm1,13900170001,上海,1990/1/2,120,vip\nm2,13900170002,北京,不是日期,0,\n"
            "m3,13900170003,杭州,,很多,\n,,深圳,,,\nm4,13900170004,成都\n")
+GAINS = "columns: {no: id member, gain: add points}\naccept: {no_key: yes}"
 MEMBERS_MAP = "columns: {会员号: id member, 手机号: id phone, 城市: trait city, 生日: trait birth, 积分: balance points, " \
     "标签: tags}\nsource: crm\n"
 ORDERS = [["订单号", "会员号", "下单时间", "订单金额", "商品编码", "数量", "订单状态"],
@@ -99,7 +100,7 @@ class ImportTest(FormTest):
         changes = gzip.compress(b'[{"no": "m1", "gain": 5}, {"no": "m1", "gain": 5}, {"gain": 1}]')
         for data, mapping, name, good in ((MEMBERS.encode("gbk"), MEMBERS_MAP, "", 1),
                                           (book, self.preview(file=book, sheet="表1")["mapping"], "表1", 2),
-                                          (changes, "columns: {no: id member, gain: add points}", "", 2)):
+                                          (changes, GAINS, "", 2)):
             options = ("--sheet", name) if name else ()
             lines = self.send(file=data, mapping=mapping, sheet=name)
             refused = sorted(of_kind(lines, "refused"), key=lambda row: row["line"])
@@ -114,7 +115,7 @@ class ImportTest(FormTest):
         self.assertEqual(self.cluster.count("points = 130 and tag(vip) and sum(order.amount) = 30"), 1)
         # The column of reasons in a file of refused rows does not make them other rows.
         lines = self.send(file="oneid_refused,no,gain\nwhy,m1,5\n",
-                          mapping="columns: {no: id member, gain: add points}")
+                          mapping=GAINS)
         self.assertEqual(lines[-1]["summary"]["duplicates"], 1)
 
     def test_previews_and_refused_requests(self):
@@ -168,7 +169,7 @@ class ImportTest(FormTest):
 
     def test_interruptions_permissions_and_lists(self):
         data = "no,gain\n" + "".join(f"m{i},1\n" for i in range(300))
-        mapping = "columns: {no: id member, gain: add points}"
+        mapping = GAINS
         with self.api.open("POST", "/v1/imports", form(file=data, mapping=mapping), "slow", TYPE) as answer:
             self.assertEqual(counts(json.loads(answer.readline())["begun"]),
                              {"columns": ["no", "gain"], "separator": ",", "bytes": len(data)})

@@ -102,7 +102,7 @@ class MessageRisksTest(unittest.TestCase):
         for role, duplicates in (("tag sms", 0), ("consent marketing.sms", 2)):
             if duplicates:
                 self.apply(lambda text: text + CONSENTS)
-            mapping.write_text(f"columns: {{member: id member, points: add points, sms: {role}}}\n")
+            mapping.write_text(f"columns: {{member: id member, points: add points, sms: {role}}}\nkey: [member]\n")
             self.assertEqual(c.json("import", str(rows), "--map", str(mapping), *PATIENT)["duplicates"], duplicates)
         people = [c.json("get", f"member:{who}") for who in ("yes", "no")]
         self.assertEqual([(p["consents"]["marketing.sms"], p["counters"]["points"]) for p in people],

@@ -1,7 +1,6 @@
 """Imports beside automations and earning: opening balances and backfills."""
 import json
 import pathlib
-import re
 import unittest
 from datetime import timedelta
 
@@ -26,6 +25,7 @@ events:
 BALANCES = "columns: {card: id member, points: balance points}\n"
 MEMBERS = "columns: {card: id member, wx: id openid, city: trait city, points: balance points}\n"
 ORDERS = "event: order\ncolumns: {card: id member, city: trait city, at: time, paid: field amount%s}\n"
+KEYLESS = ORDERS % "" + "accept: {no_key: yes}\n"
 SPENDS = ORDERS % ", no: field order_no, used: spend points"
 LONG_AGO = f"{now().year - 2}-03-01 10:00"
 
@@ -117,7 +117,7 @@ class BalancesTest(SharedClusterTest):
 
     def test_the_opt_out_of_a_refused_row_is_history_too(self):
         text = "wx,sms,points\nrefused,no,many\n"
-        mapping = "columns: {wx: id openid, sms: consent marketing, points: add points}\n"
+        mapping = "columns: {wx: id openid, sms: consent marketing, points: add points}\nkey: [wx]\n"
         self.assertIn("rejected 1", table(self.cluster, text, mapping, "--backfill", check=False).stdout)
         steps = self.cluster.json("history", "openid:refused", "--event", "step", "--all", *PATIENT)
         self.assertEqual(outcomes(steps), [("welcome/before/ever", "skipped")])
@@ -170,13 +170,13 @@ class BackfillTest(unittest.TestCase):
         c, order = self.cluster, {"name": "order", "amount": 9}
         c.define("first", "city = shop and count(order, ever) >= 1", [GIFT], "now")
         c.send(["member:s1", "member:s2"], traits={"city": "shop"})
-        old = table(c, f"card,city,at,paid\ns1,shop,{LONG_AGO},100\n", ORDERS % "", "--backfill", "--json").stdout
+        old = table(c, f"card,city,at,paid\ns1,shop,{LONG_AGO},100\n", KEYLESS, "--backfill", "--json").stdout
         event = {"message_id": "old", "one_id": c.json("get", "member:s2")["one_id"], "event": order}
         self.assertIn(" first", c.ctl("import", "-", "--backfill", *PATIENT, data=lines([event])).stdout)
         self.assert_left_out("shop", 2)
         c.ctl("import", "undo", str(json.loads(old)["import"]["id"]), "--yes", *PATIENT)
         self.assertEqual(c.steps("member:s1"), {})
-        table(c, "card,city,at,paid\n" + "".join(f"s{i},shop,{now():%F %T},5\n" for i in (1, 2, 3)), ORDERS % "")
+        table(c, "card,city,at,paid\n" + "".join(f"s{i},shop,{now():%F %T},5\n" for i in (1, 2, 3)), KEYLESS)
         await_count(c, "city = shop and points = 100", 2)
         self.assertEqual(c.points("member:s1", "member:s2", "member:s3"), [100, 0, 100])
 
@@ -184,8 +184,8 @@ class BackfillTest(unittest.TestCase):
         c, head = self.cluster, "card,city,at,paid\n"
         c.define("each", "city = till", [GIFT], "now", once="order", rest="30d", brake="3/d")
         rows = "".join(f"t{i},till,{now() - timedelta(days):%F %T},5\n" for days in (9, 2, 5) for i in range(10))
-        table(c, head + rows, ORDERS % "", "--backfill")
-        table(c, f"{head}t0,till,{now():%F %T},5\n", ORDERS % "")
+        table(c, head + rows, KEYLESS, "--backfill")
+        table(c, f"{head}t0,till,{now():%F %T},5\n", KEYLESS)
         await_count(c, "city = till and points = 100", 1)
         self.assertEqual(c.count("city = till and count(step) >= 1 and count(step where step != before) = 0"), 9)
         self.assertEqual((c.points("member:t0"), c.state("each")["state"]), ([100], "running"))
@@ -200,7 +200,7 @@ class SnapshotTest(SharedClusterTest):
         self.addCleanup(broker.close)
         c.events([message("member:known", ts=LONG_AGO, event={"name": "order", "order_no": "K", "amount": 5})])
         welcome(c, "has(member)")
-        feed = Feed(c, broker, "crm", "debezium", {"members": BALANCES}, snapshots="backfill").start()
+        feed = Feed(c, broker, "crm", "debezium", {"members": BALANCES}).start()
         self.addCleanup(feed.stop)
         feed.send(db.snapshot(rows, now(), {"card": "old", "points": 70}, {"card": "known", "points": 70})
                   + db.insert(rows, now(), {"card": "new", "points": 1}))
@@ -208,14 +208,6 @@ class SnapshotTest(SharedClusterTest):
         await_count(c, "points = 101", 1)
         self.assertEqual(points(c, "old", "known"), [70, 70])
         self.assertEqual(c.count("count(step where step = before) = 1"), 2)
-        self.assertNotIn("feed_snapshot_is_news", feed.log())
-
-        plain = Feed(c, broker, "plain", "debezium", {"members": BALANCES}).start()
-        self.addCleanup(plain.stop)
-        plain.send(db.snapshot(rows, now(), {"card": "greeted", "points": 70}))
-        c.wait(lambda: re.search("feed_snapshot_is_news: .*: plain\n", c.ctl("check", "--quick", check=False).stdout),
-               "check warns of the snapshot")
-        self.assertIn("feed_snapshot_is_news", plain.log())
 
 
 class PageTest(FileTest):

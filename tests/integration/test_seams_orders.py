@@ -151,7 +151,7 @@ class OrdersTest(test_csv_shops.ShopTest):
     def test_a_redemption_counts_once_under_any_mapping(self):
         self.give("redeemer", 100)
         for more in ("", "\nlists: '|'"):
-            self.load("m,p\nredeemer,30\n", "reconcile: true\ncolumns: {m: id member, p: spend points}" + more)
+            self.load("m,p\nredeemer,30\n", "accept: {no_key: yes}\ncolumns: {m: id member, p: spend points}" + more)
             self.assertEqual(self.points("redeemer"), 70)
 
     def test_lines_stay_until_they_are_removed(self):

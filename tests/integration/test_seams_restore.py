@@ -180,7 +180,7 @@ class ChangesTest(RestoreCase):
         c = self.new_cluster(nodes=1, shards=2, schema=SCHEMA).start()
         mapping = pathlib.Path(self.top, "list.yml")
         mapping.write_text("source: list\ncolumns: {m: id member, p: id phone, n: add points, "
-                           "sms: consent marketing.sms}\n", encoding="ascii")
+                           "sms: consent marketing.sms}\naccept: {no_key: yes}\n", encoding="ascii")
 
         def load(*rows):
             table = pathlib.Path(self.top, "list.csv")

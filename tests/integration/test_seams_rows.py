@@ -2,7 +2,6 @@
 import datetime
 import json
 import pathlib
-import re
 import time
 import unittest
 
@@ -118,7 +117,7 @@ B2,{m}-yes,,{DAY},待付款,10,yes
 """, ORDERS + "accept: {lost_opt_out sms: yes, refused_rows: yes}")
             self.assertEqual(self.reached(m), 0)
             self.assertEqual([summary[key] for key in ("accepted", "rejected", "opt_outs")], [1, 6, 8])
-            self.assertEqual(doubts_of(summary), {"lost_opt_out": [12, 14]})
+            self.assertEqual(doubts_of(summary), {})
             self.assertFalse(self.exists(f"member:{m}-new") or self.exists(f"member:{m}-yes"))
         self.cluster.ctl("import", "undo", summary["import"]["id"], "--opt-outs", "remove", "--yes", *PATIENT)
         self.assertEqual(self.reached(m), 10)
@@ -189,14 +188,14 @@ B2,{m}-yes,,{DAY},待付款,10,yes
         for at in (f"{DAY}T10:00:00", str(datetime.date.today())):
             self.assertEqual(self.refusal(order("page", 5, at, original=True)), "")
 
-    def test_rows_without_a_key_are_named(self):
-        for member, key, expected in (("k1", "", {"no_key": [2], "equal_row": [3]}), ("k2", "key: [m, n]", {})):
-            mapping = "columns: {m: id member, n: add points, s: skip}\n" + key
-            text = f"m,n,s\n{member},5,%s\n{member}b,7,sent\n"
-            self.assertEqual(doubts_of(self.load(text % "sent", mapping)), {})
-            self.assertEqual(doubts_of(self.upload(text % "done", mapping)), expected)
-        bare = [doubts_of(self.load("m,n\nk1,9\n", "columns: {m: id member, n: add points}")) for _ in range(2)]
-        self.assertEqual(bare, [{}, {"equal_row": [2]}])
+    def test_rows_without_a_key_stop_until_the_mapping_answers(self):
+        mapping = pathlib.Path(self.cluster.folder, "keyless.yml")
+        mapping.write_text("columns: {m: id member, n: add points, s: skip}\n", "utf-8")
+        out = self.cluster.ctl("import", "-", "--map", str(mapping), "--json", data="m,n,s\nk1,5,a\n", check=False)
+        self.assertEqual((out.returncode, '"no_key"' in out.stdout, self.exists("member:k1")), (1, True, False))
+        for member, answer, counted in (("k1", "accept: {no_key: yes}", [1, 1]), ("k2", "key: [m, n]", [1, 0])):
+            self.assertEqual([send(f"m,n,s\n{member},5,{note}\n", mapping.read_text("utf-8") + answer)["accepted"]
+                              for send, note in ((self.load, "a"), (self.upload, "b"))], counted)
 
     def test_check_warns_of_a_wrong_key(self):
         self.assertEqual(self.cluster.http("POST", "/sa?token=wrong", b"data=e30", key=None).status, 403)
@@ -263,19 +262,19 @@ events:
 
 @needs_kafka
 class FeedTest(RowsCase):
-    def test_a_feed_keeps_opt_outs_and_logs_doubts(self):
+    def test_a_feed_keeps_opt_outs_and_refuses_one_that_names_nobody(self):
         broker = Broker()
         self.addCleanup(broker.close)
-        feed = Feed(self.cluster, broker, "orders", "rows", {"orders": ORDERS})
+        feed = Feed(self.cluster, broker, "orders", "rows", {"orders": ORDERS}, rejects=True)
         self.subscribe("fed", [{"member": f"f{i}"} for i in range(4)])
-        rows = (("f0", "已完成", 1), ("f1", "待付款", 1), ("", "test", 1), ("f2", "test", 1), ("f3", "已完成", "much"))
-        feed.send([json.dumps({"no": "A", "m": m, "t": DAY, "s": s, "sum": n, "sms": "no"}).encode()
+        rows = (("f0", "已完成", 1), ("f1", "待付款", 1), ("", "test", 1), ("f2", "test", 1), ("f3", "已完成", "much"),
+                ("139****0000", "test", 1))
+        feed.send([json.dumps({"no": "A", "p" if "*" in m else "m": m, "t": DAY, "s": s, "sum": n, "sms": "no"})
                    for m, s, n in rows])
-        feed.start().settle([4])  # the refused row stops it
+        feed.start().settle()
         self.addCleanup(feed.stop)
         self.cluster.wait(lambda: self.reached("fed") == 0, "all have opted out")
-        self.assertEqual(set(re.findall(r"feed_doubt kind=(\w+) partition=0 offset=(\d)", feed.log())),
-                         {("lost_opt_out", "2")})
+        self.assertEqual({r["offset"]: "has an opt-out" in r["reason"] for r in feed.refused()}, {4: False, 5: True})
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """Senders at the seams: balances beside orders, restricted sources, feeds, and leave-outs that a restore takes back."""
 import json
+import pathlib
 import re
 import unittest
 
@@ -35,7 +36,7 @@ class TableTest(SharedClusterTest):
 
     def test_an_event_that_earns_nothing_keeps_the_balance_beside_the_gift(self):
         text = "card,wx,city,points,at\n" + "".join(f"s{i},s{i},signed,8000,{now()}\n" for i in range(1000))
-        table(self.cluster, text, "event: signup\n" + MEMBERS.replace("}", ", at: time}"))
+        table(self.cluster, text, "event: signup\nkey: [card]\n" + MEMBERS.replace("}", ", at: time}"))
         await_count(self.cluster, "city = signed and points = 8100", 1000)
 
     def test_a_sender_of_a_hidden_trait_keeps_the_balances_beside_the_gifts(self):
@@ -69,18 +70,19 @@ class FeedTest(SharedClusterTest):
         self.addCleanup(feed.stop)
         return feed
 
-    def test_an_unreadable_message_is_named_if_it_may_say_no(self):
-        def short_row(name):
-            return {"database": "d", "table": name, "type": "INSERT", "es": 1790000000000, "data": [{"card": "c"}]}
-
-        tables = {"cards": BALANCES, "noes": "columns: {card: id member, no: optout marketing}\n"}
-        for name, unreadable in ("short", short_row("noes")), ("junk", b"junk"):
-            with self.subTest(name):
-                feed = self.feed(name, "canal", tables, rejects=True)
-                feed.send([short_row("cards"), unreadable])
-                feed.start().settle()
-                self.assertEqual({reject["offset"] for reject in feed.refused()}, {0, 1})
-                self.assertEqual(set(re.findall(r"feed_doubt(?=.*lost_opt_out).* offset=(\d+)", feed.log())), {"1"})
+    def test_a_renamed_feed_does_not_apply_its_rows_again(self):
+        old = self.feed("before", "events")
+        old.send([{"ids": {"member": "renamed"}, "counters": {"points": 1}}])
+        old.start().settle()
+        old.stop()
+        file = pathlib.Path(self.cluster.file)
+        file.write_text(re.sub(f'.*"name": "{old.name}".*\n', "", file.read_text("utf-8")), "utf-8")
+        new = Feed(self.cluster, old.broker, "after", "events", reads=old.topic).start()
+        self.addCleanup(new.stop)
+        self.cluster.wait(lambda: f"'{old.name}' has read this topic" in new.log(), "the feed names the former one")
+        self.assertEqual((new.metric("partitions"), points(self.cluster, "renamed")), (0, [1]))
+        self.assertEqual(new.run("--new-key").returncode, 0)
+        new.settle()
 
     def test_only_a_feed_without_offsets_says_that_it_begins_now(self):
         feed = self.feed("now", "events", **{"from": "now"})

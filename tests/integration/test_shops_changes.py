@@ -76,7 +76,7 @@ class ChangesTest(test_csv_shops.ShopTest):
 
     def test_a_new_city_keeps_a_handover(self):
         """Case 125."""
-        mapping = "columns: {m: id member, g: trait guide, c: trait city}\nupdates: changed"
+        mapping = "columns: {m: id member, g: trait guide, c: trait city}"
         self.load("m,g,c\nc125,left,上海\n", mapping)
         self.cluster.ctl("update", "guide = left", "--set", "guide=next", "--job", "handover")
         handed = int(time.time())
@@ -84,14 +84,38 @@ class ChangesTest(test_csv_shops.ShopTest):
         self.send([canal({"m": "c125", "g": "left", "c": "杭州"}, {"c": "上海"}, ago=0)], mapping)
         self.assertEqual(self.get("member:c125")["traits"], {"city": "杭州", "guide": "next"})
 
+    def test_a_snapshot_acts_only_where_the_table_has_changed(self):
+        mapping = "source: db\ncolumns: {m: id member, c: trait city, g: trait guide, k: consent marketing.sms}"
+        first = {"m": "snap", "c": "上海", "g": "g1", "k": "yes"}
+        row = first | {"c": "杭州", "k": "no"}
+
+        def send(op, after, before=None, ahead=0):
+            source = {"table": "t", "ts_ms": int(1000 * (time.time() + ahead))}
+            self.send([{"op": op, "before": before, "after": after, "source": source}], mapping, form="debezium")
+            person = self.get("member:snap")
+            return person["traits"], person["consents"]["marketing.sms"]
+
+        send("c", first, ahead=-90)
+        self.assertEqual(send("u", row, first, ahead=-80), ({"city": "杭州", "guide": "g1"}, False))
+        self.assertEqual(self.cluster.count("channel(db, 1d)"), 1)
+        self.cluster.events([{"ids": {"member": "snap"}, "traits": {"city": "宁波", "guide": "g2"},
+                              "consent": {"marketing.sms": {"given": True, "at": int(1000 * time.time()) + 1000}}}])
+        kept = ({"city": "宁波", "guide": "g2"}, True)
+        self.assertEqual(send("r", row, ahead=86400 + 5), kept)  # a snapshot is dated a day back
+        self.assertEqual(send("u", row, ahead=10), kept)  # it has no old row
+        self.assertEqual(send("r", row | {"g": "g3"}, ahead=86400 + 15), ({"city": "宁波", "guide": "g3"}, True))
+        self.assertEqual(send("u", row | {"g": None}, row | {"c": "苏州"}, ahead=20)[0], {"city": "杭州"})
+
     def test_a_phone_is_handed_on_also_in_a_replay(self):
-        mapping = "columns: {m: id member, p: id phone, b: balance points}\nupdates: changed\ncurrent: [phone]"
+        mapping = "columns: {m: id member, p: id phone, b: balance points}\ncurrent: [phone]\n"
         old, new = "+8613900170001", "+8613900170002"
         changes = [canal({"m": "hand1", "p": old, "b": "500"}, ago=90),
                    canal({"m": "hand1", "p": new, "b": "100"}, {"p": old, "b": "500"}, ago=80),
                    canal({"m": "hand2", "p": old, "b": "1"}, ago=70)]
+        self.assertIn("line 2: b: a balance counts only once", self.send(changes, mapping, status=1))
+        self.assertEqual(self.cluster.ctl("get", "member:hand1", check=False).returncode, 1)
         for _ in range(2):
-            self.assertRegex(self.send(changes, mapping, "--group"), "not_followed: .*line 2")
+            self.send(changes, mapping + "accept: {changed_balance b: yes}", "--group")
             self.assertEqual([self.get(f"member:hand{i}")["current"]["phone"] for i in "12"], [new, old])
 
     def test_a_list_makes_an_old_address_current(self):
@@ -108,7 +132,7 @@ class ChangesTest(test_csv_shops.ShopTest):
         self.assertEqual(self.figures("member:fen"), (1, 189.99))
 
     def test_a_scale_does_not_count_a_row_again(self):
-        text, mapping = f"m,p,t\nagain,500,{DAY}\n", "columns: {m: id member, p: add points, t: time}\n"
+        text, mapping = f"m,p,t\nagain,500,{DAY}\n", "columns: {m: id member, p: add points, t: time}\nkey: [m, p]\n"
         self.assertEqual([self.load(text, mapping + more)["accepted"] for more in ("scale: {p: 0.01}", "")], [1, 0])
         self.assertEqual(self.get("member:again")["counters"]["points"], 5)
 
@@ -118,10 +142,9 @@ class ChangesTest(test_csv_shops.ShopTest):
                   head + "s: line sku, p: line amount, d: line_discount, r: line_refunded}\n"
                          "scale: {a: 0.01, p: 0.01, d: 0.01, r: 0.01}")
         change = canal({"n": "B", "m": "after", "a": "190.00", "t": str(DAY), "r": "15000"}, r="int")
-        self.assertNotIn("whole_money", self.send([change], head + "r: after_refunds}\nscale: {r: 0.01}"))
+        self.assertIn("may be in cents", self.send([change], head + "r: after_refunds}", status=1))
+        self.send([change], head + "r: after_refunds}\nscale: {r: 0.01}")
         self.assertEqual([self.figures(f"member:{m}") for m in ("lined", "after")], [(1, 150)] * 2)
-        change["data"][0] |= {"n": "C", "r": "0"}
-        self.assertIn("whole_money", self.send([change], head + "r: after_refunds}"))
 
     def test_an_order_shipped_after_eight_hours_is_not_in_utc(self):
         def stamped(number, zone):
@@ -129,8 +152,8 @@ class ChangesTest(test_csv_shops.ShopTest):
             change["data"][0]["t"] = f"{datetime.fromtimestamp(change['es'] / 1000, zone):%F %T}"
             return change
 
-        told = self.send(map(stamped, "ABC", (ZONE, UTC, UTC)), ORDERS + "columns: {t: time}")
-        self.assertRegex(told, "wrong_zone: .*: line 3\n")
+        told = self.send(map(stamped, "ABC", (ZONE, UTC, UTC)), ORDERS + "columns: {t: time}", status=1)
+        self.assertRegex(told, "line 3: t: .* add timezone: UTC")
 
     def test_an_order_that_moves_without_a_hold_stops_its_file(self):
         """Case 122."""
@@ -148,16 +171,12 @@ class ChangesTest(test_csv_shops.ShopTest):
                   mapping, form="debezium")
         self.assertEqual(self.get("member:zero")["traits"], {})
 
-    def test_an_unsigned_id_that_has_wrapped_is_told(self):
+    def test_an_unsigned_id_that_has_wrapped_is_restored(self):
         changes = [{"op": "c", "after": {"m": m}} for m in (-77, 5 - 2**63, 5 + 2**63)]
-        self.assertRegex(self.send(changes, "columns: {m: id member}", form="debezium"), "encoded_id: .*: line 2\n")
+        told = self.send(changes, "columns: {m: id member}", form="debezium", status=1)
+        self.assertIn("line 2: m: it looks like", told)
+        self.send(changes[1:2], "columns: {m: id member}\ntypes: {m: unsigned}", form="debezium")
         self.assertEqual(self.figures(f"member:{5 + 2**63}"), (0, 0))
-
-    def test_an_undated_list_is_told(self):
-        dated = f"updates: changed\nconstants: {{time: {DAY}}}"
-        for more, is_told in ("", False), ("updates: changed", True), (dated, False):
-            out = self.run_import("m,c\nundated,上海\n", "columns: {m: id member, c: trait city}\n" + more)
-            self.assertEqual((out.returncode, "this list has no time" in out.stderr), (0, is_told))
 
     def feed(self, name, mapping, messages):
         broker = Broker()
@@ -181,11 +200,21 @@ class ChangesTest(test_csv_shops.ShopTest):
         self.assertIn("this list has no time", out.stderr)
 
     @needs_kafka
-    def test_check_tells_of_cents_and_of_a_rollback(self):
-        self.feed("cents", ORDERS,
-                  [canal({"n": "A", "m": "cents", "a": "19900"}, a="int"), {"type": "XAROLLBACK"}])
-        for text in "(whole_money)", "feed_rollback":
-            self.cluster.wait(lambda t=text: t in self.cluster.ctl("check", "--quick", check=False).stdout, text)
+    def test_cents_stop_a_feed_until_they_have_a_scale(self):
+        broker = Broker()
+        self.addCleanup(broker.close)
+        mapping = ORDERS + "keep_deleted: false\n"
+        feed = Feed(self.cluster, broker, "cents", "canal", {"t": mapping + "columns: {r: refunded}\n"}, rejects=True)
+        self.addCleanup(feed.stop)
+        feed.send([canal({"n": "A", "m": "cents", "a": "199.00", "r": "900"}, r="int"), {"type": "XAROLLBACK"}])
+        feed.start()
+        self.cluster.wait(lambda: "in cents" in self.cluster.ctl("check", "--quick", check=False).stdout, "it stops")
+        feed.stop()
+        feed.write("0.yml", mapping + "columns: {r: refunded}\nscale: {r: 0.01}\n")
+        feed.start().settle()
+        self.assertEqual((self.figures("member:cents"), feed.refused()), ((1, 190), []))
+        self.cluster.wait(lambda: "feed_rollback" in self.cluster.ctl("check", "--quick", check=False).stdout,
+                          "check tells of the rollback")
 
     def test_a_rollback_is_told(self):
         changes = [canal({"m": "xa"}), {"type": "XAROLLBACK"}]

@@ -115,7 +115,8 @@ class SlowPipeTest(unittest.TestCase):
         pipe.end()
 
     def test_json_rows_may_bring_keys_later_and_keep_their_ids(self):
-        mapping = "columns: {member: id member, city: trait city, name: trait name, points: add points}"
+        mapping = "columns: {member: id member, city: trait city, name: trait name, points: add points}\n"
+        mapping += "accept: {no_key: yes}"
         rows = ['{"member":"keys1"}\n', '{"member":"keys1","points":5}\n',
                 '{"member":"keys1","points":7,"City":"上海","name":"Li","note":"x"}\n']
         pipe = Pipe(self, mapping).write(rows[0])

@@ -183,15 +183,15 @@ class RowsTest(Rows):
         self.cluster.wait(lambda: not self.refused(), "the list is empty")
         self.assertIn("n" * 200, self.cluster.ctl("table", "export", "cities", *PATIENT).stdout)
 
-    def test_an_unreadable_trait_is_listed_and_the_rest_is_sent_once(self):
-        self.load({"card": "id member", "city": "trait city", "born": "trait born"}, (self.a, "上海", "soon"))
-        self.assertEqual(self.get(self.a)["traits"], {"city": "上海"})
-        self.cluster.events([{"message_id": "moved", "ids": {"member": self.a}, "traits": {"city": "杭州"}}])
-        self.feed.full_pass()
+    def test_an_unreadable_trait_refuses_its_row_but_a_zero_date_does_not(self):
+        self.load({"card": "id member", "city": "trait city", "born": "trait born"},
+                  (self.a, "上海", "soon"), (self.b, "杭州", "0000-00-00"))
+        self.assertEqual(self.cluster.ctl("get", f"member:{self.a}", check=False).returncode, 1)
+        self.assertEqual(self.get(self.b)["traits"], {"city": "杭州"})
         self.cluster.wait(lambda: "feed_rows_refused" in self.feed.complaints(), "check warns")
         self.assertIn("trait born", self.feed.state()["queries"][0]["refusals"][0]["reason"])
         self.change(1, born="1990-01-02")
-        self.assertEqual(self.get(self.a)["traits"], {"city": "杭州", "born": "1990-01-02"})
+        self.assertEqual(self.get(self.a)["traits"], {"city": "上海", "born": "1990-01-02"})
         self.cluster.wait(lambda: not self.refused(), "the list is empty")
 
     def test_a_deleted_member_closes_and_may_return(self):

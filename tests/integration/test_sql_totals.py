@@ -34,7 +34,7 @@ events:
 SOURCES = {"reader": ("key-of-the-reader", "read, status"),
            "narrow": ("key-of-the-narrow", "read, status", None, "fields: [city]")}
 TABLES = """
-CREATE TABLE orders (id INT PRIMARY KEY, buyer VARCHAR(40), paid_at DATETIME, amount VARCHAR(12), shipping INT,
+CREATE TABLE orders (id INT PRIMARY KEY, buyer VARCHAR(40), paid_at DATETIME, amount VARCHAR(12), shipping DEC,
                      status VARCHAR(12));
 CREATE TABLE items (order_id INT, sku VARCHAR(9), qty INT, price INT);
 CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, buyer VARCHAR(40), amount INT, sku VARCHAR(9), qty INT)"""

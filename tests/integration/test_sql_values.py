@@ -74,7 +74,7 @@ class ValuesTest(unittest.TestCase):
         self.assert_refused("0001", "trait name: the bytes are no UTF-8 text")
 
     def test_a_refund_with_the_id_0_does_not_replace_its_order(self):
-        self.shop("""CREATE TABLE t (id INT PRIMARY KEY, no INT, a INT); CREATE TABLE r LIKE t;
+        self.shop("""CREATE TABLE t (id INT PRIMARY KEY, no INT, a DEC); CREATE TABLE r LIKE t;
                      INSERT INTO t VALUES (1, 1, 100); INSERT INTO r VALUES (0, 1, 30), (2, 1, 5)""")
         self.declare({"refunds": self.orders('id AS "refund", a AS "field amount"', "r"),
                       "orders": self.orders('a AS "field amount"')}).start().full_pass()
@@ -84,7 +84,7 @@ class ValuesTest(unittest.TestCase):
     def test_a_number_that_is_no_flag_leaves_no_order_standing(self):
         self.shop("""CREATE TABLE t (id INT PRIMARY KEY, no INT, v TINYINT(1));
                      INSERT INTO t VALUES (1, 1, 0), (2, 2, 1), (3, 3, -1)""")
-        self.declare({"orders": self.orders('10 AS "field amount", v AS "void"')}).start().full_pass()
+        self.declare({"orders": self.orders('10.0 AS "field amount", v AS "void"')}).start().full_pass()
         self.assertEqual(self.spent(), 10)
         self.assert_refused("3", "neither 0 nor 1")
 
@@ -92,7 +92,10 @@ class ValuesTest(unittest.TestCase):
         self.shop("CREATE TABLE t (id VARCHAR(9) PRIMARY KEY, no INT, fen INT); INSERT INTO t VALUES ('', 1, 1999)")
         self.db.run("SET GLOBAL div_precision_increment = 0, sql_mode = 'EMPTY_STRING_IS_NULL'")
         self.addCleanup(self.db.run, "SET GLOBAL div_precision_increment = DEFAULT, sql_mode = DEFAULT")
-        self.declare({"orders": self.orders('fen / 100.0 AS "field amount"')}).start().full_pass()
+        feed = self.declare({"orders": self.orders('fen AS "field amount"')})
+        self.assertIn("may be cents", feed.run(check=False).stderr)
+        feed.declare({"orders": self.orders('fen / 100.0 AS "field amount"')})
+        feed.start().full_pass()
         self.assertEqual(self.spent(), 19.99)
 
     def test_nan_and_money_of_postgresql_are_refused(self):
@@ -108,7 +111,7 @@ class ValuesTest(unittest.TestCase):
         self.assert_refused("2", "not a number")
 
     def test_a_quick_pass_follows_keys_that_changed_spells_otherwise(self):
-        self.shop("""CREATE TABLE t (id VARCHAR(9) PRIMARY KEY, no INT, a INT); CREATE TABLE hints (o VARCHAR(9));
+        self.shop("""CREATE TABLE t (id VARCHAR(9) PRIMARY KEY, no INT, a DEC); CREATE TABLE hints (o VARCHAR(9));
                      INSERT INTO t VALUES ('SO-1', 1, 10)""")
         orders = self.orders('a AS "field amount"', changed="SELECT o FROM hints")
         self.declare({"orders": orders}, **ON_DEMAND).start().full_pass()
@@ -132,7 +135,7 @@ class ValuesTest(unittest.TestCase):
         return self.declare({
             "members": query("u", 'SELECT id, card AS "id member" FROM u', changed="SELECT 0 FROM u WHERE 0"),
             "orders": query("t", f"""SELECT id, CONCAT('{self.db.name}-', id) AS "field order_no",
-                                     card AS "id member", 10 AS "field amount",
+                                     card AS "id member", 10.0 AS "field amount",
                                      TIMESTAMP '{ago(days=1):%F %T}' AS "time" FROM t""", event="order",
                             compare_where="amount = 0", changed="SELECT id FROM t WHERE id > 3")}, **ON_DEMAND)
 
@@ -168,7 +171,7 @@ class ValuesTest(unittest.TestCase):
             self.assertEqual([q["refused"] for q in feed.state()["queries"]], [n_listed, 0])
 
     def test_a_broken_query_stops_no_other_at_a_restart(self):
-        self.shop("""CREATE TABLE t (id INT PRIMARY KEY, no INT, a INT); INSERT INTO t VALUES (1, 1, 10);
+        self.shop("""CREATE TABLE t (id INT PRIMARY KEY, no INT, a DEC); INSERT INTO t VALUES (1, 1, 10);
                      CREATE TABLE u (id INT PRIMARY KEY, card TEXT); INSERT INTO u VALUES (1, 'U1');
                      CREATE TABLE nicks AS SELECT * FROM u""")
         feed = self.declare({"members": query("u", 'SELECT id, card AS "id member" FROM u'),

@@ -23,7 +23,7 @@ events:
           metrics: [count, sum(amount)], keep_days: 3660}
 """
 PEOPLE = "columns: {member: id member, x: %s}\n"
-SALES = "event: order\ncolumns: {member: id member, x: field amount}\n"
+SALES = "event: order\ncolumns: {member: id member, x: field amount}\naccept: {no_key: yes}\n"
 RECALCULATE = 'fullCalcOnLoad="1"'
 
 

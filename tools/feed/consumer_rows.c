@@ -142,27 +142,16 @@ static void withhold(void *ctx, const struct balances_withheld *w)
               "partition=%d offset=%" PRId64 " counter=%s", m->partition, m->offset, w->counter);
 }
 
-/* These concern a whole column, and a setting ends them. No router learns of them. */
-static bool is_misreading(enum doubt d)
-{
-    return d == DOUBT_WRONG_ZONE || d == DOUBT_WHOLE_MONEY || d == DOUBT_ENUM_NUMBER ||
-           d == DOUBT_FLATTENED;
-}
-
-/* A feed names a row by its position, so an equal row is only a replay.
- * @log feed_doubt: A row has a doubtful result. Action: See [its
+/* @log feed_doubt: A row has a doubtful result. Action: See [its
  * kind](docs/reference/doubts.md). */
 static void on_doubts(void *ctx, uint64_t line, uint32_t doubts)
 {
     struct consumer *c = ctx;
     const rd_kafka_message_t *m = c->window.entries[line % OFFSETS_WINDOW].message;
-    doubts = doubt_pace_take(&c->doubt_pace, doubts & ~doubt_bit(DOUBT_EQUAL_ROW),
-                             loop_now(c->process->loop));
+    doubts = doubt_pace_take(&c->doubt_pace, doubts, loop_now(c->process->loop));
     for (enum doubt d = 0; d < DOUBTS; d++) {
         if (!(doubts & doubt_bit(d)))
             continue;
-        if (is_misreading(d))
-            consumer_warn(c, FEED_WARNING_DOUBTS, m->partition, m->offset, DOUBT_WORDS[d].name);
         log_event(c->process->log, LOG_LEVEL_WARN, "feed_doubt",
                   "kind=%s partition=%d offset=%" PRId64 " row=%" PRIu64, DOUBT_WORDS[d].name,
                   m->partition, m->offset, line / OFFSETS_WINDOW);

@@ -90,7 +90,6 @@ void consumer_report(void *consumer, struct feed_report *out)
     out->n_partitions = c->is_broker_up ? list_partitions(c) : 0;
     out->rows = n.accepted + n.duplicates;
     out->refused = n.rejects;
-    out->news = c->decoder.news;
     out->trouble = current_trouble(c);
     out->intake = c->is_member ? consumer_intake(c, out->now_ms) : NULL;
 }

@@ -100,8 +100,6 @@ static void summarize(struct contact *c, struct bytes state)
     c->summary = sum;
 }
 
-/* @log feed_snapshot_is_news: Rows of a snapshot may have started automations. Action: See
- * [backfills](docs/reference/csv-repeats.md#backfill-history-without-automations). */
 static void on_state(void *ctx, const struct oneid_result *r)
 {
     struct contact *c = ctx;
@@ -115,10 +113,6 @@ static void on_state(void *ctx, const struct oneid_result *r)
     c->sent = report;
     report.rows -= c->stored.rows;
     report.refused -= c->stored.refused;
-    report.news = c->has_steps ? report.news - c->stored.news : 0;
-    if (report.news > 0)
-        log_event(c->process->log, LOG_LEVEL_WARN, "feed_snapshot_is_news", "rows=%" PRIu64,
-                  report.news);
     feed_state_merge(b, &report, &value);
     if (report.intake)
         summarize(c, buf_bytes(&value));
@@ -186,7 +180,6 @@ static void on_schema(void *ctx, const struct oneid_result *r)
         c->schema = fresh;
         c->schema_hash = hash64(text);
     }
-    c->has_steps = live->step_event[0] != '\0';
     ask(c, oneid_bookmarks(c->process->client, FEED_NOTES_BOOKMARK, 0), on_notes);
 }
 

@@ -26,7 +26,6 @@ struct contact {
     struct schema_version *schema;   /* it changes with the text */
     uint64_t schema_hash;
     uint32_t generation;
-    bool has_steps;                 /* the cluster has ever had an automation */
     uint64_t notes_hash;            /* of the bookmark of importer/key_notes.h */
     struct offsets_history history; /* without `cluster`, which is in that bookmark */
     struct offsets_move moves[OFFSETS_PARTITIONS_MAX]; /* of `history.rewind`, by partition */

@@ -87,6 +87,9 @@ enum error_code decoder_claim_keys(const struct decoder *d, struct oneid_client 
         claims[i] = (struct key_notes_claim){.feed = d->feed->name,
                                              .table = d->feed->tables[i].name,
                                              .map = messages_map(d->tables, i)};
+    plan.reader = d->feed->n_tables == 0 ? d->feed : NULL;
+    for (size_t i = 0; i < d->feed->n_tables; i++)
+        plan.reader = column_map_accepts(claims[i].map, "no_key", NULL) ? d->feed : plan.reader;
     plan.claims = claims;
     plan.n_claims = d->feed->n_tables;
     if (key_notes_claim(client, &plan, out, err) != ERR_OK)
@@ -105,7 +108,7 @@ uint64_t decoder_skipped(const struct decoder *d, enum envelope_skip kind)
 
 void decoder_close(struct decoder *d)
 {
-    struct decoder closed = {.news = d->news};
+    struct decoder closed = {0};
     for (enum envelope_skip kind = 0; kind < ENVELOPE_SKIPS; kind++)
         closed.skipped[kind] = decoder_skipped(d, kind);
     messages_close(d->tables);
@@ -197,22 +200,10 @@ static enum csv_status read_item(struct decoder *d, struct table_event *out, str
     return CSV_ROW;
 }
 
-static void mark_snapshot(struct decoder *d, enum csv_status status, const struct csv_row *row,
-                          struct table_event *out)
-{
-    bool sends_no = out->sequel.is_opt_out && out->event.n_ids > 0;
-    if ((status == CSV_ROW || sends_no) && row->change->op == ENVELOPE_SNAPSHOT) {
-        out->event.is_backfill = d->feed->backfills_snapshots;
-        d->news += !d->feed->backfills_snapshots;
-    }
-}
-
 enum csv_status decoder_next_held(struct decoder *d, struct holding_batch *b, struct csv_row *row,
                                   struct table_event *out, struct complaint *why)
 {
-    enum csv_status status = messages_next_held(d->tables, b, row, out, why);
-    mark_snapshot(d, status, row, out);
-    return status;
+    return messages_next_held(d->tables, b, row, out, why);
 }
 
 enum csv_status decoder_next(struct decoder *d, uint64_t *row, struct table_event *out,
@@ -224,7 +215,6 @@ enum csv_status decoder_next(struct decoder *d, uint64_t *row, struct table_even
         return read_item(d, out, why);
     }
     enum csv_status status = messages_next(d->tables, &cells, out, why);
-    mark_snapshot(d, status, &cells, out);
     *row = cells.line;
     return status;
 }

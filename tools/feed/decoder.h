@@ -23,7 +23,6 @@ struct decoder {
     struct sdk_reader *calls;
     struct sdk_places *places;
     uint64_t skipped[ENVELOPE_SKIPS]; /* without those of `tables`; it outlasts a close */
-    uint64_t news;                    /* rows of snapshots that were no backfill; likewise */
     uint64_t files;                   /* a hash of its patterns and mappings */
     /* Of the current message. */
     struct decoder_message message;

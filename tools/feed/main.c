@@ -29,7 +29,7 @@ static const char USAGE[] =
     "  -l LOGFILE     append log lines to it (default: standard error); SIGHUP opens it again\n"
     "  -L LEVEL       debug, info, warn or error (default: log_level of the cluster file)\n"
     "  --rewind TIME  make all copies read again from start, now, or '2026-12-01 09:30'\n"
-    "  --new-key      accept that a Kafka feed's mappings have other key columns than before\n"
+    "  --new-key      accept that a Kafka feed has another name or other key columns than before\n"
     "the commands of a feed that reads SQL:\n"
     "  --preview          read all rows, show totals and what would change, and store nothing\n"
     "  --compare          start a full pass of all queries now\n"

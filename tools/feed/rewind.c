@@ -137,8 +137,8 @@ enum error_code rewind_run(struct process *p, const char *time, struct error *er
 
 enum error_code rewind_accept_keys(struct process *p, struct error *err)
 {
-    if (!p->feed->topic || p->feed->n_tables == 0)
-        return error_set(err, ERR_CONFIG, "the feed '%s' reads no tables from a topic", p->name);
+    if (!p->feed->topic)
+        return error_set(err, ERR_CONFIG, "the feed '%s' reads no topic", p->name);
     struct contact *c = zalloc_or_abort(sizeof *c);
     struct decoder d = {0};
     struct key_notes notes = {0};

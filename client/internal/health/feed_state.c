@@ -58,7 +58,6 @@ static bool take(const struct oneid_bookmark *b, uint32_t generation, struct are
     *out = *s;
     out->base.n_unknown_fields = 0;
     out->refused_age_ms = aged(s->refused_age_ms, b);
-    out->news_age_ms = s->news > 0 ? aged(s->news_age_ms, b) : 0;
     out->trouble_age_ms = aged(s->trouble_age_ms, b);
     for (size_t i = 0; i < s->n_partitions; i++) {
         s->partitions[i]->base.n_unknown_fields = 0;
@@ -178,9 +177,6 @@ void feed_state_merge(const struct oneid_bookmark *stored, const struct feed_rep
     s.refused += r->refused;
     if (r->refused > 0)
         s.refused_age_ms = 0;
-    s.news += r->news;
-    if (r->news > 0)
-        s.news_age_ms = 0;
     struct feed_intake_message merged;
     feed_intake_merge(s.intake, r, &merged);
     s.intake = &merged.intake;
@@ -250,7 +246,6 @@ struct feed_summary feed_state_sum(const struct oneid_bookmark *stored, uint32_t
     struct feed_summary sum = {.condition = FEED_CONDITION_UNATTENDED,
                                .rows = s.rows,
                                .refused = s.refused,
-                               .has_news = s.news > 0 && bounded(s.news_age_ms) < MSEC_PER_DAY,
                                .refused_age_ms = bounded(s.refused_age_ms),
                                .rewind_ms = bounded(s.rewind_ms)};
     if (is_attended)

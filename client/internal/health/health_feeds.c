@@ -121,8 +121,6 @@ void health_warn_of_feeds(const struct cluster_status *v, struct findings *f)
         const struct feed_summary *s = &list.sums[i];
         if (s->refused > 0 && s->refused_age_ms < MSEC_PER_DAY)
             warning_add(f, WARNING_FEED_REFUSES, bytes_of_str(list.feeds[i]->name));
-        if (s->has_news)
-            warning_add(f, WARNING_FEED_SNAPSHOT_IS_NEWS, bytes_of_str(list.feeds[i]->name));
         for (int k = 0; k < FEED_WARNINGS; k++) {
             if (s->warns[k])
                 warning_add(f, (enum warning_kind)(WARNING_OF_FEEDS + k),

@@ -139,13 +139,6 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
                 "the undo of these imports is not over, so some of their data still counts: "),
           CODED(see_undo_progress,
                 "oneidctl import undo ID shows its progress; it needs a router and all shards")},
-     [WARNING_FEED_SNAPSHOT_IS_NEWS] =
-         {"feed_snapshot_is_news",
-          CODED(snapshot_started_automations,
-                "a snapshot in these feeds may have started automations in the last 24 hours: "),
-          CODED(backfill_snapshots, "if its rows are old, pause the automations, give the feed "
-                                    "`snapshots: backfill`, and "
-                                    "resume them with --leave-out")},
      [WARNING_FEED_REFUSES] =
          {"feed_refuses",
           CODED(feed_rows_refused, "these feeds have refused rows in the last 24 hours: "),
@@ -226,11 +219,6 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
                 "feeds in the last 24 hours: "),
           CODED(snapshot_both_tables,
                 "send a snapshot of both tables, as docs/reference/holds.md says")},
-     [WARNING_OF_FEEDS + FEED_WARNING_DOUBTS] =
-         {"feed_doubts",
-          CODED(feed_column_misread, "these feeds seem to misread a column, by the doubt shown: "),
-          CODED(correct_misread_column,
-                "correct the mapping or the producer, as docs/reference/doubts.md says")},
      [WARNING_OF_FEEDS + FEED_WARNING_UNMATCHED_REFUNDS] =
          {"feed_unmatched_refunds",
           CODED(feed_refunds_unmatched,

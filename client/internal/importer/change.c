@@ -2,6 +2,7 @@
 
 #include <base/hash.h>
 #include <proto/facts.h>
+#include <proto/request.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -152,6 +153,7 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
     uint64_t offset = t->stream->offset + row->line;
     out->sequel.mapping = 0;
     out->sequel.has_seq = true;
+    event->is_backfill = c->op == ENVELOPE_SNAPSHOT;
     if (!out->sequel.counts && c->op != ENVELOPE_PLAIN) /* these stay when the row changes */
         event->time = event->message_id = (struct oneid_str){0};
     if (c->has_counted) {
@@ -169,9 +171,6 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
         stamp_values(t->stream, ms, offset, event);
     if (event->message_id.len > 0)
         return change_name_per_table(t, out, err);
-    /* A database inserts a row once, but a snapshot or a plain row may come again. */
-    out->sequel.lacks_key = out->sequel.counts && !e->record && t->map.n_key == 0 &&
-                            (c->op == ENVELOPE_PLAIN || c->op == ENVELOPE_SNAPSHOT);
     uint64_t hash = c->hash + (out->sequel.counts ? 0 : t->map_hash);
     if (out->sequel.counts && t->map.n_key > 0) /* as in a file of the table */
         (void)snprintf(t->message_id, sizeof t->message_id, "csv-%016" PRIx64 "-1", e->hash);
@@ -181,4 +180,20 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
         return err->code;
     event->message_id = oneid_str_of(t->message_id);
     return t->map.n_key > 0 ? change_name_per_table(t, out, err) : ERR_OK;
+}
+
+/* A time tells the router that the cells are news, and are only to be remembered. Flink writes an
+ * update as a delete and an insert, both without a time. */
+void change_mark_cells(struct table *t, const struct csv_row *row, struct table_event *out)
+{
+    const struct envelope_change *c = row->change;
+    struct oneid_event *e = &out->event;
+    if (out->sequel.counts || c->has_counted || e->time.len > 0)
+        return;
+    e->is_listed |= EVENT_IS_LIST_ROW;
+    if (e->ts_ms == 0 || !(row->before || (c->op == ENVELOPE_INSERT && c->time_ms > 0)))
+        return;
+    (void)snprintf(t->time, sizeof t->time, "%" PRId64, e->ts_ms);
+    e->time = oneid_str_of(t->time);
+    e->ts_ms = 0;
 }

@@ -17,5 +17,8 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
     "import --table PATTERN"
 /* Puts the table's pattern before the event's message id, if the mapping says so. ERR_CONFIG. */
 enum error_code change_name_per_table(struct table *t, struct table_event *out, struct error *err);
+/* Last, for a member's row: lets the shard compare its cells with those that the source has sent.
+ */
+void change_mark_cells(struct table *t, const struct csv_row *row, struct table_event *out);
 
 #endif

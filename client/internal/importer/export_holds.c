@@ -50,7 +50,7 @@ static enum csv_status next_answered(struct export_holds *x, struct table *t, st
     out->was_begun = out->sequel.is_opt_out = false;
     if (status != CSV_ROW)
         return status;
-    const struct csv_event *e = table_read_whole(t, row, why);
+    const struct csv_event *e = csv_events_read(t->events, row, why);
     if (e)
         return table_make_event(t, row, e, false, out, why);
     opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);

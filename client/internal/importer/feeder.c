@@ -25,7 +25,7 @@ struct pending {
     struct waves_row wave;
     struct buf packed; /* its parcel, if it had to wait; the sequel borrows from it */
     struct reconciled_share share;
-    bool spares_erased, is_refund, lacks_key, is_bare;
+    bool spares_erased, is_refund;
     bool is_duplicate; /* of another line or import, not of its own copy */
     uint32_t doubts;   /* those that are counted, or do not apply */
     struct buf text;   /* kept for the rejects file until the answer arrives */
@@ -62,24 +62,6 @@ static void on_doubts(void *pending, const struct oneid_outcome *out)
     if (e)
         f->doubts[DOUBT_DEBTS].after += e->debt;
     count_doubts(p, doubts);
-}
-
-/* No earlier file has had the row of a new person. */
-static void doubt_row(struct pending *p, const struct oneid_outcome *out)
-{
-    on_doubts(p, out);
-    if (p->lacks_key && p->is_duplicate)
-        count_doubts(p, doubt_bit(DOUBT_EQUAL_ROW));
-    else if (p->lacks_key && !out->duplicate && !p->is_bare &&
-             !(out->effect && out->effect->new_people > 0))
-        count_doubts(p, doubt_bit(DOUBT_NO_KEY));
-}
-
-/* For an event that reaches no router, which would keep its noes. */
-static void doubt_unsent(struct pending *p, const struct oneid_event *e)
-{
-    for (size_t i = 0; i < e->n_consents; i++)
-        count_doubts(p, e->consents[i].is_given ? 0 : doubt_bit(DOUBT_LOST_OPT_OUT));
 }
 
 /* --- answers --- */
@@ -252,11 +234,20 @@ static void on_answer(void *ctx, const struct oneid_result *r)
         p->feeder->plan.on_unmatched(p->feeder->plan.ctx, p->line, oneid_result_one_id(r));
     const struct oneid_effect *e =
         p->feeder->plan.wants_effects ? oneid_result_outcome(r)->effect : NULL;
-    doubt_row(p, oneid_result_outcome(r));
+    on_doubts(p, oneid_result_outcome(r));
     if (e && p->feeder->plan.seeks_twins)
         twins_note(&p->feeder->twins, p->line, r);
     effects_row_begin(&p->effects, p->line, e);
     sequel_run(&p->sequel, r);
+}
+
+static void refuse_opt_out(struct pending *p, const char *reason)
+{
+    struct complaint c = {0};
+    (void)snprintf(c.reason, sizeof c.reason,
+                   CODED_AROUND(opt_out_refused, (1), "its opt-out has not counted: %.150s"),
+                   reason);
+    feeder_refuse(p->feeder, p->line, &c, buf_bytes(&p->text));
 }
 
 /* The row is already counted, as refused or as left out. Nobody writes to an erased person. */
@@ -270,7 +261,7 @@ static void on_opt_out(void *pending, const struct oneid_result *r)
         p->feeder->effects.new_people += out->effect ? out->effect->new_people : 0;
         on_doubts(p, out);
     } else if (is_refusal(code)) {
-        count_doubts(p, doubt_bit(DOUBT_LOST_OPT_OUT));
+        refuse_opt_out(p, oneid_result_text(r));
     } else if (code != ONEID_ERR_ERASED) {
         settle(p->feeder, p, r);
     }
@@ -334,10 +325,9 @@ bool feeder_may_send(const struct feeder *f, const struct oneid_event *e)
 
 static bool send_opt_out(struct feeder *f, struct pending *p, const struct oneid_event *e)
 {
-    enum oneid_code rc =
-        e->n_ids > 0 ? opt_out_send(&f->sequels, e, on_opt_out, p) : ONEID_ERR_INVALID;
+    enum oneid_code rc = opt_out_send(&f->sequels, e, on_opt_out, p);
     if (is_refusal(rc))
-        count_doubts(p, doubt_bit(DOUBT_LOST_OPT_OUT));
+        refuse_opt_out(p, oneid_error_text());
     else if (rc != ONEID_OK)
         feeder_fail(f, p->line, rc, oneid_error_text());
     return rc == ONEID_OK;
@@ -361,8 +351,6 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     /* The sequel needs to know whether the person is new. */
     e.want_effect |= parcel->sequel.n_balances > 0;
     p->share = parcel->sequel.share;
-    p->lacks_key = parcel->sequel.lacks_key;
-    p->is_bare = parcel->sequel.is_bare;
     p->hold_id = parcel->sequel.hold_id;
     p->hold_check = parcel->sequel.hold_check;
     p->hold_revision = parcel->sequel.hold_revision;
@@ -371,7 +359,6 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     p->doubts = 0;
     if (parcel->sequel.is_opt_out)
         return send_opt_out(f, p, &e);
-    count_doubts(p, (uint32_t)parcel->sequel.doubts);
     enum oneid_code rc = oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         f->sent++;
@@ -386,7 +373,6 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     (void)snprintf(c.reason, sizeof c.reason, "%s", why);
     feeder_refuse(f, p->line, &c, text);
     lose(p, rc);
-    doubt_unsent(p, &e);
     return false;
 }
 

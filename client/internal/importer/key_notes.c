@@ -62,16 +62,9 @@ static bool is_in_key(const struct column_map *m, const struct column *c)
     return c == m->implied_key || c->role == COLUMN_REFUND || c->role == COLUMN_REFUND_OF;
 }
 
-/* A member's row only sets values, so it may come again under any key. */
-static bool counts(const struct column_map *m)
-{
-    return m->event || column_map_find(m, COLUMN_EVENT) || column_map_find(m, COLUMN_ADD) ||
-           column_map_has_spend(m);
-}
-
 static bool brings_ids(const struct column_map *m)
 {
-    return counts(m) && !column_map_has_key(m) &&
+    return column_map_counts(m) && !column_map_has_key(m) &&
            (m->n_key > 0 || column_map_find(m, COLUMN_MESSAGE_ID));
 }
 
@@ -254,7 +247,7 @@ static void note_halt(struct noting *n, const struct key_notes_halt *halt)
 static enum error_code note_claim(struct noting *n, const struct key_notes_plan *plan,
                                   struct key_notes_claim *c, struct error *err)
 {
-    if (!counts(c->map))
+    if (!column_map_counts(c->map))
         return ERR_OK;
     if (leaves_ids_open(c) && choose_ids(n, plan, c, err) != ERR_OK)
         return err->code;
@@ -267,6 +260,40 @@ static enum error_code note_claim(struct noting *n, const struct key_notes_plan 
     if ((c->feed || of_table.shares_ids) && note(n, c->table, of_table, err) != ERR_OK)
         return err->code;
     return c->map->hold[0] && !is_known ? note(n, c->map->hold, of_hold, err) : ERR_OK;
+}
+
+static bool has_feed(const struct cluster_config *config, struct bytes name)
+{
+    size_t i = 0;
+    while (i < config->n_feeds && !bytes_equal(bytes_of_str(config->feeds[i].name), name))
+        i++;
+    return i < config->n_feeds;
+}
+
+/* A row's position includes its feed's name. A reader's note has that name, and its topic's hash.
+ */
+static enum error_code note_reader(struct noting *n, const struct key_notes_plan *plan,
+                                   struct error *err)
+{
+    const struct cluster_feed *feed = plan->reader;
+    const Oneid__V1__FeedKey own = {GENERATED(feed_key), .owner = owner_of("/", feed->name),
+                                    .hash = owner_of("/", feed->topic),
+                                    .columns = binary_of_bytes(bytes_of_str(feed->name))};
+    Oneid__V1__FeedKey *noted = find(&n->notes, own.owner);
+    for (size_t i = 0; !noted && feed->from_start && !n->replaces && i < n->notes.n_keys; i++) {
+        const struct bytes name = bytes_of_binary(n->notes.keys[i]->columns);
+        if (n->notes.keys[i]->hash == own.hash && !has_feed(plan->config, name))
+            return error_set(err, ERR_CONFLICT,
+                             CODED(feed_renamed,
+                                   "the feed '%.*s' has read this topic, so its rows without a key "
+                                   "would count twice; use that name, or `from: now`, or read "
+                                   "about --new-key in docs/reference/feed-operations.md"),
+                             (int)name.len, (const char *)name.data);
+    }
+    if (!noted)
+        noted = n->notes.keys[n->notes.n_keys++] = arena_must(&n->arena, sizeof own);
+    *noted = own;
+    return ERR_OK;
 }
 
 /* Replaces `notes->value` by its next one. */
@@ -294,6 +321,8 @@ static enum error_code merge(const struct key_notes_plan *plan, struct key_notes
         if (leaves_ids_open(c) == (i >= plan->n_claims)) /* last, since they depend on the others */
             rc = note_claim(&n, plan, c, err);
     }
+    if (rc == ERR_OK && plan->reader)
+        rc = note_reader(&n, plan, err);
     if (plan->halt)
         note_halt(&n, plan->halt);
     for (; n.notes.n_keys > 0 &&

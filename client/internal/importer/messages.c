@@ -123,17 +123,6 @@ void messages_take(struct messages *m, struct bytes value, struct message_positi
     envelope_take(m->envelope, value, 0);
 }
 
-/* A message that is refused as a whole has no hash, and may be of any table. */
-static void plan_lost_opt_out(struct messages *m, const struct csv_row *row,
-                              struct table_event *out)
-{
-    for (size_t i = 0; i < m->tables.len / sizeof(struct table *) && !out->sequel.is_opt_out; i++) {
-        struct table *t = table_at(m, i);
-        if (row->change->hash == 0 || row->change->table == i)
-            opt_out_plan(t, row, csv_events_salvage_opt_out(t->events, row), out);
-    }
-}
-
 static enum csv_status make_event(struct messages *m, enum csv_status status,
                                   const struct csv_row *row, struct table_event *out,
                                   struct complaint *why)
@@ -141,12 +130,10 @@ static enum csv_status make_event(struct messages *m, enum csv_status status,
     out->sequel.is_opt_out = false;
     if (status == CSV_ROW) {
         struct table *t = table_at(m, row->change->table);
-        const struct csv_event *e = table_read_whole(t, row, why);
+        const struct csv_event *e = csv_events_read(t->events, row, why);
         status = e ? table_make_event(t, row, e, false, out, why) : CSV_REFUSED;
         if (!e)
             opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
-    } else if (status == CSV_REFUSED) {
-        plan_lost_opt_out(m, row, out);
     }
     return status;
 }

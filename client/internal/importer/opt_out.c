@@ -1,6 +1,7 @@
 #include "opt_out.h"
 
 #include <base/alloc.h>
+#include <base/coded.h>
 #include <base/hash.h>
 #include <formats/value.h>
 
@@ -28,15 +29,29 @@ static uint64_t hash_of(const struct table *t, const struct csv_row *row,
 void opt_out_plan(struct table *t, const struct csv_row *row, const struct oneid_event *no,
                   struct table_event *out)
 {
-    out->sequel = (struct sequel_plan){.is_opt_out = no != NULL};
-    if (!no)
+    out->sequel = (struct sequel_plan){.is_opt_out = no && no->n_ids > 0};
+    if (!out->sequel.is_opt_out)
         return;
     out->event = *no;
-    if (no->n_ids == 0)
-        return;
+    out->event.is_backfill = row->change && row->change->op == ENVELOPE_SNAPSHOT;
     (void)snprintf(t->message_id, sizeof t->message_id, "csv-no-%016" PRIx64, hash_of(t, row, no));
     out->event.message_id = oneid_str_of(t->message_id);
     out->event.spares_erased = true;
+}
+
+bool opt_out_check(struct table *t, const struct csv_row *row, const struct table_event *out,
+                   struct complaint *why)
+{
+    if (out->sequel.is_opt_out || out->is_early || !csv_events_has_id_cell(t->events, row) ||
+        column_map_accepts(&t->map, "lost_opt_out", NULL))
+        return true;
+    const struct oneid_event *no = csv_events_read_opt_out(t->events, row);
+    if (!no || no->n_ids > 0)
+        return true;
+    *why = (struct complaint){
+        .reason = CODED(opt_out_names_nobody,
+                        "the row has an opt-out, but no identity that can be read; correct it")};
+    return false;
 }
 
 /* Without the look-ups, a new member number would keep the no from the known phone beside it. */

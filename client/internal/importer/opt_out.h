@@ -16,5 +16,8 @@ void opt_out_plan(struct table *t, const struct csv_row *row, const struct oneid
  * `all->on_end`. */
 enum oneid_code opt_out_send(const struct sequels *all, const struct oneid_event *e,
                              oneid_cb on_answer, void *ctx);
+/* For a row that is unpaid or left out. False: it is refused, because its no would be lost. */
+bool opt_out_check(struct table *t, const struct csv_row *row, const struct table_event *out,
+                   struct complaint *why);
 
 #endif

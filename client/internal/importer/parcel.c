@@ -58,8 +58,6 @@
     ONE(bytes, sequel.number_eraser)                                                               \
     ONE(u64, sequel.row)                                                                           \
     ONE(flag, sequel.counts)                                                                       \
-    ONE(flag, sequel.lacks_key)                                                                    \
-    ONE(flag, sequel.is_bare)                                                                      \
     ONE(flag, sequel.is_opt_out)                                                                   \
     ONE(flag, sequel.has_seq)                                                                      \
     ONE(flag, sequel.has_words)                                                                    \
@@ -68,9 +66,7 @@
     MANY(signed, sequel.returned, sequel.n_returned)                                               \
     ONE(u64, sequel.n_expiring)                                                                    \
     ONE(str, sequel.last_day)                                                                      \
-    ONE(u64, sequel.doubts)                                                                        \
     ONE(u64, sequel.restating)                                                                     \
-    ONE(u64, sequel.unused)                                                                        \
     ONE(name, sequel.scopes[0])                                                                    \
     ONE(name, sequel.scopes[1])                                                                    \
     ONE(name, sequel.scopes[2])                                                                    \

@@ -123,7 +123,9 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
                                                               : row->is_listed & EVENT_IS_LIST_ROW;
     part.ids = part.n_ids ? ids : row->ids;
     part.n_ids = part.n_ids ? part.n_ids : row->n_ids;
-    if (part.n_counters == 0) { /* a balance has its own time */
+    if (part.n_counters > 0) { /* a balance has its own time, and no cells */
+        part.is_listed = 0;
+    } else {
         part.time = row->time;
         part.ts_ms = row->ts_ms;
         part.order = part.order ? part.order : row->order;

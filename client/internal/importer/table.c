@@ -15,7 +15,6 @@
 #include <importer/preview.h>
 #include <importer/reconcile.h>
 #include <importer/whole.h>
-#include <proto/doubt.h>
 #include <proto/request.h>
 
 #include <inttypes.h>
@@ -88,16 +87,6 @@ enum error_code table_fill(struct table *t, struct error *err)
     return ERR_OK;
 }
 
-const struct csv_event *table_read_whole(struct table *t, const struct csv_row *row,
-                                         struct complaint *why)
-{
-    const struct csv_event *e = csv_events_read(t->events, row, why);
-    if (!e || e->event.n_ignored == 0 || e->is_unpaid)
-        return e;
-    *why = e->left_out[0];
-    return NULL;
-}
-
 static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row *row,
                                   const struct csv_event **event, struct complaint *why)
 {
@@ -114,7 +103,7 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
     }
     if (status != CSV_ROW)
         return status;
-    const struct csv_event *e = *event = table_read_whole(t, row, why);
+    const struct csv_event *e = *event = csv_events_read(t->events, row, why);
     if (!e && t->items)
         csv_join_blame(t->join, row, why);
     if (!e)
@@ -151,18 +140,6 @@ enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
     return status;
 }
 
-static bool has_bare_rows(const struct table *t)
-{
-    size_t n;
-    const struct csv_place *places = csv_events_places(t->events, &n);
-    for (size_t i = 0; i < n; i++) {
-        const struct column *c = places[i].column;
-        if (!c || (c->role != COLUMN_ID && c->role != COLUMN_ADD))
-            return false;
-    }
-    return true;
-}
-
 /* The id is the row's hash and its number among equal rows. A row that only sets values may apply
  * again, so its id is of the mapping too. Without a time it may also recur with news (a city that
  * changes back), so its id is of this file and day. A level may return at any time, and the shard
@@ -184,8 +161,6 @@ static enum error_code name_event(struct table *t, const struct csv_event *row,
     e->message_id = oneid_str_of(t->message_id);
     out->sequel.row += out->sequel.row ? 2 * count : 0; /* it stays odd */
     out->sequel.adds = e->n_counters + e->n_spends > 0;
-    out->sequel.lacks_key = out->sequel.counts && !row->record && t->map.n_key == 0;
-    out->sequel.is_bare = out->sequel.lacks_key && has_bare_rows(t);
     return ERR_OK;
 }
 
@@ -208,13 +183,9 @@ static void keep_best_level(struct table *t, struct table_event *out)
         return;
     e->grant_level = e->grant_until = (struct oneid_str){0};
     e->grant_replaces = false;
-    t->ignored.len = t->left_out.len = 0;
-    buf_put(&t->ignored, e->ignored, e->n_ignored * sizeof NOTE);
-    buf_put(&t->ignored, &NOTE, sizeof NOTE);
-    buf_put(&t->left_out, out->left_out, e->n_ignored++ * sizeof WHY);
-    buf_put(&t->left_out, &WHY, sizeof WHY);
-    e->ignored = (const void *)t->ignored.data;
-    out->left_out = (const void *)t->left_out.data;
+    e->ignored = &NOTE;
+    e->n_ignored = 1;
+    out->left_out = &WHY;
 }
 
 /* Leaves to the sequel what a person gets from one list only. */
@@ -330,10 +301,13 @@ static enum csv_status finish_change(struct table *t, const struct csv_row *row,
     struct error err;
     if (change_stamp(t, row, e, out, &err) != ERR_OK)
         return fail(&err, why);
-    if (out->event.time.len == 0 && !t->map.tags_again)
+    if (row->before && !t->map.tags_again) /* its sets have only their changes */
+        out->event.is_listed |= EVENT_IS_LISTED;
+    else if (out->event.time.len == 0 && !t->map.tags_again)
         hold_back_listed(t, out);
     plan_words(t, out);
     out->sequel.restating = 0;
+    change_mark_cells(t, row, out);
     return state_absences(t, row, e, out, why);
 }
 
@@ -354,7 +328,6 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
                    .n_returned = e->n_returned,
                    .mapping = t->map_hash | 1,
                    .counts = e->event.name || e->event.n_counters + e->event.n_spends > 0},
-        .left_out = e->left_out,
         .is_unpaid = e->is_unpaid,
         .is_left_out = e->is_left_out,
         .is_record = e->record != 0,
@@ -372,10 +345,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
     if (e->is_unpaid && !e->is_footer && !is_early)
         opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
     if (e->is_unpaid)
-        return CSV_ROW;
-    bool doubts_zone =
-        row->change && csv_events_doubt_zone(t->events, row, t->stream ? t->stream->time_ms : 0);
-    out->sequel.doubts = row->doubts | doubt_if(doubts_zone, DOUBT_WRONG_ZONE);
+        return e->is_footer || opt_out_check(t, row, out, why) ? CSV_ROW : CSV_REFUSED;
     if (e->record)
         out->event.keeps = WHOLE_KEEPS_ALL;
     if (e->refunded.name)
@@ -663,8 +633,6 @@ void table_close(struct table *t)
     buf_free(&t->traits);
     buf_free(&t->sets);
     buf_free(&t->fields);
-    buf_free(&t->ignored);
-    buf_free(&t->left_out);
     arena_close(&t->arena);
     reconcile_close(t->reconcile);
     tally_close(&t->tally);

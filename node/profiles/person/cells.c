@@ -28,8 +28,12 @@ static struct cell compare(struct bytes view, struct said now)
 {
     struct fact stored;
     struct said was;
-    if (!facts_find(view, FACT_SAID, now.name, now.speaker, &stored) || !said_take(&stored, &was))
-        return (struct cell){CELL_FIRST, now, now.last};
+    const bool is_change = now.is_change;
+    const bool is_known =
+        facts_find(view, FACT_SAID, now.name, now.speaker, &stored) && said_take(&stored, &was);
+    now.is_change = false;
+    if (!is_known || is_change)
+        return (struct cell){is_change ? CELL_CHANGED : CELL_FIRST, now, now.last};
     if (is_same(&was, &now)) {
         now.digest = was.digest;
         now.since = min_i64(was.since, now.last);
@@ -114,7 +118,7 @@ struct bytes cells_date(struct machine *m, struct profile *p, const struct comma
         if (cell.news == CELL_CHANGED && may_state &&
             schema_namespace_by_id(m->o.schema, said.name))
             state_identity(m, &cell, &b);
-        if (has_room || cell.news != CELL_FIRST)
+        if (has_room || facts_find(known, FACT_SAID, said.name, said.speaker, &(struct fact){0}))
             said_add(&b, &cell.said);
     }
     return facts_built(m, &b);

@@ -1,7 +1,7 @@
 /* What a source's lists last said in one cell, as a FACT_SAID (docs/internals/file-formats.md).
  *
  * A router sends one beside each cell of a row without a time. The shard compares it with the
- * stored one. Its text: the digest, then varint `last` - `since`. */
+ * stored one. Its text: the digest, then varint `last` - `since`, and a byte 1 for `is_change`. */
 #ifndef PROTO_SAID_H
 #define PROTO_SAID_H
 
@@ -15,6 +15,7 @@ struct said {
     struct bytes speaker; /* a facts_mark of the source and the row's key */
     uint32_t digest;      /* of the value */
     msec_t since, last;   /* moments: when it began to say this value, and when it last did */
+    bool is_change;       /* never stored: a database has just written it, so it acts in any case */
 };
 
 /* Borrows `speaker`. */

@@ -135,6 +135,7 @@ static inline void put(struct buf *b, const char *format, ...)
 #define ORDERS KEYED ", sum: field amount}\n"
 #define STATUSES KEYED ", sum: field amount, s: void}\n"
 #define ITEMS KEYED ", sku: line sku"
+#define KEYLESS "accept: {no_key: yes}\n"
 #define LIST "columns: {m: id member"
 #define TWO(column, a, b) "no,m,t,sum," column "\nA1,m1," T ",100," a "\nA2,m2," T ",50," b "\n"
 

@@ -1,7 +1,6 @@
 /* A feed's side of row holds, against holds in memory. */
 #include <formats/envelope_monitor.h>
 #include <importer/messages.h>
-#include <proto/doubt.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -32,7 +31,7 @@ struct sender {
     struct holding_orphans orphans;
     struct envelope_monitor monitor;
     msec_t latest_ms;
-    uint64_t n_deletes, doubts, warnings;
+    uint64_t n_deletes, warnings;
     size_t n_lines; /* of the last version */
 };
 
@@ -86,7 +85,6 @@ static void take(struct sender *s, const char *text, msec_t now_ms)
     while (holding_request(b, 0).len > 0) {
         assert_true(holding_trial_put(&cluster, b));
         while (messages_next_held(s->messages, b, &row, &e, &why) == CSV_ROW) {
-            s->doubts = e.sequel.doubts;
             s->n_lines = e.event.n_lines;
         }
     }
@@ -122,21 +120,6 @@ static void test_a_snapshots_items_have_a_day_for_their_orders(void **state)
     assert_int_equal(s.orphans.overdue, 0);
     take(&s, read, MSEC_PER_DAY + 1000);
     assert_int_equal(s.orphans.overdue, 1);
-    close_sender(&s);
-}
-
-static void test_the_doubts_of_both_tables_reach_a_version(void **state)
-{
-    struct sender s;
-    (void)state;
-    open_sender(&s, ENVELOPE_CANAL);
-    take(&s, ORDER("A", "'a':'int'"), 0);
-    assert_int_equal(s.doubts, doubt_bit(DOUBT_WHOLE_MONEY));
-    take(&s, ITEM("B", "'p':'int'"), 0);
-    take(&s, ORDER("B", ""), 0);
-    assert_int_equal(s.doubts, doubt_bit(DOUBT_WHOLE_MONEY));
-    take(&s, ORDER("C", ""), 0);
-    assert_int_equal(s.doubts, 0);
     close_sender(&s);
 }
 
@@ -179,7 +162,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_items_that_still_lack_their_order_are_overdue),
         cmocka_unit_test(test_a_snapshots_items_have_a_day_for_their_orders),
-        cmocka_unit_test(test_the_doubts_of_both_tables_reach_a_version),
         cmocka_unit_test(test_an_items_lock_wait_wins_far_behind_its_partition),
         cmocka_unit_test(test_an_item_without_its_old_row_stops),
     };

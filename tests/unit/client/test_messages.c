@@ -5,8 +5,8 @@
 #include <cluster/zone.h>
 #include <formats/value.h>
 #include <importer/messages.h>
-#include <proto/doubt.h>
 #include <proto/facts.h>
+#include <proto/request.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,11 +18,13 @@ static const char SCHEMA[] =
     "timezone: Asia/Shanghai\n"
     "identities: [{name: member, limit: 1}, {name: mail, limit: 3, over_limit: newest}]\n"
     "consents: {news: []}\n"
-    "traits: [{name: city, type: enum}, {name: birth, type: date}, {name: points, type: counter}]\n"
+    "traits: [{name: city, type: enum}, {name: birth, type: date}, {name: points, type: counter},\n"
+    "         {name: likes, type: set}]\n"
     "events: {order: {key: no, fields: {no: text, amount: number}, metrics: [count],\n"
     "                 lines: {sku: enum, qty: number}, keep_days: 9}}\n";
 
 #define ORDERS(more) "event: order\ncolumns: {n: field no, m: id member, a: field amount" more "}\n"
+#define KEYLESS "\naccept: {no_key: yes}\n"
 #define MEMBERS(more) "columns: {m: id member, " more "}\n"
 #define CANAL(type, rows)                                                                          \
     "{'database':'shop','table':'t_07','es':1700000000000,'type':'" type "','data':[" rows "]}"
@@ -66,8 +68,10 @@ static void put_values(FILE *out, const struct oneid_value *v, size_t n)
     for (size_t i = 0; i < n; i++) {
         if (v[i].type == ONEID_TEXT)
             (void)fprintf(out, " %s=%.*s", v[i].name, (int)v[i].text.len, v[i].text.data);
-        else if (v[i].type == ONEID_NULL && strcmp(v[i].name, "lines") == 0)
-            (void)fputs(" lines=null", out);
+        else if (v[i].type == ONEID_NULL)
+            (void)fprintf(out, " %s=null", v[i].name);
+        else if (v[i].type == ONEID_LIST && v[i].n_list == 1)
+            (void)fprintf(out, " %s=%.*s", v[i].name, (int)v[i].list->len, v[i].list->data);
         else if (strcmp(v[i].name, "updated") != 0 && strcmp(v[i].name, "seq") != 0 &&
                  strcmp(v[i].name, "corrects") != 0)
             (void)fprintf(out, " %s=%g", v[i].name,
@@ -85,17 +89,21 @@ static void put_event(FILE *out, const struct oneid_event *e)
         put_values(out, e->lines[i].fields, e->lines[i].n_fields);
     for (size_t i = 0; i < e->n_tags_add; i++)
         (void)fprintf(out, " #%.*s", (int)e->tags_add[i].len, e->tags_add[i].data);
+    for (size_t i = 0; i < e->n_tags_remove; i++)
+        (void)fprintf(out, " -#%.*s", (int)e->tags_remove[i].len, e->tags_remove[i].data);
+    (void)fputs(e->n_traits_remove > 0 ? " without" : "", out);
+    put_values(out, e->traits_remove, e->n_traits_remove);
     for (size_t i = 0; i < e->n_consents; i++)
         (void)fputs(e->consents[i].is_given ? " yes" : " no", out);
     for (size_t i = 0; i < e->n_current; i++) {
         struct oneid_str value = e->current[i].value;
         (void)fprintf(out, " current=%.*s", (int)value.len, value.len ? value.data : "");
     }
-    if (e->time.len > 0)
+    if (e->time.len > 0 && !(e->is_listed & EVENT_IS_LIST_ROW))
         (void)fprintf(out, " at %.*s", (int)e->time.len, e->time.data);
 }
 
-/* A refusal is shown up to its advice. */
+/* A refusal is shown up to its advice, and a stop has two marks. */
 static void check(enum envelope_format format, const char *mapping, const char *message,
                   const char *expected)
 {
@@ -109,14 +117,10 @@ static void check(enum envelope_format format, const char *mapping, const char *
     for (enum csv_status s; (s = messages_next(m, &row, &e, &why)) != CSV_END;
          (void)fputc(';', out)) {
         if (s != CSV_ROW)
-            (void)fprintf(out, "%d! %.*s", (int)row.line, (int)strcspn(why.reason, ";,"),
-                          why.reason);
+            (void)fprintf(out, "%d!%s %.*s", (int)row.line, s == CSV_FAILED ? "!" : "",
+                          (int)strcspn(why.reason, ";,"), why.reason);
         else if (!e.is_unpaid)
             put_event(out, &e.event);
-        for (enum doubt d = 0; s == CSV_ROW && d < DOUBTS; d++) {
-            if (e.sequel.doubts & doubt_bit(d))
-                (void)fprintf(out, " %s?", DOUBT_WORDS[d].name);
-        }
     }
     for (enum envelope_skip i = 0; i < ENVELOPE_SKIPS; i++) {
         for (uint64_t n = messages_skipped(m)[i]; n > 0; n--)
@@ -153,7 +157,8 @@ static void test_rows_are_versions_and_voids(void **state)
 static void test_an_event_without_a_key_counts_once(void **state)
 {
     (void)state;
-    const char *ledger = MEMBERS("a: add points, c: trait city") "values: {c: {test: leave_out}}";
+    const char *ledger =
+        MEMBERS("a: add points, c: trait city") "values: {c: {test: leave_out}}" KEYLESS;
     canal(ledger, UPDATE(ROW(",'c':'x'"), "{'c':'y'}"), "M1 city=x;update");
     canal(ledger, UPDATE(ROW(",'c':'x'"), "{'c':'test'}"), "M1 city=x points=100;");
     canal(ledger, CANAL("DELETE", ROW("")), "delete");
@@ -221,7 +226,7 @@ static void test_debeziums_types(void **state)
     debezium(born, CREATE(ROW(",'x':19900102")), "M1 birth=1990-01-02;");
     debezium(born, TYPED("io.debezium.time.Date", ROW(",'x':1")), "M1 birth=1970-01-02;");
     debezium(ORDERS(""), CREATE("{'n':'A','m':'M1','a':'JxA='}"), "1! a: a decimal in base64;");
-    debezium(MEMBERS("x: add points"), TYPED("connect.data.Decimal", ROW(",'x':'1234'")),
+    debezium(MEMBERS("x: add points") KEYLESS, TYPED("connect.data.Decimal", ROW(",'x':'1234'")),
              "1! x: a decimal in base64;");
     debezium(ORDERS(""), TYPED("connect.data.Decimal", ROW(",'x':'JxA='")), STANDS);
 }
@@ -293,49 +298,80 @@ static void test_enums_and_sets_get_their_labels(void **state)
     canal(city, DECLARED("enum(`a`)", "a"), "M1 city=a;");
     canal(city, DECLARED("enum(`a`)", "2"),
           "1! x: its ENUM or SET has no such label in 'mysqlType';");
-    canal(city, DECLARED("enum", "2"), "M1 city=2 enum_number?;");
+    canal(city, DECLARED("enum", "2"), "1!! x: an ENUM or SET comes as its number;");
+    canal(MEMBERS("x: trait city") "values: {x: {2: b}}", DECLARED("enum", "2"), "M1 city=b;");
     canal(city, DECLARED("set(`a`,`b`,`c`)", "5"), "M1 city=a,c;");
     canal(tags, DECLARED("set(`a;z`,`b`,`c`)", "5"), "M1 #a;z #c;");
     canal(MEMBERS("x: tags") "lists: 、", DECLARED("set(`a`,`b`)", "3"), "M1 #a #b;");
     debezium(tags, TYPED("io.debezium.data.EnumSet", ROW(",'x':'a,c'")), "M1 #a #c;");
 }
 
-static void test_names_and_listed_numbers_stay_numbers(void **state)
+static void test_an_unclear_number_of_an_enum_stops(void **state)
 {
     (void)state;
     const char *word = DECLARED("enum(`a`,`b`)", "2"), *digit = DECLARED("enum(`0`,`1`)", "1");
-    canal("columns: {x: id member}", word, "2 enum_number?;");
+    canal("columns: {x: id member}", word, "1!! x: an ENUM or SET comes as its number;");
     canal("columns: {x: id member}\nvalues: {x: {2: b}}", word, "b;");
     canal(MEMBERS("a: field amount") "event: order\njoined: {k: {of: [x, n], as: field no}}", word,
-          "M1 amount=100 no=2 A enum_number?;");
+          "1!! x: an ENUM or SET comes as its number;");
+    canal(MEMBERS("a: field amount") "event: order\njoined: {k: {of: [x, n], as: field no}}\n"
+                                     "accept: {enum_number x: yes}",
+          word, "M1 amount=100 no=2 A;");
     canal(ORDERS(", x: void 2;3"), word, "M1 no=A amount=100 void=1;");
     canal(MEMBERS("x: trait city") "values: {x: {b: z}}", word, "M1 city=z;");
     canal(ORDERS(", x: void"), digit, STANDS);
     canal(ORDERS("") "values: {x: {0: stands, 1: void}}", digit, STANDS);
     canal(ORDERS("") "values: {x: {1: stands, 2: void}}", digit, STANDS);
-    canal(ORDERS(", x: void 1"), digit, "M1 no=A amount=100 void=1 enum_number?;");
+    canal(ORDERS(", x: void 1"), digit, "1!! x: an ENUM or SET comes as its number;");
 }
 
 static void test_an_update_sets_only_what_has_changed(void **state)
 {
     (void)state;
     const char *map =
-        MEMBERS("e: id mail, c: trait city, t: tags, k: consent news") "updates: changed\ncurrent: "
-                                                                       "[mail]\nvalues: {c: {test: "
-                                                                       "leave_out}}";
+        MEMBERS("e: id mail, c: trait city, t: tags, k: consent news") "current: [mail]\nvalues: "
+                                                                       "{c: {test: leave_out}}";
     const char *all = "M1 city=x #v no current=e1;";
 #define MEMBER "{'m':'M1','e':'e1','c':'x','t':'v','k':'no'}"
     canal(map, UPDATE(MEMBER, "{'c':'y','t':'v'}"), "M1 city=x;");
     canal(map, UPDATE(MEMBER, "{'k':'yes'}"), "M1 no;");
     canal(map, UPDATE(MEMBER, "{'e':'e0'}"), "M1 current=e1;");
-    canal(map, UPDATE(MEMBER, "{'t':'v;w'}"), "M1 #v not_followed?;");
+    canal(map, UPDATE(MEMBER, "{'t':'v;w'}"), "M1 #v -#w;");
     canal(map, UPDATE(MEMBER, "{'m':'M0'}"), all);
     canal(map, UPDATE(MEMBER, "{'c':'test'}"), all);
     canal(map, UPDATE(MEMBER, "{'k':'unreadable'}"), all);
     debezium(map, DEBEZIUM("u", "null", MEMBER), all);
     debezium(map, DEBEZIUM("u", MEMBER, "{'m':'M1','e':null,'c':null,'t':'v','k':'no'}"),
-             "M1 current= not_followed?;");
-    canal(MEMBERS("c: trait city"), UPDATE(MEMBER, "{'k':'yes'}"), "M1 city=x;");
+             "M1 city=null current=;");
+    canal(MEMBERS("c: trait city"), UPDATE(MEMBER, "{'k':'yes'}"), "M1;");
+    canal(MEMBERS("c: trait city") "updates: changed", UPDATE(MEMBER, "{'c':'y'}"), "M1 city=x;");
+}
+
+static void test_a_cell_acts_when_it_is_emptied(void **state)
+{
+    (void)state;
+#define NOW(x) "{'m':'M1','x':" x "}"
+    canal(MEMBERS("x: trait birth"), UPDATE(NOW("'0000-00-00'"), "{'x':'1990-01-02'}"),
+          "M1 birth=null;");
+    canal(MEMBERS("x: trait birth"), UPDATE(NOW("null"), "{'x':'0000-00-00'}"), "M1;");
+    canal(MEMBERS("x: trait likes"), UPDATE(NOW("'a;c'"), "{'x':'a;b'}"),
+          "M1 likes=c without likes=b;");
+    canal(MEMBERS("x: trait likes"), UPDATE(NOW("''"), "{'x':'b'}"), "M1 without likes=b;");
+    canal(MEMBERS("x: tag vip"), UPDATE(NOW("null"), "{'x':'1'}"), "M1 -#vip;");
+    canal(MEMBERS("x: balance points"), UPDATE(NOW("'5'"), "{'x':null}"), "M1;");
+    canal(MEMBERS("x: balance points"), UPDATE(NOW("'5'"), "{'x':'7'}"),
+          "1!! x: a balance counts only once;");
+    canal(MEMBERS("x: balance points") "accept: {changed_balance x: yes}",
+          UPDATE(NOW("'5'"), "{'x':'7'}"), "M1;");
+}
+
+static void test_zero_dates_are_no_dates(void **state)
+{
+    (void)state;
+    const char *born = MEMBERS("x: trait birth");
+    canal(born, CANAL("INSERT", NOW("'0000/00/00'") "," NOW("'00000000'")), "M1;M1;");
+    canal(born, CANAL("INSERT", NOW("'1990-00-00'") "," NOW("'1990-05-00 00:00:00'")), "M1;M1;");
+    canal(born, CANAL("INSERT", NOW("'1990-05-01'")), "M1 birth=1990-05-01;");
 }
 
 static void test_numbers_are_scaled(void **state)
@@ -353,10 +389,10 @@ static void test_numbers_are_scaled(void **state)
     canal(ORDERS(", items.q: line qty") "scale: {items.q: 0.001}",
           CANAL("INSERT", ROW(",'items':[{'q':1500},{'q':2}]")),
           "M1 no=A amount=100 qty=1.5 qty=0.002;");
-    canal(MEMBERS("x: field amount") "event: order", DECLARED("bigint(20)", "5"),
-          "M1 amount=5 whole_money?;");
-    canal(MEMBERS("x: field amount") "event: order\nscale: {x: 1}", DECLARED("int", "5"),
-          "M1 amount=5;");
+    canal(ORDERS(", x: refunded"), DECLARED("bigint(20)", "5"),
+          "1!! x: money in a column of integers may be in cents;");
+    canal(ORDERS(", x: refunded") "scale: {x: 1}", DECLARED("int", "5"), STANDS);
+    canal(ORDERS(", x: refunded"), DECLARED("decimal(9,2)", "5"), STANDS);
 }
 
 #define AT(time) CREATE(ROW(",'x':" time))
@@ -405,21 +441,39 @@ static void test_zones_agree_with_libc(void **state)
 }
 
 /* The messages are of 2023-11-14 22:13:20 in UTC. */
-static void test_misread_messages_raise_doubts(void **state)
+static void test_a_misread_column_stops_until_the_mapping_answers(void **state)
 {
     (void)state;
     const char *map = ORDERS(", x: time");
     assert_int_equal(clock_set_timezone("Asia/Shanghai"), 0);
     debezium(map, AT("'2023-11-15 06:13:20'"), STANDS_AT("2023-11-15T06:13:20"));
     debezium(map, AT("'2023-11-14 22:13:20Z'"), STANDS_AT("2023-11-14T22:13:20+00:00"));
-    debezium(map, AT("'2023-11-14 22:13:19'"), STANDS_AT("2023-11-14T22:13:19 wrong_zone?"));
-    debezium(map, AT("'2023-11-15 06:13:20Z'"), STANDS_AT("2023-11-15T06:13:20+00:00 wrong_zone?"));
-    check(ENVELOPE_ROWS, map, ROW(",'x':1700028809000"), STANDS_AT("1700028809000 wrong_zone?"));
-    check(ENVELOPE_ROWS, map, ROW(",'x':1529476623000,'__op':'c'"),
-          STANDS_AT("1529476623000 flattened?"));
-    check(ENVELOPE_ROWS, ORDERS(""), ROW(",'__deleted':'true'"), "M1 no=A amount=100 flattened?;");
+#define IN_UTC "'2023-11-14 22:13:19'"
+    debezium(map, AT(IN_UTC), "1!! x: the time of its change shows that it is in UTC;");
+    debezium(ORDERS(", x: time") "timezone: UTC", AT(IN_UTC),
+             STANDS_AT("2023-11-14T22:13:19+00:00"));
+    canal(map, UPDATE(ROW(",'x':" IN_UTC), "{'a':'5'}"), STANDS_AT("2023-11-14T22:13:19"));
+    canal(map, UPDATE(ROW(",'x':" IN_UTC), "{'x':null}"),
+          "1!! x: the time of its change shows that it is in UTC;");
+
+    const char *local = ORDERS(", x: time") "types: {x: datetime}";
+    debezium(map, AT("'2023-11-15 06:13:20Z'"),
+             "1!! x: the time of its change shows that it is a local time;");
+    debezium(local, AT("'2023-11-15 06:13:20Z'"), STANDS_AT("2023-11-15T06:13:20"));
+#define FLAT ROW(",'x':1529476623000,'__op':'c'")
+    check(ENVELOPE_ROWS, map, FLAT, "1!! x: a flattened row does not say what this number is;");
+    check(ENVELOPE_ROWS, local, FLAT, STANDS_AT("2018-06-20T06:37:03"));
+    check(ENVELOPE_ROWS, ORDERS(", x: time") "instants: [x]", FLAT, STANDS_AT("1529476623000"));
+    check(ENVELOPE_ROWS, ORDERS(""), ROW(",'__deleted':'true'"), VOID);
     check(ENVELOPE_ROWS, ORDERS(""), ROW(",'__deleted':'false'"), STANDS);
-    debezium("columns: {x: id member}", AT("'AeJA'"), "AeJA encoded_id?;");
+
+    const char *decoded = "columns: {x: id member}\ntypes: {x: unsigned}";
+    debezium("columns: {x: id member}", AT("'AeJA'"), "1!! x: it looks like a number in base64;");
+    debezium("columns: {x: id member}\naccept: {encoded_id x: yes}", AT("'AeJA'"), "AeJA;");
+    debezium(decoded, AT("'AeJA'"), "123456;");
+    debezium(decoded, AT("'JxA='"), "10000;");
+    debezium(decoded, AT("'AP//////////'"), "18446744073709551615;");
+    debezium(decoded, AT("-9223372036854775803"), "9223372036854775813;");
     debezium("columns: {x: id member}", AT("'M001'"), "M001;");
     canal(map, "{'type':'XAROLLBACK','table':''}", "rollback");
     canal(map, "{'type':'insert','data':" ROW("") "}", "1! not a message of Canal;");
@@ -440,11 +494,12 @@ static void test_wrong_options_are_refused(void **state)
 {
     (void)state;
     static const char *const WRONG[][2] = {
-        {"timezone: Mars", "expected UTC"}, {"timezone: '+8'", "expected UTC"},
-        {"scale: {n: 2}", "as a number"},   {"scale: {z: 2}", "as a number"},
-        {"scale: {a: 0}", "above 0"},       {"scale: {a: 0.0000015}", "six decimals"},
-        {"current: [a]", "mapped as 'id'"}, {"current: [m]", "over_limit"},
-        {"current: [e, mail]", "only one"}, {"updates: changed", "members"}};
+        {"timezone: Mars", "expected UTC"},    {"timezone: '+8'", "expected UTC"},
+        {"scale: {n: 2}", "as a number"},      {"scale: {z: 2}", "as a number"},
+        {"scale: {a: 0}", "above 0"},          {"scale: {a: 0.0000015}", "six decimals"},
+        {"current: [a]", "mapped as 'id'"},    {"current: [m]", "over_limit"},
+        {"current: [e, mail]", "only one"},    {"updates: all", "remove this key"},
+        {"types: {n: datetime}", "as a time"}, {"types: {z: unsigned}", "not mapped"}};
     for (size_t i = 0; i < sizeof WRONG / sizeof *WRONG; i++) {
         char map[200];
         struct error err;
@@ -452,6 +507,23 @@ static void test_wrong_options_are_refused(void **state)
         (void)snprintf(map, sizeof map, ORDERS(", e: id mail") "%s", WRONG[i][0]);
         assert_int_equal(messages_add_table(m, "t", "map", bytes_of_str(map), &err), ERR_CONFIG);
         assert_non_null(strstr(err.msg, WRONG[i][1]));
+        messages_close(m);
+    }
+}
+
+static void test_a_feed_asks_what_a_files_check_would(void **state)
+{
+    (void)state;
+    static const char *const UNCLEAR[][2] = {{MEMBERS("x: add points"), "no_key"},
+                                             {ORDERS(", refund_fen: refunded"), "in cents"},
+                                             {ORDERS(", paid_utc: time"), "timezone: UTC"}};
+    assert_int_equal(clock_set_timezone("Asia/Shanghai"), 0);
+    for (size_t i = 0; i < sizeof UNCLEAR / sizeof *UNCLEAR; i++) {
+        struct error err;
+        struct messages *m = open_with(ENVELOPE_CANAL, ORDERS(""));
+        assert_int_equal(messages_add_table(m, "t", "map", bytes_of_str(UNCLEAR[i][0]), &err),
+                         ERR_CONFIG);
+        assert_non_null(strstr(err.msg, UNCLEAR[i][1]));
         messages_close(m);
     }
 }
@@ -474,9 +546,9 @@ static void test_a_members_stamps_rise_within_a_second(void **state)
         char id[32];
         take(m, UPDATE(ROW(",'t':'2020-01-01'"), "{}"), offset);
         assert_true(next(m, &e));
-        int64_t moment = e.event.ts_ms * MOMENTS_A_MS + e.event.order;
-        assert_true(moment > last && e.event.ts_ms / 1000 == 1700000000);
-        assert_true(e.event.time.len == 0 && e.event.spares_erased);
+        const int64_t ms = strtoll(e.event.time.data, NULL, 10);
+        int64_t moment = ms * MOMENTS_A_MS + e.event.order;
+        assert_true(moment > last && ms / 1000 == 1700000000 && e.event.spares_erased);
         size_t len = (size_t)snprintf(id, sizeof id, "f/t/0/%d/0/", (int)offset);
         assert_memory_equal(e.event.message_id.data, id, len);
         last = moment;
@@ -556,12 +628,15 @@ int main(void)
         cmocka_unit_test(test_flinks_messages),
         cmocka_unit_test(test_lines_come_as_an_array),
         cmocka_unit_test(test_enums_and_sets_get_their_labels),
-        cmocka_unit_test(test_names_and_listed_numbers_stay_numbers),
+        cmocka_unit_test(test_an_unclear_number_of_an_enum_stops),
         cmocka_unit_test(test_an_update_sets_only_what_has_changed),
+        cmocka_unit_test(test_a_cell_acts_when_it_is_emptied),
+        cmocka_unit_test(test_zero_dates_are_no_dates),
+        cmocka_unit_test(test_a_feed_asks_what_a_files_check_would),
         cmocka_unit_test(test_numbers_are_scaled),
         cmocka_unit_test(test_times_get_their_zone),
         cmocka_unit_test(test_zones_agree_with_libc),
-        cmocka_unit_test(test_misread_messages_raise_doubts),
+        cmocka_unit_test(test_a_misread_column_stops_until_the_mapping_answers),
         cmocka_unit_test(test_a_void_needs_no_time),
         cmocka_unit_test(test_wrong_options_are_refused),
         cmocka_unit_test(test_a_members_stamps_rise_within_a_second),

@@ -128,6 +128,7 @@ static void test_mistakes_are_named(void **state)
         {FEED "topic: t, format: canal}", "", "tables:"},
         {FEED "topic: t, format: rows, tables: {a: a, b: b}}", "", "one table"},
         {EVENTS ", tables: {a: a}}", "", "no tables"},
+        {FEED "topic: t, format: canal, tables: {a: a}, snapshots: news}", "", "no automation"},
         {EVENTS ", snapshots: backfill}", "", "only canal and debezium"},
         {EVENTS ", rejects: t}", "", "another topic"},
         {EVENTS "}, " EVENTS "}", "", "twice"},

@@ -40,7 +40,6 @@ static const char *const RELEASED[][3] = {
      "grant: another row gives this member a better level or a later end, which counts; give each "
      "member one row",
      ""},
-    {"trait_cell_unreadable", "traits: 'birth' has a cell that cannot be read", "birth|"},
     {"too_many_grants",
      "grant: the person has 2000 grants, which is the limit; look for a sender that repeats them, "
      "or a key that many people share",

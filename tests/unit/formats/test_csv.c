@@ -143,15 +143,13 @@ static void test_pieces_may_end_anywhere_in_a_long_file(void **state)
 }
 
 struct cell_case {
-    const char *column, *options, *cell, *expected; /* "!": refused; "?": left out */
+    const char *column, *options, *cell, *expected; /* "!": refused */
 };
 
 static void show_event(const struct oneid_event *e)
 {
     const struct oneid_value *v = e->traits;
-    if (e->n_ignored)
-        show("?");
-    else if (e->time.len)
+    if (e->time.len)
         show("%s", e->time.data);
     else if (e->n_ids > 1)
         show("%.*s", (int)e->ids[1].value.len, e->ids[1].value.data);
@@ -198,11 +196,11 @@ static void test_cells_are_read_or_refused(void **state)
         {"trait n", "", "#N/A", ""},
         {"trait n", "", "1.234", "!"},
         {"trait n", "", "1,234", "!"},
-        {"trait n", "", "1.2.3", "?"},
-        {"trait n", "", "12%", "?"},
-        {"trait n", "", "1.39E+10", "?"},
+        {"trait n", "", "1.2.3", "!"},
+        {"trait n", "", "12%", "!"},
+        {"trait n", "", "1.39E+10", "!"},
         {"trait n", "decimal: .", "1,234", "1234"},
-        {"trait n", "decimal: .", "12,5", "?"},
+        {"trait n", "decimal: .", "12,5", "!"},
         {"trait n", "decimal: ','", "1,234", "1.234"},
         {"trait d", "", "1990/1/2 0:00", "1990-01-02"},
         {"trait d", "", "1990年1月2日", "1990-01-02"},
@@ -211,14 +209,14 @@ static void test_cells_are_read_or_refused(void **state)
         {"trait d", "", "Tuesday, January 2nd, 1990", "1990-01-02"},
         {"trait d", "", "13.01.1990", "1990-01-13"},
         {"trait d", "", "01/02/1990", "!"},
-        {"trait d", "", "2023-02-29", "?"},
+        {"trait d", "", "2023-02-29", "!"},
         {"trait d", "", "32875", "!"},
-        {"trait d", "serial_dates: 1900", "1990", "?"},
+        {"trait d", "serial_dates: 1900", "1990", "!"},
         {"trait d", "serial_dates: 1900", "32875", "1990-01-02"},
         {"trait d", "serial_dates: 1904", "31413", "1990-01-02"},
         {"trait d", "dates: mdy", "01/02/1990", "1990-01-02"},
-        {"trait d", "dates: mdy", "13/02/1990", "?"},
-        {"trait d", "dates: mdy", "1/2/90", "?"},
+        {"trait d", "dates: mdy", "13/02/1990", "!"},
+        {"trait d", "dates: mdy", "1/2/90", "!"},
         {"time", "dates: mdy", "12/1/10 12:26 AM", "2010-12-01T00:26:00"},
         {"time", "", "2024/1/2 下午3:04:05", "2024-01-02T15:04:05"},
         {"time", "", "2024-01-02T03:04:05.6-0330", "2024-01-02T03:04:05.600-03:30"},

@@ -150,11 +150,11 @@ static void test_each_finding_and_warning_is_shown_or_withheld(void **state)
         "webhook_too_old webhook_unattended automation_fails automation_unattended "
         "automation_braked automation_budget_spent automation_refused campaign_paused "
         "campaigns_full "
-        "feed_waits feed_rollback feed_doubts "
+        "feed_waits feed_rollback "
         "feed_unmatched_refunds "
         "feed_differs feed_braked feed_not_compared feed_rows_refused feed_uncomparable "
         "feed_misses_changes feed_large_refunds "
-        "feed_fails feed_lags feed_not_rewound feed_refuses feed_snapshot_is_news feed_stopped "
+        "feed_fails feed_lags feed_not_rewound feed_refuses feed_stopped "
         "feed_skips feed_source_silent feed_source_lags "
         "feed_lost_delete feed_out_of_order feed_unattended ";
 #define X(name, text) {.kind = FINDING_##name, .what = "seen"},

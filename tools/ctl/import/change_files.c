@@ -108,7 +108,7 @@ void change_files_tell_undated(const struct table *t, const struct cluster_confi
     if (t->envelope || m->event || column_map_find(m, COLUMN_EVENT) ||
         column_map_find(m, COLUMN_TIME))
         return;
-    if (m->sets_only_changed || is_mapping_of_feed(config, map_path))
+    if (is_mapping_of_feed(config, map_path))
         complain("note: this list has no time, so it beats each change from before now. If members "
                  "have changed since its export, undo this import, and date the list "
                  "(docs/reference/envelopes.md#members)");

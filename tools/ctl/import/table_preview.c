@@ -93,8 +93,6 @@ static void show_event(const struct table *t, const struct csv_event *row)
         show_part("from ", "", e->source);
     if (e->message_id.len)
         show_part("message ", "", e->message_id);
-    for (size_t i = 0; i < e->n_ignored; i++)
-        show_part("LEFT OUT: ", "", oneid_str_of(row->left_out[i].reason));
 }
 
 /* --- the rows --- */

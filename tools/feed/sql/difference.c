@@ -273,20 +273,11 @@ static void list_changes(sql_sent *next, const sql_sent *old, bool is_unsure, st
         note_change(next, old->changed_cells[i]);
 }
 
-/* A trait whose cell cannot be read keeps its value. */
-static void list_cells(sql_sent *own, const sql_sent *old, const struct query_file *q,
-                       const struct csv_event *e, struct arena *arena)
+static void list_cells(sql_sent *own, const struct query_file *q, const struct csv_event *e,
+                       struct arena *arena)
 {
-    const struct csv_place *places = csv_events_places(q->events, &(size_t){0});
     struct buf cells = {0};
     difference_list_cells(q, e, arena, &cells);
-    for (size_t i = 0; i < e->event.n_ignored; i++) {
-        const size_t place = e->left_out[i].column;
-        const struct column *c = place > 0 ? places[place - 1].column : NULL;
-        const uint64_t *before = c && c->trait ? difference_find_cell(old, c->trait->id) : NULL;
-        if (before)
-            put_cell(&cells, c->trait->id, *before);
-    }
     set_cells(own, &cells, arena);
     buf_free(&cells);
 }
@@ -429,7 +420,7 @@ static void plan_cells(struct difference *d, const struct difference_base *base,
                        struct arena *arena)
 {
     sql_sent *own = d->own;
-    list_cells(own, old, q, e, arena);
+    list_cells(own, q, e, arena);
     if (own->n_cells == 1 && own->n_bookings + old->n_points > 0 && old->n_cells == 0 &&
         !q->closes_deleted) {
         own->n_cells = own->n_cell_hashes = 0;

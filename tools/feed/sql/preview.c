@@ -183,8 +183,7 @@ static enum error_code read_rows(void *trial, const struct bytes *keys, size_t n
     return rc;
 }
 
-/* A row counts without the cells that cannot be read, and without identities that are not linked.
- */
+/* A row counts without the identities that are not linked. */
 static void note_doubts(struct trial *t, const struct query_row *row)
 {
     struct query_file *file = &t->query->file;
@@ -192,8 +191,6 @@ static void note_doubts(struct trial *t, const struct query_row *row)
     struct bytes normal;
     char text[sizeof t->doubts.reasons->text];
     const struct csv_event *e = query_row_read(file, row, &why);
-    for (size_t i = 0; e && e->left_out && i < e->event.n_ignored; i++)
-        reasons_add(&t->doubts, e->left_out[i].reason, row->key);
     for (size_t i = 0; e && i < e->event.n_ids; i++) {
         const struct oneid_identity *id = &e->event.ids[i];
         const char *problem = csv_identity_problem(file->map.schema, id, &t->scratch, &normal);

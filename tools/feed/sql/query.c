@@ -109,6 +109,12 @@ static enum error_code open_events(struct query_file *q, const struct sql_answer
                                    "the column '%.60s' is a FLOAT, which loses digits; select "
                                    "CAST(... AS DECIMAL(18,2))"),
                              c->name);
+        if (c && a->columns[i].type == SQL_INTEGER && column_is_unscaled_money(&q->map, c))
+            return error_set(err, ERR_CONFIG,
+                             CODED(query_whole_money,
+                                   "the column '%.60s' has money as integers, which may be cents; "
+                                   "select it with / 100.0, or with * 1.0 for whole units"),
+                             c->name);
     }
     return csv_events_open(&q->map, &(struct csv_row){.cells = names, .n_cells = a->n_columns},
                            &q->events, err);

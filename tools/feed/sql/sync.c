@@ -236,16 +236,16 @@ static bool announce(struct sync *s, struct sync_task *t)
 {
     const struct difference *d = &t->d;
     const struct query_row *row = t->out->row;
-    Oneid__V1__SentRow next = {
-        GENERATED(sent_row),
-        .revision = t->entry->revision,
-        .hash = row ? row->hash : 0,
-        .flags = (has_messages(d) ? SENT_FLAG(UNFINISHED) : 0) | (row ? 0 : SENT_FLAG(GONE)) |
-                 (t->out->reason ? SENT_FLAG(REFUSED) : 0) | (t->left_out ? SYNC_FLAG_PARTIAL : 0) |
-                 (difference_is_closed(d->own) ? SYNC_FLAG_CLOSED : 0),
-        .key = row ? binary_of_bytes(row->key) : t->entry->key,
-        .own = pack_part(s, d->own, d->person),
-        .former = pack_part(s, d->former, d->former_person)};
+    Oneid__V1__SentRow next = {GENERATED(sent_row),
+                               .revision = t->entry->revision,
+                               .hash = row ? row->hash : 0,
+                               .flags = (has_messages(d) ? SENT_FLAG(UNFINISHED) : 0) |
+                                        (row ? 0 : SENT_FLAG(GONE)) |
+                                        (t->out->reason ? SENT_FLAG(REFUSED) : 0) |
+                                        (difference_is_closed(d->own) ? SYNC_FLAG_CLOSED : 0),
+                               .key = row ? binary_of_bytes(row->key) : t->entry->key,
+                               .own = pack_part(s, d->own, d->person),
+                               .former = pack_part(s, d->former, d->former_person)};
     if (next.own && d->own) /* another table may have had an erased row with this key */
         next.own->is_news = d->own->n_cells == 0 && !d->own->is_backfill;
     if (protobuf_c_message_get_packed_size(&next.base) > SENT_ROW_BYTES_MAX - ENTRY_SPARE_BYTES)
@@ -322,19 +322,6 @@ static void keep_figure(struct sync *s, struct sync_task *t)
     t->d.own->figure->n_lines = 0;
 }
 
-/* `e` may be NULL. */
-static bool note_left_out(struct sync *s, struct sync_task *t, const struct csv_event *e)
-{
-    char text[sizeof e->left_out->reason + 64];
-    if (!e || e->event.n_ignored == 0)
-        return false;
-    (void)snprintf(text, sizeof text,
-                   CODED_AROUND(query_cell_left_out, (1), "only this cell is left out: %s"),
-                   e->left_out->reason);
-    t->left_out = difference_text(&s->arena, oneid_str_of(text));
-    return true;
-}
-
 /* False: the row is refused, and nothing else happens. */
 static bool find_difference(struct sync *s, struct sync_task *t, const struct sync_options *o)
 {
@@ -365,10 +352,8 @@ static bool find_difference(struct sync *s, struct sync_task *t, const struct sy
         t->reads_row = false;
         t->out->reason = NULL;
     }
-    if (t->reads_row) {
+    if (t->reads_row)
         keep_figure(s, t);
-        (void)note_left_out(s, t, e);
-    }
     return t->reads_row || !t->out->reason;
 }
 
@@ -447,10 +432,7 @@ static enum error_code decide(struct sync *s, struct sync_task *t, const struct 
         t->has_sent_noes = !t->base.is_unsure;
         t->base.is_unsure = true;
     }
-    /* A new schema may have made a cell readable. */
-    if (is_same && !t->base.is_unsure &&
-        (!has_flag(t, SYNC_FLAG_PARTIAL) ||
-         note_left_out(s, t, query_row_read(s->file, row, &(struct complaint){0})))) {
+    if (is_same && !t->base.is_unsure && !has_flag(t, SYNC_FLAG_PARTIAL)) {
         stop_waiting(t);
         return t->is_contested && !unpack_base(s, t, err) ? err->code : ERR_OK;
     }

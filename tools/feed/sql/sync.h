@@ -16,7 +16,7 @@
 /* Flags of an entry. */
 enum {
     SYNC_FLAG_CONTESTED = 256, /* another member has one of the row's identities */
-    SYNC_FLAG_PARTIAL = 512,   /* the row was sent without a cell that cannot be read */
+    SYNC_FLAG_PARTIAL = 512,   /* release 0.6 has sent the row without an unreadable cell */
     SYNC_FLAG_SPARED = 1024,   /* the row is closed, but its person has an open one */
     SYNC_FLAG_CLOSED = 2048,   /* the row is closed or gone, so a merge may make it a spared one */
     SYNC_FLAG_UNSENT = 4096    /* the row was never sent, and names its person only for an erase */

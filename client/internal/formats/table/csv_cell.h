@@ -95,6 +95,8 @@ const char *csv_cell_time_in(struct bytes text, const struct notation *n, const 
                              bool is_date, char out[CSV_TIME_MAX]);
 /* 0, 0000-00-00 or 1970-01-01: a database's time that is not set yet. */
 bool csv_cell_is_zero_time(struct bytes text);
+/* MySQL's ways to have no date: only zeros, or a month or a day of 00. */
+bool csv_cell_is_zero_date(struct bytes text);
 /* Writes a text of base/birthday.h. The cell may lack its year, or name its own calendar. */
 const char *csv_cell_birthday(struct bytes text, const struct notation *n, bool is_lunar,
                               char out[CSV_TIME_MAX]);

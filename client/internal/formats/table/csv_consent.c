@@ -174,6 +174,15 @@ const struct oneid_event *csv_events_read_opt_out(struct csv_events *e, const st
     return e->out.event.n_ids == 0 && csv_is_total(rows) ? NULL : &e->out.event;
 }
 
+bool csv_events_has_id_cell(const struct csv_events *e, const struct csv_row *rows)
+{
+    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
+        if (csv_role_at(e, i) == COLUMN_ID && csv_first_value(e, rows, i).len > 0)
+            return true;
+    }
+    return false;
+}
+
 const struct oneid_identity *csv_events_read_strongest(struct csv_events *e,
                                                        const struct csv_row *rows)
 {

@@ -7,7 +7,6 @@
 #include <base/coded.h>
 #include <base/hash.h>
 #include <base/wide.h>
-#include <cluster/levels.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,8 +52,6 @@ void csv_events_close(struct csv_events *e)
     buf_free(&e->coupons);
     buf_free(&e->tags_add);
     buf_free(&e->tags_remove);
-    buf_free(&e->ignored);
-    buf_free(&e->left_out);
     buf_free(&e->consents);
     buf_free(&e->names);
     buf_free(&e->weighted);
@@ -232,7 +229,7 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
     const char *why = NULL;
     if ((type == TRAIT_DATE || type == TRAIT_NUMBER) && csv_cell_is_no_value(text))
         return NULL;
-    if (is_no_answer(e, c, text))
+    if (is_no_answer(e, c, text) || (type == TRAIT_DATE && csv_cell_is_zero_date(text)))
         return NULL;
     if (c->trait->table)
         v.text = str_of(csv_lookup_key(e, c, text));
@@ -525,31 +522,6 @@ static const char *key_name(const struct csv_events *e)
     return schema_any_field_by_id(e->behaviour, e->behaviour->key)->name;
 }
 
-/* Only a feed of queries sends such a row, because it sends the cell again once that has changed.
- */
-static bool leave_out(struct csv_events *e, size_t i, const char *reason)
-{
-    struct complaint c = {0};
-    char note[NAME_MAX_LEN + 64];
-    const struct column *column = e->places[i].column;
-    if (column->role != COLUMN_TRAIT || reason == NO_MEMORY || reason == CSV_UNCLEAR_MARK ||
-        reason == CSV_UNCLEAR_ORDER || reason == CSV_UNCLEAR_SERIAL)
-        return false;
-    const struct level_rules *levels = e->map->schema->level_rules;
-    if (levels && levels->given && column->trait == levels->given_until)
-        return false; /* without its date, the level would never end */
-    (void)snprintf(note, sizeof note,
-                   CODED(trait_cell_unreadable, "traits: '%s' has a cell that cannot be read"),
-                   column->target);
-    struct oneid_str kept = str_of(arena_copy(&e->arena, bytes_of_str(note)));
-    if (!kept.data)
-        return false;
-    (void)csv_refuse_cell(e, i, reason, &c);
-    buf_put(&e->left_out, &c, sizeof c);
-    buf_put(&e->ignored, &kept, sizeof kept);
-    return true;
-}
-
 uint64_t csv_hash_cell(const struct csv_events *e, size_t i, struct bytes cell)
 {
     struct bytes text = csv_cell_text(cell, e->map->is_verbatim);
@@ -581,7 +553,7 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
         (row->change && !is_read_in_change(e, row, p->column)) ||
         (row->before && csv_update_skips(e, row, i)))
         return true;
-    size_t first_id = e->out.event.n_ids;
+    const size_t first_id = e->out.event.n_ids, traits_len = e->traits.len;
     bool is_sale = e->sale.len > 0 && i == csv_key_place(e, e->behaviour);
     struct bytes text = is_sale ? e->sale : csv_first_value(e, row, i);
     if (text.len > 0)
@@ -594,9 +566,11 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
         reason = read_field(e, row, &(struct column){.target = key_name(e)}, text);
     if (p->column->is_current)
         csv_update_put_current(e, row, i, first_id);
-    if (reason && p->column->role == COLUMN_TRAIT && csv_cell_is_no_value(text))
-        return true;
-    return !reason || leave_out(e, i, reason) || csv_refuse_cell(e, i, reason, why);
+    if (p->column->role == COLUMN_TRAIT && reason && csv_cell_is_no_value(text))
+        reason = NULL;
+    if (!reason && row->before && !csv_update_put_losses(e, row, i, traits_len))
+        reason = NO_MEMORY;
+    return !reason || csv_refuse_cell(e, i, reason, why);
 }
 
 static bool read_places(struct csv_events *e, const struct csv_row *row, bool are_events,
@@ -700,8 +674,6 @@ static void finish(struct csv_events *e)
     to->fields = items(&e->fields, sizeof *to->fields, &to->n_fields);
     to->tags_add = items(&e->tags_add, sizeof *to->tags_add, &to->n_tags_add);
     to->tags_remove = items(&e->tags_remove, sizeof *to->tags_remove, &to->n_tags_remove);
-    to->ignored = items(&e->ignored, sizeof *to->ignored, &to->n_ignored);
-    e->out.left_out = (const void *)e->left_out.data;
     e->out.balances = items(&e->balances, sizeof *e->out.balances, &e->out.n_balances);
     if (e->out.record) /* keys are unique only within a person */
         e->out.record =
@@ -724,7 +696,7 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
 {
     arena_reset(&e->arena);
     e->traits.len = e->counters.len = e->spends.len = e->balances.len = e->fields.len = 0;
-    e->tags_add.len = e->tags_remove.len = e->lines.len = e->ignored.len = e->left_out.len = 0;
+    e->tags_add.len = e->tags_remove.len = e->lines.len = 0;
     e->sale = bytes_of(NULL, 0);
     e->coupons.len = 0;
     e->lacks_figure = false;

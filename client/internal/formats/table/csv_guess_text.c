@@ -340,6 +340,13 @@ static void put_scales(const struct guess *g, struct buf *out)
     }
 }
 
+static bool lacks_key(const struct guess *g)
+{
+    return !g->into && !g->key && !guess_find_role(g, COLUMN_MESSAGE_ID, NULL) &&
+           (g->event || guess_find_role(g, COLUMN_EVENT, NULL) ||
+            guess_find_role(g, COLUMN_ADD, NULL) || guess_find_role(g, COLUMN_SPEND, NULL));
+}
+
 /* NULL: the column names no zone, or several. */
 static const char *zone_of_rows(struct guess *g, const struct proposal *p)
 {
@@ -454,6 +461,9 @@ void guess_write(struct guess *g, struct buf *out)
     if (g->repeats_totals)
         put(out, "accept: {repeated_totals: yes}", "  # each item's row has its order's total",
             "\n");
+    if (lacks_key(g))
+        put(out, "accept: {no_key: yes}",
+            "  # nothing names the rows, so import none of them again with other text", "\n");
     if (g->is_export)
         put(out, "decimal: \".\"\n",
             g->is_for_excel ? "" : "verbatim: true  # an export of oneid\n", "");

@@ -55,13 +55,13 @@ struct csv_events {
     struct bytes sale; /* the key of the order that this return names; else empty */
     struct oneid_identity ids[EVENT_IDENTITIES_MAX], current[COLUMN_CURRENT_MAX];
     struct buf traits, counters, balances, fields; /* struct oneid_value */
-    struct buf spends;                             /* likewise */
-    struct buf left_out;                           /* struct complaint */
-    struct buf coupons;                            /* struct oneid_str */
-    struct buf tags_add, tags_remove, ignored;     /* struct oneid_str */
-    struct buf lines;                              /* struct oneid_line */
-    struct buf consents;                           /* struct oneid_consent */
-    struct buf returned;                           /* decimal_t */
+    struct oneid_value *removed;      /* in `arena`: the elements that sets have lost */
+    struct buf spends;                /* likewise */
+    struct buf coupons;               /* struct oneid_str */
+    struct buf tags_add, tags_remove; /* struct oneid_str */
+    struct buf lines;                 /* struct oneid_line */
+    struct buf consents;              /* struct oneid_consent */
+    struct buf returned;              /* decimal_t */
     struct csv_refunds refunds;
     struct buf names;    /* struct csv_lookup */
     struct buf weighted; /* a table's list, as JSON */
@@ -238,15 +238,29 @@ struct bytes csv_day_of_seconds(const struct csv_events *e, struct bytes text);
 
 /* --- csv_update.c --- */
 
-/* Gives a member's updated row its `before`, which borrows from `old`, and its doubts. */
-void csv_update_compare(struct csv_events *e, struct csv_row *row, const struct csv_row *old);
-/* Does `updates: changed` leave out this place, or this consent? The row has a `before`. */
+/* Gives a member's updated row its `before`, which borrows from `old`. False: it changes a balance.
+ */
+bool csv_update_compare(struct csv_events *e, struct csv_row *row, const struct csv_row *old,
+                        struct complaint *why);
+/* The rest is for a row with a `before`. After a changed place is read: removes what its cell has
+ * lost. `traits_len`: of the traits before that. False: out of memory. */
+bool csv_update_put_losses(struct csv_events *e, const struct csv_row *row, size_t i,
+                           size_t traits_len);
+/* Is this place, or this consent, left out because it has not changed? */
 bool csv_update_skips(const struct csv_events *e, const struct csv_row *row, size_t i);
 bool csv_update_skips_consent(const struct csv_events *e, const struct csv_row *row,
                               const char *name);
 /* Place `i` is under `current`, and has given the event's identities from `first_id` on. */
 void csv_update_put_current(struct csv_events *e, const struct csv_row *row, size_t i,
                             size_t first_id);
+
+/* --- csv_zone.c --- */
+
+/* Does a column's name say that its times are in UTC, while they are read in another zone? */
+bool csv_zone_is_misnamed(const struct column_map *map);
+/* For a row whose time was written with it, at `changed_ms`. False: it is of another zone. */
+bool csv_zone_check(struct csv_events *e, const struct csv_row *row, msec_t changed_ms,
+                    struct complaint *why);
 
 /* --- csv_sheet.c --- */
 

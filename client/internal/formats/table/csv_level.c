@@ -118,11 +118,12 @@ bool csv_level_read(struct csv_events *e, const struct csv_row *rows, struct com
     const struct schema *s = e->map->schema;
     struct bytes word = csv_first_value(e, rows, e->level);
     struct oneid_str day = {0};
-    if (word.len == 0 || envelope_is_gone(rows) ||
+    const bool is_emptied = word.len == 0 && rows->before && !csv_update_skips(e, rows, e->level);
+    if ((word.len == 0 && !is_emptied) || envelope_is_gone(rows) ||
         (rows->before && csv_update_skips(e, rows, e->level) &&
          (e->level_until == e->n_places || csv_update_skips(e, rows, e->level_until))))
         return true;
-    const char *level = csv_level_of(s, word);
+    const char *level = is_emptied ? "" : csv_level_of(s, word);
     if (!level)
         return csv_refuse_cell(
             e, e->level,

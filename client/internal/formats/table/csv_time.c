@@ -262,6 +262,18 @@ static void give_zone(struct moment *m, const struct zone *zone)
     m->has_zone = true;
 }
 
+bool csv_cell_is_zero_date(struct bytes text)
+{
+    enum { YEAR_END = 4, MONTH_END = 7, DAY_END = 10 };
+    size_t n = 0;
+    while (n < text.len && memchr("0-/.: ", text.data[n], 6))
+        n++;
+    return (n > 0 && n == text.len && text.data[0] == '0') ||
+           (text.len >= DAY_END && count_digits(text) == YEAR_END &&
+            (memcmp(text.data + YEAR_END, "-00", 3) == 0 ||
+             memcmp(text.data + MONTH_END, "-00", 3) == 0));
+}
+
 bool csv_cell_is_zero_time(struct bytes text)
 {
     return csv_cell_is_among(text, "0|") || csv_cell_take(&text, "0000-00-00") ||

@@ -1,9 +1,8 @@
-/* Compares a member's row with the one before its update: `updates: changed` and `current`. */
+/* Compares a member's row with the one before its update, so that only the changed cells act. */
 #include "csv_cell.h"
 #include "csv_internal.h"
 
 #include <formats/value.h>
-#include <proto/doubt.h>
 
 #include <assert.h>
 
@@ -15,6 +14,12 @@ static struct bytes value_before(const struct csv_events *e, const struct csv_ro
 static bool has_changed(const struct csv_events *e, const struct csv_row *row, size_t i)
 {
     return !bytes_equal(value_before(e, row, i), csv_value(e, row, i));
+}
+
+static bool had_value(const struct csv_events *e, const struct csv_row *row, size_t i)
+{
+    const struct bytes before = value_before(e, row, i);
+    return before.len > 0 && !csv_cell_is_no_value(before);
 }
 
 /* With a new value of a namespace such as `member`, the row may be another person's. */
@@ -33,55 +38,92 @@ static bool is_same_person(struct csv_events *e, const struct csv_row *row)
     return shares_one;
 }
 
-static bool has_lost_element(struct csv_events *e, struct bytes before, struct bytes now)
-{
-    struct oneid_value had = {0}, has = {0};
-    if (!csv_list_split(e->map, NULL, before, &e->made, &had) ||
-        !csv_list_split(e->map, NULL, now, &e->made, &has))
-        return false;
-    for (size_t i = 0; i < had.n_list; i++) {
-        size_t k = 0;
-        while (k < has.n_list &&
-               !bytes_equal(bytes_of_str_of(had.list[i]), bytes_of_str_of(has.list[k])))
-            k++;
-        if (k == has.n_list)
-            return true;
-    }
-    return false;
-}
-
-/* A row opens a balance only once, and removes neither a trait nor an element. */
-static bool is_not_followed(struct csv_events *e, const struct csv_row *row, size_t i)
-{
-    enum column_role role = csv_role_at(e, i);
-    if (role != COLUMN_BALANCE && role != COLUMN_TRAIT && role != COLUMN_TAGS)
-        return false;
-    struct bytes before = value_before(e, row, i), now = csv_value(e, row, i);
-    if (before.len == 0 || bytes_equal(before, now))
-        return false;
-    if (role == COLUMN_BALANCE || now.len == 0)
-        return !csv_cell_is_no_value(before);
-    return (role == COLUMN_TAGS || e->places[i].column->trait->type == TRAIT_SET) &&
-           has_lost_element(e, before, now);
-}
-
-void csv_update_compare(struct csv_events *e, struct csv_row *row, const struct csv_row *old)
+/* A row opens a balance only once. Whose points count after that, only the mapping can say. */
+bool csv_update_compare(struct csv_events *e, struct csv_row *row, const struct csv_row *old,
+                        struct complaint *why)
 {
     if (row->next || old->next)
-        return;
+        return true;
     const struct csv_event *was = csv_events_read(e, old, &(struct complaint){0});
     row->before = old->cells;
     if (!was || was->is_unpaid || !is_same_person(e, row))
         row->before = NULL;
-    for (size_t i = 0; row->before && i < e->n_places; i++)
-        row->doubts |= doubt_if(is_not_followed(e, row, i), DOUBT_NOT_FOLLOWED);
+    for (size_t i = e->first_of[COLUMN_BALANCE]; row->before && i < e->n_places; i++) {
+        if (csv_role_at(e, i) != COLUMN_BALANCE || !had_value(e, row, i) ||
+            !has_changed(e, row, i) ||
+            column_map_accepts(e->map, "changed_balance", e->places[i].column->name))
+            continue;
+        return csv_refuse_cell(e, i,
+                               CODED(envelope_balance_changed,
+                                     "a balance counts only once; map the changes of points as "
+                                     "'add', or add accept: {changed_balance COLUMN: yes}"),
+                               why);
+    }
+    return true;
+}
+
+/* The elements of `list` that `other` lacks. False: out of memory. */
+static bool subtract(struct csv_events *e, const struct oneid_value *list,
+                     const struct oneid_value *other, struct oneid_value *out)
+{
+    struct oneid_str *kept = arena_alloc(&e->arena, (list->n_list + 1) * sizeof *kept);
+    *out = (struct oneid_value){.name = list->name, .type = ONEID_LIST, .list = kept};
+    for (size_t i = 0; kept && i < list->n_list; i++) {
+        size_t k = 0;
+        while (k < other->n_list &&
+               !bytes_equal(bytes_of_str_of(list->list[i]), bytes_of_str_of(other->list[k])))
+            k++;
+        if (k == other->n_list)
+            kept[out->n_list++] = list->list[i];
+    }
+    return kept != NULL;
+}
+
+/* Other senders may have added elements to the set, or removed some. */
+static bool put_list_changes(struct csv_events *e, const struct csv_row *row, size_t i,
+                             size_t traits_len)
+{
+    const struct column *c = e->places[i].column;
+    struct oneid_event *to = &e->out.event;
+    struct oneid_value had = {.name = c->target}, has = had, lost, gained;
+    if (!csv_list_split(e->map, c, value_before(e, row, i), &e->arena, &had) ||
+        !csv_list_split(e->map, c, csv_value(e, row, i), &e->arena, &has) ||
+        !subtract(e, &had, &has, &lost) || !subtract(e, &has, &had, &gained))
+        return false;
+    if (c->role == COLUMN_TAGS) {
+        buf_put(&e->tags_remove, lost.list, lost.n_list * sizeof *lost.list);
+        return true;
+    }
+    const bool is_read = e->traits.len > traits_len;
+    e->traits.len = traits_len;
+    buf_put(&e->traits, &gained, is_read && gained.n_list > 0 ? sizeof gained : 0);
+    if (to->n_traits_remove == 0)
+        to->traits_remove = e->removed = arena_alloc(&e->arena, e->n_places * sizeof lost);
+    if (e->removed && lost.n_list > 0)
+        e->removed[to->n_traits_remove++] = lost;
+    return e->removed != NULL;
+}
+
+bool csv_update_put_losses(struct csv_events *e, const struct csv_row *row, size_t i,
+                           size_t traits_len)
+{
+    const struct column *c = e->places[i].column;
+    const struct oneid_value none = {.name = c->target, .type = ONEID_NULL};
+    const struct oneid_str tag = oneid_str_of(c->target);
+    if (column_is_list(c))
+        return put_list_changes(e, row, i, traits_len);
+    if (c->role == COLUMN_TRAIT && e->traits.len == traits_len && had_value(e, row, i))
+        buf_put(&e->traits, &none, sizeof none);
+    if (c->role == COLUMN_TAG && csv_value(e, row, i).len == 0 &&
+        csv_cell_is_among(value_before(e, row, i), CSV_YES CSV_SUBSCRIBED))
+        buf_put(&e->tags_remove, &tag, sizeof tag);
+    return true;
 }
 
 bool csv_update_skips(const struct csv_events *e, const struct csv_row *row, size_t i)
 {
     enum column_role role = csv_role_at(e, i);
-    if (!e->map->sets_only_changed ||
-        (role != COLUMN_TRAIT && role != COLUMN_TAG && role != COLUMN_TAGS && role != COLUMN_GRANT))
+    if (role != COLUMN_TRAIT && role != COLUMN_TAG && role != COLUMN_TAGS && role != COLUMN_GRANT)
         return false;
     size_t calendar = csv_place_of(e, COLUMN_CALENDAR, e->places[i].column->target);
     return !has_changed(e, row, i) && !(calendar < e->n_places && has_changed(e, row, calendar));
@@ -90,12 +132,12 @@ bool csv_update_skips(const struct csv_events *e, const struct csv_row *row, siz
 bool csv_update_skips_consent(const struct csv_events *e, const struct csv_row *row,
                               const char *name)
 {
-    for (size_t i = 0; e->map->sets_only_changed && i < e->n_places; i++) {
+    for (size_t i = 0; i < e->n_places; i++) {
         if (column_role_is_of_consent(csv_role_at(e, i)) &&
             strcmp(e->places[i].column->target, name) == 0 && has_changed(e, row, i))
             return false;
     }
-    return e->map->sets_only_changed;
+    return true;
 }
 
 void csv_update_put_current(struct csv_events *e, const struct csv_row *row, size_t i,
@@ -103,8 +145,7 @@ void csv_update_put_current(struct csv_events *e, const struct csv_row *row, siz
 {
     struct oneid_event *to = &e->out.event;
     bool is_news = row->before && has_changed(e, row, i), has_value = first_id < to->n_ids;
-    if (envelope_is_gone(row) ||
-        (!is_news && (!has_value || (row->before && e->map->sets_only_changed))))
+    if (envelope_is_gone(row) || (!is_news && (!has_value || row->before)))
         return;
     assert(to->n_current < COLUMN_CURRENT_MAX);
     e->out.releases |=

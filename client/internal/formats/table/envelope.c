@@ -6,6 +6,7 @@
 #include <base/coded.h>
 #include <base/alloc.h>
 #include <base/hash.h>
+#include <formats/csv_look.h>
 
 #include <assert.h>
 #include <fnmatch.h>
@@ -132,6 +133,25 @@ static enum error_code check_orders(const struct column_map *map, struct error *
     return ERR_OK;
 }
 
+/* A file's check finds these by the columns' names. */
+static enum error_code check_names(const struct column_map *map, struct error *err)
+{
+    for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
+        if (column_is_unscaled_money(map, c) &&
+            (csv_look_name(bytes_of_str(c->name)) & CSV_NAME_CENTS) &&
+            !column_map_accepts(map, "in_cents", c->name))
+            return error_set(err, ERR_CONFIG,
+                             "'%s' is in cents by its name; add scale: {%s: 0.01}, or 1 for "
+                             "whole units",
+                             c->name, c->name);
+    }
+    return csv_zone_is_misnamed(map)
+               ? error_set(err, ERR_CONFIG,
+                           "the time is in UTC by its name; add timezone: UTC, or else the "
+                           "table's zone")
+               : ERR_OK;
+}
+
 enum error_code envelope_take_map(struct envelope *v, const struct column_map *map,
                                   struct error *err)
 {
@@ -140,6 +160,12 @@ enum error_code envelope_take_map(struct envelope *v, const struct column_map *m
         (map->items.match.n ? envelope_items_open(&t->head, map, &t->items, err)
                             : envelope_head_map(&t->head, map, err)) != ERR_OK)
         return err->code;
+    if (v->is_tagged && check_names(map, err) != ERR_OK)
+        return err->code;
+    if (column_map_risks_repeats(map))
+        return error_set(err, ERR_CONFIG,
+                         "nothing names the rows, so a row that the producer repeats would count "
+                         "again; map their number as 'message_id', or add accept: {no_key: yes}");
     return column_map_has_key(map) ? check_orders(map, err) : ERR_OK;
 }
 
@@ -203,15 +229,6 @@ static struct mapped_table *find_items(const struct envelope *v)
     return t;
 }
 
-bool envelope_accepts(const struct column_map *map, const char *stop)
-{
-    for (size_t i = 0; i < map->n_accepted; i++) {
-        if (strcmp(map->accepted[i], stop) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* A new column reaches the shards of a table one after another. */
 static bool is_like_first(const struct envelope_frame *f, struct mapped_table *t)
 {
@@ -263,7 +280,7 @@ static bool leaves_held_rows(void *ending, const char *database, const char *tab
     for (const struct mapped_table *t = e->envelope->first; t; t = t->next) {
         const struct column_map *map = t->events ? t->events->map : NULL;
         if (!map || !map->hold[0] || map->keeps_deleted ||
-            envelope_accepts(map, "dropped_tables") ||
+            column_map_accepts(map, "dropped_tables", NULL) ||
             !(has_fitted((const char *)t->pattern.data, database, table) ||
               (t->items && has_fitted(map->items.table, database, table))))
             continue;
@@ -361,7 +378,7 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
         return CSV_FAILED;
     }
     if (!with_items && f->table && t->events && t->events->has_keys && !is_like_first(f, t) &&
-        !envelope_accepts(t->events->map, "mixed_tables")) {
+        !column_map_accepts(t->events->map, "mixed_tables", NULL)) {
         (void)snprintf(why->reason, sizeof why->reason,
                        CODED(envelope_tables_mixed,
                              "'%s' and '%s' have different columns; narrow the pattern, or if both "
@@ -372,6 +389,8 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
     if (!t->primary[0] && !with_items && tree_array_size(f->primary) == 1 &&
         tree_is_string(f->primary->items))
         (void)snprintf(t->primary, sizeof t->primary, "%s", f->primary->items->text);
+    if (v->format == ENVELOPE_ROWS)
+        envelope_cells_unflatten(&t->head, f);
     v->table = t;
     v->parsed = arena_mark(&v->arena);
     v->change = (struct envelope_change){
@@ -450,9 +469,9 @@ static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
     struct csv_row old = *now;
     if (!e->has_keys && !csv_event_of(e, now) && e->first_of[COLUMN_ADD] == e->n_places &&
         e->first_of[COLUMN_SPEND] == e->n_places) {
-        if (v->frame.old && read_image(v, true, &old, why) == CSV_ROW)
-            csv_update_compare(e, now, &old);
-        return CSV_ROW;
+        const bool has_old =
+            v->frame.old && read_image(v, true, &old, &(struct complaint){0}) == CSV_ROW;
+        return !has_old || csv_update_compare(e, now, &old, why) ? CSV_ROW : CSV_FAILED;
     }
     enum csv_status status = v->frame.old ? read_image(v, true, &old, why) : CSV_ROW;
     if (status != CSV_ROW || !counts(e, &old))
@@ -588,6 +607,30 @@ static enum csv_status hold_item(struct envelope *v, struct complaint *why)
 
 /* --- the next row --- */
 
+/* Most times are written at the moment that they name. Canal's old row has only what has changed.
+ */
+static bool check_zone(struct envelope *v, const struct csv_row *row, struct complaint *why)
+{
+    const struct envelope_frame *f = &v->frame;
+    struct csv_events *e = v->table->events;
+    const size_t i = e->first_of[COLUMN_TIME];
+    const msec_t ms = f->time_ms || !v->monitor ? f->time_ms : v->monitor->at.sent_ms;
+    if (i == e->n_places || ms == 0 || f->op == ENVELOPE_SNAPSHOT || f->op == ENVELOPE_DELETE ||
+        (f->op != ENVELOPE_PLAIN && !column_map_counts(e->map)))
+        return true;
+    if (f->old) {
+        const struct column *c = e->places[i].column;
+        const char *name = c->n_parts ? c->parts[c->n_parts - 1] : c->name;
+        const struct tree *was = tree_object_get(&f->old[v->change.row], name);
+        const struct tree *now = tree_object_get(&f->rows[v->change.row], name);
+        if (!was || (tree_integer_value(was) == tree_integer_value(now) &&
+                     bytes_equal(bytes_of_str(tree_string_value(was)),
+                                 bytes_of_str(tree_string_value(now)))))
+            return true;
+    }
+    return csv_zone_check(e, row, ms, why);
+}
+
 /* CSV_END: this row is skipped. */
 static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct complaint *why)
 {
@@ -611,6 +654,8 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     if (e->map->into)
         return status == CSV_ROW && v->change.op == ENVELOPE_UPDATE ? compare_keys(v, row, why)
                                                                     : status;
+    if (status == CSV_ROW && !check_zone(v, row, why))
+        return CSV_FAILED;
     if (status == CSV_ROW)
         status = envelope_monitor_check(v->monitor, &v->frame, e, row, may_be_sharded(v),
                                         &v->change.time_ms, why);

@@ -8,10 +8,10 @@
 #include <base/iso_time.h>
 #include <cluster/tables.h>
 #include <formats/csv_look.h>
-#include <proto/doubt.h>
 #include <formats/csv_level.h>
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -115,20 +115,19 @@ static bool is_name(const struct column_map *map, const struct column *c)
 
 static struct envelope_column describe(const struct column_map *map, const char *name)
 {
-    struct envelope_column d = {.is_name = is_listed(name, map->key, map->n_key)};
-    bool has_currency = map->currency[0] || column_map_find(map, COLUMN_CURRENCY);
+    struct envelope_column d = {.is_name = is_listed(name, map->key, map->n_key),
+                                .keeps_number = column_map_accepts(map, "enum_number", name),
+                                .keeps_id = column_map_accepts(map, "encoded_id", name)};
     for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
         if (c->role == COLUMN_SKIP || !(column_is_made(c) ? is_listed(name, c->parts, c->n_parts)
                                                           : is_listed(name, &c->name, 1)))
             continue;
-        const struct schema_field *f = column_number_field(map, c);
-        bool is_money = f ? f->is_money : column_role_is_money(c->role);
         if (!d.mapped || (c->n_values > 0 && d.mapped->n_values == 0))
             d.mapped = c;
         if (map->lists[0] && (c->role == COLUMN_TAGS || (c->trait && c->trait->type == TRAIT_SET)))
             d.separators = map->lists;
         d.is_name |= is_name(map, c);
-        d.is_unscaled_money |= is_money && !c->scale && !has_currency;
+        d.is_unscaled_money |= column_is_unscaled_money(map, c);
     }
     return d;
 }
@@ -165,6 +164,16 @@ enum error_code envelope_head_map(struct envelope_head *h, const struct column_m
                              "instants: '%s' is not mapped as a time; correct or remove the name",
                              map->instants[k]);
         h->uses[i] = ENVELOPE_AS_INSTANT;
+    }
+    for (size_t k = 0; k < map->n_types; k++) {
+        const struct column_type *t = &map->types[k];
+        const bool is_time = t->type == COLUMN_SQL_DATETIME;
+        size_t i = find_column(h, t->name);
+        if (i == h->n || (is_time ? h->uses[i] != ENVELOPE_AS_TIME : !h->uses[i]))
+            return error_set(err, ERR_CONFIG,
+                             "types: '%s' is not mapped%s; correct or remove the name", t->name,
+                             is_time ? " as a time" : "");
+        h->columns[i].type = t->type;
     }
     return ERR_OK;
 }
@@ -233,9 +242,10 @@ static bool write_time(const char *type, int64_t n, bool is_instant, struct iso_
     return true;
 }
 
+static const char SIGNS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
+
 static bool looks_like_base64(const struct tree *v)
 {
-    static const char SIGNS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
     size_t len = tree_string_length(v);
     if (len == 0)
         return tree_object_get(v, "scale") != NULL;
@@ -243,7 +253,7 @@ static bool looks_like_base64(const struct tree *v)
            !csv_cell_is_among(bytes_of(v->text, len), "null|none|");
 }
 
-/* Any text may be an id, so this only raises a doubt. A positive number begins with A to f. */
+/* Any text may be an id, so the mapping must say. A positive number begins with A to f. */
 static bool may_be_encoded_id(const struct tree *v)
 {
     size_t len = tree_string_length(v);
@@ -261,6 +271,22 @@ static bool may_be_encoded_id(const struct tree *v)
 static bool may_have_wrapped(const struct tree *v)
 {
     return tree_is_integer(v) && v->integer < INT32_MIN;
+}
+
+/* False: it is neither wrapped nor in base64, or has over 64 bits. */
+static bool decode_unsigned(const struct tree *v, uint64_t *out)
+{
+    *out = (uint64_t)tree_integer_value(v);
+    if (tree_string_length(v) == 0 || !looks_like_base64(v))
+        return tree_integer_value(v) < 0;
+    const size_t len = strcspn(v->text, "=");
+    for (size_t i = 0; i < len; i++) {
+        const unsigned bits = i + 1 < len ? 6 : 6 - (unsigned)(6 * len % 8);
+        if (bits > 0 && *out >> (64 - bits) != 0)
+            return false;
+        *out = *out << bits | (uint64_t)(strchr(SIGNS, v->text[i]) - SIGNS) >> (6 - bits);
+    }
+    return true;
 }
 
 /* MySQL's zero TIMESTAMP in a NOT NULL column. */
@@ -281,7 +307,6 @@ struct filling {
     struct arena *arena;
     struct complaint *why;
     enum csv_status status;
-    uint32_t doubts;
     size_t width;         /* cells of a row */
     struct bytes **lines; /* cells of the arrays' objects; no data: not set */
     size_t n_lines;
@@ -295,6 +320,16 @@ static void refuse(struct filling *f, const char *name, const char *reason)
     f->status = CSV_REFUSED;
     (void)snprintf(f->why->reason, sizeof f->why->reason, "%s: %s", document_show(name).text,
                    reason);
+}
+
+/* The next row would be misread too. */
+static void stop_if(struct filling *f, bool applies, size_t column, const char *reason)
+{
+    const struct column *c = f->head->columns[column].mapped;
+    if (!applies || f->status != CSV_ROW)
+        return;
+    refuse(f, c && !column_is_made(c) ? c->name : f->head->texts[column], reason);
+    f->status = CSV_FAILED;
 }
 
 static bool is_allocated(struct filling *f, const void *p)
@@ -318,20 +353,28 @@ static struct bytes text_of(struct filling *f, const struct tree *v)
     return text;
 }
 
+static struct bytes copy_of(struct filling *f, const char *text)
+{
+    return text_of(
+        f, &(struct tree){.kind = TREE_STRING, .text = text, .len = (uint32_t)strlen(text)});
+}
+
 static struct bytes labels_text(struct filling *f)
 {
     struct buf *labels = &f->head->labels;
     buf_put_u8(labels, 0);
-    return text_of(f, &(struct tree){.kind = TREE_STRING,
-                                     .text = (const char *)labels->data,
-                                     .len = (uint32_t)labels->len - 1});
+    return copy_of(f, (const char *)labels->data);
 }
 
-static void doubt_money(struct filling *f, size_t column, const char *type)
+static void check_money(struct filling *f, size_t column, const char *type)
 {
-    if (!type || !f->head->columns[column].is_unscaled_money)
-        return;
-    f->doubts |= doubt_if(strstr(type, "int") || strstr(type, "INT"), DOUBT_WHOLE_MONEY);
+    stop_if(f,
+            type && f->head->columns[column].is_unscaled_money &&
+                (strstr(type, "int") || strstr(type, "INT")),
+            column,
+            CODED(envelope_whole_money,
+                  "money in a column of integers may be in cents; add scale: {COLUMN: 0.01} to "
+                  "the mapping, or 1 for whole units"));
 }
 
 static struct bytes canal_text_of(struct filling *f, const struct tree *v, size_t column)
@@ -342,7 +385,7 @@ static struct bytes canal_text_of(struct filling *f, const struct tree *v, size_
         may_be_number ? tree_string_value(tree_object_get(f->frame->declared, v->key)) : NULL;
     if (!type)
         return text_of(f, v);
-    doubt_money(f, column, type);
+    check_money(f, column, type);
     enum envelope_labels labels =
         envelope_labels_read(&h->columns[column], bytes_of_str(type), v->text, &h->labels);
     if (labels == ENVELOPE_LABELS_TOO_FEW && h->columns[column].mapped)
@@ -350,8 +393,13 @@ static struct bytes canal_text_of(struct filling *f, const struct tree *v, size_
                CODED(envelope_unknown_label,
                      "its ENUM or SET has no such label in 'mysqlType'; let Canal read the table's "
                      "definition again"));
-    f->doubts |=
-        doubt_if(labels == ENVELOPE_LABELS_UNSURE && h->columns[column].mapped, DOUBT_ENUM_NUMBER);
+    stop_if(f,
+            labels == ENVELOPE_LABELS_UNSURE && h->columns[column].mapped &&
+                !h->columns[column].keeps_number,
+            column,
+            CODED(envelope_enum_number,
+                  "an ENUM or SET comes as its number; translate the numbers under 'values', or "
+                  "keep them with accept: {enum_number COLUMN: yes}"));
     return labels == ENVELOPE_LABELS_FOUND ? labels_text(f) : text_of(f, v);
 }
 
@@ -380,7 +428,10 @@ static struct bytes typed_text_of(struct filling *f, const struct tree *v, size_
     if ((is_local && !c->is_name) || (is_time && text.len == strlen("1990-01-01Z")))
         (void)csv_cell_take_last(&text, "Z");
     else
-        f->doubts |= doubt_if(is_local && is_time, DOUBT_WRONG_ZONE);
+        stop_if(f, is_local && is_time && tree_is_string(v), column,
+                CODED(envelope_key_is_local,
+                      "a local time in a key comes as UTC; add types: {COLUMN: datetime} to the "
+                      "mapping, or instants: [COLUMN] to keep its keys"));
     return text;
 }
 
@@ -400,14 +451,16 @@ static struct bytes debezium_text_of(struct filling *f, const struct tree *v, si
         return bytes_of("", 0); /* 0000-00-00 in a NOT NULL column is no birthday */
     f->head->is_assumed_local[column] |= is_assumed && strstr(type, "Timestamp");
     if (type[0] && tree_is_integer(v) && write_time(type, v->integer, is_instant, &time))
-        return text_of(f, &(struct tree){.kind = TREE_STRING,
-                                         .text = time.text,
-                                         .len = (uint32_t)strlen(time.text)});
+        return copy_of(f, time.text);
     struct bytes text = typed_text_of(f, v, column, type);
-    doubt_money(f, column, tree_string_value(tree_object_get(field, "type")));
-    if (f->head->columns[column].is_name &&
-        (may_have_wrapped(v) || (!types && may_be_encoded_id(v))))
-        f->doubts |= doubt_bit(DOUBT_ENCODED_ID);
+    check_money(f, column, tree_string_value(tree_object_get(field, "type")));
+    stop_if(f,
+            f->head->columns[column].is_name && !f->head->columns[column].keeps_id &&
+                (may_have_wrapped(v) || (!types && may_be_encoded_id(v))),
+            column,
+            CODED(envelope_encoded_id,
+                  "it looks like a number in base64, or like a wrapped BIGINT UNSIGNED; add "
+                  "types: {COLUMN: unsigned}, or accept: {encoded_id COLUMN: yes}"));
     /* An array has the placeholder as its only element. */
     if (use != ENVELOPE_UNUSED && text.data && bytes_equal(text, bytes_of_str(UNAVAILABLE)))
         refuse(f, v->key, LEFT_OUT);
@@ -421,6 +474,46 @@ static struct bytes debezium_text_of(struct filling *f, const struct tree *v, si
             f->status = CSV_FAILED;
     }
     return text;
+}
+
+/* Flattening drops the types, so a DATETIME cannot be told from a BIGINT. */
+static struct bytes plain_text_of(struct filling *f, const struct tree *v, size_t column)
+{
+    stop_if(f,
+            f->frame->is_flattened && f->head->uses[column] == ENVELOPE_AS_TIME &&
+                type_by_size(tree_integer_value(v), false)[0],
+            column,
+            CODED(envelope_flattened_time,
+                  "a flattened row does not say what this number is; add types: {COLUMN: "
+                  "datetime} to the mapping, or instants: [COLUMN]"));
+    return text_of(f, v);
+}
+
+/* No data: the mapping's `types` does not change this value. */
+static struct bytes declared_text_of(struct filling *f, const struct tree *v, size_t column)
+{
+    const enum column_sql_type type = f->head->columns[column].type;
+    const int64_t n = tree_integer_value(v);
+    struct iso_text time;
+    char digits[sizeof "18446744073709551615"];
+    uint64_t number;
+    if (type == COLUMN_SQL_UNSIGNED && decode_unsigned(v, &number)) {
+        (void)snprintf(digits, sizeof digits, "%" PRIu64, number);
+        return copy_of(f, digits);
+    }
+    if (type != COLUMN_SQL_DATETIME)
+        return bytes_of(NULL, 0);
+    const char *unit = type_by_size(n, f->head->is_date[column]);
+    if (!unit[0] && n >= 1000000000 && write_time("Timestamp", 1000 * n, false, &time))
+        return copy_of(f, time.text); /* seconds */
+    if (write_time(unit, n, false, &time))
+        return copy_of(f, time.text);
+    struct bytes text = tree_is_string(v) ? text_of(f, v) : bytes_of(NULL, 0);
+    if (f->head->is_date[column] && is_zero_instant(text))
+        return bytes_of("", 0);
+    return csv_cell_take_last(&text, "Z") || csv_cell_take_last(&text, "+00:00")
+               ? text
+               : bytes_of(NULL, 0);
 }
 
 /* Marks the used columns within `name` as present. False: there are none. */
@@ -531,28 +624,33 @@ static void put_value(struct filling *f, struct bytes *cells, const char *name,
     if (i == h->n && h->is_exploring && !has_parts && can_be_mapped(name))
         add_column(h, name, h->is_mapped ? ENVELOPE_UNUSED : guess_use(name));
     enum envelope_format format = name == v->key ? f->frame->format : ENVELOPE_ROWS;
-    if (i < h->n)
+    if (i == h->n)
+        return;
+    cells[i] = h->columns[i].type ? declared_text_of(f, v, i) : bytes_of(NULL, 0);
+    if (!cells[i].data)
         cells[i] = format == ENVELOPE_DEBEZIUM ? debezium_text_of(f, v, i)
                    : format == ENVELOPE_CANAL  ? canal_text_of(f, v, i)
-                                               : text_of(f, v);
+                                               : plain_text_of(f, v, i);
 }
 /* NOLINTEND(misc-no-recursion) */
 
-/* ExtractNewRecordState drops the types, so a DATETIME cannot be told from a BIGINT. */
-static void doubt_flattened(struct filling *f, const struct tree *row)
+/* A mapping that reads the marks has its own meaning for them. */
+void envelope_cells_unflatten(const struct envelope_head *h, struct envelope_frame *frame)
 {
-    const struct envelope_head *h = f->head;
-    const struct tree *deleted = tree_object_get(row, "__deleted");
-    if (!deleted && !tree_object_get(row, "__op"))
-        return;
-    bool is_misread = tree_is_string(deleted) && strcmp(deleted->text, "true") == 0 &&
-                      find_column(h, "__deleted") == h->n && find_column(h, "__op") == h->n;
-    for (size_t k = 0; k < row->len; k++) {
-        size_t i = find_column(h, row->items[k].key);
-        is_misread |= i < h->n && h->uses[i] == ENVELOPE_AS_TIME &&
-                      type_by_size(tree_integer_value(&row->items[k]), false)[0];
+    const struct tree *deleted = tree_object_get(frame->rows, "__deleted");
+    const char *word = tree_string_value(deleted);
+    const char *op = tree_string_value(tree_object_get(frame->rows, "__op"));
+    frame->is_flattened = deleted || op;
+    for (size_t i = 0; frame->is_flattened && i < h->n; i++) {
+        if (h->uses[i] != ENVELOPE_UNUSED &&
+            (strcasecmp(h->texts[i], "__deleted") == 0 || strcasecmp(h->texts[i], "__op") == 0))
+            return;
     }
-    f->doubts |= doubt_if(is_misread, DOUBT_FLATTENED);
+    if (tree_is_true(deleted) || (word && strcmp(word, "true") == 0) ||
+        (op && strcmp(op, "d") == 0))
+        frame->op = ENVELOPE_DELETE;
+    else if (op && strcmp(op, "r") == 0)
+        frame->op = ENVELOPE_SNAPSHOT;
 }
 
 /* A version replaces its order, so a part of a row would wipe the rest. */
@@ -622,10 +720,7 @@ enum csv_status envelope_cells_read(struct envelope_head *h, struct envelope_fra
                CODED(envelope_too_many_columns,
                      "more than 1,024 columns; leave some out at the producer"));
     put_columns(&f, &frame->rows[i], is_old ? &frame->old[i] : NULL);
-    if (frame->format == ENVELOPE_ROWS)
-        doubt_flattened(&f, &frame->rows[i]);
     check_whole(&f);
-    row->doubts = f.doubts;
     if (f.status == CSV_ROW)
         link_lines(&f, row);
     return f.status;

@@ -17,6 +17,7 @@ struct envelope_frame {
     const char *problem;          /* NULL, or why it is refused if its table is read */
     const char *database, *table; /* may be NULL */
     enum envelope_op op;
+    bool is_flattened; /* see envelope_cells_unflatten */
     msec_t time_ms;
     size_t n_rows;
     const struct tree *rows;     /* objects; of a delete, the old rows */
@@ -41,11 +42,6 @@ uint64_t envelope_frame_stem(const struct envelope_frame *f);
 typedef bool (*envelope_ddl_cb)(void *ctx, const char *database, const char *table);
 /* Does the message's statement drop or rename a wanted table? */
 bool envelope_ddl_ends(const struct envelope_frame *f, envelope_ddl_cb is_wanted, void *ctx);
-
-/* --- envelope.c --- */
-
-/* Does the mapping have `accept: {STOP: yes}`? */
-bool envelope_accepts(const struct column_map *map, const char *stop);
 
 /* --- envelope_monitor.c: each does nothing if `m` is NULL --- */
 
@@ -72,6 +68,8 @@ struct envelope_column {
     const char *separators;      /* NULL unless it is read as a list */
     bool is_name; /* of a person, a record or a message: another text would count again */
     bool is_unscaled_money;
+    bool keeps_number, keeps_id; /* the mapping accepts `enum_number`, or `encoded_id` */
+    enum column_sql_type type;
 };
 
 enum envelope_labels {
@@ -116,6 +114,8 @@ struct envelope_head {
 enum error_code envelope_head_map(struct envelope_head *h, const struct column_map *map,
                                   struct error *err);
 void envelope_head_close(struct envelope_head *h);
+/* Debezium's transform ExtractNewRecordState marks a plain row as deleted, or as a snapshot's. */
+void envelope_cells_unflatten(const struct envelope_head *h, struct envelope_frame *frame);
 /* Reads row `i`, as it is or as it was, into the arena of the frame's document. */
 enum csv_status envelope_cells_read(struct envelope_head *h, struct envelope_frame *frame, size_t i,
                                     bool is_old, struct csv_row *row, struct complaint *why);

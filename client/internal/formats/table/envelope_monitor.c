@@ -179,7 +179,7 @@ static bool may_share_ids(struct envelope_monitor *m, const struct envelope_fram
         return false;
     return (had_other(m, hash_u64((uintptr_t)map), envelope_frame_stem(f)) ||
             had_other(m, hash64_seed(id, (uintptr_t)map), envelope_frame_table(f))) &&
-           !envelope_accepts(map, "shared_ids");
+           !column_map_accepts(map, "shared_ids", NULL);
 }
 
 /* For a NOT NULL column that PostgreSQL has left out, Debezium writes the zero of its type. */
@@ -251,7 +251,7 @@ static msec_t rank_in_order(struct envelope_monitor *m, const struct envelope_fr
 static enum csv_status demand_old_row(const struct envelope_frame *f, const struct column_map *map,
                                       struct complaint *why)
 {
-    if (envelope_accepts(map, "no_old_row"))
+    if (column_map_accepts(map, "no_old_row", NULL))
         return CSV_ROW;
     (void)snprintf(
         why->reason, sizeof why->reason,

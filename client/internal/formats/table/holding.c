@@ -307,7 +307,6 @@ static struct holding_group *put_row(const struct adding *a, struct address at,
     g->put.rows[g->put.n_rows++] = row;
     g->bytes += row->item.len + measure_cells(a->columns, a->change->now);
     g->is_snapshot &= a->op == ENVELOPE_SNAPSHOT;
-    *(a->change->is_item ? &g->item_doubts : &g->doubts) |= a->change->now->doubts;
     return g;
 }
 
@@ -643,7 +642,6 @@ const char *holding_add_refund(struct holding *h, const struct holding_table *t,
         return TOO_LARGE;
     struct holding_group *g = lone_group(&a, at, HOLDING_FINDS_NUMBER);
     g->now = copy_cells(&a, c->now);
-    g->doubts = c->now->doubts;
     /* The id goes into the message id, so it is the message's. */
     g->change.held = (struct envelope_held){
         .id = g->change.hash, .check = at.check, .rank = c->rank, .order_ms = c->rank.time_ms};

@@ -50,7 +50,6 @@ struct holding_group {
     struct bytes number_eraser;        /* of that change; as in struct envelope_held */
     bool is_snapshot, is_answered, has_start;
     bool misses_delete; /* `keep_deleted` has skipped one that was part of an edit */
-    uint32_t doubts, item_doubts;
     /* Of the order's message, or else of the first one. */
     struct envelope_change change;
     uint64_t line;

@@ -237,7 +237,6 @@ static enum csv_status open_answer(const struct joining *j, const Oneid__V1__Row
     if (!b->hold)
         return say(j, CSV_FAILED, HOLDING_MALFORMED);
     note_orphan(j);
-    j->holding->doubts |= j->group->item_doubts;
     if (a->outcome == ROW_HOLD(TAKEN))
         return CSV_END;
     if (j->group->purpose == HOLDING_NOTES_NUMBER)
@@ -280,8 +279,6 @@ static enum csv_status give_version(const struct joining *j)
         j->batch->change.held.lacks_lines = g->table->has_items;
         return CSV_ROW;
     }
-    j->row->doubts |= j->holding->doubts;
-    j->holding->doubts = 0;
     return g->table->has_items ? read_items(j) : CSV_ROW;
 }
 
@@ -341,8 +338,7 @@ enum csv_status holding_next(struct holding *h, struct holding_batch *b, struct 
         size_t step = b->n_steps % STEPS;
         b->change = g->change;
         b->change.op = g->is_snapshot ? ENVELOPE_SNAPSHOT : ENVELOPE_UPDATE;
-        *row = (struct csv_row){
-            .line = g->line, .text = g->text, .change = &b->change, .doubts = g->doubts};
+        *row = (struct csv_row){.line = g->line, .text = g->text, .change = &b->change};
         if (step == STEP_OPEN)
             status = open_answer(&j, a);
         else if (!b->hold || !g->table)

@@ -184,11 +184,6 @@ static void add_time(struct evidence *c, const struct order *o)
 
 void cells_add(struct reconcile *r, const struct order *o)
 {
-    for (size_t i = 0; o->e && i < o->e->event.n_ignored; i++) {
-        size_t cell = o->e->left_out[i].column;
-        if (cell > 0 && cell <= r->n_cells)
-            r->columns[cell - 1].unreadable++;
-    }
     for (struct evidence *c = r->columns; c < r->end; c++) {
         struct line *l = r->lines;
         c->now = (struct cells){0};

@@ -408,6 +408,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     zeros_judge(r);
     meanings_judge(r);
     orders_judge(r);
+    structure_judge_repeats(r);
     receipts_judge(r);
     zones_judge(r);
     people_judge(r, out);

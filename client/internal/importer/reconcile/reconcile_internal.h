@@ -476,6 +476,8 @@ const char *orders_key_role(struct reconcile *r);
 void structure_add(struct reconcile *r, const struct order *o);
 /* True: the layout explains why amounts repeat. */
 bool structure_judge(struct reconcile *r);
+/* After orders_judge, which may have found the column of a key. */
+void structure_judge_repeats(struct reconcile *r);
 /* After people_name. */
 void former_key_add_receipt(struct reconcile *r, const struct order *o);
 void former_key_add(struct reconcile *r, const struct order *o);

@@ -195,6 +195,22 @@ static void judge_row_numbers(struct reconcile *r)
     }
 }
 
+void structure_judge_repeats(struct reconcile *r)
+{
+    const struct reconciled_stop *stops = (const void *)r->stops.data;
+    for (size_t i = 0; i < r->stops.len / sizeof *stops; i++) {
+        if (strcmp(stops[i].kind, "no_key") == 0)
+            return;
+    }
+    if (!column_map_risks_repeats(r->map) || r->outcomes[RECONCILED_COUNTED].rows == 0)
+        return;
+    stop_begin(r, "no_key", NULL, (struct bytes){0}, &r->outcomes[RECONCILED_COUNTED],
+               "nothing names the rows, so a row counts again if its text changes, and is skipped "
+               "if an earlier file had an equal one; unless earlier imports had these rows, map "
+               "their number as 'message_id', or list the columns that name a row under 'key'");
+    stop_end(r, true);
+}
+
 /* --- all --- */
 
 void structure_add(struct reconcile *r, const struct order *o)

@@ -148,6 +148,12 @@ struct column_items {
     size_t n_key;
 };
 
+/* An entry of `types`: what the database has in a column, if its messages do not say so. */
+struct column_type {
+    const char *name;
+    enum column_sql_type { COLUMN_SQL_UNSAID, COLUMN_SQL_DATETIME, COLUMN_SQL_UNSIGNED } type;
+};
+
 enum { COLUMN_QUERY_KEY_MAX = 4 };
 
 /* The keys that only the file of a SQL feed's query has. */
@@ -178,7 +184,7 @@ struct column_map {
     const struct zone *zone; /* of times without an offset; NULL: the cluster's */
     const char *timezone;    /* its name */
     bool has_scales;         /* in any column */
-    bool sets_only_changed;  /* `updates: changed` */
+    bool names_updates;      /* `updates: changed`, which is part of its hash */
     bool maps_elements;      /* `translate: elements` */
     bool is_verbatim;        /* text keeps its spaces, and NULL or N/A are texts */
     bool tags_again; /* a list gives a tag also to those who have lost it since an earlier list */
@@ -201,11 +207,22 @@ struct column_map {
     bool says_deleted;     /* it has `keep_deleted`, with either value */
     const char **instants; /* the columns whose numbers are no local times */
     size_t n_instants;
+    struct column_type *types;
+    size_t n_types;
     const struct schema_table *into; /* the rows are its rows, and no events; may be NULL */
     bool deletes;                    /* a database's delete removes the row there */
     bool clears_empty; /* the owner may set it: an empty cell clears its value there */
     const struct schema_namespace *walk_ins; /* each order's key is such an identity; may be NULL */
 };
+
+/* Is it money without a `scale`, in a currency that has cents? */
+bool column_is_unscaled_money(const struct column_map *m, const struct column *c);
+/* Does `accept` name this kind of stop? `column` NULL: with any column, or none. */
+bool column_map_accepts(const struct column_map *m, const char *kind, const char *column);
+/* Do its rows have an event, or add or spend? A member's row only sets values. */
+bool column_map_counts(const struct column_map *m);
+/* Its rows count, nothing names them, and it does not accept that. */
+bool column_map_risks_repeats(const struct column_map *m);
 
 /* Keeps `schema`. ERR_CONFIG with `path`, line and column, or ERR_NOMEM. Close `out` in any case.
  */

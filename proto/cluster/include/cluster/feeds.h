@@ -44,7 +44,6 @@ struct cluster_feed {
     struct cluster_feed_table *tables; /* in the file's order */
     size_t n_tables;                   /* canal, debezium: 1 or more; rows: 1; others: 0 */
     bool from_start;                   /* of a partition without a committed offset */
-    bool backfills_snapshots;          /* their rows let nobody enter an automation */
     const char *rejects;               /* a topic; NULL: a refused row stops its partition */
     /* A missing row is read again after this time. From Kafka, a refund waits as long for its
      * order. */

@@ -22,7 +22,6 @@ struct csv_event {
     size_t n_returned;           /* 0, or as many as the event has lines */
     uint64_t hash;   /* of the key columns' text, in any order, and of the event's name */
     uint64_t record; /* 0: no key. Two events with one value here would replace each other */
-    const struct complaint *left_out; /* the cells that event.ignored stands for, as many */
     bool is_refund;
     bool is_exchange; /* a refund whose lines have signs */
     bool is_unpaid;   /* nothing is sent, and only the flags are set: it does not count yet, or */
@@ -63,9 +62,6 @@ bool csv_events_make_cells(struct csv_events *e, struct csv_row *rows);
  * column counts cells. */
 struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *row,
                                   struct complaint *why);
-/* Right after csv_events_read: does the event's time seem to be of another zone? `sent_ms`: the
- * time of a message that has none of its own, or 0. */
-bool csv_events_doubt_zone(struct csv_events *e, const struct csv_row *row, int64_t sent_ms);
 /* The strongest readable identity of refused rows. It ends the event of csv_events_read. May be
  * NULL. */
 const struct oneid_identity *csv_events_read_strongest(struct csv_events *e,
@@ -74,8 +70,10 @@ const struct oneid_identity *csv_events_read_strongest(struct csv_events *e,
  * readable identities, the strongest first. It may have no identity. It takes the place of the
  * event of csv_events_read. NULL: they say no to nothing. */
 const struct oneid_event *csv_events_read_opt_out(struct csv_events *e, const struct csv_row *rows);
-/* The same for rows that csv_events_next has refused. If their cells cannot be told apart, they may
- * say no: the event is then empty. */
+/* Has one of the columns of identities a cell? */
+bool csv_events_has_id_cell(const struct csv_events *e, const struct csv_row *rows);
+/* As csv_events_read_opt_out, for rows that csv_events_next has refused. If their cells cannot be
+ * told apart, they may say no: the event is then empty. */
 const struct oneid_event *csv_events_salvage_opt_out(struct csv_events *e,
                                                      const struct csv_row *rows);
 

@@ -4,13 +4,11 @@
 
 #include <formats/clause.h>
 
-/* An unreadable cell comes only from a feed of queries, which lists the row as refused itself. */
 static inline bool harmless_is_note(struct bytes note)
 {
     return clause_begins(note, CODE(json_text_mended), NULL) ||
            clause_begins(note, CODE(json_one_id_with_ids), NULL) ||
-           clause_begins(note, CODE(level_in_earlier_row), NULL) ||
-           clause_begins(note, CODE(trait_cell_unreadable), NULL);
+           clause_begins(note, CODE(level_in_earlier_row), NULL);
 }
 
 #endif

@@ -39,9 +39,8 @@ struct holding {
     uint64_t waits;                  /* orders that could not be given with all their items */
     uint64_t waiting_line;           /* of the last one */
     struct holding_orphans *orphans; /* the owner may lend it */
-    uint32_t doubts;    /* of items whose orders made no version; the next version tells them */
-    bool has_forgotten; /* a trial has begun anew */
-    bool lacks_order;   /* holding_next has just refused a refund whose order may yet come */
+    bool has_forgotten;              /* a trial has begun anew */
+    bool lacks_order; /* holding_next has just refused a refund whose order may yet come */
     /* With `keep_deleted`: the last insert or delete among the items of recent orders. */
     struct holding_edit {
         uint32_t items; /* a hash of their hold and their table */

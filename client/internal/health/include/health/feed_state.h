@@ -37,10 +37,9 @@ struct feed_report {
     uint32_t generation;                            /* of the cluster */
     const struct feed_partition_report *partitions; /* those that this copy has */
     size_t n_partitions;
-    uint64_t rows, refused; /* since this copy's last report that was stored */
-    const char *trouble;    /* why the topic cannot be read; NULL or "": it can */
-    msec_t rewound_ms;      /* only from --rewind: its time, at least 1 */
-    uint64_t news;          /* like `rows`: those of snapshots that may have started automations */
+    uint64_t rows, refused;           /* since this copy's last report that was stored */
+    const char *trouble;              /* why the topic cannot be read; NULL or "": it can */
+    msec_t rewound_ms;                /* only from --rewind: its time, at least 1 */
     const struct feed_intake *intake; /* may be NULL */
 };
 
@@ -64,7 +63,6 @@ struct feed_summary {
     msec_t behind_ms;      /* the age of the oldest message that is not settled */
     msec_t refused_age_ms; /* of the last refusal, if there was one */
     msec_t rewind_ms;      /* a restore needs the messages since then again; 0: none does */
-    bool has_news;         /* a report of the last day had some */
     char reason[FEED_STATE_REASON_SIZE + 32]; /* of STOPPED and FAILS */
     msec_t changed_ms;                        /* the database's time of the last change; 0: none */
     bool warns[FEED_WARNINGS];

@@ -27,6 +27,7 @@ struct key_notes_plan {
     struct key_notes_claim *claims;
     size_t n_claims;
     const struct cluster_config *config; /* for the claims of feeds */
+    const struct cluster_feed *reader;   /* NULL, or a feed that may name rows by their positions */
     const struct key_notes_halt *halt;   /* may be NULL */
     bool has_run;                        /* the feed has applied rows */
     bool replaces;                       /* --new-key */

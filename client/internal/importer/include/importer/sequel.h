@@ -26,17 +26,13 @@ struct sequel_plan {
     bool adds;       /* it has a counter, and a message id that `event` or `key` would change */
     bool has_seq;    /* its `seq` is the key of events, not a declared field */
     bool has_words;  /* it has consents, or is a list's row with tags */
-    bool lacks_key;  /* it counts, and nothing but its text or its position names it */
-    bool is_bare;    /* it has only identities and amounts, so another text is another event */
     bool is_opt_out; /* the row is refused or left out, and the event has only its noes */
     struct oneid_value refunded; /* these three are as in struct csv_event */
     const decimal_t *returned;
     size_t n_returned;
     const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
-    uint64_t doubts;    /* those that reading the row has raised (proto/doubt.h) */
     uint64_t restating; /* salts the id under which its tags and consents follow; 0: they do not */
-    uint64_t unused;    /* the rows that a feed of release 0.6 holds have it */
     /* The row hold that has this version's cells; `hold_revision` 0: none. */
     uint64_t hold_id, hold_check, hold_revision;
     struct bytes number_eraser;    /* as in struct envelope_held */

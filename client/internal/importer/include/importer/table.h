@@ -82,9 +82,8 @@ struct table {
     msec_t corrected_ms;     /* the `updated` of all records with --correct; else 0 */
     /* Of the current row. */
     bool was_read; /* it has reached csv_events_read */
-    char message_id[MESSAGE_ID_MAX + 1];
+    char message_id[MESSAGE_ID_MAX + 1], time[24];
     struct buf traits, sets, fields; /* struct oneid_value */
-    struct buf ignored, left_out;    /* struct oneid_str, struct complaint */
     struct arena arena;
 };
 
@@ -144,9 +143,6 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
 /* Only for this folder. `may_wait`: see csv_events_next. */
 enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
                            const struct csv_event **event, struct complaint *why);
-/* Likewise: as csv_events_read, but a cell of a trait that cannot be read refuses the row. */
-const struct csv_event *table_read_whole(struct table *t, const struct csv_row *row,
-                                         struct complaint *why);
 /* Likewise: the second half of table_next. */
 enum csv_status table_make_event(struct table *t, const struct csv_row *row,
                                  const struct csv_event *e, bool is_early, struct table_event *out,

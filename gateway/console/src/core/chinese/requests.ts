@@ -378,6 +378,24 @@ export const REQUESTS = {
   envelope_table_unclear: '消息未指明表，无法区分订单与商品；请原样发送 Canal 或 Debezium 的消息',
   envelope_value_left_out: 'Debezium 省略了该值，请设置 REPLICA IDENTITY FULL',
   envelope_unknown_label: '“mysqlType”中的 ENUM 或 SET 没有该取值，请让 Canal 重新读取表结构',
+  envelope_balance_changed: '期初余额只计入一次；请将积分变动对应为 add，或添加 accept: {changed_balance 列名: yes}',
+  envelope_time_in_utc: '从变更时间看，该列是 UTC 时间；请在对应关系中添加 timezone: UTC，或写明该表的时区',
+  envelope_time_is_local: '从变更时间看，该列是本地时间，却按 UTC 发送；请在对应关系中添加 types: {列名: datetime}',
+  envelope_whole_money: '整数列中的金额可能以分为单位；请在对应关系中添加 scale: {列名: 0.01}，以元为单位则写 1',
+  envelope_enum_number:
+    'ENUM 或 SET 以序号发送；请在 values 中转换序号，或用 accept: {enum_number 列名: yes} 保留序号',
+  envelope_key_is_local:
+    '主键中的本地时间按 UTC 发送；请在对应关系中添加 types: {列名: datetime}，或用 instants: [列名] 保留原有主键',
+  envelope_encoded_id:
+    '该值像是 base64 编码的数字，或溢出的 BIGINT UNSIGNED；请添加 types: {列名: unsigned}，或 accept: {encoded_id 列名: yes}',
+  envelope_flattened_time:
+    '展平的行没有说明该数字的类型；请在对应关系中添加 types: {列名: datetime} 或 instants: [列名]',
+  opt_out_names_nobody: '该行含有退订，但没有可读取的识别号；请更正',
+  opt_out_refused: '其中的退订未生效：$1',
+  mapping_updates_all: '更新只设置发生变化的单元格；请删除该项',
+  query_whole_money: '“$1”列的金额是整数，可能以分为单位；请在查询中写 / 100.0，以元为单位则写 * 1.0',
+  feed_renamed:
+    '数据流“$1”读取过该主题，没有主键的行会重复计入；请沿用该名称，或设置 from: now，或参阅 docs/reference/feed-operations.md 中的 --new-key',
   envelope_decimal_encoded: '小数被编码为 base64，请把 Debezium 的 decimal.handling.mode 设为 string',
   envelope_too_many_lines: '订单明细超过 2,000 行，请拆分并分别编号',
   envelope_line_form: '有明细不是 JSON 对象，请修正该行',

@@ -198,7 +198,6 @@ export const SCHEMA = {
   mapping_current_not_id: '只有识别号列才能设为当前值。',
   mapping_no_current: '数据模型中识别号“$1”没有当前值。',
   mapping_current_twice: '“$1”只能将其中一列设为当前值。',
-  mapping_changed_not_members: '“updates: changed”仅适用于会员表。',
   mapping_bad_zone: '时区须写成 UTC、+08:00 或 Asia/Shanghai。',
   mapping_too_many_values: '每列最多 $1 个取值，请删减',
   bad_earning_field: '应为“$1”的数值字段$2，实际为 $3',

@@ -82,30 +82,6 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'Their points may be wrong. Complete the table, and then run oneidctl import --earn-again.',
     (n: string) => `${n} 笔订单中的商品或门店缺少积分规则或优惠券所需的资料，积分可能不正确。请补全资料表，再运行 oneidctl import --earn-again。`,
   ],
-  no_key: [
-    (n: string) =>
-      `Rows without a number that have counted: ${n}. ` +
-      'If an earlier file had them with other text, they now count twice: undo the import.',
-    (n: string) => `${n} 行没有单号，已计入。如果之前的文件已包含这些行而内容略有不同，它们会重复计入，请撤销导入。`,
-  ],
-  equal_row: [
-    (n: string) =>
-      `Rows without a number that were skipped, because an earlier import had equal rows: ${n}. ` +
-      'If they are other events, give them a time or a number.',
-    (n: string) => `${n} 行没有单号，且与之前导入的行完全相同，已跳过。如果它们是新的记录，请补充时间或单号。`,
-  ],
-  wrong_zone: [
-    (n: string) =>
-      `Rows whose time seems to be in UTC, but was read as local: ${n}. ` +
-      'Undo the import, and name the time zone under “More settings”.',
-    (n: string) => `${n} 行的时间可能是 UTC，但已按集群时区读取。请撤销导入，并在“更多设置”中指定时区。`,
-  ],
-  lost_opt_out: [
-    (n: string) =>
-      `Rows whose opt-out may be lost, because they name nobody or cannot be read: ${n}. ` +
-      'Correct them, and import the file again.',
-    (n: string) => `${n} 行无法识别客户或无法读取，其中的退订可能未生效。请更正后重新导入。`,
-  ],
   debts: [
     (n: string, points: string) =>
       `Rows that spent or refunded more than the person had: ${n}, by ${points} points.`,

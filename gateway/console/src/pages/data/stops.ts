@@ -45,7 +45,10 @@ const kinds = texts({
     'The times are read in another zone than this column names. Name it under “More settings”, one zone a file',
     '该列所示的时区与读取时间所用的时区不同。请在“更多设置”中指定时区，每个文件只能有一个时区',
   ],
-  no_key: ['The orders have no number, so later changes would not find them', '订单没有订单号，之后的变更将无法对应'],
+  no_key: [
+    'The rows have no number, so a later file may count them again, or have its equal rows skipped',
+    '各行没有单号，之后的文件可能重复计入这些行，其中相同的行也可能被跳过',
+  ],
   no_event: [
     'These look like orders or refunds, but each row is read as a person. Choose their event under “Columns”',
     '数据像是订单或退款，但每行被当作一位客户。请在“字段对应”中选择事件',
@@ -134,7 +137,7 @@ const advice = texts({
     '请在导出时包含实付金额；以分为单位的金额请在“更多设置”中勾选。',
   ],
   no_time: ['Choose the column of times under “Columns”.', '请在“字段对应”中指定时间列。'],
-  no_key: ['Choose the column of order numbers under “Columns”.', '请在“字段对应”中指定订单号列。'],
+  no_key: ['Choose the column of their numbers under “Columns”.', '请在“字段对应”中指定单号列。'],
   no_event: [
     'Also choose the columns of their time, and of their amount or change of points.',
     '同时请指定时间列，以及金额或积分变动列。',
