@@ -15,8 +15,8 @@ from test_gateway_imports import DAY, SCHEMA, TYPE, form, of_kind
 SOURCES = {"test": (KEY, ALL_RIGHTS), "old": ("old", ALL_RIGHTS.replace(", undo", "")), "slow": ("slow", "import", 20),
            "leaving": ("leaving", "import", 20),
            "till": ("till", ALL_RIGHTS, None, "fields: [city], write: [member, points]")}
-MAPPING = "event: order\ncolumns: {no: field order_no, card: id member, at: time, paid: field amount, gain: add points}\naccept: {no_key: yes}"
-GAINS = "columns: {card: id member, gain: add points}"
+MAPPING = "event: order\ncolumns: {no: field order_no, card: id member, at: time, paid: field amount, gain: add points}"
+GAINS = "columns: {card: id member, gain: add points}\naccept: {no_key: yes}"
 
 
 def orders(*rows):

@@ -81,7 +81,8 @@ class UndoTest(unittest.TestCase):
         bill = "交易时间,设备号,用户标识,应结订单金额\n" + "".join(
             f"`{DAY} 1{i}:00:00,`till-1,`oPay{i % 3},`{amount}.00\n" for i, amount in enumerate((100, 200, 150, 0)))
         before = people(self.cluster)
-        wrong = self.send(bill, "accept: {no_key: yes}\nevent: order\ncolumns: {交易时间: time, 设备号: id device, 用户标识: skip, "
+        wrong = self.send(bill, "accept: {no_key: yes}\n"
+                                "event: order\ncolumns: {交易时间: time, 设备号: id device, 用户标识: skip, "
                                 "应结订单金额: field amount}\naccept: {shared_identity 设备号: yes}\n")
         self.assertEqual(self.get("device:till-1")["metrics"]["order"]["count"], 4)
         preview = self.undo(wrong)
