@@ -125,7 +125,8 @@ static enum error_code load(struct machine *m, struct error *err)
     rc = segments_load(m, err);
     if (rc != ERR_OK)
         return rc;
-    m->catalogue->rules = rules;
+    if (!catalogue_set_rules(m->catalogue, rules, m->o.schema))
+        return error_set(err, ERR_NOMEM, "no memory for the saved segments");
     m->catalogue->replay_mark = replay_mark;
     import_list_load_decisions(m);
     import_queue_load(m);

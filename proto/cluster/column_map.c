@@ -425,11 +425,28 @@ static bool read_item(struct listing *l, struct config_node key, struct config_n
     return read_role(role, l->aliases, c);
 }
 
+static bool read_dated_part(struct config_node n, struct column *c)
+{
+    c->is_by_minute = config_exists(config_get(n, "minute"));
+    const struct config_node named = config_get(n, c->is_by_minute ? "minute" : "day");
+    if (!config_exists(named))
+        return true;
+    const char *name = config_text(named, COLUMN_NAME_MAX);
+    for (size_t k = 0; k < c->n_parts; k++)
+        c->dated_part = strcmp(c->parts[k], name) == 0 ? (uint8_t)(k + 1) : c->dated_part;
+    if (c->dated_part && !(c->is_by_minute && config_exists(config_get(n, "day"))))
+        return true;
+    config_fail(named, CODED(mapping_dated_part,
+                             "expected one of the columns in 'of', as either 'day' or 'minute'"));
+    return false;
+}
+
 static bool read_joined(struct listing *l, struct config_node key, struct config_node n)
 {
-    static const struct config_key KEYS[] = {{"of", true}, {"as", true}};
+    static const struct config_key KEYS[] = {
+        {"of", true}, {"as", true}, {"day", false}, {"minute", false}};
     struct config_node of = config_get(n, "of"), as = config_get(n, "as");
-    if (!config_map(n, KEYS, 2) || !config_list(of, "column", 1, COLUMN_PARTS_MAX) ||
+    if (!config_map(n, KEYS, 4) || !config_list(of, "column", 1, COLUMN_PARTS_MAX) ||
         !config_exists(as))
         return false;
     const char *name = config_text(key, COLUMN_NAME_MAX);
@@ -443,7 +460,7 @@ static bool read_joined(struct listing *l, struct config_node key, struct config
     c->parts = config_doc_alloc(n.doc, config_count(of), sizeof *c->parts);
     for (; c->parts && c->n_parts < config_count(of); c->n_parts++)
         c->parts[c->n_parts] = config_text(config_item(of, c->n_parts), COLUMN_NAME_MAX);
-    return read_role(as, l->aliases, c);
+    return read_dated_part(n, c) && read_role(as, l->aliases, c);
 }
 
 static bool read_constant(struct listing *l, struct config_node role, struct config_node text)

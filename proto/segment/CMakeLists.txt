@@ -11,5 +11,6 @@ oneid_layer(segment HEADERS include/segment/catalogue.h include/segment/chance.h
             arithmetic.c audit.c card.c case.c comparison.c events.c format_measure.c function.c operand.c parser_steps.c
             report.c report_cells.c report_events.c report_heads.c report_texts.c split.c walk.c window.c
             chance.c catalogue_build.c catalogue_change.c consent.c equal.c solar.c within.c columns.c joined.c nearest.c
+            of_lines.c
     USES oneid_base oneid_cluster oneid_lookup m)
 target_include_directories(oneid_segment PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -99,7 +99,10 @@ struct expr_scope catalogue_scope(const struct catalogue *c, const struct schema
     if (!c)
         return (struct expr_scope){.schema = fallback};
     const struct schema *schema = c->schema ? schema_version_schema(c->schema) : fallback;
-    return (struct expr_scope){.schema = schema, .computed = computed_of, .ctx = c};
+    return (struct expr_scope){.schema = schema,
+                               .computed = computed_of,
+                               .ctx = c,
+                               .reads_lines = catalogue_reads_lines(c)};
 }
 
 /* --- the references of a query --- */

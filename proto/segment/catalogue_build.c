@@ -61,7 +61,7 @@ static bool is_current(const struct catalogue *c, const struct segment *s)
         if (s->words[i].trait != (u && u->code == ERR_OK ? u->segment : NULL))
             return false;
     }
-    return s->is_parsed;
+    return s->is_parsed && s->reads_lines == catalogue_reads_lines(c);
 }
 
 /* Other catalogues may share the entry's segment, so it gets a new one. */
@@ -196,6 +196,7 @@ enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
                                   const struct schema *schema, const struct catalogue *base,
                                   struct catalogue **out, struct error *err)
 {
+    const uint32_t rules = base ? base->rules : RULES_OLDEST;
     if (base && base->schema != own)
         base = NULL; /* its segments were parsed with another schema */
     if (version == 0)
@@ -204,6 +205,7 @@ enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
     if (!c)
         return catalogue_nomem(err);
     c->version = version;
+    c->rules = rules;
     c->schema = schema_version_keep(own);
     c->entries = calloc(n + 1, sizeof *c->entries);
     enum error_code rc = c->entries ? ERR_OK : catalogue_nomem(err);
@@ -217,6 +219,18 @@ enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
     }
     *out = c;
     return ERR_OK;
+}
+
+bool catalogue_set_rules(struct catalogue *c, uint32_t rules, const struct schema *schema)
+{
+    const bool has_read_lines = catalogue_reads_lines(c);
+    c->rules = rules;
+    if (catalogue_reads_lines(c) == has_read_lines)
+        return true;
+    for (size_t i = 0; i < catalogue_size(c); i++)
+        c->entries[i] =
+            (struct catalogue_entry){.segment = c->entries[i].segment, .code = ERR_INVALID};
+    return settle_all(c, catalogue_scope(c, schema).schema);
 }
 
 /* --- encoding --- */
@@ -340,8 +354,12 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
         rc = take_rows(&r, rules, rows, &n, err);
     if (rc == ERR_OK)
         rc = catalogue_of_rows(version, own, rows, n, schema, base, out, err);
+    if (rc == ERR_OK && !catalogue_set_rules(*out, (uint32_t)rules, schema)) {
+        catalogue_drop(*out);
+        *out = NULL;
+        rc = catalogue_nomem(err);
+    }
     if (rc == ERR_OK) {
-        (*out)->rules = (uint32_t)rules;
         (*out)->replay_mark = replay_mark;
         (*out)->closed_import = closed;
         (*out)->relinks_from_ms = relinks_from_ms;

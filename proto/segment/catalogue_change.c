@@ -50,7 +50,6 @@ static enum error_code build(const struct catalogue *c, const struct change *cha
     free(rows);
     if (rc != ERR_OK)
         return rc;
-    (*out)->rules = c->rules;
     (*out)->replay_mark = c->replay_mark;
     (*out)->closed_import = c->closed_import;
     (*out)->relinks_from_ms = c->relinks_from_ms;
@@ -574,7 +573,11 @@ enum error_code catalogue_take_rules(struct catalogue *c, uint32_t rules, struct
         rc = build(c, &(struct change){.own = c->schema}, out, err);
     if (rc != ERR_OK)
         return rc;
-    (*out)->rules = rules;
+    if (!catalogue_set_rules(*out, rules, catalogue_schema(c))) {
+        catalogue_drop(*out);
+        *out = NULL;
+        return catalogue_nomem(err);
+    }
     (*out)->replay_mark |= c->rules == RULES_OLDEST && rules >= RULES_UNREADABLE;
     return ERR_OK;
 }

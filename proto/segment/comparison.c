@@ -432,6 +432,7 @@ static enum error_code check_comparison(struct parser *p, struct measure *subjec
     enum error_code rc = subject->type == AS_TEXT ? ERR_OK : read_names(p, &cmp->values);
     if (rc)
         return rc;
+    of_lines_simplify(subject, cmp);
     if (!term_of_measure(subject, &term) || !fits_term(subject, &cmp->values))
         return compare_measures(p, subject, cmp, out);
     rc = check_misspelt(p, subject, &cmp->values);

@@ -266,7 +266,8 @@ static enum measure_type type_of_events(const struct measure_events *e)
     return e->field->type == FIELD_NUMBER ? AS_DECIMAL : AS_TEXT;
 }
 
-enum error_code parse_events(struct parser *p, enum events_fold fold, struct operand *out)
+static enum error_code parse_fold(struct parser *p, enum events_fold fold, struct operand *out,
+                                  bool *is_turned)
 {
     const struct measure *ends[2] = {NULL};
     struct measure m = {.kind = MEASURE_EVENTS, .column = out->token.column, .operands = ends};
@@ -293,9 +294,16 @@ enum error_code parse_events(struct parser *p, enum events_fold fold, struct ope
         rc = check_ever(p, e, m.column);
     if (!rc && needs_counts(e))
         rc = check_counted(p, e, &name);
+    *is_turned = !rc && of_lines_turn(p, e);
     if (!rc)
         rc = parser_new_measure(p, &m, &out->measure);
     return rc || !of_end.table ? rc : join_wrap(p, of_end, &out->measure);
+}
+
+enum error_code parse_events(struct parser *p, enum events_fold fold, struct operand *out)
+{
+    bool is_turned;
+    return parse_fold(p, fold, out, &is_turned);
 }
 
 enum error_code parse_average(struct parser *p, struct operand *out)
@@ -303,7 +311,8 @@ enum error_code parse_average(struct parser *p, struct operand *out)
     struct token name = p->token;
     struct measure *count = NULL;
     const size_t before = p->n_terms;
-    enum error_code rc = parse_events(p, FOLD_SUM, out);
+    bool is_turned;
+    enum error_code rc = parse_fold(p, FOLD_SUM, out, &is_turned);
     /* The sum and the count share the ends of an own window, but each walk meets them twice. */
     for (size_t n = p->n_terms - before; !rc && n > 1; n--)
         rc = parser_count_term(p, name.column);
@@ -316,5 +325,7 @@ enum error_code parse_average(struct parser *p, struct operand *out)
     count->type = AS_WHOLE;
     count->events.fold = FOLD_COUNT;
     count->events.field = NULL;
+    if (is_turned)
+        of_lines_count_orders(&count->events);
     return arithmetic_of(p, MEASURE_DIVIDE, out->measure, count, &out->measure);
 }

@@ -91,9 +91,10 @@ static void put_events(struct buf *out, const struct measure *m, bool in_full)
         put_expiring_coupons(out, e);
         return;
     }
-    put(out, fold_word(e->fold));
+    const bool counts_orders = measure_counts_orders(e); /* lines follow their order in a schema */
+    put(out, fold_word(counts_orders ? FOLD_COUNT : e->fold));
     put(out, "(");
-    format_event(out, e->event, e->field);
+    format_event(out, e->event - counts_orders, e->field);
     format_join(out, e->join);
     if (e->by) {
         put(out, " by ");

@@ -165,7 +165,7 @@ bool expr_is_measure(struct bytes text)
 
 enum error_code parse_field_to_end(struct parser *p, struct expr_field *out)
 {
-    struct measure_events e = {0};
+    struct measure_events e = {.fold = FOLD_DISTINCT};
     struct token field;
     uint32_t days = 0;
     enum error_code rc = parse_event_field(p, &e, &field);
@@ -176,6 +176,8 @@ enum error_code parse_field_to_end(struct parser *p, struct expr_field *out)
         rc = check_coupon_window(p, e.event);
     if (!rc && p->token.kind == TOKEN_OPEN)
         rc = parse_last_days(p, e.event, &days);
+    if (!rc)
+        (void)of_lines_turn(p, &e);
     *out = (struct expr_field){e.event, e.field, days, e.join};
     return rc ? rc
               : parser_take(p, TOKEN_END,

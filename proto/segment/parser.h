@@ -219,6 +219,13 @@ enum error_code parse_nearest(struct parser *p, struct operand *out);
 /* After the "(" of a function of events. */
 enum error_code parse_events(struct parser *p, enum events_fold fold, struct operand *out);
 enum error_code parse_average(struct parser *p, struct operand *out);
+/* Makes a measure of orders one of their lines, if it reads a measure_field_of_lines. False: it
+ * does not, or it also needs something that only the order has. */
+bool of_lines_turn(const struct parser *p, struct measure_events *e);
+/* Makes a count of lines one of their orders. */
+void of_lines_count_orders(struct measure_events *e);
+/* A person has such an order exactly if she has such a line, and lines are counted faster. */
+void of_lines_simplify(struct measure *subject, const struct comparison *cmp);
 /* Those after "where", from the first field on. */
 enum error_code parse_conditions(struct parser *p, struct measure_events *e);
 /* The same for the columns of a table's own rows. */

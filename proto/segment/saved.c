@@ -220,7 +220,9 @@ struct segment *segment_new(const struct catalogue_row *row)
 bool segment_parse(struct segment *s, const struct catalogue *c, const struct schema *schema)
 {
     struct buf words = {0};
-    struct expr_scope scope = {schema, look_up, &(struct parsing){s, c, &words}, suggest};
+    s->reads_lines = catalogue_reads_lines(c);
+    struct expr_scope scope = {schema, look_up, &(struct parsing){s, c, &words}, suggest,
+                               s->reads_lines};
     enum error_code rc = s->is_trait
                              ? measure_parse(s->text, &scope, &s->arena, &s->measure, &s->error)
                              : expr_parse_in(s->text, &scope, &s->arena, &s->expr, &s->error);

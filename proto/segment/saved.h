@@ -31,7 +31,8 @@ struct segment_word {
 struct segment {
     uint32_t refs; /* atomic */
     bool is_trait;
-    bool is_parsed; /* false: it has only its name and text */
+    bool is_parsed;   /* false: it has only its name and text */
+    bool reads_lines; /* as in the scope that it was parsed in */
     struct arena arena;
     struct bytes name, text, automation;
     struct expr *expr;       /* NULL: see `error` */

@@ -51,6 +51,21 @@ static void note_stars(struct gather *g, const struct bytes *values, size_t n)
     }
 }
 
+/* The parser has turned all other such conditions to the lines. */
+static void note_largest_line(struct gather *g, const struct schema_event *e,
+                              const struct expr_where *wheres, size_t n)
+{
+    for (size_t i = 0; e && i < n && catalogue_reads_lines(g->catalogue); i++) {
+        if (measure_field_of_lines(g->schema, e, wheres[i].field))
+            note(g,
+                 CODED(
+                     note_largest_line,
+                     "beside a field that only the order has, '%s' is that of its largest line; to "
+                     "test each line, write %s.line"),
+                 wheres[i].field->name, e->name);
+    }
+}
+
 /* The catalogue has checked that references end, and that they expand to a bounded size. */
 static bool on_term(void *ctx, const struct expr *e)
 {
@@ -58,6 +73,7 @@ static bool on_term(void *ctx, const struct expr *e)
     if ((e->kind == EXPR_COUNT || e->kind == EXPR_SUM) && e->window_days == 0)
         note_kept_days(g, e->event, e->field);
     note_stars(g, e->values, e->n_values);
+    note_largest_line(g, e->event, e->wheres, e->n_wheres);
     for (size_t i = 0; i < e->n_wheres; i++) {
         if (e->wheres[i].test == WHERE_IS)
             note_stars(g, e->wheres[i].values, e->wheres[i].n_values);
@@ -100,6 +116,8 @@ static bool on_measure(void *ctx, const struct measure *m)
         note_kept_days(ctx, m->events.event, m->events.field);
     if (m->kind == MEASURE_EVENTS && m->events.period.kind == PERIOD_OWN)
         note_own_window(ctx, m);
+    if (m->kind == MEASURE_EVENTS)
+        note_largest_line(ctx, m->events.event, m->events.wheres, m->events.n_wheres);
     return true;
 }
 

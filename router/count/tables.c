@@ -73,18 +73,15 @@ static enum error_code open_join(struct texts *t, const struct report_query *q)
 }
 
 struct lines_field {
-    const struct schema_event *lines, *refunds;
+    const struct schema *schema;
+    const struct schema_event *order, *lines;
     const struct schema_field *found;
 };
 
-/* A carried field is the whole order's, even if the lines declare it too. */
 static void take_lines_field(struct lines_field *l, const struct schema_field *of_order)
 {
-    const struct bytes name = bytes_of_str(of_order->name);
-    const struct schema_field *own = schema_field_by_name(l->lines, name);
-    if (own && own->type == FIELD_ENUM && of_order->type == FIELD_ENUM &&
-        !(l->refunds && schema_indexed_field_by_name(l->refunds, name)))
-        l->found = own;
+    const struct schema_field *own = measure_field_of_lines(l->schema, l->order, of_order);
+    l->found = own ? own : l->found;
 }
 
 static bool find_lines_field(void *lines_field, const struct measure *m)
@@ -101,12 +98,10 @@ static enum error_code turn_to_lines(struct texts *t, struct report_query q)
     struct gather *g = t->g;
     const struct report *r = report_join_report(g->table.join);
     const struct measure_events *of = &r->of->events;
-    struct lines_field l = {schema_event_by_id(g->schema, of->event->lines),
-                            schema_reversal_of(g->schema, of->event->id, REVERSAL_REFUND), NULL};
+    struct lines_field l = {g->schema, of->event, schema_event_by_id(g->schema, of->event->lines),
+                            NULL};
     const struct measure_walk walk = {.measure = find_lines_field, .ctx = &l};
     const struct schema_field *number = NULL;
-    if (!l.lines || !schema_spread_field(l.lines))
-        return ERR_OK;
     for (size_t k = 0; k < r->n_keys; k++)
         (void)measure_walk(r->keys[k].measure, &walk);
     for (size_t i = 0; i < of->n_wheres; i++) {

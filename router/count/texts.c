@@ -28,7 +28,7 @@ void texts_open(struct texts *t, struct gather *g)
 {
     *t = (struct texts){.g = g, .view = {.grant = g->grant, .catalogue = g->catalogue}};
     t->permitted = permit_scope(&t->view, g->schema);
-    t->scope = (struct expr_scope){g->schema, look_up, t, suggest};
+    t->scope = (struct expr_scope){g->schema, look_up, t, suggest, t->permitted.reads_lines};
     arena_init(&t->scratch, PARSE_ARENA_MAX);
 }
 

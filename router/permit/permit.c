@@ -442,7 +442,7 @@ static void suggest_visible(const void *ctx, struct suggestion *s)
 struct expr_scope permit_scope(struct permit_view *v, const struct schema *fallback)
 {
     return (struct expr_scope){catalogue_scope(v->catalogue, fallback).schema, visible_trait, v,
-                               suggest_visible};
+                               suggest_visible, catalogue_reads_lines(v->catalogue)};
 }
 
 enum error_code permit_parsed(const struct permit_view *v, enum error_code code, struct error *err)

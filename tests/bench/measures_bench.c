@@ -187,7 +187,7 @@ int main(int argc, char **argv)
     struct bench b = {.rng = rng_of_seed(1)};
     uint32_t members = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : 1000000;
     expect(cluster_config_parse("bench.yml", bytes_of_str(YAML), &b.config, &err));
-    const struct expr_scope scope = {&b.config->schema, find_computed, &b, NULL};
+    const struct expr_scope scope = {&b.config->schema, find_computed, &b, NULL, false};
     if (members == 0 || !(b.ix = index_new(scope.schema)))
         die("usage: measures_bench [MEMBERS [NAME]]");
     for (size_t i = 0; i < N_MEASURES; i++) {

@@ -13,6 +13,7 @@ joined:
   key: {of: [shop, no], as: field order_no}
   sale: {of: [shop, of], as: refund_of}
 values: {type: {销售: stands, 退货: refund, 换货: leave_out}}
+accept: {return_without_sale key: yes}
 """
 
 

@@ -51,6 +51,20 @@ class GuessOrdersTest(unittest.TestCase):
         self.assertEqual(self.load(head, [row for when in DAYS for row in day(when)], 8, 696), one)
         self.assertEqual(self.cluster.json("get", "member:V1")["metrics"]["order"]["sums"]["amount"], 342)
 
+    def test_a_day_counts_once_however_its_file_was_saved(self):
+        """A spreadsheet drops the seconds and the leading zeros. In one day's file, no number repeats."""
+        def rows(shop, days, form):
+            return [form.format(n=n, shop=shop, day=date.fromisoformat(day), hour=8 + n) + f",{buyer},A,1,10"
+                    for day in days for n, buyer in ((1, f"SV{shop[1:]}"), (2, ""))]
+
+        exported, saved = "{n:04}{shop},{day} {hour:02}:05:37", "{n}{shop},{day.year}/{day.month}/{day.day} {hour}:05"
+        for first, shop in (("小票号,门店编号", ",S7"), ("订单号,门店编号", ",S8"), ("小票号", "")):
+            head = first + ",销售时间,会员卡号,商品编码,数量,实收金额"
+            self.load(head, rows(shop, DAYS[:1], saved), 2, 20)
+            self.load(head, rows(shop, DAYS, exported), 4, 40)
+            self.load(head, rows(shop, DAYS, saved), 0, 0)
+            self.load(head, rows(shop, DAYS[1:2], exported), 0, 0)
+
     def test_daily_numbers_beside_a_day_and_a_till(self):
         rows = [f"1,{day.replace('-', '')},10:0{till}:00,S3,{till},D{till},A,1,50" for day in DAYS for till in (1, 2)]
         self.load("流水号,销售日期,销售时间,门店编号,机号,会员卡号,商品编码,数量,实收金额", rows, 6, 300)
@@ -73,11 +87,16 @@ class GuessOrdersTest(unittest.TestCase):
                   [f"CT0001,{T},C1,A,1,19900,29900,1000", f"CT0001,{T},C1,B,1,10000,29900,1000"], 1, 289)
         self.load("order_id,created_at,member_id,amount_fen", [f"CT0002,{T},C1,29900"], 1, 299)
 
-    def test_credit_notes_are_no_orders(self):
-        self.load("InvoiceNo,StockCode,Description,Quantity,InvoiceDate,UnitPrice,CustomerID,Country", [
-            f"536365,85123A,LANTERN,6,{T},2.55,17850.0,France", f"536365,71053,CLOCHE,2,{T},3.39,17850.0,France",
-            f"C536379,D,Discount,-1,{T},27.5,14527.0,France", f"C536383,71053,CLOCHE,-1,{T},3.39,17850.0,France",
-            f"536589,21777,,-10,{T},0.0,,France", f"536590,21777,BOX,1,{T},7.95,,France"], 2, 30.03)
+    def test_returns_that_name_no_sale_stop_the_import(self):
+        slips = "单据编号,销售时间,单据类型,{}会员卡号,实收金额\nXS900001,{T},销售,{}N1,90\nTH900001,{T},退货,{}N1,-30\n"
+        before = self.sales()
+        for text in ("InvoiceNo,StockCode,Quantity,InvoiceDate,UnitPrice,CustomerID\n"
+                     f"536365,71053,2,{T},3.39,17850\nC536383,71053,-1,{T},3.39,17850\n",
+                     slips.format("", "", "", T=T), slips.format("原单号,", ",", ",", T=T)):
+            out = self.cluster.ctl("import", "-", "--guess", "--yes", *PATIENT, data=text, check=False)
+            self.assertEqual(out.returncode, 1, text)
+            self.assertRegex(out.stdout + out.stderr, "STOP: line 3: .*returns.* name no sale")
+        self.assertEqual(self.sales(), before)
 
     def test_the_exports_of_common_shops(self):
         for shop in wide_exports.SHOPS:

@@ -5,6 +5,7 @@ import gzip
 import json
 import unittest
 from decimal import Decimal
+from pathlib import Path
 
 import retail
 from marks import heavy, optimised
@@ -30,8 +31,12 @@ class OnlineRetailTest(FolderTest):
         self.ctl("up")
 
         # The file has credit notes, write-offs without a price, and one invoice whose rows stand apart.
+        mapping = Path(self.folder, "retail.yml")
+        stopped = self.ctl("import", retail.find(), "--guess", "--yes", "--backfill", "--out", str(mapping), check=False)
+        self.assertIn("such returns name no sale", stopped.stdout + stopped.stderr)
+        mapping.write_text(mapping.read_text("utf-8") + "negative: leave_out\n", "utf-8")
         self.assertIn("accepted 20726, duplicates 0, rejected 0",
-                      self.ctl("import", retail.find(), "--guess", "--yes", "--backfill").stdout)
+                      self.ctl("import", retail.find(), "--map", str(mapping), "--backfill").stdout)
 
         self.assertEqual(self.count("true"), len(invoices))
         busiest = max(invoices, key=lambda customer: len(invoices[customer]))

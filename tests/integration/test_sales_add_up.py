@@ -77,6 +77,36 @@ class ReportsTest(ClusterTest):
         refused = self.cluster.http("POST", "/v1/segments/report", {"expr": "true", "of": "order", "walk_ins": False})
         self.assertEqual(refused.status, 400)
 
+    def test_measures_of_orders_go_by_each_line(self):
+        """All orders have one time. li has toys beside milk in A, alone in B, and twice beside a coat in F."""
+        c, toy = self.cluster, {"sku": "002", "category": "toys", "amount": 10}
+        c.ctl("segment", "define", "thrice", "count(order where category = toys, 30d) = 3")
+        c.events([*ORDERS, order("member:li", "F", 520, toy, {"sku": "004", "category": "coats", "amount": 500}, toy)])
+        for measure, li, wang in (("count(order where category = toys, 30d)", 3, 1),
+                                  ("count(order where category in (milk, toys), 30d)", 3, 2),
+                                  ("count(order where category = milk and shop = s2, 30d)", 0, 1),
+                                  ("sum(order.amount where category = toys, 30d)", 215, 0),
+                                  ("3 * avg(order.amount where category != coats, 30d)", 440, 30),
+                                  ("days(order where category = toys, 30d)", 1, 1),
+                                  ("distinct(order.category, 30d)", 3, 2),
+                                  ("top(order.category, 30d)", "toys", "milk")):
+            for who, value in (("li", li), ("wang", wang)):
+                with self.subTest(measure, who=who):
+                    found = c.json("get", f"member:{who}", "--fields", measure)["measures"]
+                    self.assertEqual(list(found.values()), [value])
+                    self.assertEqual(c.count(f"{measure} = {value}"), 1 + (li == wang))
+        self.assertEqual(c.count("count(order where category = toys, 30d) >= 1"), 2)
+        self.assertEqual(c.count("segment(thrice)"), 1)
+        self.assertEqual(dict(c.json("report", "true", "--by", "order.category(30d)")["rows"]),
+                         {"coats": 1, "milk": 2, "toys": 2})
+        self.assertIn("largest line", c.ctl("count", "count(order where category = toys and pay = card, 9d) > 0").stderr)
+        c.terminate("node-1")
+        c.start_node(1)
+        c.wait_serving()
+        self.assertEqual(c.count("segment(thrice)"), 1)
+        c.events([{"ids": {"member": "li"}, "event": {"name": "order", "order_no": "F", "void": True}}])
+        self.assertEqual(c.count("count(order where category = toys, 30d) = 2"), 1)
+
     def test_an_undo_tells_of_changed_lines_and_takes_its_activity_back(self):
         c = self.cluster
 

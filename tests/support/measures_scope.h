@@ -104,7 +104,7 @@ static inline enum error_code measures_open(struct measures_scope *s, const char
     enum error_code rc = cluster_config_parse("measures.yml", bytes_of_str(yaml), &s->config, err);
     if (rc)
         return rc;
-    s->scope = (struct expr_scope){&s->config->schema, measures_find, s, NULL};
+    s->scope = (struct expr_scope){&s->config->schema, measures_find, s, NULL, false};
     for (size_t i = 0; !rc && i < sizeof MEASURES_COMPUTED / sizeof *MEASURES_COMPUTED; i++)
         rc = measures_define(s, MEASURES_COMPUTED[i][0], MEASURES_COMPUTED[i][1], err);
     return rc;

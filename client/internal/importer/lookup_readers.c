@@ -234,7 +234,7 @@ static void take_schema(struct lookup_readers *r, const struct oneid_schema *liv
         catalogue_of_rows(1, schema, (const void *)r->definitions.data,
                           r->definitions.len / sizeof(struct catalogue_row), NULL, NULL,
                           &r->catalogue, &err) == ERR_OK)
-        r->catalogue->rules = live->rules;
+        (void)catalogue_set_rules(r->catalogue, live->rules, NULL);
     schema_version_drop(schema);
 }
 

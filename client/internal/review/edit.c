@@ -140,8 +140,9 @@ static enum error_code try_edit(struct review *r, const struct oneid_schema *s, 
                                                   bytes_of_str(s->built_in_events), &schema, err);
     if (rc == ERR_OK)
         rc = catalogue_of_rows(1, schema, r->edit->rows, r->edit->n_rows, NULL, NULL, &old, err);
+    if (rc == ERR_OK && !catalogue_set_rules(old, s->rules, NULL))
+        rc = error_set(err, ERR_NOMEM, "no memory for the saved segments");
     if (rc == ERR_OK) {
-        old->rules = s->rules;
         rc = r->change.kind == REVIEW_LEVELS
                  ? try_levels(r, s, old, err)
                  : (r->change.kind == REVIEW_TRAIT ? catalogue_define_trait : catalogue_define)(

@@ -199,13 +199,14 @@ void schema_set(struct machine *m, const struct command *c, struct arena *arena,
         rc = take(m, c, &next, &err);
     if (rc == ERR_OK)
         rc = models_check_catalogue(m, next, &err);
+    if (rc == ERR_OK && has_rules && c->rules > next->rules &&
+        !catalogue_set_rules(next, c->rules, m->o.schema))
+        rc = error_set(&err, ERR_NOMEM, "no memory for the saved segments");
     if (rc != ERR_OK) {
         catalogue_drop(next);
         reply_fail_copy(out, rc, err.msg, arena);
         return;
     }
-    if (has_rules && c->rules > next->rules)
-        next->rules = c->rules;
     if (next != m->catalogue)
         segments_adopt(m, next, c);
     else

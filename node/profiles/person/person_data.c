@@ -134,7 +134,8 @@ static void take_row(void *person, const struct index_op *op)
     *row = (struct person_row){.next = rows->first,
                                .day = from->day,
                                .count = from->count,
-                               .second = from->count != 0 ? from->second : 0};
+                               .second = from->count != 0 ? from->second : 0,
+                               .tag = from->tag};
     for (size_t i = 0; i < n; i++) {
         bool is_present = from->fields[i].present;
         row->present |= (uint32_t)is_present << i;

@@ -176,6 +176,8 @@ static bool group_of(const struct person *p, const struct choice *c, const struc
     *out = (struct group){.count = row->count, .weight = row->count};
     if (e->fold == FOLD_DAYS || e->fold == FOLD_FIRST || e->fold == FOLD_LAST) {
         out->number = e->gives_instant ? instant_of(c, row) : row->day;
+        if (measure_counts_orders(e))
+            out->number = out->number * INDEX_TAGS + row->tag;
         return true;
     }
     size_t place = place_of(e, e->field);

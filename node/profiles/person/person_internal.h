@@ -19,6 +19,7 @@ struct person_row {
     int32_t day, count;
     int64_t second;   /* 0: bulk, a sum of unknown events */
     uint32_t present; /* a bit for each field */
+    uint32_t tag;     /* as in struct index_event */
     union {
         struct bytes text;
         int64_t sum;

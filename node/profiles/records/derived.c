@@ -4,6 +4,7 @@
 #include "reversals.h"
 
 #include <base/clock.h>
+#include <base/hash.h>
 #include <proto/shares.h>
 
 #include <assert.h>
@@ -43,6 +44,15 @@ static const struct schema_event *lines_of(const struct schema *schema, const st
     return schema_event_by_id(schema, order ? order->lines : s->line_event);
 }
 
+/* The fields have the order's number. A short tag costs a row one byte less. The long one is for
+ * files without times of day, in which many orders have one midnight. */
+static uint32_t tag_of(const struct standing *s)
+{
+    enum { SHORT_TAGS = 1 << 11, ZONE_STEP_MS = 15 * 60 * 1000 };
+    const uint32_t tags = s->ts % ZONE_STEP_MS == 0 ? INDEX_TAGS : SHORT_TAGS;
+    return (uint32_t)hash64_seed(s->best->v.fields, (uint64_t)s->ts) & (tags - 1);
+}
+
 struct derived derived_of(const struct schema *schema, uint32_t rules, const struct standing *s,
                           struct arena *arena)
 {
@@ -57,6 +67,7 @@ struct derived derived_of(const struct schema *schema, uint32_t rules, const str
         shares_spread(s->fields, charges, s->lines, s->weights, s->n_lines, shares);
     d.shares = shares;
     d.adds_up = rules >= RULES_ONE_MODEL;
+    d.tag = d.adds_up ? tag_of(s) : 0;
     d.rest = d.adds_up ? assigning_complete(s, charges, shares, arena) : 0;
     return d;
 }
@@ -120,7 +131,7 @@ void derived_emit_line(struct machine *m, one_id member, const struct derived *d
                        const struct behaviour *b)
 {
     const struct schema_event *e = schema_event_by_id(m->o.schema, b->event);
-    struct index_event row = {0};
+    struct index_event row = {.tag = d->tag};
     decimal_t share;
     if (!e)
         return;
@@ -141,7 +152,7 @@ static void emit_rest(struct machine *m, one_id member, const struct derived *d,
     if (!d->adds_up || (d->rest == 0 && s->n_lines > 0))
         return;
     const struct schema_event *e = lines_of(m->o.schema, s);
-    struct index_event row = {0};
+    struct index_event row = {.tag = d->tag};
     const bool is_line = take_orders_enums(d, e, &row) && s->n_lines + s->best->v.lines.len == 0;
     const struct behaviour b = {.ts = s->ts, .day = s->day, .count = is_line ? sign : 0};
     row.fields[e->n_fields].present = true;

@@ -20,6 +20,7 @@ struct derived {
     const decimal_t *shares;   /* by line; NULL: the event has no `spread` */
     bool adds_up;              /* the shares and `rest` are the order's amount */
     decimal_t rest;            /* what no line gets */
+    uint32_t tag;              /* of its lines' rows in the index */
 };
 
 /* `s` has a best version. The result borrows it, and lives in `arena`. */

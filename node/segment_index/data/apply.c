@@ -286,7 +286,8 @@ static void apply_event(struct core *c, const struct index_op *op, uint32_t ordi
     for (size_t side = 0; side < METRIC_SIDES; side++)
         row.combos[side] = combos_find_or_add(&c->mem, &x->combos[side], tuple);
     row.detail = x->has_singles && row.count != 0
-                     ? metric_detail_of(op->event->day, op->event->second, lacks)
+                     ? metric_detail_of(op->event->day, op->event->second,
+                                        lacks | op->event->tag << x->n_sums)
                      : 0;
     if (is_refill && x->has_singles)
         metric_add_net(&c->mem, x, ordinal, op->event->day, &row);

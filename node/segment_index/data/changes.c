@@ -9,6 +9,7 @@ enum {
     HEAD_SAME_NAME = HEAD_EVENT,
     /* Beside the second of an event: two bytes say which fields are present, and not one. */
     SECOND_IS_WIDE = 1 << METRIC_SECOND_BITS,
+    TAG_SHIFT = METRIC_SECOND_BITS + 1, /* its tag stands above that */
     KEEP_BYTES = 1 << 20,
     WATCHES_A_CHANGE = 4, /* these two cost about as much as one change */
     ROWS_A_CHANGE = 400,
@@ -130,7 +131,8 @@ void changes_put(struct changes *list, const struct index_op *op)
     const unsigned present = op->kind == INDEX_EVENT && has_event ? present_of(op->event) : 0;
     if (op->kind == INDEX_EVENT && has_event)
         buf_put_zigzag(b, (int64_t)metric_detail_of(op->event->day, op->event->second, 0) |
-                              (present >> 8 ? SECOND_IS_WIDE : 0));
+                              (present >> 8 ? SECOND_IS_WIDE : 0) |
+                              (int64_t)op->event->tag << TAG_SHIFT);
     else
         buf_put_zigzag(b, op->number);
     if (is_end(op))
@@ -215,6 +217,7 @@ static bool next_change(struct decoder *d, struct change *out)
     op->event = head & HEAD_EVENT ? &out->event : NULL;
     if (op->event) {
         get_event(r, op->kind == INDEX_EVENT && op->number & SECOND_IS_WIDE, &out->event);
+        out->event.tag = op->kind == INDEX_EVENT ? (uint32_t)(op->number >> TAG_SHIFT) : 0;
         out->event.second =
             op->kind == INDEX_EVENT
                 ? metric_second_of(out->event.day, (uint64_t)op->number & METRIC_SECOND_MASK)

@@ -487,7 +487,8 @@ uint64_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks)
     int64_t from = ((int64_t)day - 1) * METRIC_DAY_SECONDS;
     if (second == 0 || second <= from || second > from + METRIC_SECOND_MASK)
         return 0;
-    return (uint64_t)(second - from) | (uint64_t)lacks << METRIC_SECOND_BITS;
+    const uint64_t detail = (uint64_t)(second - from) | (uint64_t)lacks << METRIC_SECOND_BITS;
+    return detail & ((UINT64_C(1) << 40) - 1);
 }
 
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,

@@ -23,7 +23,8 @@
 enum { METRIC_CENT = 10000 }; /* a sum column of 4 bytes counts hundredths */
 
 /* A row's detail is 0 for bulk. Else its low bits are the event's second, counted from the UTC day
- * before the block's, and above them bit i says that the event lacks the number of sum column i. */
+ * before the block's, and above them bit i says that the event lacks the number of sum column i.
+ * The rest of its 40 bits have as much of a line's tag as fits. */
 enum { METRIC_SECOND_BITS = 18, METRIC_SECOND_MASK = (1 << METRIC_SECOND_BITS) - 1 };
 enum { METRIC_DAY_SECONDS = 86400 };
 
@@ -123,7 +124,8 @@ void metric_part(struct metric *x);
 void metric_close(struct mem *m, struct metric *x);
 /* The field's index in the metric's event, -1 if unknown. */
 int metric_field_place(const struct metric *x, const struct schema_field *f);
-/* `lacks` has a bit for each sum column. 0: the second is not of that day in any time zone. */
+/* `lacks` has a bit for each sum column, and then the tag. 0: the second is not of that day in any
+ * time zone. */
 uint64_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks);
 /* The ordinal gives the row its position. */
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,

@@ -18,7 +18,7 @@ const uint32_t *fold_scan_values(const struct fold *f, struct scan *s)
 const int64_t *fold_scan_numbers(const struct fold *f, struct scan *s)
 {
     if (f->gives_instant)
-        return scan_instants(s);
+        return f->kind == FOLD_DAYS ? scan_orders(s) : scan_instants(s);
     if (!fold_joins_numbers(f))
         return scan_numbers(s, f->sum);
     const uint32_t *keys = scan_values(s, f->place);
@@ -158,6 +158,7 @@ void fold_chunk(struct fold *f, const struct scan_scope *scope, struct values *o
     const uint64_t *among = scope->among;
     assert(among);
     if (f->kind == FOLD_TOP || fold_is_ranked(f->kind) ||
+        (f->kind == FOLD_DAYS && f->gives_instant) ||
         (f->kind == FOLD_DISTINCT && joined_n(&f->values) > MASK_VALUES)) {
         memset(out->present, 0, sizeof out->present);
         fold_keys_chunk(f, scope, among, out);

@@ -15,7 +15,7 @@ struct fold {
     int sum;              /* the sum column of a number field, or of TOP's `by`; -1: the count */
     uint8_t place;        /* of an enum field in a tuple */
     struct joined values; /* of that field; `keys` is NULL without one */
-    bool gives_instant;   /* MIN, MAX: their numbers are the rows' instants */
+    bool gives_instant; /* MIN, MAX: their numbers are the rows' instants. DAYS: it counts orders */
     /* Out: some day or number of a member was corrected more often than it came. */
     bool has_debts;
     struct leaders *leaders; /* out, for TOP: by position; NULL: they are not wanted */

@@ -71,7 +71,7 @@ enum error_code fold_compile(const struct metric *x, struct table_versions table
         .rows = {.metric = x, .span = SPAN_OPEN, .days_after = period_days_after(&e->period)},
         .sum = column_of(x, x->sum_of, number),
         .place = (uint8_t)place};
-    if (e->gives_instant)
+    if (e->gives_instant && !measure_counts_orders(e))
         out->kind = e->fold == FOLD_FIRST ? FOLD_MIN : FOLD_MAX;
     if (place < 0 || (number && out->sum < 0))
         return ERR_UNKNOWN_NAME;

@@ -76,7 +76,7 @@ static void ledger_close(struct ledger *l)
 
 static bool is_by_number(const struct fold *f)
 {
-    return f->kind == FOLD_MIN || f->kind == FOLD_MAX;
+    return f->kind == FOLD_MIN || f->kind == FOLD_MAX || f->gives_instant;
 }
 
 /* A key has room for 16,384 days, and no event is kept for more than 14,640. */

@@ -303,6 +303,16 @@ const int64_t *scan_instants(struct scan *s)
     return s->numbers;
 }
 
+const int64_t *scan_orders(struct scan *s)
+{
+    const uint32_t shift = METRIC_SECOND_BITS + s->block->n_sums;
+    (void)scan_instants(s);
+    for (uint32_t i = 0; i < s->n; i++)
+        s->numbers[i] = s->numbers[i] * INDEX_TAGS +
+                        (int64_t)(metric_detail_at(s->block, row_at(s, i)) >> shift);
+    return s->numbers;
+}
+
 static bool is_after(const struct scan *s, uint16_t low, int64_t instant)
 {
     const struct scan_window *w = &s->scope.windows[s->scope.among ? low : 0];

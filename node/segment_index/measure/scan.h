@@ -118,5 +118,7 @@ const uint32_t *scan_combos(struct scan *s, enum metric_side side);
 const uint32_t *scan_times(struct scan *s);
 /* The period_instant of each row. It overwrites the arrays of scan_numbers and scan_values. */
 const int64_t *scan_instants(struct scan *s);
+/* The same with each row's tag, which gives a number for its order. */
+const int64_t *scan_orders(struct scan *s);
 
 #endif

@@ -61,7 +61,8 @@ void watches_forget(struct core *c, uint32_t chunk, const uint64_t *gone)
 
 static void parse_segment(const struct core *c, struct watch *w)
 {
-    if (expr_parse(w->text, c->schema, &w->arena, &w->expr, NULL) != ERR_OK) {
+    const struct expr_scope scope = {.schema = c->schema, .reads_lines = c->has_rests};
+    if (expr_parse_in(w->text, &scope, &w->arena, &w->expr, NULL) != ERR_OK) {
         w->expr = NULL;
         return;
     }
@@ -73,7 +74,7 @@ static void parse_segment(const struct core *c, struct watch *w)
 
 static void parse_fields(const struct core *c, struct watch *w)
 {
-    const struct expr_scope scope = {.schema = c->schema};
+    const struct expr_scope scope = {.schema = c->schema, .reads_lines = c->has_rests};
     size_t n = 0;
     for (struct reader r = reader_of(w->text); reader_left(&r) > 0; n++) {
         struct bytes text = reader_bytes(&r);

@@ -400,6 +400,7 @@ void query_begin(struct query_run *r, struct reply *out)
     };
     /* A name means a computed trait only if the router has checked it as one. */
     r->scope = catalogue_scope(c->catalogue ? r->catalogue : NULL, r->schema);
+    r->scope.reads_lines = catalogue_reads_lines(r->catalogue);
     out->status = REPLY_OK;
     out->in_flight = atomic_load_explicit(&r->state->merging, memory_order_acquire);
 }

@@ -240,8 +240,7 @@ static void test_guess_returns_are_no_orders(void **state)
         {ORDERS("金额,类型", "5,销售") "A2,M1," T ",5,换货\nA3,M1," T ",5,退货\n",
          .has = "returns are left out|", .lacks = "换货|refund_of|"},
         {ORDERS("金额,订单类型", "5,销售"), .lacks = "values|"},
-        {ORDERS("金额", "5") "C2,M1," T ",-5\n", .has = "negative: leave_out|"},
-        {ORDERS("金额", "5") "A2,M1," T ",5\nA1,M1," T ",-5\n", .lacks = "negative|"},
+        {ORDERS("金额", "5") "C2,M1," T ",-5\n", .lacks = "negative|"},
         /* These rows are orders that have had a refund. */
         {ORDERS("金额,售后类型", "5,退货退款") "A2,M1," T ",5,\n", .lacks = "values|"},
         {ORDERS("金额,退款单号,退款金额", "5,R1,2") "A2,M1," T ",5,,\n",
@@ -313,17 +312,21 @@ static void test_guess_numbers_that_begin_again(void **state)
 #define NEXT_DAY "2026-12-02 10:00:00"
     static const struct layout LAYOUTS[] = {
         {SLIPS("小票号") "17," T ",甲,M1,5\n",
-         .has = "{of: [门店, 销售时间, 小票号], as: field order_no}|"},
+         .has = "{of: [门店, 销售时间, 小票号], day: 销售时间, as: field order_no}|"},
         {SLIPS("订单号") "0017," T ",甲,M1,5\n", .has = "[门店, 销售时间, 订单号]|"},
         {SLIPS("订单号") "1," T ",甲,M1,5\n2," T ",甲,M1,5\n1," NEXT_DAY ",甲,M2,5\n2," NEXT_DAY
                          ",甲,M2,5\n",
          .has = "[门店, 销售时间, 订单号]|"},
-        {SLIPS("订单号") "17," T ",甲,M1,5\n", .has = "订单号: field order_no|"},
+        {SLIPS("订单号") "17," T ",甲,M1,5\n", .has = "[门店, 销售时间, 订单号]|"},
+        {SLIPS("订单号") "1017," T ",甲,M1,5\n", .has = "订单号: field order_no|"},
+        {SLIPS("订单号") "17," T ",甲,M1,5\n18," NEXT_DAY ",甲,M1,5\n",
+         .has = "订单号: field order_no|"},
         {SLIPS("小票号") "XS000017," T ",甲,M1,5\n", .has = "小票号: field order_no|"},
         {SLIPS("小票号") "XS000017," T ",甲,M1,5\n12," T ",甲,M1,5\n",
          .has = "小票号: field order_no|"},
         /* The member's own shop may change, and a return needs the plain number. */
-        {"小票号,销售时间,所属门店,会员号,金额\n17," T ",甲,M1,5\n", .has = "[销售时间, 小票号]|"},
+        {"小票号,销售时间,所属门店,会员号,金额\n17," T ",甲,M1,5\n",
+         .has = "[销售时间, 小票号], minute: 销售时间|"},
         {SLIPS("小票号,原单号") "17,," T ",甲,M1,5\n18,17," NEXT_DAY ",甲,M1,-5\n",
          .has = "小票号: field order_no|原单号: refund_of|"},
         {SLIPS("小票号,原单号") "0017,," T ",甲,M1,5\n", .has = "[门店, 销售时间, 小票号]|"},
@@ -331,6 +334,11 @@ static void test_guess_numbers_that_begin_again(void **state)
          .has = "类型: skip|", .lacks = "negative|refund_of|"},
         /* Each line has a time of its own. */
         {SLIPS("小票号") "17," T ",甲,M1,5\n17,2026-12-01 10:00:09,甲,M1,6\n",
+         .has = "day: 销售时间|"},
+        {"小票号,销售时间,会员号,金额\n17," T ",M1,5\n17,2026-12-01 10:00:09,M1,6\n",
+         .lacks = "order_no|"},
+        /* Two tills of one shop count apart. */
+        {SLIPS("小票号") "17," T ",甲,M1,5\n17,2026-12-01 15:00:00,甲,M2,6\n",
          .lacks = "order_no|"},
     };
     (void)state;

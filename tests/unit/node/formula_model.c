@@ -180,7 +180,7 @@ static const struct measure *find_computed(const void *ctx, struct bytes name)
 
 static const struct measure *try_parse(struct formula_model *m, const char *text)
 {
-    const struct expr_scope scope = {m->rig.schema, find_computed, m, NULL};
+    const struct expr_scope scope = {m->rig.schema, find_computed, m, NULL, false};
     struct measure *out = NULL;
     return measure_parse(bytes_of_str(text), &scope, &m->rig.arena, &out, &m->rig.err) ? NULL : out;
 }

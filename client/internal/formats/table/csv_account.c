@@ -159,7 +159,9 @@ static struct csv_account account_for(struct csv_events *e, const struct csv_row
 
 struct csv_account csv_events_account(struct csv_events *e, const struct csv_row *rows)
 {
-    return account_for(e, rows, csv_outcome_of(e, rows));
+    struct csv_account a = account_for(e, rows, csv_outcome_of(e, rows));
+    a.lacks_sale = a.outcome == CSV_LEFT_OUT && csv_is_lost_return(e, rows);
+    return a;
 }
 
 static bool is_about_refunds(const struct column *c)

@@ -100,7 +100,7 @@ struct guess {
     bool has_time, has_events, has_person, is_export;
     bool is_for_excel;   /* an export of the console */
     bool repeats_totals; /* each item's row has its order's total, and no column is a line */
-    bool has_head_rows, leaves_out_negative;
+    bool has_head_rows;
     bool lacks_amounts; /* and no stored order can lose one */
 };
 

@@ -41,18 +41,59 @@ static bool is_short(struct bytes cell)
     return cell.len > 0 && cell.len < RECEIPT_MIN;
 }
 
-/* Do neighbours have one number and shop, and times that differ by moments? The till then stamps
- * each line, and the time would cut its receipts apart. */
-static bool stamps_lines(const struct guess *g, const struct proposal *time,
-                         const struct proposal *shop, const struct proposal *till)
+static bool is_early_count(struct bytes cell)
 {
-    const struct proposal *same[] = {g->key, shop, till};
+    return cell.len <= 2 && is_count(cell);
+}
+
+enum { DAY_SECONDS = 86400 };
+
+static int64_t day_at(const struct guess *g, size_t row, const struct proposal *time)
+{
+    return csv_look_cell_seconds(guess_cell(g, row, time), &(struct notation){DATES_DMY, 1900, 0}) /
+           DAY_SECONDS;
+}
+
+static bool is_of_one_day(const struct guess *g, const struct proposal *time)
+{
+    int64_t day = 0;
+    for (size_t r = 0; r < g->n_rows; r++) {
+        const int64_t own = day_at(g, r, time);
+        if (own && day && own != day)
+            return false;
+        day = own ? own : day;
+    }
+    return true;
+}
+
+/* Do neighbours have one number, and times that differ by moments? The till then stamps each line,
+ * and the minute would cut its receipts apart. */
+static bool stamps_lines(const struct guess *g, const struct proposal *time)
+{
     for (size_t r = 1; r < g->n_rows; r++) {
         struct bytes a = guess_cell(g, r - 1, time), b = guess_cell(g, r, time);
-        bool is_same = a.len > 0 && b.len > 0 && !bytes_equal(a, b);
-        for (size_t k = 0; k < sizeof same / sizeof *same; k++)
-            is_same &= bytes_equal(guess_cell(g, r - 1, same[k]), guess_cell(g, r, same[k]));
-        if (is_same && !guess_are_apart(a, b))
+        if (a.len > 0 && b.len > 0 && !bytes_equal(a, b) && !guess_are_apart(a, b) &&
+            bytes_equal(guess_cell(g, r - 1, g->key), guess_cell(g, r, g->key)))
+            return true;
+    }
+    return false;
+}
+
+/* Has one shop or till a number twice on one day? Its tills or shifts then count apart. */
+static bool repeats_in_a_day(struct guess *g, const struct proposal *time,
+                             const struct proposal *shop, const struct proposal *till)
+{
+    size_t n = 0;
+    for (size_t r = 0; r < g->n_rows; r++) {
+        uint64_t hash = hash64_seed(guess_cell(g, r, g->key), (uint64_t)day_at(g, r, time));
+        hash = hash64_seed(guess_cell(g, r, shop), hash64_seed(guess_cell(g, r, till), hash));
+        if (guess_cell(g, r, g->key).len > 0)
+            g->pairs[n++] = (struct pair){hash, r};
+    }
+    guess_sort_pairs(g, n);
+    for (const struct pair *p = g->pairs + 1; p < g->pairs + n; p++) {
+        if (p->value == p[-1].value &&
+            guess_are_apart(guess_cell(g, p[-1].owner, time), guess_cell(g, p->owner, time)))
             return true;
     }
     return false;
@@ -79,15 +120,17 @@ static bool has_repeats(struct guess *g, const struct proposal *time)
 }
 
 /* A return finds its sale only by a plain number, so with such a column only 0017 or repeats count.
- */
-static bool begins_again(struct guess *g, const struct proposal *time)
+ * One day has no repeats, so a shop's low numbers count there. */
+static bool begins_again(struct guess *g, const struct proposal *time, bool has_shop)
 {
     bool has_counts = !guess_any(g, g->key, is_no_count) && guess_any(g, g->key, is_count);
     bool is_of_till = csv_name_means(&g->key->name, "receipt") &&
                       (has_counts || guess_fit(g, guess_place(g, g->key), is_short) == FIT_WELL);
     if (!is_of_till && !has_counts)
         return false;
-    if (has_counts && guess_any(g, g->key, is_padded))
+    if (has_counts && (guess_any(g, g->key, is_padded) ||
+                       ((has_shop || is_of_till) && guess_any(g, g->key, is_early_count) &&
+                        is_of_one_day(g, time))))
         return true;
     if (guess_choose(g, "original", NULL) || guess_choose(g, "refund id", NULL) ||
         guess_choose(g, "updated", NULL))
@@ -116,15 +159,23 @@ static const struct proposal *unless_sparse(const struct guess *g, const struct 
     return p;
 }
 
+static bool has_clock(struct bytes cell)
+{
+    return cell.len > 0 && guess_is_time(cell) && !guess_is_day(cell);
+}
+
 bool guess_daily_key(struct guess *g)
 {
     const struct proposal *time = guess_with_role(g, COLUMN_TIME, NULL);
-    if (!time || g->is_of_refunds || g->has_changes || !guess_is_order(g->event) ||
-        !begins_again(g, time))
+    if (!time || g->is_of_refunds || g->has_changes || !guess_is_order(g->event))
         return true;
     const struct proposal *shop = unless_sparse(g, guess_shop(g));
     const struct proposal *till = unless_sparse(g, find_till(g));
-    if (stamps_lines(g, time, shop, till))
+    if (!begins_again(g, time, shop || till))
+        return true;
+    /* Without a shop, only the time of day tells another shop's receipts from these. */
+    const bool is_by_minute = !shop && guess_any(g, time, has_clock);
+    if (is_by_minute ? stamps_lines(g, time) : repeats_in_a_day(g, time, shop, till))
         return false;
     const struct proposal *parts[] = {shop, till, time};
     struct join join = {.name = "number of the order", .column = g->key->column};
@@ -135,12 +186,14 @@ bool guess_daily_key(struct guess *g)
             g->scopes[g->n_scopes++] = guess_place(g, parts[k]);
         }
     }
+    join.column.dated_part = (uint8_t)n;
+    join.column.is_by_minute = is_by_minute;
     join.parts[n] = g->key;
     guess_join(g, join);
     g->key->is_part = true;
     g->key->note = CODED(number_is_daily, "it may begin again, so the shop and the time join it");
     /* Without a shop or a time of day, another shop's file would have the same keys. */
-    g->daily = g->n_scopes > 1 || !guess_any(g, time, guess_is_day) ? DAILY_UNIQUE : DAILY;
+    g->daily = shop || till || is_by_minute ? DAILY_UNIQUE : DAILY;
     return true;
 }
 

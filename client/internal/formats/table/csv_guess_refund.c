@@ -212,41 +212,6 @@ static bool returns_repeat_sales(const struct guess *g, const struct proposal *t
     return false;
 }
 
-static bool has_sale(const struct guess *g, size_t first, const struct proposal *money,
-                     const struct proposal *qty)
-{
-    for (size_t r = 0; g->daily == NOT_DAILY && r < g->n_rows; r++) {
-        if (bytes_equal(guess_cell(g, r, g->key), guess_cell(g, first, g->key)) &&
-            (r < first || r >= guess_order_end(g, first)) && guess_worth(g, r, money, qty) > 0)
-            return true;
-    }
-    return false;
-}
-
-/* Credit notes have numbers of their own and a minus sign. They name no sale that they could lower.
- */
-static void leave_out_negative(struct guess *g)
-{
-    struct proposal *amount = guess_amount(g);
-    struct proposal *money = amount ? amount : guess_with_role(g, COLUMN_LINE, "price");
-    const struct proposal *qty = amount ? NULL : guess_with_role(g, COLUMN_LINE, "qty");
-    size_t n = 0;
-    if (!money || g->has_changes || guess_find_role(g, COLUMN_EXCHANGE, NULL))
-        return;
-    for (size_t first = 0, end; first < g->n_rows && n < JUDGED_CELLS; first = end) {
-        wide_t sum = 0;
-        end = guess_order_end(g, first);
-        for (size_t r = first; r < end; r++)
-            sum += guess_worth(g, r, money, qty);
-        if (sum < 0 && has_sale(g, first, money, qty))
-            return;
-        n += sum < 0;
-    }
-    g->leaves_out_negative = n > 0;
-    if (n > 0)
-        money->note = RETURNS_LEFT_OUT;
-}
-
 bool guess_returns(struct guess *g)
 {
     struct proposal *id = guess_choose(g, "refund id", NULL);
@@ -261,8 +226,6 @@ bool guess_returns(struct guess *g)
         if (sale)
             sale->note =
                 CODED(maybe_refund_of, "write refund_of if the rows that have it are returns");
-        if (!(sale && guess_any(g, sale, is_id)) && !(id && guess_any(g, id, is_id)))
-            leave_out_negative(g);
         return false;
     }
     bool repeats = !sale && !id && !g->daily && returns_repeat_sales(g, type);

@@ -308,7 +308,13 @@ static void put_joins(const struct guess *g, struct buf *out)
             put(out, k ? ", " : ": {of: [", "", "");
             put_name(out, g->head->cells[guess_place(g, j->parts[k])]);
         }
-        put(out, "], as: ", "", "");
+        put(out, "], ", "", "");
+        if (j->column.dated_part) {
+            put(out, j->column.is_by_minute ? "minute" : "day", ": ", "");
+            put_name(out, g->head->cells[guess_place(g, j->parts[j->column.dated_part - 1])]);
+            put(out, ", ", "", "");
+        }
+        put(out, "as: ", "", "");
         put_role(out, &j->column);
         put(out, "}", "\n", "");
     }
@@ -395,8 +401,6 @@ static void put_layout(const struct guess *g, struct buf *out)
 {
     if (g->has_head_rows)
         put(out, "first_row: order", "  # it has the total, and the items follow", "\n");
-    if (g->leaves_out_negative)
-        put(out, "negative: leave_out", "  # returns are no orders", "\n");
     if (g->lacks_amounts)
         put(out, "accept: {no_amount: yes}", "  # the file has no amounts", "\n");
     for (size_t i = 0; i < g->n_columns; i++) {

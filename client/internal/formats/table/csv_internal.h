@@ -112,6 +112,8 @@ static inline enum column_role csv_role_at(const struct csv_events *e, size_t i)
 /* Is it a receipt of its own that gives something back? */
 bool csv_is_return(const struct csv_events *e, const struct csv_row *rows);
 bool csv_is_exchange(const struct csv_events *e, const struct csv_row *rows);
+/* A return that was made, and names no sale that it could lower. */
+bool csv_is_lost_return(struct csv_events *e, const struct csv_row *rows);
 /* The refund's id, or a word for yes. Empty: the rows are no refund. */
 struct bytes csv_refund_of(const struct csv_events *e, const struct csv_row *rows);
 /* Of that result: it is a yes, so the row's time names the refund. */

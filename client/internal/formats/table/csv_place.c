@@ -286,6 +286,29 @@ static struct bytes part_of_time(struct bytes text, bool is_date)
     return text;
 }
 
+/* A spreadsheet writes 2026/1/2 10:00 for 2026-01-02 10:00:35. An unreadable time stays. */
+static struct bytes plain_time(const struct csv_events *e, struct bytes text, bool is_by_minute,
+                               char iso[CSV_TIME_MAX])
+{
+    const size_t len = strlen(is_by_minute ? "2026-01-02T10:00" : "2026-01-02");
+    if (csv_cell_time(text, &e->map->notation, false, iso))
+        return text;
+    const bool is_iso = strlen(iso) >= len && iso[4] == '-';
+    return bytes_of(iso, is_iso ? len : strlen(iso));
+}
+
+/* It also writes 17 for 0017. */
+static struct bytes plain_number(struct bytes text)
+{
+    size_t zeros = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] < '0' || text.data[i] > '9')
+            return text;
+        zeros += i == zeros && text.data[i] == '0' && i + 1 < text.len;
+    }
+    return bytes_of(text.data + zeros, text.len - zeros);
+}
+
 /* No data: out of memory. */
 static struct bytes join(struct csv_events *e, const struct csv_row *row, size_t i)
 {
@@ -293,16 +316,24 @@ static struct bytes join(struct csv_events *e, const struct csv_row *row, size_t
     struct bytes parts[COLUMN_PARTS_MAX];
     bool is_name = needs_all_parts(e, row, i);
     size_t room = 1, len = 0;
+    char iso[CSV_TIME_MAX];
     for (size_t k = 0; k < c->n_parts; k++) {
         parts[k] = csv_value(e, row, parts_of(e, i)[k]);
         bool is_no_refund = c->role >= COLUMN_REFUND && c->role != COLUMN_KEY &&
                             k + 1 == c->n_parts && csv_cell_is_among(parts[k], CSV_NO);
         if (is_name && (parts[k].len == 0 || is_no_refund))
             return bytes_of("", 0);
+        if (k + 1 == c->dated_part) {
+            parts[k] = plain_time(e, parts[k], c->is_by_minute, iso);
+            room += parts[k].len + 1;
+            continue;
+        }
         if (is_name && !e->map->is_verbatim)
             parts[k] = csv_cell_digits(parts[k], e->map->notation.decimal, &e->made);
         if (is_name && schema_is_junk_message_id(parts[k])) /* alone, it is refused as rounded */
             return parts[k];
+        if (c->dated_part)
+            parts[k] = plain_number(parts[k]);
         if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED || c->role == COLUMN_CONSENT_AT ||
             c->role == COLUMN_OPTOUT)
             parts[k] = part_of_time(parts[k], k == 0);

@@ -243,6 +243,11 @@ bool csv_is_dropped(struct csv_events *e, const struct csv_row *rows, const stru
     return state >= READING_VOID || (state == READING_UNPAID && subject != CSV_OF_ORDER);
 }
 
+bool csv_is_lost_return(struct csv_events *e, const struct csv_row *rows)
+{
+    return lacks_sale(e, rows) && state_of(e, subject_of(e, rows), rows, rows) == READING_STANDS;
+}
+
 /* Sent as void, an unpaid order would stay cancelled when a later file says that it is paid. */
 enum csv_outcome csv_outcome_of(struct csv_events *e, const struct csv_row *rows)
 {

@@ -238,13 +238,25 @@ static void judge_negative(struct reconcile *r)
 {
     if (r->negative.rows == 0)
         return;
-    stop_begin(r, "negative_amount", r->amount ? r->amount : r->price, NO_VALUE, &r->negative,
-               "or its quantity is negative, and such returns would count as purchases; leave "
-               "them out, or give them a column of types");
+    stop_begin(
+        r, "negative_amount", r->amount ? r->amount : r->price, NO_VALUE, &r->negative,
+        "or its quantity is negative, and such returns name no sale; export them with their "
+        "sales' numbers. Left out, they lower no sales; accepted, they do, but count as purchases");
     if (r->below_zero > 0) {
         stop_choose(r, "leave_out", NULL);
         stop_edit_key(r, "negative", "leave_out");
     }
+    stop_end(r, true);
+}
+
+static void judge_lost_returns(struct reconcile *r)
+{
+    if (r->lost_returns.rows == 0)
+        return;
+    stop_begin(
+        r, "return_without_sale", r->key, NO_VALUE, &r->lost_returns,
+        "has returns that name no sale, so they would lower neither sales nor points; export "
+        "each with its sale's number, or accept that they are left out");
     stop_end(r, true);
 }
 
@@ -744,6 +756,7 @@ void orders_judge(struct reconcile *r)
     if (r->sale && r->amount && r->repeated.rows == 0)
         judge_repeats(r, judge_echoes, is_explained);
     judge_negative(r);
+    judge_lost_returns(r);
     judge_currency(r);
     judge_cents(r);
     if (r->has_events) {

@@ -260,6 +260,8 @@ static void count(struct reconcile *r, const struct order *o)
         r->refused_refunds += o->account.money + cancelled;
     if (o->account.is_refund && o->outcome == RECONCILED_LEFT_OUT)
         r->left_out_refunds += o->account.money + cancelled;
+    if (o->account.lacks_sale)
+        share_add(&r->lost_returns, o->n_rows, o->account.money, line);
 }
 
 void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct csv_event *e,

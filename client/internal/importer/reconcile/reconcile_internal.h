@@ -318,7 +318,7 @@ struct reconcile {
 
     /* orders.c; of the orders that count. */
     struct seen records;
-    struct share sales, keyless, reused, scattered, negative, returns, repeated;
+    struct share sales, keyless, reused, scattered, negative, returns, lost_returns, repeated;
     struct share echoes;     /* with the person, the time and the amount of the order above */
     struct share unreadable; /* rows, if the file is sorted */
     bool is_sorted;

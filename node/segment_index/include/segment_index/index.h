@@ -115,10 +115,13 @@ enum index_cause {
     INDEX_CAUSE_TABLE, /* only of a transition: see index_set_tables */
 };
 
+enum { INDEX_TAGS = 1 << 19 };
+
 struct index_event {
     int32_t day;
     int32_t count;  /* may be negative */
     int64_t second; /* since 1970; 0: unknown, as in the sum of a day's events without history */
+    uint32_t tag;   /* of a line: tells the orders of one second apart; below INDEX_TAGS, or 0 */
     /* Per field in the schema's order of the event: an enum's value or a number's sum (millionths).
      * There are schema_n_indexed of them. */
     struct {

@@ -91,6 +91,8 @@ struct column {
     const struct column_value **by_cell; /* `values`, sorted for column_value_find */
     const char **parts;                  /* `joined`: the columns of the file that make it */
     size_t n_parts;
+    uint8_t dated_part; /* from 1: the part that its `day` or `minute` names; 0: none */
+    bool is_by_minute;
     const char *constant; /* `constants`: the cell of every row; else NULL */
     bool is_per_line;     /* `line_add`, which is COLUMN_ADD, and the other `line_` roles */
     enum column_format format;

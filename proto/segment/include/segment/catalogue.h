@@ -67,6 +67,12 @@ struct catalogue {
     uint32_t refs;             /* atomic */
 };
 
+/* The `reads_lines` of its scope. `c` may be NULL. */
+static inline bool catalogue_reads_lines(const struct catalogue *c)
+{
+    return c && c->rules >= RULES_ONE_MODEL;
+}
+
 struct bytes segment_name(const struct segment *s);
 struct bytes segment_text(const struct segment *s);
 /* NULL: it does not fit the schema. */
@@ -187,11 +193,14 @@ struct catalogue_row {
     bool is_trait;
     struct bytes automation; /* only of a trait; see segment_automation */
 };
-/* Rows in any order; keeps `own`, which may be NULL. The rules are RULES_OLDEST. The same errors as
- * catalogue_decode. */
+/* Rows in any order; keeps `own`, which may be NULL. The rules are those of `base`, or else
+ * RULES_OLDEST. The same errors as catalogue_decode. */
 enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
                                   const struct catalogue_row *rows, size_t n,
                                   const struct schema *schema, const struct catalogue *base,
                                   struct catalogue **out, struct error *err);
+/* Gives a catalogue that nobody reads yet its rules, and parses again what they change. False: no
+ * memory. */
+bool catalogue_set_rules(struct catalogue *c, uint32_t rules, const struct schema *schema);
 
 #endif

@@ -146,6 +146,7 @@ struct expr_scope {
     const void *ctx;
     /* Adds the names that `computed` knows, for a misspelt one. May be NULL. */
     void (*suggest)(const void *ctx, struct suggestion *s);
+    bool reads_lines; /* RULES_ONE_MODEL: see measure_field_of_lines */
 };
 /* expr_parse with computed traits. */
 enum error_code expr_parse_in(struct bytes text, const struct expr_scope *scope,

@@ -98,9 +98,23 @@ struct measure_events {
     struct period period;
     /* It looks at single events: at their numbers, also in a condition, or with PERIOD_SECONDS. */
     bool needs_history;
-    /* FOLD_FIRST and FOLD_LAST after `after`: they give a period_instant, which is AS_WHOLE. */
+    /* FOLD_FIRST and FOLD_LAST after `after`: they give a period_instant, which is AS_WHOLE.
+     * For FOLD_DAYS, see measure_counts_orders. */
     bool gives_instant;
 };
+
+/* Its event is an order's lines, and it counts the orders that have a matching one. The lines of
+ * one order have one instant and one tag. */
+static inline bool measure_counts_orders(const struct measure_events *e)
+{
+    return e->fold == FOLD_DAYS && e->gives_instant;
+}
+
+/* The lines' own field, if they have shares and declare the enum `f` of their order too. Else NULL,
+ * also if `f` is NULL or carried. A measure or a report of orders that reads it goes by lines. */
+const struct schema_field *measure_field_of_lines(const struct schema *s,
+                                                  const struct schema_event *order,
+                                                  const struct schema_field *f);
 
 /* Is its result the number of one event? */
 static inline bool measure_picks_number(const struct measure_events *e)

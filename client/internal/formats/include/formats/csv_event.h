@@ -141,6 +141,7 @@ enum csv_outcome {
 struct csv_account {
     enum csv_outcome outcome;  /* unless csv_events_read refuses the rows */
     bool has_money, is_refund; /* whatever its outcome, a refund's money has no minus */
+    bool lacks_sale;           /* a return that is left out only because it names no sale */
     decimal_t money;
     decimal_t cancelled; /* lines that are cancelled or left out; not part of `money` */
     decimal_t refunded;  /* the refund `total` */

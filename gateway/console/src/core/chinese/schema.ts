@@ -5,6 +5,8 @@ export const SCHEMA = {
   walk_ins_need_event: '散客不是会员，只能统计其事件：请选择事件，例如订单',
   walk_ins_false: '全部会员的事件报表总是包含散客：请去掉 walk_ins，并按 walk_in 分组来区分',
   in_report_of_lines: '“$1”是商品明细的字段',
+  note_largest_line:
+    '此指标还用到只有订单才有的字段，因此“$1”按订单中金额最大的商品判断；如需逐行判断，请改用 $2.line',
   note_field_of_lines: '“$1”是商品明细的字段，因此金额按明细分摊，数量为明细行数',
   where_of_order_and_lines: '“$1”是订单的字段，而“$2”是商品明细的字段：请去掉其中一个，或改为统计 $3',
   key_needs_walk_ins: '第 $1 列：walk_in 只能用于全部会员的事件报表，且数据模型须支持散客',
@@ -186,6 +188,7 @@ export const SCHEMA = {
   mapping_unknown_field: '“$1”不是所选事件的字段',
   mapping_unknown_consent: '数据模型中没有授权“$1”，请先添加',
   mapping_target_twice: '前面已有一列对应此项，请跳过其中一列。',
+  mapping_dated_part: 'day 或 minute 只能写一个，且须是 of 中的一列',
   mapping_joined_name: '已有同名的列，请为合并列换一个名称',
   mapping_unknown_column: '没有这个名称的列，请更正或删除此项',
   mapping_too_many_entries: '“$1”合计超过 $2 项，请删减',
