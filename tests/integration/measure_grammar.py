@@ -18,7 +18,9 @@ SIGNS = ["=", "!=", "<", "<=", ">", ">=", "<", ">", ">="]
 AT_MOST_BACK = 45
 
 Term = namedtuple("Term", "text sql")
-Rows = namedtuple("Rows", "text sql zero", defaults=[lambda m: "0"])  # `zero`: the count of a person without rows
+# `zero`: the count of a person without rows. `count`: the SQL that counts the events.
+Rows = namedtuple("Rows", "text sql zero count", defaults=[lambda m: "0", "count(*)"])
+EVER = {**TABLES, "order.line": "(from lines where is_sent)"}
 
 
 @dataclass
@@ -34,6 +36,15 @@ class Moment:
 
     def tables(self):
         return "person" + "".join(f" left join ({select}) {name} using (pid)" for select, name in self.joins.items())
+
+
+def table_of(event, where, field, groups):
+    """A measure of orders that reads the category goes by the lines, unless it needs a number of the order.
+
+    `field` is such a number of the fold, and `groups` says that the fold goes by categories.
+    """
+    by_lines = event == "order" and (groups or "category" in where)
+    return "parts" if by_lines and not field and not any(n in where for n in NUMBERS[event]) else TABLES[event]
 
 
 def day_of(d):
@@ -164,9 +175,9 @@ class Grammar:
         return (" where " * bool(found) + " and ".join(text for text, _ in found),
                 "".join(f" and {sql}" for _, sql in found))
 
-    def own_rows(self, event):
+    def own_rows(self, event, table, text, sql):
         """Its ends may have own windows too."""
-        (text, sql), start = self.where(event), self.day()
+        start = self.day()
         end = self.one_of(lambda: start, lambda: start, self.event_day, self.near_day)
         after, until = self.rng.choice([-30, -7, 0, 0, 1]), self.rng.choice([0, 7, 30, 200])
 
@@ -177,25 +188,31 @@ class Grammar:
                     f"where a > {m.real_today - KEEP_DAYS[event]} and b is not null)")
 
         return Rows(f"{text}, {start.text} {after:+}d..{end.text} + {until}d",
-                    lambda m: f"{TABLES[event]} join {ends(m)} using (pid) "
+                    lambda m: f"{table} join {ends(m)} using (pid) "
                               f"where day <= {m.today} and day between a and b{sql}",
                     lambda m: m.joined(f"select pid, 0 as v from {ends(m)}"))
 
-    def rows(self, event):
+    def rows(self, event, field=None, groups=False):
+        text, sql = self.where(event)
+        table = table_of(event, text, field, groups)
         if self.rng.random() < 0.15:
-            return self.own_rows(event)
-        (text, sql), window = self.where(event), self.window(event)
-        return Rows(text + window.text, lambda m: f"{TABLES[event]} where day <= {m.today} and {window.sql(m)}{sql}")
+            rows = self.own_rows(event, table, text, sql)
+        else:
+            window = self.window(event)
+            rows = Rows(text + window.text, lambda m: f"{table} where day <= {m.today} and {window.sql(m)}{sql}")
+        return rows._replace(count="count(distinct oid)") if table == "parts" else rows
 
     def event_number(self):
         event = self.rng.choice(["order", "order", "order.line", "view"])
-        number, rows = self.rng.choice(NUMBERS[event]), self.rows(event)
+        number = self.rng.choice(NUMBERS[event])
         fold = self.rng.choice(["count", "sum", "count", "sum", "avg", "days", "distinct"] +
                                ["min", "max", "median", "end"] * (event != "view"))
+        is_shared = fold in ("count", "days", "distinct") or (fold in ("sum", "avg") and number == "amount")
+        rows = self.rows(event, None if is_shared else number, fold == "distinct")
         if fold == "end":
             return hundredths(*self.end_value(event, number))
         if fold in ("count", "sum", "avg") and self.rng.random() < 0.2:
-            rows = Rows(", ever", lambda m: f"{TABLES[event]} where day <= {m.today}")
+            rows = Rows(", ever", lambda m: f"{EVER[event]} where day <= {m.today}")
 
         def found(sql, m):
             return m.joined(f"select pid, {sql} as v from {rows.sql(m)} group by pid")
@@ -205,26 +222,27 @@ class Grammar:
 
         if fold in ("count", "days"):
             return whole(f"{fold}({event}{rows.text})",
-                         lambda m: total("count(*)" if fold == "count" else "count(distinct day)", m))
+                         lambda m: total(rows.count if fold == "count" else "count(distinct day)", m))
         if fold == "distinct":
             return whole(f"distinct({event}.category{rows.text})", lambda m: total("count(distinct category)", m))
         text = f"{fold}({event}.{number}{rows.text})"
         if fold == "avg":
             return Term(text, lambda m: arithmetic("/", (total(f"sum({number})", m), "100"),
-                                                   (total("count(*)", m), "1")))
+                                                   (total(rows.count, m), "1")))
         sql = f"quantile_disc({number}, 0.5)" if fold == "median" else f"{fold}({number})"
         return hundredths(text, lambda m: (total if fold == "sum" else found)(sql, m))
 
     def end_value(self, event, name):
         """Views have no history, and so no order within a day."""
-        (fold, order), rows = self.rng.choice([("first", "asc"), ("last", "desc")]), self.rows(event)
+        fold, order = self.rng.choice([("first", "asc"), ("last", "desc")])
+        rows = self.rows(event, name if name != "category" else None)
 
         def sql(m):
             value = m.joined(f"select pid, first({name} order by {'day' if event == 'view' else 'second'} {order}, "
                              f"{name}) as v from {rows.sql(m)} and {name} is not null group by pid")
             if rows.text or fold == "last":
                 return value
-            first = m.joined(f"select pid, min(day) as v from {TABLES[event]} group by pid")
+            first = m.joined(f"select pid, min(day) as v from {EVER[event]} group by pid")
             return f"if({first} > {m.real_today - KEEP_DAYS[event]}, {value}, null)"
 
         return Term(f"{fold}({event}.{name}{rows.text})", sql)
@@ -249,7 +267,8 @@ class Grammar:
         event = self.rng.choice(list(TABLES))
         if self.rng.random() < 0.4:
             return self.end_value(event, "category")
-        by, rows = self.rng.choice([None, *NUMBERS[event]]), self.rows(event)
+        by = self.rng.choice([None, *NUMBERS[event]])
+        rows = self.rows(event, by if by != "amount" else None, groups=True)
         weight = f"coalesce(sum({by}), 0)" if by else "count(*)"
         return Term(f"top({event}.category{f' by {by}' if by else ''}{rows.text})", lambda m: m.joined(
             f"select pid, first(category order by w desc, category) as v from (select pid, category, {weight} as w "
@@ -259,7 +278,7 @@ class Grammar:
         event = self.rng.choice(list(TABLES))
         name, fold = self.rng.choice([("first", "min"), ("last", "max"), ("last", "max")])
         return Term(f"{name}({event})",
-                    lambda m: m.joined(f"select pid, {fold}(second) as v from {TABLES[event]} group by pid"))
+                    lambda m: m.joined(f"select pid, {fold}(second) as v from {EVER[event]} group by pid"))
 
     # --- values ---
 

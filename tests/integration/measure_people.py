@@ -37,9 +37,10 @@ events:
 """
 
 EVENT = {"pid": "int", "day": "int", "second": "bigint", "category": "varchar"}
+LINE = {**EVENT, "amount": "int", "qty": "int", "is_sent": "boolean"}
 COLUMNS = {"person": {"pid": "int", "city": "varchar", "home": "varchar", "birth": "int", "score": "int", "lat": "int",
                       "lon": "int", "points": "int", "bucket": "int", "tags": "varchar[]", "one_id": "ubigint"},
-           "orders": {**EVENT, "amount": "int", "discount": "int"}, "lines": {**EVENT, "amount": "int", "qty": "int"},
+           "orders": {**EVENT, "amount": "int", "discount": "int"}, "lines": LINE, "parts": {**LINE, "oid": "int"},
            "views": {**EVENT, "stay": "int"}}
 HUNDREDTHS = ("amount", "discount", "qty", "stay", "score", "lat", "lon")
 
@@ -114,12 +115,11 @@ class People:
                 "day": (second + ZONE_S) // DAY_S, "category": self.maybe(rng.choice(CATEGORIES))}
 
     def content(self, order):
-        """An order with a category and no lines would be a line within windows, but not in totals of all time."""
         rng = self.rng
         lines = [{**order, "category": rng.choice(CATEGORIES), "qty": rng.randint(1, 3) * 100,
                   "amount": rng.choice([1000, 9950, rng.randint(1, 40000)])} for _ in range(rng.randint(0, 3))]
         category = rng.choice(CATEGORIES)
-        return {**order, "category": category if lines else None, "lines": lines,
+        return {**order, "category": category if lines else self.maybe(category), "lines": lines,
                 "amount": sum(line["amount"] for line in lines) or rng.choice([5000, rng.randint(1, 90000)]),
                 "discount": rng.choice([None, 0, 200, rng.randint(1, 2000)])}
 
@@ -165,9 +165,18 @@ class People:
         return {"message_id": f"link-{name}", "ids": {"member": f"m{p['pid']}", "tmall": name, "douyin": name},
                 **(first if self.steps == 1 else {})}
 
+    @staticmethod
+    def lines_of(order):
+        """An order with a category and no lines is its own line."""
+        own = [{**order, "amount": None, "is_sent": False}] if order["category"] else []
+        return [{**line, "is_sent": True} for line in order["lines"]] or own
+
     def load(self, db, one_ids):
+        """`parts` are the lines with their orders and what was paid for them."""
         db.load("person", ({**p, "one_id": one_ids[p["pid"]], "bucket": bucket(b"spring", one_ids[p["pid"]])}
                            for p in self.persons))
         db.load("orders", ({**o, "lines": None} for o in self.orders.values()))
-        db.load("lines", ({**line, "lines": None} for o in self.orders.values() for line in o["lines"]))
+        db.load("lines", ({**line, "lines": None} for o in self.orders.values() for line in self.lines_of(o)))
+        db.load("parts", ({**line, "lines": None, "oid": oid, "amount": line["amount"] or o["amount"]}
+                          for oid, o in enumerate(self.orders.values()) for line in self.lines_of(o)))
         db.load("views", self.views)

@@ -120,7 +120,7 @@ class RandomTest(unittest.TestCase):
 
     def set_key(self):
         """A person has a row for each text, or one without a text."""
-        table, event = self.rng.choice([("orders", "order"), ("lines", "order.line"), ("views", "view")])
+        table, event = self.rng.choice([("lines", "order"), ("lines", "order.line"), ("views", "view")])
         days = self.rng.choice([1, 30, 90])
         text, rows = self.rng.choice([
             ("tags", lambda m: "select pid, unnest(tags) v from person"),

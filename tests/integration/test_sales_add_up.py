@@ -71,6 +71,7 @@ class ReportsTest(ClusterTest):
         self.assertRegex(out.stdout, r"order.category +sum\(order.amount\)\n(.*\n){2}\(not assigned\) +50")
         self.assertIn("count counts lines", out.stderr)
         self.assertIn("(walk-ins),10", self.ask("city", "--format", "csv").stdout)
+        self.assertRegex(self.ask("order.category", "--limit", "1").stdout, r"\nmilk +255\n\(others\) +245\n$")
         unclear = self.ask("order.category", "--where", "amount > 9", check=False)
         self.assertIn("'amount' is the order's", unclear.stderr)
         self.assertRegex(self.ask("order.category, order.pay", check=False).stderr, "field of the lines.*'carry'")

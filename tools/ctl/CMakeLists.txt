@@ -32,7 +32,7 @@ add_library(oneid_ctl STATIC
     resume/audited.c resume/catalogue.c resume/decide.c resume/erases.c resume/note.c resume/old_folders.c resume/outward.c
     resume/hold.c resume/posts.c resume/resume.c resume/start.c resume/withdrawals.c
     segments/campaign.c
-    admin/upgrade_steps.c
+    admin/upgrade_lines.c admin/upgrade_steps.c
     segments/activity.c segments/automation.c segments/automation_show.c segments/reviewed.c segments/computed.c segments/definitions.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
     segments/job.c segments/report.c segments/sizes.c segments/table.c segments/template.c segments/update.c

@@ -1,6 +1,7 @@
 #include "upgrade_steps.h"
 
 #include "segments/webhook.h"
+#include "upgrade_lines.h"
 
 #include <client/campaigns.h>
 #include <cluster/schema_version.h>
@@ -13,6 +14,7 @@ struct judge {
     struct arena arena;
     const struct cluster_config *webhooks;
     struct schema_version *schema;
+    struct catalogue *definitions;
     size_t n_named;
 };
 
@@ -24,6 +26,12 @@ static void judge_definition(struct judge *j, const char *name, const char *text
     if ((is_campaign ? campaign_parse : automation_parse)(bytes_of_str(name), bytes_of_str(text),
                                                           &j->arena, &a, &err) != ERR_OK)
         return;
+    const char *field = is_campaign ? NULL : upgrade_lines_field(j->definitions, a.when, &j->arena);
+    if (field)
+        complain("automation %s: its condition will test each line's '%s', so earlier buyers may "
+                 "enter. Pause it, and resume it afterwards, with --leave-out if they get nothing",
+                 name, field);
+    j->n_named += field != NULL;
     for (const struct automation_step *s = a.steps; s < a.steps + a.n_steps; s++) {
         const struct cluster_webhook *w =
             s->post ? cluster_step_webhook(j->webhooks, s->post) : NULL;
@@ -70,6 +78,8 @@ static int judge_all(struct judge *j, const struct oneid_automations *all)
         rc = EXIT_PROBLEM;
     }
     oneid_result_free(r);
+    if (rc == EXIT_OK && all->n_automations > 0)
+        rc = upgrade_lines_fetch(j->session, &j->definitions);
     if (rc != EXIT_OK)
         return rc;
     j->webhooks = webhooks_fetch(j->session, &j->arena);
@@ -93,6 +103,7 @@ int upgrade_steps_check(struct session *s)
     }
     oneid_result_free(r);
     schema_version_drop(j.schema);
+    catalogue_drop(j.definitions);
     arena_close(&j.arena);
     return rc;
 }

@@ -5,7 +5,11 @@
 #include "table.h"
 #include "tables/names.h"
 
+#include <base/decimal.h>
+#include <formats/value.h>
+
 #include <inttypes.h>
+#include <strings.h>
 
 /* An empty expression is refused locally. */
 static int open_for(struct session *s, const struct options *o)
@@ -48,6 +52,65 @@ static int conclude(const struct options *o, const struct table_form *form, stru
     return rc;
 }
 
+static bool adds_up(const char *column)
+{
+    const char *end = strchr(column, ')');
+    return strcasecmp(column, "count") == 0 ||
+           (strncasecmp(column, "sum(", 4) == 0 && end && !end[1]);
+}
+
+/* False: the column has no such sum. */
+static bool add_rest(const struct oneid_table *t, size_t from, size_t column, decimal_t *sum)
+{
+    bool has_sum = adds_up(t->names[column]);
+    *sum = 0;
+    for (size_t i = from; has_sum && i < t->n_rows; i++) {
+        decimal_t own;
+        has_sum = decimal_parse(bytes_of_str_of(t->rows[i]->values[column].text), &own) &&
+                  !__builtin_add_overflow(*sum, own, sum);
+    }
+    return has_sum;
+}
+
+/* Cuts `t` after `limit` rows, and adds one for the others. */
+static void fold_rest(struct oneid_table *t, size_t limit, struct arena *arena)
+{
+    const struct oneid_row **rows = arena_must(arena, (limit + 1) * sizeof(void *));
+    struct oneid_row *rest = arena_must(arena, sizeof *rest);
+    struct oneid_value *values = arena_must(arena, t->n_columns * sizeof *values);
+    for (size_t k = 0; k < t->n_columns; k++) {
+        char *text = arena_must(arena, DECIMAL_TEXT_MAX);
+        decimal_t sum;
+        values[k] = (struct oneid_value){.type = ONEID_NULL,
+                                         .text = oneid_str_of(k < t->n_keys ? "(others)" : "-")};
+        if (k >= t->n_keys && add_rest(t, limit, k, &sum))
+            values[k] = (struct oneid_value){.type = ONEID_REAL,
+                                             .real = (double)sum / DECIMAL_ONE,
+                                             .text = {text, decimal_format(sum, text)}};
+    }
+    *rest = (struct oneid_row){.values = values};
+    memcpy((void *)rows, (const void *)t->rows, limit * sizeof(void *));
+    rows[limit] = rest;
+    t->rows = rows;
+    t->n_rows = limit + 1;
+}
+
+/* A person reads the rows of sales as parts of their total, so the rest needs all groups. They may
+ * be too many, and then the first answer stands. */
+static struct oneid_result *ask_all_groups(const struct options *o, struct session *s,
+                                           struct oneid_report_query query,
+                                           struct oneid_result *cut)
+{
+    const struct oneid_table *t = oneid_result_table(cut);
+    if (!o->of || !t || t->n_all <= t->n_rows)
+        return cut;
+    query.limit = 0;
+    struct oneid_result *all = session_wait(oneid_report(s->client, o->args[0], &query, 0));
+    const bool is_whole = oneid_result_table(all) != NULL;
+    oneid_result_free(is_whole ? cut : all);
+    return is_whole ? all : cut;
+}
+
 static int run_report(const struct options *o)
 {
     struct table_form form;
@@ -67,11 +130,15 @@ static int run_report(const struct options *o)
         rc = open_for(&s, o);
     if (rc == EXIT_OK) {
         struct oneid_result *r = session_wait(oneid_report(s.client, o->args[0], &query, 0));
+        if (form.format == TABLE_TEXT)
+            r = ask_all_groups(o, &s, query, r);
         const struct oneid_table *t = oneid_result_table(r);
         struct arena arena = {0};
         int named = names_fetch(&s, o, r, NULL, &arena, &form.names);
         if (t) {
             struct oneid_table shown = table_with_heads(r);
+            if (o->limit && shown.n_rows > o->limit)
+                fold_rest(&shown, o->limit, &arena);
             size_t bars = find_bars(t, o->sort, find_bars(&shown, o->sort, t->n_keys));
             table_print(&form, form.format == TABLE_JSON ? t : &shown, bars, r);
         }
