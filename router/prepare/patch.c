@@ -90,6 +90,22 @@ static void note_tested(const struct preparing *r, const struct event_values *va
     }
 }
 
+/* A shard's totals must not depend on the schema, so the version tells what makes it a line. */
+static void note_own_line(const struct preparing *r, struct buf *notes)
+{
+    const struct schema_event *e = r->declared, *lines = schema_event_by_id(r->schema, e->lines);
+    bool is_first = true;
+    for (size_t i = 0; lines && schema_spread_field(lines) && i < lines->n_fields; i++) {
+        const struct schema_field *f = schema_any_field_by_id(e, lines->fields[i].id);
+        if (!f || f->type != FIELD_ENUM || lines->fields[i].type != FIELD_ENUM)
+            continue;
+        if (is_first)
+            version_note_put(notes, NOTE_LINES, lines->id);
+        version_note_put(notes, NOTE_OF_LINES, f->id);
+        is_first = false;
+    }
+}
+
 uint64_t patch_finish(struct preparing *r, const struct event_values *values, struct buf *notes)
 {
     const struct event_message *e = r->event;
@@ -101,6 +117,8 @@ uint64_t patch_finish(struct preparing *r, const struct event_values *values, st
     sum += note_counters(r, e->counters, e->n_counters, NOTE_REMOVED, notes);
     sum += note_counters(r, e->spends, e->n_spends, NOTE_UNSPENT, notes);
     note_tested(r, values, notes);
+    if (values->n_lines == 0)
+        note_own_line(r, notes);
     v->notes = buf_bytes(notes);
     return sum;
 }

@@ -20,7 +20,6 @@ AT_MOST_BACK = 45
 Term = namedtuple("Term", "text sql")
 # `zero`: the count of a person without rows. `count`: the SQL that counts the events.
 Rows = namedtuple("Rows", "text sql zero count", defaults=[lambda m: "0", "count(*)"])
-EVER = {**TABLES, "order.line": "(from lines where is_sent)"}
 
 
 @dataclass
@@ -212,7 +211,7 @@ class Grammar:
         if fold == "end":
             return hundredths(*self.end_value(event, number))
         if fold in ("count", "sum", "avg") and self.rng.random() < 0.2:
-            rows = Rows(", ever", lambda m: f"{EVER[event]} where day <= {m.today}")
+            rows = Rows(", ever", lambda m: f"{TABLES[event]} where day <= {m.today}")
 
         def found(sql, m):
             return m.joined(f"select pid, {sql} as v from {rows.sql(m)} group by pid")
@@ -242,7 +241,7 @@ class Grammar:
                              f"{name}) as v from {rows.sql(m)} and {name} is not null group by pid")
             if rows.text or fold == "last":
                 return value
-            first = m.joined(f"select pid, min(day) as v from {EVER[event]} group by pid")
+            first = m.joined(f"select pid, min(day) as v from {TABLES[event]} group by pid")
             return f"if({first} > {m.real_today - KEEP_DAYS[event]}, {value}, null)"
 
         return Term(f"{fold}({event}.{name}{rows.text})", sql)
@@ -278,7 +277,7 @@ class Grammar:
         event = self.rng.choice(list(TABLES))
         name, fold = self.rng.choice([("first", "min"), ("last", "max"), ("last", "max")])
         return Term(f"{name}({event})",
-                    lambda m: m.joined(f"select pid, {fold}(second) as v from {EVER[event]} group by pid"))
+                    lambda m: m.joined(f"select pid, {fold}(second) as v from {TABLES[event]} group by pid"))
 
     # --- values ---
 

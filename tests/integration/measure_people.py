@@ -37,7 +37,7 @@ events:
 """
 
 EVENT = {"pid": "int", "day": "int", "second": "bigint", "category": "varchar"}
-LINE = {**EVENT, "amount": "int", "qty": "int", "is_sent": "boolean"}
+LINE = {**EVENT, "amount": "int", "qty": "int"}
 COLUMNS = {"person": {"pid": "int", "city": "varchar", "home": "varchar", "birth": "int", "score": "int", "lat": "int",
                       "lon": "int", "points": "int", "bucket": "int", "tags": "varchar[]", "one_id": "ubigint"},
            "orders": {**EVENT, "amount": "int", "discount": "int"}, "lines": LINE, "parts": {**LINE, "oid": "int"},
@@ -168,8 +168,7 @@ class People:
     @staticmethod
     def lines_of(order):
         """An order with a category and no lines is its own line."""
-        own = [{**order, "amount": None, "is_sent": False}] if order["category"] else []
-        return [{**line, "is_sent": True} for line in order["lines"]] or own
+        return order["lines"] or ([{**order, "amount": None}] if order["category"] else [])
 
     def load(self, db, one_ids):
         """`parts` are the lines with their orders and what was paid for them."""

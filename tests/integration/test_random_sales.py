@@ -3,6 +3,7 @@ import csv
 import json
 import pathlib
 import random
+import re
 import unittest
 from decimal import Decimal
 
@@ -17,8 +18,7 @@ from outsider import python_client
 SCHEMA = (measure_people.SCHEMA.replace("order_no: text,", "order_no: text, shop: enum,")
           .replace("lines: {", "lines: {sku: enum, "))
 SHOPS, SKUS = ["旗舰店", "north", "south"], [f"k{i}" for i in range(300)]
-# A report of orders by `category` is one of their lines, so orders go by `shop`.
-ENUMS = {"order": ["shop"], "order.line": ["sku", "category"], "view": ["category"]}
+ENUMS = {"order": ["shop", "category"], "order.line": ["sku", "category"], "view": ["category"]}
 
 
 class DuckDB(measure_people.DuckDB):
@@ -88,9 +88,10 @@ class RandomTest(measures.RandomTest):
         self.people = Buyers(self.rng, measures.PEOPLE)
         self.grammar = Grammar(self.rng, day_of(measures.TIMES[0].date()))
 
-    def event_key(self, event):
+    def event_key(self, event, by_lines):
+        """Only a report that may go by the lines reads an order's category."""
         rng, g = self.rng, self.grammar
-        name, unit, n = rng.choice(ENUMS[event]), rng.choice(["week", "month", "quarter"]), rng.choice([1, 7, 30])
+        name, unit, n = rng.choice(ENUMS[event][:None if by_lines else 1]), rng.choice(["week", "month", "quarter"]), rng.choice([1, 7, 30])
         field, day = Term(f"{event}.{name}", lambda m: f"e.{name}"), Term(f"{event}.day", lambda m: "e.day")
         own, condition = g.day(0), g.condition(0)
         tested, a, b = ("shop", *SHOPS[:2]) if event == "order" else ("category", "toys", "奶粉")
@@ -110,10 +111,10 @@ class RandomTest(measures.RandomTest):
             truth(f"{event}.{tested} in ({a}, {b}) and {condition.text}",
                   lambda m: f"e.{tested} in ('{a}', '{b}') and {condition.sql(m)}")])
 
-    def event_where(self, event):
-        """Its text and its SQL."""
+    def event_where(self, event, by_lines):
+        """Its text and its SQL. Orders that go by their lines take no condition on a number."""
         text, sql = self.grammar.where(event)
-        if event != "order" or "category" not in text:
+        if event != "order" or not (any(n in text for n in NUMBERS[event]) if by_lines else "category" in text):
             return text, sql
         test, shop = self.rng.choice(["in", "not in"]), self.rng.choice(SHOPS)
         return f" where shop {test} ({shop})", f" and shop {test} ('{shop}')"
@@ -122,12 +123,12 @@ class RandomTest(measures.RandomTest):
         """A report over events takes no sets."""
         return self.value()
 
-    def event_column(self, event):
+    def event_column(self, event, numbers):
         """Its text and its SQL."""
         totals = [("count", "count(*) * 100"), ("people", "count(distinct pid) * 100"),
-                  *((f"sum({event}.{name})", f"coalesce(sum(e.{name}), 0)") for name in NUMBERS[event])]
+                  *((f"sum({event}.{name})", f"coalesce(sum(e.{name}), 0)") for name in numbers)]
         (a, x), (b, y) = self.rng.sample(totals, 2)
-        name = self.rng.choice(NUMBERS[event])
+        name = self.rng.choice(numbers)
         fold, sql = self.rng.choice([("min", f"min(e.{name})"), ("max", f"max(e.{name})"),
                                      ("median", f"quantile_disc(e.{name}, 0.5)")])
         return self.rng.choice([
@@ -140,16 +141,20 @@ class RandomTest(measures.RandomTest):
         rng, g = self.rng, self.grammar
         event = rng.choice(["order", *ENUMS])
         members = rng.choice([Term("true", lambda m: "true"), g.condition(0)])
-        (where, where_sql), window = self.event_where(event), g.window(event)
-        keys = [(self.event_key(event), measures.shown) if rng.random() < 0.7 else self.key()
+        by_lines = event != "order" or rng.random() < 0.5
+        (where, where_sql), window = self.event_where(event, by_lines), g.window(event)
+        keys = [(self.event_key(event, by_lines), measures.shown) if rng.random() < 0.7 else self.key()
                 for _ in range(rng.choice([0, 1, 1, 1, 2, 2, 3, 4]))]
-        columns = dict(self.event_column(event) for _ in range(rng.randint(1, 4)))
+        is_turned = event == "order" and ("category" in where or any(
+            re.search(r"(?<!\()order\.category|coalesce\(order\.category", k.text) for k, _ in keys))
+        source, numbers = ("parts", ["amount"]) if is_turned else (TABLES[event], NUMBERS[event])
+        columns = dict(self.event_column(event, numbers) for _ in range(rng.randint(1, 4)))
         query = {"by": [k.text for k, _ in keys] or None, "measure": list(columns), "of": event,
                  "during": window.text.removeprefix(", ") or None, "where": where.removeprefix(" where ") or None}
         with self.subTest(members.text, **query):
             table, m = self.within_a_minute(lambda: self.client.report(members.text, **query))
             cells = ", ".join(f"({sql})::varchar" for sql in [*(k.sql(m) for k, _ in keys), *columns.values()])
-            events = f"select * from {TABLES[event]} where day <= {m.today} and {window.sql(m)}{where_sql}"
+            events = f"select * from {source} where day <= {m.today} and {window.sql(m)}{where_sql}"
             test, groups = members.sql(m), ", ".join(str(i + 1) for i in range(len(keys))) or "()"
             expected = self.db.rows(f"select {cells} from {m.tables()} join ({events}) e using (pid) where {test} "
                                     f"group by {groups}")

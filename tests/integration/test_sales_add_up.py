@@ -98,6 +98,7 @@ class ReportsTest(ClusterTest):
                     self.assertEqual(c.count(f"{measure} = {value}"), 1 + (li == wang))
         self.assertEqual(c.count("count(order where category = toys, 30d) >= 1"), 2)
         self.assertEqual(c.count("segment(thrice)"), 1)
+        self.assertEqual(c.count("count(order.line, ever) = count(order.line, 30d)"), 2)
         self.assertEqual(dict(c.json("report", "true", "--by", "order.category(30d)")["rows"]),
                          {"coats": 1, "milk": 2, "toys": 2})
         self.assertIn("largest line", c.ctl("count", "count(order where category = toys and pay = card, 9d) > 0").stderr)
@@ -107,6 +108,20 @@ class ReportsTest(ClusterTest):
         self.assertEqual(c.count("segment(thrice)"), 1)
         c.events([{"ids": {"member": "li"}, "event": {"name": "order", "order_no": "F", "void": True}}])
         self.assertEqual(c.count("count(order where category = toys, 30d) = 2"), 1)
+
+    def test_an_order_with_only_a_category_is_a_line_in_all_windows(self):
+        c, early = self.cluster, f"{NOW.date() - datetime.timedelta(9)}T10:00:00"
+
+        def see(count, days_ago, **fields):
+            c.events([order("member:zhao", "G", 5, **fields) | {"ts": early}])
+            self.assertEqual(c.count(f"count(order.line, ever) = {count} and count(order.line, 30d) = {count} and "
+                                     f"today - first(order.line) = {days_ago}"), 1)
+
+        c.events([order("member:zhao", None, 5, category="milk")])
+        see(1, 1, seq=1)
+        see(2, 9, seq=2, category="toys")
+        see(2, 9, seq=3)
+        see(1, 1, seq=4, category=None)
 
     def test_an_undo_tells_of_changed_lines_and_takes_its_activity_back(self):
         c = self.cluster
@@ -139,6 +154,24 @@ class ReportsTest(ClusterTest):
         for _ in range(2):
             c.ctl("table", "import", "shops", shops, "--guess", "--replace", "--yes", *PATIENT)
             c.wait(lambda: self.sales("order.shop.region") == {"华东": 350, "华北": 7}, "both spellings have a region")
+
+
+class SwitchTest(ClusterTest):
+    options = {"nodes": 1, "shards": 2, "rules": 25, "timezone": ZONE, "schema": SCHEMA}
+
+    def test_saved_conditions_turn_to_the_lines_and_let_nobody_in_unasked(self):
+        c = self.cluster
+        c.ctl("segment", "define", "twice", "count(order where category = toys, 30d) = 2")
+        c.events(ORDERS)
+        self.assertEqual(c.count("segment(twice)"), 0)
+        c.ctl("automation", "define", "toys", "-", *PATIENT,
+              data=json.dumps({"when": "segment(twice)", "steps": [{"name": "gift", "add": {"points": 5}}]}))
+        stopped = c.ctl("upgrade", "--yes", *PATIENT, check=False)
+        self.assertRegex(stopped.stderr, "automation toys: .*each line's 'category'")
+        self.assertEqual(c.json("status")["rules"], 25)
+        c.ctl("automation", "pause", "toys", *PATIENT)
+        c.upgrade()
+        self.assertEqual(c.json("count", "segment(twice)", *PATIENT)["count"], 1)
 
 
 class PagesTest(browser.ConsoleTest):

@@ -161,6 +161,16 @@ static void emit_rest(struct machine *m, one_id member, const struct derived *d,
         emit_carrying(m, member, d, e, &b, &row);
 }
 
+void derived_add_own_line(struct machine *m, const struct standing *s, struct facts_builder *out)
+{
+    const struct derived d = derived_of(m->o.schema, machine_rules(m), s, &m->scratch);
+    const struct schema_event *e = lines_of(m->o.schema, s);
+    if (!d.adds_up || !take_orders_enums(&d, e, &(struct index_event){0}))
+        return;
+    standing_add_span(out, e->id, s->ts, s->day);
+    standing_add_total(out, e->id, 0, 1);
+}
+
 void derived_emit_bare_rest(struct machine *m, one_id member, const struct schema_event *lines,
                             int32_t day, decimal_t money)
 {

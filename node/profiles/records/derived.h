@@ -34,6 +34,8 @@ void derived_emit_line(struct machine *m, one_id member, const struct derived *d
 /* For an order without a key that has a sheet. Its own row has left all its amount to no line, and
  * this corrects that. */
 void derived_emit_plain_rest(struct machine *m, one_id member, const struct derived *d);
+/* For an order without a key and lines: adds the totals of the line that it may be. */
+void derived_add_own_line(struct machine *m, const struct standing *s, struct facts_builder *out);
 /* Emits money that belongs to no line and has no known order. `lines` has a `spread`. */
 void derived_emit_bare_rest(struct machine *m, one_id member, const struct schema_event *lines,
                             int32_t day, decimal_t money);

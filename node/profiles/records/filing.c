@@ -156,7 +156,7 @@ static void gather_end(struct book_walk w, name_id event, bool of_lines, struct 
             gather(m, all, &facts);
             found = has_event ? found : s.ts;
             has_event = true;
-            of_lines = of_lines && s.n_lines == 0;
+            of_lines = of_lines && !standing_counts_lines(&s);
         }
         arena_rewind(&m->scratch, mark);
     }
@@ -166,7 +166,7 @@ static void gather_end(struct book_walk w, name_id event, bool of_lines, struct 
 static struct bytes facts_respanned(struct book *b, struct bytes facts, const struct standing *gone)
 {
     struct machine *m = b->m;
-    name_id lines = gone->n_lines > 0 ? gone->line_event : 0;
+    name_id lines = standing_counts_lines(gone) ? gone->line_event : 0;
     struct fact count;
     bool of_lines = lines && facts_find(facts, FACT_TOTAL, lines, bytes_of(NULL, 0), &count);
     struct buf spans = {0};
@@ -311,7 +311,7 @@ static struct bytes count_change(struct filing *f, const struct standing *was,
         facts = facts_without_zeros(m, facts);
     if (was->state == STANDING_STANDS &&
         (ends_span(b->facts, was->event, was->ts) ||
-         (was->n_lines > 0 && ends_span(b->facts, was->line_event, was->ts)))) {
+         (standing_counts_lines(was) && ends_span(b->facts, was->line_event, was->ts)))) {
         facts = facts_respanned(b, facts, was);
         f->is_stale = true;
     }

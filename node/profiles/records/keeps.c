@@ -67,7 +67,7 @@ static bool patch_keeps_nothing_of(const struct version *better, const struct ve
         const name_id id = reader_u32(&r);
         if (kind == NOTE_UNSPENT)
             decides = !keeps_spend(better, id);
-        else if (kind != NOTE_TESTED)
+        else if (kind == NOTE_REMOVED || kind == NOTE_NEGATIVE)
             decides = decides_counter(better, id) || record_values_find(own, id);
     }
     return decides;

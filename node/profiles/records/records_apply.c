@@ -71,6 +71,9 @@ void records_add_facts(struct machine *m, const struct record_message *r, struct
     } else if (r->version.lines.len > 0) {
         struct standing s = standing_of_plain(m, r);
         standing_add_lines(&s, out);
+    } else if (machine_rules(m) >= RULES_ONE_MODEL && derived_applies(m->o.schema, r->event)) {
+        const struct standing s = standing_of_plain(m, r);
+        derived_add_own_line(m, &s, out);
     }
 }
 

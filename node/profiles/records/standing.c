@@ -309,6 +309,21 @@ static void settle_net(struct standing *s, const struct version *voided, struct 
     refunds_derive_fields(s);
 }
 
+/* `s` has no lines, and neither has its best version. */
+static void find_own_line(struct standing *s)
+{
+    name_id lines = 0;
+    for (struct reader r = reader_of(s->best->v.notes); reader_left(&r) > 0 && !s->is_own_line;) {
+        const uint8_t kind = reader_u8(&r);
+        const name_id id = reader_u32(&r);
+        const struct record_value *v =
+            kind == NOTE_OF_LINES ? record_values_find(s->fields, id) : NULL;
+        lines = kind == NOTE_LINES ? id : lines;
+        s->is_own_line = lines && v && v->type == FIELD_ENUM;
+    }
+    s->line_event = s->is_own_line ? lines : s->line_event;
+}
+
 struct standing standing_of(const struct sheet *s, struct arena *arena)
 {
     const struct version *timing = sheet_timing(s);
@@ -328,6 +343,8 @@ struct standing standing_of(const struct sheet *s, struct arena *arena)
         settle_net(&out, voided, arena);
     else
         settle_gross(&out, arena);
+    if (out.n_lines == 0 && out.best && out.best->v.lines.len == 0)
+        find_own_line(&out);
     if (s->n > 1 && out.best)
         settle_waits(&out, s, arena);
     taken_apply(s, &out);
@@ -393,8 +410,8 @@ bool standing_counts_the_same(const struct standing *a, const struct standing *b
         return a->state != STANDING_STANDS && b->state != STANDING_STANDS;
     bool same = a->ts == b->ts && a->day == b->day && a->order == b->order &&
                 values_equal(a->fields, b->fields) && a->line_event == b->line_event &&
-                a->n_lines == b->n_lines && a->n_counters == b->n_counters &&
-                bytes_equal(a->best->v.takes, b->best->v.takes) &&
+                a->n_lines == b->n_lines && a->is_own_line == b->is_own_line &&
+                a->n_counters == b->n_counters && bytes_equal(a->best->v.takes, b->best->v.takes) &&
                 bytes_equal(a->write_offs, b->write_offs);
     for (size_t i = 0; i < a->n_lines && same; i++)
         same = values_equal(a->lines[i], b->lines[i]);
@@ -503,6 +520,8 @@ void standing_add_sums(const struct standing *s, int sign, struct facts_builder 
     add_totals(out, s->event, &s->fields, 1, EVENT_FIELDS_MAX, sign);
     if (s->n_lines > 0)
         add_totals(out, s->line_event, s->lines, s->n_lines, totals_max(s), sign);
+    else if (s->is_own_line)
+        standing_add_total(out, s->line_event, 0, sign);
 }
 
 void standing_add_span(struct facts_builder *out, name_id event, msec_t ts, int32_t day)
@@ -529,7 +548,7 @@ void standing_add_spans(const struct standing *s, struct facts_builder *out)
     if (s->state != STANDING_STANDS || coupons_is_standing(s))
         return;
     standing_add_span(out, s->event, s->ts, s->day);
-    if (s->n_lines > 0)
+    if (standing_counts_lines(s))
         standing_add_span(out, s->line_event, s->ts, s->day);
     struct behaviour b = standing_behaviour(s, 0, 1);
     /* Even without fields, so that the book's last fields are always of the end of its span. */

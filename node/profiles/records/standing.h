@@ -54,6 +54,7 @@ struct standing {
     uint8_t order;
     struct record_values fields; /* without the key */
     name_id line_event;
+    bool is_own_line; /* it has no lines, and counts as one in the totals of `line_event` */
     struct record_values *lines;
     size_t n_lines;
     decimal_t *weights; /* of the lines (proto/shares.h); NULL: their amounts */
@@ -84,6 +85,11 @@ struct behaviour standing_behaviour(const struct standing *s, size_t line, int s
  * cannot. */
 void standing_add_sums(const struct standing *s, int sign, struct facts_builder *out);
 void standing_add_spans(const struct standing *s, struct facts_builder *out);
+static inline bool standing_counts_lines(const struct standing *s)
+{
+    return s->n_lines > 0 || s->is_own_line;
+}
+
 /* A FACT_TOTAL; `field` 0: the count. */
 void standing_add_total(struct facts_builder *out, name_id event, name_id field, wide_t sum);
 /* A FACT_EVENT of one moment. */

@@ -108,6 +108,10 @@ enum version_note {
     NOTE_UNSPENT,  /* a counter: its spend is removed */
     NOTE_NEGATIVE, /* a counter: its spend came as a negative number in `counters` */
     NOTE_TESTED,   /* a field that it lacks, and that an earning rule has tested; 0: the lines */
+    /* A patch without lines has these two, if its event's lines have shares. The record is its own
+     * only line while it has such a field. */
+    NOTE_LINES,    /* the event of the lines */
+    NOTE_OF_LINES, /* an enum that they declare too; it follows NOTE_LINES */
     NOTE_KINDS
 };
 enum { NOTE_BYTES = 5 }; /* u8 kind, u32 id */
