@@ -87,6 +87,15 @@ def sent(row, *names):
     return {n: row[n] / 100 if n in HUNDREDTHS else row[n] for n in names if row[n] is not None}
 
 
+def shares(order):
+    """Spreads the order's cents over its lines, by the largest remainders."""
+    weights = [line["amount"] for line in order["lines"]] or [1]
+    parts = [divmod(w * order["amount"], sum(weights)) for w in weights]
+    spare = order["amount"] - sum(cents for cents, _ in parts)
+    raised = sorted(range(len(parts)), key=lambda i: -parts[i][1])[:spare]
+    return [cents + (i in raised) for i, (cents, _) in enumerate(parts)]
+
+
 class People:
     """Each step's events come shuffled, under two new identities of each person, which are linked afterwards."""
 
@@ -171,11 +180,12 @@ class People:
         return order["lines"] or ([{**order, "amount": None}] if order["category"] else [])
 
     def load(self, db, one_ids):
-        """`parts` are the lines with their orders and what was paid for them."""
+        """`parts` has what was paid for each line, and for each order without lines."""
         db.load("person", ({**p, "one_id": one_ids[p["pid"]], "bucket": bucket(b"spring", one_ids[p["pid"]])}
                            for p in self.persons))
         db.load("orders", ({**o, "lines": None} for o in self.orders.values()))
         db.load("lines", ({**line, "lines": None} for o in self.orders.values() for line in self.lines_of(o)))
-        db.load("parts", ({**line, "lines": None, "oid": oid, "amount": line["amount"] or o["amount"]}
-                          for oid, o in enumerate(self.orders.values()) for line in self.lines_of(o)))
+        db.load("parts", ({**o, **line, "lines": None, "oid": oid, "amount": paid}
+                          for oid, o in enumerate(self.orders.values())
+                          for line, paid in zip(o["lines"] or [o], shares(o))))
         db.load("views", self.views)

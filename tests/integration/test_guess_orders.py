@@ -55,15 +55,15 @@ class GuessOrdersTest(unittest.TestCase):
         """A spreadsheet drops the seconds and the leading zeros. In one day's file, no number repeats."""
         def rows(shop, days, form):
             return [form.format(n=n, shop=shop, day=date.fromisoformat(day), hour=8 + n) + f",{buyer},A,1,10"
-                    for day in days for n, buyer in ((1, f"SV{shop[1:]}"), (2, ""))]
+                    for day in days for n, buyer in ((1, f"SV{day[-2:]}{shop[1:]}"), (2, ""))]
 
         exported, saved = "{n:04}{shop},{day} {hour:02}:05:37", "{n}{shop},{day.year}/{day.month}/{day.day} {hour}:05"
         for first, shop in (("小票号,门店编号", ",S7"), ("订单号,门店编号", ",S8"), ("小票号", "")):
             head = first + ",销售时间,会员卡号,商品编码,数量,实收金额"
-            self.load(head, rows(shop, DAYS[:1], saved), 2, 20)
+            self.load(head, rows(shop, DAYS[:1], exported.replace("n:04", "n")), 2, 20)
             self.load(head, rows(shop, DAYS, exported), 4, 40)
             self.load(head, rows(shop, DAYS, saved), 0, 0)
-            self.load(head, rows(shop, DAYS[1:2], exported), 0, 0)
+            self.load(head, rows(shop, DAYS[1:2], saved), 0, 0)
 
     def test_daily_numbers_beside_a_day_and_a_till(self):
         rows = [f"1,{day.replace('-', '')},10:0{till}:00,S3,{till},D{till},A,1,50" for day in DAYS for till in (1, 2)]

@@ -123,9 +123,10 @@ class RandomTest(measures.RandomTest):
         """A report over events takes no sets."""
         return self.value()
 
-    def event_column(self, event, numbers):
-        """Its text and its SQL."""
-        totals = [("count", "count(*) * 100"), ("people", "count(distinct pid) * 100"),
+    def event_column(self, event, is_turned):
+        """Its text and its SQL. By the lines, an order without a category is only money that is not assigned."""
+        numbers, only = (["amount"], " filter (e.category is not null)") if is_turned else (NUMBERS[event], "")
+        totals = [("count", f"count(*){only} * 100"), ("people", f"count(distinct pid){only} * 100"),
                   *((f"sum({event}.{name})", f"coalesce(sum(e.{name}), 0)") for name in numbers)]
         (a, x), (b, y) = self.rng.sample(totals, 2)
         name = self.rng.choice(numbers)
@@ -134,8 +135,8 @@ class RandomTest(measures.RandomTest):
         return self.rng.choice([
             *[(a, f"{x} * 10000")] * 6, (f"{a} - 2 * {b}", f"({x} - 2 * {y}) * 10000"),
             (f"{a} / {b}", millionths((x, f"nullif({y}, 0)"))),
-            (f"avg({event}.{name})", millionths((f"coalesce(sum(e.{name}), 0)", "nullif(count(*) * 100, 0)"))),
-            *[(f"{fold}({event}.{name})", f"{sql}::bigint * 10000")] * (event != "view")])
+            (f"avg({event}.{name})", millionths((f"coalesce(sum(e.{name}), 0)", f"nullif(count(*){only} * 100, 0)"))),
+            *[(f"{fold}({event}.{name})", f"({sql}{only})::bigint * 10000")] * (event != "view")])
 
     def check_report(self):
         rng, g = self.rng, self.grammar
@@ -147,14 +148,16 @@ class RandomTest(measures.RandomTest):
                 for _ in range(rng.choice([0, 1, 1, 1, 2, 2, 3, 4]))]
         is_turned = event == "order" and ("category" in where or any(
             re.search(r"(?<!\()order\.category|coalesce\(order\.category", k.text) for k, _ in keys))
-        source, numbers = ("parts", ["amount"]) if is_turned else (TABLES[event], NUMBERS[event])
-        columns = dict(self.event_column(event, numbers) for _ in range(rng.randint(1, 4)))
+        source = "parts" if is_turned else TABLES[event]
+        columns = dict(self.event_column(event, is_turned) for _ in range(rng.randint(1, 4)))
         query = {"by": [k.text for k, _ in keys] or None, "measure": list(columns), "of": event,
                  "during": window.text.removeprefix(", ") or None, "where": where.removeprefix(" where ") or None}
         with self.subTest(members.text, **query):
             table, m = self.within_a_minute(lambda: self.client.report(members.text, **query))
             cells = ", ".join(f"({sql})::varchar" for sql in [*(k.sql(m) for k, _ in keys), *columns.values()])
             events = f"select * from {source} where day <= {m.today} and {window.sql(m)}{where_sql}"
+            if is_turned and "second" in window.sql(m):  # money that is not assigned has no time of day
+                events += " and category is not null"
             test, groups = members.sql(m), ", ".join(str(i + 1) for i in range(len(keys))) or "()"
             expected = self.db.rows(f"select {cells} from {m.tables()} join ({events}) e using (pid) where {test} "
                                     f"group by {groups}")
@@ -187,7 +190,7 @@ class RandomTest(measures.RandomTest):
             for _ in range(self.texts // len(measures.TIMES)):
                 self.check_report()
         self.check_export("orders", ["shop", "category", "amount"])
-        self.check_export("lines", ["line.sku", "line.amount"], "--lines")
+        self.check_export("(from lines where sku is not null)", ["line.sku", "line.amount"], "--lines")
         self.assertGreater(sum(n > 1 for n in self.sizes), self.texts / 2)
 
 

@@ -72,14 +72,16 @@ static bool add_rest(const struct oneid_table *t, size_t from, size_t column, de
     return has_sum;
 }
 
-/* Cuts `t` after `limit` rows, and adds one for the others. */
+/* Cuts `t` after `limit` rows, and adds one for the others. Without memory, all rows stay. */
 static void fold_rest(struct oneid_table *t, size_t limit, struct arena *arena)
 {
-    const struct oneid_row **rows = arena_must(arena, (limit + 1) * sizeof(void *));
-    struct oneid_row *rest = arena_must(arena, sizeof *rest);
-    struct oneid_value *values = arena_must(arena, t->n_columns * sizeof *values);
-    for (size_t k = 0; k < t->n_columns; k++) {
-        char *text = arena_must(arena, DECIMAL_TEXT_MAX);
+    const struct oneid_row **rows = arena_alloc(arena, (limit + 1) * sizeof(void *));
+    struct oneid_row *rest = arena_alloc(arena, sizeof *rest);
+    struct oneid_value *values = arena_alloc(arena, t->n_columns * sizeof *values);
+    char *text = arena_alloc(arena, t->n_columns * DECIMAL_TEXT_MAX);
+    if (!rows || !rest || !values || !text)
+        return;
+    for (size_t k = 0; k < t->n_columns; k++, text += DECIMAL_TEXT_MAX) {
         decimal_t sum;
         values[k] = (struct oneid_value){.type = ONEID_NULL,
                                          .text = oneid_str_of(k < t->n_keys ? "(others)" : "-")};
