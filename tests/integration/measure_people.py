@@ -185,7 +185,7 @@ class People:
                            for p in self.persons))
         db.load("orders", ({**o, "lines": None} for o in self.orders.values()))
         db.load("lines", ({**line, "lines": None} for o in self.orders.values() for line in self.lines_of(o)))
-        db.load("parts", ({**o, **line, "lines": None, "oid": oid, "amount": paid}
+        db.load("parts", ({**line, "shop": o.get("shop"), "lines": None, "oid": oid, "amount": paid}
                           for oid, o in enumerate(self.orders.values())
                           for line, paid in zip(o["lines"] or [o], shares(o))))
         db.load("views", self.views)

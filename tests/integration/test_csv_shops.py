@@ -136,19 +136,22 @@ class MeaningTest(ShopTest):
         for member, number, sale, back, expected in (
                 ("tr1", "TH2600007", "XS2600101", "-1,-100", (1, 300)),
                 ("tr2", "TH2600007", "XS2600101", "4,400", (0, 0)),
-                ("tr3", "TH2600007", "", "1,100", (1, 400)), ("tr4", "XS2600101", None, "1,100", (1, 300)),
-                ("tr5", "TH2600007", None, "1,100", (1, 400))):
+                ("tr3", "TH2600007", "", "1,100", None), ("tr4", "XS2600101", None, "1,100", (1, 300)),
+                ("tr5", "TH2600007", None, "1,100", None)):
             head, empty, named = ("", "", "") if sale is None else (",原单号", ",", f",{sale}")
             text = (f"单据编号,单据类型,会员卡号,交易时间,商品编码,数量,实收金额{head}\n"
                     f"XS2600101,销售,{member},{T},A1,4,400{empty}\n"
                     f"{number},退货,{member},{DAY} 11:00:00,A1,{back}{named}\n")
+            if expected is None:
+                self.assertIn("returns that name no sale", self.preview(text), member)
+                continue
             self.load(text.replace("XS26", f"XS{member[-1]}6"))
             self.assertEqual(self.figures(f"member:{member}"), expected, member)
 
     def test_a_closed_receipt_is_a_sale_however_few_they_are(self):
         self.load(f"Date,Receipt number,Receipt type,Net sales,Email,Status\n{T},1-1001,Sale,9,lv@example.com,Closed\n"
-                  f"{T},1-1002,Refund,-9,lv@example.com,Closed\n{T},1-1003,Sale,5,lv@example.com,Cancelled\n")
-        self.assertEqual(self.figures("email:lv@example.com"), (1, 9))
+                  f"{T},1-1001,Refund,-2,lv@example.com,Closed\n{T},1-1003,Sale,5,lv@example.com,Cancelled\n")
+        self.assertEqual(self.figures("email:lv@example.com"), (1, 7))
 
     def test_of_after_sales_cases_only_refunds_lower_an_order(self):
         self.load(f"订单号,会员号,下单时间,实付金额\nE1,as1,{T},200\n")

@@ -23,7 +23,7 @@ class NotesTest(ClusterTest):
         c = self.cluster
         noted = [("segment", "define", "buyers", "count(order) >= 1"), ("trait", "define", "overdue", OVERDUE),
                  ("count", OVERDUE), ("count", "overdue"), ("count", "segment(buyers)", "--explain"),
-                 ("list", "sum(order.amount) > 1"), ("breakdown", "true", "--by", "order.category"),
+                 ("list", "sum(order.amount) > 1"), ("breakdown", "true", "--by", "order.shop"),
                  ("report", "true", "--measure", "sum(order.amount)"), ("segment", "overlap", "buyers", "true")]
         for command in noted:
             self.assertEqual(c.json(*command)["notes"], [NOTE], command)

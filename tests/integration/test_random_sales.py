@@ -156,7 +156,8 @@ class RandomTest(measures.RandomTest):
             table, m = self.within_a_minute(lambda: self.client.report(members.text, **query))
             cells = ", ".join(f"({sql})::varchar" for sql in [*(k.sql(m) for k, _ in keys), *columns.values()])
             events = f"select * from {source} where day <= {m.today} and {window.sql(m)}{where_sql}"
-            if is_turned and "second" in window.sql(m):  # money that is not assigned has no time of day
+            # Money that is not assigned has no time of day, and makes a group only beside a sum.
+            if is_turned and ("second" in window.sql(m) or not re.search("sum|avg", "".join(columns))):
                 events += " and category is not null"
             test, groups = members.sql(m), ", ".join(str(i + 1) for i in range(len(keys))) or "()"
             expected = self.db.rows(f"select {cells} from {m.tables()} join ({events}) e using (pid) where {test} "

@@ -249,9 +249,10 @@ class OrdinaryFilesTest(ImportTest):
         self.assertEqual(self.figures("member:presale"), (1, 1000))
 
     def test_a_return_is_no_order(self):
-        self.guess("单据号,单据类型,销售时间,会员卡号,商品编码,数量,单价,实收金额\n"
-                   f"XS20261201001,销售,{T},RT001,S1,2,50.00,100.00\nXS20261201002,销售,{T},RT002,S1,1,50.00,50.00\n"
-                   f"TH20261201001,退货,{T},RT001,S1,2,50.00,100.00\nTH20261201002,退货,{T},RT002,S1,-1,50.00,-50.00\n")
+        self.settle("单据号,单据类型,销售时间,会员卡号,商品编码,数量,单价,实收金额\n"
+                    f"XS20261201001,销售,{T},RT001,S1,2,50.00,100.00\nXS20261201002,销售,{T},RT002,S1,1,50.00,50.00\n"
+                    f"TH20261201001,退货,{T},RT001,S1,2,50.00,100.00\nTH20261201002,退货,{T},RT002,S1,-1,50.00,-50.00\n",
+                    list)
         self.assertEqual([self.figures("member:RT001"), self.figures("member:RT002")], [(1, 100), (1, 50)])
 
     def test_the_net_has_only_the_newest_refunds_of_an_order(self):
@@ -284,7 +285,8 @@ class OrdinaryFilesTest(ImportTest):
 
         head = "Date,Receipt number,Receipt type,Category,SKU,Item,Quantity,Gross sales,Net sales,Customer name," \
                "Customer contacts,Status\n"
-        self.guess(head + "".join(receipt(i, f"long{i}") for i in range(1, 9)) + receipt(9, "long1", "Refund", "-"))
+        sales = "".join(receipt(i, f"long{i}") for i in range(1, 9))
+        self.settle(head + sales + receipt(9, "long1", "Refund", "-"), list)
         self.guess(head + (receipt(1, "short") + receipt(2, "short")).replace(",1-", ",2-"))
         self.assertEqual([self.figures(f"email:{who}@example.org") for who in ("long1", "short")], [(1, 399), (2, 798)])
 

@@ -296,10 +296,12 @@ def load(path):
     return steps
 
 
-# The switch to rules 26 gives lines all that was paid, counts an order with only a category as a line, and adds the
-# story's walk-in of 60 to reports. The release notes announce it.
+# The switch to rules 26 gives lines all that was paid, counts an order with only a category as a line, reads the
+# category of each line, and adds the story's walk-in of 60 to reports. The release notes announce it.
 ADDED_UP = "|".join([
     r"count top\(order.line.category by amount, 365d\) = 奶粉 .*count was 2, and is 5",
+    r"breakdown true --by order.category\(90d\) .*"
+    r"(\[2\].value was '奶粉', and is '尿裤'|\[2\].count was 5, and is 7|\[3\].value was '尿裤', and is '奶粉')",
     r"count sum\(order.line.paid, 30d\) = 220 .*count was 1, and is 0",
     r"history member:half\d .*\.paid was 220, and is 270",
     r"report true --of order .*(\[1\] was 559, and is 619|\[2\] was 4, and is 5)",
