@@ -91,7 +91,8 @@ class RandomTest(measures.RandomTest):
     def event_key(self, event, by_lines):
         """Only a report that may go by the lines reads an order's category."""
         rng, g = self.rng, self.grammar
-        name, unit, n = rng.choice(ENUMS[event][:None if by_lines else 1]), rng.choice(["week", "month", "quarter"]), rng.choice([1, 7, 30])
+        name = rng.choice(ENUMS[event][:None if by_lines else 1])
+        unit, n = rng.choice(["week", "month", "quarter"]), rng.choice([1, 7, 30])
         field, day = Term(f"{event}.{name}", lambda m: f"e.{name}"), Term(f"{event}.day", lambda m: "e.day")
         own, condition = g.day(0), g.condition(0)
         tested, a, b = ("shop", *SHOPS[:2]) if event == "order" else ("category", "toys", "奶粉")

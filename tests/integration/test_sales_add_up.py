@@ -101,7 +101,8 @@ class ReportsTest(ClusterTest):
         self.assertEqual(c.count("count(order.line, ever) = count(order.line, 30d)"), 2)
         self.assertEqual(dict(c.json("report", "true", "--by", "order.category(30d)")["rows"]),
                          {"coats": 1, "milk": 2, "toys": 2})
-        self.assertIn("largest line", c.ctl("count", "count(order where category = toys and pay = card, 9d) > 0").stderr)
+        uncarried = c.ctl("count", "count(order where category = toys and pay = card, 9d) > 0")
+        self.assertIn("largest line", uncarried.stderr)
         c.terminate("node-1")
         c.start_node(1)
         c.wait_serving()
