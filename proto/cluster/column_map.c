@@ -13,13 +13,13 @@
 #include <stdio.h>
 
 static const char *const ROLES[] = {
-    "skip",       "id",       "trait",     "balance",       "add",           "spend",
-    "tag",        "line",     "field",     "tags",          "event",         "time",
-    "message_id", "source",   "currency",  "line_discount", "updated",       "void",
-    "refund",     "refunded", "refund_of", "refund_amount", "line_refunded", "after_refunds",
-    "exchange",   "coupons",  "seq",       "last_day",      "consent",       "consent_at",
-    "optout",     "calendar", "grant",     "name_of",       "column",        "key",
-    "name"};
+    "skip",       "id",         "trait",     "balance",       "add",           "spend",
+    "tag",        "line",       "field",     "tags",          "event",         "time",
+    "message_id", "source",     "currency",  "line_discount", "updated",       "void",
+    "refund",     "refunded",   "refund_of", "refund_amount", "line_refunded", "after_refunds",
+    "exchange",   "coupons",    "paid_time", "refund_time",   "seq",           "last_day",
+    "consent",    "consent_at", "optout",    "calendar",      "grant",         "name_of",
+    "column",     "key",        "name"};
 _Static_assert(sizeof ROLES / sizeof *ROLES == COLUMN_ROLES, "each role has a name");
 
 const char *column_role_name(enum column_role role)

@@ -31,6 +31,7 @@ oneid_layer(formats
             table/envelope_holds.c table/holding.c table/holding_join.c table/holding_trial.c table/envelope_ddl.c
             table/charset.c table/csv.c table/csv_account.c table/csv_answer.c table/csv_cell.c table/csv_code.c table/csv_consent.c
             table/csv_early.c table/csv_event.c table/csv_guess.c table/csv_guess_consent.c table/csv_guess_ledger.c
+            table/csv_guess_paid.c table/csv_moments.c
             table/csv_guess_figures.c table/csv_guess_key.c table/csv_guess_refunded.c table/csv_zone_names.c
             table/csv_guess_level.c table/csv_level.c
             table/csv_guess_order.c table/csv_guess_outlet.c table/csv_guess_person.c table/csv_guess_programme.c

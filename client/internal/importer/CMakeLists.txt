@@ -14,7 +14,7 @@ oneid_layer(importer
     SOURCES effects.c feeder.c groups.c export_holds.c joiner.c lanes.c parcel.c pause.c preview.c scratch.c
             sequel.c sorter.c table.c tally.c twins.c waves.c window.c
             lookup_batch.c lookup_load.c lookup_queue.c lookup_readers.c past.c stock_load.c stock_search.c
-            balances.c opt_out.c preview_points.c change.c key_notes.c messages.c spellings.c whole.c
+            balances.c opt_out.c owner.c preview_points.c change.c key_notes.c messages.c spellings.c whole.c
             reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
             reconcile/expected.c reconcile/items.c reconcile/names.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c

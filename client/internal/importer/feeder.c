@@ -3,6 +3,7 @@
 #include <base/coded.h>
 
 #include "opt_out.h"
+#include "owner.h"
 
 #include <client/routes.h>
 #include <client/row_holds.h>
@@ -359,7 +360,9 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     p->doubts = 0;
     if (parcel->sequel.is_opt_out)
         return send_opt_out(f, p, &e);
-    enum oneid_code rc = oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
+    enum oneid_code rc = f->plan.seeks_twins && owner_is_sought(&e)
+                             ? owner_send(&f->sequels, &e, on_answer, p)
+                             : oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         f->sent++;
         return true;

@@ -234,6 +234,8 @@ void parcel_pack(const struct parcel *p, struct buf *out)
 #undef ONE
 #undef MANY
     buf_put_bytes(out, p->text);
+    if (p->sequel.refunded_at.len > 0) /* last, because the rows that a feed holds may lack it */
+        put_str(out, p->sequel.refunded_at);
 }
 
 bool parcel_unpack(struct bytes packed, struct arena *arena, struct parcel *p)
@@ -246,6 +248,7 @@ bool parcel_unpack(struct bytes packed, struct arena *arena, struct parcel *p)
 #undef ONE
 #undef MANY
     p->text = reader_bytes(&u.in);
+    p->sequel.refunded_at = reader_left(&u.in) > 0 ? take_str(&u) : (struct oneid_str){0};
     assert(u.lacks_memory || (u.in.ok && reader_left(&u.in) == 0));
     return !u.lacks_memory;
 }

@@ -42,6 +42,10 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->tests_balances = false;
     s->row_name = plan->row;
     s->refunded = plan->refunded;
+    s->refunded_at[0] = '\0';
+    if (plan->refunded_at.len > 0)
+        (void)snprintf(s->refunded_at, sizeof s->refunded_at, "%.*s", (int)plan->refunded_at.len,
+                       plan->refunded_at.data);
     buf_reset(&s->returned);
     buf_put(&s->returned, plan->returned, plan->n_returned * sizeof *plan->returned);
     s->key = plan->key;
@@ -123,9 +127,10 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
                                                               : row->is_listed & EVENT_IS_LIST_ROW;
     part.ids = part.n_ids ? ids : row->ids;
     part.n_ids = part.n_ids ? part.n_ids : row->n_ids;
+    part.one_id = row->one_id;
     if (part.n_counters > 0) { /* a balance has its own time, and no cells */
         part.is_listed = 0;
-    } else {
+    } else if (part.time.len == 0) {
         part.time = row->time;
         part.ts_ms = row->ts_ms;
         part.order = part.order ? part.order : row->order;
@@ -378,6 +383,7 @@ static void send_refund(struct sequel *s)
                                .name = row->name,
                                .fields = fields,
                                .n_fields = 2,
+                               .time = oneid_str_of(s->refunded_at),
                                .sent_us = s->sent_us,
                                .want_effect = row->want_effect};
     for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {

@@ -55,7 +55,8 @@ bool whole_state(const struct column_map *m, bool knows_lines, struct arena *are
         (void)add_null(&fields, "amount");
         e->keeps &= ~(uint64_t)ONEID_KEEPS_LINES;
     }
-    if (!m->event || !schema_any_field_by_name(m->event, bytes_of_str("corrects")))
+    if ((!m->event || !schema_any_field_by_name(m->event, bytes_of_str("corrects"))) &&
+        !oneid_find_value(e->fields, e->n_fields, "corrects"))
         fields.all[fields.n++] =
             (struct oneid_value){.name = "corrects", .type = ONEID_INTEGER, .integer = 1};
     e->fields = fields.all;

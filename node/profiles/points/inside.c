@@ -17,8 +17,8 @@ enum {
 
 /* --- when a refund or a void happened ---
  *
- * A table's column of refunds is one refund without a date, whose sum each export replaces. So its
- * stamp lists the steps of that sum: since when, and how much. */
+ * A table's column of refunds is one refund, often without a date, whose sum each export replaces.
+ * So its stamp lists the steps of that sum: since when, and how much. */
 
 static bool is_total(const struct version *v)
 {
@@ -81,11 +81,17 @@ static bool comes_with_order(const struct sheet *was, const struct sheet_version
 static void put_steps(struct buf *out, const struct sheet *was, const struct sheet_version *v)
 {
     struct sheet_group g;
+    const bool is_dated = was && (v->v.flags & VERSION_IS_DATED) && v->v.ts > was->place.ts;
+    const int64_t since_s = is_dated ? v->v.ts / 1000 : v->v.updated / 1000000;
     if (!was || !sheet_find_group(was, &v->v, &g) || !is_total(&g.best->v)) {
-        put_step(out, comes_with_order(was, v) ? 0 : v->v.updated / 1000000, cents_of(&v->v));
+        put_step(out, !is_dated && comes_with_order(was, v) ? 0 : since_s, cents_of(&v->v));
         return;
     }
     const struct bytes steps = steps_of(&g.best->v);
+    if (is_dated && steps.len <= STEP_BYTES && cents_of(&v->v) == cents_of(&g.best->v)) {
+        put_step(out, since_s, cents_of(&v->v)); /* the same refund, now with its time */
+        return;
+    }
     buf_put(out, steps.data, steps.len);
     if (steps.len == 0)
         put_step(out, 0, cents_of(&g.best->v));
@@ -93,7 +99,7 @@ static void put_steps(struct buf *out, const struct sheet *was, const struct she
         return;
     if (out->len >= (size_t)STEPS_MAX * STEP_BYTES)
         out->len -= STEP_BYTES;
-    put_step(out, v->v.updated / 1000000, cents_of(&v->v));
+    put_step(out, since_s, cents_of(&v->v));
 }
 
 struct bytes inside_stamp(struct machine *m, const struct command *c, const struct sheet *was,
@@ -138,8 +144,28 @@ static void set_amount(struct machine *m, struct version *v, uint32_t cents)
     v->lines = bytes_of(NULL, 0);
 }
 
-/* Appends the versions of a refund that is not withdrawn, if it had happened by `ts`. */
-static void put_refund(struct machine *m, const struct sheet_group *g, msec_t ts, struct sheet *out)
+/* The cents of the refunds after `ts` that the sum `total` includes, as refunds_settle_total has
+ * it.
+ */
+static int64_t cents_since(const struct sheet *s, const struct version *total, msec_t ts)
+{
+    int64_t cents = 0;
+    for (size_t next = 0; next < s->n;) {
+        const struct sheet_group g = sheet_group_at(s, &next);
+        const struct version *v = &g.best->v;
+        if (!(v->flags & VERSION_IS_REFUND) || g.is_cancelled || v == total || v->is_exchange ||
+            !(v->is_patch || total->is_patch) || cents_of(v) == UINT32_MAX)
+            continue;
+        const struct version *timing = sheet_refund_timing(&g);
+        if (timing->ts > ts && timing->ts <= total->updated / 1000 && steps_of(timing).len == 0)
+            cents += cents_of(v);
+    }
+    return cents;
+}
+
+/* Appends the versions of a refund of `s` that is not withdrawn, if it had happened by `ts`. */
+static void put_refund(struct machine *m, const struct sheet *s, const struct sheet_group *g,
+                       msec_t ts, struct sheet *out)
 {
     const struct version *timing = sheet_refund_timing(g);
     const struct bytes steps = steps_of(is_total(&g->best->v) ? &g->best->v : timing);
@@ -148,11 +174,15 @@ static void put_refund(struct machine *m, const struct sheet_group *g, msec_t ts
         end += STEP_BYTES;
     if (steps.len > 0 ? end == 0 : timing->ts > ts)
         return;
+    const int64_t later = is_total(&g->best->v) ? cents_since(s, &g->best->v, ts) : 0;
+    uint32_t cents = end < steps.len ? step_cents(steps.data + end - STEP_BYTES) : UINT32_MAX;
+    if (later > 0 && cents_of(&g->best->v) - later < cents)
+        cents = clamped(cents_of(&g->best->v) - later);
     for (size_t i = 0; i < g->n; i++) {
         struct sheet_version *v = &out->versions[out->n++];
         *v = g->versions[i];
-        if (end < steps.len)
-            set_amount(m, &v->v, step_cents(steps.data + end - STEP_BYTES));
+        if (end < steps.len || later > 0)
+            set_amount(m, &v->v, cents);
     }
 }
 
@@ -166,7 +196,7 @@ static struct sheet sheet_until(struct machine *m, const struct sheet *s, msec_t
         const struct sheet_group g = sheet_group_at(s, &next);
         if (g.best->v.flags & VERSION_IS_REFUND) {
             if (!g.is_cancelled)
-                put_refund(m, &g, ts, &out);
+                put_refund(m, s, &g, ts, &out);
             continue;
         }
         const bool revives = g.is_cancelled && !g.is_removed && void_ms(&g) > ts;

@@ -90,7 +90,7 @@ static decimal_t add_refunds(const struct standing *s, msec_t until, struct aren
                              ? amount_after(s, r, arena)
                              : difference(left, r->amount < 0 ? r->amount : r->taken);
         const char *kind = r->version->is_exchange && next > left ? "exchange" : "refund";
-        if (next != left || !r->version->is_exchange)
+        if (next != left || !(r->version->is_exchange || r->stated > 0))
             out->items[out->n++] = (struct order_entry){kind, r->timing->day, r->timing->ts,
                                                         difference(next, left), s->best->v.fields};
         left = next;

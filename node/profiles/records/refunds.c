@@ -499,6 +499,11 @@ struct refunds_result refunds_apply(struct standing *s, struct arena *arena)
     size_t exchanged = 0;
     for (size_t i = 0; i < s->n_refunds; i++) {
         backs[i] = read_refund(s, s->refunds[i].version, arena);
+        if (s->refunds[i].stated > 0)
+            (void)lower(number_of(backs[i].fields, name_id_of(NAME_FIELD, bytes_of_str("amount"))),
+                        s->refunds[i].stated);
+        if (s->refunds[i].are_lines_stated)
+            backs[i].n_lines = 0;
         s->refunds[i].n_lines = s->refunds[i].version->is_exchange ? backs[i].n_lines : 0;
         exchanged += s->refunds[i].n_lines;
     }
@@ -521,4 +526,42 @@ struct refunds_result refunds_apply(struct standing *s, struct arena *arena)
     out.has_no_goods = r.bought > 0 && goods_left(&r) == 0;
     out.is_whole = out.is_whole || (r.gross <= 0 && out.n_own_lines > 0 && s->n_lines == 0);
     return out;
+}
+
+/* --- the refund `total` --- */
+
+/* The sum knows the refunds up to its export. A list without times has them later, but then they
+ * add up to it. Sheets from before RULES_ONE_MODEL have no patch, and keep their standing. */
+void refunds_settle_total(struct standing *s, struct arena *arena)
+{
+    size_t at = 0;
+    bool has_patch = false;
+    while (at < s->n_refunds &&
+           !bytes_equal(s->refunds[at].version->refund_id, bytes_of_str(REFUND_OF_TOTAL)))
+        at++;
+    for (size_t i = 0; i < s->n_refunds; i++)
+        has_patch |= s->refunds[i].version->is_patch;
+    if (at == s->n_refunds || !has_patch || s->refunds[at].version->is_exchange)
+        return;
+    struct standing_refund *total = &s->refunds[at];
+    struct standing trial = {.best = s->best,
+                             .refunds = arena_must(arena, s->n_refunds * sizeof *total),
+                             .n_refunds = s->n_refunds};
+    memcpy(trial.refunds, s->refunds, s->n_refunds * sizeof *total);
+    standing_read(&s->best->v, arena, &trial);
+    (void)refunds_apply(&trial, arena);
+    const decimal_t sum = trial.refunds[at].amount;
+    wide_t all = 0, earlier = 0;
+    bool has_lines = false;
+    for (const struct standing_refund *r = trial.refunds; r < trial.refunds + s->n_refunds; r++) {
+        if (r->version == total->version || r->version->is_exchange)
+            continue;
+        all += r->amount;
+        earlier += r->timing->ts <= total->version->updated / 1000 ? r->amount : 0;
+        has_lines |= r->version->lines.len > 0;
+    }
+    total->stated = wide_bounded(all == sum ? all : earlier);
+    total->are_lines_stated = has_lines && total->stated > 0;
+    if (total->stated > 0 && total->stated >= sum && (has_lines || total->version->lines.len == 0))
+        memmove(total, total + 1, (--s->n_refunds - at) * sizeof *total);
 }

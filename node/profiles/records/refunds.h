@@ -16,6 +16,9 @@ struct refunds_result {
     const wide_t *named;      /* by counter: the points that refunds have named; -1: none has */
 };
 
+/* A table's refund `total` includes the refunds that came by themselves, so this takes them out of
+ * it. `s` has its best version and its refunds, and nothing has been applied. */
+void refunds_settle_total(struct standing *s, struct arena *arena);
 /* Changes `s`, whose money is in its own currency, and sets the amounts of its refunds. */
 struct refunds_result refunds_apply(struct standing *s, struct arena *arena);
 /* Takes the fields that came from the greatest line from the greatest that is left. This may

@@ -18,7 +18,8 @@ void reversals_list(struct standing *s, const struct version *voided, struct are
     s->reversals = arena_must(arena, (s->n_refunds + 1) * sizeof *s->reversals);
     for (size_t i = 0; i < s->n_refunds; i++) {
         const struct standing_refund *r = &s->refunds[i];
-        if (r->version->is_extended && (!r->version->is_exchange || r->taken > 0))
+        if (r->version->is_extended &&
+            (r->taken > 0 || !(r->version->is_exchange || r->stated > 0)))
             s->reversals[s->n_reversals++] =
                 (struct standing_reversal){.event = schema_reversal_id(s->event, REVERSAL_REFUND),
                                            .day = r->timing->day,

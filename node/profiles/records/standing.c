@@ -337,6 +337,8 @@ struct standing standing_of(const struct sheet *s, struct arena *arena)
         return out;
     const struct version *voided = read_groups(s, arena, &out);
     assert((out.state == STANDING_AWAITED) == !out.best);
+    if (out.n_refunds > 1 && out.best)
+        refunds_settle_total(&out, arena);
     if (!out.best)
         (void)refunds_apply(&out, arena);
     else if (out.n_refunds > 0 || voided)

@@ -24,6 +24,9 @@ struct standing_refund {
     bool has_unmatched_line;
     bool is_unpriced; /* such a line has no amount, and neither has the refund */
     size_t n_lines;   /* of an exchange */
+    /* Of the refund `total`: the part that other refunds state too, and whether they have lines. */
+    decimal_t stated;
+    bool are_lines_stated;
 };
 
 /* See reversals.h. */

@@ -66,6 +66,7 @@ static void plan_refund(const struct schema_event *event, const struct csv_event
                         struct sequel_plan *plan)
 {
     plan->refunded = row->refunded;
+    plan->refunded_at = row->refunded_at;
     plan->returned = row->returned;
     plan->n_returned = row->n_returned;
     plan->key = schema_any_field_by_id(event, event->key)->name;

@@ -390,6 +390,21 @@ const char *csv_cell_whole(struct bytes text, const struct notation *n, decimal_
                : CODED(counter_cell_not_whole, "a counter takes whole numbers; round the column");
 }
 
+struct bytes csv_cell_without_cents(struct bytes text, const struct notation *n)
+{
+    size_t digits = 0;
+    decimal_t number;
+    while (digits < text.len && isdigit(text.data[text.len - 1 - digits]))
+        digits++;
+    if (digits == 0 || digits == 3 || digits + 1 >= text.len ||
+        text.data[text.len - 1 - digits] != (n->decimal ? n->decimal : '.') ||
+        csv_cell_number(text, n, &number))
+        return text;
+    const struct bytes whole = bytes_of(text.data, text.len - 1 - digits);
+    decimal_t rest;
+    return !csv_cell_whole(whole, n, &rest) && rest == number - number % DECIMAL_ONE ? whole : text;
+}
+
 bool csv_cell_is_same_number(struct bytes a, struct bytes b, const struct notation *n)
 {
     decimal_t x, y;

@@ -80,6 +80,8 @@ extern const char CSV_UNCLEAR_MARK[], CSV_UNCLEAR_ORDER[], CSV_UNCLEAR_SERIAL[];
 
 const char *csv_cell_number(struct bytes text, const struct notation *n, decimal_t *out);
 const char *csv_cell_whole(struct bytes text, const struct notation *n, decimal_t *out);
+/* 120 for 120.50. Three decimals stay, because they may be a group of thousands. */
+struct bytes csv_cell_without_cents(struct bytes text, const struct notation *n);
 /* Also true for two spellings of one number. */
 bool csv_cell_is_same_number(struct bytes a, struct bytes b, const struct notation *n);
 /* False if the number has a sign that is not of that currency, such as $ for CNY. */

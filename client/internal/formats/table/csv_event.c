@@ -238,7 +238,11 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
     else if (type == TRAIT_SET)
         why = split(e, c, text, &v);
     else if (type == TRAIT_NUMBER || type == TRAIT_COUNTER)
-        why = read_number(e, text, type == TRAIT_COUNTER, &v);
+        why = read_number(e,
+                          c->role == COLUMN_BALANCE && type == TRAIT_COUNTER
+                              ? csv_cell_without_cents(text, &e->map->notation)
+                              : text,
+                          type == TRAIT_COUNTER, &v);
     if (why || (type == TRAIT_SET && v.n_list == 0) || (type == TRAIT_DATE && is_no_day(v.text)))
         return why;
     buf_put(c->role == COLUMN_TRAIT ? &e->traits
@@ -479,6 +483,8 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
     case COLUMN_LINE_DISCOUNT:
     case COLUMN_LINE_REFUNDED:
     case COLUMN_AFTER_REFUNDS:
+    case COLUMN_PAID_TIME:
+    case COLUMN_REFUND_TIME:
     case COLUMN_CURRENCY:
     case COLUMN_VOID:
     case COLUMN_REFUND:
@@ -592,37 +598,6 @@ bool csv_is_total(const struct csv_row *row)
     return csv_cell_is_total(first);
 }
 
-/* Such words may also be an article or a nickname. So they count only in place of the row's one
- * identity. */
-static bool is_footer(const struct csv_events *e, const struct csv_row *row)
-{
-    bool has_footer = false;
-    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_cells; i++) {
-        struct bytes text =
-            csv_role_at(e, i) == COLUMN_ID ? csv_value(e, row, i) : bytes_of(NULL, 0);
-        if (text.len > 0 && !csv_cell_is_footer(text))
-            return false;
-        has_footer |= text.len > 0;
-    }
-    size_t time = e->first_of[COLUMN_TIME];
-    return has_footer &&
-           (csv_first_value(e, row, time).len == 0 || e->places[time].column->constant);
-}
-
-/* Somebody may be called Sum. So a total is left out unasked only if it can be nobody's row. A
- * filler such as NA also stands in place of the time. */
-static bool is_nobodys(const struct csv_events *e, const struct csv_row *row)
-{
-    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_cells; i++) {
-        struct bytes text =
-            csv_role_at(e, i) == COLUMN_ID ? csv_value(e, row, i) : bytes_of(NULL, 0);
-        if (text.len > 0 && !csv_cell_is_footer(text) && !csv_cell_is_total(text) &&
-            !bytes_equal(text, csv_role_value(e, row, COLUMN_TIME)))
-            return false;
-    }
-    return !row->next;
-}
-
 static const void *items(struct buf *b, size_t size, size_t *n)
 {
     *n = b->len / size;
@@ -710,8 +685,8 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
     take_outcome(e, csv_outcome_of(e, row));
     if (e->out.is_left_out)
         return &e->out;
-    if (!e->map->is_verbatim && !row->change && (csv_is_total(row) || is_footer(e, row))) {
-        if (!is_nobodys(e, row))
+    if (!e->map->is_verbatim && !row->change && (csv_is_total(row) || csv_is_footer(e, row))) {
+        if (!csv_is_nobodys(e, row))
             return csv_refuse_row(why,
                                   CODED(totals_row, "a row of totals is not a person; remove it"));
         take_outcome(e, CSV_LEFT_OUT);
@@ -728,6 +703,7 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
     if (e->out.is_unpaid)
         return &e->out;
     if (!csv_order_read(e, row, why) || !read_places(e, row, false, why) ||
+        !csv_moments_read(e, row, why) ||
         (e->level < e->n_places && !csv_level_read(e, row, why)) ||
         (e->has_consents && !envelope_is_gone(row) && !csv_consents_read(e, row, why)))
         return NULL;

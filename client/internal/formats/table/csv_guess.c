@@ -759,7 +759,9 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, str
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;
     propose(g);
-    if (!g->has_person && g->walk_ins && !g->is_of_refunds && !g->has_changes)
+    if (g->walk_ins && g->is_of_refunds && !g->has_changes) /* their orders have the buyers */
+        g->has_person = true;
+    if (!g->has_person && g->walk_ins && !g->has_changes)
         admit_without_buyers(g);
     if (!g->has_events && !g->number)
         guess_levels(g);

@@ -243,6 +243,15 @@ bool guess_returns(struct guess *g);
 /* Proposes the refunds in the orders' own rows, after the lines. */
 void guess_refunded(struct guess *g);
 
+/* --- csv_guess_paid.c --- */
+
+/* These follow the amount and the lines. The first corrects what was paid, by the columns of
+ * change, balances and discounts. The second proposes `paid_time` and `refund_time`. */
+void guess_paid(struct guess *g);
+void guess_moments(struct guess *g);
+/* Gives the amount's role to a free column that has the amount plus `sign` times `part`. */
+bool guess_restate_amount(struct guess *g, const struct proposal *part, int sign);
+
 /* --- csv_guess_programme.c --- */
 
 /* Proposes the parts of g->event's key before its number. */

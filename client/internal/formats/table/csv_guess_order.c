@@ -498,12 +498,15 @@ void guess_order(struct guess *g)
     guess_order_details(g);
     if (g->is_of_refunds) {
         guess_refunds(g);
+        guess_moments(g);
         return;
     }
+    guess_paid(g);
     bool has_returns = guess_returns(g);
     take_cancellations(g);
     if (!has_returns)
         guess_refunded(g);
+    guess_moments(g);
     g->lacks_amounts = lacks_amounts(g);
     g->repeats_totals = !has_returns && repeats_totals(g);
 }

@@ -116,6 +116,17 @@ static bool is_kind_of_people(struct guess *g, size_t i, struct spread rows)
     return is_dominant || (rows.shared > 0 && has_words);
 }
 
+/* In a small list, a few repeats are a large share. They merge no strangers if a card tells the
+ * rows apart, or is what repeats. */
+static bool is_chance(const struct guess *g, size_t i, struct spread rows)
+{
+    bool has_card = false;
+    for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++)
+        has_card |= p->column.ns && p->column.ns->limit == 1 &&
+                    guess_fit(g, guess_place(g, p), NULL) != FIT_EMPTY;
+    return has_card && rows.most < CROWD && rows.shared < CROWD && !has_only_words(g, i);
+}
+
 /* A list has one row per person. Events and changes repeat their person, so another column must
  * tell people apart: a stronger identity, or the name. */
 static bool is_shared(struct guess *g, size_t i)
@@ -125,7 +136,7 @@ static bool is_shared(struct guess *g, size_t i)
     bool is_log = !guess_find_role(g, COLUMN_BALANCE, NULL) &&
                   (g->has_time || guess_choose(g, "change time", guess_is_time));
     if (!g->has_events && !g->number && !is_log && !g->has_changes && !guess_choose(g, "sku", NULL))
-        return is_spread(rows);
+        return is_spread(rows) && !is_chance(g, i, rows);
     if (is_kind_of_people(g, i, rows))
         return true;
     for (size_t k = 0; k < g->n_columns; k++) {

@@ -70,13 +70,19 @@ static bool are_two_orders(const struct guess *g, const struct bytes *a, const s
     return has_other_id && !has_same_id;
 }
 
+/* A till whose returns name their sale by XS001 alone does not begin that again. */
 static bool may_repeat(struct guess *g)
 {
     size_t n = 0;
+    bool names_sales = false;
+    for (size_t i = 0; i < g->n_columns; i++)
+        names_sales |= csv_name_means(&g->columns[i].name, "original");
     for (size_t r = 0; r < g->n_rows; r++) {
         struct bytes number = g->rows[r][guess_place(g, g->key)];
         uint64_t hash = hash64(number);
-        if (g->daily ? g->daily != DAILY_UNIQUE : number.len > 0 && number.len < RECEIPT_MIN)
+        if (g->daily ? g->daily != DAILY_UNIQUE
+                     : number.len > 0 && number.len < RECEIPT_MIN &&
+                           !(names_sales && !guess_is_number(number)))
             return true;
         for (size_t k = 0; k < g->n_scopes; k++)
             hash = hash64_seed(g->rows[r][g->scopes[k]], hash);

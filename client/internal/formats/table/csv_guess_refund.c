@@ -37,14 +37,31 @@ static bool is_named_type(const struct proposal *p)
     return csv_cell_mentions(p->name.text, "type|kind|类型|类别|种类|");
 }
 
+static bool says_exchange(struct bytes cell)
+{
+    return csv_cell_is_among(cell, "换货|换货单|销售换货|零售换货|exchange|");
+}
+
+/* Does a till book them like returns, with their sale and with lines? */
+static bool books_exchanges(struct guess *g, const struct proposal *type,
+                            const struct proposal *sale)
+{
+    bool has_sale = false;
+    for (size_t r = 0; r < g->n_rows; r++)
+        has_sale |= says_exchange(guess_cell(g, r, type)) && is_id(guess_cell(g, r, sale));
+    return has_sale &&
+           (guess_find_role(g, COLUMN_LINE, "amount") || guess_find_role(g, COLUMN_LINE, "price"));
+}
+
 /* A word that is not known stays off the list, so the import asks for it. */
-static void list_types(const struct guess *g, struct proposal *p, enum column_reading a,
+static void list_types(struct guess *g, struct proposal *p, enum column_reading a,
                        enum column_reading b)
 {
     struct bytes words[WORDS_MAX];
     for (size_t i = 0, n = guess_words(g, p, words); i < n; i++) {
-        if (csv_cell_is_among(words[i], "换货|换货单|exchange|") &&
-            guess_find_role(g, COLUMN_EXCHANGE, NULL))
+        if (says_exchange(words[i]) &&
+            (guess_find_role(g, COLUMN_EXCHANGE, NULL) ||
+             books_exchanges(g, p, guess_with_role(g, COLUMN_REFUND_OF, NULL))))
             guess_translate(p, words[i], column_role_name(COLUMN_EXCHANGE));
         else if (means(words[i], a) || means(words[i], b))
             guess_translate(p, words[i], column_reading_name(means(words[i], a) ? a : b));
@@ -150,12 +167,13 @@ void guess_refunds(struct guess *g)
           "returns are left out; with a column of their sales, they would lower them")
 
 /* An order's 售后类型 is the type of a case that it has had, and not its own. */
-static struct proposal *find_type(struct guess *g)
+static struct proposal *find_type(struct guess *g, const struct proposal *sale)
 {
     for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
         if (proposal_is_free(p) &&
             !csv_cell_mentions(p->name.text, "refund|return|status|退|售后|维权|服务|状态|") &&
-            has_word(g, p, READING_REFUND) && (is_named_type(p) || has_word(g, p, READING_STANDS)))
+            (has_word(g, p, READING_REFUND) || (sale && books_exchanges(g, p, sale))) &&
+            (is_named_type(p) || has_word(g, p, READING_STANDS)))
             return p;
     }
     return NULL;
@@ -215,7 +233,7 @@ static bool returns_repeat_sales(const struct guess *g, const struct proposal *t
 bool guess_returns(struct guess *g)
 {
     struct proposal *id = guess_choose(g, "refund id", NULL);
-    struct proposal *sale = guess_choose(g, "original", NULL), *type = find_type(g);
+    struct proposal *sale = guess_choose(g, "original", NULL), *type = find_type(g, sale);
     if (g->daily) { /* such a number does not tell which sale is meant, so the check asks */
         if ((sale && guess_any(g, sale, is_id)) || (id && guess_any(g, id, is_id)))
             return true;

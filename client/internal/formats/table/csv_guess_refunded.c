@@ -82,13 +82,13 @@ static wide_t ceiling_of(struct guess *g, size_t first, size_t end, const struct
 
 enum amount { GROSS, NET, UNCLEAR };
 
-/* Has the amount lost its refunds already? Taobao's has, and 实收 may have. It has not if the two
- * together are more than the order can have cost. */
+/* Has the amount lost its refunds already? Taobao's and 实收 may have. It has not if the two
+ * together are more than the order can have cost. Taobao's has if they are not. */
 static enum amount judge_amount(struct guess *g, const struct proposal *amount,
                                 const struct proposal *size, bool is_by_line)
 {
     size_t refunded = 0, above = 0, plain = 0;
-    bool has_ceiling = true;
+    bool has_ceiling = true, knows_cost = false;
     for (size_t first = 0, end; first < g->n_rows; first = end) {
         end = guess_order_end(g, first);
         bool adds_up = amount->column.role == COLUMN_LINE && !g->has_head_rows;
@@ -101,13 +101,14 @@ static enum amount judge_amount(struct guess *g, const struct proposal *amount,
             continue;
         wide_t most = ceiling_of(g, first, end, amount);
         bool exceeds = most > 0 && paid + back > most && !guess_is_about(paid + back, most, 1);
+        knows_cost |= most > 0;
         above += exceeds && back > 0;
         has_ceiling &= !exceeds || back > 0;
     }
     refunded = refunded < JUDGED_CELLS ? refunded : JUDGED_CELLS;
     bool is_gross = has_ceiling && above > 0 && 2 * above >= refunded;
     if (amount->name.is_net || (!is_gross && guess_is_from(g, "tmall")))
-        return NET;
+        return amount->name.is_net || knows_cost ? NET : UNCLEAR;
     return !is_gross && csv_cell_mentions(amount->name.text, "net|实收|") ? UNCLEAR : GROSS;
 }
 
@@ -154,6 +155,15 @@ static void take_size(struct guess *g, struct proposal *size, struct proposal *s
     bool is_by_line = is_of_lines(g, size);
     bool is_paid_back = !state || csv_cell_mentions(size->name.text, "refunded|已退|实退|");
     enum amount kind = amount ? judge_amount(g, amount, size, is_by_line) : UNCLEAR;
+    /* A list of the same refunds would lower a net amount once more. */
+    if (kind == NET && (amount->column.role == COLUMN_LINE) == is_by_line &&
+        !guess_any(g, size, is_no_amount) && !(!is_by_line && differs_by_line(g, size)) &&
+        guess_restate_amount(g, size, 1)) {
+        kind = GROSS;
+        is_paid_back = true;
+        if (state)
+            state->is_accepted = true;
+    }
     if (kind == GROSS &&
         (is_by_line || (amount->column.role == COLUMN_FIELD && !differs_by_line(g, size))) &&
         !guess_any(g, size, is_no_amount) && (is_paid_back || list_states(g, size, state))) {
@@ -181,11 +191,22 @@ static bool says_refunded(struct bytes cell)
            csv_look_sense(cell, false) == CSV_SENSE_REFUND;
 }
 
-/* An order that has a total of its own cannot lose a line, so there the line is refunded. */
+/* An order that has a total of its own cannot lose a line. Another would only look corrected, and
+ * its points would stay in an opening balance. */
+static bool may_refund_lines(struct guess *g, const struct proposal *state)
+{
+    if (!has_priced_lines(g) || !is_of_lines(g, state))
+        return false;
+    for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p->column.role == COLUMN_ADD && p->column.is_per_line)
+            return guess_find_role(g, COLUMN_FIELD, "amount");
+    }
+    return true;
+}
+
 static void take_state(struct guess *g, struct proposal *state)
 {
-    bool refunds_lines =
-        guess_find_role(g, COLUMN_FIELD, "amount") && has_priced_lines(g) && is_of_lines(g, state);
+    bool refunds_lines = may_refund_lines(g, state);
     const char *reading =
         refunds_lines ? column_role_name(COLUMN_REFUNDED) : column_reading_name(READING_VOID);
     struct bytes words[WORDS_MAX];
@@ -195,6 +216,8 @@ static void take_state(struct guess *g, struct proposal *state)
             (refunds_lines || !csv_status_is_named(CSV_REFUNDED, words[i])))
             guess_translate(state, words[i], reading);
     }
+    if (refunds_lines && state->n_values == 0 && (uint8_t)state->name.text[0] >= 0x80)
+        guess_translate(state, bytes_of_str("退款成功"), reading); /* for a saved mapping */
     if (state->n_values > 0)
         guess_translate(state, bytes_of_str("*"), column_reading_name(READING_KNOWN));
 }

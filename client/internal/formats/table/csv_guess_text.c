@@ -189,7 +189,7 @@ static struct survey survey(struct guess *g)
                 continue;
             if (c->trait && c->trait->is_birthday)
                 survey_birthday(&s, g->rows[r][i]);
-            if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED || c->role == COLUMN_LAST_DAY ||
+            if (column_role_is_time(c->role) || c->role == COLUMN_LAST_DAY ||
                 c->role == COLUMN_CONSENT_AT || c->role == COLUMN_OPTOUT ||
                 (c->trait && c->trait->type == TRAIT_DATE) || csv_level_is_in(g->schema, c, true))
                 survey_time(&s, g->rows[r][i], c->trait || c->role == COLUMN_GRANT);

@@ -131,6 +131,14 @@ enum csv_outcome csv_outcome_of(struct csv_events *e, const struct csv_row *rows
 /* False: refused. */
 bool csv_check_statuses(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
 
+/* --- csv_moments.c --- */
+
+/* Applies `paid_time` and `refund_time`, after the event's other cells. False: refused. */
+bool csv_moments_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
+/* Has all of the row's money gone back, at a known time? `first` begins its order. */
+bool csv_is_paid_back(const struct csv_events *e, const struct csv_row *first,
+                      const struct csv_row *row);
+
 /* --- csv_account.c --- */
 
 /* The cell, or the code of a name that the router does not know, such as 港币. May be empty. */
@@ -147,6 +155,8 @@ bool csv_line_leaves(const struct csv_events *e, const struct csv_row *row);
 
 /* --- csv_lines.c --- */
 
+/* Does a status of the row have the reading `refunded`? */
+bool csv_says_refunded(const struct csv_events *e, const struct csv_row *row);
 /* Is the row the order itself, and no line? */
 bool csv_is_head(const struct csv_events *e, const struct csv_row *rows, const struct csv_row *row);
 /* A head row's `line amount`, if that is the order's amount; else empty. */
@@ -277,6 +287,10 @@ bool csv_sheet_check(const struct csv_events *e, const struct csv_row *rows, str
 
 /* Can one of the event's identities be linked? */
 bool csv_names_somebody(struct csv_events *e);
+/* Is it a line such as 制表人：小王? */
+bool csv_is_footer(const struct csv_events *e, const struct csv_row *row);
+/* For such a line or a total: may it be left out without a word? */
+bool csv_is_nobodys(const struct csv_events *e, const struct csv_row *row);
 /* Each of these writes the reason into `why`, and returns NULL. */
 struct csv_event *csv_refuse_row(struct complaint *why, const char *reason);
 struct csv_event *csv_refuse_nobody(const struct csv_events *e, const struct csv_row *rows,

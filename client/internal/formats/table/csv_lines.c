@@ -86,22 +86,20 @@ void csv_line_lower(const struct csv_events *e, const struct csv_row *row,
 
 /* --- refunds --- */
 
-/* The place of a status that is read as `refunded`; n_places: none. */
-static size_t find_mark(const struct csv_events *e, const struct csv_row *row)
+bool csv_says_refunded(const struct csv_events *e, const struct csv_row *row)
 {
     for (size_t i = e->first_of[COLUMN_VOID]; i < e->n_places; i++) {
         const struct column_value *v = csv_listed(e, row, i);
         if (v && v->is_refunded)
-            return i;
+            return true;
     }
-    return e->n_places;
+    return false;
 }
 
 static bool is_marked(const struct csv_events *e, const struct csv_row *rows,
                       const struct csv_row *row)
 {
-    return find_mark(e, row) < e->n_places ||
-           (csv_is_head(e, rows, rows) && find_mark(e, rows) < e->n_places);
+    return csv_says_refunded(e, row) || (csv_is_head(e, rows, rows) && csv_says_refunded(e, rows));
 }
 
 static wide_t charges_of(const struct csv_events *e, const struct csv_row *rows)

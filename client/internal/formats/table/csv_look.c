@@ -513,3 +513,11 @@ bool csv_look_is_footer(struct bytes text)
     return csv_cell_mentions(folded, "：|条记录|条数据|制表|导出|打印|审核|以上| records | rows | "
                                      "exported | generated | printed | end of |");
 }
+
+bool csv_look_is_discount(struct bytes name)
+{
+    struct csv_name n;
+    csv_name_read(name, &n);
+    return csv_cell_mentions(n.text, "discount|优惠|折扣金额|折扣额|折让|让利|立减|") &&
+           !csv_cell_mentions(n.text, "rate|percent|pct|code|率|号|码|后|价|");
+}

@@ -49,7 +49,8 @@ static const char *const SYNONYMS[] = {
     "sku|skuid|productid|stockcode|",
     "currency|currencycode|币种|",
     "updated|updatedat|",
-    "category|productcategory|品类|",
+    "category|productcategory|品类|中类|小类|商品中类|商品小类|中类名称|小类名称|二级分类|二级类目|"
+    "二级品类|",
     "original|returnagainst|refundfor|",
     "shop|shopname|shopid|store|storename|storeid|storeno|storecode|location|branch|店铺|店铺名称|"
     "店铺名|店铺id|店铺编号|门店|门店名称|门店编号|门店编码|门店id|店名|店号|所属店铺|归属店铺|"
@@ -160,7 +161,7 @@ static const struct word {
     {STATUS, "status|状态|"},
     {SKU, "sku|货号|商家编码|规格编码|"},
     {ITEM | ID, "barcode|条码|条形码|"},
-    {CATEGORY, "category|品类|类目|分类|类别|"},
+    {CATEGORY, "category|品类|类目|分类|类别|大类|大分类|"},
     {CURRENCY, "currency|币种|货币|货币种类|"},
     {CONSENT, "accepts|marketing|consent|optin|subscribed|newsletter|订阅|营销|"},
     {AGREED, "accept|allow|接受|接收|同意|允许|"},

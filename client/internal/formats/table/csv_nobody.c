@@ -27,6 +27,42 @@ bool csv_names_somebody(struct csv_events *e)
     return false;
 }
 
+/* Such words may also be an article or a nickname. So they count only in place of the row's one
+ * identity, or at the beginning of a row without any. */
+bool csv_is_footer(const struct csv_events *e, const struct csv_row *row)
+{
+    bool has_footer = false;
+    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_cells; i++) {
+        struct bytes text =
+            csv_role_at(e, i) == COLUMN_ID ? csv_value(e, row, i) : bytes_of(NULL, 0);
+        if (text.len > 0 && !csv_cell_is_footer(text))
+            return false;
+        has_footer |= text.len > 0;
+    }
+    struct bytes first = {0};
+    for (size_t i = 0; i < row->n_cells && first.len == 0; i++)
+        first = csv_cell_trim(row->cells[i]);
+    if (!has_footer && !csv_cell_is_footer(first))
+        return false;
+    const size_t i = e->first_of[COLUMN_TIME];
+    const struct bytes time = csv_first_value(e, row, i);
+    return time.len == 0 || e->places[i].column->constant || csv_cell_is_footer(time);
+}
+
+/* Somebody may be called Sum. So a total is left out unasked only if it can be nobody's row. A
+ * filler such as NA also stands in place of the time. */
+bool csv_is_nobodys(const struct csv_events *e, const struct csv_row *row)
+{
+    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_cells; i++) {
+        struct bytes text =
+            csv_role_at(e, i) == COLUMN_ID ? csv_value(e, row, i) : bytes_of(NULL, 0);
+        if (text.len > 0 && !csv_cell_is_footer(text) && !csv_cell_is_total(text) &&
+            !bytes_equal(text, csv_role_value(e, row, COLUMN_TIME)))
+            return false;
+    }
+    return !row->next;
+}
+
 struct csv_event *csv_refuse_row(struct complaint *why, const char *reason)
 {
     (void)snprintf(why->reason, sizeof why->reason, "%s", reason);

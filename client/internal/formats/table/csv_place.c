@@ -334,7 +334,7 @@ static struct bytes join(struct csv_events *e, const struct csv_row *row, size_t
             return parts[k];
         if (c->dated_part)
             parts[k] = plain_number(parts[k]);
-        if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED || c->role == COLUMN_CONSENT_AT ||
+        if (column_role_is_time(c->role) || c->role == COLUMN_CONSENT_AT ||
             c->role == COLUMN_OPTOUT)
             parts[k] = part_of_time(parts[k], k == 0);
         room += parts[k].len + 1;

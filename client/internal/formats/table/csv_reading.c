@@ -200,11 +200,16 @@ static enum column_reading status_of(struct csv_events *e, enum csv_subject subj
     return has_status || row == first ? state : status_of(e, subject, first, first);
 }
 
+/* A shop closes what it has refunded. A refund can keep its own time, and a void cannot. */
 static enum column_reading state_of(struct csv_events *e, enum csv_subject subject,
                                     const struct csv_row *first, const struct csv_row *row)
 {
-    return has_value_left_out(e, first, row) ? READING_LEAVE_OUT
-                                             : status_of(e, subject, first, row);
+    if (has_value_left_out(e, first, row))
+        return READING_LEAVE_OUT;
+    const enum column_reading state = status_of(e, subject, first, row);
+    return state == READING_VOID && subject == CSV_OF_ORDER && csv_is_paid_back(e, first, row)
+               ? READING_STANDS
+               : state;
 }
 
 /* Does a known status cancel the sale, so that the one in place `i` need not be understood? A value
@@ -240,6 +245,9 @@ bool csv_is_dropped(struct csv_events *e, const struct csv_row *rows, const stru
 {
     enum csv_subject subject = subject_of(e, rows);
     enum column_reading state = state_of(e, subject, rows, row);
+    if (state == READING_VOID && e->derives_refund && csv_says_refunded(e, row) &&
+        csv_outcome_of(e, rows) == CSV_COUNTED)
+        return false; /* without the line, the order would only look corrected */
     return state >= READING_VOID || (state == READING_UNPAID && subject != CSV_OF_ORDER);
 }
 

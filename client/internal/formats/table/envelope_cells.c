@@ -49,9 +49,8 @@ static bool is_date_trait(const struct column *c)
 static enum envelope_use use_of(const struct column_map *map, const struct column *c)
 {
     enum column_role role = c->role;
-    if (role == COLUMN_TIME || role == COLUMN_UPDATED || role == COLUMN_LAST_DAY ||
-        role == COLUMN_CONSENT_AT || role == COLUMN_OPTOUT || is_date_trait(c) ||
-        csv_level_is_in(map->schema, c, true))
+    if (column_role_is_time(role) || role == COLUMN_LAST_DAY || role == COLUMN_CONSENT_AT ||
+        role == COLUMN_OPTOUT || is_date_trait(c) || csv_level_is_in(map->schema, c, true))
         return ENVELOPE_AS_TIME;
     bool is_number = role == COLUMN_BALANCE || role == COLUMN_ADD || role == COLUMN_SPEND ||
                      column_role_is_money(role) ||

@@ -147,14 +147,19 @@ static const struct evidence *find_refund_size(const struct reconcile *r)
     return NULL;
 }
 
-/* Has the amount lost its refunds already? */
+/* Has the amount lost its refunds already? Taobao's has, if the file shows a cost above it. */
 static bool is_net(const struct reconcile *r)
 {
     const struct evidence *size = find_refund_size(r);
     uint32_t hints = r->amount ? r->amount->hints & CSV_NAME_NET : 0;
-    for (struct evidence *c = r->columns; c < r->end; c++)
-        hints |= c->hints & CSV_NAME_TAOBAO;
-    return size && (hints || size->exceeds);
+    bool is_taobaos = false, knows_cost = r->price != NULL;
+    for (struct evidence *c = r->columns; c < r->end; c++) {
+        is_taobaos |= (c->hints & CSV_NAME_TAOBAO) != 0;
+        knows_cost |= c != r->amount && (c->hints & CSV_NAME_MONEY) && c->filled.rows > 0 &&
+                      !(c->hints & (CSV_NAME_REFUND | CSV_NAME_ASIDE)) &&
+                      cells_are(c, CSV_KIND_NUMBER, CSV_KIND_NUMBER);
+    }
+    return size && (hints || (is_taobaos && knows_cost) || size->exceeds);
 }
 
 /* Are one value's sales far larger or smaller than all others, or do they fill other columns? */

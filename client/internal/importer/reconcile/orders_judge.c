@@ -154,12 +154,33 @@ static void judge_missing_amount(struct reconcile *r)
     }
 }
 
+static bool is_discount(const struct reconcile *r, const struct evidence *c)
+{
+    return is_number(r, c) && csv_look_is_discount(c->name);
+}
+
+static void judge_discount(struct reconcile *r)
+{
+    const struct evidence *c = find_skipped(r, is_discount);
+    if (!c || r->amount || r->discount || !r->price || (r->price->hints & CSV_NAME_ACTUAL))
+        return;
+    stop_begin(r, "other_amount", c, NO_VALUE, &c->filled,
+               "is skipped, so the orders count at their prices; subtract it, unless the prices "
+               "are net of it");
+    if (has_line_amounts(r, r->sale) && !c->exceeds && !(c->hints & CSV_NAME_WHOLE) &&
+        (c->split.rows > 0 || r->with_rows == 0))
+        stop_choose_column(r, "use_column", c, "line_discount", NULL);
+    stop_end(r, true);
+}
+
 static void judge_other_amount(struct reconcile *r)
 {
     const struct evidence *c = find_skipped(r, is_better_amount);
     const struct evidence *qty = r->amount || r->qty ? NULL : find_skipped(r, is_quantity);
-    if (!c && !qty)
+    if (!c && !qty) {
+        judge_discount(r);
         return;
+    }
     stop_begin(r, "other_amount", c ? c : qty, NO_VALUE, c ? &c->different : &qty->several,
                "is skipped, but gives these orders another amount; say which one was paid");
     if (c)

@@ -35,6 +35,8 @@ enum column_role {
     COLUMN_AFTER_REFUNDS, /* what they have left of the order; 0: it has none */
     COLUMN_EXCHANGE,
     COLUMN_COUPONS, /* the numbers that the order has used */
+    COLUMN_PAID_TIME,
+    COLUMN_REFUND_TIME,
     COLUMN_SEQ,
     COLUMN_LAST_DAY, /* of the row's points */
     COLUMN_CONSENT,
@@ -49,6 +51,13 @@ enum column_role {
     COLUMN_NAME
 };
 enum { COLUMN_ROLES = COLUMN_NAME + 1 };
+
+/* Is it a moment in the life of an event? */
+static inline bool column_role_is_time(enum column_role role)
+{
+    return role == COLUMN_TIME || role == COLUMN_UPDATED || role == COLUMN_PAID_TIME ||
+           role == COLUMN_REFUND_TIME;
+}
 
 static inline bool column_role_is_of_consent(enum column_role role)
 {

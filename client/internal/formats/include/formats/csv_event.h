@@ -15,11 +15,12 @@ struct csv_event {
     struct oneid_event event;           /* message_id is empty unless the row has one */
     const struct oneid_value *balances; /* totals of counters; not part of the event */
     size_t n_balances;
-    size_t n_expiring;           /* so many of the balances, from the first, have `last_day` */
-    struct oneid_str last_day;   /* may be empty */
-    struct oneid_value refunded; /* the `amount` that the order has lost; no name: none */
-    const decimal_t *returned;   /* each line's part in that, or CSV_WHOLE_LINE */
-    size_t n_returned;           /* 0, or as many as the event has lines */
+    size_t n_expiring;            /* so many of the balances, from the first, have `last_day` */
+    struct oneid_str last_day;    /* may be empty */
+    struct oneid_value refunded;  /* the `amount` that the order has lost; no name: none */
+    struct oneid_str refunded_at; /* empty: the order's time */
+    const decimal_t *returned;    /* each line's part in that, or CSV_WHOLE_LINE */
+    size_t n_returned;            /* 0, or as many as the event has lines */
     uint64_t hash;   /* of the key columns' text, in any order, and of the event's name */
     uint64_t record; /* 0: no key. Two events with one value here would replace each other */
     bool is_refund;

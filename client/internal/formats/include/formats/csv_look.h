@@ -75,6 +75,8 @@ bool csv_look_is_order_number(struct bytes name);
 bool csv_look_is_zone(struct bytes name);
 /* Does it say "the whole order's total"? A plain "Total" or 订单金额 may be that of a line. */
 bool csv_look_is_order_total(struct bytes name);
+/* Does the name speak of a discount in money, and not of a rate or a code? */
+bool csv_look_is_discount(struct bytes name);
 /* Is it a time without an offset, whose zone the mapping or the cluster gives? */
 bool csv_look_is_local_time(struct bytes cell, const struct notation *n);
 

@@ -27,7 +27,8 @@ struct sequel_plan {
     bool has_seq;    /* its `seq` is the key of events, not a declared field */
     bool has_words;  /* it has consents, or is a list's row with tags */
     bool is_opt_out; /* the row is refused or left out, and the event has only its noes */
-    struct oneid_value refunded; /* these three are as in struct csv_event */
+    struct oneid_value refunded; /* these four are as in struct csv_event */
+    struct oneid_str refunded_at;
     const decimal_t *returned;
     size_t n_returned;
     const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
@@ -72,6 +73,7 @@ struct sequel {
     uint64_t mapping, row_name;
     uint32_t rank; /* of the mapping among those that the row has come with */
     struct oneid_value refunded;
+    char refunded_at[sizeof "2024-01-31T06:00:00.000000000+08:00"];
     struct buf returned; /* decimal_t */
     const char *key, *scopes[RECORD_KEY_PARTS_MAX - 1];
     size_t n_expiring;

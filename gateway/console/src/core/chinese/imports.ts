@@ -203,6 +203,7 @@ export const IMPORTS = {
   spend_deducted: '这些积分将被扣减，除非客户的原有余额晚于该订单。',
   maybe_last_day: '仅当全部积分都在该日到期时，才选择“积分到期日”。',
   name_refund_codes: '请填写表示取消的状态码，例如 4;5。',
+  amount_has_change: '金额似乎是找零前收到的现金，请同时导出应收金额。',
   refund_states_coded: '退款状态是代码，请只导出已完成的退款。',
   only_made_refunds: '仅计入已完成的退款。',
   column_not_of_refund: '这是订单的信息，不是退款的。',

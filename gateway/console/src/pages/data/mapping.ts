@@ -105,7 +105,7 @@ export function placeOf(
 
 /** The roles that need an event's key. */
 export const OF_RECORD = ['void', 'updated', 'seq', 'refund', 'refunded', 'refund_of', 'refund_amount', 'exchange',
-  'is_refund', 'is_exchange'];
+  'is_refund', 'is_exchange', 'paid_time', 'refund_time'];
 /** And those that need its amount too. */
 export const OF_SALE = ['after_refunds', 'line_refunded', 'line_discount'];
 const OF_EVENT = ['field', 'line', 'coupons', ...OF_RECORD, ...OF_SALE];

@@ -17,6 +17,8 @@ export const roles = texts({
   name_of: ['Name for the table', '资料表中的名称'],
   time: ['Time', '时间'],
   updated: ['Time of change', '更新时间'],
+  paid_time: ['Time of payment', '付款时间'],
+  refund_time: ['Time of the refund', '退款时间'],
   void: ['Status', '订单状态'],
   refund: ['Refund number', '退款单号'],
   is_refund: ['Is a refund: yes or no', '是否退款'],

@@ -97,6 +97,7 @@ export const WORDING: Record<string, string> = {
   spend_deducted: 'These points are deducted, unless the person’s opening balance is newer.',
   maybe_last_day: 'Choose “Last day of the points” only if all of them end then.',
   name_refund_codes: 'Name the codes that cancel, such as 4;5.',
+  amount_has_change: 'The amount seems to include the change. Export the amount due too.',
   refund_states_coded: 'Export only the refunds that were made.',
   only_made_refunds: 'Only refunds that were made count.',
   column_not_of_refund: 'It is the order’s, not the refund’s.',
