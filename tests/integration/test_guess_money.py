@@ -40,7 +40,7 @@ class Files(unittest.TestCase):
         return self.cluster.json("get", who)["metrics"]["order"]["sums"]["amount"]
 
     def points(self, who):
-        return self.cluster.json("get", who)["traits"]["points"]
+        return self.cluster.json("get", who)["counters"]["points"]
 
     def open_balance(self, head, cells):
         self.load(f"{head},积分", f"{cells},1000", options=("--backfill", *as_of(BALANCE)))
@@ -55,6 +55,8 @@ class RefundsTest(Files):
                          (REFUNDS, f"{number},22001,{OLD},{BEFORE},{AFTER},{who},100,退款成功")]
                 for lines in files[::turn] * 2:
                     self.load(*lines)
+                    if lines[0] == TAOBAO:
+                        self.assertEqual(self.spent(f"tmall:{who}"), 200)
                 self.assertEqual((self.spent(f"tmall:{who}"), self.points(f"tmall:{who}")), (200, 200))
 
     def test_a_list_has_a_part_of_the_sum_and_a_later_refund(self):
@@ -95,6 +97,13 @@ class RefundsTest(Files):
                       f"69000001,69000012,D1,1,90,{OLD},{state},13900010001", options=as_of(when))
         self.assertEqual((self.spent("member:F1"), self.points("member:F1")), (280, 910))
 
+    def test_a_lines_own_status_says_that_it_is_refunded(self):
+        self.open_balance("会员卡号", "F2")
+        for state, when in (("已发货", BALANCE), ("已退款", EXPORT)):
+            self.load("订单号,商品编码,数量,实付金额,下单时间,订单状态,会员卡号", f"69000002,N1,1,280,{OLD},已发货,F2",
+                      f"69000002,D1,1,90,{OLD},{state},F2", options=as_of(when))
+        self.assertEqual((self.spent("member:F2"), self.points("member:F2")), (280, 910))
+
     def test_an_order_is_paid_after_the_balance(self):
         head = "订单号,会员卡号,下单时间,付款时间,实付金额,订单状态"
         self.open_balance("会员卡号", "G1")
@@ -119,6 +128,10 @@ class BuyersTest(Files):
                       f"202612091,XS500002,{AFTER},仅退款,退款成功,370.00,70.00")
             self.assertEqual([(self.spent(who), self.points(who)) for who in ("member:M1", "member:M2")],
                              [(300, 300), (300, 300)])
+        early = "售后编号,订单编号,申请时间,售后状态,退款金额", f"202612092,XS500004,{AFTER},退款成功,30.00"
+        self.load(*early)
+        self.load(TILL, f"XS500004,{OLD},销售,,M4,N1,1,100")
+        self.assertEqual(self.spent("member:M4"), 70)
 
 
 class AmountsTest(Files):

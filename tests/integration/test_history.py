@@ -133,7 +133,7 @@ class HistoryTest(ClusterTest):
         # The file's row repeats the time of payment, and the refund `total` has the time of the order's row.
         send(self.cluster, [order("B1", ts, bea, amount=100, **loaded),
                             order("B1", ts + 120000, bea, refund="file", amount=3, updated=ts + 5 * DAY, seq=2),
-                            order("B1", ts, bea, refund="total", amount=4, **loaded)])
+                            order("B1", ts, bea, refund="total", amount=9, **loaded)])
         self.assertEqual(refunds(), [*own, ("file", ts + 5 * DAY), ("total", NOW)])
 
     def test_a_cursor_outlives_equal_times_new_orders_and_a_merge(self):

@@ -175,12 +175,16 @@ static void test_a_row_without_a_refund_withdraws_the_total(void **state)
     SEND("1 | no=A refund=total amount=40 updated=2");
     SEND("1 | no=A refund=R amount=1 updated=2");
     SEND("1 | no=A amount=100 updated=3");
-    assert_points(1, 59);
+    assert_points(1, 60); /* the sum includes R */
     SEND("1 | no=A amount=100 refunded=null updated=4");
     SEND("1 | no=A amount=100 updated=5");
     assert_points(1, 99);
     SEND("1 | no=A refund=total amount=40 updated=6");
-    assert_points(1, 59);
+    assert_points(1, 60);
+    SEND("1 | no=A refund=S amount=5 updated=7"); /* after the export */
+    assert_points(1, 55);
+    SEND("1 | no=A refund=total amount=45 updated=8");
+    assert_points(1, 55);
     world_check(w);
 }
 

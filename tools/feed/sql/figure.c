@@ -275,7 +275,7 @@ struct figure_net sql_figure_net(const figure *order, const figure *const *refun
         add_line(&s, order->lines[i]);
     take_stock(&s);
     const wide_t exchanged = exchange_all(&s, refunds, n);
-    wide_t back = order->refunded;
+    wide_t back = 0;
     s.amount -= exchanged;
     take_stock(&s);
     for (size_t i = 0; i < n; i++) {
@@ -286,6 +286,7 @@ struct figure_net sql_figure_net(const figure *order, const figure *const *refun
         is_whole |= !refunds[i]->has_amount && refunds[i]->n_lines == 0;
         back += price_refund(&s, refunds[i]);
     }
+    back = back > order->refunded ? back : order->refunded; /* that sum includes them */
     is_whole |= (back > 0 || exchanged > 0) && order->has_amount && back >= s.amount;
     is_whole |= s.amount <= 0 && order->n_lines > 0 && !has_lines_left(&s);
     return (struct figure_net){

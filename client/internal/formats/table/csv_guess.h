@@ -51,6 +51,7 @@ struct proposal {
     bool is_inner;    /* of a message: a key within a column of JSON; `name` is that key */
     bool is_part;     /* a joined column has its role */
     bool is_accepted; /* it is skipped, because the amount already shows its refunds */
+    bool is_restated; /* it is skipped, because another column is the better amount */
     struct translation values[WORDS_MAX];
     size_t n_values;
 };

@@ -59,6 +59,7 @@ bool guess_restate_amount(struct guess *g, const struct proposal *part, int sign
         return false;
     best->column = amount->column;
     guess_skip(amount, NULL);
+    amount->is_restated = true;
     return true;
 }
 

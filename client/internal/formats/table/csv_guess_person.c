@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 enum { DEVICE_MIN = 16, OPENID_LEN = 28 }; /* bytes */
+enum { FAMILY = 3 };                       /* rows with one value */
 
 /* --- how values are spread over people --- */
 
@@ -117,14 +118,17 @@ static bool is_kind_of_people(struct guess *g, size_t i, struct spread rows)
 }
 
 /* In a small list, a few repeats are a large share. They merge no strangers if a card tells the
- * rows apart, or is what repeats. */
+ * rows apart, or is what repeats. Cards that repeat alone, or with times, may be a ledger. */
 static bool is_chance(const struct guess *g, size_t i, struct spread rows)
 {
-    bool has_card = false;
-    for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++)
+    bool has_card = false, has_other = false;
+    for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        has_other |= p->column.ns && p != &g->columns[i];
         has_card |= p->column.ns && p->column.ns->limit == 1 &&
                     guess_fit(g, guess_place(g, p), NULL) != FIT_EMPTY;
-    return has_card && rows.most < CROWD && rows.shared < CROWD && !has_only_words(g, i);
+    }
+    return has_card && has_other && !g->has_time && rows.most <= FAMILY && rows.shared < CROWD &&
+           !has_only_words(g, i);
 }
 
 /* A list has one row per person. Events and changes repeat their person, so another column must

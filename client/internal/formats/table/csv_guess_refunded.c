@@ -159,6 +159,7 @@ static void take_size(struct guess *g, struct proposal *size, struct proposal *s
     if (kind == NET && (amount->column.role == COLUMN_LINE) == is_by_line &&
         !guess_any(g, size, is_no_amount) && !(!is_by_line && differs_by_line(g, size)) &&
         guess_restate_amount(g, size, 1)) {
+        amount = guess_amount(g);
         kind = GROSS;
         is_paid_back = true;
         if (state)
@@ -222,6 +223,21 @@ static void take_state(struct guess *g, struct proposal *state)
         guess_translate(state, bytes_of_str("*"), column_reading_name(READING_KNOWN));
 }
 
+/* Without a state of refunds, a line's own status may say 已退款. */
+static void take_line_status(struct guess *g)
+{
+    struct proposal *p = guess_with_role(g, COLUMN_VOID, "");
+    struct bytes words[WORDS_MAX];
+    if (!p || p->n_values > 0 || !differs_by_line(g, p) || !may_refund_lines(g, p))
+        return;
+    for (size_t i = 0, n = guess_words(g, p, words); i < n && i + 1 < WORDS_MAX; i++) {
+        if (says_refunded(words[i]))
+            guess_translate(p, words[i], column_role_name(COLUMN_REFUNDED));
+    }
+    if (p->n_values > 0)
+        guess_translate(p, bytes_of_str("*"), column_reading_name(READING_KNOWN));
+}
+
 /* Of an order's column and a line's, the line's says more. NULL: there is neither. */
 static struct proposal *choose(struct guess *g, const char *word)
 {
@@ -244,4 +260,6 @@ void guess_refunded(struct guess *g)
         take_state(g, state);
     else if (size)
         take_size(g, size, NULL);
+    else
+        take_line_status(g);
 }

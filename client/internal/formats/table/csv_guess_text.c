@@ -405,13 +405,18 @@ static void put_layout(const struct guess *g, struct buf *out)
         put(out, "accept: {no_amount: yes}", "  # the file has no amounts", "\n");
     for (size_t i = 0; i < g->n_columns; i++) {
         char name[sizeof "skipped_status " + COLUMN_NAME_MAX];
-        if (!g->columns[i].is_accepted)
+        const bool is_restated = g->columns[i].is_restated;
+        if (!g->columns[i].is_accepted && !is_restated)
             continue;
-        (void)snprintf(name, sizeof name, "skipped_status %.*s", (int)g->head->cells[i].len,
+        (void)snprintf(name, sizeof name, "%s %.*s",
+                       is_restated ? "other_amount" : "skipped_status", (int)g->head->cells[i].len,
                        (const char *)g->head->cells[i].data);
         put(out, "accept: {", "", "");
         put_name(out, bytes_of_str(name));
-        put(out, ": yes}", "  # the amount has lost its refunds already", "\n");
+        put(out, ": yes}",
+            is_restated ? "  # it is not what the order has cost"
+                        : "  # the amount has lost its refunds already",
+            "\n");
     }
 }
 

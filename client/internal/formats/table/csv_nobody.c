@@ -42,7 +42,13 @@ bool csv_is_footer(const struct csv_events *e, const struct csv_row *row)
     struct bytes first = {0};
     for (size_t i = 0; i < row->n_cells && first.len == 0; i++)
         first = csv_cell_trim(row->cells[i]);
-    if (!has_footer && !csv_cell_is_footer(first))
+    /* Without a label's colon, it may be an article such as Colgate Total. */
+    bool has_colon = false;
+    for (size_t i = 0; !has_footer && i < first.len && !has_colon; i++) {
+        struct bytes rest = bytes_of(first.data + i, first.len - i);
+        has_colon = csv_cell_take(&rest, ":") || csv_cell_take(&rest, "：");
+    }
+    if (!has_footer && !(has_colon && csv_cell_is_footer(first)))
         return false;
     const size_t i = e->first_of[COLUMN_TIME];
     const struct bytes time = csv_first_value(e, row, i);
