@@ -160,6 +160,17 @@ msec_t earn_rule_last_write(const struct schema_earn *rule, struct bytes facts)
     return last;
 }
 
+/* The `field` of a term for the money of lines. */
+static name_id field_of_money(const struct earn_values *v)
+{
+    const name_id amount = name_id_of(NAME_FIELD, bytes_of_str("amount"));
+    for (size_t i = 0; i < v->n_lines && !v->skips_bare_lines; i++) {
+        if (!record_values_find(v->lines[i], amount))
+            return amount;
+    }
+    return 0;
+}
+
 static void put_term(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,
                      size_t counter, bool with_days, bool waits)
 {
@@ -185,30 +196,33 @@ static void put_term(struct buf *out, const struct schema_earn *rule, const stru
         bytes_store_u32(cards + i * sizeof(name_id), rule->cards[i]);
     bool is_of_shares = (rule->of && rule->of->is_derived) ||
                         (rule->basis == EARN_FIELD && n_matching < v->n_lines);
-    earning_term_put(out,
-                     &(struct earning_term){
-                         .counter = (uint8_t)counter,
-                         .rule = rule->id,
-                         .base = is_of_shares ? EARNING_OF_SHARES : BASES[rule->basis],
-                         .field = rule->of && !is_of_shares && !is_of_amount ? rule->of->id : 0,
-                         .rate = gives ? rule->rate : 0,
-                         .awaits = waits ? rule->id : 0,
-                         .has_from = with_days,
-                         .has_until = with_days && rule->until != INT32_MAX,
-                         .from = rule->from,
-                         .until = rule->until,
-                         .lines = {bits, n_matching < v->n_lines ? (v->n_lines + 7) / 8 : 0},
-                         .levels = {levels, rule->n_levels * sizeof(name_id)},
-                         .cards = {cards, rule->n_cards * sizeof(name_id)},
-                         .at_least = rule->at_least,
-                         .is_first = rule->is_first,
-                         .weekdays = with_days ? rule->weekdays : 0,
-                         .days = with_days ? rule->days : 0,
-                         .per = rule->per,
-                         .condition = earn_rule_condition(rule),
-                         .once = earn_rule_once(rule),
-                         .birthday = SPANS[rule->birthday],
-                         .birthday_of = rule->birthday_of ? rule->birthday_of->id : 0});
+    const name_id field = is_of_shares || (is_of_amount && rule->basis == EARN_LINES)
+                              ? field_of_money(v)
+                          : rule->of && !is_of_amount ? rule->of->id
+                                                      : 0;
+    earning_term_put(out, &(struct earning_term){
+                              .counter = (uint8_t)counter,
+                              .rule = rule->id,
+                              .base = is_of_shares ? EARNING_OF_SHARES : BASES[rule->basis],
+                              .field = field,
+                              .rate = gives ? rule->rate : 0,
+                              .awaits = waits ? rule->id : 0,
+                              .has_from = with_days,
+                              .has_until = with_days && rule->until != INT32_MAX,
+                              .from = rule->from,
+                              .until = rule->until,
+                              .lines = {bits, n_matching < v->n_lines ? (v->n_lines + 7) / 8 : 0},
+                              .levels = {levels, rule->n_levels * sizeof(name_id)},
+                              .cards = {cards, rule->n_cards * sizeof(name_id)},
+                              .at_least = rule->at_least,
+                              .is_first = rule->is_first,
+                              .weekdays = with_days ? rule->weekdays : 0,
+                              .days = with_days ? rule->days : 0,
+                              .per = rule->per,
+                              .condition = earn_rule_condition(rule),
+                              .once = earn_rule_once(rule),
+                              .birthday = SPANS[rule->birthday],
+                              .birthday_of = rule->birthday_of ? rule->birthday_of->id : 0});
 }
 
 void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,

@@ -373,6 +373,25 @@ static decimal_t sum_of_shares(struct bytes matches, const struct earning_basis 
     return wide_bounded(sum);
 }
 
+/* Adds up the shares that reports show, of all matching lines or only of those without an amount.
+ */
+static decimal_t sum_of_assigned(struct bytes matches, bool only_bare,
+                                 const struct earning_basis *b)
+{
+    const struct earning_used *all = b->used;
+    const struct shares_order order = {b->fields, b->charges, all ? all->lines : b->lines,
+                                       all ? all->n_lines : b->n_lines};
+    decimal_t *shares = new_shares(b, order.lines, order.n_lines);
+    wide_t sum = 0;
+    (void)shares_assign(&order, all ? all->sold : NULL, shares);
+    for (size_t i = 0; i < b->n_lines; i++) {
+        if (has_line(matches, i) && (!only_bare || shares_is_bare(b->lines[i])))
+            sum += shares[(size_t)(b->lines - order.lines) + i];
+    }
+    free(shares);
+    return wide_bounded(sum);
+}
+
 static decimal_t sum_of_lines(struct bytes matches, name_id field, const struct earning_basis *b)
 {
     wide_t sum = 0;
@@ -410,8 +429,10 @@ static decimal_t units_of(const struct earning_term *t, const struct earning_bas
     if (t->base == EARNING_OF_FIELD)
         return goods;
     if (t->base == EARNING_OF_SHARES)
-        return sum_of_shares(t->lines, b);
+        return t->field ? sum_of_assigned(t->lines, false, b) : sum_of_shares(t->lines, b);
     decimal_t listed = sum_of_lines(t->lines, amount, b);
+    if (t->field)
+        listed = int64_add_saturating(listed, sum_of_assigned(t->lines, true, b));
     if (!record_values_find(b->fields, amount))
         return listed;
     decimal_t *used = b->used ? used_by(b->used, t->rule) : NULL;
@@ -456,8 +477,11 @@ decimal_t earning_paid_for(struct bytes terms, size_t place, const struct earnin
     decimal_t most = 0;
     for (struct reader r = reader_of(terms); earning_term_next(&r, &t);) {
         bool is_of_lines = t.base == EARNING_OF_LINES || t.base == EARNING_OF_SHARES;
-        decimal_t paid =
-            t.counter == place && is_of_lines && applies(&t, b) ? sum_of_shares(t.lines, b) : 0;
+        if (t.counter != place || !is_of_lines || !applies(&t, b))
+            continue;
+        decimal_t paid = t.field == name_id_of(NAME_FIELD, bytes_of_str("amount"))
+                             ? sum_of_assigned(t.lines, false, b)
+                             : sum_of_shares(t.lines, b);
         most = paid > most ? paid : most;
     }
     return most;

@@ -20,6 +20,7 @@
 #include "stamp.h"
 #include "take_back.h"
 #include "tickets.h"
+#include "tested.h"
 #include "written.h"
 #include "aliases.h"
 #include "walk_ins.h"
@@ -347,11 +348,15 @@ static void book_counters(struct applying *a, const struct records_plan *plan)
     a->arrival.amounts = ledger_with_write_offs(m, ends, a->arrival.amounts);
 }
 
-static void date_writes(struct applying *a)
+static void date_writes(struct applying *a, struct records_plan *plan)
 {
-    if (written_secure(a->m, a->c, &a->p))
+    const struct tested_writes tested = tested_of_event(a->m, a->c, &a->p, a->facts, a->fresh);
+    if (plan)
+        plan->is_since_ever = tested.is_since_ever;
+    if (written_secure(a->m, a->c, &a->p) || tested.has_written)
         a->fragment = (struct fragment){0}; /* it must be read again */
-    add_facts(a, written_of_event(a->m, a->c, a->p.view));
+    add_facts(a, written_of_event(a->m, a->c, &a->p));
+    add_facts(a, tested.facts);
 }
 
 /* `plan` is NULL if the event cannot touch a book. */
@@ -375,7 +380,7 @@ static void count_event(struct applying *a, struct records_plan *plan)
         a->level_since = doubts_level_since(m, a->c, p, a->facts);
     }
     if (m->o.schema->has_rated)
-        date_writes(a);
+        date_writes(a, plan);
     emit_join(m, p, a->facts);
     if (a->import)
         add_to_layer(a, plan);

@@ -25,7 +25,7 @@ enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN
  * @key spread: Names a new field of lines, such as `paid`: their share of the order's `amount`.
  * @key carry: A list of enum fields that lines, refunds, voids and entries also get.
  * @key inherit: Fills a record's missing enum fields with its buyer's traits.
- * @key rated: Rates each record by the person's history at its own time, in any order of arrival.
+ * @key rated: The day from which records are rated by the person's history. Without it, all are.
  * @key entries: Adds the event `NAME.entry`, in which a refund is booked on its own day. */
 static const struct config_key EVENT_KEYS[] = {
     {"fields", false},       {"metrics", true},  {"keep_days", true},    {"key", false},

@@ -1,6 +1,7 @@
 #include "config_internal.h"
 
 #include <base/coded.h>
+#include <cluster/rules.h>
 
 static void read_rated(struct config_node n, struct schema *s, struct schema_event *e)
 {
@@ -13,6 +14,8 @@ static void read_rated(struct config_node n, struct schema *s, struct schema_eve
     if (!e->key)
         config_fail(n, CODED(rated_needs_key, "expected a 'key' in '%s': only a record is 'rated'"),
                     e->name);
+    else if (by && by->type == TRAIT_NUMBER && by->merge == MERGE_LATEST)
+        schema_needs(s, RULES_ONE_MODEL);
     else if (by && (!by->has_ledger || by->pending_days))
         config_fail(n,
                     CODED(rated_needs_ledger,

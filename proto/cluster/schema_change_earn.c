@@ -97,10 +97,11 @@ void schema_compare_earning(const struct comparing *c, const struct schema_event
     pair_rules(was, now, false, &p);
     for (size_t i = 0; i < was->n_earn; i++) {
         if (!p.stays[i])
-            say_rule(c, was, &was->earn[i], CODED(word_goes, "goes"),
-                     CODED(rule_removal_effect,
-                           "A stored record of those days loses these points with its next "
-                           "version. To end a rule, keep it and give it 'until'."));
+            say_rule(
+                c, was, &was->earn[i], CODED(word_goes, "goes"),
+                CODED(rule_removal_effect,
+                      "Stored records keep these points. If a new rule takes its place, their next "
+                      "version earns by that one."));
     }
     for (size_t i = 0; i < now->n_earn; i++) {
         if (!p.old_of[i])
@@ -110,14 +111,16 @@ void schema_compare_earning(const struct comparing *c, const struct schema_event
                            "version, or with 'oneidctl import --earn-again', which keeps later "
                            "changes, unlike --correct."));
         else if (p.old_of[i]->until != now->earn[i].until)
-            say_rule(c, now, &now->earn[i], CODED(word_other_end, "had another end"),
-                     CODED(rule_end_effect,
-                           "A stored record between the two ends changes only with its "
-                           "next version, or with 'oneidctl import --earn-again'."));
+            say_rule(
+                c, now, &now->earn[i], CODED(word_other_end, "had another end"),
+                CODED(
+                    rule_end_effect,
+                    "Stored records keep their points. 'oneidctl import --earn-again' applies the "
+                    "new end to them."));
         if (!p.old_of[i] && now->earn[i].condition.len > 0)
             say(c, SCHEMA_CHANGES,
                 CODED(earns_by_traits,
-                      "event %s: 'if' tests a person when the record arrives. A key that may write "
+                      "event %s: 'if' tests a person at the record's time. A key that may write "
                       "those traits or tags can change the points."),
                 now->name);
         if (!p.old_of[i] && now->key && is_before_discounts(&now->earn[i]))

@@ -168,8 +168,8 @@ void schema_compare_levels(const struct comparing *c, const struct schema *was,
             CODED(
                 rated_keeps_steps,
                 "Orders from before today earn by the former steps, also if they arrive later. "
-                "To give a new cluster's whole history the new steps, apply them without 'rated', "
-                "and then add that key again."));
+                "To give a new cluster's whole history the new steps, apply them with a future day "
+                "in 'rated', and then set that day back."));
     if (!has_own_rules(was) && has_own_rules(now) && now->level_rules->first_rank > 0)
         say(c, SCHEMA_CHANGES,
             CODED(levels_begin_at_zero, "People without a value of %s get the level %s, and may "

@@ -3,7 +3,9 @@
 #include "schema_comparing.h"
 
 #include <base/coded.h>
+#include <base/iso_time.h>
 #include <base/text.h>
+#include <cluster/earn_where.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +16,7 @@ static const char *const SECTIONS[] = {"\nidentities:\n", "\ntraits:\n", "\neven
 
 struct default_key {
     enum owner owner;
-    const char *name, *key, *value;
+    const char *name, *key, *value; /* no value: it is `{from: DAY}` */
 };
 typedef void default_cb(void *ctx, struct default_key d);
 
@@ -49,6 +51,18 @@ static void each_of_orders(const struct schema_event *e, default_cb *cb, void *c
         cb(ctx, (struct default_key){OF_EVENT, e->name, "carry", carry});
 }
 
+/* A rating costs, and could change nothing else. */
+static bool asks_about_person(const struct schema_event *e)
+{
+    bool asks = e->inherit != NULL;
+    for (size_t i = 0; i < e->n_earn; i++) {
+        const struct schema_earn *rule = &e->earn[i];
+        asks |= rule->n_levels + rule->n_cards + rule->condition.len > 0 || rule->birthday_of ||
+                rule->is_first;
+    }
+    return asks;
+}
+
 static void each_default(const struct schema *s, default_cb *cb, void *ctx)
 {
     const struct schema_trait *birth = schema_trait_by_name(s, bytes_of_str("birth"));
@@ -60,6 +74,14 @@ static void each_default(const struct schema *s, default_cb *cb, void *ctx)
         cb(ctx, (struct default_key){OF_TRAIT, birth->name, "birthday", "true"});
     if (order && order->key)
         each_of_orders(order, cb, ctx);
+    for (size_t i = 0; i < s->n_traits; i++) {
+        if (s->traits[i].type == TRAIT_COUNTER && !s->traits[i].coupon)
+            cb(ctx, (struct default_key){OF_TRAIT, s->traits[i].name, "ledger", "true"});
+    }
+    for (size_t i = 0; i < s->n_events; i++) {
+        if (!s->events[i].is_rated && asks_about_person(&s->events[i]))
+            cb(ctx, (struct default_key){OF_EVENT, s->events[i].name, "rated", NULL});
+    }
 }
 
 /* --- the canonical text, which has one line for each identity, trait and event --- */
@@ -90,7 +112,23 @@ static struct bytes keys_of(struct bytes text, struct default_key d)
 struct adding {
     struct schema_version *v;
     struct buf *gains;
+    struct bytes in_force;
+    int32_t first_day;
 };
+
+/* A day that is in force stays. */
+static void write_pair(const struct adding *a, struct default_key d, char *out, size_t size)
+{
+    const struct bytes stated = behind(keys_of(a->in_force, d), "rated: {");
+    const uint8_t *end = stated.data ? memchr(stated.data, '}', stated.len) : NULL;
+    if (d.value)
+        (void)snprintf(out, size, "%s: %s", d.key, d.value);
+    else if (end)
+        (void)snprintf(out, size, "%s: {%.*s}", d.key, (int)(end - stated.data),
+                       (const char *)stated.data);
+    else
+        (void)snprintf(out, size, "%s: {from: %s}", d.key, iso_time_date(a->first_day).text);
+}
 
 /* The parser refuses a key that is there already, and one that does not fit. */
 static void add(void *ctx, struct default_key d)
@@ -101,7 +139,7 @@ static void add(void *ctx, struct default_key d)
     struct buf edited = {0};
     struct error unheard;
     char pair[64], line[NAME_MAX_LEN + 96];
-    (void)snprintf(pair, sizeof pair, "%s: %s", d.key, d.value);
+    write_pair(a, d, pair, sizeof pair);
     if (!keys.data || behind(keys, pair).data)
         return;
     const size_t at = (size_t)(keys.data - text.data);
@@ -119,20 +157,21 @@ static void add(void *ctx, struct default_key d)
     buf_free(&edited);
 }
 
-void schema_defaults_add(struct schema_version **v, struct buf *gains)
+void schema_defaults_add(struct schema_version **v, struct bytes in_force, int32_t first_day,
+                         struct buf *gains)
 {
-    struct adding a = {schema_version_keep(*v), gains};
+    struct adding a = {schema_version_keep(*v), gains, in_force, first_day};
     each_default(schema_version_schema(*v), add, &a);
     schema_version_drop(*v);
     *v = a.v;
 }
 
-void schema_defaults_put(struct bytes text, struct buf *out)
+void schema_defaults_put(struct bytes text, struct bytes in_force, struct buf *out)
 {
     struct schema_version *v = NULL;
     struct error unheard;
     if (schema_version_open(0, text, &v, &unheard) == ERR_OK) {
-        schema_defaults_add(&v, NULL);
+        schema_defaults_add(&v, in_force, 0, NULL);
         text = schema_version_text(v);
     }
     buf_put(out, text.data, text.len);
@@ -144,7 +183,7 @@ bool schema_defaults_give(struct bytes text, struct bytes in_force)
     struct buf whole = {0};
     if (text.len >= in_force.len)
         return bytes_equal(text, in_force);
-    schema_defaults_put(text, &whole);
+    schema_defaults_put(text, in_force, &whole);
     const bool gives = bytes_equal(buf_bytes(&whole), in_force);
     buf_free(&whole);
     return gives;
@@ -178,9 +217,38 @@ static void refuse_off(void *ctx, struct default_key d)
             d.name);
 }
 
+static bool has_condition(const struct schema_event *e, struct bytes condition)
+{
+    for (size_t i = 0; e && i < e->n_earn; i++) {
+        if (bytes_equal(e->earn[i].condition, condition))
+            return true;
+    }
+    return false;
+}
+
+/* No rating could tell which value such a trait had at an order's time. */
+static void refuse_timeless(const struct comparing *c, const struct schema_event *was,
+                            const struct schema_earn *rule)
+{
+    for (size_t i = 0; i < rule->n_where && !has_condition(was, rule->condition); i++) {
+        const struct schema_trait *t = rule->where[i].trait;
+        if (t && (t->merge == MERGE_MIN || t->merge == MERGE_MAX || t->merge == MERGE_SUM))
+            say(c, SCHEMA_REFUSED,
+                CODED(if_needs_times, "'if' cannot test '%s', because a trait that merges by min, "
+                                      "max or sum keeps no times. Test one that merges by latest."),
+                t->name);
+    }
+}
+
 void schema_defaults_compare(const struct cluster_config *was, const struct cluster_config *now,
                              schema_change_cb cb, void *ctx)
 {
     struct refusing r = {{cb, ctx}, was ? was->schema_text : bytes_of(NULL, 0), now->schema_text};
     each_default(&now->schema, refuse_off, &r);
+    for (size_t i = 0; i < now->schema.n_events; i++) {
+        const struct schema_event *e = &now->schema.events[i];
+        for (size_t k = 0; k < e->n_earn; k++)
+            refuse_timeless(&r.c, was ? schema_event_by_id(&was->schema, e->id) : NULL,
+                            &e->earn[k]);
+    }
 }

@@ -55,7 +55,9 @@ static bool add_default_keys(struct gather *g)
     struct buf text = {0};
     if (g->type != REQUEST_SCHEMA_APPLY || g->catalogue->rules < RULES_ONE_MODEL)
         return true;
-    schema_defaults_put(g->command.content, &text);
+    const struct schema_version *in_force = g->catalogue->schema;
+    schema_defaults_put(g->command.content,
+                        in_force ? schema_version_text(in_force) : bytes_of(NULL, 0), &text);
     g->command.content = arena_copy(&g->arena, buf_bytes(&text));
     buf_free(&text);
     return g->command.content.data != NULL;

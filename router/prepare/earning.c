@@ -18,7 +18,8 @@ static bool is_named(const struct event_message *e, const struct schema_trait *c
 
 static struct earn_values earn_values_of(const struct preparing *r, const struct event_values *v)
 {
-    return (struct earn_values){v->fields, v->lines, v->n_lines, v->rate, r->rules->rows};
+    return (struct earn_values){v->fields, v->lines,       v->n_lines,
+                                v->rate,   r->rules->rows, !r->rules->makes_patches};
 }
 
 /* Rules and counters are both sorted by id, so a counter keeps its place when the next is added. */
@@ -75,7 +76,8 @@ static bool convert(struct earn_values *v, struct arena *arena)
         memcpy(all[i].items, sent.items, sent.n * sizeof *sent.items);
         record_values_convert(all[i], v->rate, DECIMAL_ONE);
     }
-    *v = (struct earn_values){all[0], all + 1, v->n_lines, DECIMAL_ONE, v->rows};
+    *v = (struct earn_values){all[0],      all + 1, v->n_lines,
+                              DECIMAL_ONE, v->rows, v->skips_bare_lines};
     return true;
 }
 

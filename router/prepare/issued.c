@@ -301,8 +301,8 @@ enum error_code issued_check_order(struct preparing *r)
 void issued_put_uses(struct preparing *r, const struct event_values *values, struct buf *out)
 {
     const struct event_message *e = r->event;
-    const struct earn_values order = {values->fields, values->lines, values->n_lines, values->rate,
-                                      r->rules->rows};
+    const struct earn_values order = {values->fields, values->lines,  values->n_lines,
+                                      values->rate,   r->rules->rows, false};
     const Oneid__V1__CouponKind *kinds[ISSUED_IN_ORDER_MAX];
     const decimal_t whole = (decimal_t)100 * DECIMAL_ONE;
     decimal_t all_off = 0, rest = whole;

@@ -54,7 +54,7 @@ BONUS, RATES = "bonus_order", "rates_order"
 BONUSES = ["per: 3, gives: 1", "rate: 1, days: [8, 15]", "rate: 1, weekdays: [mon]",
            'rate: 1, if: "city != city0 and not tag(staff)"']
 GIFTS = {BONUS: "gives: 50, birthday: {of: birth, in: month, once: year}", RATES: "gives: 50"}
-# A year's orders with a rate by level: without `rated`, with it, and with it newest first.
+# A year's orders with a rate by level: before the day of `rated`, after it, and after it newest first.
 LEVEL, RATED, LATE = YEARS = "level_order", "rated_order", "late_order"
 YEAR_ORDERS, GOLD = 16, 5000
 LEVEL_EDITS = {
@@ -106,8 +106,9 @@ def cluster_file(only: str | None = None) -> str:
     if only == "http_read":
         text += (f'gateways: [{{id: 1, listen: "http://127.0.0.1:{free_ports(1)[0]}"}}]\n'
                  f'sources: [{{name: app, key_sha256: "{hashlib.sha256(KEY.encode()).hexdigest()}", may: [read]}}]\n')
-    if only in (RATED, LATE):
-        return text.replace("\n  order:\n", "\n  order:\n    rated: {from: 2025-01-01}\n")
+    if only in YEARS:
+        year = 2100 if only == LEVEL else 2025
+        return text.replace("\n  order:\n", f"\n  order:\n    rated: {{from: {year}-01-01}}\n")
     if only and only in GIFTS:
         return with_six_rules(text, only)
     return text.replace("\n  order:\n", f"\n  order:\n{RULES}") if only == EARNED else text

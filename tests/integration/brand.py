@@ -30,7 +30,7 @@ traits:
   - {name: bonus, type: counter, expires: {months: 12}}
   - {name: growth, type: counter}
   - {name: stars, type: counter, pending_days: 7, pending_from: earned}
-  - {name: year_spend, type: counter, expires: {months: 12, at: month_end}}
+  - {name: year_spend, type: counter, ledger: true, expires: {months: 12, at: month_end}}
   - {name: plus_card, type: counter, expires: {months: 12}}
   - {name: wecom_former, type: set}
   - {name: given_level, type: enum}
@@ -49,6 +49,7 @@ events:
     key: order_no
     fields: {order_no: text, amount: number, guide: enum, channel: enum}
     inherit: {fields: {guide: guide}, from: 2020-01-01}
+    rated: {from: 2100-01-01}
     lines: {qty: number, amount: number}
     spread: paid
     entries: true
@@ -63,6 +64,7 @@ events:
       - {counter: stars, gives: 7, if: "guide = g2", from: 2020-01-01}
   service:
     key: ticket
+    rated: {from: 2100-01-01}
     fields: {ticket: text, stage: enum}
     metrics: [count]
     keep_days: 1100

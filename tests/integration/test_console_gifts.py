@@ -81,7 +81,6 @@ class GiftFormsTest(FileTest):
 
     def set_up_rules(self, b):
         b.click("积分规则")
-        b.click("按下单时的等级和会员卡计算积分")
         b.click("新建规则")
         b.click("尊享卡")
         b.see("取较高者")

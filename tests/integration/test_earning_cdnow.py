@@ -76,7 +76,7 @@ class EarningTest(unittest.TestCase):
         c.load(sum(turns[40:], []), "--in-flight", "1")
         return self.points()
 
-    def test_a_rate_by_level_depends_on_the_order_of_arrival(self):
+    def test_a_rate_by_level_does_not_depend_on_the_order_of_arrival(self):
         self.assertEqual(self.earn_by_level(cdnow.rows()), 2975532)
         self.assertEqual(self.earn_by_level(cdnow.rows()[::-1]), 2975179)
 

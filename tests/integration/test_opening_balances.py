@@ -205,6 +205,10 @@ class OpeningsTest(SharedClusterTest):
                   {**message("member:twice", counters={"points": 800}), "message_id": "opening-balance-points"})
         self.open("twice", amount=801)
         self.assertEqual(points(self.cluster, "twice"), [1360])
+        told = self.cluster.json("check", *PATIENT)["earned_twice"]
+        self.assertEqual((told["members"], told["first"]), (1, [self.cluster.json("get", "member:twice")["one_id"]]))
+        self.assertRegex(self.cluster.ctl("check", *PATIENT).stdout, "opening balance: 1, such as .*\n.*--as-of")
         for _ in range(2):
             self.open("twice")
             self.assertEqual(points(self.cluster, "twice"), [860])
+        self.assertNotIn("earned_twice", self.cluster.json("check", *PATIENT))

@@ -130,7 +130,7 @@ class DeclarationTest(ClusterTest):
         c.start_node(1)
         c.wait_serving()
         got = account(c, "member:a")
-        self.assertEqual((got["balance"], got["carried"], amounts(got["entries"]), amounts(got["lots"])), (100, 70, [50, -20], [30]))
+        self.assertEqual((got["balance"], got["carried"], amounts(got["entries"]), amounts(got["lots"])), (100, 0, [70, 50, -20], [30]))
         self.assertEqual(c.count("points = 100 and expiring(points, 400d) = 30"), 1)
 
     def test_points_wait_while_the_schema_says_so(self):
@@ -150,9 +150,9 @@ class DeclarationTest(ClusterTest):
         c.wait_serving()
         counts("points = 70 and pending(points) = 50")
         got = account(c, "member:a")
-        self.assertEqual((got["balance"], got["pending"], got["carried"], got["lots"]), (70, 50, 70, []))
-        self.assertEqual([(e["amount"], e.get("pending")) for e in got["entries"]], [(50, None), (-50, True)])
-        self.assertIn(f"50 pending, usable from {got['entries'][1]['day']}\n", c.ctl("points", "member:a").stdout)
+        self.assertEqual((got["balance"], got["pending"], got["carried"], got["lots"]), (70, 50, 0, []))
+        self.assertEqual([(e["amount"], e.get("pending")) for e in got["entries"]], [(70, None), (50, None), (-50, True)])
+        self.assertIn(f"50 pending, usable from {got['entries'][2]['day']}\n", c.ctl("points", "member:a").stdout)
         self.assertEqual(self.declare(waiting, SHIPPED).returncode, 0)
         counts("points = 120")
         self.assertEqual(account(c, "member:a")["lots"], [{"last_day": "9999-12-31", "amount": 50}])

@@ -141,7 +141,7 @@ class HeldOrdersTest(shop.Importing, SharedClusterTest):
     options = {"nodes": 1, "shards": 2, "schema": shop.SCHEMA.replace("shop: enum", "shop: enum, guide: enum").replace(
         "traits: [", "traits: [{name: guide, type: enum}, {name: store, type: enum}, ") + INHERIT}
 
-    def test_later_items_keep_the_guide_and_a_later_order_is_told(self):
+    def test_later_items_keep_the_guide_and_a_late_order_has_that_of_its_time(self):
         c = self.cluster
         self.folder, self.ctl = Path(c.folder), c.ctl
         early, *its_items = shop.basket("A", buyer="a")
@@ -150,9 +150,9 @@ class HeldOrdersTest(shop.Importing, SharedClusterTest):
         self.assertNotIn("doubts", self.send([early, *waiting_items]))
         c.ctl("update", "guide = g1", "--set", "guide=g2", "--job", "handover", *PATIENT)
         self.assertNotIn("doubts", self.send(its_items))
-        self.assertEqual(list(self.send([late])["doubts"]), ["late"])
+        self.assertNotIn("doubts", self.send([late]))
         self.assertEqual(self.standing("a"), {"SO-A": (300, [80, 220]), "SO-B": (250, [80, 220])})
-        self.assertEqual(head_office(c), {"g1": 300, "g2": 250})
+        self.assertEqual(head_office(c), {"g1": 550})
 
 
 class StoredOrdersTest(ArchiveCase):

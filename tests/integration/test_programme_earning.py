@@ -1,6 +1,7 @@
 """Points for full amounts, on members' days, by traits, for one birthday a year, and from the delivery."""
 import datetime
 import json
+import random
 import unittest
 from pathlib import Path
 
@@ -96,15 +97,39 @@ class EarningTest(SharedClusterTest):
         self.assertEqual(self.cluster.count(f"count(order where shop = all) = 1 and points = {met}"), len(lines))
         self.assertEqual([self.value("d1"), self.value("d5")], [36, 4])
 
-    def test_history_that_is_judged_by_a_list_of_today_is_told(self):
+    def test_a_first_list_also_holds_for_older_orders(self):
         def doubts(summary):
             return set(json.loads(summary).get("doubts", {}))
 
         self.orders(f"e1,A,{YEAR}-03-01 10:00:00,local,100")
         members = self.table("who,city\ne1,上海\ne2,上海\n", "columns: {who: id member, city: trait city}\n", "--json")
-        self.assertIn("late", doubts(members))
-        self.assertEqual(doubts(self.orders(f"e2,B,{YEAR}-03-01 10:00:00,local,100", "--json")), {"late"})
-        self.assertEqual([self.value("e1"), self.value("e2")], [0, 100])
+        self.assertEqual(doubts(members), set())
+        self.assertEqual(doubts(self.orders(f"e2,B,{YEAR}-03-01 10:00:00,local,100", "--json")), set())
+        self.assertEqual([self.value("e1"), self.value("e2")], [100, 100])
+        self.table("who,city\ne2,北京\n", "columns: {who: id member, city: trait city}\n")
+        self.orders(f"e2,C,{YEAR}-03-02 10:00:00,local,10")
+        self.cluster.events([order("e2", "local", 1, number="D")])
+        self.assertEqual(self.value("e2"), 110)
+
+    def test_a_condition_tests_the_member_at_the_time_of_the_order(self):
+        changes = [("02", {"traits": {"city": "上海"}}), ("04", {"tags": {"add": ["staff"]}}),
+                   ("06", {"tags": {"remove": ["staff"]}}), ("08", {"traits": {"city": "北京"}})]
+        for n in range(4):
+            lines = [{"ids": {"member": f"h{n}"}, "ts": f"{YEAR}-{month}-01T09:00:00"} | change
+                     for month, change in changes]
+            lines += [order(f"h{n}", "local", 10 ** i, f"0{2 * i + 1}-05", number=str(i)) for i in range(5)]
+            random.Random(n).shuffle(lines)
+            for line in lines:
+                self.assertNotIn("late", self.cluster.events([line]).stdout)
+            self.assertEqual(self.value(f"h{n}"), 1010, n)
+
+    def test_a_condition_on_a_trait_without_times_is_refused(self):
+        file = Path(self.cluster.file)
+        text = file.read_text("utf-8")
+        self.addCleanup(file.write_text, text, "utf-8")
+        file.write_text(text.replace("traits:\n", "traits:\n  - {name: most, type: number, merge: max}\n")
+                        .replace("city = 上海 and not tag(staff)", "most > 1"), "utf-8")
+        self.assertIn("refused: 'if' cannot test 'most'", self.cluster.ctl("schema", "diff", check=False).stdout)
 
     def test_a_table_is_previewed_and_corrected(self):
         self.assertIn("points+=10", self.orders(f"f,A,{YEAR}-03-08 10:00:00,steps,199", "--preview"))

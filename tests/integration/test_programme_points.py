@@ -205,7 +205,7 @@ class PointsTest(SharedClusterTest):
 
     def test_mistakes_are_refused(self):
         self.send(event("fay", tags=["a"], counters={"points": 1}))
-        for words, text in (("points-report true", "--counter"), ("points-report true --counter growth", "ledger"),
+        for words, text in (("points-report true", "--counter"), ("points-report true --counter store", "ledger"),
                             ("points-report true --counter points --by order.amount", "no enum field"),
                             ("points-report true --counter points --by a,b,c,d,e", "up to 4"),
                             ("points-report true --counter points --by stor", "stor"),
@@ -217,7 +217,7 @@ class PointsTest(SharedClusterTest):
                 out = self.cluster.ctl(*words.split(), check=False)
                 self.assertEqual((out.returncode > 0, out.stdout), (True, ""))
                 self.assertIn(text, out.stderr)
-        for more in ({"counter": "growth"}, {"counter": None}, {"expr": "a ="}, {"by": "tags"}):
+        for more in ({"counter": "store"}, {"counter": None}, {"expr": "a ="}, {"by": "tags"}):
             self.assertEqual(self.post(**more).status, 400, more)
         self.assertEqual((report(self.cluster, "false"), report(self.cluster, "false", "month")), ([{}], []))
 

@@ -1,5 +1,7 @@
 """What rules 26 refuse in events and conditions, the keys that a schema gets, and what `upgrade` shows of both."""
+import datetime
 import pathlib
+import re
 
 from harness import ALL_RIGHTS, KEY, PATIENT, ClusterTest
 
@@ -25,7 +27,8 @@ consents: {marketing: [sms]}
 """
 GAINS = ["identity phone: over_limit: newest",
          "identity phone: shared_opt_out: true", "trait birth: birthday: true", "event order: search: true",
-         "event order: entries: true", "event order: spread: paid", "event order: carry: [shop, guide]"]
+         "event order: entries: true", "event order: spread: paid", "event order: carry: [shop, guide]",
+         "trait points: ledger: true"]
 OPTIONS = {"nodes": 1, "shards": 2, "gateways": 1, "schema": SCHEMA, "sources": {"test": (KEY, ALL_RIGHTS)}}
 ORDER = {"ids": {"member": "ann"}, "counters": {"points": 80},
          "event": {"name": "order", "order_no": "A", "amount": 80, "shop": "s1", "lines": [{"sku": "N", "amount": 99}]}}
@@ -109,3 +112,29 @@ class SwitchTest(DefaultsTest):
         self.expect_the_keys()
         self.assertEqual(c.events([MISSPELT], check=False).returncode, 1)
         self.assertEqual(c.ctl("upgrade").stdout, "nothing to do: the cluster has rules 26, the newest\n")
+
+
+class PointsSwitchTest(ClusterTest):
+    options = OPTIONS | {"rules": 25, "schema": SCHEMA.replace("tables:", """    earn:
+      - {counter: points, of: amount, rate: 1, from: 2020-01-01}
+      - {counter: points, gives: 500, first: true, from: 2020-01-01}
+tables:""")}
+
+    def buy(self, member, number, amount, **more):
+        self.cluster.events([{"ids": {"member": member}, **more,
+                              "event": {"name": "order", "order_no": number, "amount": amount}}])
+        return self.cluster.json("get", f"member:{member}")["counters"]["points"]
+
+    def test_orders_are_rated_from_the_day_of_the_upgrade(self):
+        c = self.cluster
+        self.assertEqual([self.buy("ann", "A", 1), self.buy("ann", "B", 10, ts="2021-01-01T10:00:00")], [501, 511])
+        day = re.search(r"event order: rated: \{from: ([-\d]+)\}", c.ctl("upgrade", "--yes", *PATIENT).stdout)[1]
+        self.assertLessEqual(abs(datetime.date.fromisoformat(day) - datetime.date.today()).days, 1)
+        self.assertEqual([self.buy("ann", "A", 2), self.buy("bo", "C", 1), self.buy("bo", "D", 10)], [512, 501, 511])
+        c.events([{"ids": {"member": "bo"}, "event": {"name": "order", "order_no": "C", "void": True}}])
+        self.assertEqual(c.count("points = 510"), 1)
+        self.assertIn("matches the schema in force", c.ctl("schema", "diff").stdout)
+        self.assertNotIn("schema_differs", c.ctl("check", "--quick", "--json", check=False).stdout)
+        pathlib.Path(c.file).write_text(pathlib.Path(c.file).read_text().replace("rate: 1,", "rate: 2,"))
+        c.ctl("schema", "apply", "--yes")
+        self.assertIn(day, c.ctl("schema", "show").stdout)

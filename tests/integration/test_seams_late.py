@@ -30,18 +30,22 @@ events:
 class CounterTest(RowsCase):
     options = {**OPTIONS, "schema": LEVELS % "counter"}
 
+    def points(self, member):
+        return self.cluster.json("get", f"member:{member}")["counters"]["points"]
+
     def test_a_level_that_is_older_than_an_order(self):
-        for member, hour, growth, doubts in (("early", 9, 100, ["late"]), ("after", 11, 100, []), ("low", 9, 99, [])):
+        for member, hour, growth, points in (("early", 9, 100, 60), ("after", 11, 100, 30), ("low", 9, 99, 30)):
             self.post(order(member, 30))
             gift = {"message_id": "g", "ids": {"member": member}, "ts": f"{DAY}T{hour:02}:00:00",
                     "counters": {"growth": growth}}
-            self.assertEqual([self.post(gift), self.post(gift)], [doubts, []], member)
+            self.assertEqual([self.post(gift), self.post(gift)], [[], []], member)
+            self.assertEqual(self.points(member), points, member)
 
     def test_an_opening_balance_that_gives_a_level(self):
         self.post(order("opened", 30))
         summary = self.load("m,n\nopened,100\nfirst,100\n", "columns: {m: id member, n: balance growth}",
                             "--as-of", f"{DAY}T09:00:00")
-        self.assertEqual(doubts_of(summary), {"late": [2]})
+        self.assertEqual((doubts_of(summary), self.points("opened")), ({}, 60))
 
     def test_one_number_without_shop_or_hour_shows_as_changed(self):
         mapping = "event: order\ncolumns: {m: id member, no: field order_no, t: time, n: field amount}"
@@ -55,9 +59,11 @@ class TraitTest(RowsCase):
 
     def test_only_the_first_list_is_older_than_the_orders(self):
         self.post(order("listed", 30))
-        for growth, doubts in ((100, {"late": [2]}), (1000, {})):
+        for growth in (100, 1000):
             summary = self.load(f"m,n\nlisted,{growth}\n", "columns: {m: id member, n: trait growth}")
-            self.assertEqual(doubts_of(summary), doubts)
+            self.assertEqual(doubts_of(summary), {})
+        self.assertEqual(self.post(order("listed", 5, order_no="second")), [])
+        self.assertEqual(self.cluster.json("get", "member:listed")["counters"], {"points": 70})
 
 
 class HiddenTest(KeyedTest):

@@ -223,13 +223,13 @@ class OrdersTest(test_csv_shops.ShopTest):
         self.send("part", {"spend": {"points": 700}, "event": order(refund="R1", amount=190)})
         self.assertEqual(self.entries("part")[-1], ("A1 (refund)", 700))
 
-    def test_a_rate_that_depends_on_arrival_is_told(self):
+    def test_a_rate_does_not_depend_on_arrival(self):
         first = {"ts": day(-9), "counters": {"growth": 100}, "event": order(amount=100)}
         second = {"ts": day(-8), "event": order("A2", amount=40)}
         self.assertNotIn("late", self.send("sorted", first, second))
         self.assertEqual(self.entries("sorted"), [("A1", 100), ("A2", 80)])
-        self.assertEqual(self.send("shuffled", second, first)["late"]["first"], [{"line": 2}])
-        self.assertEqual(self.entries("shuffled"), [("A1", 100), ("A1 (rated on arrival)", 0), ("A2", 40)])
+        self.assertNotIn("late", self.send("shuffled", second, first))
+        self.assertEqual(sum(amount for _, amount in self.entries("shuffled")), 180)
         self.send("born", second, {"message_id": "b", "traits": {"birth": f"2000{day(-8)[4:]}"}})
         self.assertEqual(self.entries("born"), [("A2", 40), ("A2 (rated on arrival)", 0)])
 

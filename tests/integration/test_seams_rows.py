@@ -255,9 +255,9 @@ events:
                       {**order("sure", 0, lines=self.TEA), "spend": {"points": 0}}, order("sure", 0, void=True)):
             self.assertEqual([self.post(event), self.post(event)], [[], []], event)
 
-    def test_a_late_order_is_doubted_only_across_a_change_of_level(self):
+    def test_a_late_order_earns_at_the_level_of_its_time(self):
         doubts = [self.post(order("late", 100, f"{DAY}T{at}:00:00", order_no=str(at))) for at in (12, 18, 16, 14, 10)]
-        self.assertEqual(doubts, [[], [], [], [], ["late"]])
+        self.assertEqual((doubts, self.cluster.json("get", "member:late")["counters"]["points"]), ([[]] * 5, 400))
 
 
 @needs_kafka

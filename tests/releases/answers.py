@@ -265,7 +265,8 @@ def after_switch(c, step):
 
 class WithGainedKeys(str):
     """Equals the text of a schema that has gained keys, and no other change."""
-    KEY = re.compile(r"((birthday|entries|search|shared_opt_out): true|spread: paid|carry: \[.*?\])(, )?")
+    KEY = re.compile(r"((birthday|entries|ledger|search|shared_opt_out): true|spread: paid|carry: \[.*?\]"
+                     r"|rated: \{.*?\})(, )?")
 
     def __ne__(self, other):
         own, others = (self.KEY.sub("", text).replace(", }", "}") for text in (self, other))

@@ -12,6 +12,7 @@
 #include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <oneid/v1/schema.pb-c.h>
+#include <cluster/schema_defaults.h>
 #include <proto/generated.h>
 #include <segment/catalogue.h>
 
@@ -212,7 +213,8 @@ void schema_put(struct world *w, uint32_t schema, struct buf *out)
 void schema_on_answer(struct world *w, uint32_t schema, const struct response *a)
 {
     w->seen.schemas += a->code == ERR_OK;
-    if (!error_is_retryable(a->code) && !bytes_equal(a->schema, w->schemas[schema]->schema_text))
+    if (!error_is_retryable(a->code) &&
+        !schema_defaults_give(w->schemas[schema]->schema_text, a->schema))
         world_fail(w, "a new schema is answered %s, and is not in force", error_name(a->code));
 }
 

@@ -88,13 +88,14 @@ static void check_clocks(struct look *l, struct process *list, size_t n)
     }
 }
 
-/* A cluster adds the keys that the file leaves out. */
+/* A cluster adds the keys that the file leaves out. Only the history of the schema has the day from
+ * which an upgrade has added `rated`. */
 static bool is_digest_of(uint64_t digest, const struct cluster_config *file)
 {
     struct buf whole = {0};
     if (digest == hash64(file->schema_text))
         return true;
-    schema_defaults_put(file->schema_text, &whole);
+    schema_defaults_put(file->schema_text, bytes_of(NULL, 0), &whole);
     const bool is_same = digest == hash64(buf_bytes(&whole));
     buf_free(&whole);
     return is_same;

@@ -74,7 +74,7 @@ static void propose_for_cluster(struct duties *d, const struct cluster_map *map)
         const uint32_t rules = p.turn->board->rules; /* of the founders */
         struct bytes text = p.turn->board->config->schema_text;
         if (rules >= RULES_ONE_MODEL) {
-            schema_defaults_put(text, &schema);
+            schema_defaults_put(text, bytes_of(NULL, 0), &schema);
             text = buf_bytes(&schema);
         }
         p.list[p.n++] = (struct command){.type = COMMAND_SCHEMA, .content = text, .rules = rules};

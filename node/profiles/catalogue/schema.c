@@ -141,6 +141,16 @@ static uint32_t least_rules(const struct cluster_config *c)
     return flagged > s->least_rules ? flagged : s->least_rules;
 }
 
+/* If no record until that day is rated, former steps could only mislead. */
+static bool rates_by(const struct schema *s, int32_t day)
+{
+    for (size_t i = 0; i < s->n_events; i++) {
+        if (s->events[i].is_rated && s->events[i].rated_from <= day)
+            return true;
+    }
+    return false;
+}
+
 /* `out`: the catalogue with the new schema; the current catalogue if the text is unchanged. */
 static enum error_code take(struct machine *m, const struct command *c, struct catalogue **out,
                             struct error *err)
@@ -175,8 +185,9 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
         rc = catalogue_take_schema(m->catalogue, next, out, err);
     if (rc == ERR_OK && was) {
         buf_reset(&(*out)->former_steps);
-        former_steps_put(&(*out)->former_steps, buf_bytes(&m->catalogue->former_steps),
-                         schema_version_schema(was), schema_version_schema(next), m->today);
+        if (machine_rules(m) < RULES_ONE_MODEL || rates_by(schema_version_schema(next), m->today))
+            former_steps_put(&(*out)->former_steps, buf_bytes(&m->catalogue->former_steps),
+                             schema_version_schema(was), schema_version_schema(next), m->today);
     }
     schema_version_drop(next);
     return rc;

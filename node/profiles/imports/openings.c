@@ -133,9 +133,8 @@ bool openings_has_entry(struct bytes facts, name_id counter, const struct statem
            facts_find(facts, FACT_WRITTEN, counter, bytes_of(key, sizeof key), &f);
 }
 
-/* The entry of a table's balance in the person's ledgers. */
-static bool find_entry(struct machine *m, const struct profile *p, name_id counter,
-                       struct statement_entry *out)
+bool openings_find_entry(struct machine *m, const struct profile *p, name_id counter,
+                         struct statement_entry *out)
 {
     const struct record all = profile_all_ids(m, &p->rec);
     for (size_t i = 0; i < all.n_ids; i++) {
@@ -159,7 +158,7 @@ bool openings_has_one(struct machine *m, const struct profile *p, name_id counte
     if (openings_find(p->view, counter, &(struct opening){0}))
         return true;
     return t && memory_count(&p->memory) >= m->o.dedup_min &&
-           (!t->has_ledger || find_entry(m, p, counter, &(struct statement_entry){0}));
+           (!t->has_ledger || openings_find_entry(m, p, counter, &(struct statement_entry){0}));
 }
 
 /* A later list may repeat the number by chance, but cannot have been exported before it came. */
@@ -172,7 +171,8 @@ const struct command *openings_as_date(struct machine *m, const struct profile *
     struct fact f;
     if (!openings_is_dated(m, c) || !facts_next(&it, &f) || f.kind != FACT_SUM ||
         reader_left(&it.r) > 0 || openings_find(p->view, f.name, &(struct opening){0}) ||
-        !find_entry(m, p, f.name, &stored) || stored.amount != f.number || stored.ts < c->ts)
+        !openings_find_entry(m, p, f.name, &stored) || stored.amount != f.number ||
+        stored.ts < c->ts)
         return c;
     facts_builder_init(&zero, &m->scratch);
     facts_builder_add(&zero, &(struct fact){.kind = FACT_SUM, .name = f.name});

@@ -29,6 +29,9 @@ bool openings_find(struct bytes facts, name_id counter, struct opening *out);
 bool openings_include(struct bytes facts, name_id counter, msec_t ts);
 /* Is the ledger's entry an opening balance itself, with a time or without? */
 bool openings_has_entry(struct bytes facts, name_id counter, const struct statement_entry *e);
+/* The entry of a table's balance in the person's ledgers. */
+bool openings_find_entry(struct machine *m, const struct profile *p, name_id counter,
+                         struct statement_entry *out);
 /* Has the person a balance of the counter, whatever its message id? For a dated command. */
 bool openings_has_one(struct machine *m, const struct profile *p, name_id counter);
 /* If the command repeats a stored balance that lacks a time, returns a copy that only gives it

@@ -143,7 +143,8 @@ static bool is_late(struct machine *m, const struct effect_event *e, const struc
     struct sheet_head head;
     struct sheet next;
     if (inherits_later_value(m, e) ||
-        (rating_applies(m->o.schema, own) && stamp_has_later_birthday(m, v, view)))
+        (machine_rules(m) < RULES_ONE_MODEL && rating_applies(m->o.schema, own) &&
+         stamp_has_later_birthday(m, v, view)))
         return true;
     if (!stamp_is_late(m, v, view))
         return false;

@@ -1,10 +1,10 @@
 /* A change is a FACT_WRITTEN whose sub is its moment as be64, with the sign bit flipped. */
 #include "written.h"
 #include "effect.h"
-#include "layers.h"
 
 #include <cluster/inherit.h>
 #include <cluster/levels.h>
+#include <cluster/rules.h>
 
 #include <assert.h>
 
@@ -106,8 +106,9 @@ static bool is_repeat(const struct machine *m, const struct command *c, struct b
     return held.ts <= write->ts && effect_is_same_value(write, &held);
 }
 
-struct bytes written_of_event(struct machine *m, const struct command *c, struct bytes view)
+struct bytes written_of_event(struct machine *m, const struct command *c, const struct profile *p)
 {
+    const struct bytes view = p->view;
     struct dated all = {.schema = m->o.schema};
     struct facts_builder b;
     struct fact f;
@@ -117,8 +118,15 @@ struct bytes written_of_event(struct machine *m, const struct command *c, struct
     for (const struct schema_trait *t; (t = next_dated(&all));) {
         if (!find_write(c->facts, t->id, &f) || is_repeat(m, c, view, &f))
             continue;
-        f = change_of(m, f);
-        facts_builder_add(&b, &f);
+        struct fact change = change_of(m, f);
+        facts_builder_add(&b, &change);
+        /* A first list does not say since when a buyer has had her guide. */
+        if (all.given == 0 && c->is_undated && !p->rec.book &&
+            machine_rules(m) >= RULES_ONE_MODEL && !find_write(view, t->id, &change)) {
+            f.ts = WRITTEN_EVER;
+            change = change_of(m, f);
+            facts_builder_add(&b, &change);
+        }
     }
     for (struct facts_iter it = facts_iter_of(c->facts);
          facts_next(&it, &f) && f.kind <= FACT_SUM;) {
@@ -136,15 +144,15 @@ struct editing {
     struct fact write; /* to secure; to trim, its name and the first moment that stays */
 };
 
-static void edit_all(struct profile *p, layers_change_cb edit, struct editing *e)
+void written_edit_all(struct machine *m, struct profile *p, layers_change_cb edit, void *ctx)
 {
-    const struct record all = profile_all_ids(e->m, &p->rec);
+    const struct record all = profile_all_ids(m, &p->rec);
     for (size_t i = 0; i < all.n_ids; i++) {
         struct fragment f;
-        if (fragment_get(e->m, all.ids[i].handle, &f) && layers_change(e->m, &f, edit, e))
-            fragment_put(e->m, all.ids[i].handle, &f);
+        if (fragment_get(m, all.ids[i].handle, &f) && layers_change(m, &f, edit, ctx))
+            fragment_put(m, all.ids[i].handle, &f);
     }
-    profile_set_view(p, edit(e, p->view));
+    profile_set_view(p, edit(ctx, p->view));
 }
 
 static struct bytes with_change(void *ctx, struct bytes facts)
@@ -183,7 +191,7 @@ bool written_secure(struct machine *m, const struct command *c, struct profile *
     for (const struct schema_trait *t; (t = next_dated(&all));) {
         if (!find_write(p->view, t->id, &e.write) || !needs_change(c, p->view, &e.write))
             continue;
-        edit_all(p, with_change, &e);
+        written_edit_all(m, p, with_change, &e);
         has_written = true;
     }
     return has_written;
@@ -219,6 +227,6 @@ void written_trim(struct machine *m, struct profile *p)
             const bool has_next = next_change(&oldest, t->id, &e.write);
             assert(has_next); /* the loop above has read up to `end` */
         }
-        edit_all(p, without_oldest, &e);
+        written_edit_all(m, p, without_oldest, &e);
     }
 }

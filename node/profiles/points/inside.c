@@ -8,6 +8,8 @@
 #include <cluster/rules.h>
 #include <proto/earning.h>
 
+#include <assert.h>
+
 enum {
     SAME_ROW_US = 60000000, /* a table's order and its refunds are sent within this time */
     CENT = DECIMAL_ONE / 100,
@@ -95,6 +97,7 @@ static void put_steps(struct buf *out, const struct sheet *was, const struct she
     buf_put(out, steps.data, steps.len);
     if (steps.len == 0)
         put_step(out, 0, cents_of(&g.best->v));
+    assert(out->len >= STEP_BYTES && out->len % STEP_BYTES == 0);
     if (cents_of(&v->v) == step_cents(out->data + out->len - STEP_BYTES))
         return;
     if (out->len >= (size_t)STEPS_MAX * STEP_BYTES)
@@ -120,6 +123,7 @@ struct bytes inside_stamp(struct machine *m, const struct command *c, const stru
 /* A void with its order's `updated` has that from their export. */
 static msec_t void_ms(const struct sheet_group *g)
 {
+    assert(g->is_cancelled);
     const struct version *v = sheet_first_void(g);
     if (steps_of(v).len > 0)
         return step_ms(v->stamp.data);
@@ -170,6 +174,7 @@ static void put_refund(struct machine *m, const struct sheet *s, const struct sh
     const struct version *timing = sheet_refund_timing(g);
     const struct bytes steps = steps_of(is_total(&g->best->v) ? &g->best->v : timing);
     size_t end = 0;
+    assert(!g->is_cancelled && (g->best->v.flags & VERSION_IS_REFUND));
     while (end < steps.len && step_ms(steps.data + end) <= ts)
         end += STEP_BYTES;
     if (steps.len > 0 ? end == 0 : timing->ts > ts)
@@ -205,6 +210,7 @@ static struct sheet sheet_until(struct machine *m, const struct sheet *s, msec_t
                 out.versions[out.n++] = g.versions[i];
         }
     }
+    assert(out.n <= s->n);
     return out;
 }
 
@@ -224,6 +230,7 @@ static int64_t add_counter(struct machine *m, const struct sheet *s, name_id cou
     const struct standing standing = standing_of(s, &m->scratch);
     struct facts_builder all;
     int64_t sum = 0;
+    assert(sign == 1 || sign == -1);
     facts_builder_init(&all, &m->scratch);
     standing_add_sums(&standing, sign, &all);
     for (size_t i = 0; i < all.n; i++) {
@@ -324,6 +331,7 @@ static void take_out(const struct schema_trait *t, const struct opening *o, stru
 {
     const int32_t newest = t->expires.months ? schema_last_day(&t->expires, o->day) : INT32_MIN;
     struct statement_lot lot;
+    assert(t->id == o->counter && t->merge == MERGE_SUM); /* openings_next gives no other */
     for (struct lots_iter it = lots_of(fragments, t->id);
          lots_next(&it, &lot) && lot.last_day <= newest;) {
         int64_t part = lot.amount;
@@ -401,6 +409,7 @@ static void take_out_untimed(struct machine *m, const struct profile *p, const s
 struct bytes inside_open(struct machine *m, const struct profile *p, const struct command *c,
                          bool is_spare)
 {
+    assert(openings_is_dated(m, c));
     const struct bytes openings = openings_of_event(m, c);
     struct facts_builder untimed;
     struct opening o;
@@ -434,6 +443,43 @@ bool inside_is_due(struct machine *m, const struct profile *p, const struct comm
         return p->rec.book || has_additions(m, p, openings_of_event(m, c));
     for (struct reader r = reader_of(c->bookings); !c->is_adjustment && booking_next(&r, &b);) {
         if (openings_include(p->view, b.counter, c->ts))
+            return true;
+    }
+    return false;
+}
+
+/* --- balances without a time --- */
+
+static bool has_earned_by(struct book *b, name_id counter, msec_t ts)
+{
+    struct machine *m = b->m;
+    const struct arena_mark mark = arena_mark(&m->scratch);
+    struct sheet_head h;
+    struct sheet s;
+    for (struct book_walk w = book_newer_than(b, NULL); book_next(&w, &h) && h.place.ts <= ts;
+         arena_rewind(&m->scratch, mark)) {
+        const struct schema_event *e = schema_event_by_id(m->o.schema, h.event);
+        if (h.kind != SHEET_COUNTS || !e || e->is_built_in || !book_read(b, &h, &s))
+            continue;
+        const struct standing standing = standing_of(&s, &m->scratch);
+        if (standing_amount(&standing, counter, false) > 0)
+            return true;
+    }
+    return false;
+}
+
+bool inside_is_missed(struct machine *m, const struct profile *p)
+{
+    struct statement_entry balance;
+    struct book b;
+    struct fact f;
+    if (!p->rec.book || !book_find(m, p->rec.book, &b))
+        return false;
+    for (struct facts_iter it = facts_iter_of(p->view);
+         facts_next(&it, &f) && f.kind <= FACT_SUM;) {
+        if (f.kind == FACT_SUM && sum_in(b.facts, f.name, &(wide_t){0}) &&
+            !openings_find(p->view, f.name, &(struct opening){0}) &&
+            openings_find_entry(m, p, f.name, &balance) && has_earned_by(&b, f.name, balance.ts))
             return true;
     }
     return false;

@@ -16,6 +16,9 @@ struct bytes inside_open(struct machine *m, const struct profile *p, const struc
 /* Has the person an addition without a record that lies inside a balance? */
 bool inside_has_additions(struct machine *m, const struct profile *p);
 
+/* Has an order earned points before a balance came that has no time, and so does not include it? */
+bool inside_is_missed(struct machine *m, const struct profile *p);
+
 /* The stamp of a new refund or void of the sheet `was` (NULL: none). It tells when that happened,
  * if the version's own times do not. In the scratch arena. */
 struct bytes inside_stamp(struct machine *m, const struct command *c, const struct sheet *was,

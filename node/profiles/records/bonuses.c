@@ -3,6 +3,7 @@
 #include "stamp.h"
 
 #include <cluster/earn_where.h>
+#include <cluster/rules.h>
 #include <proto/earn_rules.h>
 
 #include <assert.h>
@@ -190,8 +191,10 @@ static bool rule_missed_facts(struct machine *m, const struct command *c, const 
     for (size_t n = 0; n < LATER_RECORDS_MAX && book_next(&walk, &head) && head.place.ts > since;) {
         if (head.kind != SHEET_COUNTS || !book_read(&book, &head, &sheet))
             continue;
-        bool is_rated_again = rating_applies(m->o.schema, &sheet) && c->ts <= head.place.ts &&
-                              rating_knows_if(rule, p->view, head.place.ts);
+        bool is_rated_again =
+            rating_applies(m->o.schema, &sheet) &&
+            (machine_rules(m) >= RULES_ONE_MODEL ||
+             (c->ts <= head.place.ts && rating_knows_if(rule, p->view, head.place.ts)));
         if (!is_rated_again && has_term_with(&sheet, held ? EARNING_IF_HOLDS : EARNING_IF_FAILS,
                                              earn_rule_condition(rule)))
             return true;

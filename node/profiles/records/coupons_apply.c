@@ -111,7 +111,8 @@ static bool falls_short(struct machine *m, const struct standing *order,
                                      .percent = n->all_percent};
     struct standing sold = *order;
     standing_read(&order->best->v, &m->scratch, &sold);
-    const struct earn_values v = {sold.fields, sold.lines, sold.n_lines, order->best->v.rate, NULL};
+    const struct earn_values v = {sold.fields,         sold.lines, sold.n_lines,
+                                  order->best->v.rate, NULL,       false};
     return e && coupon_kind_judge(&k, e, schema_event_by_id(m->o.schema, e->lines), &v,
                                   n->all_off) == COUPON_BELOW_MIN_SPEND;
 }

@@ -592,6 +592,28 @@ void keeps_add_rules(struct version *v, const struct version *best, name_id coun
     v->terms = moved_to(arena, &terms);
 }
 
+void keeps_add_gift(struct version *v, const struct version *best, const struct gift *gift,
+                    struct arena *arena)
+{
+    struct buf gifts = {0}, terms = {0};
+    struct gift g;
+    bool is_due = !keeps_place_of_gift(v->gifts, gift);
+    for (struct reader r = reader_of(v->gifts); gift_next(&r, &g);) {
+        if (is_due && gift_id(gift) < gift_id(&g)) {
+            gift_put(&gifts, gift);
+            is_due = false;
+        }
+        gift_put(&gifts, &g);
+    }
+    if (is_due)
+        gift_put(&gifts, gift);
+    put_terms(&terms, v, v->counters, buf_bytes(&gifts), TERMS_ALL);
+    put_terms(&terms, best, bytes_of(NULL, 0), buf_bytes(&gifts),
+              bytes_equal(v->lines, best->lines) ? TERMS_ALL : TERMS_OF_ORDER);
+    v->terms = moved_to(arena, &terms);
+    v->gifts = moved_to(arena, &gifts);
+}
+
 /* --- versions --- */
 
 void keeps_add_enums(struct version *v, struct record_values enums, struct arena *arena)

@@ -24,6 +24,9 @@ bool keeps_is_corrected(const struct sheet *s, struct arena *arena);
 /* Gives the new patch `v` the terms of `best` for this counter, which `best` earns by rules. */
 void keeps_add_rules(struct version *v, const struct version *best, name_id counter,
                      struct arena *arena);
+/* Likewise for a gift. All terms of `best` are for that gift. */
+void keeps_add_gift(struct version *v, const struct version *best, const struct gift *gift,
+                    struct arena *arena);
 /* Gives `v` the enums that it lacks, except empty ones. Its fields then live in `arena`. */
 void keeps_add_enums(struct version *v, struct record_values enums, struct arena *arena);
 /* The place by which terms name this gift among a version's `gifts`; 0: they lack it. */

@@ -9,6 +9,7 @@
 #include "points.h"
 #include "restamp.h"
 #include "stamp.h"
+#include "tested.h"
 #include "written.h"
 
 #include <cluster/earn_where.h>
@@ -330,13 +331,34 @@ static struct bytes with_given(const struct walk *w, msec_t moment)
     return facts_joined(w->m, w->past, facts_built(w->m, &b));
 }
 
-static struct level_then level_of(const struct walk *w, const struct version *timing)
+/* Gives `*view` the number that levels went by before that moment. False: it is not known. */
+static bool take_past_number(const struct walk *w, msec_t moment, struct bytes *view)
+{
+    const struct schema_trait *by = w->m->o.schema->level_by;
+    struct facts_builder b;
+    struct fact f;
+    if (!tested_value(w->m, by, w->r->view, moment - 1, &f))
+        return false;
+    facts_builder_init(&b, &w->m->scratch);
+    facts_builder_add(&b, &(struct fact){.kind = FACT_LATEST,
+                                         .name = by->id,
+                                         .ts = INT64_MAX,
+                                         .type = f.type,
+                                         .number = f.number});
+    *view = facts_joined(w->m, *view, facts_built(w->m, &b));
+    return true;
+}
+
+static struct level_then level_of(const struct walk *w, const struct version *timing,
+                                  bool *is_guess)
 {
     const struct level_time at = {timing->ts, timing->order, timing->day};
     const struct schema *now = w->m->o.schema;
     struct schema_level levels[SCHEMA_LEVELS_MAX + LEVELS_PAID_MAX];
     size_t n = former_steps_on(buf_bytes(&w->m->catalogue->former_steps), at.day, levels);
     struct bytes view = with_given(w, grant_moment_of(at));
+    *is_guess =
+        now->level_by->type != TRAIT_COUNTER && !take_past_number(w, grant_moment_of(at), &view);
     if (n == 0 || n + now->n_levels - levels_n_steps(now) > SCHEMA_LEVELS_MAX)
         return level_before(w->m, now, view, at);
     struct schema then = *now;
@@ -374,15 +396,20 @@ bool rating_knows_if(const struct schema_earn *rule, struct bytes view, msec_t t
     return earn_rule_last_write(rule, view) <= ts;
 }
 
-/* The rule with that `if`, provided that the view can answer it for `ts`. */
-static const struct schema_earn *settled_rule(const struct walk *w, const struct schema_event *e,
-                                              uint32_t condition, msec_t ts)
+/* Answers the `if` for `ts`. False: no rule has it, or the view cannot tell. */
+static bool settle_if(const struct walk *w, const struct schema_event *e, uint32_t condition,
+                      msec_t ts, bool *holds)
 {
-    for (size_t i = 0; i < e->n_earn; i++) {
-        if (earn_rule_condition(&e->earn[i]) == condition)
-            return rating_knows_if(&e->earn[i], w->r->view, ts) ? &e->earn[i] : NULL;
+    struct bytes then = w->r->view;
+    for (const struct schema_earn *rule = e->earn; rule && rule < e->earn + e->n_earn; rule++) {
+        if (earn_rule_condition(rule) != condition)
+            continue;
+        if (!rating_knows_if(rule, then, ts) && !tested_past(w->m, rule, w->r->view, ts, &then))
+            return false;
+        *holds = earn_rule_admits(rule, then);
+        return true;
     }
-    return NULL;
+    return false;
 }
 
 /* The record at hand. */
@@ -392,13 +419,14 @@ struct rated {
     const struct schema_event *event;
     const struct version *timing;
     struct level_then then;
+    bool is_guess; /* that level is older than its history, so an earlier answer stays */
 };
 
 /* Appends the new answer to a question that the stamp has answered before. */
 static void answer_again(struct walk *w, const struct rated *o, uint8_t kind, uint32_t id)
 {
     const struct schema_trait *t;
-    const struct schema_earn *rule;
+    bool holds;
     if (kind <= EARNING_ON_DAY) {
         t = schema_trait_by_id(w->m->o.schema, id);
         if (t && was_written_by(w->r->view, t, o->timing->ts))
@@ -406,11 +434,11 @@ static void answer_again(struct walk *w, const struct rated *o, uint8_t kind, ui
     } else if (kind == EARNING_FIRST) {
         id = is_first_at(w, o->at, o->sheet);
     } else if (kind == EARNING_IF_HOLDS || kind == EARNING_IF_FAILS || kind == EARNING_DOUBTFUL) {
-        rule = settled_rule(w, o->event, id, o->timing->ts);
-        if (rule && kind == EARNING_DOUBTFUL)
-            return;
-        if (rule)
-            kind = earn_rule_admits(rule, w->r->view) ? EARNING_IF_HOLDS : EARNING_IF_FAILS;
+        if (settle_if(w, o->event, id, o->timing->ts, &holds)) {
+            if (kind == EARNING_DOUBTFUL)
+                return;
+            kind = holds ? EARNING_IF_HOLDS : EARNING_IF_FAILS;
+        }
     } else if (kind != EARNING_BARRED || bonuses_is_once(o->event, id)) {
         return;
     }
@@ -421,9 +449,11 @@ static void answer_again(struct walk *w, const struct rated *o, uint8_t kind, ui
 static struct bytes answers_for(struct walk *w, const struct rated *o, struct bytes stamp)
 {
     struct buf *out = &w->answers;
+    name_id level;
     buf_reset(out);
     if (w->m->o.schema->level_by)
-        earning_stamp_level(out, o->then.level);
+        earning_stamp_level(
+            out, o->is_guess && earning_stamped_level(stamp, &level) ? level : o->then.level);
     for (size_t i = 0; i < o->then.n_cards; i++)
         earning_stamp_put(out, EARNING_CARD, o->then.cards[i]);
     for (struct reader r = reader_of(earning_stamp_present(stamp)); reader_left(&r) > 0;) {
@@ -470,7 +500,7 @@ static bool rate(struct walk *w, size_t at, const struct sheet *s, const struct 
     bool has_changed = false;
     put_back_additions(w, o.timing->ts);
     if (m->o.schema->level_by)
-        o.then = level_of(w, o.timing);
+        o.then = level_of(w, o.timing, &o.is_guess);
     *out = *s;
     out->versions = arena_must(&m->scratch, s->n * sizeof *out->versions);
     for (size_t i = 0; i < s->n; i++) {

@@ -2,7 +2,8 @@
  * No I/O: the machine lends its schema, former steps, day and scratch arena.
  *
  * The answers depend only on the records and on dated facts, never on their arrival. The exceptions
- * are traits without a history that are newer than a record, and the guides of closed months. */
+ * are values from before their history that are newer than a record, and the guides of closed
+ * months. */
 #ifndef PROFILES_RATING_H
 #define PROFILES_RATING_H
 

@@ -22,6 +22,7 @@ struct records_plan {
     struct sheet was, now;
     bool is_last;        /* `now` is rated, and no record follows it */
     bool renews_inside;  /* the caller sets it; as in struct filing */
+    bool is_since_ever;  /* likewise: a trait of the event also holds for earlier records */
     bool is_postponed;   /* set by records_file, as in struct filing */
     struct sheet coupon; /* that the command gives beside its record; it has no versions if none */
     struct bytes number; /* of that coupon or of a claim, also if an earlier copy has issued it */

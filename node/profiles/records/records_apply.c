@@ -11,6 +11,7 @@
 #include "points.h"
 #include "rating.h"
 #include "records.h"
+#include "removed_rules.h"
 #include "rerating.h"
 #include "rivals.h"
 #include "stamp.h"
@@ -339,34 +340,6 @@ static void stamp_version(struct machine *m, const struct profile *p, const stru
         v->stamp = inside_stamp(m, c, was, s->versions);
 }
 
-static bool has_rule(const struct schema_event *e, name_id counter)
-{
-    for (size_t i = 0; i < e->n_earn; i++) {
-        if (e->earn[i].counter && e->earn[i].counter->id == counter)
-            return true;
-    }
-    return false;
-}
-
-/* A record goes on earning a counter whose rules have all left the schema. */
-static void keep_removed_rules(struct machine *m, const struct sheet *was, struct version *v)
-{
-    const struct schema_event *e = schema_event_by_id(m->o.schema, was->event);
-    const struct version *best = NULL;
-    struct sheet_group g;
-    struct record_counter c;
-    if (!e || !v->is_patch || (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) ||
-        !sheet_find_group(was, v, &g))
-        return;
-    for (struct reader r = reader_of(g.best->v.counters); record_counter_next(&r, &c);) {
-        if (!c.is_earned || has_rule(e, c.id))
-            continue;
-        best = best ? best : &keeps_version(&g, g.best, &m->scratch)->v;
-        if (record_counters_find(best->counters, c.id, false, &c) && c.is_earned)
-            keeps_add_rules(v, best, c.id, &m->scratch);
-    }
-}
-
 static void plan_record(struct machine *m, const struct profile *p, const struct command *c,
                         struct sheet *s, struct records_plan *plan)
 {
@@ -391,7 +364,7 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
     if (plan->has_was)
         s->versions->v.counters = with_first_rules(m, &plan->was, s->versions->v.counters);
     if (plan->has_was && !c->earns_again)
-        keep_removed_rules(m, &plan->was, &s->versions->v);
+        removed_rules_keep(m, &plan->was, &s->versions->v);
     stamp_version(m, p, c, s, plan);
     closing_mark(m, c, p ? p->rec.created : m->clock, plan->has_was ? &plan->was : NULL, s);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
@@ -527,7 +500,7 @@ void records_file(struct machine *m, struct profile *p, uint64_t handle, struct 
     if (plan->is_last)
         f.has_since = false;
     if (is_read)
-        filing_note(&f, plan->command->ts);
+        filing_note(&f, plan->is_since_ever ? INT64_MIN : plan->command->ts);
     f.is_backfill = plan->command->is_backfill;
     f.has_late_points = plan->is_kept ? !plan->is_last : plan->renews_inside;
     f.late_since = plan->is_kept ? plan->now.place.ts : plan->command->ts;

@@ -4,6 +4,7 @@
 #include "layers.h"
 #include "points.h"
 #include "rating.h"
+#include "tested.h"
 #include "walk_ins.h"
 #include "written.h"
 
@@ -253,7 +254,7 @@ bool rerating_follows_merge(struct machine *m, const struct profile *p)
     for (struct facts_iter it = facts_iter_of(changed); facts_next(&it, &f);) {
         const struct schema_event *e =
             f.kind == FACT_EVENT ? schema_event_by_id(m->o.schema, f.name) : NULL;
-        if (e && e->is_rated)
+        if ((e && e->is_rated) || (f.kind == FACT_LATEST && tested_is_history(m->o.schema, f.name)))
             return true;
     }
     return rating_reads(m->o.schema, changed);

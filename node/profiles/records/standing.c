@@ -1,4 +1,5 @@
 #include "standing.h"
+#include "assigning.h"
 #include "coupons.h"
 #include "grants.h"
 #include "inherited.h"
@@ -147,10 +148,13 @@ static bool find_place(const struct version *v, const struct standing *s, size_t
 
 /* The lines of an exchange earn by its own terms, which say which of them match. */
 static int64_t earned_on_rest(const struct standing *s, const struct refunds_result *left,
-                              size_t counter)
+                              size_t counter, struct arena *arena)
 {
-    struct earning_used used = {
-        .lines = left->lines, .n_lines = left->n_lines, .weights = left->weights};
+    const struct shares_order sold = assigning_sold(s, arena);
+    struct earning_used used = {.lines = left->lines,
+                                .n_lines = left->n_lines,
+                                .weights = left->weights,
+                                .sold = s->n_refunds > 0 ? &sold : NULL};
     struct earning_basis b = basis_of(s);
     if (left->has_no_goods)
         return 0;
@@ -182,7 +186,7 @@ static int64_t earned_less_named(const struct standing *s, size_t counter, wide_
             other.refunds[other.n_refunds++] = s->refunds[i];
     }
     struct refunds_result left = read_net(&other, arena);
-    int64_t earned = earned_on_rest(&other, &left, counter);
+    int64_t earned = earned_on_rest(&other, &left, counter, arena);
     arena_rewind(arena, mark);
     return earned > named ? (int64_t)(earned - named) : 0;
 }
@@ -249,7 +253,8 @@ static void lower_gifts(struct standing *s, const struct refunds_result *left, s
     s->gifts = gross.gifts;
     s->n_gifts = gross.n_gifts;
     for (size_t i = 0; i < s->n_gifts; i++) {
-        int64_t bought = s->gifts[i].count, count = earned_on_rest(s, left, EARNING_GIFTS + i);
+        int64_t bought = s->gifts[i].count,
+                count = earned_on_rest(s, left, EARNING_GIFTS + i, arena);
         decimal_t price = earning_paid_for(s->best->v.terms, EARNING_GIFTS + i, &sold);
         wide_t paid =
             price > 0 ? ((wide_t)earning_goods(&rest) + ROUNDING) * bought / price : count;
@@ -301,7 +306,7 @@ static void settle_net(struct standing *s, const struct version *voided, struct 
             s->counters[i].amount = 0; /* points pay for goods, and not for shipping */
         if (s->counters[i].is_earned)
             s->counters[i].amount = left.named[i] < 0
-                                        ? earned_on_rest(s, &left, i)
+                                        ? earned_on_rest(s, &left, i, arena)
                                         : earned_less_named(s, i, left.named[i], arena);
     }
     if (s->best->v.gifts.len > 0)

@@ -2,18 +2,20 @@
 #include "points.h"
 #include "cross.h"
 #include "erase.h"
+#include "inside.h"
 #include "layers.h"
 #include "part.h"
 #include "records.h"
 #include "row_holds.h"
 #include "sent_rows.h"
 
+#include <cluster/rules.h>
 #include <proto/link_sums.h>
 
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { FINDINGS_MAX = 1000 };
+enum { FINDINGS_MAX = 1000, TWICE_NAMED_MAX = 8 };
 
 struct checking {
     struct machine *m;
@@ -34,6 +36,8 @@ struct checking {
     uint64_t book_rows_found;
     bool has_sums; /* they are wanted, and no row is damaged */
     struct link_sums sums;
+    uint64_t n_twice; /* people who have earned on top of a balance, and the first of them */
+    char twice[TWICE_NAMED_MAX * sizeof " 0123456789abcdef"];
 };
 
 static void found(struct checking *c, one_id p, const char *fmt, ...)
@@ -182,6 +186,17 @@ static void check_imports(struct checking *c, const struct profile *p)
         found(c, p->id, "lists an import that has no queue");
 }
 
+static void note_earned_twice(struct checking *c, const struct profile *p)
+{
+    if (!c->walk || machine_rules(c->m) < RULES_ONE_MODEL || p->rec.state != PROFILE_LIVE ||
+        profile_is_foreign(c->m, p->id) || !inside_is_missed(c->m, p) ||
+        c->n_twice++ >= TWICE_NAMED_MAX)
+        return;
+    char *end = c->twice + strlen(c->twice);
+    *end = ' ';
+    one_id_format(p->id, end + 1);
+}
+
 static void check_view(struct checking *c, struct profile *p)
 {
     struct book book;
@@ -200,6 +215,7 @@ static void check_view(struct checking *c, struct profile *p)
     else if (p->had_no_cover && p->rec.book && book_find(c->m, p->rec.book, &book) &&
              book.cover.len > 0)
         found(c, p->id, "its view does not know of its book's cover");
+    note_earned_twice(c, p);
 }
 
 static void check_content(struct checking *c, struct profile *p)
@@ -447,6 +463,8 @@ bool machine_check(struct machine *m, const struct machine_walk *walk, struct ar
     give_sums(&c, out);
     if (c.is_cancelled)
         return false;
+    if (c.n_twice > 0)
+        found(&c, 0, EARNED_TWICE_NOTE "%llu%s", (unsigned long long)c.n_twice, c.twice);
     check_totals(&c);
     if (walk)
         report_errors(&c);

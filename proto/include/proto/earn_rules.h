@@ -13,6 +13,7 @@ struct earn_values {
     size_t n_lines;           /* at most EVENT_LINES_MAX */
     decimal_t rate;           /* converts their money to the schema's currency */
     struct judged_rows *rows; /* for the tests of columns; NULL: no key has a row */
+    bool skips_bare_lines;    /* before RULES_ONE_MODEL, a line without an amount has no share */
 };
 
 static inline bool earn_rule_covers(const struct schema_earn *rule, int32_t day)

@@ -23,8 +23,10 @@ enum { EARNING_GIFTS = RECORD_COUNTERS_MAX };
 struct earning_term {
     uint8_t counter; /* the place of a gift, or of a counter that has `is_earned` */
     enum earning_base base;
-    uint32_t rule;  /* with EARNING_OF_LINES, or shares and `per`: the id of its rule */
-    name_id field;  /* 0: `amount`, which counts without the charges */
+    uint32_t rule; /* with EARNING_OF_LINES, or shares and `per`: the id of its rule */
+    /* 0: `amount`, which counts without the charges. From RULES_ONE_MODEL a term of lines may name
+     * `amount`: a line without its own then counts with its share of what was paid. */
+    name_id field;
     decimal_t rate; /* points for each unit, or the fixed points; not negative */
     /* Inclusive days. A dated version needs neither, and no term whose days exclude its own. */
     bool has_from, has_until;
@@ -120,6 +122,7 @@ struct earning_used {
     size_t n_lines;
     const decimal_t *weights; /* see proto/shares.h */
     decimal_t *shares;        /* of these lines, once a term has needed them; the caller frees it */
+    const struct shares_order *sold; /* as for shares_assign */
 };
 
 /* The values that terms apply to. Money is in the schema's currency. */

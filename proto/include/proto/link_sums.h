@@ -33,4 +33,8 @@ bool link_sums_drain(struct link_sums *s, void (*cb)(void *ctx, const struct sum
                      void *ctx);
 void link_sums_free(struct link_sums *s);
 
+/* A shard's check may give one line that is no finding: this text, the number of people who have
+ * earned on top of a balance without a time, and the One-IDs of the first, each after a space. */
+#define EARNED_TWICE_NOTE "earned twice: "
+
 #endif

@@ -12,6 +12,20 @@
 void shares_spread(struct record_values fields, uint32_t charges, const struct record_values *lines,
                    const decimal_t *weights, size_t n, decimal_t *out);
 
+struct shares_order {
+    struct record_values fields;
+    uint32_t charges;
+    const struct record_values *lines; /* an empty one is gone */
+    size_t n_lines;
+};
+/* Has the line no amount of its own? */
+bool shares_is_bare(struct record_values line);
+/* Gives the lines the money that their own amounts do not explain: it raises `shares`, which are
+ * those of shares_spread. `sold` is the order before its refunds; NULL: it has none. Returns the
+ * part of the order's amount that no line gets. */
+decimal_t shares_assign(const struct shares_order *o, const struct shares_order *sold,
+                        decimal_t *shares);
+
 struct shares_refunded {
     decimal_t goods, listed; /* before refunds; 0 < goods < listed */
     decimal_t goods_left;

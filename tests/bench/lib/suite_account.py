@@ -60,7 +60,7 @@ class Brand(Oneid):
         self.is_rated = is_rated
 
     def schema(self) -> str:
-        return SCHEMA + ("    rated: {from: 2020-01-01}\n" if self.is_rated else "")
+        return SCHEMA + f"    rated: {{from: {2020 if self.is_rated else 2100}-01-01}}\n"
 
     def configure(self, **options: Any) -> None:
         super().configure(gateways=1, sources={"bench": (KEY, "write, read, redeem, automate")}, **options)

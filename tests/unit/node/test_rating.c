@@ -332,11 +332,12 @@ static void test_the_birthday_bonus_goes_to_the_years_first_order(void **state)
     RATED("1 | no=B void=true");
     assert_orders(1, "A:71 C:73 D:4");
     RATED("2 birth=1990-03-01");
-    assert_int_equal(RATED("2 at=2027-03-04T10:00:00 | no=A amount=1"), doubt_bit(DOUBT_LATE));
+    assert_quiet("2 at=2027-03-04T10:00:00 | no=A amount=1");
+    assert_orders(2, "A:71");
     end(w);
 }
 
-static void test_an_if_reads_only_older_values(void **state)
+static void test_an_if_reads_the_values_of_its_time(void **state)
 {
     struct world *w = begin(state, SCHEMA(RULE("points, gives: 9, if: city = sh or tag(vip)")));
     RATED("1 at=2027-03-04T10:00:00 | no=A amount=1");
@@ -353,7 +354,31 @@ static void test_an_if_reads_only_older_values(void **state)
     unlink_people(w, 2, 3);
     assert_orders(2, "A:1");
     RATED("4 city=sh");
-    assert_int_equal(RATED("4 at=2027-03-04T10:00:00 | no=A amount=1"), doubt_bit(DOUBT_LATE));
+    RATED("4 city=bj");
+    assert_quiet("4 at=2027-03-04T10:00:00 | no=A amount=1");
+    assert_orders(4, "A:10");
+    RATED("5 at=2027-03-09T10:00:00 city=bj");
+    RATED("5 at=2027-03-04T10:00:00 | no=A amount=1");
+    RATED("6 at=2027-03-02T10:00:00 city=sh");
+    RATED("5 6");
+    assert_orders(5, "A:10");
+    unlink_people(w, 5, 6);
+    assert_orders(5, "A:1");
+    end(w);
+}
+
+static void test_an_if_keeps_its_answer_beyond_the_history(void **state)
+{
+    struct world *w = begin(state, SCHEMA(RULE("points, gives: 9, if: city = sh")));
+    RATED("1 at=2027-02-01T10:00:00 city=sh");
+    RATED("1 at=2027-02-02T10:00:00 | no=A amount=1");
+    for (unsigned i = 0; i < 600; i++)
+        RATED("1 at=2027-02-03T%02u:%02u:00 city=c%u", i / 60, i % 60, i);
+    RATED("1 at=2027-01-01T10:00:00 spend_year=1");
+    assert_orders(1, "A:10");
+    assert_quiet("1 at=2027-02-03T09:50:30 | no=B amount=1");
+    assert_int_equal(RATED("1 at=2027-02-03T00:10:30 | no=C amount=1"), doubt_bit(DOUBT_LATE));
+    assert_orders(1, "A:10 C:1 B:1");
     end(w);
 }
 
@@ -576,7 +601,8 @@ int main(void)
         TEST(test_the_first_order_is_the_oldest_that_stands),
         TEST(test_an_order_from_before_the_key_keeps_its_bonuses_alone),
         TEST(test_the_birthday_bonus_goes_to_the_years_first_order),
-        TEST(test_an_if_reads_only_older_values),
+        TEST(test_an_if_reads_the_values_of_its_time),
+        TEST(test_an_if_keeps_its_answer_beyond_the_history),
         TEST(test_an_order_has_the_guide_of_its_time),
         TEST(test_a_named_guide_stays),
         TEST(test_a_closed_month_keeps_its_guides),

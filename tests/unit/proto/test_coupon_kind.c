@@ -168,8 +168,11 @@ static enum coupon_misfit judge(const char *kind, const char *shop, decimal_t pa
     const struct schema_event *lines = schema_event_by_id(s, order->lines);
     const struct record_values two[] = {values(lines, NULL, "tea", tea),
                                         values(lines, NULL, "cake", YUAN(50))};
-    const struct earn_values v = {values(order, shop, "cake", paid), two, tea ? 2 : 0, DECIMAL_ONE,
-                                  NULL};
+    const struct earn_values v = {.fields = values(order, shop, "cake", paid),
+                                  .lines = two,
+                                  .n_lines = tea ? 2 : 0,
+                                  .rate = DECIMAL_ONE,
+                                  .rows = NULL};
     const Oneid__V1__CouponKind *k = parse(kind);
     return coupon_kind_judge(k, order, lines, &v, k->off);
 }

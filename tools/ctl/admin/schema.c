@@ -168,7 +168,7 @@ static int compare(struct session *s, const struct options *o, struct schema_pre
         rc = o->n_args > 1 ? schema_history_fetch(s, version_of(o->args[o->n_args - 1]), &p->to)
                            : open_file(s->config, &p->to);
     if (rc == EXIT_OK && p->rules >= RULES_ONE_MODEL)
-        schema_defaults_add(&p->to, NULL);
+        schema_defaults_add(&p->to, schema_version_text(p->from), 0, NULL);
     if (rc != EXIT_OK || schema_preview_is_same(p))
         return rc;
     if (o->n_args == 1 && s->config->warning)

@@ -54,9 +54,12 @@ void upgrade_show_senders(struct session *s, FILE *out)
 static int fetch_completed(struct session *s, struct schema_version **out, struct buf *gains)
 {
     const int rc = schema_fetch(s, out);
-    if (rc == EXIT_OK)
-        schema_defaults_add(out, gains);
-    return rc;
+    if (rc != EXIT_OK)
+        return rc;
+    (void)clock_set_timezone((*out)->config->timezone);
+    /* The cluster has no history of traits for earlier days. */
+    schema_defaults_add(out, bytes_of(NULL, 0), clock_day_of_ms(clock_wall_ms()), gains);
+    return EXIT_OK;
 }
 
 void upgrade_show_schema(struct session *s, FILE *out)

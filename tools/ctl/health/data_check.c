@@ -2,8 +2,12 @@
 
 #include "session.h"
 
+#include <proto/link_sums.h>
+
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 enum { STATUS_EVERY_MS = 2000, STATUS_MS = 1500 };
 enum { LAST_MS = 100 }; /* too short for a request: the router answers before its deadline */
@@ -150,6 +154,57 @@ void data_check_run(struct data_check *d, struct oneid_client *c, const struct t
 
 /* --- telling --- */
 
+static const char DATE_BALANCES[] =
+    "import the list of those balances again, with the time of its export in --as-of; see "
+    "docs/reference/csv-repeats.md#opening-balances";
+
+/* The people who have earned points on top of a balance that may include them. */
+struct twice {
+    size_t n_lines; /* they are among the findings, but no damage */
+    uint64_t n;
+    char first[20][17];
+    size_t n_first;
+};
+
+static struct twice twice_of(const struct oneid_findings *f)
+{
+    struct twice t = {0};
+    for (size_t i = 0; f && i < f->n_findings; i++) {
+        char *at = strstr(f->findings[i], EARNED_TWICE_NOTE);
+        if (!at)
+            continue;
+        t.n_lines++;
+        t.n += strtoull(at + strlen(EARNED_TWICE_NOTE), &at, 10);
+        for (; strlen(at) >= sizeof *t.first && t.n_first < sizeof t.first / sizeof *t.first;
+             at += sizeof *t.first)
+            memcpy(t.first[t.n_first++], at + 1, sizeof *t.first - 1);
+    }
+    return t;
+}
+
+static void emit_twice(struct emit *e, const struct twice *t)
+{
+    emit_object(e, "earned_twice");
+    emit_unsigned(e, "members", t->n);
+    emit_array(e, "first");
+    for (size_t i = 0; i < t->n_first; i++)
+        emit_string(e, NULL, t->first[i]);
+    emit_end(e);
+    emit_string(e, "remedy", DATE_BALANCES);
+    emit_end(e);
+}
+
+static void show_twice(const struct twice *t)
+{
+    (void)printf(
+        "note: members whose older orders have earned on top of an opening balance: %" PRIu64
+        ", such as",
+        t->n);
+    for (size_t i = 0; i < t->n_first; i++)
+        (void)printf(" %s", t->first[i]);
+    (void)printf("\n    remedy: %s\n", DATE_BALANCES);
+}
+
 bool data_check_is_whole(const struct data_check *d)
 {
     return data_check_findings(d) && !d->unchecked[0];
@@ -157,7 +212,8 @@ bool data_check_is_whole(const struct data_check *d)
 
 bool data_check_is_consistent(const struct data_check *d)
 {
-    return data_check_is_whole(d) && data_check_findings(d)->n_findings == 0;
+    return data_check_is_whole(d) &&
+           data_check_findings(d)->n_findings == twice_of(data_check_findings(d)).n_lines;
 }
 
 /* "": the check across shards has ended, or nothing was asked. */
@@ -186,9 +242,14 @@ void data_check_emit(struct emit *e, const struct data_check *d)
 {
     const struct oneid_findings *f = data_check_findings(d);
     emit_array(e, "findings");
-    for (size_t i = 0; f && i < f->n_findings; i++)
-        emit_string(e, NULL, f->findings[i]);
+    for (size_t i = 0; f && i < f->n_findings; i++) {
+        if (!strstr(f->findings[i], EARNED_TWICE_NOTE))
+            emit_string(e, NULL, f->findings[i]);
+    }
     emit_end(e);
+    const struct twice twice = twice_of(f);
+    if (twice.n > 0)
+        emit_twice(e, &twice);
     if (why_left_out(d)[0])
         emit_string(e, "cross_check_left_out", why_left_out(d));
     if (d->unchecked[0])
@@ -198,12 +259,17 @@ void data_check_emit(struct emit *e, const struct data_check *d)
 void data_check_show(const struct data_check *d)
 {
     const struct oneid_findings *f = data_check_findings(d);
-    for (size_t i = 0; f && i < f->n_findings; i++)
-        (void)printf("data: %s\n", f->findings[i]);
+    for (size_t i = 0; f && i < f->n_findings; i++) {
+        if (!strstr(f->findings[i], EARNED_TWICE_NOTE))
+            (void)printf("data: %s\n", f->findings[i]);
+    }
     if (f && f->n_across > 0)
         (void)printf(
             "    remedy: the shards disagree, as after a lost log or copies of different age. "
             "`oneidctl fix` mends this; see docs/recovery.md#data-checks\n");
+    const struct twice twice = twice_of(f);
+    if (twice.n > 0)
+        show_twice(&twice);
     if (d->unchecked[0])
         (void)printf("unchecked: %s\n    remedy: %s\n", d->unchecked, d->remedy);
     if (why_left_out(d)[0] && !d->is_across)

@@ -72,7 +72,6 @@ identities:
 #   min      0: a negative number in "counters" is a "spend", refused where the balance is too small
 #   expires  points last `months` months, and then until the end of the period `at`: day (default),
 #            month_end or year_end
-#   ledger   true: each change is kept for `oneidctl points`; such an event writes one more row
 #   pending_days  new points count only after so many days, such as the return period
 traits:
   - {name: city,       type: enum}
@@ -110,8 +109,7 @@ tags:
 #   charges       money fields within `amount` that are not goods, and earn nothing: [shipping, tax]
 #   earn          rules that give points, unless the message brings its own, and coupons and cards
 #                 (docs/reference/earning.md)
-#   rated         from this day on, an order has the level, cards and guide of its own time, even if
-#                 it arrives late or its account is linked later
+#   rated         orders before this day keep the bonuses and the guide that they got on arrival
 events:
   order:
     key: order_no

@@ -175,7 +175,7 @@ static void add_grant_event(struct schema_preview *p)
 void schema_preview_compare(struct schema_preview *p)
 {
     if (p->rules >= RULES_ONE_MODEL)
-        schema_defaults_add(&p->to, NULL);
+        schema_defaults_add(&p->to, schema_version_text(p->from), 0, NULL);
     if (p->grant_event)
         add_grant_event(p);
     if (schema_preview_is_same(p))

@@ -41,6 +41,9 @@ export const hasJoinDate = ({ traits }: Schema): boolean =>
 export const countedOrderOf = ({ events }: Schema): SchemaEvent | undefined =>
   orderOf(events.filter(({ counted }) => counted));
 
-/** The counters that levels usually go by have a ledger too, but nobody spends them. */
-export const isPoints = ({ name, ledger, coupon }: { name: string; ledger?: boolean; coupon?: object }): boolean =>
+/** Every counter has a ledger. Nobody spends those that levels usually go by. */
+const isPoints = ({ name, ledger, coupon }: { name: string; ledger?: boolean; coupon?: object }): boolean =>
   !!ledger && !coupon && name !== 'year_spend' && name !== 'growth';
+
+export const pointsAmong = <T extends Parameters<typeof isPoints>[0]>(traits: readonly T[]): T | undefined =>
+  traits.find((trait) => trait.name === 'points' && isPoints(trait)) ?? traits.find(isPoints);

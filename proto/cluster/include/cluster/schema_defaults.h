@@ -8,13 +8,17 @@
 #include <cluster/schema_version.h>
 
 /* Replaces `*v`, which has no built-in events, by a version with those keys and the same number.
- * `gains` may be NULL; it gets a line such as "event order: entries: true" for each. */
-void schema_defaults_add(struct schema_version **v, struct buf *gains);
+ * `gains` may be NULL; it gets a line such as "event order: entries: true" for each. `rated`
+ * keeps the day that it has in the text `in_force`, which may be empty, or begins on `first_day`.
+ */
+void schema_defaults_add(struct schema_version **v, struct bytes in_force, int32_t first_day,
+                         struct buf *gains);
 /* Appends the canonical text with those keys. */
-void schema_defaults_put(struct bytes text, struct buf *out);
+void schema_defaults_put(struct bytes text, struct bytes in_force, struct buf *out);
 /* Does `text` give `in_force`, with or without those keys? Both are canonical. */
 bool schema_defaults_give(struct bytes text, struct bytes in_force);
-/* Refuses each such key that `now` turns off and `was` does not. `was` may be NULL. */
+/* Refuses each such key that `now` turns off and `was` does not, and a new `if` that cannot be
+ * rated. `was` may be NULL. */
 void schema_defaults_compare(const struct cluster_config *was, const struct cluster_config *now,
                              schema_change_cb cb, void *ctx);
 

@@ -1,5 +1,5 @@
 /** Conditions to start from, written for the schema at hand. */
-import { countedOrderOf, isBirthday, moneyOf, orderOf } from '../../core/guesses';
+import { countedOrderOf, isBirthday, moneyOf, orderOf, pointsAmong } from '../../core/guesses';
 import { RFM_GROUPS, rfmCondition, rfmOf, rfmTerms } from '../../core/rfm';
 import type { Schema, SchemaEvent } from '../../core/schema';
 import { quoted } from '../../editor/tokens';
@@ -24,7 +24,7 @@ export function conditionOf(template: Template, schema: Schema, quintiles?: unkn
   const order = orderOf(schema.events);
   const view = eventOf(schema, VIEW) ?? eventOf(schema, /cart/i);
   const birth = schema.traits.find((trait) => trait.type === 'date' && isBirthday(trait));
-  const ledger = schema.traits.find((trait) => trait.ledger && !trait.coupon);
+  const ledger = pointsAmong(schema.traits);
   const level = schema.levels[Math.floor(schema.levels.length / 2)];
   const [o, b] = [quoted(order?.name ?? ''), quoted(birth?.name ?? '')];
   const ordering = (text: string): string | { lacks: Lack } => (order ? text : { lacks: 'order' });

@@ -1,5 +1,5 @@
 /** Definitions to start from, written for the schema and the webhooks at hand. */
-import { isBirthday, isPoints, orderOf } from '../../core/guesses';
+import { isBirthday, orderOf, pointsAmong } from '../../core/guesses';
 import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
@@ -36,7 +36,7 @@ export const countersOf = ({ traits }: Schema): string[] =>
   traits.filter(({ type }) => type === 'counter').map(({ name }) => name);
 
 export const pointsOf = (schema: Schema): string | undefined =>
-  schema.traits.find(isPoints)?.name ??
+  pointsAmong(schema.traits)?.name ??
   countersOf(schema).find((name) => /point|积分/i.test(name));
 
 /** The channel whose consent a webhook needs, if the schema has none for it. */
@@ -103,7 +103,7 @@ export function startOf(template: Template, schema: Schema, webhooks: Webhook[])
       return { when, once: 'day', rest: '30d', exit: `last(${o}) > 90d ago`, control: 10, brake, steps };
     }
     case 'expiring': {
-      const ledger = schema.traits.find(isPoints);
+      const ledger = pointsAmong(schema.traits);
       if (!ledger) return { lacks: 'ledger' };
       const due = `expiring(${quoted(ledger.name)}, this_month)`;
       // All are due on the first of the month.

@@ -18,7 +18,7 @@ const t = texts({
 
 export function Points(props: FormProps): JSX.Element {
   const name = pointsOf(props.draft);
-  const { expires, pending_days, pending_from, ledger } = traitOf(props.draft, name) ?? { ledger: true };
+  const { expires, pending_days, pending_from }: Partial<Trait> = traitOf(props.draft, name) ?? {};
   const old = traitOf(props.saved, name)?.expires;
   const unit = old?.days ? 'days' : 'months';
   const life = expires?.months === NEVER ? undefined : expires?.[unit];
@@ -42,7 +42,6 @@ export function Points(props: FormProps): JSX.Element {
           <Check label={w.earned} checked={pending_from === 'earned'}
             onChange={(isOn) => set({ pending_from: isOn ? 'earned' : undefined })} />
         )}
-        <Check label={w.ledger} checked={!!ledger} onChange={(isOn) => set({ ledger: isOn })} />
       </div>
     </Card>
   );

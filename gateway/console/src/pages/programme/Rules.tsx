@@ -7,7 +7,7 @@ import { isBirthday } from '../../core/guesses';
 import { common, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { Button, Dialog } from '../../ui/controls';
-import { Check, Checks, Choice, type Choices } from '../../ui/fields';
+import { Checks, Choice, type Choices } from '../../ui/fields';
 import { lacksLength, LengthInputs } from '../../ui/gifts';
 import { Card } from '../../ui/layout';
 import { Notice } from '../../ui/states';
@@ -199,22 +199,19 @@ function RuleDialog({ opened, onClose, ...props }: FormProps & { opened: Opened;
   );
 }
 
-function Rated({ saved, draft, today, change }: FormProps): JSX.Element {
+function Rated({ draft, change }: FormProps): JSX.Element | null {
   const { rated } = drafts.eventOf(draft);
-  const set = (next?: typeof rated): void => change((work) => {
-    drafts.declareOrder(work.draft).rated = next;
-    if (next) drafts.dateBasis(work.draft);
+  const set = (from: string): void => change((work) => {
+    drafts.declareOrder(work.draft).rated = { from };
   });
+  if (!rated) return null;
   return (
     <div class="stack tight">
-      <Check label={w.rated} checked={!!rated}
-        onChange={(isOn) => set(isOn ? (drafts.eventOf(saved).rated ?? { from: today }) : undefined)} />
+      <b>{w.rated}</b>
       <p class="muted small">{t.ratedHint}</p>
-      {rated && (
-        <div class="programme-grid">
-          <Day required label={t.since} value={rated.from} onChange={(from) => from && set({ ...rated, from })} />
-        </div>
-      )}
+      <div class="programme-grid">
+        <Day required label={t.since} value={rated.from} onChange={(from) => from && set(from)} />
+      </div>
     </div>
   );
 }

@@ -1,7 +1,7 @@
 /** The schema's own declarations. The forms change a copy key by key, so keys that they do not know stay. */
 import type { Label } from 'openapi';
 import { dateBefore } from '../../core/days';
-import { isPoints, orderAmong } from '../../core/guesses';
+import { orderAmong, pointsAmong } from '../../core/guesses';
 import type { Grant } from '../../ui/gifts';
 
 export interface Trait {
@@ -86,7 +86,7 @@ export const levelsOf = ({ levels }: Draft): string[] => Object.keys({ ...levels
 export const rulesOf = (d: Draft): [event: string, rule: Rule][] =>
   Object.entries(d.events).flatMap(([event, { earn = [] }]) => earn.map((rule): [string, Rule] => [event, rule]));
 export const pointsOf = (d: Draft): string =>
-  (traitOf(d, 'points') ?? d.traits.find(isPoints))?.name ?? 'points';
+  (traitOf(d, 'points') ?? pointsAmong(d.traits))?.name ?? 'points';
 export const orderOf = (d: Draft): string => orderAmong(Object.keys(d.events)) ?? 'order';
 /** An order that the schema lacks has the usual declaration. */
 export const eventOf = (d: Draft, name = orderOf(d)): Event =>
@@ -195,7 +195,7 @@ export function chooseBasis(work: Work, by: string): void {
 export const canKeep = (d: Draft): boolean => !!traitOf(d, d.levels?.by)?.expires?.at?.endsWith('_end');
 
 /** Rating from the history needs the time of each addition to the levels' counter. */
-export function dateBasis(d: Draft): void {
+function dateBasis(d: Draft): void {
   const basis = traitOf(d, d.levels?.by);
   if (basis?.type === 'counter') basis.ledger = true;
 }

@@ -30,7 +30,6 @@ export const w = texts({
   once: ['Once a year', '每年一次'],
   keep: ['Keep a level until it is reviewed', '保级：有效期内不降级，到期重新评定'],
   given: ['Levels can be imported or given', '允许导入原有等级或手动指定'],
-  ledger: ['Keep statements, for the report', '记录明细（报表需要）'],
   earned: ['Wait from the day when the order earns', '从订单满足规则（如确认收货）时起算'],
   months: ['Valid for (months)', '有效期（月）'],
   days: ['Valid for (days)', '有效期（天）'],
@@ -170,7 +169,6 @@ export function counterWords(d: Draft, { expires, coupon, ...trait }: Trait): st
       ([key, figure]) => figure !== undefined && `${textOf(w, key)} ${figure}`,
     ),
     trait.pending_from === 'earned' && w.earned,
-    !coupon && trait.ledger && w.ledger,
   ]);
 }
 
