@@ -176,8 +176,10 @@ enum error_code statements_init(struct statements *s, const struct exporter_opti
 {
     const struct schema_trait *t = schema_trait_by_name(o->schema, bytes_of_str(o->counter));
     if (!t || !t->has_ledger)
-        return error_set(err, ERR_USAGE, "%s: name a counter that has 'ledger: true' in the schema",
-                         o->by ? "counter" : "statement");
+        return error_set(
+            err, ERR_USAGE,
+            "%s: name a counter of the schema; before rules 26 it needs 'ledger: true'",
+            o->by ? "counter" : "statement");
     s->fd = scratch_open();
     if (s->fd < 0)
         return scratch_error(errno, err);

@@ -4,7 +4,7 @@ import { href } from '../../core/route';
 import { texts } from '../../core/texts';
 import { Check, Choice } from '../../ui/fields';
 import { Card } from '../../ui/layout';
-import { declarePoints, NEVER, pointsOf, type Trait, traitOf } from './draft';
+import { dateBasis, declarePoints, NEVER, pointsOf, type Trait, traitOf } from './draft';
 import { Figure, FirstRule, type FormProps } from './inputs';
 import { ends, w } from './sentences';
 
@@ -22,7 +22,10 @@ export function Points(props: FormProps): JSX.Element {
   const old = traitOf(props.saved, name)?.expires;
   const unit = old?.days ? 'days' : 'months';
   const life = expires?.months === NEVER ? undefined : expires?.[unit];
-  const set = (part: Partial<Trait>): void => props.change(({ draft }) => Object.assign(declarePoints(draft), part));
+  const set = (part: Partial<Trait>): void => props.change(({ draft }) => {
+    Object.assign(declarePoints(draft), part);
+    dateBasis(draft);
+  });
   const expire = (n?: number): void => {
     const rest = { ...expires, days: undefined, months: undefined };
     set({ expires: n === undefined ? old && { ...rest, months: NEVER } : { ...rest, [unit]: n } });

@@ -7,7 +7,7 @@ import { isBirthday } from '../../core/guesses';
 import { common, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { Button, Dialog } from '../../ui/controls';
-import { Checks, Choice, type Choices } from '../../ui/fields';
+import { Check, Checks, Choice, type Choices } from '../../ui/fields';
 import { lacksLength, LengthInputs } from '../../ui/gifts';
 import { Card } from '../../ui/layout';
 import { Notice } from '../../ui/states';

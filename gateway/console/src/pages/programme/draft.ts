@@ -189,15 +189,17 @@ export function chooseBasis(work: Work, by: string): void {
   draft.levels = { ...(draft.levels ?? { steps: { silver: 1000, gold: 5000 } }), by };
   const keep = saved.levels?.keep === true || 'rolling'; // a stored `true` could not be added again
   draft.levels.keep = by === saved.levels?.by ? saved.levels.keep : canKeep(draft) ? keep : undefined;
-  if (eventOf(draft).rated) dateBasis(draft);
+  dateBasis(draft);
 }
 
 export const canKeep = (d: Draft): boolean => !!traitOf(d, d.levels?.by)?.expires?.at?.endsWith('_end');
 
-/** Rating from the history needs the time of each addition to the levels' counter. */
-function dateBasis(d: Draft): void {
+/** Rating from the history needs the time of each addition to the levels' counter, and none that waits. */
+export function dateBasis(d: Draft): void {
   const basis = traitOf(d, d.levels?.by);
-  if (basis?.type === 'counter') basis.ledger = true;
+  if (!eventOf(d).rated || basis?.type !== 'counter') return;
+  basis.ledger = true;
+  if (basis.pending_days) delete eventOf(d).rated;
 }
 
 /** The schema refuses a rule that names an unknown level or card. */
