@@ -8,6 +8,7 @@ from harness import ALL_RIGHTS, KEY, PATIENT, Cluster
 
 SCHEMA = """identities:
   - {name: member, limit: 1}
+  - {name: phone, limit: 1}
 traits:
   - {name: points, type: counter}
   - {name: beans, type: counter}

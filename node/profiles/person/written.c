@@ -120,8 +120,8 @@ struct bytes written_of_event(struct machine *m, const struct command *c, const 
             continue;
         struct fact change = change_of(m, f);
         facts_builder_add(&b, &change);
-        /* A first list does not say since when a buyer has had her guide. */
-        if (all.given == 0 && c->is_undated && !p->rec.book &&
+        /* A member and her guide often arrive after the time of her first orders. */
+        if (all.given == 0 && (c->is_undated || c->day >= m->today) && !p->rec.book &&
             machine_rules(m) >= RULES_ONE_MODEL && !find_write(view, t->id, &change)) {
             f.ts = WRITTEN_EVER;
             change = change_of(m, f);

@@ -75,7 +75,7 @@ static void test_mistakes_are_named(void **state)
         {PLAIN("type: counter, ledger: true", "history_days: 9, rated: {from: 2027-01-01}"),
          "expected a 'key'"},
         {PLAIN("type: counter", "key: no, rated: {from: 2027-01-01}"), "'ledger: true'"},
-        {PLAIN("type: number", "key: no, rated: {from: 2027-01-01}"), "'ledger: true'"},
+        {PLAIN("type: number, merge: max", "key: no, rated: {from: 2027-01-01}"), "'ledger: true'"},
         {PLAIN("type: counter, ledger: true, pending_days: 7",
                "key: no, rated: {from: 2027-01-01}"),
          "'pending_days'"},
@@ -377,8 +377,8 @@ static void test_an_if_keeps_its_answer_beyond_the_history(void **state)
     RATED("1 at=2027-01-01T10:00:00 spend_year=1");
     assert_orders(1, "A:10");
     assert_quiet("1 at=2027-02-03T09:50:30 | no=B amount=1");
-    assert_int_equal(RATED("1 at=2027-02-03T00:10:30 | no=C amount=1"), doubt_bit(DOUBT_LATE));
-    assert_orders(1, "A:10 C:1 B:1");
+    assert_int_equal(RATED("1 at=2027-02-01T12:00:00 | no=C amount=1"), doubt_bit(DOUBT_LATE));
+    assert_orders(1, "C:1 A:10 B:1");
     end(w);
 }
 
