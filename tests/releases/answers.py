@@ -309,10 +309,27 @@ ADDED_UP = "|".join([
     r"report true --of order.entry .*(\[1\] was 13416.17, and is 13476.17|\[2\] was 882, and is 883)"])
 
 
+def without_new_entries(value, counters):
+    """These counters have gained a ledger. So their accounts list entries, and exist also while they are empty."""
+    if isinstance(value, list):
+        empty = [f"account {name} 0 0" for name in counters]  # of probe.c
+        return [without_new_entries(item, counters) for item in value if item not in empty]
+    if not isinstance(value, dict):
+        return value
+    kept = {}
+    for key, item in value.items():
+        if key not in counters or not isinstance(item, dict) or "entries" not in item:
+            kept[key] = without_new_entries(item, counters)
+        elif item["balance"] or item["lots"]:
+            kept[key] = {part: item[part] for part in item.keys() - {"entries", "carried"}}
+    return kept
+
+
 def check(c, steps):
     """Asks the question of each step again. Returns all differences."""
     found = [f"{name_of(step['ask']):.120}: {line}" for step in steps
-             for line in differences(step["answer"], ask(c, step["ask"]))]
+             for line in differences(*(without_new_entries(answer, c.gained_ledgers)
+                                       for answer in (step["answer"], ask(c, step["ask"]))))]
     return [line for line in found if not (c.switched_to and re.fullmatch(ADDED_UP, line))]
 
 

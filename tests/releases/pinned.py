@@ -70,6 +70,7 @@ class PinnedCluster(Cluster):
 
     switched_to: int | None = None  # the rules, if they are not those of the frozen folder
     has_gained_keys = False  # by the switch, in a new version of the schema
+    gained_ledgers = ()  # the counters that have gained `ledger` then
 
     def __init__(self, at, gateways=0, shards=SHARDS, **options):
         super().__init__(nodes=len(NODES), shards=shards, replicas=3, metrics=True, secure=False, gateways=gateways,
@@ -199,6 +200,8 @@ class PinnedCluster(Cluster):
         told = said.partition("switched to rules ")[2] or said.partition("nothing to do: the cluster has rules ")[2]
         rules = self.switched_to = int(told.split()[0].rstrip(";,"))
         self.has_gained_keys |= "has the new keys" in said
+        if self.has_gained_keys:
+            self.gained_ledgers = re.findall(r"name: (\w+), +type: counter(?!.*ledger: true)", text)
         self.wait(lambda: {replica.get("rules") for shard in self.json("status", check=False)["shards"]
                            for replica in shard["replicas"]} == {rules}, "all replicas have switched")
 
