@@ -28,7 +28,7 @@ int upgrade_lines_fetch(struct session *s, struct catalogue **out)
     for (size_t i = 0; traits && i < traits->n_traits; i++)
         put_row(&rows, traits->traits[i]->name, traits->traits[i]->measure, true);
     if (rc == EXIT_OK)
-        schema_defaults_add(&schema, &gains);
+        schema_defaults_add(&schema, bytes_of(NULL, 0), 0, &gains);
     if (rc == EXIT_OK && catalogue_of_rows(1, schema, (const void *)rows.data,
                                            rows.len / sizeof(struct catalogue_row), NULL, NULL, out,
                                            &err) != ERR_OK) {
