@@ -4,7 +4,7 @@ include(CMakePackageConfigHelpers)
 
 oneid_layer(client
     HEADERS include/oneid/admin.h include/oneid/oneid.h include/oneid/people.h include/oneid/segments.h
-        include/oneid/history.h include/oneid/report.h include/oneid/directory.h include/client/row_holds.h
+        include/oneid/history.h include/oneid/report.h include/oneid/directory.h include/client/row_holds.h include/client/moves.h
         include/oneid/sidebar.h include/oneid/imports.h include/oneid/consent.h include/oneid/automations.h
         include/oneid/coupons.h include/client/campaigns.h include/client/sent_rows.h include/client/models.h include/client/undo.h
         include/oneid/coupon_kinds.h include/client/coupon_kinds.h include/oneid/tables.h include/client/tables.h
@@ -13,7 +13,7 @@ oneid_layer(client
         figures.c flight.c graph.c history.c ignored.c input.c mend.c nodes.c options.c points.c profile.c query.c receipt.c
         allowances.c audit_lines.c schema_history.c imports.c consent.c automations.c directory.c coupon_kinds.c
         report.c result.c status.c steering.c value.c watch.c why.c
-        search.c sidebar.c row_holds.c transport_open.c coupons.c tables.c campaigns.c sent_rows.c models.c
+        search.c sidebar.c row_holds.c moves.c transport_open.c coupons.c tables.c campaigns.c sent_rows.c models.c
     USES oneid_base oneid_cluster oneid_proto oneid_net)
 set_source_files_properties(driver.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
 

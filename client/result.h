@@ -70,6 +70,7 @@ enum result_part {
 #define PART_TABLE_WRITTEN (UINT64_C(1) << 53)
 #define PART_TABLE_PAGE (UINT64_C(1) << 54)
 #define PART_TABLE_ROWS (UINT64_C(1) << 55)
+#define PART_ORDER_OUTCOMES (UINT64_C(1) << 56)
 
 /* An ingest's event, decoded on demand. */
 struct decoded_event {
@@ -159,7 +160,7 @@ struct oneid_result {
         struct oneid_ignored_list ignored;
         struct oneid_mends mends;
         struct oneid_audit_lines audit_lines;
-        struct oneid_str held_rows, sent_rows, statement_rows;
+        struct oneid_str held_rows, order_outcomes, sent_rows, statement_rows;
         struct {
             const struct oneid_imports *list;         /* either this ... */
             const struct oneid_undo_preview *preview; /* ... or this is NULL */

@@ -35,11 +35,11 @@ oneid_layer(proto
             include/proto/source_check.h include/proto/status.h include/proto/watch.h include/proto/directory.h
             include/proto/coupon_kind.h include/proto/coupon_kinds.h include/proto/campaign.h include/proto/model.h
             include/proto/search.h include/proto/audit_job.h include/proto/doubt.h include/proto/row_hold.h
-            include/proto/issued.h include/proto/judged_rows.h include/proto/rejudging.h include/proto/table_rows.h include/proto/sent_row.h
+            include/proto/issued.h include/proto/judged_rows.h include/proto/rejudging.h include/proto/moves.h include/proto/table_rows.h include/proto/sent_row.h
     SOURCES coupon_kind.c coupon_kind_json.c coupon_kind_parse.c coupon_kinds.c campaign.c model_check.c model_parse.c
             activity.c batch_clock.c bookmark.c budget.c codec.c command.c consent.c said.c earn_rules.c earning.c convoy.c envelope.c
             facts.c facts_join.c facts_set.c facts_sums.c facts_tags.c frame.c generated.c grant.c graph.c history.c ignored.c
-            issued.c judged_rows.c rejudging.c link_sums.c nearest.c pb.c points.c reason.c records.c request.c request_check.c role.c rows.c sidebar.c
+            issued.c judged_rows.c rejudging.c moves.c link_sums.c nearest.c pb.c points.c reason.c records.c request.c request_check.c role.c rows.c sidebar.c
             search.c shares.c source_check.c status.c watch.c directory.c doubt.c row_hold.c table_rows.c sent_row.c
     USES oneid_base oneid_cluster oneid_lookup oneid_segment oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

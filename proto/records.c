@@ -42,7 +42,9 @@ enum {
     HAS_NOTES = 1 << 2,
     HAS_CONTENT = 1 << 3,
     IS_LATE = 1 << 4,
-    PATCH_PARTS_END = 1 << 5
+    IS_CONFINED = 1 << 5,
+    IS_MOVE = 1 << 6,
+    PATCH_PARTS_END = 1 << 7
 };
 enum { HAS_FURTHER_PARTS = 1 << 7 }; /* in the byte of `keeps` */
 enum {
@@ -282,7 +284,8 @@ static uint8_t patch_parts(const struct version *v)
 {
     return (uint8_t)((v->corrects ? CORRECTS : 0) | (v->sender ? HAS_SENDER : 0) |
                      (v->notes.len ? HAS_NOTES : 0) | (v->content ? HAS_CONTENT : 0) |
-                     (v->late_day ? IS_LATE : 0));
+                     (v->late_day ? IS_LATE : 0) | (v->is_confined ? IS_CONFINED : 0) |
+                     (v->is_move ? IS_MOVE : 0));
 }
 
 static uint8_t patch_flags(const struct version *v)
@@ -316,6 +319,8 @@ static void take_patch(struct reader *r, struct version *out)
     if (parts == 0)
         return;
     out->corrects = (parts & CORRECTS) != 0;
+    out->is_confined = (parts & IS_CONFINED) != 0;
+    out->is_move = (parts & IS_MOVE) != 0;
     if (parts & HAS_SENDER)
         out->sender = reader_u32(r);
     if (parts & HAS_NOTES)
@@ -531,7 +536,7 @@ bool version_check(const struct version *v)
            has_values(reader_of(v->fields), v->fields.len > 0) &&
            (v->lines.len == 0 || lines_check(v->lines)) && counters_check(v) &&
            (!v->keeps || !(v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND))) &&
-           (!v->is_removed || (v->flags & VERSION_IS_VOID)) &&
+           (!(v->is_removed || v->is_move) || (v->flags & VERSION_IS_VOID)) &&
            (!v->is_exchange || (v->flags & VERSION_IS_REFUND)) &&
            (v->inherited.len == 0 || inherited_check(v->inherited)) && gifts_check(v->gifts) &&
            (v->terms.len + v->stamp.len == 0 || earning_check(v));

@@ -669,6 +669,11 @@ static bool check_sent_rows(struct checker *c, const struct request *r)
            fail(c, ERR_TOO_LARGE, "sent rows: more than 2 MiB; send fewer in one request");
 }
 
+static bool check_look_up(struct checker *c, const struct request *r)
+{
+    return r->change.len > 0 || fail(c, ERR_INVALID, "change: expected the orders to look up");
+}
+
 static bool check_node(struct checker *c, const struct request *r)
 {
     return (r->node > 0 && r->node <= UINT16_MAX) ||

@@ -29,7 +29,7 @@ static struct oneid_change change_of(const struct job *j, const struct change *c
 
 /* --- making the change --- */
 
-static void answer_done(struct job *j, uint64_t person, uint32_t doubts)
+static void answer_done(struct job *j, uint64_t person)
 {
     const struct change *c = j->ctx;
     struct emit *e = job_answer(j);
@@ -39,8 +39,6 @@ static void answer_done(struct job *j, uint64_t person, uint32_t doubts)
         const struct oneid_preview p = sight_preview(j, oneid_result_preview(c->first), NULL);
         people_emit_coupons(e, &p);
     }
-    if ((doubts & ONEID_DOUBT_CLOSED_MONTH) && sight_sees_entries(j))
-        emit_bool(e, "closed_month", true);
     job_send(j);
 }
 
@@ -71,7 +69,7 @@ static void on_made(struct job *j, const struct oneid_result *r)
         people_emit_receipt(job_answer(j), oneid_result_one_id(r), oneid_result_receipt(r));
         job_send(j);
     } else {
-        answer_done(j, oneid_result_one_id(r), outcome ? outcome->doubts : 0);
+        answer_done(j, oneid_result_one_id(r));
     }
 }
 
@@ -80,7 +78,7 @@ static void make_link(struct job *j, const struct change *c)
 {
     struct oneid_identity pair[2];
     if (link_is_same_person(c))
-        answer_done(j, oneid_result_one_id(c->first), 0);
+        answer_done(j, oneid_result_one_id(c->first));
     else if (link_digest(j, c) != c->shown.second)
         fail_changed(j);
     else if (!c->second && !j->query.force)

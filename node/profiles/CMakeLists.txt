@@ -26,7 +26,7 @@ oneid_layer(profiles
             person/person_data.c person/person_events.c person/profile.c person/read.c person/record.c person/sidebar.c
             person/searched.c person/update.c person/view.c person/within.c
             points/booked.c points/debts.c points/inside.c points/retake.c records/amendments.c
-            person/tested.c records/rejudge.c records/removed_rules.c
+            person/tested.c records/rejudge.c records/removed_rules.c records/holdings.c records/rebook.c
             points/ledger.c points/lots.c points/pending.c points/spend.c points/statement.c
             records/book.c records/filing.c records/history.c records/history_item.c records/records_apply.c
             records/records_move.c records/records_statement.c records/records_upkeep.c records/refunds.c

@@ -3,6 +3,7 @@
 #include "points.h"
 #include "apply_internal.h"
 #include "backfill.h"
+#include "closing.h"
 #include "consents.h"
 #include "copies.h"
 #include "coupons_apply.h"
@@ -338,6 +339,8 @@ static void book_counters(struct applying *a, const struct records_plan *plan)
         struct bytes view = ends.len > 0 ? facts_joined(m, a->p.view, ends) : a->p.view;
         add_facts(a, lots_book(m, view, cover, a->c));
         a->arrival.amounts = ledger_amounts(m, a->c->bookings);
+        if (closing_has_late_points(m, a->c, a->p.rec.created))
+            a->arrival.amounts = ledger_as_late(m, a->arrival.amounts);
         if (m->o.schema->has_coupons && bookings_have_paid(a->c->bookings)) {
             view = facts_joined(m, a->p.view, a->facts);
             struct bytes made_up = debts_make_up(m, view, cover, a->c, &a->made_up);
@@ -775,8 +778,6 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     profile_save(m, &a.p);
     take_back_after(m, a.p.id, a.causes);
     tickets_after_event(m, a.p.id, a.tickets);
-    if (!c->is_backfill)
-        out->doubts |= a.merge_doubts;
     if (c->is_backfill)
         backfill_mark(m, c, a.p.id, a.waiting, a.import);
 }

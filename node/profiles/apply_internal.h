@@ -35,7 +35,6 @@ struct applying {
     uint32_t import;          /* 0: none, or it is closed */
     backfill_set waiting;     /* of a backfill: backfill_waiting of all whom it joins */
     msec_t level_since;       /* see doubts_level_since */
-    uint32_t merge_doubts;    /* of the merges within this shard */
     int64_t made_up;          /* see debts_make_up */
     /* Of the person's runs, as they were before the event. */
     const struct take_back_test *causes;

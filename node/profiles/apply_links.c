@@ -105,7 +105,7 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
         merge_fresh(m, q, p);
         a->fresh = false;
     } else {
-        a->merge_doubts |= merge_local(m, winner, loser);
+        merge_local(m, winner, loser, a->c->is_backfill);
         if (m->o.schema->level_rules) /* level_merged_view may have written it */
             a->fragment = (struct fragment){0};
     }

@@ -3,6 +3,7 @@
 #include "import_list.h"
 #include "part.h"
 #include "peek.h"
+#include "holdings.h"
 #include "rejudge.h"
 #include "row_holds.h"
 #include "sent_rows.h"
@@ -52,6 +53,8 @@ static void put_state(struct machine *m, uint64_t written)
     buf_put_u64(out, s->crossings.sum);
     buf_put_u64(out, m->digest);
     buf_put_u64(out, written);
+    if (m->buyers_since) /* from RULES_ONE_MODEL */
+        buf_put_zigzag(out, m->buyers_since);
     store_put(m->o.store, kind_key(KIND_COUNTERS), buf_bytes(out));
     m->digest = hash64(buf_bytes(out));
     (void)store_take_written(m->o.store); /* the row itself */
@@ -88,6 +91,7 @@ static bool take_state(struct machine *m, struct bytes value)
     s->crossings.sum = reader_u64(&r);
     (void)reader_u64(&r); /* digest and checksum: only input for the next digest */
     (void)reader_u64(&r);
+    m->buyers_since = reader_left(&r) > 0 ? reader_zigzag(&r) : 0;
     m->digest = hash64(value);
     return r.ok && reader_left(&r) == 0;
 }

@@ -64,6 +64,8 @@ struct machine {
     struct catalogue
         *catalogue;       /* schema and saved segments of the cluster, as this shard has them */
     struct parsed parsed; /* the measures of sidebars */
+    bool has_tickets;     /* some automation of the catalogue has `once: order` */
+    msec_t buyers_since;  /* when its oldest known buyer was created (closing.h); 0: none yet */
     bool takes_events;    /* there is a schema */
     int32_t today;        /* never goes back; 0: none yet */
     uint64_t tables_version;
@@ -532,8 +534,9 @@ void merge_done(struct machine *m, const struct command *c, struct arena *arena,
 void merge_abort(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
 /* Moves the loser's identities to the winner. Both must be LIVE in this shard, have their views
- * loaded, and have passed merge_refusal. Returns the merge's doubts. */
-uint32_t merge_local(struct machine *m, struct profile *winner, struct profile *loser);
+ * loaded, and have passed merge_refusal. */
+void merge_local(struct machine *m, struct profile *winner, struct profile *loser,
+                 bool is_backfill);
 /* Like merge_local, with a loser that exists only in this command. */
 void merge_fresh(struct machine *m, struct profile *winner, struct profile *fresh);
 /* Makes the content a LIVE profile of a machine that only tries a change. Returns its view. */

@@ -6,7 +6,7 @@ oneid_layer(router_core
             cross_checks.c cross_run.c day_count.c disks.c
             adjustments.c asks.c audit_jobs.c audit_lines.c backlog.c imports.c relinks.c undo_job.c undo_preview.c
             gateways.c hash_keys.c hints.c kind_requests.c kind_sync.c table_sync.c waiters.c
-            rejudge_job.c
+            moves.c rejudge_job.c
             outgoing.c peeks.c row_holds.c sent_rows.c
             status_polls.c sweeps.c table_requests.c tasks.c timers.c traffic.c turn.c watch_batches.c
     USES oneid_base oneid_metrics oneid_cluster oneid_proto oneid_merge oneid_count oneid_admin oneid_watch

@@ -11,6 +11,7 @@
 #include "intake.h"
 #include "kind_requests.h"
 #include "table_requests.h"
+#include "moves.h"
 #include "row_holds.h"
 #include "rejudge_job.h"
 #include "sent_rows.h"
@@ -51,6 +52,7 @@ struct router {
     struct table_sync table_sync;
     struct rejudge_job rejudge_job;
     struct sagas sagas;
+    struct moves moves;
     struct undo_job undo_job;
     struct sweeps sweeps;
     struct intake intake;
@@ -70,6 +72,7 @@ struct router {
 #define TASK_SENT_ROWS &SENT_ROWS_KIND, &r->gathers
 #define TASK_KIND_REQUESTS &KIND_REQUESTS_KIND, &r->kind_sync
 #define TASK_TABLE_REQUESTS &TABLE_REQUESTS_KIND, &r->gathers
+#define TASK_MOVES &MOVES_KIND, &r->moves
 #define TASK_LISTING &LISTING_KIND, &r->listing
 #define TASK_CROSS_CHECKS &CROSS_CHECKS_KIND, &r->cross_checks
 #define TASK_WATCH_BATCHES &WATCH_BATCHES_KIND, &r->watch_batches
@@ -277,7 +280,7 @@ static msec_t wake_ms(const struct router *r)
     at = min_i64(at, callers_wake_ms(&r->gate.callers));
     at = min_i64(at, listing_wake_ms(&r->listing));
     at = min_i64(at, min_i64(kind_sync_wake_ms(&r->kind_sync), table_sync_wake_ms(&r->table_sync)));
-    at = min_i64(at, rejudge_job_wake_ms(&r->rejudge_job));
+    at = min_i64(at, min_i64(rejudge_job_wake_ms(&r->rejudge_job), moves_wake_ms(&r->moves)));
     if (ready_ms(r) > r->turn.now)
         at = min_i64(at, ready_ms(r));
     return min_i64(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
@@ -297,6 +300,7 @@ msec_t router_end_turn(struct router *r)
     kind_sync_tick(&r->kind_sync);
     table_sync_tick(&r->table_sync);
     rejudge_job_tick(&r->rejudge_job);
+    moves_tick(&r->moves);
     uint32_t n_used = r->tasks.n_used;
     sagas_start_prepared(&r->sagas);
     shards_flush(r->shards);
@@ -340,6 +344,13 @@ struct router_limits router_limits_of(const struct cluster_config *config)
                                   .doublings = 3};
 }
 
+static void on_checked(void *ctx, struct task *t, const struct response *gathered)
+{
+    struct router *r = ctx;
+    moves_check(&r->moves);
+    cross_checks_follow(&r->cross_checks, t, gathered);
+}
+
 static void wire_kinds(struct router *r)
 {
     r->gathers = (struct gathers){.turn = &r->turn,
@@ -349,8 +360,8 @@ static void wire_kinds(struct router *r)
                                   .schemas = &r->schemas,
                                   .kind_sync = &r->kind_sync,
                                   .kinds = &r->kind_sync.kinds,
-                                  .on_checked = cross_checks_follow,
-                                  .checked_ctx = &r->cross_checks};
+                                  .on_checked = on_checked,
+                                  .checked_ctx = r};
     r->day_count.gathers = r->listing.gathers = r->cross_checks.gathers = &r->gathers;
     r->watch_batches = (struct watch_batches){.turn = &r->turn,
                                               .tasks = &r->tasks,
@@ -377,7 +388,9 @@ static void wire_kinds(struct router *r)
                               .catalogue_sync = &r->catalogue_sync,
                               .kind_sync = &r->kind_sync,
                               .table_sync = &r->table_sync,
-                              .listing = &r->listing};
+                              .listing = &r->listing,
+                              .moves = &r->moves};
+    r->moves.sagas = r->moves.receipts.sagas = &r->sagas;
 }
 
 static bool init_modules(struct router *r)
@@ -434,6 +447,7 @@ void router_close(struct router *r)
     intake_close(&r->intake);
     answers_flush(&r->answers);
     undo_job_close(&r->undo_job);
+    moves_close(&r->moves);
     sagas_close(&r->sagas);
     kind_sync_close(&r->kind_sync);
     rejudge_job_close(&r->rejudge_job);

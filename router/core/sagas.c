@@ -1,5 +1,7 @@
 #include "sagas.h"
 
+#include "moves.h"
+
 #include <base/arena_must.h>
 #include <proto/lost_copy.h>
 #include <proto/records.h>
@@ -220,6 +222,11 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     resp.ignored += resp.code == ERR_OK && has_dropped_tag(a);
     if (resp.doubts)
         listing_note_doubts(s->listing, p->source, resp.doubts, a->profile);
+    if (p->record.len > 0 && a->code == ERR_OK && a->profile)
+        moves_note(s->moves, p->record,
+                   (struct move_order){.person = a->profile,
+                                       .import = p->activity.import,
+                                       .flags = p->is_backfill ? ORDER_IS_BACKFILL : 0});
     if (a->duplicate && p->has_lost_copy)
         resp.doubts |= LOST_COPY_BIT;
     if (!error_is_retryable(resp.code) &&
@@ -469,7 +476,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     p->has_lost_copy = p->has_written = false;
     p->is_claim = false;
     p->sidebar = NULL;
-    p->record_key = bytes_of(NULL, 0);
+    p->record_key = p->record = bytes_of(NULL, 0);
     p->outcome = NULL;
     p->peeks_case = PEEKS_NO_LINK;
     p->activity = (struct saga_activity){.day = INT32_MAX};

@@ -22,6 +22,7 @@ struct sagas {
     struct kind_sync *kind_sync;
     struct table_sync *table_sync;
     struct listing *listing;
+    struct moves *moves;
 
     struct saga_place *places; /* by the task's number */
     struct idcache *cache;

@@ -107,6 +107,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         .refuses_loss = s->schemas->catalogue->rules >= RULES_ONE_MODEL,
         .bars_coupons = bars_coupons,
         .bars_grant = bars_grant,
+        .is_confined = grant_is_scoped(w->task->caller->terms.grant),
         .compares_cells = s->schemas->catalogue && s->schemas->catalogue->rules >= RULES_ONE_MODEL,
         .ignores_unreadable = logged->unreadable == UNREADABLE_IGNORE,
         .earliest_ms = logged->earliest_ms,
@@ -158,6 +159,12 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         return error_set(err, ERR_NOMEM, "event");
     in->want_effect = q->event->want_effect &&
                       permit_effect(gate_grant(s->gate, w->task->caller), rules.schema, q->event);
+    /* An import that may read everything has its rows looked up at its end. */
+    if (!in->want_effect || grant || !(w->task->client->from.roles & ROLE_READER) ||
+        !(q->event->keeps & EVENT_KEEPS_OTHER_SPENDS)) {
+        w->place->record = in->record;
+        w->place->is_backfill = in->is_backfill;
+    }
     w->n = in->n_ids;
     for (size_t i = 0; i < w->n; i++)
         w->hints[i] = idcache_announce(s->cache, in->ids[i]);

@@ -29,6 +29,7 @@ struct saga_place {
     struct buf ignored;           /* the text of each */
     struct bytes source;          /* as listing_source says; in the saga's arena */
     struct bytes record_key;      /* of an event with `fields`; likewise */
+    struct bytes record;          /* of an event, for moves.h; likewise. Empty: none */
     struct starting *waiting;     /* while it waits for a first meeting; in the saga's arena */
     struct sidebar_plan *sidebar; /* of a SIDEBAR, in the saga's arena; else NULL */
     struct saga_outcome *outcome; /* of the router's own saga: gets the answer; NULL: none */
@@ -41,7 +42,7 @@ struct saga_place {
     uint32_t open_call; /* the APPLY or UPDATE whose first copy has no reply; 0: none */
     bool has_lost_copy; /* of such a call, which may have counted */
     bool is_claim;
-    bool is_by_one_id; /* of an event */
+    bool is_by_one_id, is_backfill; /* of an event */
 };
 
 /* A saga that only lacks its identity cache lookups. The next events are prepared during the

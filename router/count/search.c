@@ -25,10 +25,10 @@ struct gather_search {
     Oneid__V1__SearchQuery query;
     Oneid__V1__SearchTerm terms[TERMS_MAX], *term_pointers[TERMS_MAX];
     const struct search_field *field_of_term[TERMS_MAX];
-    Oneid__V1__SearchMatch *matches[SEARCH_LIST_MATCHES_MAX + 1]; /* by term, then by One-ID */
+    Oneid__V1__SearchMatch *matches[SEARCH_MATCHES_MAX + 1]; /* by term, then by One-ID */
     size_t n_matches;
-    one_id members[SEARCH_LIST_MATCHES_MAX];
-    bool has_more, is_list;
+    one_id members[SEARCH_MATCHES_MAX];
+    bool has_more;
 };
 
 static enum error_code pack(struct gather *g, const ProtobufCMessage *m, struct bytes *out)
@@ -116,19 +116,6 @@ static void add_coupons(struct gather_search *s, const struct schema_event *e,
     }
 }
 
-static void add_numbers(struct gather_search *s, const struct search_field *f)
-{
-    const struct bytes list = s->texts[0];
-    for (size_t from = 1, to = 1; from < list.len; from = ++to) {
-        while (to < list.len && list.data[to] != SEARCH_LIST_MARK)
-            to++;
-        if (s->query.n_terms == TERMS_MAX)
-            s->has_more = true;
-        else if (to > from)
-            add_term(s, f, bytes_of(list.data + from, to - from), 0, bytes_of(NULL, 0));
-    }
-}
-
 enum error_code search_plan(struct gather *g)
 {
     struct gather_search *s = g->search;
@@ -137,12 +124,9 @@ enum error_code search_plan(struct gather *g)
     s->has_more = false;
     s->query = (Oneid__V1__SearchQuery){GENERATED(search_query), .terms = s->term_pointers};
     list_fields(s, g->schema, g->grant);
-    s->is_list = !g->grant && s->texts[0].data[0] == SEARCH_LIST_MARK;
     add_coupons(s, g->schema->coupons, g->grant);
     for (const struct search_field *f = s->fields; f < s->fields + s->n_fields; f++) {
-        if (s->is_list && f->by == BY(KEY))
-            add_numbers(s, f);
-        for (size_t i = 0; !s->is_list && i < s->n_texts; i++) {
+        for (size_t i = 0; i < s->n_texts; i++) {
             if (f->by == BY(KEY))
                 add_term(s, f, s->texts[i], 0, none);
             else if (f->by == BY(TRAIT))
@@ -177,7 +161,7 @@ static bool is_before(const Oneid__V1__SearchMatch *a, const Oneid__V1__SearchMa
 /* A shard names a person's best term first. */
 static void add_match(struct gather_search *s, Oneid__V1__SearchMatch *match)
 {
-    for (size_t i = 0; !s->is_list && i < s->n_matches; i++) {
+    for (size_t i = 0; i < s->n_matches; i++) {
         if (s->matches[i]->one_id == match->one_id)
             return;
     }
@@ -185,7 +169,7 @@ static void add_match(struct gather_search *s, Oneid__V1__SearchMatch *match)
     for (; at > 0 && is_before(match, s->matches[at - 1]); at--)
         s->matches[at] = s->matches[at - 1];
     s->matches[at] = match;
-    if (s->n_matches < (s->is_list ? SEARCH_LIST_MATCHES_MAX : SEARCH_MATCHES_MAX))
+    if (s->n_matches < SEARCH_MATCHES_MAX)
         s->n_matches++;
     else
         s->has_more = true;
@@ -200,7 +184,7 @@ enum error_code search_take(struct gather *g, struct part *p, const struct reply
         return error_set(&g->err, ERR_INTERNAL, "a shard's matches do not decode");
     s->has_more = s->has_more || found->has_more;
     g->answer.partial = g->answer.partial || found->is_filling;
-    if (!p->follow_up && found->n_matches > 0 && !s->is_list)
+    if (!p->follow_up && found->n_matches > 0)
         return plan_confirm(g, p, found);
     p->follow_up = NULL;
     for (size_t i = 0; i < found->n_matches; i++) {
@@ -221,8 +205,6 @@ enum error_code search_answer(struct gather *g)
         Oneid__V1__SearchMatch *match = s->matches[i];
         match->by = s->field_of_term[match->term]->by;
         match->field = binary_of_bytes(s->field_of_term[match->term]->name);
-        if (s->is_list)
-            match->identity = s->terms[match->term].text;
         s->members[i] = match->one_id;
     }
     g->answer.members = s->members;

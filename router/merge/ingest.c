@@ -186,7 +186,6 @@ void ingest_start(struct saga *s, const struct saga_ingest *in)
     g->detours = NULL;
     g->open = NULL;
     g->doubted = 0;
-    g->merge_doubts = 0;
     g->n_links = g->n_losers = g->n_sent = 0;
     g->hops = g->restarts = g->freezes = 0;
     g->spend = (struct spending){.step = SPEND_TRY};
@@ -229,7 +228,7 @@ static void answer_ok(struct saga *s, const struct reply *r)
     s->answer = (struct saga_answer){.code = ERR_OK,
                                      .duplicate = r->status == REPLY_DUP,
                                      .was_missing = g->links != NULL,
-                                     .doubts = r->doubts | g->merge_doubts,
+                                     .doubts = r->doubts,
                                      .profile = profile,
                                      .refused = refused,
                                      .n_refused = r->n_refused};
@@ -262,7 +261,6 @@ void ingest_on_missing(struct saga *s, const struct reply *r)
 
     if (r->profile)
         g->profile = r->profile;
-    g->merge_doubts |= r->doubts;
     g->epoch = r->epoch;
     g->gate = r->gate;
     g->held = saga_copy(s, r->held);

@@ -457,7 +457,6 @@ void link_on_absorb(struct saga *s, struct loser *l, const struct reply *r)
 {
     l->status = r->status;
     if (r->status == REPLY_ABSORBED) {
-        s->u.ingest.merge_doubts |= r->doubts;
         closing_add(s, l->profile, l->winner, l->epoch, r);
     } else if (r->status == REPLY_REFUSED) {
         ingest_skip(&s->u.ingest, l->id, r->reason);

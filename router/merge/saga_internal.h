@@ -177,9 +177,8 @@ struct ingest {
     struct loser *losers; /* as `links` */
     uint32_t n_losers;
     uint32_t hops, restarts, freezes;
-    uint32_t merge_doubts; /* from the replies before the last one */
-    uint32_t lower;        /* the link whose holder the profile is frozen into */
-    bool with_apply;       /* the batch of ABSORBs has an APPLY at its end */
+    uint32_t lower;  /* the link whose holder the profile is frozen into */
+    bool with_apply; /* the batch of ABSORBs has an APPLY at its end */
     enum { SELF_MOVED, SELF_FROZEN, SELF_OTHER_EPOCH, SELF_MERGING } self;
     enum {
         NEXT_APPLY,

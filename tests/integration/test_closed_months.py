@@ -1,5 +1,4 @@
-"""An erase, an unlink or a merge tells when it changes the money of a closed month."""
-import json
+"""A merge and an unlink leave a closed month alone, and an erase tells what it changes there."""
 import unittest
 
 from browser import ConsoleTest
@@ -59,33 +58,29 @@ class ClosedMonthTest(SharedClusterTest):
 
     def test_two_copies_of_an_order_become_one_and_two_again(self):
         self.backfill(order("member:copy", "C1"), order("tmall:copy", "C1"), order("tmall:copy", "C2"))
-        pair = ("member:copy", "tmall:copy")
-        for flags, linked, unlinked in (([], "a closed month has changed", "Orders whose entries change: 1."),
-                                        (["--json"], '"closed_month"', '"closed_orders"')):
-            for command, told, expected in (("link", linked, -100), ("unlink", unlinked, 100)):
-                out, change = self.change(command, *pair, *flags)
-                self.assertEqual(change, expected)
-                self.assertIn(told, out.stdout)
-        body = {"key": pair[0], "other": pair[1]}
-        api = Described(self.cluster.gateway_ports[0], KEY)
-        token = api.post("/v1/people/preview", {"action": "link", **body})["token"]
-        answer = api.post("/v1/people/link", {**body, "token": token, "reason": "same_person"})
-        self.assertIs(answer["closed_month"], True)
+        for command, sales in (("link", 200), ("unlink", 100)):
+            out, change = self.change(command, "member:copy", "tmall:copy", "--json")
+            self.assertEqual(change, 0)
+            self.assertNotIn("closed_", out.stdout)
+            measures = self.cluster.json("get", "member:copy", "--fields", "sum(order.amount),sum(order.entry.amount)")
+            self.assertEqual(list(measures["measures"].values()), [sales, sales])
 
-    def test_an_event_that_merges_two_copies_has_the_doubt(self):
+    def test_only_a_backfill_unites_copies_in_their_own_month(self):
         """Of so many pairs, some lie in one shard and some in two."""
         pairs = range(12)
-        self.backfill(*(order(f"{ns}:m{i}", "M") for i in (*pairs, "b") for ns in ("member", "tmall")))
+        self.backfill(*(order(f"{ns}:m{i}", f"M{i}") for i in (*pairs, "b") for ns in ("member", "tmall")))
         links = [{"message_id": "link", "ids": {"member": f"m{i}", "tmall": f"m{i}"}} for i in (*pairs, "b")]
-        summary = json.loads(self.cluster.events(links[:-1], (*PATIENT, "--json")).stdout)
-        self.assertEqual(summary["doubts"]["closed_month"]["rows"], len(pairs))
-        self.assertNotIn("doubts", json.loads(self.cluster.events(links, (*PATIENT, "--json", "--backfill")).stdout))
+        before = self.closed_sum()
+        self.cluster.events(links[:-1])
+        self.assertEqual(self.closed_sum(), before)
+        self.backfill(links[-1])
+        self.assertEqual(self.closed_sum(), before - 100)
 
 
 class PageTest(ConsoleTest):
     options = {"schema": SCHEMA, "timezone": ZONE}
 
-    def test_a_link_and_an_erase_tell_of_the_closed_month(self):
+    def test_only_an_erase_tells_of_the_closed_month(self):
         self.cluster.events([order("member:anna", "A"), order("tmall:anna", "A")], (*PATIENT, "--backfill"))
         b = self.browser("admin")
         b.open("person", self.cluster.json("get", "member:anna")["one_id"])
@@ -94,7 +89,7 @@ class PageTest(ConsoleTest):
         b.find("section", "The other profile")
         b.choose("Reason", "They are the same person")
         b.click("Link")
-        b.see("The two profiles are one person", "a closed month has changed", "Linked by hand")
+        b.see("The two profiles are one person", "Linked by hand")
         b.click("Erase…")
         b.see("Orders whose entries in a closed month will change: 1.")
 

@@ -1,4 +1,4 @@
-"""A file that gives an order to another buyer moves it."""
+"""A file or an event that gives an order to another buyer moves it."""
 import unittest
 
 from harness import PATIENT
@@ -18,6 +18,9 @@ class BuyerCase(RowsCase):
     def sales(self, *members):
         people = (self.cluster.json("get", f"member:{m}", "--fields", "sum(order.amount, 30d)") for m in members)
         return [sum(person["measures"].values()) for person in people]
+
+    def await_sales(self, expected):
+        self.cluster.wait(lambda: self.sales(*expected) == list(expected.values()), f"the sales {expected}")
 
     def refund(self, member, number, refund, amount):
         self.post({"ids": {"member": member}, "ts": f"{DAY}T20:00:00",
@@ -55,11 +58,12 @@ class OtherBuyerTest(BuyerCase):
                         ("half1", "H", "09:00", "north", 60), ("half2", "H", "09:00", "north", 40)), MAPPING)
         self.assertEqual(self.sales("firstB", "firstC", "b", "c", "half1", "half2"), [100, 100, 100, 100, 60, 40])
 
-    def test_an_upload_moves_it_only_for_a_source_from_which_nothing_is_hidden(self):
-        for source, left in (("test", 0), ("till", 100), ("narrow", 100)):
+    def test_an_upload_moves_it_also_for_a_source_that_may_not_read(self):
+        for source in "test", "till", "narrow":
             self.load(table((f"former-{source}", source, "09:00", "north", 100)), MAPPING)
             self.upload(table((f"by-{source}", source, "09:00", "north", 100)), MAPPING, OPTIONS["sources"][source][0])
-            self.assertEqual(self.sales(f"former-{source}", f"by-{source}"), [left, 100], source)
+        self.await_sales({f"{who}-{source}": sales for source in ("test", "till", "narrow")
+                          for who, sales in (("former", 0), ("by", 100))})
 
     def test_the_refund_1_replaces_the_one_that_its_time_has_named(self):
         self.load(table(("back", "K", "09:00", "north", 300)), MAPPING)

@@ -5,6 +5,7 @@
  * catalogues, so any router may send them, repeatedly and in any order. */
 #include "tables.h"
 #include "import_list.h"
+#include "tickets.h"
 
 #include <cluster/former_steps.h>
 #include <oneid/v1/automations.pb-c.h>
@@ -79,6 +80,7 @@ void segments_adopt(struct machine *m, struct catalogue *next, const struct comm
     put_rows(m, next, false);
     put_rows(m, next, true);
     m->catalogue = next;
+    m->has_tickets = tickets_are_used(next);
     put_version(m);
     if (next->rules != was->rules)
         rules_row_put(m);
@@ -157,6 +159,7 @@ static enum error_code load_catalogue(struct machine *m, struct bytes head, stru
         return error_set(err, ERR_CORRUPT, "the rows of the saved segments are damaged");
     catalogue_drop(m->catalogue);
     m->catalogue = c;
+    m->has_tickets = tickets_are_used(c);
     schema_adopt(m);
     return ERR_OK;
 }

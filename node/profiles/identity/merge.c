@@ -13,7 +13,6 @@
 #include "walk_ins.h"
 
 #include <base/hash.h>
-#include <proto/doubt.h>
 
 #include <assert.h>
 
@@ -60,7 +59,7 @@ static void join_memory(struct machine *m, struct profile *w, struct memory *bro
     m->dirty = true;
 }
 
-uint32_t merge_local(struct machine *m, struct profile *w, struct profile *l)
+void merge_local(struct machine *m, struct profile *w, struct profile *l, bool is_backfill)
 {
     assert(w->id < l->id);
     l->rec = overflow_whole(m, &l->rec);
@@ -69,8 +68,8 @@ uint32_t merge_local(struct machine *m, struct profile *w, struct profile *l)
     causes_move(m, INDEX_CAUSE_MERGE, l->id, w->id);
     profile_set_view(w, level_merged_view(m, w, l));
     take_over(m, w, &l->rec);
-    const struct records_merged merged = records_merge(m, w, &l->rec);
-    join_memory(m, w, &l->memory, false, merged.common);
+    const uint64_t common = records_merge(m, w, &l->rec, is_backfill);
+    join_memory(m, w, &l->memory, false, common);
     record_add_absorbed(&w->rec, &m->scratch, l->id);
     emit_fragments(m, w->id, &l->rec, l->rec.book, bytes_of(NULL, 0));
     for (size_t i = 0; i < l->rec.n_ids; i++)
@@ -80,7 +79,6 @@ uint32_t merge_local(struct machine *m, struct profile *w, struct profile *l)
     profile_move(m, l, PROFILE_REDIRECT);
     profile_save(m, l);
     m->counters.merges += is_of_members;
-    return merged.doubts;
 }
 
 void merge_fresh(struct machine *m, struct profile *w, struct profile *fresh)
@@ -368,9 +366,8 @@ static bool is_disjoint(const struct record *w, const struct record *l)
     return true;
 }
 
-/* Returns the merge's doubts. */
-static uint32_t absorb(struct machine *m, struct profile *w, const struct command *c,
-                       const struct content *content, struct bytes view)
+static void absorb(struct machine *m, struct profile *w, const struct command *c,
+                   const struct content *content, struct bytes view)
 {
     struct record l = install(m, content);
     l.is_walk_in = walk_ins_is_one(m, &l);
@@ -384,8 +381,8 @@ static uint32_t absorb(struct machine *m, struct profile *w, const struct comman
     take_over(m, w, &l);
     if (content->born_merging)
         marks_begin(m, w, w->rec.n_ids - 1, import_unless_closed(m, content->evidence.import));
-    const struct records_merged merged = records_import(m, w, &l, content->book);
-    join_memory(m, w, &brought, content->born_merging, merged.common);
+    const uint64_t common = records_import(m, w, &l, content->book, content->evidence.is_backfill);
+    join_memory(m, w, &brought, content->born_merging, common);
     record_add_absorbed(&w->rec, &m->scratch, c->other);
     add_evidence(m, w, c, &content->evidence);
     if (content->evidence.mandate != MANDATE_EVENT)
@@ -401,7 +398,6 @@ static uint32_t absorb(struct machine *m, struct profile *w, const struct comman
         emit_crossings(m);
     }
     m->dirty = true;
-    return merged.doubts;
 }
 
 /* Fetches those identities of the content that W holds. */
@@ -432,7 +428,7 @@ struct bytes merge_open_copy(struct machine *m, one_id id, const struct content 
     take_over(m, &p, &l);
     profile_set_view(&p, fold_content(m, content));
     memory_import(m, content->message_ids, &p.memory);
-    (void)records_import(m, &p, &l, content->book);
+    (void)records_import(m, &p, &l, content->book, true);
     m->counters.identities += l.n_ids;
     profile_move(m, &p, PROFILE_LIVE);
     profile_save(m, &p);
@@ -499,9 +495,8 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
     }
     size_t first = w.rec.n_ids;
     const backfill_set waiting = content.evidence.is_backfill ? backfill_waiting(m, c, &w) : 0;
-    const uint32_t doubts = absorb(m, &w, c, &content, view);
+    absorb(m, &w, c, &content, view);
     reply_absorbed(&w, first, &content, arena, out);
-    out->doubts = content.evidence.is_backfill ? 0 : doubts;
     if (content.evidence.is_backfill)
         backfill_mark(m, c, w.id, waiting, content.evidence.import);
 }

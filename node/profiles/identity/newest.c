@@ -5,6 +5,7 @@
 #include "aliases.h"
 #include "cells.h"
 #include "erase.h"
+#include "holdings.h"
 #include "layers.h"
 #include "marks.h"
 #include "newest.h"
@@ -401,11 +402,22 @@ static one_id displace(struct machine *m, struct profile *p, const bool *leaves)
     return freed;
 }
 
+/* The receipt of a moved order is displaced, so an undo of the move brings it back. */
+static one_id release_receipt(struct machine *m, struct profile *p, const struct command *c)
+{
+    const ptrdiff_t at = holdings_leaving_receipt(m, p, c);
+    if (at < 0)
+        return 0;
+    bool *leaves = arena_must_zero(&m->scratch, p->rec.n_ids);
+    leaves[at] = true;
+    return displace(m, p, leaves);
+}
+
 one_id newest_trim(struct machine *m, struct profile *p, const struct command *c)
 {
     bool *leaves = NULL, is_over = false;
     if (c->type == COMMAND_UPDATE) /* it has not seen its identity in use */
-        return 0;
+        return release_receipt(m, p, c);
     for (size_t i = 0; i < m->o.schema->n_namespaces && p->rec.n_ids > 1; i++) {
         const struct schema_namespace *ns = &m->o.schema->namespaces[i];
         struct aged *list;

@@ -16,6 +16,7 @@
 enum { COPIED_MESSAGES_MAX = 4 << 20 };
 
 struct undoing {
+    struct bytes former_view;
     struct machine *m;
     struct record was; /* its identities; marks and edges are settled */
     int32_t *groups;   /* by identity */
@@ -193,7 +194,7 @@ static void rebuild_people(struct undoing *u, const struct step_record *sent)
         m->counters.identities--;
     }
     share_messages(u);
-    records_regroup(m, u->people, u->n_people);
+    records_regroup(m, u->people, u->n_people, u->former_view);
     for (struct profile *q = first; q < first + u->n_people; q++) {
         runs_mark_sent(m, sent, q);
         if (q != first && u->was.imports.len > 0)
@@ -234,6 +235,7 @@ static struct undo_outcome undo(struct undoing *u, struct profile *p, struct rel
     struct machine *m = u->m;
     const uint32_t import = oldest_undone(m, p->rec.imports);
     profile_load_view(m, p);
+    u->former_view = arena_must_copy(&m->scratch, p->view);
     const bool is_history = backfill_outlasts_undo(m, &p->rec);
     const backfill_set waiting = is_history ? backfill_waiting(m, NULL, p) : 0;
     const struct take_back_test *causes = take_back_before_repair(m, p);

@@ -38,6 +38,8 @@ static bool open_trial(struct previewing *v, uint32_t import)
                                 .next_handle = 1,
                                 .next_refused = 1,
                                 .catalogue = m->catalogue,
+                                .has_tickets = m->has_tickets,
+                                .buyers_since = m->buyers_since,
                                 .takes_events = true,
                                 .today = m->today,
                                 .split = m->split,

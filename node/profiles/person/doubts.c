@@ -305,16 +305,10 @@ static uint32_t doubts_of_receipt(struct machine *m, const struct effect_event *
 {
     const struct records_plan *plan = e->plan;
     const struct version *v = &e->record->version;
-    if (v->flags & VERSION_IS_VOID)
-        return 0;
-    if (v->flags & VERSION_IS_REFUND)
-        return doubt_if(walk_ins_has_only_receipts(m, e->command) &&
-                            sheet_group_at(&plan->now, &(size_t){0}).is_cancelled,
-                        DOUBT_UNMATCHED);
-    const struct sheet_version *known = plan->has_was ? walk_ins_content(&plan->was) : NULL;
-    return doubt_if(known ? walk_ins_has_other_receipt(m, &e->person->rec, e->command, &plan->was)
-                          : walk_ins_repeats_receipt(m, &e->person->rec, e->command, &plan->now),
-                    DOUBT_SAME_NUMBER);
+    return doubt_if((v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) == VERSION_IS_REFUND &&
+                        walk_ins_has_only_receipts(m, e->command) &&
+                        sheet_group_at(&plan->now, &(size_t){0}).is_cancelled,
+                    DOUBT_UNMATCHED);
 }
 
 /* Most records are new, so these get by without a standing. */

@@ -1,5 +1,6 @@
 /* The ledger of a fragment: blocks 'F' handle 'L' number, each a run of (u32 counter, entry as in
- * proto/points.c) in the order of arrival. An event rewrites the last block only. The oldest blocks
+ * proto/points.c) in the order of arrival. A late one follows u32 0 and the zigzag day on which it
+ * arrived. An event rewrites the last block only. The oldest blocks
  * are deleted, so that a busy identity can still be sent in a merge. */
 #include "points.h"
 
@@ -38,7 +39,7 @@ uint32_t ledger_rows(const struct fragment *f)
 }
 
 static void append(struct machine *m, uint64_t handle, struct fragment *f, name_id counter,
-                   const struct statement_entry *e)
+                   const struct statement_entry *e, int32_t late_day)
 {
     struct bytes last = {0};
     if (f->ledger_blocks > 0)
@@ -48,6 +49,10 @@ static void append(struct machine *m, uint64_t handle, struct fragment *f, name_
         buf_put(&m->row, last.data, last.len);
     else
         block_begin(m, handle, f);
+    if (late_day) {
+        buf_put_u32(&m->row, 0);
+        buf_put_zigzag(&m->row, late_day);
+    }
     buf_put_u32(&m->row, counter);
     statement_entry_put(&m->row, e);
     fragment_part_put(m, f, block_key(m, handle, f->ledger_blocks - 1), buf_bytes(&m->row));
@@ -87,17 +92,32 @@ struct bytes ledger_with_write_offs(struct machine *m, struct bytes facts, struc
     return arena_must_copy(&m->scratch, buf_bytes(&m->row));
 }
 
+/* The mark is a write-off of the counter 0, with the day as its amount. */
+struct bytes ledger_as_late(struct machine *m, struct bytes amounts)
+{
+    if (amounts.len == 0)
+        return amounts;
+    buf_reset(&m->row);
+    buf_put_u64(&m->row, 0);
+    buf_put_zigzag(&m->row, m->today);
+    buf_put(&m->row, amounts.data, amounts.len);
+    return arena_must_copy(&m->scratch, buf_bytes(&m->row));
+}
+
 void ledger_book(struct machine *m, uint64_t handle, struct fragment *f, const struct arrival *a)
 {
     struct statement_entry e = {
         .day = (int32_t)a->day, .ts = a->ts, .source = a->source, .message_id = a->message_id};
+    int32_t late_day = 0;
     for (struct reader r = reader_of(a->amounts); r.ok && reader_left(&r) > 0;) {
         name_id counter = reader_u32(&r);
         e.source = counter ? a->source : bytes_of_str(STATEMENT_WRITTEN_OFF);
         counter = counter ? counter : reader_u32(&r);
         e.amount = reader_zigzag(&r);
-        if (r.ok)
-            append(m, handle, f, counter, &e);
+        if (r.ok && counter == 0)
+            late_day = (int32_t)e.amount;
+        else if (r.ok)
+            append(m, handle, f, counter, &e, late_day);
         else
             machine_damaged(m, "inbox");
     }
@@ -120,12 +140,20 @@ struct bytes ledger_export_newest(struct machine *m, uint64_t handle, const stru
     return arena_must_copy(&m->scratch, buf_bytes(&m->join));
 }
 
-bool ledger_next(struct reader *r, name_id *counter, struct statement_entry *out)
+bool ledger_next_booked(struct reader *r, name_id *counter, struct statement_entry *out,
+                        int32_t *late_day)
 {
     if (reader_left(r) == 0)
         return false;
     *counter = reader_u32(r);
+    *late_day = *counter ? 0 : (int32_t)reader_zigzag(r);
+    *counter = *counter ? *counter : reader_u32(r);
     return statement_entry_take(r, out);
+}
+
+bool ledger_next(struct reader *r, name_id *counter, struct statement_entry *out)
+{
+    return ledger_next_booked(r, counter, out, &(int32_t){0});
 }
 
 bool ledger_check(struct bytes entries)
@@ -166,9 +194,9 @@ void ledger_drop(struct machine *m, uint64_t handle, const struct fragment *f)
 size_t ledger_count_amounts(struct bytes amounts)
 {
     size_t n = 0;
-    for (struct reader r = reader_of(amounts); r.ok && reader_left(&r) > 0; n++) {
-        if (reader_u32(&r) == 0) /* a write-off */
-            (void)reader_u32(&r);
+    for (struct reader r = reader_of(amounts); r.ok && reader_left(&r) > 0;) {
+        const name_id counter = reader_u32(&r);
+        n += counter != 0 || reader_u32(&r) != 0; /* a write-off, or the mark of late points */
         (void)reader_zigzag(&r);
     }
     return n;

@@ -146,6 +146,11 @@ struct bytes ledger_export_newest(struct machine *m, uint64_t handle, const stru
                                   uint32_t rows);
 /* False at the end, and on an invalid entry (then `r->ok` is false). */
 bool ledger_next(struct reader *r, name_id *counter, struct statement_entry *out);
+/* The same. `late_day` is that of its arrival if its month had closed by then, and else 0. */
+bool ledger_next_booked(struct reader *r, name_id *counter, struct statement_entry *out,
+                        int32_t *late_day);
+/* Marks the result of ledger_amounts as late. */
+struct bytes ledger_as_late(struct machine *m, struct bytes amounts);
 bool ledger_check(struct bytes entries);
 /* Gives checked entries to a fragment that has none. */
 void ledger_import(struct machine *m, uint64_t handle, struct fragment *f, struct bytes entries);

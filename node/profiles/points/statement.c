@@ -1,5 +1,6 @@
 /* A person's statement: the ledgers of all fragments, the records, the lots that have expired and
  * the points that are pending, by time. */
+#include "amendments.h"
 #include "booked.h"
 #include "openings.h"
 #include "points.h"
@@ -88,8 +89,13 @@ static void add_ledger(struct machine *m, uint64_t handle, uint64_t all_rows, st
     if (all_rows > ROWS_READ_MAX)
         rows = (rows * ROWS_READ_MAX + all_rows - 1) / all_rows;
     struct reader r = reader_of(ledger_export_newest(m, handle, &f, (uint32_t)rows));
-    while (ledger_next(&r, &counter, &e))
+    for (int32_t late_day; ledger_next_booked(&r, &counter, &e, &late_day);) {
+        if (late_day && l->moves) {
+            e.day = late_day;
+            e.ts = amendment_time_of_day(late_day);
+        }
         add_line(l, counter, &e);
+    }
     if (!r.ok)
         machine_damaged(m, "ledger");
 }

@@ -1,7 +1,10 @@
 #include "closing.h"
 #include "derived.h"
+#include "rebook.h"
 
-#define ENTRY_CORRECTION "correction"
+#include <cluster/rules.h>
+
+#include <assert.h>
 
 /* --- late versions --- */
 
@@ -66,19 +69,43 @@ static bool is_history(const struct command *c, const struct sheet *was,
     return g.best->v.flags & VERSION_IS_VOID;
 }
 
+/* Nobody has booked a month that closed before the shard had its first buyer. */
+static bool closed_unseen(const struct machine *m, msec_t known_ms, int32_t day)
+{
+    const msec_t since = m->buyers_since && m->buyers_since < known_ms ? m->buyers_since : known_ms;
+    return day < derived_first_open_day(m->today - (int32_t)((m->clock - since) / MSEC_PER_DAY));
+}
+
+void closing_note_buyer(struct machine *m, msec_t known_ms)
+{
+    if ((m->buyers_since && m->buyers_since <= known_ms) || machine_rules(m) < RULES_ONE_MODEL)
+        return;
+    m->buyers_since = known_ms;
+    m->dirty = true;
+}
+
+bool closing_has_late_points(const struct machine *m, const struct command *c, msec_t known_ms)
+{
+    const int32_t day = (int32_t)c->day;
+    return day < m->today - 1 && machine_rules(m) >= RULES_ONE_MODEL && !c->is_backfill &&
+           !c->is_opening && day < derived_first_open_day(m->today) &&
+           !(c->import && closed_unseen(m, known_ms, day));
+}
+
 /* A removal is a backfill only to spare automations. */
 void closing_mark(struct machine *m, const struct command *c, msec_t known_ms,
                   const struct sheet *was, struct sheet *sent)
 {
     struct version *v = &sent->versions->v;
+    assert(sent->n == 1 && !v->late_day); /* by record_message_decode */
+    assert(!was || was->place.hash == sent->place.hash);
     if (!v->is_patch || (c->is_backfill && !v->is_removed) || (was && was->kind == SHEET_RETIRED))
         return;
     const int32_t day = first_day_of(was, v);
     if (day >= m->today - 1 || day >= derived_first_open_day(m->today))
         return;
-    const int32_t known_day = m->today - (int32_t)((m->clock - known_ms) / MSEC_PER_DAY);
-    if (day < derived_first_open_day(known_day) && is_history(c, was, sent->versions))
-        return; /* the month closed without this buyer */
+    if (closed_unseen(m, known_ms, day) && is_history(c, was, sent->versions))
+        return;
     const struct schema_event *e = schema_event_by_id(m->o.schema, sent->event);
     const int32_t own_day = was ? sheet_timing(was)->day : day;
     if (!e || (int64_t)(day > own_day ? day : own_day) + e->keep_days <= m->today)
@@ -115,6 +142,7 @@ const struct version *closing_next_late(const struct sheet *s, msec_t ms)
         if (v->late_ms > ms && (!next || v->late_ms < next->late_ms))
             next = v;
     }
+    assert(!next || next->late_ms > ms); /* so each walk over late versions ends */
     return next;
 }
 
@@ -152,6 +180,7 @@ static bool join(struct ledger_of_order *l, struct order_entry e, int sign, bool
 static void post_all(struct ledger_of_order *l, struct order_entries all, int sign,
                      const struct version *late, bool is_sold)
 {
+    assert((sign == 1 || sign == -1) && (!late || late->late_day)); /* by version_take */
     const int32_t open = late ? derived_first_open_day(late->late_day) : INT32_MIN;
     struct order_entry *rest = arena_must(l->arena, all.n * sizeof *rest);
     size_t n = 0;
@@ -197,6 +226,14 @@ struct order_entries closing_entries(const struct schema_event *e, const struct 
         post_all(&l, before, -1, late, true);
         post_all(&l, after, 1, late, before.n > 0);
         before = after;
+    }
+    for (const struct sheet_version *v = s->late->versions; v < s->late->versions + s->late->n;
+         v++) {
+        struct rebooking b;
+        if (!rebook_read(&v->v, &b) || b.kind != REBOOKING_ENTRY)
+            continue;
+        post_all(&l, (struct order_entries){&b.entry, 1}, b.count, NULL, false);
+        post_all(&l, (struct order_entries){&b.entry, 1}, -b.count, &v->v, true);
     }
     const struct posting *all = (const void *)l.postings.data;
     const size_t n = l.postings.len / sizeof *all;

@@ -10,6 +10,10 @@
  * cluster since `known_ms`. */
 void closing_mark(struct machine *m, const struct command *c, msec_t known_ms,
                   const struct sheet *was, struct sheet *sent);
+/* A record of a buyer who has been in the cluster since `known_ms` is filed. */
+void closing_note_buyer(struct machine *m, msec_t known_ms);
+/* Are the points of an event without a key late? */
+bool closing_has_late_points(const struct machine *m, const struct command *c, msec_t known_ms);
 /* The sheet without the versions that came late after `ms`; perhaps it has none. */
 struct sheet closing_sheet_at(const struct sheet *s, msec_t ms, struct arena *arena);
 /* The first late version that came after `ms`; NULL: none did. */

@@ -4,10 +4,12 @@
 #include "derived.h"
 #include "inside.h"
 #include "points.h"
+#include "rebook.h"
 #include "rejudge.h"
 #include "rerating.h"
 #include "retake.h"
 #include "reversals.h"
+#include "rivals.h"
 #include "runs.h"
 #include "searched.h"
 #include "walk_ins.h"
@@ -379,11 +381,11 @@ struct bytes filing_put(struct filing *f, const struct sheet *was, struct sheet 
     return facts_joined(b->m, added, change);
 }
 
-uint64_t filing_add(struct filing *f, const struct sheet *s)
+uint64_t filing_add(struct filing *f, const struct sheet *added)
 {
-    struct sheet was;
+    struct sheet was, seated = *added, *s = &seated;
     uint64_t common = 0;
-    bool is_known = book_get(&f->book, s, &was);
+    bool is_known = rivals_seat(&f->book, s, &was);
     for (size_t i = 0; is_known && s->kind != SHEET_PLAIN && i < s->n; i++)
         common += sheet_has_digest(&was, s->versions[i].v.digest);
     if (is_known && f->losses && runs_is_step(f->book.m, s->event)) {
@@ -395,9 +397,14 @@ uint64_t filing_add(struct filing *f, const struct sheet *s)
         sheet_put(&f->met, s, &f->book.m->row);
     }
     struct sheet now = sheet_unite(is_known ? &was : NULL, s, &f->book.m->scratch);
-    if (is_known && s->kind != SHEET_PLAIN &&
-        derived_changes_closed_month(f->book.m, &was, s, &now))
-        f->has_changed_closed_month = true;
+    if (f->keeps_closed && (is_known || f->is_claim)) {
+        struct rebook r = {.m = f->book.m};
+        if (is_known)
+            rebook_note(&r, &was, 1, false);
+        rebook_note(&r, s, 1, f->is_claim);
+        rebook_note(&r, &now, -1, false);
+        now = rebook_close(&r, &now);
+    }
     (void)filing_put(f, is_known ? &was : NULL, &now);
     coupons_note_added(&f->coupons, s);
     f->is_stale = f->is_stale || s->kind != SHEET_PLAIN;

@@ -28,7 +28,9 @@ struct filing {
     bool is_postponed;  /* the walk was too long for this command */
     struct buf *losses; /* see write_offs.h; NULL: they are not noted */
     struct buf met;     /* for take_back_close: both sheets of each record that a merge unites */
-    bool has_changed_closed_month; /* by uniting two sheets in filing_add */
+    bool keeps_closed;  /* filing_add rebooks what it would change in closed months */
+    bool is_claim;      /* with that: the added sheets are a walk-in's, and the book a member's */
+    struct bytes undone_view; /* as in struct rating */
 };
 
 /* Gives the person a book if there is none. The caller saves the profile. */

@@ -6,6 +6,7 @@
 #include "standing.h"
 
 #define ENTRY_SALE "sale"
+#define ENTRY_CORRECTION "correction"
 
 struct order_entry {
     const char *kind;

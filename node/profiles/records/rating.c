@@ -470,13 +470,29 @@ static struct bytes answers_for(struct walk *w, const struct rated *o, struct by
 }
 
 /* Gives the versions the traits that the buyer had at the record's time. */
-static bool inherit_again(const struct walk *w, const struct rated *o, struct sheet *s)
+/* Has an undo changed the value that the trait had at that moment? */
+static bool is_undone(const struct rating *r, const struct schema_trait *t, msec_t moment)
+{
+    const bool is_dated = t->merge == MERGE_LATEST;
+    if (r->undone_view.len == 0)
+        return false;
+    const struct fact was =
+        is_dated ? written_value(r->undone_view, t, moment) : facts_trait(r->undone_view, t);
+    const struct fact now = is_dated ? written_value(r->view, t, moment) : facts_trait(r->view, t);
+    return !bytes_equal(was.text, now.text);
+}
+
+/* Only an undo reaches a closed month. */
+static bool inherit_again(const struct walk *w, const struct rated *o, bool is_closed,
+                          struct sheet *s)
 {
     const struct inherit *rule = o->event->inherit;
     bool has_changed = false;
     for (const struct inherit_pair *p = rule->pairs; p < rule->pairs + rule->n; p++) {
         bool is_dated = p->trait->merge == MERGE_LATEST;
-        if (!is_dated && !was_written_by(w->r->view, p->trait, o->timing->ts))
+        const bool has_undone = is_undone(w->r, p->trait, w->turns[o->at].moment);
+        if (!has_undone &&
+            (is_closed || (!is_dated && !was_written_by(w->r->view, p->trait, o->timing->ts))))
             continue;
         struct fact f = is_dated ? written_value(w->r->view, p->trait, w->turns[o->at].moment)
                                  : facts_trait(w->r->view, p->trait);
@@ -515,8 +531,9 @@ static bool rate(struct walk *w, size_t at, const struct sheet *s, const struct 
             restamp(was, answers_for(w, &o, was), forgets ? RESTAMP_NO_DAY : m->today, &m->scratch);
         has_changed |= out->versions[i].v.stamp.data != was.data;
     }
-    if (o.event->inherit && (is_new || o.timing->day >= derived_first_open_day(m->today)))
-        has_changed |= inherit_again(w, &o, out);
+    if (o.event->inherit)
+        has_changed |=
+            inherit_again(w, &o, !is_new && o.timing->day < derived_first_open_day(m->today), out);
     if (has_changed && s->n > 1) /* stamps order the copies of a version */
         *out = sheet_unite(NULL, out, &m->scratch);
     return has_changed;

@@ -31,8 +31,9 @@ struct rating {
     struct bytes fragments; /* with additions: the facts that are not the book's */
     struct book *book;      /* has the records before `since`; NULL: there are none */
     msec_t since;
-    struct bytes inside; /* of the book (inside.h): it counts from its balance's time */
-    bool is_backfill;    /* the records that came today keep no former answers */
+    struct bytes inside;      /* of the book (inside.h): it counts from its balance's time */
+    struct bytes undone_view; /* in an undo: the view before it; else empty */
+    bool is_backfill;         /* the records that came today keep no former answers */
 };
 
 /* Was it stored under `rated`, and is its day not before `from`? */

@@ -65,15 +65,12 @@ void records_file(struct machine *m, struct profile *p, uint64_t handle, struct 
 
 /* --- records_move.c: merges and unlinks. The caller emits the views. --- */
 
-struct records_merged {
-    uint64_t common; /* how many versions the two people had in common */
-    uint32_t doubts; /* DOUBT_CLOSED_MONTH or none */
-};
-/* For both, the winner must have the loser's identities already. */
-struct records_merged records_merge(struct machine *m, struct profile *winner,
-                                    const struct record *loser);
-struct records_merged records_import(struct machine *m, struct profile *winner,
-                                     const struct record *loser, struct bytes book);
+/* For both, the winner must have the loser's identities already. They return how many versions the
+ * two people had in common. A backfill's merge may change closed months. */
+uint64_t records_merge(struct machine *m, struct profile *winner, const struct record *loser,
+                       bool is_backfill);
+uint64_t records_import(struct machine *m, struct profile *winner, const struct record *loser,
+                        struct bytes book, bool is_backfill);
 /* For the content of a fully fetched record that has a book. */
 void records_export(struct machine *m, const struct record *r, struct buf *out);
 /* The sheets of such a book, which may be empty. */
@@ -85,12 +82,13 @@ bool records_are_early(struct machine *m, struct bytes book);
  * both. Their identities must be fully fetched, and their views loaded. */
 void records_part(struct machine *m, struct profile *stays, struct profile *leaves);
 /* Likewise after an undo, for any number of people and in one pass. The first has the book, which
- * loses the versions of undone imports. It also sets their views. */
-void records_regroup(struct machine *m, struct profile *people, size_t n);
+ * loses the versions of undone imports. It also sets their views. `former` is the first one's view
+ * from before the undo. */
+void records_regroup(struct machine *m, struct profile *people, size_t n, struct bytes former);
 /* As records_part, for one side of a preview, whose view has only its fragments. Writes nothing. */
 void records_preview(struct machine *m, uint64_t book, struct profile *side);
-/* Counts the records whose entries in a closed month an unlink would change. `sides` are the two
- * people of its preview; NULL: it counts for an erase. Writes nothing. */
+/* Counts the records whose entries in a closed month an erase would change, or before
+ * RULES_ONE_MODEL an unlink into the two `sides`. Writes nothing. */
 uint32_t records_count_closed(struct machine *m, uint64_t book, const struct profile sides[2]);
 /* The sheet_hash of each record; `book` may be 0. An erasure bars them like message ids. */
 struct number_set records_hashes(struct machine *m, uint64_t book);
@@ -118,5 +116,9 @@ typedef void (*records_entry_cb)(void *ctx, name_id counter, const struct statem
  * a struct booked_move for each lot that it has changed. That needs a `counter`. */
 bool records_statement(struct machine *m, const struct profile *p, name_id counter, bool of_spends,
                        struct buf *moves, records_entry_cb cb, void *ctx);
+/* The booked entries of one sheet. An expiry among them has points of the lot that ends that day.
+ */
+void records_book_sheet(struct machine *m, const struct sheet *s, name_id counter,
+                        records_entry_cb cb, void *ctx);
 
 #endif

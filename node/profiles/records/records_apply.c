@@ -291,7 +291,15 @@ static bool plan_receipt(struct machine *m, const struct profile *p, const struc
     struct sheet_version *v = s->versions;
     v->owner = walk_ins_owner(m, &p->rec, c, was, v->owner);
     const bool corrects = v->v.is_patch ? v->v.corrects : v->v.flags & VERSION_HAS_UPDATED;
-    if (was && !corrects && doubts_reuses_receipt(m, c, was, &v->v))
+    const bool is_sale = v->v.is_patch && !(v->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND));
+    const bool is_known = was && walk_ins_content(was);
+    if (is_sale && is_known && !corrects && walk_ins_has_other_receipt(m, &p->rec, c, was))
+        refuse(plan, ERR_INVALID,
+               CODED(order_has_receipt,
+                     "the person has this number under another receipt: for another sale, put the "
+                     "till into order numbers; to correct it, give --correct or corrects: true"));
+    else if (!corrects && ((was && doubts_reuses_receipt(m, c, was, &v->v)) ||
+                           (is_sale && !is_known && walk_ins_repeats_receipt(m, &p->rec, c, s))))
         refuse(plan, ERR_INVALID,
                CODED(receipt_reused,
                      "this receipt has an order of another shop or day: put both into receipts and "
@@ -344,10 +352,11 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
                         struct sheet *s, struct records_plan *plan)
 {
     plan->has_was = plan->book.number && book_get(&plan->book, s, &plan->was);
+    const char *why =
+        plan->has_was && s->versions->v.is_patch ? rivals_choose(&plan->book, s, &plan->was) : NULL;
     plan->now = plan->was;
-    const char *why = NULL;
-    if (plan->has_was && !c->earns_again &&
-        (why = rivals_refuse_copy(m, &plan->was, &s->versions->v))) {
+    if (why || (plan->has_was && !c->earns_again &&
+                (why = rivals_refuse_copy(m, &plan->was, &s->versions->v)))) {
         refuse(plan, ERR_INVALID, why);
         return;
     }
@@ -491,6 +500,7 @@ void records_file(struct machine *m, struct profile *p, uint64_t handle, struct 
         f = filing_open(m, p);
     f.renews_inside |= plan->renews_inside;
     if (plan->is_kept) {
+        closing_note_buyer(m, p->rec.created);
         struct bytes added = filing_put(&f, plan->has_was ? &plan->was : NULL, &plan->now);
         struct bytes payment = lots_pay_debts(m, p->view, f.book.cover, added);
         if (added.len > 0 && !f.is_stale)

@@ -6,13 +6,13 @@
 #include "marks.h"
 #include "openings.h"
 #include "points.h"
+#include "rebook.h"
 #include "records.h"
 #include "rerating.h"
 #include "take_back.h"
 #include "walk_ins.h"
 
 #include <cluster/rules.h>
-#include <proto/doubt.h>
 
 #include <assert.h>
 #include <stdlib.h>
@@ -26,7 +26,30 @@ static size_t side_of_unlink(const void *owners, const struct sheet *s, size_t a
 struct side {
     struct number_set owners;
     enum book_share share;
+    const struct side *other;
+    bool stays;
 };
+
+/* If both sides get versions, the first one that has the order keeps the closed months even. */
+static struct sheet part_sheet(struct machine *m, const struct sheet *s, const struct side *side)
+{
+    const struct sheet own = walk_ins_part_sheet(m, s, &side->owners, side->share);
+    if (own.n == 0 || s->kind == SHEET_PLAIN || s->n == 1 || machine_rules(m) < RULES_ONE_MODEL ||
+        sheet_of_owners(s, &side->other->owners, &m->scratch).n == 0)
+        return own;
+    const struct sheet open = rebook_reopen(m, s);
+    const struct sheet ours = walk_ins_part_sheet(m, &open, &side->owners, side->share);
+    const struct sheet theirs =
+        walk_ins_part_sheet(m, &open, &side->other->owners, side->other->share);
+    if (ours.n == 0 || !walk_ins_content(&ours) ||
+        (!side->stays && theirs.n > 0 && walk_ins_content(&theirs)))
+        return ours;
+    struct rebook r = {.m = m};
+    rebook_note(&r, s, 1, false);
+    rebook_note(&r, &ours, -1, side->share == SHARE_OF_WALK_IN);
+    rebook_note(&r, &theirs, -1, side->other->share == SHARE_OF_WALK_IN);
+    return rebook_close(&r, &ours);
+}
 
 /* Adds the sheets of another book; with `side`, only its versions. */
 static uint64_t add_book(struct filing *f, struct book *from, const struct side *side)
@@ -40,7 +63,7 @@ static uint64_t add_book(struct filing *f, struct book *from, const struct side 
          book_next(&w, &h) && book_read(from, &h, &s); arena_rewind(scratch, mark)) {
         if (side) {
             coupons_mark_copies(from, &s, side_of_unlink, &side->owners);
-            s = walk_ins_part_sheet(from->m, &s, &side->owners, side->share);
+            s = part_sheet(from->m, &s, side);
         }
         common += s.n > 0 ? filing_add(f, &s) : 0;
     }
@@ -95,7 +118,7 @@ static void close_winner(struct filing *f, struct profile *w)
 }
 
 /* The loser's lots may pay the winner's debts. */
-static struct records_merged cover_winner(struct machine *m, struct profile *w)
+static uint64_t cover_winner(struct machine *m, struct profile *w)
 {
     if (w->rec.book && (facts_has_kind(w->view, FACT_LOT) || m->o.schema->has_rated ||
                         openings_in(m, w->view).len > 0)) {
@@ -106,30 +129,59 @@ static struct records_merged cover_winner(struct machine *m, struct profile *w)
         buf_free(&losses);
     }
     cover_debts(m, w);
-    return (struct records_merged){0};
+    return 0;
 }
 
-static uint32_t doubts_of_merge(const struct filing *f)
+/* A walk-in has few orders. Their points enter the report with the claim. */
+static void claim_winner(struct machine *m, struct profile *w)
 {
-    return doubt_if(f->has_changed_closed_month && machine_rules(f->book.m) >= RULES_ACCOUNT,
-                    DOUBT_CLOSED_MONTH);
+    struct filing f = filing_open(m, w);
+    struct buf sheets = {0};
+    struct sheet_head h;
+    struct sheet was;
+    for (struct book_walk walk = book_newer_than(&f.book, NULL); book_next(&walk, &h);)
+        buf_put(&sheets, h.all.data, h.all.len);
+    struct reader r = reader_of(arena_must_copy(&m->scratch, buf_bytes(&sheets)));
+    buf_free(&sheets);
+    while (sheet_next(&r, &h) && book_read(&f.book, &h, &was)) {
+        struct rebook rebook = {.m = m};
+        rebook_note(&rebook, &was, 1, true);
+        rebook_note(&rebook, &was, -1, false);
+        struct sheet now = rebook_close(&rebook, &was);
+        if (now.n > was.n)
+            (void)filing_put(&f, &was, &now);
+    }
+    book_save(&f.book);
 }
 
-struct records_merged records_merge(struct machine *m, struct profile *w,
-                                    const struct record *loser)
+/* The flags of walk-ins are still those from before the merge. */
+static bool begin_merge(struct machine *m, struct profile *w, const struct record *loser,
+                        bool is_backfill)
 {
+    const bool keeps_closed = !is_backfill && machine_rules(m) >= RULES_ONE_MODEL;
+    if (keeps_closed && w->rec.is_walk_in && !loser->is_walk_in && w->rec.book)
+        claim_winner(m, w);
+    return keeps_closed;
+}
+
+uint64_t records_merge(struct machine *m, struct profile *w, const struct record *loser,
+                       bool is_backfill)
+{
+    const bool keeps_closed = begin_merge(m, w, loser, is_backfill);
     struct book from;
     if (!loser->book || !book_open(m, loser->book, &from))
         return cover_winner(m, w);
     struct filing f = filing_open(m, w);
     struct buf losses = {0};
     f.losses = &losses;
+    f.keeps_closed = keeps_closed;
+    f.is_claim = loser->is_walk_in && !w->rec.is_walk_in;
     inherit_cover(&f, from.is_covered, from.cover);
     uint64_t common = add_book(&f, &from, NULL);
     close_winner(&f, w);
     buf_free(&losses);
     cover_debts(m, w);
-    return (struct records_merged){common, doubts_of_merge(&f)};
+    return common;
 }
 
 struct owner_index {
@@ -210,9 +262,10 @@ bool records_are_early(struct machine *m, struct bytes book)
     return is_early;
 }
 
-struct records_merged records_import(struct machine *m, struct profile *w,
-                                     const struct record *loser, struct bytes book)
+uint64_t records_import(struct machine *m, struct profile *w, const struct record *loser,
+                        struct bytes book, bool is_backfill)
 {
+    const bool keeps_closed = begin_merge(m, w, loser, is_backfill);
     struct reader r = reader_of(book);
     struct sheet_head h;
     struct sheet s;
@@ -222,6 +275,8 @@ struct records_merged records_import(struct machine *m, struct profile *w,
     struct filing f = filing_open(m, w);
     struct buf losses = {0};
     f.losses = &losses;
+    f.keeps_closed = keeps_closed;
+    f.is_claim = loser->is_walk_in && !w->rec.is_walk_in;
     bool is_covered = reader_u8(&r) != 0;
     inherit_cover(&f, is_covered, reader_bytes(&r));
     for (struct arena_mark mark = arena_mark(&m->scratch);
@@ -236,16 +291,18 @@ struct records_merged records_import(struct machine *m, struct profile *w,
     close_winner(&f, w);
     buf_free(&losses);
     cover_debts(m, w);
-    return (struct records_merged){common, doubts_of_merge(&f)};
+    return common;
 }
 
 /* --- unlinks --- */
 
 static void part_book(struct machine *m, struct book *from, struct profile *side,
-                      const struct profile *other)
+                      const struct profile *other, bool stays)
 {
+    const struct side theirs = {.owners = record_handles(&other->rec, &m->scratch),
+                                .share = walk_ins_share(m, &other->rec, &side->rec)};
     const struct side own = {record_handles(&side->rec, &m->scratch),
-                             walk_ins_share(m, &side->rec, &other->rec)};
+                             walk_ins_share(m, &side->rec, &other->rec), &theirs, stays};
     side->rec.book = 0;
     struct filing f = filing_open(m, side);
     f.member = 0;
@@ -259,8 +316,8 @@ void records_part(struct machine *m, struct profile *stays, struct profile *leav
 {
     struct book from = {0};
     if (stays->rec.book && book_open(m, stays->rec.book, &from)) {
-        part_book(m, &from, stays, leaves);
-        part_book(m, &from, leaves, stays);
+        part_book(m, &from, stays, leaves, true);
+        part_book(m, &from, leaves, stays, false);
         book_drop(m, from.number);
     }
     if (from.is_covered)
@@ -380,7 +437,7 @@ static struct book deal_book(struct dealing *d, uint64_t number)
     return from;
 }
 
-void records_regroup(struct machine *m, struct profile *people, size_t n)
+void records_regroup(struct machine *m, struct profile *people, size_t n, struct bytes former)
 {
     struct dealing d = {.m = m, .piles = arena_must(&m->scratch, n * sizeof *d.piles)};
     memset(d.piles, 0, n * sizeof *d.piles);
@@ -398,6 +455,7 @@ void records_regroup(struct machine *m, struct profile *people, size_t n)
             struct arena_mark mark = arena_mark(&m->scratch);
             f.member = 0;
             f.is_stale = true;
+            f.undone_view = machine_rules(m) >= RULES_ONE_MODEL ? former : f.undone_view;
             inherit_cover(&f, from.is_covered, from.cover);
             for (const struct dealt_sheet *s = d.piles[i].first; s; s = s->next) {
                 (void)filing_add(&f, &s->sheet);
@@ -443,7 +501,8 @@ uint32_t records_count_closed(struct machine *m, uint64_t book, const struct pro
     struct sheet_head h;
     struct sheet s, parts[2] = {0};
     uint32_t n = 0;
-    if (!m->o.schema->has_paid_key || !book || !book_open(m, book, &b))
+    if (!m->o.schema->has_paid_key || (sides && machine_rules(m) >= RULES_ONE_MODEL) || !book ||
+        !book_open(m, book, &b))
         return 0;
     for (size_t i = 0; sides && i < 2; i++)
         owners[i] = record_handles(&sides[i].rec, &m->scratch);

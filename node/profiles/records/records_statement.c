@@ -2,8 +2,10 @@
  * order of arrival. All have the record's time, except the amendments in a booked statement. */
 #include "amendments.h"
 #include "booked.h"
+#include "derived.h"
 #include "keeps.h"
 #include "points.h"
+#include "rebook.h"
 #include "records.h"
 #include "restamp.h"
 #include "runs.h"
@@ -323,6 +325,30 @@ static struct standing standing_or_none(const struct sheet *s, struct arena *are
                     : (struct standing){.state = STANDING_AWAITED, .event = s->event};
 }
 
+static void tell_rebookings(struct telling *t, const struct sheet *sheet)
+{
+    struct rebooking b;
+    for (const struct sheet_version *v = sheet->versions; v < sheet->versions + sheet->n; v++) {
+        if (!rebook_read(&v->v, &b) || b.counter != t->counter ||
+            (b.kind == REBOOKING_SPENT) != t->of_spends)
+            continue;
+        const int64_t amount = b.entry.amount * b.count;
+        if (b.kind == REBOOKING_LOT) {
+            note_move(t, (struct booked_move){v->v.late_day, b.entry.day, -amount});
+            continue;
+        }
+        struct standing of = {.event = sheet->event};
+        struct statement_entry e = {
+            .day = b.entry.day, .ts = b.entry.ts, .amount = amount, .source = b.source};
+        standing_read(&v->v, &t->m->scratch, &of);
+        put_booked(t, &of, e);
+        e.day = v->v.late_day;
+        e.ts = v->v.late_ms;
+        e.amount = -amount;
+        put_booked(t, &of, e);
+    }
+}
+
 /* Each amendment costs a standing, so after many of them a sheet gets one entry a month. */
 static void tell_booked(struct telling *t, const struct sheet *stored, size_t bytes)
 {
@@ -334,6 +360,7 @@ static void tell_booked(struct telling *t, const struct sheet *stored, size_t by
         tell_sheet(t, &first);
     if (all.n == 0)
         return;
+    tell_rebookings(t, sheet);
     struct standing sold = standing_or_none(&first, arena);
     size_t told = 0;
     bool is_late = false;
@@ -362,6 +389,29 @@ static void tell_booked(struct telling *t, const struct sheet *stored, size_t by
         is_late = false;
         told = n;
     }
+}
+
+void records_book_sheet(struct machine *m, const struct sheet *s, name_id counter,
+                        records_entry_cb cb, void *ctx)
+{
+    struct buf moves = {0};
+    struct telling t = {.m = m, .cb = cb, .ctx = ctx, .counter = counter, .moves = &moves};
+    struct statement_lot lot;
+    for (int i = 0; i <= has_spend(s); i++) {
+        t.of_spends = i > 0;
+        tell_booked(&t, s, 0);
+        for (struct lots_iter it = lots_of(sums_of(&t, s, 1), counter); lots_next(&it, &lot);)
+            note_move(&t, (struct booked_move){INT32_MIN, lot.last_day, -lot.amount});
+    }
+    /* A lot ends with what it has now, less the moves of open months. */
+    const struct booked_move *all = (const void *)moves.data;
+    for (size_t i = 0; i < moves.len / sizeof *all; i++) {
+        if (all[i].day == INT32_MIN || all[i].day >= derived_first_open_day(m->today))
+            cb(ctx, counter,
+               &(struct statement_entry){
+                   .is_expiry = true, .day = all[i].last_day, .amount = -all[i].amount});
+    }
+    buf_free(&moves);
 }
 
 /* --- the book --- */

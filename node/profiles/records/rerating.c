@@ -193,8 +193,12 @@ static void walk(struct filing *f, struct profile *p, msec_t since, size_t most)
 {
     struct machine *m = f->book.m;
     const struct schema *schema = m->o.schema;
-    struct rating r = {
-        .m = m, .view = p->view, .book = &f->book, .since = since, .is_backfill = f->is_backfill};
+    struct rating r = {.m = m,
+                       .view = p->view,
+                       .book = &f->book,
+                       .since = since,
+                       .undone_view = f->undone_view,
+                       .is_backfill = f->is_backfill};
     struct refiling to = {.m = m, .f = f};
     bool has_once = false;
     size_t n = read_sheets(&f->book, since, INT64_MAX, 0, most, &r.sheets);

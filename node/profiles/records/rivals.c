@@ -1,8 +1,11 @@
 #include "rivals.h"
 #include "doubts.h"
+#include "keeps.h"
 #include "standing.h"
+#include "walk_ins.h"
 
 #include <base/coded.h>
+#include <cluster/rules.h>
 
 /* One sender may give the time of the order, and another that of its payment after midnight. */
 enum { SAME_SALE_MS = 3600 * 1000 };
@@ -18,6 +21,74 @@ static bool is_other_sale(struct machine *m, const struct sheet *was, const stru
         said.flags &= ~(unsigned)VERSION_IS_DATED;
     return doubts_is_other_sale(m, was, &said);
 }
+
+/* --- two sales with one number --- */
+
+/* A database's rows always say `corrects`, so only their shops can tell. */
+static bool are_two_sales(struct machine *m, const struct sheet *a, const struct sheet *b)
+{
+    const struct sheet_version *of_a = walk_ins_content(a), *of_b = walk_ins_content(b);
+    if (!of_a || !of_b || (of_a->v.corrects && !of_a->v.seq) || (of_b->v.corrects && !of_b->v.seq))
+        return false;
+    const struct sheet_group g = sheet_group_at(b, &(size_t){0});
+    const struct version *timing = sheet_timing(b);
+    struct version v = keeps_version(&g, of_b, &m->scratch)->v;
+    v.is_patch = true;
+    v.ts = timing->ts;
+    v.day = timing->day;
+    v.flags = of_a->v.corrects || v.corrects ? 0 : timing->flags;
+    return is_other_sale(m, a, &v);
+}
+
+bool rivals_seat(struct book *b, struct sheet *s, struct sheet *was)
+{
+    struct machine *m = b->m;
+    const struct schema_event *e = schema_event_by_id(m->o.schema, s->event);
+    if (machine_rules(m) < RULES_ONE_MODEL || s->key.len == 0 || !e || e->is_built_in)
+        return book_get(b, s, was);
+    for (s->place.hash = sheet_hash(s->event, s->key); book_get(b, s, was); s->place.hash++) {
+        if (!are_two_sales(m, was, s))
+            return true;
+    }
+    return false;
+}
+
+/* 0: it names another shop, or as an order another day. */
+static int fit_of(struct machine *m, const struct sheet *s, const struct sheet_version *sent)
+{
+    struct version v = sent->v;
+    bool has_owner = false;
+    if (v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND))
+        v.flags = 0;
+    if (s->kind == SHEET_RETIRED || is_other_sale(m, s, &v))
+        return 0;
+    for (size_t i = 0; i < s->n; i++)
+        has_owner |= s->versions[i].owner == sent->owner;
+    return 1 + has_owner + 2 * ((sent->v.flags & VERSION_IS_DATED) && v.ts == s->place.ts);
+}
+
+const char *rivals_choose(struct book *b, struct sheet *sent, struct sheet *was)
+{
+    struct sheet like = *sent, other;
+    int best = -1;
+    bool is_tie = false;
+    for (like.place.hash++; book_get(b, &like, &other); like.place.hash++) {
+        best = best < 0 ? fit_of(b->m, was, sent->versions) : best;
+        const int fit = fit_of(b->m, &other, sent->versions);
+        is_tie = fit == best || (is_tie && fit < best);
+        if (fit > best) {
+            best = fit;
+            *was = other;
+        }
+    }
+    sent->place.hash = was->place.hash;
+    return is_tie ? CODED(order_number_twice,
+                          "the person has this number from two shops or days: name the order's "
+                          "'shop', or send the order's own time as 'ts'")
+                  : NULL;
+}
+
+/* --- refusals --- */
 
 static bool has_money(const struct version *v, struct arena *arena, bool *has_number)
 {

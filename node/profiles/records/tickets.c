@@ -11,6 +11,7 @@
 #include <proto/generated.h>
 #include <segment/catalogue.h>
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -66,7 +67,7 @@ static bool may_have_tickets(const struct segment *trait)
     return packed.len > 0 && memmem(packed.data, packed.len, ONCE, strlen(ONCE));
 }
 
-static bool has_tickets(const struct catalogue *c)
+bool tickets_are_used(const struct catalogue *c)
 {
     for (size_t i = 0; i < c->n_traits; i++) {
         if (may_have_tickets(c->traits[i].segment))
@@ -86,6 +87,7 @@ static const struct ticket_news *news_of_order(const struct applying *a, name_id
                             .day = (int32_t)a->c->day};
     if (!records_is_keyed(a->record))
         return a->c->is_backfill || (!a->record && a->behaviour.count <= 0) ? NULL : keep(a->m, n);
+    assert(plan->is_kept && plan->now.n > 0);
     const struct standing now = standing_of(&plan->now, &a->m->scratch);
     const bool stood = plan->has_was && plan->was.kind == SHEET_COUNTS;
     const bool stands = now.state == STANDING_STANDS;
@@ -103,6 +105,7 @@ const struct ticket_news *tickets_before_event(const struct applying *a,
                                                const struct records_plan *plan)
 {
     struct machine *m = a->m;
+    assert(plan || !records_is_keyed(a->record));
     if (!m->o.schema->steps || a->is_spare || machine_rules(m) < RULES_ONE_MODEL)
         return NULL;
     const name_id event = a->record ? a->record->event : a->has_behaviour ? a->behaviour.event : 0;
@@ -111,7 +114,7 @@ const struct ticket_news *tickets_before_event(const struct applying *a,
     if (records_is_keyed(a->record) && runs_is_event(m->o.schema->steps, event))
         return news_of_step(m, &plan->now);
     const bool is_order = event == name_id_of(NAME_EVENT, bytes_of_str("order"));
-    return is_order && has_tickets(m->catalogue) ? news_of_order(a, event, plan) : NULL;
+    return is_order && m->has_tickets ? news_of_order(a, event, plan) : NULL;
 }
 
 /* --- writing --- */
@@ -149,6 +152,7 @@ static void change(struct machine *m, one_id person, const struct step_record *o
                    const struct ticket *t, const char *step, decimal_t run)
 {
     const struct sheet_version *best = old->standing.best;
+    assert(best); /* by runs_find and runs_list_since */
     const struct runs_mark mark = {
         .key = old->sheet.key, .owner = best->owner, .follows = best->v.updated};
     file(m, person, mark, t->name, step, run);
@@ -176,6 +180,7 @@ static bool is_of(const struct step_record *r, struct bytes automation)
 
 static void follow_step(struct machine *m, one_id person, const struct ticket_news *n)
 {
+    assert(n->kind == RUN_STANDS || n->kind == RUN_FALLS || n->kind == RUNS_END);
     const struct ticket t = ticket_of(n->automation, 0);
     const struct step_record *waiting = NULL, *taken = NULL;
     bool has_run = false;
@@ -227,6 +232,7 @@ static bool had_run(struct machine *m, one_id person, struct bytes automation, m
 static void follow_order(struct machine *m, one_id person, const Oneid__V1__Automation *a,
                          const struct ticket_news *n)
 {
+    assert(n->kind <= ORDER_FALLS && n->command->n_ids > 0); /* an UPDATE has got its witness */
     const struct ticket t = ticket_of(bytes_of_binary(a->name), n->hash);
     const decimal_t run = n->ts / MINUTE_MS * DECIMAL_ONE + automation_order_tag(n->hash);
     struct step_record old;

@@ -9,6 +9,8 @@ struct applying;
 struct records_plan;
 struct ticket_news;
 
+/* Has an automation `once: order`? The machine keeps the answer with its catalogue. */
+bool tickets_are_used(const struct catalogue *c);
 /* For an accepted event that is not filed yet; `plan` may be NULL. NULL: it changes no ticket. The
  * result lives in the scratch arena. */
 const struct ticket_news *tickets_before_event(const struct applying *a,

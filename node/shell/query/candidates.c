@@ -1,5 +1,7 @@
 #include "candidates.h"
 
+#include <base/arena.h>
+#include <proto/moves.h>
 #include <proto/search.h>
 #include <segment_index/search.h>
 
@@ -40,4 +42,37 @@ enum error_code candidates_run(struct query_run *r, struct reply *out)
     enum error_code rc =
         index_search(r->state->index, &r->query, terms, q->n_terms, &found, &r->err);
     return rc == ERR_OK ? pack(r, &found, out) : rc;
+}
+
+static void put_holders(struct buf *out, size_t place, one_id own,
+                        const struct index_candidates *found)
+{
+    const bool is_whole = !found->has_more && !found->is_filling;
+    for (size_t i = 0; i < (is_whole ? found->n : 1); i++) {
+        if (is_whole && found->items[i].member == own)
+            continue;
+        buf_put_varint(out, place);
+        buf_put_u64(out, is_whole ? found->items[i].member : 0);
+    }
+}
+
+/* One search for each order, so that writes get their turn between them. */
+enum error_code candidates_run_holders(struct query_run *r, struct reply *out)
+{
+    struct reader orders = reader_of(r->command->content);
+    struct index_candidate items[SEARCH_CANDIDATES_MAX];
+    enum error_code rc = ERR_OK;
+    struct buf holders = {0};
+    struct move_order o;
+    for (size_t i = 0; rc == ERR_OK && move_order_next(&orders, &o); i++) {
+        const struct index_search_term term = {.field = o.event, .text = schema_key_number(o.key)};
+        struct index_candidates found = {.items = items, .cap = SEARCH_CANDIDATES_MAX};
+        rc = index_search(r->state->index, &r->query, &term, 1, &found, &r->err);
+        put_holders(&holders, i, o.person, &found);
+    }
+    out->rows = arena_copy(r->arena, buf_bytes(&holders));
+    if (rc == ERR_OK && out->rows.len != holders.len)
+        rc = error_set(&r->err, ERR_NOMEM, "no memory left for the answer");
+    buf_free(&holders);
+    return rc == ERR_OK && !orders.ok ? error_set(&r->err, ERR_MALFORMED, "list of orders") : rc;
 }

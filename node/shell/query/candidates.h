@@ -5,5 +5,7 @@
 #include "query.h"
 
 enum error_code candidates_run(struct query_run *r, struct reply *out);
+/* COMMAND_ORDER_HOLDERS (proto/moves.h). */
+enum error_code candidates_run_holders(struct query_run *r, struct reply *out);
 
 #endif

@@ -169,7 +169,9 @@ enum command_flag {
     X(SENT_WRITE, 125, WRITE, sent_rows_serve, IS(WHOLE), 0, 0, F(content), )                      \
     X(MODELS, 126, READ, models_read, , 0, 0, , F(name))                                           \
     X(MODEL_SET, 127, WRITE, models_set, IS(SLOW), 0, 0, F(name) F(content), )                     \
-    X(REJUDGE, 128, WRITE, rejudge_serve, IS(SLOW) IS(WHOLE), 0, 0, F(content), )
+    X(REJUDGE, 128, WRITE, rejudge_serve, IS(SLOW) IS(WHOLE), 0, 0, F(content), )                  \
+    X(ORDER_HOLDERS, 129, QUERY, candidates_run_holders, IS(WHOLE), 0, 0, F(content), F(version))  \
+    X(ORDER_READ, 130, READ, holdings_read, IS(WHOLE), 0, 0, , F(content) F(profile))
 /* clang-format on */
 
 /* Initializes an array, indexed by type, with the handlers of one place. */

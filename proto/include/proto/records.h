@@ -145,10 +145,12 @@ struct version {
     /* A patch is a version that was made under RULES_ONE_MODEL. It leaves the parts that it does
      * not name as they are. Without `is_patch`, this block is zero. */
     bool is_patch;
-    bool sums_lines; /* its `amount` is that of its lines and charges */
-    bool ends_total; /* it withdraws an earlier REFUND_OF_TOTAL */
-    bool corrects;   /* it may give the record another shop or day */
-    uint32_t sender; /* a hash of its message id, if it lacks `updated`; else 0 */
+    bool sums_lines;  /* its `amount` is that of its lines and charges */
+    bool ends_total;  /* it withdraws an earlier REFUND_OF_TOTAL */
+    bool corrects;    /* it may give the record another shop or day */
+    bool is_confined; /* its sender is public or has a scope, so it takes no order from another */
+    bool is_move;     /* a void that gives the order to another buyer, or holds a rebooking */
+    uint32_t sender;  /* a hash of its message id, if it lacks `updated`; else 0 */
     struct bytes notes;
     /* Shards set these. */
     uint32_t content; /* a hash of what it said, once it has lost its data; else 0 */

@@ -312,7 +312,9 @@ enum request_flag {
     X(MODEL_PROGRESS, 130, "model_progress", WRITER, GATHERS, COMMAND_MODEL_SET, check_model,      \
       OTHER, NO_LINE, IS(OF_MODELS), F(name) F(change))                                            \
     X(MODEL_FINISH, 131, "model_finish", ADMIN, GATHERS, COMMAND_MODEL_SET, check_model,           \
-      OTHER, MODEL, IS(OF_MODELS), F(name) F(change))
+      OTHER, MODEL, IS(OF_MODELS), F(name) F(change))                                              \
+    X(LOOK_UP_ORDERS, 132, "look_up_orders", WRITER, MOVES, 0, check_look_up,                      \
+      OTHER, NO_LINE, IS(POINT), F(change))
 /* clang-format on */
 
 #endif

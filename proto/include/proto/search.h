@@ -8,10 +8,6 @@
 enum {
     SEARCH_TEXTS_MAX = 4,
     SEARCH_MATCHES_MAX = 20,
-    /* A first text that begins with this is a list of order numbers, each behind one. A match then
-     * has its number as `identity`, and may be false. */
-    SEARCH_LIST_MARK = '\n',
-    SEARCH_LIST_MATCHES_MAX = 256,
     SEARCH_CANDIDATES_MAX = 64, /* of one shard; the surplus makes up for false ones */
 };
 

@@ -381,7 +381,7 @@ static void test_a_change_of_a_closed_month_is_booked_on_its_arrival(void **stat
     assert_months("-22", "0");
 }
 
-static void test_a_file_is_late_only_for_months_that_closed_with_its_buyer(void **state)
+static void test_a_file_is_late_only_for_months_that_closed_with_buyers(void **state)
 {
     struct world *w = *state;
     IMPORT(import_begin(w, 7), "a1 ago=20 | no=A amount=100");
@@ -389,6 +389,53 @@ static void test_a_file_is_late_only_for_months_that_closed_with_its_buyer(void 
     go_to_day(w, date("2026-12-10"));
     IMPORT(import_begin(w, 7), "a1 ago=20 | no=B amount=7");
     assert_months("0", "7");
+    SEND("1 | no=T amount=0");
+    IMPORT(import_begin(w, 7), "%u ago=20 | no=C amount=5", 1 + WORLD_SHARDS);
+    assert_one("sum(order.amount) = 5 and sum(order.entry.amount, this_month) = 5");
+}
+
+static void test_a_merge_and_an_unlink_book_their_changes_today(void **state)
+{
+    struct world *w = *state;
+    SEND("1 backfill=1 ago=20 | no=A shop=north amount=100 updated=1");
+    SEND("2 backfill=1 ago=20 | no=A shop=north amount=80 updated=2");
+    SEND("1 2 id=link");
+    assert_months("180", "-100");
+    assert_one("sum(order.amount) = 80 and count(order.entry where kind = \"sale\") = 2");
+    SEND("2 | no=A amount=70 updated=3");
+    assert_months("180", "-110");
+    world_check(w);
+    unlink_people(w, 1, 2);
+    assert_one("sum(order.entry.amount, last_month) = 100 and count(order.entry) = 1");
+    assert_one("sum(order.entry.amount, last_month) = 80 and sum(order.entry.amount) = 70");
+    SEND("3 4 id=pair");
+    SEND("3 backfill=1 ago=20 | no=B amount=7 updated=1");
+    SEND("4 backfill=1 ago=20 | no=B amount=9 updated=2");
+    unlink_people(w, 3, 4);
+    assert_int_equal(count(w, "sum(order.amount) < 10 and sum(order.entry.amount, last_month) > 0"),
+                     1);
+    assert_one("sum(order.amount) < 10 and sum(order.entry.amount, this_month) = 7");
+    world_check(w);
+}
+
+static void test_a_merge_keeps_two_sales_with_one_number(void **state)
+{
+    struct world *w = *state;
+    SEND("1 ago=1 | no=A shop=north amount=300");
+    SEND("2 ago=1 | no=A shop=south amount=50");
+    SEND("3 ago=3 | no=A shop=south amount=7");
+    SEND("1 2 3 id=link");
+    assert_one("count(order) = 3 and sum(order.amount) = 357");
+    SEND("1 | no=A shop=north refund=R amount=100");
+    SEND("1 ago=3 | no=A shop=south amount=8");
+    SEND("2 | no=A refund=S amount=10");
+    assert_one("sum(order.amount where shop = \"north\") = 200 and sum(order.amount) = 248");
+    assert_int_equal(import_event(w, 0, "1 | no=A shop=east refund=T amount=1").code, ERR_INVALID);
+    world_check(w);
+    unlink_people(w, 1, 2);
+    SEND("2 | no=A refund=U amount=1");
+    assert_one("count(order) = 1 and sum(order.amount) = 39");
+    world_check(w);
 }
 
 static void test_a_late_removal_keeps_its_entries(void **state)
@@ -519,9 +566,10 @@ static void run_seed(struct world *w, uint64_t seed)
         SEND("%u backfill=1 %s", rng_below(&rng, 2) ? 2 : other, message);
     }
     uint64_t alone = entries_until(w, 2, 0);
+    const uint64_t apart = entries_until(w, 2, CLOSED_AGO) + entries_until(w, other, CLOSED_AGO);
     assert_sound(w);
     SEND("2 %u id=link", other);
-    assert_true(entries_until(w, 1, 0) == entries_until(w, 2, 0));
+    assert_true(entries_until(w, 2, CLOSED_AGO) == apart);
     assert_sound(w);
     unlink_people(w, 2, other);
     assert_true(entries_until(w, 2, 0) == alone);
@@ -566,7 +614,9 @@ int main(void)
         TEST(test_a_removal_loses_to_a_later_row_in_any_order),
         TEST(test_a_removal_starts_no_automation),
         TEST(test_a_change_of_a_closed_month_is_booked_on_its_arrival),
-        TEST(test_a_file_is_late_only_for_months_that_closed_with_its_buyer),
+        TEST(test_a_file_is_late_only_for_months_that_closed_with_buyers),
+        TEST(test_a_merge_and_an_unlink_book_their_changes_today),
+        TEST(test_a_merge_keeps_two_sales_with_one_number),
         TEST(test_a_late_removal_keeps_its_entries),
         TEST(test_a_refund_outlasts_its_sale),
         TEST(test_a_huge_order_adds_up_without_a_replay),

@@ -469,18 +469,24 @@ static bool doubts(struct world *w, enum doubt doubt, const char *text)
     return (a.doubts & doubt_bit(doubt)) != 0;
 }
 
-static void test_a_repeated_receipt_or_number_is_told(void **state)
+static void assert_invalid(struct world *w, const char *text)
+{
+    assert_int_equal(import_event(w, 0, "%s", text).code, ERR_INVALID);
+}
+
+static void test_a_repeated_receipt_or_number_is_refused(void **state)
 {
     struct world *w = *state;
-    assert_false(doubts(w, DOUBT_SAME_NUMBER, "a1 ago=9 | order_no=A amount=20"));
-    assert_false(doubts(w, DOUBT_SAME_NUMBER, "a1 ago=9 | order_no=A2 amount=20"));
+    FIRM("a1 ago=9 | order_no=A amount=20");
+    FIRM("a1 ago=9 | order_no=A2 amount=20");
     FIRM("m1 a1");
-    assert_false(doubts(w, DOUBT_SAME_NUMBER, "a1 | order_no=A refund=F amount=5"));
-    assert_true(doubts(w, DOUBT_SAME_NUMBER, "a1 | order_no=B amount=900"));
+    FIRM("a1 | order_no=A refund=F amount=5");
+    assert_invalid(w, "a1 | order_no=B amount=900");
     FIRM("a2 ago=9 | order_no=C amount=20");
-    assert_true(doubts(w, DOUBT_SAME_NUMBER, "m2 a2 | order_no=D amount=900"));
-    assert_false(doubts(w, DOUBT_SAME_NUMBER, "m2 a3 ago=1 | order_no=E amount=10"));
-    assert_true(doubts(w, DOUBT_SAME_NUMBER, "m2 a4 ago=1 | order_no=E amount=20"));
+    assert_invalid(w, "m2 a2 | order_no=D amount=900");
+    FIRM("m2 a3 ago=1 | order_no=E amount=10");
+    assert_invalid(w, "m2 a4 ago=1 | order_no=E amount=20");
+    FIRM("m2 a4 ago=1 | order_no=E amount=20 corrects=1");
 }
 
 static void test_a_refund_of_a_moved_order_is_told(void **state)
@@ -738,7 +744,7 @@ int main(void)
         TEST(test_an_early_claim_brings_no_level_and_a_correction_takes_no_bonus, setup),
         TEST(test_an_unlinked_order_loses_the_first_order_s_bonus, setup),
         TEST(test_a_claim_never_makes_one_order_of_two, setup),
-        TEST(test_a_repeated_receipt_or_number_is_told, setup),
+        TEST(test_a_repeated_receipt_or_number_is_refused, setup),
         TEST(test_a_refund_of_a_moved_order_is_told, setup),
         TEST(test_refunds_and_voids_leave_with_an_imported_order, setup),
         TEST(test_a_void_stays_with_both_sides_of_an_unlink, setup),

@@ -16,7 +16,7 @@ static void test_every_request_has_a_name_and_a_role(void **state)
                              t != REQUEST_AUTOMATION_CHECK && t != REQUEST_ADJUST_TRIAL &&
                              t != REQUEST_ROW_HOLDS && t != REQUEST_CAMPAIGN_CHECK &&
                              t != REQUEST_CAMPAIGN_NOTE && t != REQUEST_SENT_ROWS &&
-                             t != REQUEST_MODEL_PROGRESS);
+                             t != REQUEST_MODEL_PROGRESS && t != REQUEST_LOOK_UP_ORDERS);
     }
     assert_int_equal(request_role(REQUEST_INGEST), ROLE_WRITER);
     assert_int_equal(request_role(REQUEST_PROFILE), ROLE_READER);

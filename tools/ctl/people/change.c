@@ -11,12 +11,6 @@ static FILE *stream_for_people(const struct options *o)
     return o->json ? stderr : stdout;
 }
 
-static bool has_changed_closed_month(const struct oneid_result *done)
-{
-    const struct oneid_outcome *outcome = done ? oneid_result_outcome(done) : NULL;
-    return outcome && (outcome->doubts & ONEID_DOUBT_CLOSED_MONTH);
-}
-
 /* Each may be NULL. */
 static void emit_outcome(const struct oneid_preview *p, const struct oneid_graph *g,
                          const struct oneid_result *done)
@@ -25,8 +19,6 @@ static void emit_outcome(const struct oneid_preview *p, const struct oneid_graph
     emit_bool(&e, "done", done != NULL);
     if (done)
         emit_one_id(&e, "one_id", oneid_result_one_id(done));
-    if (has_changed_closed_month(done))
-        emit_bool(&e, "closed_month", true);
     if (p && g)
         people_emit_preview(&e, p, &(struct graph_view){.graph = g});
     emit_end(&e);
@@ -237,9 +229,6 @@ static int link_pair(struct session *s, const struct options *o, const struct on
         emit_outcome(NULL, NULL, r);
     else if (rc == EXIT_OK)
         (void)printf("Linked. The person is %016" PRIx64 ".\n", oneid_result_one_id(r));
-    if (rc == EXIT_OK && !o->json && has_changed_closed_month(r))
-        (void)printf("Both had messages of one order, so a closed month has changed. Report that "
-                     "month again.\n");
     oneid_result_free(r);
     return rc;
 }

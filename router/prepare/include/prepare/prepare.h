@@ -40,6 +40,7 @@ struct prepare_rules {
     bool is_strict;
     bool refuses_loss;       /* the cluster has RULES_ONE_MODEL */
     bool bars_coupons;       /* the sender's key may neither give nor use one */
+    bool is_confined;        /* its caller has a scope */
     bool bars_grant;         /* it may give no level or card */
     bool compares_cells;     /* the shards remember what lists have said (proto/said.h) */
     bool ignores_unreadable; /* counters and amounts */

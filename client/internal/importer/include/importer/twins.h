@@ -1,6 +1,6 @@
 /* A shard knows an order's number only within one person, so an export that corrects the buyer
- * makes a second order: a *twin*. After an import's last row, this looks its orders up in batches,
- * and cancels the older of two twins (docs/internals/search.md). One thread. */
+ * makes a second order: a *twin*. After an import's last row, this has the router look its orders
+ * up in batches, and counts those that move (docs/internals/moves.md). One thread. */
 #ifndef IMPORTER_TWINS_H
 #define IMPORTER_TWINS_H
 

@@ -18,8 +18,6 @@ export interface Done {
   action: Action;
   /** The person who left, the merged or erased one, or the owner of a freed identity. */
   oneId: string;
-  /** A link has changed the entries of a closed month. */
-  closedMonth?: boolean;
 }
 
 export interface DialogProps {
@@ -89,7 +87,7 @@ export function ChangeDialog({ plan: { action, body, preview }, ...props }: Chan
     try {
       const request = { ...body, token: preview.data?.token, ...reason.values };
       const done = await post<Changed | Receipt>(`/v1/people/${action}`, request);
-      props.onDone({ action, oneId: done.one_id, closedMonth: 'closed_month' in done });
+      props.onDone({ action, oneId: done.one_id });
     } catch (error) {
       if (isChanged(error)) preview.reload();
       throw error;

@@ -11,10 +11,6 @@ import type { Done } from './ChangeDialog';
 const t = texts({
   unlink: ['Unlinked. This is the person who left:', '已拆分。分出的客户：'],
   link: ['Linked. The two profiles are one person.', '已合并，两份档案现为同一位客户。'],
-  closedMonth: [
-    'Both had messages of one order, so a closed month has changed. Report that month again.',
-    '两份档案都有同一笔订单的记录，已结月份的流水因此发生变化，请重新出具该月报表。',
-  ],
   free: ['Freed. The old owner has kept all data.', '已解绑，原持有人的数据均已保留。'],
   given: ['Freed, and given to this person:', '已解绑，并转给这位客户：'],
   erase: ['Erased. Keep the One-ID to see this receipt again.', '已删除。凭 One-ID 可随时再次查看回执。'],
@@ -29,7 +25,6 @@ export function Result({ done, here, onClose }: { done: Done; here: string; onCl
       <Notice tone="good" action={<Button little kind="quiet" icon={X} label={common.close} onClick={onClose} />}>
         <div class="stack tight">
           {hasOther && done.action === 'free' ? t.given : t[done.action]}
-          {done.closedMonth && <p>{t.closedMonth}</p>}
           {hasOther && (
             <div class="person-briefs">
               <Brief oneId={done.oneId} />
