@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 enum { SAME_TIME_MS = 60000 }; /* a file may lack the seconds that the order's event had */
+enum { CLASH_RIVALS_MAX = 2 }; /* a number of more people is a placeholder */
 
 /* --- bytes --- */
 
@@ -36,8 +37,9 @@ bool move_order_next(struct reader *r, struct move_order *out)
 
 void holding_put(struct buf *out, const struct holding *h)
 {
-    const struct bytes texts[] = {h->shop,    h->source,  h->imports,       h->best,
-                                  h->content, h->refunds, h->witness.value, h->receipt.value};
+    const struct bytes texts[] = {h->shop,    h->channel,       h->source,
+                                  h->imports, h->best,          h->content,
+                                  h->refunds, h->witness.value, h->receipt.value};
     buf_put_u64(out, h->person);
     buf_put_varint(out, h->flags);
     buf_put_zigzag(out, h->ts);
@@ -52,9 +54,9 @@ void holding_put(struct buf *out, const struct holding *h)
 
 bool holding_take(struct reader *r, struct holding *out)
 {
-    struct bytes *texts[] = {&out->shop,          &out->source,       &out->imports,
-                             &out->best,          &out->content,      &out->refunds,
-                             &out->witness.value, &out->receipt.value};
+    struct bytes *texts[] = {&out->shop,    &out->channel,       &out->source,
+                             &out->imports, &out->best,          &out->content,
+                             &out->refunds, &out->witness.value, &out->receipt.value};
     out->person = reader_u64(r);
     out->flags = (unsigned)reader_varint(r);
     out->ts = reader_zigzag(r);
@@ -86,6 +88,9 @@ static bool is_same_sale(const struct holding *a, const struct holding *b)
 {
     if (!(a->flags & b->flags & HOLDING_IS_DATED) || llabs(a->ts - b->ts) >= SAME_TIME_MS ||
         (a->shop.len > 0 && b->shop.len > 0 && !has_same_shop(a, b)))
+        return false;
+    if (!has_same_shop(a, b) && a->channel.len > 0 && b->channel.len > 0 &&
+        !bytes_equal(a->channel, b->channel))
         return false;
     const bool is_bare_day = clock_day_of_ms(a->ts - 1) != clock_day_of_ms(a->ts);
     return (has_same_shop(a, b) && !is_bare_day) || a->amount == b->amount;
@@ -124,8 +129,7 @@ static int claim_compare(const struct holding *a, const struct holding *b)
 struct move_verdict move_judge(const struct move_order *o, const struct holding *all, size_t n)
 {
     const struct holding *own = all, *rival = NULL, *former = NULL;
-    size_t n_rivals = 0;
-    bool is_near = false;
+    size_t n_rivals = 0, n_near = 0;
     assert(n > 0);
     for (const struct holding *h = all + 1; h < all + n; h++) {
         if (!is(h, HOLDING_STANDS | HOLDING_IS_CANCELLED) ||
@@ -138,7 +142,8 @@ struct move_verdict move_judge(const struct move_order *o, const struct holding 
         }
         rival = is_same ? h : rival;
         n_rivals += is_same;
-        is_near |= has_same_shop(own, h) && clock_day_of_ms(own->ts) == clock_day_of_ms(h->ts);
+        n_near += is_same ||
+                  (has_same_shop(own, h) && clock_day_of_ms(own->ts) == clock_day_of_ms(h->ts));
     }
     if (is(own, HOLDING_IS_CANCELLED) && is(own, HOLDING_HAS_REST) && n_rivals == 1 &&
         !is(rival, HOLDING_IS_WEAK))
@@ -149,8 +154,10 @@ struct move_verdict move_judge(const struct move_order *o, const struct holding 
         return (struct move_verdict){.from = former, .to = own};
     const int c = n_rivals == 1 ? claim_compare(own, rival) : 0;
     if (c == 0)
-        return (struct move_verdict){.is_clash = is_near || n_rivals == 1};
-    return (struct move_verdict){.from = c < 0 ? own : rival, .to = c < 0 ? rival : own};
+        return (struct move_verdict){.is_clash = n_near > 0 && n_near <= CLASH_RIVALS_MAX};
+    return (struct move_verdict){.from = c < 0 ? own : rival,
+                                 .to = c < 0 ? rival : own,
+                                 .is_clash = c < 0 && is(own, HOLDING_IS_OVERRULED)};
 }
 
 /* --- moving --- */

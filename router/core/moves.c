@@ -225,11 +225,12 @@ static bool take_holdings(struct batch *b, shard_id shard, struct bytes content)
 
 static void tell_clash(struct batch *b, const struct sought *s)
 {
-    listing_note(b->ms->sagas->listing, s->holdings->source,
-                 bytes_of_str(DOUBT_LISTED "order_twice: " CODED(
-                     order_twice, "another buyer has an order of this number and day, and both "
-                                  "count: if they are one sale, void the wrong one")),
-                 1);
+    listing_note(
+        b->ms->sagas->listing, s->holdings->source,
+        bytes_of_str(DOUBT_LISTED "order_twice: " CODED(
+            order_twice, "another buyer has an order of this number and day: void a wrong one, or "
+                         "send the right one with its own time and corrects: true")),
+        1);
     log_event(turn_of(b->ms)->o.log, LOG_LEVEL_INFO, "order_twice", "one_id=%016" PRIx64,
               s->order.person);
 }
@@ -247,7 +248,7 @@ static bool judge(struct batch *b, struct sought *s)
         }
     }
     b->verdict = move_judge(&s->order, s->holdings, s->n);
-    if (b->verdict.is_clash)
+    if (b->verdict.is_clash && b->phase != READING_WHOLE)
         tell_clash(b, s);
     return b->verdict.from != NULL;
 }
@@ -355,6 +356,7 @@ static bool ask_more(struct batch *b)
     if (b->phase == SENDING && send_next(b))
         return true;
     b->at += b->phase != READING;
+    b->phase = READING;
     return ask_next_pair(b);
 }
 
@@ -377,7 +379,7 @@ static bool take_page(struct moves *ms, struct reader r)
     ms->after = reader_u64(&r);
     while (move_order_next(&r, &o))
         (void)enqueue(ms, &o);
-    ms->shard += ms->after == 0;
+    ms->shard = (shard_id)(ms->shard + (ms->after == 0));
     ms->is_passing = ms->shard < ms->sagas->map_cache->map.n_shards;
     return r.ok;
 }

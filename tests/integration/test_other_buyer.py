@@ -1,4 +1,5 @@
 """A file or an event that gives an order to another buyer moves it."""
+import json
 import unittest
 
 from harness import PATIENT
@@ -99,6 +100,69 @@ class UncertainSaleTest(BuyerCase):
         self.load(table(*((f"many{i}", "1", "08:00", f"s{i}", 1 + i % 5) for i in range(140))), MAPPING)
         summary = self.load(table(("late", "1", "09:00", "north", 5)), MAPPING)
         self.assertEqual((summary["unchecked_orders"], self.sales("late")), (1, [5]))
+
+
+class EventsTest(BuyerCase):
+    options = {**OPTIONS, "schema": SEARCHED.replace("traits:", "  - {name: receipt, limit: 9, walk_in: true}\ntraits:")
+               + "    lines: {sku: enum, qty: number, amount: number}\n"}
+
+    def order(self, who, number, source="till", time="09:00:00", **fields):
+        ids = dict(i.split(":") if ":" in i else ("member", i) for i in who.split())
+        return self.post({"ids": ids, "ts": f"{DAY}T{time}", "source": source,
+                          "event": {"name": "order", "order_no": number, "shop": "north", **fields}})
+
+    def sell(self, who, number, source="till", **fields):
+        self.order(who, number, source, **{"amount": 100, **fields})
+
+    def holder(self, receipt):
+        out = self.cluster.ctl("get", f"receipt:{receipt}", "--json", check=False)
+        return out.returncode == 0 and json.loads(out.stdout)["one_id"]
+
+    def await_holder(self, receipt, member):
+        person = self.cluster.json("get", f"member:{member}")["one_id"]
+        self.cluster.wait(lambda: self.holder(receipt) == person, f"{member} has the receipt")
+
+    def test_an_order_takes_its_lines_refunds_exchanges_and_receipt_along(self):
+        self.sell("wrong receipt:RA", "A", lines=[{"sku": "T", "qty": 2, "amount": 60}, {"sku": "C", "amount": 40}])
+        self.order("wrong", "A", refund="R", lines=[{"sku": "T", "qty": 1}])
+        self.order("wrong", "A", exchange="E", lines=[{"sku": "C", "qty": -1, "amount": -40},
+                                                           {"sku": "D", "qty": 1, "amount": 45}])
+        self.sell("right", "A")
+        self.await_sales({"wrong": 0, "right": 75})
+        self.await_holder("RA", "right")
+        item = self.cluster.json("history", "member:right")["items"][0]
+        self.assertEqual([(line["sku"], line["amount"]) for line in item["lines"]], [("T", 30), ("D", 45)])
+        self.order("receipt:RA", "A", refund="S", amount=5)
+        self.order("wrong", "A", refund="U", amount=10)
+        self.await_sales({"wrong": 0, "right": 60})
+        self.cluster.ctl("link", "member:wrong", "member:right", "--force", "--yes", *PATIENT)
+        self.assertEqual(self.sales("right"), [60])
+
+    def test_an_undo_moves_the_receipt_back(self):
+        self.sell("first receipt:RB", "B")
+        summary = self.load(table(("second", "B", "09:00", "north", 100)), MAPPING)
+        self.await_holder("RB", "second")
+        self.cluster.ctl("import", "undo", str(summary["import"]["id"]), "--yes", *PATIENT)
+        self.await_holder("RB", "first")
+        self.assertEqual(self.sales("first"), [100])
+
+    def test_two_senders_do_not_move_it_to_and_fro(self):
+        self.sell("fro", "C", "till", updated=f"{DAY}T10:00:00")
+        self.sell("to", "C", "mall", updated=f"{DAY}T11:00:00")
+        self.await_sales({"fro": 0, "to": 100})
+        self.sell("fro", "C", "till", updated=f"{DAY}T12:00:00")
+        self.await_sales({"fro": 0, "to": 100})
+        self.sell("fro", "C", "till", updated=f"{DAY}T13:00:00", corrects=True)
+        self.await_sales({"fro": 100, "to": 0})
+
+    def test_a_walk_in_takes_no_order_and_a_clash_is_a_warning(self):
+        self.sell("keeps", "D")
+        self.sell("receipt:RD", "D")
+        self.sell("early", "E")
+        self.sell("later", "E", "clashing", time="15:00:00")
+        self.wait_warning("events_doubtful", "clashing")
+        self.cluster.wait(lambda: self.cluster.json("history", "receipt:RD")["items"][0]["state"] == "void", "a void")
+        self.assertEqual(self.sales("keeps", "early", "later"), [100, 100, 100])
 
 
 if __name__ == "__main__":

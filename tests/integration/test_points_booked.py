@@ -121,6 +121,17 @@ class BookedTest(SharedClusterTest):
         self.send(order("rem", "04-10", "A", void="removed", updated=f"{YEAR}-04-10T10:00:00"))
         self.assertEqual([row["given"] for row in self.months("rem")], [1070, -400, -600])
 
+    def test_late_points_a_merge_and_an_unlink_are_booked_today(self):
+        c, now = self.cluster, f"{datetime.date.today():%m}"
+        self.send(*(earning(who, "01-10", "TWICE", 100, "03-31") for who in ("two1", "two2")))
+        closed = [{"month": "01", "given": 200, "owed": 200}, {"month": "03", "expired": 200}]
+        c.ctl("link", "member:two1", "member:two2", "--yes", *PATIENT)
+        self.assertEqual(self.months("two"), [*closed, {"month": now, "given": -100, "expired": -100}])
+        c.ctl("unlink", "member:two1", "member:two2", "--yes", *PATIENT)
+        self.assertEqual(self.months("two"), closed)
+        c.events([event("two1", "02-10", counters={"points": 7})], (*PATIENT, "--no-undo"))
+        self.assertEqual(self.months("two"), [*closed, {"month": now, "given": 7, "owed": 7}])
+
     def test_what_arrives_after_its_month_has_closed_is_booked_today(self):
         c, now = self.cluster, f"{datetime.date.today():%m}"
         self.send(order("lo", "03-10", "A", amount=1000, shop="a"), order("lo", "04-10", "A", refund="R", amount=100))

@@ -119,7 +119,7 @@ class YearsTest(unittest.TestCase):
         self.db.run("UPDATE orders SET amount = 123, paid_at = %s", paid := ago(days=9).replace(microsecond=0))
         self.db.run("UPDATE orders SET amount = 124 WHERE id = 2")
         self.db.run("DELETE FROM refunds")
-        for n, time in (1, paid), (2, paid), (3, ago(days=20)):
+        for n, time in (1, paid.replace(minute=(paid.minute + 30) % 60)), (2, paid), (3, ago(days=20)):
             self.cluster.events([{"ids": {"member": f"{self.name}-old-{n}"}, "ts": f"{time:%FT%T}",
                                   "event": {"name": "order", "order_no": str(n), "amount": 123}}])
         feed = self.load(self.queries(), **ON_DEMAND)
@@ -128,6 +128,16 @@ class YearsTest(unittest.TestCase):
         self.cluster.ctl("link", f"member:{self.name}-1", f"member:{self.name}-old-1", "--force", "--yes", *PATIENT)
         feed.full_pass()
         self.cluster.wait(lambda: not feed.complaints(), "the warning ends")
+
+    def test_an_imported_order_moves_to_the_buyer_that_the_feed_names(self):
+        self.db.run("UPDATE orders SET amount = 131, paid_at = %s", paid := ago(days=8).replace(microsecond=0))
+        old = f"{self.name}-filed"
+        self.cluster.events([{"ids": {"member": old}, "ts": f"{paid:%FT%T}",
+                              "event": {"name": "order", "order_no": "1", "amount": 131}}])
+        feed = self.load(self.queries(), **ON_DEMAND)
+        self.cluster.wait(lambda: self.cluster.json("history", f"member:{old}")["items"][0]["state"] == "void", "a move")
+        feed.full_pass().wait_equal()
+        self.assertEqual(list(feed.complaints()), [])
 
     def test_a_removal_leaves_the_orders_that_another_feed_has(self):
         first = self.load(self.queries(), **ON_DEMAND)

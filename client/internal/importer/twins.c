@@ -45,9 +45,9 @@ struct twins_search {
 };
 
 /* With the One-ID 0, it counts the buyers that the order has in its file. */
-static uint64_t hash_order(uint64_t line, uint64_t one_id, struct bytes key)
+static uint64_t hash_order(uint64_t line, one_id buyer, struct bytes key)
 {
-    return hash64_seed(key, hash_u64(one_id) + (line >> 48));
+    return hash64_seed(key, hash_u64(buyer) + (line >> 48));
 }
 
 /* --- during the import --- */

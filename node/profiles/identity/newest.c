@@ -406,8 +406,11 @@ static one_id displace(struct machine *m, struct profile *p, const bool *leaves)
 static one_id release_receipt(struct machine *m, struct profile *p, const struct command *c)
 {
     const ptrdiff_t at = holdings_leaving_receipt(m, p, c);
-    if (at < 0)
+    struct fragment f;
+    if (at < 0 || !fragment_get(m, p->rec.ids[at].handle, &f))
         return 0;
+    f.has_link = true; /* it owns versions, so its former identity must stay */
+    fragment_put(m, p->rec.ids[at].handle, &f);
     bool *leaves = arena_must_zero(&m->scratch, p->rec.n_ids);
     leaves[at] = true;
     return displace(m, p, leaves);

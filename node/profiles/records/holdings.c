@@ -110,13 +110,15 @@ static void add_versions(struct machine *m, const struct sheet_group *g, const s
     out->refunds = take_row(m);
 }
 
-/* A sender that says `corrects` by hand means what it says. */
+/* Messages without a source may be of two senders. One that says `corrects` by hand means what it
+ * says. */
 static bool is_overruled(const struct sheet_group *g)
 {
     const struct version *best = &g->best->v, *move = NULL;
     for (size_t i = 0; i < g->n; i++)
         move = g->versions[i].v.is_move ? &g->versions[i].v : move;
-    return move && !bytes_equal(move->source, best->source) && !(best->corrects && best->seq == 0);
+    return move && (best->source.len == 0 || !bytes_equal(move->source, best->source)) &&
+           !(best->corrects && best->seq == 0);
 }
 
 static unsigned flags_of(const struct machine *m, const struct profile *p, const struct sheet *s,
@@ -136,6 +138,13 @@ static unsigned flags_of(const struct machine *m, const struct profile *p, const
            (v->lines.len > 0 ? HOLDING_HAS_LINES : 0U) | (has_rest ? HOLDING_HAS_REST : 0U);
 }
 
+static struct record_value field_of(const struct standing *s, const char *name)
+{
+    const struct record_value *v =
+        record_values_find(s->fields, name_id_of(NAME_FIELD, bytes_of_str(name)));
+    return v ? *v : (struct record_value){0};
+}
+
 static struct holding holding_of(struct machine *m, const struct move_order *o, bool is_whole)
 {
     struct holding h = {.person = o->person};
@@ -152,17 +161,14 @@ static struct holding holding_of(struct machine *m, const struct move_order *o, 
     const struct standing now = standing_of(&s, &m->scratch);
     const struct sheet_group g = sheet_group_at(&s, &(size_t){0});
     standing_read(&(struct version){.fields = now.best->v.fields}, &m->scratch, &sold);
-    const struct record_value *amount =
-        record_values_find(sold.fields, name_id_of(NAME_FIELD, bytes_of_str("amount")));
-    const struct record_value *shop =
-        record_values_find(sold.fields, name_id_of(NAME_FIELD, bytes_of_str("shop")));
     h.flags = flags_of(m, &p, &s, &now);
     h.ts = now.ts;
     h.updated = g.best->v.updated;
     h.seq = g.best->v.seq;
     h.source = g.best->v.source;
-    h.amount = amount ? amount->number : 0;
-    h.shop = shop ? shop->text : bytes_of(NULL, 0);
+    h.amount = field_of(&sold, "amount").number;
+    h.shop = field_of(&sold, "shop").text;
+    h.channel = field_of(&sold, "channel").text;
     buf_reset(&m->row);
     for (const struct sheet_version *v = g.versions; v < g.versions + g.n; v++) {
         if (v->import && !v->v.is_move)

@@ -13,8 +13,9 @@
 
 enum { ID_BYTES = 23 };
 /* Their places are stored. */
-static const char *const KINDS[] = {ENTRY_SALE, "refund", "exchange", "void", ENTRY_CORRECTION};
-enum { N_KINDS = sizeof KINDS / sizeof *KINDS };
+static const char *const ENTRY_KINDS[] = {ENTRY_SALE, "refund", "exchange", "void",
+                                          ENTRY_CORRECTION};
+enum { N_ENTRY_KINDS = sizeof ENTRY_KINDS / sizeof *ENTRY_KINDS };
 
 bool rebook_read(const struct version *v, struct rebooking *out)
 {
@@ -27,7 +28,7 @@ bool rebook_read(const struct version *v, struct rebooking *out)
     out->count = reader_u8(&r) ? -1 : 1;
     out->counter = reader_u32(&r);
     out->entry.amount = (int64_t)reader_u64(&r);
-    out->entry.kind = KINDS[reader_u8(&r) % N_KINDS];
+    out->entry.kind = ENTRY_KINDS[reader_u8(&r) % N_ENTRY_KINDS];
     return out->entry.amount != INT64_MIN;
 }
 
@@ -126,7 +127,7 @@ void rebook_note(struct rebook *r, const struct sheet *s, int sign, bool is_of_w
 static struct version version_of(struct machine *m, const struct rebooking *b, uint64_t digest)
 {
     uint8_t kind = 0;
-    while (strcmp(KINDS[kind], b->entry.kind) != 0 && kind + 1 < N_KINDS)
+    while (strcmp(ENTRY_KINDS[kind], b->entry.kind) != 0 && kind + 1 < N_ENTRY_KINDS)
         kind++;
     buf_reset(&m->row);
     buf_put_u8(&m->row, (uint8_t)b->kind);

@@ -10,7 +10,7 @@
 #ifndef PROTO_MOVES_H
 #define PROTO_MOVES_H
 
-#include <proto/identity.h>
+#include <cluster/slot.h>
 #include <proto/records.h>
 
 enum { MOVES_BATCH_MAX = 256 };
@@ -54,7 +54,7 @@ struct holding {
     int64_t updated;
     uint64_t seq;
     decimal_t amount; /* before refunds */
-    struct bytes shop, source;
+    struct bytes shop, channel, source;
     struct bytes imports; /* of its versions, each as u32, rising by rank */
     /* The rest only in a whole reading. The versions are encoded, and can be sent again. */
     struct bytes best, content; /* `content` is `best` with its kept parts, and spends nothing */
@@ -66,7 +66,7 @@ bool holding_take(struct reader *r, struct holding *out);
 
 struct move_verdict {
     const struct holding *from, *to; /* NULL: nothing moves */
-    bool is_clash; /* two people may have one sale, but that is not certain, or no one is newer */
+    bool is_clash; /* two people may have one sale, or two senders disagree on its buyer */
 };
 /* `all[0]` is the holding of the order's person, and the others are those of other people. */
 struct move_verdict move_judge(const struct move_order *o, const struct holding *all, size_t n);

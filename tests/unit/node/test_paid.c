@@ -389,8 +389,7 @@ static void test_a_file_is_late_only_for_months_that_closed_with_buyers(void **s
     go_to_day(w, date("2026-12-10"));
     IMPORT(import_begin(w, 7), "a1 ago=20 | no=B amount=7");
     assert_months("0", "7");
-    SEND("1 | no=T amount=0");
-    IMPORT(import_begin(w, 7), "%u ago=20 | no=C amount=5", 1 + WORLD_SHARDS);
+    IMPORT(import_begin(w, 7), "a%u ago=20 | no=C amount=5", 1 + WORLD_SHARDS);
     assert_one("sum(order.amount) = 5 and sum(order.entry.amount, this_month) = 5");
 }
 
@@ -412,9 +411,9 @@ static void test_a_merge_and_an_unlink_book_their_changes_today(void **state)
     SEND("3 backfill=1 ago=20 | no=B amount=7 updated=1");
     SEND("4 backfill=1 ago=20 | no=B amount=9 updated=2");
     unlink_people(w, 3, 4);
-    assert_int_equal(count(w, "sum(order.amount) < 10 and sum(order.entry.amount, last_month) > 0"),
+    assert_int_equal(count(w, "sum(order.amount) <= 9 and sum(order.entry.amount, last_month) > 0"),
                      1);
-    assert_one("sum(order.amount) < 10 and sum(order.entry.amount, this_month) = 7");
+    assert_one("sum(order.amount) <= 9 and sum(order.entry.amount, this_month) = 7");
     world_check(w);
 }
 
@@ -430,7 +429,7 @@ static void test_a_merge_keeps_two_sales_with_one_number(void **state)
     SEND("1 ago=3 | no=A shop=south amount=8");
     SEND("2 | no=A refund=S amount=10");
     assert_one("sum(order.amount where shop = \"north\") = 200 and sum(order.amount) = 248");
-    assert_int_equal(import_event(w, 0, "1 | no=A shop=east refund=T amount=1").code, ERR_INVALID);
+    assert_int_equal(send_event(w, "1 | no=A shop=east refund=T amount=1").code, ERR_INVALID);
     world_check(w);
     unlink_people(w, 1, 2);
     SEND("2 | no=A refund=U amount=1");

@@ -522,6 +522,23 @@ static void test_an_undo_rates_what_is_left(void **state)
     end(w);
 }
 
+static void test_an_undo_takes_its_guide_out_of_a_closed_month(void **state)
+{
+    struct world *w = begin(state, SCHEMA(""));
+    RATED("1 at=2027-03-01T10:00:00 guide=g1");
+    RATED("1 at=2027-03-02T10:00:00 | no=A amount=1");
+    RATED("1 at=2027-03-08T10:00:00 | no=B amount=2");
+    rated_go_to(w, "2027-03-30");
+    uint32_t import = import_begin(w, 7);
+    rated_send(w, import, "1 at=2027-03-05T10:00:00 guide=g2");
+    rated_go_to(w, "2027-04-02");
+    RATED("1 at=2027-03-01T12:00:00 guide=g3");
+    assert_orders(1, "A:1:g1 B:2:g2");
+    import_undo(w, import);
+    assert_orders(1, "A:1:g1 B:2:g3");
+    end(w);
+}
+
 static void test_all_goods_back_return_the_spend(void **state)
 {
     struct world *w = begin(state, SCHEMA(""));
@@ -610,6 +627,7 @@ int main(void)
         TEST(test_the_changes_of_a_trait_are_bounded),
         TEST(test_a_link_and_an_unlink_rate_both_sides),
         TEST(test_an_undo_rates_what_is_left),
+        TEST(test_an_undo_takes_its_guide_out_of_a_closed_month),
         TEST(test_all_goods_back_return_the_spend),
         TEST(test_a_statement_has_one_new_rating_a_month),
         TEST(test_a_backfill_keeps_no_former_answers),

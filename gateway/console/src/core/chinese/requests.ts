@@ -249,7 +249,7 @@ export const REQUESTS = {
   order_has_receipt:
     '这位客户已有同一订单号的订单，但小票不同：如是另一笔销售，请把收银机写入订单号；如是更正，请使用 --correct 或 corrects: true',
   order_number_twice: '这位客户有两笔同号订单，来自不同门店或日期：请写明订单的 shop，或把订单自己的时间作为 ts',
-  order_twice: '另一位买家在同一天有同号订单，两笔都会计入：如果是同一笔销售，请作废错误的那笔',
+  order_twice: '另一位买家在同一天有同号订单：请作废错误的那笔，或带上订单自己的时间和 corrects: true 重新发送正确的那笔',
   order_number_taken:
     '该客户已有同号订单，但门店或日期不同：如是另一笔销售，请把订单主键设为 [shop, order_no]，或把日期并入订单号；如是更正，请勾选“更正之前的导入”或带上 corrects: true',
   version_returns: '这是该订单较早的版本，可能已过时，也可能是改回了原样：请提供变更时间，文件填写导出时刻，事件带上 updated',

@@ -19,8 +19,8 @@ const t = texts({
   quiet: ['The rows let nobody enter an automation: no gift, no message.', '这些数据不会触发自动化：不赠送，不发消息。'],
   loud: ['People who now match get the gifts and messages.', '符合条件的客户将收到赠送和消息。'],
   months: [
-    'Old orders that come as news are reported as changes of closed months.',
-    '历史订单如按新数据导入，将被提示为改变了已结月份。',
+    'Old orders that come as news may be booked today, if their month is closed.',
+    '历史订单如按新数据导入，而所在月份已结账，可能会计入今天。',
   ],
   names: [(names: string) => `Automations: ${names}.`, (names: string) => `自动化：${names}。`],
   asOf: ['When were the balances exported?', '余额是何时导出的？'],
