@@ -77,11 +77,11 @@ WRAP(uint32_t, schema_number, const struct machine *m)
     return lacks(MUTATION_LAGGARD_ABSORBS) ? 0 : __real_schema_number(m);
 }
 
-WRAP(struct records_merged, records_merge, struct machine *m, struct profile *winner,
-     const struct record *loser)
+WRAP(uint64_t, records_merge, struct machine *m, struct profile *winner, const struct record *loser,
+     bool is_backfill)
 {
-    return lacks(MUTATION_BOOKS_NOT_UNITED) ? (struct records_merged){0}
-                                            : __real_records_merge(m, winner, loser);
+    return lacks(MUTATION_BOOKS_NOT_UNITED) ? 0
+                                            : __real_records_merge(m, winner, loser, is_backfill);
 }
 
 WRAP(struct sheet, sheet_of_owners, const struct sheet *s, const struct number_set *owners,

@@ -73,30 +73,35 @@ struct noting {
     int sign;
 };
 
+/* Reports group only by enums. A text may be personal, and must go with its own version. */
+static struct bytes enums_of(struct rebook *r, const struct record_value *fields, size_t n)
+{
+    struct record_value room[RECORD_VALUES_MAX];
+    struct record_values enums = {room, 0};
+    for (size_t i = 0; i < n && enums.n < RECORD_VALUES_MAX; i++) {
+        if (fields[i].type == FIELD_ENUM)
+            room[enums.n++] = fields[i];
+    }
+    buf_reset(&r->m->row);
+    if (enums.n > 0)
+        record_values_put(&r->m->row, enums);
+    return arena_must_copy(&r->fields, buf_bytes(&r->m->row));
+}
+
 static void add_points(void *noting, name_id counter, const struct statement_entry *e)
 {
     const struct noting *n = noting;
-    struct machine *m = n->r->m;
-    struct record_value room[RECORD_VALUES_MAX];
-    struct record_values enums = {room, 0};
-    for (size_t i = 0; i < e->n_fields && enums.n < RECORD_VALUES_MAX; i++) {
-        if (e->fields[i].type == FIELD_ENUM)
-            room[enums.n++] = e->fields[i];
-    }
-    buf_reset(&m->row);
-    if (enums.n > 0)
-        record_values_put(&m->row, enums);
     if (e->amount == 0 || e->amount == INT64_MIN)
         return;
     add(n->r, NULL,
-        (struct rebooking){.kind = e->is_expiry     ? REBOOKING_LOT
-                                   : e->is_of_spend ? REBOOKING_SPENT
-                                                    : REBOOKING_EARNED,
-                           .counter = counter,
-                           .entry = {ENTRY_SALE, e->day, e->ts, e->amount,
-                                     arena_must_copy(&n->r->fields, buf_bytes(&m->row))},
-                           .source = e->source,
-                           .count = n->sign});
+        (struct rebooking){
+            .kind = e->is_expiry     ? REBOOKING_LOT
+                    : e->is_of_spend ? REBOOKING_SPENT
+                                     : REBOOKING_EARNED,
+            .counter = counter,
+            .entry = {ENTRY_SALE, e->day, e->ts, e->amount, enums_of(n->r, e->fields, e->n_fields)},
+            .source = e->source,
+            .count = n->sign});
 }
 
 void rebook_note(struct rebook *r, const struct sheet *s, int sign, bool is_of_walk_in)
@@ -113,8 +118,12 @@ void rebook_note(struct rebook *r, const struct sheet *s, int sign, bool is_of_w
     const struct order_entries all =
         e ? closing_entries(e, &standing, &m->scratch) : (struct order_entries){0};
     for (size_t i = 0; i < all.n; i++) {
-        if ((int64_t)all.items[i].day + e->keep_days > m->today)
-            add(r, e, (struct rebooking){.entry = all.items[i], .count = sign});
+        struct rebooking b = {.entry = all.items[i], .count = sign};
+        struct standing of = {0};
+        standing_read(&(struct version){.fields = b.entry.fields}, &m->scratch, &of);
+        b.entry.fields = enums_of(r, of.fields.items, of.fields.n);
+        if ((int64_t)b.entry.day + e->keep_days > m->today)
+            add(r, e, b);
     }
     for (size_t i = 0; !is_of_walk_in && i < schema->n_traits; i++) {
         if (schema->traits[i].has_ledger)
