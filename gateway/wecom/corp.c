@@ -167,6 +167,21 @@ static void close_corp(void *state)
     free(c);
 }
 
+/* The first gateway of a corp aligns, unless some have the key `align`. */
+static bool is_aligning(const struct gateway *g)
+{
+    const struct cluster_wecom *own = g->self->wecom, *first = NULL;
+    for (size_t i = 0; i < g->config->n_gateways; i++) {
+        const struct cluster_wecom *w = g->config->gateways[i].wecom;
+        if (!w || strcmp(w->corp_id, own->corp_id) != 0)
+            continue;
+        if (w->aligns)
+            return own->aligns;
+        first = first ? first : w;
+    }
+    return first == own;
+}
+
 static enum error_code start(const struct gateway *g, void **state, struct error *err)
 {
     char secret[PROVIDER_SECRET_MAX + 1];
@@ -188,7 +203,7 @@ static enum error_code start(const struct gateway *g, void **state, struct error
     c->access = open_token(g, c, url);
     c->tickets[0] = open_token(g, c, join(api, "/cgi-bin/get_jsapi_ticket"));
     c->tickets[1] = open_token(g, c, join(api, "/cgi-bin/ticket/get?type=agent_config"));
-    if (c->config->aligns && align_open(g, c, err) != ERR_OK) {
+    if (is_aligning(g) && align_open(g, c, err) != ERR_OK) {
         stop(c);
         close_corp(c);
         return err->code;

@@ -18,7 +18,7 @@ struct corp {
     struct token *access, *tickets[CORP_TICKETS];        /* the corp's ticket, then the app's */
     char used_states[CORP_STATES_KEPT][CORP_NONCE_SIZE]; /* a ring */
     size_t n_sign_ins;
-    struct align *align; /* NULL: it is off */
+    struct align *align; /* NULL: another gateway aligns */
     bool is_stopped;
     /* private */
     struct poster *poster;

@@ -31,7 +31,7 @@ oneid_layer(profiles
             records/book.c records/filing.c records/history.c records/history_item.c records/records_apply.c
             records/records_move.c records/records_statement.c records/records_upkeep.c records/refunds.c
             records/bonuses.c records/reversals.c records/sheet.c records/stamp.c records/standing.c
-            records/step_gifts.c records/take_back.c records/taken.c records/tickets.c records/write_offs.c
+            records/shrinking.c records/step_gifts.c records/take_back.c records/taken.c records/tickets.c records/write_offs.c
             records/closing.c records/rivals.c
             records/keeps.c records/assigning.c records/derived.c records/order_entries.c records/row_holds.c records/inherited.c
             person/written.c records/rating.c records/rerating.c records/restamp.c

@@ -38,7 +38,10 @@ void apply_keep_enrolment(struct applying *a)
     if (lenders.len == 0)
         return;
     marks_name(a->m, p, (size_t)record_find(&p->rec, a->c->ids[0]), 0);
-    copies_keep(a->m, p, a->c, lenders);
+    if (machine_rules(a->m) >= RULES_ONE_MODEL)
+        apply_keep_copy(a, lenders); /* with the value, if only its hash is known */
+    else
+        copies_keep(a->m, p, a->c, lenders);
     profile_save(a->m, p);
 }
 

@@ -4,7 +4,7 @@
 
 #include <fnmatch.h>
 
-enum { CORP_ID_MAX = 64, AGENT_ID_MAX = 2000000000, FILE_NAME_MAX = 1024 };
+enum { CORP_ID_MAX = 64, AGENT_ID_MAX = 2000000000, FILE_NAME_MAX = 1024, ALIGN_MINUTE = 3 * 60 };
 
 static const char *read_base(struct config_node n, const char *fallback)
 {
@@ -33,6 +33,7 @@ static void read_ids(struct config_node n, struct cluster_wecom *w)
 static void read_align(struct config_node n, struct cluster_wecom *w)
 {
     w->aligns = config_exists(n);
+    w->align_minute = ALIGN_MINUTE;
     if (!w->aligns)
         return;
     const char *t = config_text(n, CORP_ID_MAX);
@@ -54,7 +55,7 @@ struct cluster_wecom *config_read_wecom(struct config_node n)
      * @key transfers (`keep`): With `follow`, a customer whose guide WeCom does not list is handed
      * over.
      * @key state: The trait that keeps the `State` of a contact code.
-     * @key align: The time of the daily comparison with WeCom's friends, such as `"03:00"`.
+     * @key align (`"03:00"`): The time of the daily comparison with WeCom's friends.
      * @key api_url (`https://qyapi.weixin.qq.com`): The address of WeCom's API.
      * @key sign_in_url (`https://open.weixin.qq.com`): The address of its sign-in. */
     static const struct config_key KEYS[] = {

@@ -110,6 +110,8 @@ void ingest_send_apply(struct saga *s)
         spend_fill(s, c);
     if (ingest_is_update(g))
         update_fill(s, c);
+    if (g->in.is_enrolment && g->hash)
+        enrol_fill(s, c);
     saga_send(s, CALL_APPLY, 0,
               g->profile ? slot_of_one_id(g->profile) : slot_of_identity(c->ids[0]), c);
 }
@@ -173,6 +175,7 @@ void ingest_start(struct saga *s, const struct saga_ingest *in)
     g->sharing = NULL;
     g->has_met_erased = false;
     g->sought = 1; /* an enrolment's first hash */
+    g->hash = 0;
     if (ingest_is_update(g))
         update_rewind(g);
     else

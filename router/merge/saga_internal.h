@@ -197,6 +197,7 @@ struct ingest {
     struct identity witness; /* by One-ID: the digest to follow; an empty value: none yet */
     uint32_t sought;         /* with a scope, or enrolling: the index of the identity being tried */
     one_id holder;           /* enrolling: of a known hash */
+    uint32_t hash;           /* enrolling: the index of that hash, while only it is known; or 0 */
     /* The event itself, once it has its outcome and `in` repeats its no; NULL until then. */
     struct saga_ingest *sharing;
     bool has_met_erased; /* with a scope, whose answer does not say so */
@@ -378,6 +379,8 @@ static inline bool enrol_is_probing(const struct ingest *g)
     return g->in.is_enrolment && g->sought < g->in.n_ids;
 }
 void enrol_send_probe(struct saga *s);
+/* Directs an APPLY to the holder of `hash`. */
+void enrol_fill(struct saga *s, struct command *c);
 /* True: the reply to a probe or an APPLY was handled. */
 bool enrol_on_reply(struct saga *s, const struct reply *r);
 

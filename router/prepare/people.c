@@ -187,6 +187,11 @@ enum error_code prepare_relink(const struct refused_row *row, const struct schem
         .is_relink = true};
     if (hashes_add(hashers, arena, out, &err) == ERR_NOMEM)
         return ERR_NOMEM;
+    /* An enrolment's value comes before its own hash, and so needs a profile first (enrol.c). */
+    if (row->reason == REFUSAL_LIMIT && !identity_equal(out->ids[0], row->with)) {
+        out->is_relink = false;
+        out->spares_erased = true;
+    }
     hints[0] = row->profile;
     out->hints = is_former ? hints : NULL; /* no index leads to it */
     return ERR_OK;

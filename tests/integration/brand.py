@@ -195,6 +195,7 @@ class BrandCluster(YearCluster):
             path.touch(0o600)
             path.write_text(secret, encoding="ascii")
         file, wecom = pathlib.Path(self.file), self.wecom.config(self.folder, self.url())
+        del wecom["align"]  # the year's clock is at noon
         console = json.dumps({"roles": ["guide", "analyst", "admin", "marketer"], "wecom": wecom})
         file.write_text(file.read_text("utf-8").replace("console: true", f"console: {console}"), "utf-8")
         add_account(self, "g1", "guide", "--scope", "guide = g1", "--assign", "guide=g1")

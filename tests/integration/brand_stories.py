@@ -305,7 +305,7 @@ class Stories:
         yield
 
     def wrong_amount(self):
-        """It makes a member a VIP. The undo leaves the gift, and its preview says so."""
+        """It makes a member a VIP. The undo takes the gift back."""
         def is_plain(person):
             """The preview also counts a gift of the minute before, if its condition has ended for another reason."""
             recent = {s.automation for s in person.steps() if s.adds and s.day == self.model.today} & AUTOMATIONS.keys()
@@ -316,7 +316,8 @@ class Stories:
         batch = self.keep_open(self.table([self.order_row(self.sale(plain.who, None)._replace(amount=99999))]))
         self.cluster.outcome(plain.who, "vip/gift/ever")
         self.model.record(plain, self.model.due("vip", self.model.person(plain.who)))
-        self.test.assertEqual(self.undo(batch)["gifts"], {"people": 1, "points": 500})
+        self.test.assertEqual(self.undo(batch).get("gifts", {"points": 0})["points"], 0)
+        self.test.assertEqual(self.cluster.outcome(plain.who, "vip/gift/ever"), "taken_back")
         yield
 
     def wrong_merge(self):

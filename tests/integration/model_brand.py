@@ -156,6 +156,7 @@ class Brand:
         self.level_steps = {"silver": 1000, "gold": 3000}
         self.dead_phones = set()  # providers refuse them
         self.posted_before = set()  # the identity and the key of each post whose record the person has lost
+        self.lost_gifts = []  # each message whose gift an undo has taken back, and its former step
         self.texts = collections.Counter()  # all requests to providers
 
     def people(self):
@@ -246,10 +247,28 @@ class Brand:
         self.posted_before |= {(p.who, key_of(step)) for p in self.people() for step in before[p.who].steps()
                                if step.name == TEXT["name"] and step.outcome == "done" and step not in p.steps()}
 
+    def has_cause(self, gift):
+        person, name = self.person(gift.ids[0]), gift.step.automation
+        return person and (person.has_had_birthday(gift.step.day) if name == "birthday" else self.matches(name, person))
+
+    def return_gifts(self, is_returned):
+        """A gift may return once it has a cause again. That depends on which events make the shard look."""
+        for gift, step in list(self.lost_gifts):
+            if self.has_cause(gift) and is_returned(gift.ids[0], key_of(step)):
+                self.lost_gifts.remove((gift, step))
+                gift.step = step
+
     def undo(self, batch):
         rest = [m for m in self.journal if m.batch != batch]
         named = {who for m in rest if not m.is_passive for who in m.ids}
+        began = next((i for i, m in enumerate(self.journal) if m.batch == batch), len(self.journal))
+        gifts = [m for m in self.journal[began:] if m.step and m.step.adds and m.step.automation in AUTOMATIONS
+                 and m.ids[0] in named and self.has_cause(m)]
         self.part([m for m in rest if m.ids[0] in named])
+        for gift in gifts:
+            if not self.has_cause(gift):
+                self.lost_gifts.append((gift, gift.step))
+                gift.step = gift.step._replace(outcome="taken_back", adds={}, ends=True)
         for person in self.people():
             for name in AUTOMATIONS:
                 if self.open_run(name, person) and not self.matches(name, person):

@@ -50,13 +50,15 @@ class RecordsTest(SharedClusterTest):
         c.events([{"message_id": "m3", "ids": {"tmall": "half"}}])
         c.ctl("automation", "pause", "listed", *PATIENT)
         preview = c.json("import", "undo", wrong, "--yes", *PATIENT)["preview"]
-        self.assertEqual((preview["people_gone"], preview["counters"]), (1, {"points": 200}))
-        self.assertEqual(self.keys("member:mistaken"), ["all/gift/ever", "listed/exit/ever", "listed/gift/ever"])
+        self.assertEqual((preview["people_gone"], preview["counters"]), (1, {"points": 400}))
+        self.assertEqual(self.keys("member:mistaken"), ["all/gift/ever", "listed/gift/ever"])
+        self.assertEqual([c.json("get", f"member:{who}")["counters"]["points"]
+                          for who in ("right", "mistaken", "early", "finished")], [100, 100, 100, 0])
         for who in ("right", "early", "finished"):
             self.assertEqual(self.keys(f"member:{who}"), ["listed/gift/ever"])
         self.assertEqual(self.keys("tmall:half"), [])
         self.assertNotEqual(c.ctl("get", "member:invented", check=False).returncode, 0)
-        self.assertEqual(c.count("count(step where step = exit and state = ended and run = 0) = 1 and points = 200"), 1)
+        self.assertEqual(c.count("count(step where outcome = taken_back and state = ended) = 1"), 2)
         c.ctl("automation", "pause", "all", *PATIENT)  # or the check misses a gateway after some seconds
         c.ctl("check", *PATIENT)
         c.ctl("automation", "resume", "all", *PATIENT)

@@ -78,6 +78,7 @@ class Year:
             self.test.assertEqual(c.own_tasks(), collections.Counter(tasks), moment)
 
     def end_round(self, name, crash=None):
+        self.model.return_gifts(lambda who, key: self.cluster.steps(who).get(key) == "done")
         known, posts = len(self.model.journal), self.model.take_steps()
         if crash == "gateway":
             self.wait_texts(self.model.journal[known:])

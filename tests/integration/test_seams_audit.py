@@ -126,7 +126,29 @@ class JobsTest(SharedClusterTest):
         c.ctl("unlink", "openid:eldest-0", "openid:merged-0", "--yes", *PATIENT)
         out = c.ctl("audit", "person", "openid:merged-0", *PATIENT)
         self.assertIn(f"export  {kept['job']['job']}  OK\n  name       gateway-1\n  source     li\n", out.stdout)
-        self.assertIn("was unlinked", out.stderr)
+        self.assertNotIn("perhaps", out.stdout)
+
+    def test_jobs_under_an_earlier_one_id_are_listed_as_perhaps(self):
+        c = self.cluster
+
+        def perhaps(who):
+            return [job.get("perhaps") for job in self.audit("person", f"openid:{who}")["jobs"]]
+
+        c.events([*customers("was", 5), {"ids": {"openid": ["was-0", "was-1"]}}], deadline=(*PATIENT, "--no-undo"))
+        wrong = c.events([{"ids": {"openid": ["was-2", "was-3"]}}, customers("was", 6)[5]],
+                         deadline=(*PATIENT, "--json"))
+        ids = [c.json("get", f"openid:was-{i}")["one_id"] for i in range(6)]
+        c.ctl("export", "guide = was", *PATIENT)
+        c.ctl("erase", "openid:was-4", "--yes", *PATIENT)
+        c.events(customers("new", 1))
+        self.assertEqual(perhaps("new-0"), [])
+        c.ctl("unlink", "openid:was-0", "openid:was-1", "--yes", *PATIENT)
+        c.ctl("import", "undo", json.loads(wrong.stdout)["import"]["id"], "--yes", *PATIENT)
+        c.events(customers("was", 6)[5:])
+        self.assertCountEqual([perhaps("was-0"), perhaps("was-1")], [[None], [ids[0]]])
+        self.assertCountEqual([perhaps("was-2"), perhaps("was-3")], [[None], [ids[2]]])
+        self.assertEqual(perhaps("was-5"), [ids[5]])
+        self.assertIn(f"  perhaps    {ids[5]}\n", c.ctl("audit", "person", "openid:was-5", *PATIENT).stdout)
 
     def test_a_killed_export_is_unfinished(self):
         self.cluster.events(customers("killed", 800, name=PADDING))

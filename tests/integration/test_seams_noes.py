@@ -59,7 +59,7 @@ class NoesTest(unittest.TestCase):
 
     def test_seams(self):
         for step in (self.by_identity, self.by_hash, self.by_one_id, self.passive, self.active, self.enrolment,
-                     self.given_up, self.erase):
+                     self.enrolment_by_hash, self.scrubbed, self.given_up, self.erase):
             with self.subTest(step.__name__):
                 step()
 
@@ -153,6 +153,32 @@ class NoesTest(unittest.TestCase):
         self.assertEqual(self.get(key)["traits"], {"name": "wrong"})
         self.assertEqual(self.undo(wrong)["people_gone"], 0)
         self.assertEqual(self.get(key)["traits"], {"name": "right", "guide": "g1"})
+
+    def enrolment_by_hash(self):
+        for phone in (f"1382200001{i}" for i in range(4)):  # at the shard of their hashes, and at the other
+            key, hashed = f"phone:{phone}", "phone_md5:" + hashlib.md5(phone.encode()).hexdigest()
+            wrong = self.imported(message(hashed, traits={"name": "wrong"}))
+            body = {"key": key, "traits": {"name": "right"}}
+            self.assertEqual(self.cluster.http("POST", "/v1/people/enrol", body, None, self.sessions["g1"]).status, 202)
+            person = self.get(hashed)
+            self.assertEqual((person["traits"], phone in json.dumps(person)), ({"name": "wrong"}, False))
+            self.undo(wrong)
+            person = self.get(key)
+            self.assertEqual((person["traits"], phone in json.dumps(person)), ({"name": "right", "guide": "g1"}, True))
+
+    def scrubbed(self):
+        """One person stays, and one goes."""
+        c, needles = self.cluster, (b"Mistaken-Name", b"mistaken-card")
+        self.send(message("member:scrubbed"))
+        wrong = self.imported(*(message(f"member:{who}", traits={"name": "Mistaken-Name"})
+                                for who in ("scrubbed", "mistaken-card")))
+
+        def found():
+            return [any(needle in data for _, data in read_files(c.folder, "data/node-*/**/*")) for needle in needles]
+
+        self.assertEqual(found(), [True, True])
+        self.undo(wrong)
+        c.wait(lambda: not any(found()), "the files are scrubbed")
 
     def posted(self, event, key):
         """Waits for the post, and returns the namespaces of its identities."""

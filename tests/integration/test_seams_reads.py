@@ -38,11 +38,10 @@ class AutomationsTest(unittest.TestCase):
 
         self.assertFalse({"gifts", "exits"} & set(c.json("import", "undo", harmless, "--preview", *PATIENT)["preview"]))
         preview = c.json("import", "undo", wrong, "--preview", *PATIENT)["preview"]
-        self.assertEqual((preview["gifts"], preview["exits"]), ({"people": 1, "points": 2000}, 1))
+        self.assertEqual((preview["counters"]["points"], "gifts" in preview, preview["exits"]), (4000, False, 1))
         said = c.ctl("import", "undo", wrong, "--yes", *PATIENT).stdout
-        self.assertIn("gifts: 1, with 2000 points", said)
         self.assertIn("exits: 1;", said)
-        self.assertEqual(c.points("member:plain"), [2000])
+        self.assertEqual(c.points("member:plain", "member:rich"), [0, 2000])
 
     def activity(self, channel):
         """Sends one event of a new channel, and returns all events once that one is among them."""

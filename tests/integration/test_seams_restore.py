@@ -110,6 +110,21 @@ class HoldTest(RestoreCase):
         self.resume(c, "--yes", "--hold")
         c.wait(lambda: c.gateway_metrics()["oneid_gateway_automation_lease"] == 0, "a late hold takes the lease away")
 
+    def test_no_post_is_repeated_by_an_automation_that_is_defined_again(self):
+        c, steps = AutomatedCluster(), [GIFT, {"name": "remind", "consent": "marketing.sms", "post": "sms"}]
+        self.addCleanup(c.stop)
+        c.start().send(["member:m1"], consent=YES)
+        cut = self.back_up(c)
+        c.define("welcome", "has(member)", steps)
+        c.wait_records("welcome", 2)
+        self.back_up(c)
+        self.assertEqual(self.go_back(c, "--at", cut)["automations"], "held")
+        self.resume(c, "--yes")
+        c.define("welcome", "has(member)", steps)
+        self.assertEqual(self.resume(c, "--release")["left_out"], 1)
+        self.assertEqual(c.outcome("member:m1", "welcome/remind/ever"), "skipped")
+        self.assertEqual((len(c.receiver.attempts), c.points("member:m1")), (1, [100]))
+
     def test_a_terminal_keeps_the_hold_and_a_wrong_list_stays_out(self):
         c = self.lose([message("member:m1", consent=NO)])
         terminal, its_end = pty.openpty()

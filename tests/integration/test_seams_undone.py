@@ -76,6 +76,17 @@ class UndoneTest(SharedClusterTest):
         self.assertRegex(out.stdout, "withheld: 1 of these, with 7000 points.*line 2\n.*shared an identity")
         self.assertEqual(out.returncode, 1)
 
+    def test_a_balance_that_another_one_keeps_out_is_named_also_beside_points(self):
+        c, by_phone = self.cluster, "columns: {tel: id tel, points: balance points}\n"
+        table(c, "card,points\nhas,50\n", BALANCES)
+        table(c, "tel,points\nerased,50\n", by_phone)
+        c.ctl("erase", "tel:erased", "--yes", *PATIENT)
+        send(c, message("member:has", "tel:merged"), message("tel:erased", counters={"points": 5}))
+        out = table(c, "tel,points\nmerged,700\nerased,30\n", by_phone, check=False)
+        self.assertRegex(out.stdout, "withheld: 2 of these, with 730 points.*\n.*under another identity")
+        self.assertEqual(out.returncode, 1)
+        self.assertIn("opened before: 1", table(c, "card,points\nhas,60\n", BALANCES).stdout)
+
     def test_one_order_has_the_first_gift_after_the_undo_of_an_overlapping_file(self):
         def orders(**days):
             rows = (f"{card},,{LONG_AGO[:4]}-03-0{day} 10:00,{day},{card}{day}\n"

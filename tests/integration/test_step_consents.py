@@ -1,12 +1,14 @@
 """What a step, a channel, a schema and an import must state before anybody gets a message."""
 import json
 import pathlib
+import subprocess
 import unittest
 
 from automating import GIFT, SCHEMA, AutomatedCluster, message
 from browser import add_account, confirmed, session_headers
 from described import Described
-from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest
+from harness import ALL_RIGHTS, KEY, PATIENT, WAIT_S, SharedClusterTest
+from outsider import PYTHON, python_environment
 from provider_mock import SECRET, ProviderMock
 from test_gateway_imports import TYPE, form
 
@@ -105,6 +107,20 @@ class ChoicesTest(SharedClusterTest):
 
 
 class ChannelTest(unittest.TestCase):
+    def test_a_step_of_the_library_with_another_channels_consent_spares_an_opt_out(self):
+        c = AutomatedCluster()
+        self.addCleanup(c.stop)
+        c.start()
+        program = "import sys, oneid; oneid.Client(sys.argv[1]).define_automation('own', sys.argv[2])"
+        body = {"when": "tag(own)", "from": "start",
+                "steps": [{"name": "text", "post": "sms", "consent": "marketing.email"}]}
+        subprocess.run([PYTHON, "-c", program, c.router_ends[0], json.dumps(body)], env=python_environment(),
+                       timeout=WAIT_S, check=True)
+        c.events([message(f"member:{who}", tags=["own"], consent={"marketing.email": True, "marketing.sms": says})
+                  for who, says in (("agrees", True), ("refuses", False))])
+        c.wait_records("own", 2)
+        self.assertEqual(c.receiver.reached("own/text"), ["member:agrees"])
+
     def test_a_channel_of_consent_stays_while_it_may_have_opt_outs(self):
         c = AutomatedCluster(gateways=0, schema=SCHEMA.replace("[email, sms]", "[email, sms, app]"))
         self.addCleanup(c.stop)

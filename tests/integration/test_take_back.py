@@ -226,6 +226,38 @@ class PointsTest(TakingTest):
         preview = c.json("import", "undo", wrong, "--yes", *PATIENT)["preview"]
         self.assertEqual((c.points(mistaken, robbed), "gifts" in preview), ([0, 100], False))
 
+    def test_an_undo_needs_no_take_back_and_the_right_list_returns_the_gift(self):
+        c, people = self.cluster, [f"member:list{i}" for i in range(4)]
+        plain, spender, right, _later = people
+        c.define("list", "tag(list)", [{"name": "mark", "tag": ["marked"]}, GIFT])
+        c.send(people)
+        wrong = self.undoable(*(message(who, tags=["list"]) for who in people))
+        c.wait_records("list", 8)
+        self.spend(spender, 60)
+        self.travel(days=3)
+        c.send(people[3:], tags=["list"])
+        said = c.ctl("import", "undo", wrong, "--yes", *PATIENT).stdout
+        self.assertIn("steps: 3, with 0 points", said)
+        self.assertEqual(c.points(*people), [0, 0, 0, 100])
+        self.assertIn(("(written off)", 60), self.statement(spender))
+        self.assertEqual(c.steps(plain), {"list/mark/ever": "done", "list/gift/ever": "taken_back"})
+        self.undoable(message(right, tags=["list"]), message(spender, tags=["list"]))
+        self.assertEqual(c.points(*people), [0, 40, 100, 100])
+
+    def test_an_undo_takes_the_gift_of_its_own_order_and_spares_a_later_buyer(self):
+        c, who = self.cluster, "member:each"
+        c.define("each", "tag(each) and count(order, ever) >= 1", [{"name": "gift", "add": {"points": 7}}],
+                 once="order")
+        c.define("some", "tag(each) and sum(order.amount, ever) >= 100", [GIFT])
+        c.send([who], tags=["each"])
+        wrong = self.undoable(order(who, "1", 100))
+        c.wait(lambda: c.points(who) == [107], "both gifts")
+        self.travel(days=3)
+        self.send(order(who, "2", 100))
+        c.wait(lambda: c.points(who) == [114], "the second order's gift")
+        c.ctl("import", "undo", wrong, "--yes", *PATIENT)
+        self.assertEqual(c.points(who), [107])
+
     def test_a_later_order_is_no_cause_and_a_lower_amount_is_a_loss(self):
         c, people = self.cluster, [f"member:total{i}" for i in range(3)]
         shielded, corrected, eager = people

@@ -138,13 +138,16 @@ class UndoTest(unittest.TestCase):
             self.assertEqual((person["counters"], person["tags"], person["traits"]),
                              ({"points": 95}, ["vip"], {"city": "北京"}))
 
-    def test_a_person_who_returns_after_an_erase_keeps_a_new_balance(self):
+    def test_a_person_who_returns_after_an_erase_is_named_with_her_withheld_balance(self):
         self.send(members("returned,,,100,"), MEMBERS)
         self.cluster.ctl("erase", "member:returned", "--yes")
         earned = [{"message_id": "earned", "ids": {"member": "returned"}, "add": {"points": 3}}]
         self.cluster.wait(lambda: self.cluster.events(earned, check=False).returncode == 0, "a new event counts")
-        self.send(members("returned,,,101,"), MEMBERS)
-        self.assertEqual((self.summary["rejected"], self.summary["balances_kept"]), (0, 1))
+        out = self.cluster.ctl("import", self.write("file", members("returned,,,101,")), "--json", *PATIENT,
+                               "--map", self.write("map.yml", MEMBERS), check=False)
+        summary = json.loads(out.stdout)
+        self.assertEqual((out.returncode, summary["rejected"], summary["balances_withheld"]["points"]["points"]),
+                         (1, 0, 101))
         self.assertEqual(self.get("member:returned")["counters"], {"points": 3})
 
     def test_displaced_phones_return(self):

@@ -1,11 +1,13 @@
 """The gateway's side of WeCom, against a mock. WeCom's own packages send the events and check the signatures."""
 import base64
 import contextlib
+import datetime
 import http.client
 import itertools
 import json
 import os
 import pathlib
+import re
 import select
 import subprocess
 import threading
@@ -15,8 +17,9 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import parse_qsl, urlencode, urlsplit
 
 from browser import Browser, needs_browser
+from clocked import ClockedCluster
 from described import Described
-from harness import BIN, SCHEMA, WAIT_S, Cluster
+from harness import BIN, SCHEMA, WAIT_S, Cluster, with_clock
 from wecom_mock import AES_KEY, CORP_ID, TICKETS, TOKEN, WeCom
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -92,13 +95,36 @@ class WeComCase(unittest.TestCase):
         return self.post("contact", {"external_userid": contact}, user)
 
 
+class NightCluster(ClockedCluster):
+    def command(self, _key, args):
+        return with_clock(args, self.clock)
+
+
+class DefaultAlignTest(unittest.TestCase):
+    def test_the_first_gateway_aligns_at_three(self):
+        mock = WeCom()
+        self.addCleanup(mock.close)
+        mock.befriend("wm", "g1")
+        schema = SCHEMA.replace("  - {name: openid", "  - {name: wecom, limit: 5}\n  - {name: openid").replace(
+            "traits:", "traits:\n  - {name: guide, type: enum}" + FORMER)
+        c = NightCluster(datetime.datetime(2027, 3, 1, 3, 10), nodes=1, shards=1, gateways=2, schema=schema,
+                         gateway_role="writer", gateway_options="console: {roles: [guide]}",
+                         sections="accounts: ./accounts.yml", timezone="Asia/Shanghai")
+        self.addCleanup(c.stop)
+        file, wecom = pathlib.Path(c.file), mock.config(c.folder, PUBLIC)
+        del wecom["align"]
+        file.write_text(file.read_text().replace("[guide]}", f"[guide], wecom: {json.dumps(wecom)}}}"))
+        c.ctl("account", "add", "boss", "--role", "admin", "--no-password")
+        c.start().wait(lambda: "wecom_aligned" in c.log("gateway-1"), "the pass ends")
+        self.assertEqual((c.count("tag(wecom_friend)"), "_aligned" in c.log("gateway-2")), (1, False))
+
+
 class AlignTest(WeComCase):
     def align(self, outcome):
         """Restarts the second gateway within the hour of its `align`, and returns the log's line."""
         c, file = self.cluster, pathlib.Path(self.cluster.file)
         now = time.strftime("%H:%M", time.gmtime(time.time() + 8 * 3600))
-        if '"align"' not in file.read_text():
-            file.write_text(file.read_text().replace('"follow"', f'"follow", "align": "{now}"'))
+        file.write_text(re.sub('"align": "[^"]*"(?=[^\n]*"follow")', f'"align": "{now}"', file.read_text()))
         c.kill("gateway-2")
         before = len(c.log("gateway-2"))
         c.start_gateway(2)
@@ -496,7 +522,7 @@ class WeComTest(WeComCase):
                                 ('"unionid"}', '"wecom"}', "another namespace"), ("wecom.secret", "lost", "lost"),
                                 ("wecom-events.secret", "wecom.secret", "EncodingAESKey"),
                                 ('"follow"', '"move"', "follow"),
-                                ('"follow"', '"follow", "align": "24:00"', "a time of the day"),
+                                ('"align": "', '"align": "24:', "a time of the day"),
                                 ("roles: [guide], ", "", "the key 'roles'")]:
             file.write_text(pathlib.Path(c.file).read_text().replace(old, new))
             done = subprocess.run([f"{BIN}/oneid-gateway", "-c", file, "-g", "2"], capture_output=True, text=True,

@@ -63,12 +63,15 @@ class WeCom(http.server.ThreadingHTTPServer):
         self.server_close()
 
     def config(self, folder, gateway_url):
-        """Writes the secrets beside the cluster file, and returns the value of console.wecom."""
+        """Writes the secrets beside the cluster file, and returns the value of console.wecom.
+
+        Its `align` is hours away, both in UTC and in China."""
         for name, text in ("wecom.secret", self.secret), ("wecom-events.secret", f"{TOKEN}\n{AES_KEY}"):
             path = pathlib.Path(folder, name)
             path.touch(0o600)
             path.write_text(text + "\n", encoding="utf-8")
         return {"corp_id": CORP_ID, "agent_id": AGENT_ID, "url": gateway_url,
+                "align": time.strftime("%H:%M", time.gmtime(time.time() + 14 * 3600)),
                 "secret_file": "wecom.secret", "events_secret_file": "wecom-events.secret",
                 "ids": {"external_userid": "wecom", "unionid": "unionid"}, "api_url": self.url, "sign_in_url": self.url}
 

@@ -39,7 +39,7 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->counts = plan->counts;
     s->adds = plan->adds;
     s->has_seq = plan->has_seq;
-    s->tests_balances = false;
+    s->tests_balances = s->meets_erased = false;
     s->row_name = plan->row;
     s->refunded = plan->refunded;
     s->refunded_at[0] = '\0';
@@ -277,6 +277,7 @@ static void on_balance(void *ctx, const struct oneid_result *r)
     enum oneid_code code = oneid_result_code(r);
     if (!s->tests_balances && (code == ONEID_ERR_ERASED || code == ONEID_ERR_INVALID)) {
         s->tests_balances = true; /* the refusal matters only if the person lacks the counter */
+        s->meets_erased = code == ONEID_ERR_ERASED;
         s->balances.len += sizeof(struct oneid_value);
         go_on(s);
         return;
@@ -304,8 +305,11 @@ static bool open_balance(struct sequel *s)
     char id[MESSAGE_ID_MAX];
     s->balances.len -= sizeof balance;
     memcpy(&balance, s->balances.data + s->balances.len, sizeof balance);
-    if (s->tests_balances && oneid_profile_value(oneid_result_profile(s->profile), balance.name))
+    if (s->tests_balances && oneid_profile_value(oneid_result_profile(s->profile), balance.name)) {
+        if (s->meets_erased && balance.integer != 0)
+            s->all->on_withheld(s->ctx, oneid_result_one_id(s->row), &balance);
         return false;
+    }
     s->balance = balance;
     (void)snprintf(id, sizeof id, OPENING_ID_PREFIX "%s", balance.name);
     struct oneid_event part = {.source = oneid_result_event(s->row)->source,

@@ -22,7 +22,7 @@ struct notice {
 
 static const struct memory NO_MESSAGES;
 
-/* Otherwise only the identities' own shards hear of it, and no file is scrubbed. */
+/* Otherwise only the identities' own shards hear of it. */
 static bool removes_person(const struct notice *n)
 {
     return n->cause == CAUSE_DISCARDED || n->cause == CAUSE_ERASED;
@@ -42,6 +42,20 @@ void erase_mark_files(struct machine *m)
 {
     m->erasures++;
     m->dirty = true;
+}
+
+void erase_mark_undone(struct machine *m)
+{
+    if (machine_rules(m) >= RULES_ONE_MODEL)
+        erase_mark_files(m);
+}
+
+static void mark_files_of(struct machine *m, const struct notice *n)
+{
+    if (removes_person(n))
+        erase_mark_files(m);
+    else if (n->cause == CAUSE_UNDONE)
+        erase_mark_undone(m);
 }
 
 /* --- notices --- */
@@ -301,8 +315,7 @@ void erase_forget(struct machine *m, const struct command *c, struct arena *aren
         reply_fail(out, ERR_MALFORMED, "the notice to forget is malformed");
         return;
     }
-    if (removes_person(&n))
-        erase_mark_files(m);
+    mark_files_of(m, &n);
     /* Under an older schema a copy of a record is a plain event, whose id the notice lacks. */
     if (n.schema > schema_number(m)) {
         *out = (struct reply){.status = REPLY_BUSY, .other = n.number};
@@ -350,8 +363,7 @@ void erase_finish(struct machine *m, struct profile *p, struct bytes marks, stru
     struct notice n;
     if (!notice_get(m, p->id, &row, &n))
         return;
-    if (removes_person(&n))
-        erase_mark_files(m);
+    mark_files_of(m, &n);
     if (n.cause == CAUSE_ERASED && !sign_receipt(m, p->id, marks)) {
         reply_fail(out, ERR_MALFORMED, "the shards' erasure counts are malformed");
         return;

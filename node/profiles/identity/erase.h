@@ -71,6 +71,8 @@ void barrier_bind(struct machine *m, const struct barrier *b, struct profile *p,
 
 /* Records that this shard's files hold data of an erased person (machine_erasures). */
 void erase_mark_files(struct machine *m);
+/* The same for data that an undo removes. */
+void erase_mark_undone(struct machine *m);
 /* `p` is LIVE and saved, its view loaded. */
 void erase_person(struct machine *m, struct profile *p, const struct command *c);
 /* Like erase_person with the receipt of an earlier erase. `p` may be new and empty. Its barriers

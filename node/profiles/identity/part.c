@@ -280,7 +280,7 @@ static one_id unlink_side(struct machine *m, struct profile *p, const bool *leav
     if (q.id == 0)
         return 0;
     const struct step_record *sent = runs_list_sent(m, p, first_link_of_sides(m, &p->rec, leaves));
-    const struct take_back_test *causes = take_back_before_repair(m, p);
+    const struct take_back_test *causes = take_back_before_repair(m, p, 0);
     keep_others(m, p, leaves);
     move_identities(m, p, &q, c ? attempt_of(c) : 0, false);
     if (c)

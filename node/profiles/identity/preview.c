@@ -148,7 +148,7 @@ static bool shape_preview(struct machine *m, const struct profile *p, const stru
         *leaves = side_of(m, p, plan.leaves, true);
         stays->rec.is_walk_in = walk_ins_is_one(m, &stays->rec);
         leaves->rec.is_walk_in = walk_ins_is_one(m, &leaves->rec);
-        const struct take_back_test *causes = take_back_before_repair(m, p);
+        const struct take_back_test *causes = take_back_before_repair(m, p, 0);
         take_back_foresee(m, stays, causes, &g->lost_gifts, &g->regained_gifts);
         take_back_foresee(m, leaves, causes, &g->lost_gifts, &g->regained_gifts);
         consents_shape_lost(m, p->view, stays->view, leaves->view, g);

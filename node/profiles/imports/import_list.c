@@ -2,6 +2,7 @@
  * Row 'J': for each listed import, oldest first: u32 id, u64 token, u32 last day, u8 whether its
  * undo is over. Row 'J' be64 id: an ImportEntry, without its state. */
 #include "import_list.h"
+#include "erase.h"
 #include "marks.h"
 #include "opt_outs.h"
 
@@ -43,6 +44,8 @@ void import_list_adopt(struct machine *m, const struct catalogue *was)
     if (now->closed_import == was->closed_import &&
         bytes_equal(buf_bytes(&now->undone_imports), buf_bytes(&was->undone_imports)))
         return;
+    if (now->undone_imports.len > was->undone_imports.len)
+        erase_mark_undone(m); /* any shard's log may have its rows */
     buf_reset(&m->row);
     buf_put_u32(&m->row, now->closed_import);
     buf_put(&m->row, now->undone_imports.data, now->undone_imports.len);

@@ -262,6 +262,8 @@ static bool step(struct machine *m, uint32_t import, uint32_t limit)
         }
     }
     release_finish(m, &release);
+    if (visited > waiting && import_fate(m, import) == IMPORT_UNDONE)
+        erase_mark_undone(m); /* also for its refused pairs */
     unlist(m, import);
     if (queue_length(&q) == 0)
         store_del(m->o.store, key_of_number(m, KIND_IMPORT_QUEUE, import));

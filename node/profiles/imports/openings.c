@@ -2,6 +2,7 @@
  * ms, and its text has u32 the day of that time and u32 the last day. */
 #include "openings.h"
 #include "copies.h"
+#include "layers.h"
 #include "points.h"
 
 #include <base/hash.h>
@@ -218,6 +219,38 @@ static bool lacks_counter(const struct profile *p, const struct command *c)
     return false;
 }
 
+/* Can the balance that the person has be this one? A dated one lies under an identity of the row,
+ * or under one that has gone. One without a time may have left only its message id, which merges,
+ * unlinks, undos and barriers also give to other people. */
+static bool has_own(struct machine *m, const struct profile *p, const struct command *c,
+                    name_id counter)
+{
+    const struct record all = profile_all_ids(m, &p->rec);
+    const bool is_dated = openings_find(p->view, counter, &(struct opening){0});
+    bool may_inherit = p->rec.epoch > 0;
+    for (const struct record_id *id = all.ids; id < all.ids + all.n_ids; id++) {
+        struct fragment f;
+        bool is_named = id->id.ns == NAMESPACE_FORMER;
+        for (size_t i = 0; i < c->n_ids; i++)
+            is_named |= identity_equal(c->ids[i], id->id);
+        if (is_dated && is_named && fragment_get(m, id->handle, &f) &&
+            layers_with_opening(m, &f, counter, bytes_of(NULL, 0)).len > 0)
+            return true;
+        may_inherit |= id->version > 0;
+    }
+    return !is_dated && (!may_inherit || find_entry(m, p, counter, &(struct statement_entry){0}));
+}
+
+static bool meets_other_balance(struct machine *m, const struct profile *p, const struct command *c)
+{
+    struct fact f;
+    for (struct facts_iter it = facts_iter_of(c->facts); facts_next(&it, &f);) {
+        if (f.kind == FACT_SUM && f.number != 0 && !has_own(m, p, c, f.name))
+            return true;
+    }
+    return false;
+}
+
 bool openings_is_withheld(struct machine *m, const struct effect_event *e)
 {
     const struct command *c = e->command;
@@ -225,7 +258,9 @@ bool openings_is_withheld(struct machine *m, const struct effect_event *e)
         return false;
     if (!e->has_counted && lacks_counter(e->person, c))
         return true; /* its id is inherited from another person */
+    if (openings_is_dated(m, c))
+        return !e->has_counted && meets_other_balance(m, e->person, c);
     const uint64_t message = hash64_seed(c->message_id, c->scope);
-    return !openings_is_dated(m, c) && !memory_has(m, &e->person->memory, message) &&
+    return !memory_has(m, &e->person->memory, message) &&
            !copies_is_spared(m, e->person, c, message);
 }

@@ -238,7 +238,8 @@ static struct undo_outcome undo(struct undoing *u, struct profile *p, struct rel
     u->former_view = arena_must_copy(&m->scratch, p->view);
     const bool is_history = backfill_outlasts_undo(m, &p->rec);
     const backfill_set waiting = is_history ? backfill_waiting(m, NULL, p) : 0;
-    const struct take_back_test *causes = take_back_before_repair(m, p);
+    const struct take_back_test *causes = take_back_before_repair(m, p, import);
+    erase_mark_undone(m);
     inbox_drain(m, p->id);
     overflow_fetch_all(m, &p->rec);
     size_t links = p->rec.n_edges, released = release->rec.n_ids;

@@ -4,6 +4,7 @@
 #include "person.h"
 #include "rerating.h"
 #include "runs.h"
+#include "shrinking.h"
 #include "step_gifts.h"
 #include "taken.h"
 #include "walk_ins.h"
@@ -20,6 +21,8 @@
 enum { LAST_PART = 30, ORDER_PART = 31 };
 /* In place of the day of a loss. A mistake is put right however late it is found. */
 enum { NO_LOSS = INT32_MAX, ANY_DAY = 0 };
+/* The right list may come this long after the gifts of an undone one, and has no earlier date. */
+enum { RIGHT_LIST_DAYS = 30 };
 
 struct take_back_test {
     struct take_back_test *next;
@@ -36,11 +39,13 @@ struct step {
     struct standing standing;
     struct bytes automation, name;
     decimal_t run;
-    const Oneid__V1__Automation *rule; /* NULL: the automation has no `take_back`, or is gone */
+    const Oneid__V1__Automation *rule;   /* NULL: the automation has no `take_back`, or is gone */
+    const Oneid__V1__Automation *undone; /* of an entry without a rule, if an undo tests its run */
     struct step *entry;      /* the first record of its run; a mark `before` is in no run */
     struct taken had, marks; /* as they are stored, and as they should be */
     bool gives;              /* it was done, and added points, coupons or grants */
     bool keeps_gift;         /* one of its coupons or grants counts */
+    bool is_imported;        /* of an entry: its run has a gift, and began after the import */
     bool has_rivals;         /* it has a rival, or is one */
 };
 
@@ -121,6 +126,25 @@ static struct step_record *list_own_records(struct machine *m, const struct prof
     return first;
 }
 
+/* Without `take_back`, a run is known only where an undo needs it. */
+static void find_run(struct machine *m, struct steps steps, struct step *entry)
+{
+    if (entry->rule || entry->undone || entry->entry != entry || is_before(entry) ||
+        machine_rules(m) < RULES_ONE_MODEL)
+        return;
+    entry->undone = runs_automation(m, entry->automation);
+    for (struct step *s = entry + 1; entry->undone && s < steps.all + steps.n; s++) {
+        if (s->run == entry->run && bytes_equal(s->automation, entry->automation) && !is_before(s))
+            s->entry = entry;
+    }
+}
+
+/* NULL: nothing tests the cause of this entry. */
+static const Oneid__V1__Automation *tested_by(const struct step *s)
+{
+    return s->entry != s || is_before(s) ? NULL : s->rule ? s->rule : s->undone;
+}
+
 static struct steps list_steps(struct machine *m, const struct profile *p)
 {
     const struct step_record *first = list_own_records(m, p);
@@ -141,12 +165,16 @@ static struct steps list_steps(struct machine *m, const struct profile *p)
         }
         s->rule = known ? known->rule : rule_of(m, s->automation);
     }
+    for (struct step *s = out.all; s < out.all + out.n; s++) {
+        if (s->had.lost)
+            find_run(m, out, s);
+    }
     return out;
 }
 
 /* --- causes --- */
 
-/* The run's order was cancelled or refunded as a whole. */
+/* The run's order was cancelled or refunded as a whole, or the person no longer has it. */
 static bool has_lost_tagged_order(struct machine *m, const struct profile *p, uint32_t tag)
 {
     const name_id order = name_id_of(NAME_EVENT, bytes_of_str("order"));
@@ -159,7 +187,7 @@ static bool has_lost_tagged_order(struct machine *m, const struct profile *p, ui
             automation_order_tag(hash64(sheet.key)) == tag && keep_own(m, p, &sheet))
             return sheet.kind == SHEET_IDLE;
     }
-    return false;
+    return true;
 }
 
 /* For a run without a tag: an order of that minute was cancelled or refunded as a whole, and no
@@ -229,7 +257,8 @@ static struct bytes view_at_entry(struct machine *m, const struct profile *p,
 static uint32_t test_cause(struct machine *m, const struct profile *p, const struct step *s,
                            bool is_filed)
 {
-    const struct expr *when = runs_condition(m, s->rule);
+    const Oneid__V1__Automation *rule = s->rule ? s->rule : s->undone;
+    const struct expr *when = runs_condition(m, rule);
     const size_t n = !when ? 0 : when->kind == EXPR_AND ? when->n_children : 1;
     const struct moment at = moment_of(s->standing.day, moment_now_of_ms(s->standing.ts));
     struct standing entry = s->standing;
@@ -247,7 +276,7 @@ static uint32_t test_cause(struct machine *m, const struct profile *p, const str
     }
     person_close(person);
     const uint32_t tag = machine_rules(m) >= RULES_ONE_MODEL ? (uint32_t)(s->run % DECIMAL_ONE) : 0;
-    if (s->rule->is_per_order &&
+    if ((rule->is_per_order || rule->order_when.len > 0) &&
         (tag ? has_lost_tagged_order(m, p, tag) : has_lost_order(m, p, s->run)))
         holds &= ~(UINT32_C(1) << ORDER_PART);
     return holds;
@@ -260,22 +289,60 @@ static struct take_back_test *new_test(struct machine *m, struct take_back_test 
     return out;
 }
 
+/* NULL: the step is a campaign's, has retired, or an undo has removed it. */
+static struct step *step_of_gift(struct steps steps, const struct step_gift *g)
+{
+    for (struct step *s = steps.all; s < steps.all + steps.n; s++) {
+        if (s->sheet.place.hash == g->cause)
+            return s;
+    }
+    return NULL;
+}
+
+static void note_gifts(struct steps steps, const struct step_gift *gifts)
+{
+    for (const struct step_gift *g = gifts; g; g = g->next) {
+        struct step *s = step_of_gift(steps, g);
+        if (s)
+            s->gives = true;
+    }
+}
+
+/* Finds the runs since the import that have given something. */
+static void find_imported_runs(struct machine *m, const struct profile *p, struct steps steps,
+                               uint32_t import)
+{
+    struct book book;
+    (void)book_open(m, p->rec.book, &book);
+    for (struct step *s = steps.all; s < steps.all + steps.n; s++)
+        find_run(m, steps, s);
+    note_gifts(steps, step_gifts_list(&book));
+    for (struct step *s = steps.all; s < steps.all + steps.n; s++)
+        s->entry->is_imported |= s->gives && runs_follows_import(s->entry->standing.ts, import);
+}
+
 /* Tests the runs whose cause a change may turn, oldest first. One that has lost it may get it back
- * at any time. A run may lose it only if `lost_on` is not after its last day. */
-static struct take_back_test *test_runs(struct machine *m, const struct profile *p, int32_t lost_on)
+ * at any time. A run may lose it only if `lost_on` is not after its last day, or without
+ * `take_back` to the undo of `import`. */
+static struct take_back_test *test_runs(struct machine *m, const struct profile *p, int32_t lost_on,
+                                        uint32_t import)
 {
     const struct steps steps = list_steps(m, p);
+    if (import && machine_rules(m) >= RULES_ONE_MODEL)
+        find_imported_runs(m, p, steps, import);
     struct take_back_test *first = NULL, **last = &first;
     for (const struct step *s = steps.all; s < steps.all + steps.n; s++) {
-        if (!s->rule || s->entry != s || is_before(s))
+        if (!tested_by(s))
             continue;
-        const bool is_open = lost_on <= s->standing.day + (int32_t)s->rule->take_back_days;
+        const bool is_open = s->rule ? lost_on <= s->standing.day + (int32_t)s->rule->take_back_days
+                                     : s->is_imported;
         if (!s->had.lost && !is_open)
             continue;
-        *last = new_test(m, (struct take_back_test){.automation = s->automation,
-                                                    .run = s->run,
-                                                    .holds = test_cause(m, p, s, true),
-                                                    .may_lose = lost_on != NO_LOSS});
+        *last = new_test(
+            m, (struct take_back_test){.automation = s->automation,
+                                       .run = s->run,
+                                       .holds = test_cause(m, p, s, true),
+                                       .may_lose = s->rule ? lost_on != NO_LOSS : is_open});
         last = &(*last)->next;
     }
     return first;
@@ -334,64 +401,6 @@ static struct take_back_test *before_step(struct machine *m, const struct profil
     return new_test(m, test);
 }
 
-static bool has_shrunk(const struct standing *was, const struct standing *now)
-{
-    bool has = false;
-    for (size_t i = 0; i < was->fields.n; i++) {
-        const struct record_value *v = &was->fields.items[i];
-        const struct record_value *is = record_values_find(now->fields, v->id);
-        has |= v->type == FIELD_NUMBER && (is ? is->number : 0) < v->number;
-    }
-    for (size_t i = 0; i < was->n_counters; i++) {
-        const struct record_counter *c = &was->counters[i];
-        has |= !c->is_spent && standing_amount(now, c->id, false) < c->amount;
-    }
-    for (size_t i = 0; i < was->n_gifts; i++)
-        has |= standing_gift_count(now, gift_id(&was->gifts[i].gift)) < was->gifts[i].count;
-    return has;
-}
-
-/* A new order or a new status may turn `when` false too, as with `count(order, ever) = 1`. But what
- * caused the run is still true then. */
-static bool takes_away(struct machine *m, const struct records_plan *plan)
-{
-    if (!plan->has_was)
-        return false;
-    if ((plan->message->version.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) ||
-        plan->was.kind == SHEET_IDLE)
-        return true;
-    const struct standing was = standing_of(&plan->was, &m->scratch),
-                          now = standing_of(&plan->now, &m->scratch);
-    return has_shrunk(&was, &now);
-}
-
-/* The day of the first refund or void that only `now` has, or else that of its last change. A
- * removal has only the time of the version that it removes. */
-static int32_t day_of_loss(const struct sheet *was, const struct sheet *now)
-{
-    int32_t first = now->received;
-    for (size_t i = 0; i < now->n; i++) {
-        const struct version *v = &now->versions[i].v;
-        const uint32_t class = v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND);
-        const int32_t day = class == VERSION_IS_VOID     ? v->void_day
-                            : class == VERSION_IS_REFUND ? v->day
-                                                         : 0;
-        if (day > 0 && day < first && !v->is_removed && !sheet_has_digest(was, v->digest))
-            first = day;
-    }
-    return first;
-}
-
-static bool voids_grant(const struct command *c)
-{
-    struct gift g;
-    for (struct reader r = reader_of(c->gifts); gift_next(&r, &g);) {
-        if (g.kind != GIFT_COUPON)
-            return grant_terms_of(&g).voids != 0;
-    }
-    return false;
-}
-
 /* Most events are over a day newer than all steps, and so need no look into the book. */
 static bool may_precede_step(const struct machine *m, const struct profile *p, int32_t day)
 {
@@ -413,16 +422,29 @@ struct take_back_test *take_back_before_event(struct machine *m, const struct pr
     if (!(is_record || grant || c->import || facts_has_kind(c->facts, FACT_SUM)) ||
         !is_active(m, p))
         return NULL;
-    const int32_t lost_on = is_record && takes_away(m, plan) ? day_of_loss(&plan->was, &plan->now)
-                            : grant && voids_grant(c)        ? m->today
-                                                             : NO_LOSS;
+    const int32_t lost_on = is_record && shrinking_takes_away(m, plan)
+                                ? shrinking_day(&plan->was, &plan->now)
+                            : grant && shrinking_voids_grant(c) ? m->today
+                                                                : NO_LOSS;
     const int32_t day = is_record ? sheet_timing(&plan->now)->day : (int32_t)c->day;
-    return lost_on != NO_LOSS || may_precede_step(m, p, day) ? test_runs(m, p, lost_on) : NULL;
+    const bool is_list = c->import && !is_record && machine_rules(m) >= RULES_ONE_MODEL;
+    return lost_on != NO_LOSS || may_precede_step(m, p, day - (is_list ? RIGHT_LIST_DAYS : 0))
+               ? test_runs(m, p, lost_on, 0)
+               : NULL;
 }
 
-struct take_back_test *take_back_before_repair(struct machine *m, const struct profile *p)
+struct take_back_test *take_back_before_repair(struct machine *m, const struct profile *p,
+                                               uint32_t import)
 {
-    return is_active(m, p) ? test_runs(m, p, ANY_DAY) : NULL;
+    return is_active(m, p) ? test_runs(m, p, ANY_DAY, import) : NULL;
+}
+
+/* Without `take_back`, a person keeps the gift if she would enter today. */
+static uint32_t test_today(struct machine *m, const struct profile *p, struct step s)
+{
+    s.standing.day = m->today;
+    s.standing.ts = m->clock;
+    return s.rule ? 0 : test_cause(m, p, &s, false);
 }
 
 /* Only a part that the change has turned false is lost. A part such as `not tag(welcomed)` may have
@@ -431,18 +453,20 @@ static bool judge(struct machine *m, const struct profile *p, struct steps steps
                   const struct take_back_test *before)
 {
     struct step *s = steps.all;
-    while (s < steps.all + steps.n &&
-           !(s->rule && s->entry == s && s->run == before->run && !is_before(s) &&
-             bytes_equal(s->automation, before->automation)))
+    while (s < steps.all + steps.n && !(s->run == before->run && !is_before(s) &&
+                                        bytes_equal(s->automation, before->automation)))
         s++;
     if (s == steps.all + steps.n)
+        return false;
+    find_run(m, steps, s);
+    if (!tested_by(s))
         return false;
     if (before->is_entering) {
         s->marks.lost = ~before->holds;
         s->marks.is_ahead = before->is_ahead;
     } else {
         const uint32_t holds = test_cause(m, p, s, true);
-        s->marks.lost |= before->may_lose ? before->holds & ~holds : 0;
+        s->marks.lost |= before->may_lose ? before->holds & ~holds & ~test_today(m, p, *s) : 0;
         s->marks.lost &= ~(holds & ~before->holds);
     }
     return s->marks.lost != s->had.lost;
@@ -452,7 +476,7 @@ static bool judge(struct machine *m, const struct profile *p, struct steps steps
 static void regain(struct machine *m, const struct profile *p, struct steps steps)
 {
     for (struct step *s = steps.all; s < steps.all + steps.n; s++) {
-        if (s->rule && s->entry == s && s->marks.lost)
+        if (tested_by(s) && s->marks.lost)
             s->marks.lost &= ~test_cause(m, p, s, true);
     }
 }
@@ -496,16 +520,6 @@ static struct step *rival_of(struct steps steps, const struct step *gift)
 }
 
 /* --- coupons and grants --- */
-
-/* NULL: the step is a campaign's, has retired, or an undo has removed it. */
-static struct step *step_of_gift(struct steps steps, const struct step_gift *g)
-{
-    for (struct step *s = steps.all; s < steps.all + steps.n; s++) {
-        if (s->sheet.place.hash == g->cause)
-            return s;
-    }
-    return NULL;
-}
 
 static bool are_one_gift(const struct step *a, const struct step *b)
 {
@@ -569,11 +583,7 @@ static bool settle_gifts(struct filing *f, struct steps steps, struct step_gift 
 
 static void find_rivals(struct steps steps, const struct step_gift *gifts)
 {
-    for (const struct step_gift *g = gifts; g; g = g->next) {
-        struct step *s = step_of_gift(steps, g);
-        if (s)
-            s->gives = true;
-    }
+    note_gifts(steps, gifts);
     for (struct step *s = steps.all; s < steps.all + steps.n; s++) {
         s->marks.lost = s->entry->marks.lost;
         struct step *rival = s->gives && (s->rule || s->had.rival) ? rival_of(steps, s) : NULL;
@@ -603,7 +613,9 @@ static bool store_marks(struct filing *f, struct step *s)
 
 static bool may_write_off(struct machine *m, const struct standing *s)
 {
-    return !runs_is_step(m, s->event) || rule_of(m, runs_field(s, "automation").text);
+    return !runs_is_step(m, s->event) || rule_of(m, runs_field(s, "automation").text) ||
+           (machine_rules(m) >= RULES_ONE_MODEL &&
+            bytes_equal(runs_field(s, "outcome").text, bytes_of_str(AUTOMATION_TAKEN_BACK)));
 }
 
 /* The filing is closed before and after. False: no step and no gift has changed. */
@@ -707,9 +719,9 @@ static struct shrunk *list_shrunk(struct filing *f, size_t side, int32_t *lost_o
             continue;
         const struct standing was = standing_of(&s.was, &m->scratch),
                               now = standing_of(&s.now, &m->scratch);
-        if (s.now.kind == SHEET_COUNTS && !has_shrunk(&was, &now))
+        if (s.now.kind == SHEET_COUNTS && !shrinking_is_in(&was, &now))
             continue;
-        const int32_t day = day_of_loss(&s.was, &s.now);
+        const int32_t day = shrinking_day(&s.was, &s.now);
         *lost_on = day < *lost_on ? day : *lost_on;
         s.next = first;
         first = memcpy(arena_must(&m->scratch, sizeof s), &s, sizeof s);
@@ -730,7 +742,7 @@ static struct take_back_test *test_before_shrinking(struct machine *m, const str
     book_set_facts(&book, filing_facts(&book, NULL));
     book_save(&book);
     before.view = profile_fold(m, &before.rec);
-    struct take_back_test *tests = test_runs(m, &before, lost_on);
+    struct take_back_test *tests = test_runs(m, &before, lost_on, 0);
     (void)book_open(m, p->rec.book, &book);
     for (const struct shrunk *s = all; s; s = s->next)
         book_put(&book, &s->was, &s->now);

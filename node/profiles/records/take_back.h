@@ -15,8 +15,9 @@ struct take_back_test *take_back_before_event(struct machine *m, const struct pr
                                               const struct command *c,
                                               const struct records_plan *plan,
                                               const struct records_plan *grant);
-/* For an unlink or an undo. */
-struct take_back_test *take_back_before_repair(struct machine *m, const struct profile *p);
+/* For an unlink, or for the undo of `import`, which also tests automations without `take_back`. */
+struct take_back_test *take_back_before_repair(struct machine *m, const struct profile *p,
+                                               uint32_t import);
 /* For a person who is saved after the change. `test` may be NULL. */
 void take_back_after(struct machine *m, one_id person, const struct take_back_test *test);
 /* The same for one side of an unlink, which the caller then emits and saves. */

@@ -84,8 +84,14 @@ static void visit_posts(const struct scan *s, const struct profile *p)
         const bool is_of_campaign = runs_is_event(m->o.schema->campaign_steps, h.event);
         const bool is_claim =
             sheet.key.len > 1 && memchr(sheet.key.data + 1, '~', sheet.key.len - 1);
+        /* A shard makes the marks of a backfill (runs.c), and makes them again when it is resent.
+         */
+        const bool is_left_out =
+            !is_of_campaign && step.best &&
+            bytes_equal(field_of(&step, "step").text, bytes_of_str("before")) &&
+            step.best->v.digest != hash64(sheet.key);
         const struct withdrawn post = {
-            .claim = is_claim ? hash_u64(h.place.hash + (uint64_t)step.ts) : 0,
+            .claim = is_claim || is_left_out ? hash_u64(h.place.hash + (uint64_t)step.ts) : 0,
             .digest = hash_u64(h.place.hash + p->id),
             .person = p->id,
             .id = id,
@@ -97,8 +103,9 @@ static void visit_posts(const struct scan *s, const struct profile *p)
             .step = field_of(&step, "step").text,
             .webhook = field_of(&step, "post").text,
             .run = field_of(&step, "run").number / DECIMAL_ONE};
-        if (post.webhook.len > 0 && (bytes_equal(outcome, bytes_of_str("done")) ||
-                                     bytes_equal(outcome, bytes_of_str("unknown"))))
+        if (is_left_out ||
+            (post.webhook.len > 0 && (bytes_equal(outcome, bytes_of_str("done")) ||
+                                      bytes_equal(outcome, bytes_of_str("unknown")))))
             s->cb(s->ctx, &post);
     }
 }

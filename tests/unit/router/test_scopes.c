@@ -206,6 +206,29 @@ static void test_an_enrolment_stops_at_a_hash_unless_it_has_begun(void **state)
     }
 }
 
+static void test_an_enrolment_tells_the_holder_of_its_hash_until_that_is_gone(void **state)
+{
+    const struct identity ids[] = {rig_id("value"), rig_id("hash")};
+    (void)state;
+    start((struct saga_start){.kind = SAGA_INGEST,
+                              .in.ingest = {.ids = ids,
+                                            .n_ids = 2,
+                                            .message_id = B("m"),
+                                            .is_enrolment = true,
+                                            .keeps_by_hash = true}});
+    locate("hash", Q);
+    locate("value", 0);
+    const struct command *c = rig_only(&rig, COMMAND_APPLY);
+    assert_true(c->profile == Q && c->n_ids == 1 && identity_equal(c->ids[0], ids[1]));
+    assert_true(c->n_skips == 1 && identity_equal(c->skips[0].id, ids[0]));
+    reply((struct reply){.status = REPLY_ABSENT});
+    locate("hash", 0);
+    c = rig_only(&rig, COMMAND_APPLY);
+    assert_true(c->profile == 0 && c->n_ids == 2 && c->n_skips == 0);
+    reply((struct reply){.status = REPLY_OK, .profile = P});
+    rig_assert_ok(&rig, P);
+}
+
 static void test_the_event_of_an_erased_person_is_scrubbed(void **state)
 {
     (void)state;
@@ -261,6 +284,7 @@ int main(void)
         T(test_the_holder_of_a_merging_person_decides),
         T(test_an_event_passes_a_dropped_profile_and_an_outsider),
         T(test_an_enrolment_stops_at_a_hash_unless_it_has_begun),
+        T(test_an_enrolment_tells_the_holder_of_its_hash_until_that_is_gone),
         T(test_the_event_of_an_erased_person_is_scrubbed),
         T(test_a_saga_withholds_a_reply_without_the_digest),
         T(test_a_gather_withholds_a_reply_without_the_digest),

@@ -78,11 +78,24 @@ static bool is_outdated(const struct catalogue *restored, const struct catalogue
     return differs;
 }
 
-static void emit_outdated(struct emit *e, const struct catalogue *restored,
+/* By their fields. `later` may be NULL. */
+static void emit_outdated(struct emit *e, const struct plan *p, const struct catalogue *restored,
                           const struct catalogue *later)
 {
+    const Oneid__Restore__Withdrawals *m = p->message->withdrawals;
+    struct bytes names = m ? bytes_of(m->left_out.data, m->left_out.len) : bytes_of(NULL, 0);
+    struct buf field = {0};
     emit_array(e, "outdated_automations");
-    for (size_t i = 0; i < restored->n_traits; i++) {
+    for (const uint8_t *end; names.len > 0 && (end = memchr(names.data, '\n', names.len));) {
+        const size_t len = (size_t)(end - names.data);
+        buf_reset(&field);
+        buf_put(&field, CATALOGUE_AUTOMATION_PREFIX, strlen(CATALOGUE_AUTOMATION_PREFIX));
+        buf_put(&field, names.data, len);
+        emit_text(e, NULL, buf_bytes(&field));
+        names = bytes_of(end + 1, names.len - len - 1);
+    }
+    buf_free(&field);
+    for (size_t i = 0; restored && later && i < restored->n_traits; i++) {
         const struct segment *s = restored->traits[i].segment;
         if (is_outdated(restored, later, segment_name(s)))
             emit_text(e, NULL, segment_name(s));
@@ -153,8 +166,7 @@ static enum error_code emit_catalogues(struct emit *e, struct work *w, const str
         emit_catalogue(e, "later", found, replays);
     else if (rc != ERR_OK)
         emit_string(e, "later_error", why.msg);
-    if (restored && found && found->schema)
-        emit_outdated(e, restored, found);
+    emit_outdated(e, p, restored, found && found->schema ? found : NULL);
     replay_free(later);
     return work_go_on(w, err);
 }

@@ -104,10 +104,11 @@ static bool has_automations(const struct catalogue *c)
     return false;
 }
 
-bool offline_holds(const struct offline *o, const struct cluster_map *map)
+bool offline_holds(const struct offline *o, const struct refounding *r)
 {
-    return !epoch_is_rehearsal(map->epoch) &&
-           (has_automations(catalogue_at(o, 0)) || machine_has_models(o->shards[0].machine) ||
+    return !epoch_is_rehearsal(r->map->epoch) &&
+           (r->has_later_posts || has_automations(catalogue_at(o, 0)) ||
+            machine_has_models(o->shards[0].machine) ||
             machine_schema(o->shards[0].machine)->campaign_steps);
 }
 
@@ -153,7 +154,7 @@ enum error_code offline_refound(struct offline *o, const struct refounding *r, s
         rc = offline_settle(o, err);
     if (rc == ERR_OK)
         rc = erased_apply(r->erased, o, r->on_erased, r->ctx, err);
-    if (rc == ERR_OK && offline_holds(o, r->map))
+    if (rc == ERR_OK && offline_holds(o, r))
         rc = hold_automations(o, err);
     if (rc == ERR_OK)
         rc = align_tables(o, err);

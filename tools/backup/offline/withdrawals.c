@@ -18,6 +18,8 @@ struct withdrawals {
     bool has_read_cut;
     msec_t posts_since_ms;
     struct numbered posts;  /* as `later` */
+    struct buf left_out;    /* as withdrawals_left_out */
+    struct numbered named;  /* the hashes of its names */
     struct numbered in_cut; /* the digests of its withdrawals */
     struct numbered later;  /* by digest: struct withdrawn */
     struct numbered freed;  /* the digests of those whose identity was freed after the cut */
@@ -34,8 +36,10 @@ struct withdrawals *withdrawals_new(struct offline *cut, msec_t whole_ms)
 
 void withdrawals_free(struct withdrawals *w)
 {
-    if (w)
-        arena_close(&w->arena);
+    if (!w)
+        return;
+    arena_close(&w->arena);
+    buf_free(&w->left_out);
     free(w);
 }
 
@@ -59,11 +63,29 @@ static void on_earlier(void *ctx, const struct withdrawn *no)
     (void)numbered_take(&w->in_cut, &w->arena, no->claim ? no->claim : no->digest, 0);
 }
 
+static void note_left_out(struct withdrawals *w, struct bytes automation)
+{
+    if (numbered_find(&w->named, hash64(automation)))
+        return;
+    (void)numbered_take(&w->named, &w->arena, hash64(automation), 0);
+    buf_put(&w->left_out, automation.data, automation.len);
+    buf_put_u8(&w->left_out, '\n');
+}
+
+const struct buf *withdrawals_left_out(const struct withdrawals *w)
+{
+    return &w->left_out;
+}
+
 static void on_later(void *ctx, const struct withdrawn *no)
 {
     struct withdrawals *w = ctx;
     if (numbered_find(&w->in_cut, no->claim ? no->claim : no->digest))
         return;
+    if (!no->consent && no->webhook.len == 0) {
+        note_left_out(w, no->automation);
+        return;
+    }
     struct withdrawn *kept =
         numbered_take(no->consent ? &w->later : &w->posts, &w->arena, no->digest, sizeof *kept);
     *kept = *no;
@@ -227,6 +249,11 @@ uint64_t withdrawals_put(struct withdrawals *w, struct buf *out)
         }
     }
     return n;
+}
+
+bool withdrawals_has_posts(const struct withdrawals *w)
+{
+    return w->posts.n > 0;
 }
 
 /* A person who was made after the cut gets another One-ID. */

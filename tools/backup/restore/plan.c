@@ -328,6 +328,7 @@ static void note_withdrawals(struct plan *p)
     buf_reset(&list);
     m->post_count = withdrawals_put_posts(p->withdrawals, &list);
     m->posts = keep(p, &list);
+    m->left_out = keep(p, withdrawals_left_out(p->withdrawals));
     m->until = p->salvage || m->error.len > 0 ? p->message->whole_until : p->newest_ms;
     buf_free(&list);
 }
@@ -339,12 +340,13 @@ static enum error_code refound(struct plan *p, struct work *w, struct refounding
     oneid__restore__withdrawals__init(p->message->withdrawals);
     p->withdrawals = withdrawals_new(p->replay->offline, p->message->whole_until);
     enum error_code rc = collect_later(p, w, r->erased, err);
+    r->has_later_posts = withdrawals_has_posts(p->withdrawals);
     if (rc == ERR_OK)
         rc = offline_refound(p->replay->offline, r, err);
     if (rc == ERR_OK) {
         note_entries(p);
         note_withdrawals(p);
-        p->message->is_held = offline_holds(p->replay->offline, r->map);
+        p->message->is_held = offline_holds(p->replay->offline, r);
     }
     withdrawals_free(p->withdrawals);
     p->withdrawals = NULL;

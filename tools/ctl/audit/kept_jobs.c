@@ -174,8 +174,8 @@ static void show_detail(FILE *out, const json_t *job, const char *key)
 void kept_job_show(FILE *out, const json_t *job)
 {
     static const char *const HEAD[] = {"time", "action", "job", "outcome"};
-    static const char *const DETAILS[] = {"name", "source", "condition",
-                                          "ids",  "fields", "changes"};
+    static const char *const DETAILS[] = {"name",   "source",  "condition", "ids",
+                                          "fields", "changes", "perhaps"};
     const json_t *people = json_object_get(job, "people");
     for (size_t i = 0; i < sizeof HEAD / sizeof *HEAD; i++) {
         (void)fputs(i ? "  " : "", out);

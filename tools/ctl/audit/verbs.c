@@ -1,7 +1,10 @@
 /* audit: the people of an export or update, and the jobs that had a person.
  *
  * A merge leads from the old One-ID to the person, and not back. So `audit person` looks up the
- * One-IDs of all jobs, each once. A listing of everybody spares it those that are still in use. */
+ * One-IDs of all jobs, each once. A listing of everybody spares it those that are still in use.
+ *
+ * Nothing leads from the One-ID that a person had before an unlink, an undo or a restore. So the
+ * command also lists each job with a One-ID that can have been hers. */
 #include "commands.h"
 #include "kept_jobs.h"
 #include "people/person.h"
@@ -11,11 +14,12 @@
 #include <base/hash.h>
 #include <base/iso_time.h>
 #include <base/order.h>
+#include <cluster/slot.h>
 #include <oneid/people.h>
 
 #include <stdlib.h>
 
-enum { PAGE = 10000, LOOK_UPS = 256, REDIRECT_DAYS_DEFAULT = 400 };
+enum { PAGE = 10000, LOOK_UPS = 256, REDIRECT_DAYS_DEFAULT = 400, UNDO_DAYS_DEFAULT = 7 };
 
 /* --- sets of One-IDs --- */
 
@@ -113,9 +117,14 @@ static int run_job(const struct session *s, const struct options *o, uint64_t id
 struct search {
     struct oneid_client *client;
     uint64_t person;
-    struct id_set seen, own, gone; /* One-IDs; of those the person's, and nobody's */
-    msec_t forgotten_ms;           /* merges before this time may lead nowhere */
-    json_t *found, *doubtful;      /* jobs by id */
+    const struct oneid_graph *graph;
+    struct id_set seen, own, gone; /* One-IDs; of those the person's, and unknown ones */
+    struct id_set asked, possible; /* with a call of their own; of those, perhaps the person's */
+    struct id_set slots;           /* of the person's identities and One-ID, plus 1 */
+    bool has_founder;
+    msec_t forgotten_ms; /* merges before this time may lead nowhere */
+    msec_t undo_ms;      /* how long an import is open */
+    json_t *found;       /* jobs by id */
 };
 
 /* After a failure, look_up has more to do. */
@@ -154,11 +163,63 @@ static bool look_up(struct search *s, const uint64_t *people, size_t n)
     return ok;
 }
 
+static msec_t time_of(uint64_t person)
+{
+    return ONE_ID_EPOCH_MS + (msec_t)one_id_lamport(person);
+}
+
+/* Without an answer, it may be. */
+static bool is_other_side(struct search *s, uint64_t other)
+{
+    if (!add_id(&s->asked, other))
+        return has_id(&s->possible, other);
+    struct oneid_result *r = session_wait(oneid_graph_of(s->client, NULL, other, 0));
+    const struct oneid_graph *g = oneid_result_graph(r);
+    bool is = !g;
+    for (size_t i = 0; g && i < g->n_separations; i++) {
+        for (size_t k = 0; k < s->graph->n_separations; k++)
+            is |= g->separations[i]->number == s->graph->separations[k]->number;
+    }
+    oneid_result_free(r);
+    return is && add_id(&s->possible, other);
+}
+
+/* An erased person's One-ID identifies nobody any more. */
+static bool is_unerased(struct search *s, uint64_t other)
+{
+    if (!add_id(&s->asked, other))
+        return has_id(&s->possible, other);
+    struct oneid_result *r = session_wait(oneid_erased(s->client, NULL, other, 0));
+    const bool is = oneid_result_code(r) != ONEID_OK;
+    oneid_result_free(r);
+    return is && add_id(&s->possible, other);
+}
+
+/* A One-ID has the slot of its first identity. One from an unlink or an undo has that of the One-ID
+ * that it has left, and no founder. */
+static bool may_have_been_own(struct search *s, uint64_t other, msec_t began_ms)
+{
+    const msec_t ahead_ms = time_of(s->person) - began_ms;
+    if (has_id(&s->gone, other))
+        return (ahead_ms >= 0 || began_ms < s->forgotten_ms ||
+                has_id(&s->slots, slot_of_one_id(other) + 1U)) &&
+               is_unerased(s, other);
+    for (size_t i = 0; i < s->graph->n_separations; i++) {
+        const struct oneid_separation *u = s->graph->separations[i];
+        if (u->has_left && !u->is_free && began_ms <= time_of(u->number) &&
+            slot_of_one_id(u->number) == slot_of_one_id(other) && is_other_side(s, other))
+            return true;
+    }
+    return !s->has_founder && slot_of_one_id(s->person) == slot_of_one_id(other) && ahead_ms >= 0 &&
+           ahead_ms <= s->undo_ms;
+}
+
 static bool search_part(void *ctx, json_t *job, const uint64_t *people, size_t n)
 {
     struct search *s = ctx;
     uint64_t unseen[LOOK_UPS];
     msec_t began_ms = 0;
+    const char *id = kept_job_text(job, "job");
     if (n > 0 && s->seen.n == 0)
         skip_other_people(s);
     for (size_t at = 0; at < n;) {
@@ -172,10 +233,16 @@ static bool search_part(void *ctx, json_t *job, const uint64_t *people, size_t n
     }
     (void)iso_time_parse(bytes_of_str(kept_job_text(job, "time")), &began_ms);
     for (size_t i = 0; i < n; i++) {
-        if (has_id(&s->own, people[i]))
-            (void)json_object_set(s->found, kept_job_text(job, "job"), job);
-        else if (began_ms < s->forgotten_ms && has_id(&s->gone, people[i]))
-            (void)json_object_set(s->doubtful, kept_job_text(job, "job"), job);
+        char other[17];
+        if (has_id(&s->own, people[i])) {
+            (void)json_object_del(job, "perhaps");
+        } else if (!json_object_get(s->found, id) && may_have_been_own(s, people[i], began_ms)) {
+            oneid_format(people[i], other);
+            (void)json_object_set_new(job, "perhaps", json_string(other));
+        } else {
+            continue;
+        }
+        (void)json_object_set(s->found, id, job);
     }
     return true;
 }
@@ -214,42 +281,42 @@ static void print_jobs(const struct options *o, const struct search *s, bool is_
     free((void *)jobs);
 }
 
-static void tell_doubts(const struct search *s, const struct oneid_graph *g)
+static void note_identities(struct search *s)
 {
-    bool has_left = false;
-    for (size_t i = 0; i < g->n_separations; i++)
-        has_left |= g->separations[i]->has_left && !g->separations[i]->is_free;
-    if (has_left)
-        complain("note: this person was unlinked from another, and earlier jobs may have them "
-                 "under that One-ID; ask for the other person too");
-    for (void *at = json_object_iter(s->found); at; at = json_object_iter_next(s->found, at))
-        (void)json_object_del(s->doubtful, json_object_iter_key(at));
-    if (json_object_size(s->doubtful) > 0)
-        complain("note: %zu other jobs are older than redirect_days, and have One-IDs that lead to "
-                 "nobody; one may have merged into this person",
-                 json_object_size(s->doubtful));
+    (void)add_id(&s->slots, slot_of_one_id(s->person) + 1U);
+    for (size_t i = 0; i < s->graph->n_nodes; i++) {
+        const struct oneid_graph_node *node = s->graph->nodes[i];
+        const struct identity id = {name_id_of(NAME_NAMESPACE, bytes_of_str(node->id.ns)),
+                                    bytes_of(node->id.value.data, node->id.value.len)};
+        (void)add_id(&s->slots, slot_of_identity(id) + 1U);
+        s->has_founder |= node->is_founder;
+    }
 }
 
 static int search_jobs(const struct session *session, const struct options *o,
                        const struct oneid_result *graph)
 {
     msec_t days = session->config ? session->config->redirect_days : REDIRECT_DAYS_DEFAULT;
+    msec_t undo_days = session->config ? session->config->import_undo_days : UNDO_DAYS_DEFAULT;
     struct search s = {.client = session->client,
                        .person = oneid_result_one_id(graph),
                        .forgotten_ms = clock_wall_ms() - days * MSEC_PER_DAY,
-                       .found = json_object(),
-                       .doubtful = json_object()};
+                       .graph = oneid_result_graph(graph),
+                       .undo_ms = (undo_days + 1) * MSEC_PER_DAY,
+                       .found = json_object()};
     struct kept_jobs k = {.on_people = search_part, .ctx = &s};
     (void)add_id(&s.own, s.person);
+    note_identities(&s);
     bool is_whole = kept_jobs_read(&k, session, o);
     print_jobs(o, &s, is_whole);
-    tell_doubts(&s, oneid_result_graph(graph));
     json_decref(k.all);
     json_decref(s.found);
-    json_decref(s.doubtful);
     free(s.seen.slots);
     free(s.own.slots);
     free(s.gone.slots);
+    free(s.asked.slots);
+    free(s.possible.slots);
+    free(s.slots.slots);
     return is_whole ? EXIT_OK : EXIT_PROBLEM;
 }
 
@@ -289,6 +356,6 @@ static int run_audit(const struct options *o)
 
 static const char AUDIT_ABOUT[] =
     "  audit job JOB      lists the One-IDs of an export or update; JOB is in the audit log\n"
-    "  audit person KEY   lists the jobs that had this person, also before a merge";
+    "  audit person KEY   lists the jobs that had this person, also under an earlier One-ID";
 COMMAND(AUDIT_COMMAND, "audit", "VERB", "Show who has exported or updated whom: job, person",
         .run = run_audit, .n_args = 1, .takes_more = true, .about = AUDIT_ABOUT);

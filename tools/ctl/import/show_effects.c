@@ -117,8 +117,9 @@ void show_effects_balances(const struct balances *all, show_effects_line_cb show
         show_first(&s, &c->rows, EFFECTS_EXAMPLES_MAX);
     }
     if (n > 0)
-        (void)puts("  These people may have had a balance, or once shared an identity with "
-                   "somebody who had one. Read their statements, and adjust them");
+        (void)puts(
+            "  These people have a balance under another identity, or once shared an identity with "
+            "somebody who had one. Unlink a wrong merge, and adjust the points that are due");
 }
 
 void show_effects_unmatched(const struct effects_tally *rows, show_effects_line_cb show_line,

@@ -111,9 +111,7 @@ static int decide(struct undo *u)
         return EXIT_PROBLEM;
     }
     const bool keeps = choice && strcmp(choice, "keep") == 0;
-    if (!is_agreed(u->options, "An undo is no erase: logs and backups keep the data. Erase first "
-                               "anybody who has asked for it.\n"
-                               "Undo this import? Only importing it again brings it back."))
+    if (!is_agreed(u->options, "Undo this import? Only importing it again brings it back."))
         return EXIT_PROBLEM;
     interrupt_watch(u->session.client);
     struct oneid_result *r = session_wait(undo_decide(u->session.client, u->id, keeps));

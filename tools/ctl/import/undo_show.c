@@ -172,8 +172,8 @@ static void show_exceptions(FILE *out, const struct oneid_undo_preview *p)
     show_count(out, "size limits", p->with_limits, "; what a limit has kept out stays out");
     if (p->with_gifts > 0)
         (void)fprintf(out,
-                      "  gifts: %" PRIu64 ", with %" PRId64 " points in all; the import began "
-                      "automations for them, and the finished steps stay\n",
+                      "  steps: %" PRIu64 ", with %" PRId64 " points in all; the import began "
+                      "automations for them, whose posts, tags and used coupons stay\n",
                       p->with_gifts, p->gift_points);
     show_count(out, "exits", p->with_exits,
                "; the import ended their run of an automation, and it stays ended");

@@ -81,8 +81,9 @@ static bool must_pause(const struct resuming *r, const struct oneid_automation *
 enum resume_state resume_pause_automations(struct resuming *r)
 {
     static const char REASON[] =
-        "it, or a definition that it uses, was changed or dropped after the restored time. If that "
-        "left people out, resume it with --leave-out once the events are in";
+        "after the restored time it left people out, or it or a definition that it uses was "
+        "changed "
+        "or dropped. If people were left out, resume it with --leave-out once the events are in";
     if (r->record.of[RESUME_DEFINITIONS] != RESUME_OPEN)
         return RESUME_NEEDLESS;
     struct oneid_result *listed = session_wait(oneid_automations(r->session.client, NULL, 0));

@@ -277,9 +277,7 @@ static bool has_automations(const struct resume_facts *f)
 
 static void add_resend(const struct listing *l)
 {
-    static const char OPTIONS[] =
-        " Give imports their former --backfill or --news, and --as-of. If an automation has left "
-        "people out since, pause it first, and afterwards resume it with --leave-out.";
+    static const char OPTIONS[] = " Give imports their former --backfill or --news, and --as-of.";
     const char *options = has_automations(l->f) ? OPTIONS : "";
     bool may_be_done = l->f->is_clearing_up && !has_automations(l->f);
     const char *send = may_be_done ? "Unless you have done so, send" : "Send";

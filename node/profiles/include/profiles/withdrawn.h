@@ -26,7 +26,8 @@ struct withdrawn {
 /* The callback must not use `m`. */
 typedef void (*withdrawn_cb)(void *ctx, const struct withdrawn *w);
 void withdrawn_each(struct machine *m, withdrawn_cb cb, void *ctx);
-/* The same for the posts of steps that may have gone out since then. */
+/* The same for the posts of steps that may have gone out since then, and for the marks that
+ * leave people out of an automation. A mark has no `webhook`. */
 void withdrawn_each_post(struct machine *m, msec_t since_ms, withdrawn_cb cb, void *ctx);
 
 enum withdrawn_target { WITHDRAWN_UNKNOWN, WITHDRAWN_KNOWN, WITHDRAWN_ERASED };

@@ -79,6 +79,7 @@ struct saga_ingest {
     const struct saga_read *key;
     /* `ids` are one value and its hashes. It is a duplicate if any is known. */
     bool is_enrolment;
+    bool keeps_by_hash; /* of an enrolment: the shards can keep it for an undo (enrol.c) */
     bool is_backfill, adds_balance; /* as in a command */
     struct bytes gifts;             /* likewise */
     bool lacks_grants;              /* it gives a grant, and the schema has no event for that yet */

@@ -84,6 +84,7 @@ struct sequel {
     int64_t sent_us;
     bool counts, adds, has_seq, has_words, lacks_element;
     bool owes_values;           /* the row's traits and tags are still to follow */
+    bool meets_erased;          /* a balance was refused as that of an erased person */
     bool tests_balances;        /* by a look-up, and not at the shard */
     struct oneid_value balance; /* the one that is being opened */
     struct oneid_result *row, *profile;

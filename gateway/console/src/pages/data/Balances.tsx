@@ -12,9 +12,9 @@ const t = texts({
     (n: string, sum: string) => `从未计入的余额：${n} 笔（${sum}）。`,
   ],
   adjust: [
-    'These people may have had a balance, or once shared an identity with somebody who had one. ' +
-      'Read their statements, and adjust them.',
-    '这些客户可能已导入过余额，或曾与已导入过余额的客户共用识别号。请核对积分明细后人工调整。',
+    'These people have a balance under another identity, or once shared an identity with somebody who had one. ' +
+      'Unlink a wrong merge, and adjust the points that are due.',
+    '这些客户的其他识别号已导入过余额，或曾与已导入过余额的客户共用识别号。如属误合并，请先拆分档案，再人工补上应得的积分。',
   ],
   rows: [(list: string) => `Rows: ${list}`, (list: string) => `行号：${list}`],
 });

@@ -26,10 +26,6 @@ const t = texts({
     'All other data stays. An undo cannot be stopped, but you can import the file again.',
     '其他数据不受影响。撤销开始后无法中止，但可以重新导入该文件。',
   ],
-  noErase: [
-    'An undo is no erase: logs and backups keep the data. Erase first anybody who has asked for it.',
-    '撤销不等于彻底删除：日志和备份中仍有这些数据。如有客户要求删除其数据，请先删除再撤销。',
-  ],
   optOuts: ['The opt-outs of this import', '本次导入中的退订'],
   choose: ['Choose…', '请选择…'],
   keep: ['Keep them: they are true. These people stay', '保留：退订属实，这些客户也会保留'],
@@ -93,7 +89,6 @@ export function UndoDialog({ id, name, onClose }: { id: string; name: string; on
             />
           )}
           <p>{t.final}</p>
-          {shown.identities > 0 && <p class="muted">{t.noErase}</p>}
         </>
       ) : preview.error ? (
         <Failure error={preview.error} onRetry={preview.reload} />

@@ -8,6 +8,7 @@
 struct refounding {
     const struct cluster_map *map; /* the first of the new generation */
     bool is_salvage;               /* the shards are no cut, and need mending */
+    bool has_later_posts;          /* so an automation that is defined again must wait too */
     struct erased *erased;         /* the later erases */
     cross_report_cb on_finding;
     erased_report_cb on_erased;
@@ -18,7 +19,7 @@ struct refounding {
  * nothing is in flight. */
 enum error_code offline_refound(struct offline *o, const struct refounding *r, struct error *err);
 /* Does it hold the automations (cluster/hold.h)? */
-bool offline_holds(const struct offline *o, const struct cluster_map *map);
+bool offline_holds(const struct offline *o, const struct refounding *r);
 /* Its last step: gives shard 0 the first map of a generation. */
 enum error_code offline_put_map(struct offline *o, const struct cluster_map *map,
                                 struct error *err);

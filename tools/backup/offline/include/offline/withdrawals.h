@@ -19,6 +19,9 @@ enum error_code withdrawals_collect(struct withdrawals *w, struct offline *later
 /* Appends them as JSON lines (docs/reference/resume.md), and returns the number of lines. Call it
  * after erased_apply, so that it leaves out erased people. */
 uint64_t withdrawals_put(struct withdrawals *w, struct buf *out);
+bool withdrawals_has_posts(const struct withdrawals *w);
 uint64_t withdrawals_put_posts(struct withdrawals *w, struct buf *out);
+/* The names of the automations that have left people out since the cut, each with a newline. */
+const struct buf *withdrawals_left_out(const struct withdrawals *w);
 
 #endif
