@@ -15,14 +15,13 @@ SILVER = "{counter: points, of: amount, rate: 0.5, from: 2025-01-01, level: [sil
 GROWTH = BASIC.replace("points", "growth")
 
 
-def in_turns(rows):
-    """Lists with one order of each customer: their first, their second, and so on."""
-    turns, seen = collections.defaultdict(list), collections.Counter()
+def with_seconds(rows):
+    """A customer's orders follow each other, also on one day."""
+    seen = collections.Counter()
     for row in rows:
-        customer = row.split(",")[1]
-        turns[seen[customer]].append(row)
+        number, customer, day, rest = row.split(",", 3)
         seen[customer] += 1
-    return list(turns.values())
+        yield f"{number},{customer},{day} 10:{seen[customer] // 60:02}:{seen[customer] % 60:02},{rest}"
 
 
 @unsanitized
@@ -68,17 +67,11 @@ class EarningTest(unittest.TestCase):
         self.start(BASIC.replace("2025", "2026")).load(cdnow.rows())
         self.assertEqual(self.points(), 467408)
 
-    def earn_by_level(self, rows):
-        """Each customer's orders arrive one at a time."""
-        c, turns = self.start(BASIC, SILVER, GROWTH), in_turns(rows)
-        for turn in turns[:40]:
-            c.load(turn)
-        c.load(sum(turns[40:], []), "--in-flight", "1")
-        return self.points()
-
     def test_a_rate_by_level_does_not_depend_on_the_order_of_arrival(self):
-        self.assertEqual(self.earn_by_level(cdnow.rows()), 2975532)
-        self.assertEqual(self.earn_by_level(cdnow.rows()[::-1]), 2975179)
+        rows = list(with_seconds(cdnow.rows()))
+        for arriving in (rows, rows[::-1]):
+            self.start(BASIC, SILVER, GROWTH).load(arriving)
+            self.assertEqual(self.points(), 2975532)
 
     def test_a_refund_and_a_correction_without_a_time(self):
         c = self.start(BASIC, NOVEMBER)
