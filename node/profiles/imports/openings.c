@@ -238,7 +238,8 @@ static bool has_own(struct machine *m, const struct profile *p, const struct com
             return true;
         may_inherit |= id->version > 0;
     }
-    return !is_dated && (!may_inherit || find_entry(m, p, counter, &(struct statement_entry){0}));
+    return !is_dated &&
+           (!may_inherit || openings_find_entry(m, p, counter, &(struct statement_entry){0}));
 }
 
 static bool meets_other_balance(struct machine *m, const struct profile *p, const struct command *c)
