@@ -321,7 +321,7 @@ struct oneid_event {
     uint64_t want_effect; /* 1: asks for the `effect` of the outcome */
     /* The id of oneid_import_begin (imports.h), with which the event can be undone; 0: none. */
     uint64_t import_id;
-    /* 1: the counters are opening balances. The event is a duplicate if the person has one. */
+    /* 1: the counters are opening balances, which include all points until the event's time. */
     uint64_t is_opening;
     const struct oneid_consent *consents;
     size_t n_consents;
@@ -335,7 +335,7 @@ struct oneid_event {
      * and gives no consent. */
     uint64_t is_public;
     uint64_t is_backfill;    /* 1: it is history, and lets nobody enter an automation */
-    uint64_t adds_balance;   /* 1, with is_opening: only the message id makes it a duplicate */
+    uint64_t adds_balance;   /* 1, with is_opening: the balances include no earlier points */
     uint64_t is_paid;        /* 1: its spends have happened, so no balance is tested */
     uint64_t keeps;          /* ONEID_KEEPS_*: the parts of its record that it leaves as they are */
     struct oneid_str coupon; /* it gives a coupon of this kind (docs/reference/coupons.md) */
@@ -381,7 +381,8 @@ struct oneid_effect {
     int64_t debt;                /* the points of its paid spends that the balances did not cover */
 };
 
-/* Signs that an event's result is not what its sender meant (docs/reference/doubts.md). */
+/* Signs that an event's result is not what its sender meant. Only those of
+ * docs/reference/doubts.md are set. */
 enum {
     ONEID_DOUBT_LOST_VERSION = 1,
     ONEID_DOUBT_SAME_NUMBER = 2,

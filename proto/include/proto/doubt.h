@@ -7,27 +7,14 @@
 #include <stdint.h>
 
 enum doubt {
-    /* Shards find these. Their numbers are on the wire, and earlier releases use those between. */
-    DOUBT_SAME_NUMBER = 1,
+    /* These numbers are on the wire, and earlier releases use those between. */
     DOUBT_DEBTS = 5,
     DOUBT_LATE = 8,
-    DOUBT_UNMARKED = 11,
-    DOUBT_CLOSED_MONTH = 13,
-    DOUBT_TAG_LIMIT = 14, /* only in stored rows of proto/ignored.h, which need its text */
+    DOUBT_CLOSED_MONTH = 13, /* these two only give their texts to stored rows of proto/ignored.h */
+    DOUBT_TAG_LIMIT = 14,
     DOUBT_BAD_COUPON = 15,
     DOUBT_UNMATCHED = 16,
     DOUBT_BETTER_LEVEL = 17,
-    DOUBT_UNKNOWN_ROW = 18, /* the router finds it */
-    /* The importer finds the rest. */
-    DOUBT_NO_KEY = 21,
-    DOUBT_EQUAL_ROW,
-    DOUBT_WRONG_ZONE,
-    DOUBT_WHOLE_MONEY,
-    DOUBT_ENUM_NUMBER,
-    DOUBT_ENCODED_ID,
-    DOUBT_FLATTENED,
-    DOUBT_NOT_FOLLOWED,
-    DOUBT_LOST_OPT_OUT,
     DOUBTS
 };
 
@@ -35,9 +22,8 @@ _Static_assert(DOUBTS <= 32, "a set of doubts is a uint32_t");
 
 /* A set has one bit for each. Another release may send other bits. */
 enum {
-    DOUBTS_OF_SHARDS = 1 << DOUBT_SAME_NUMBER | 1 << DOUBT_DEBTS | 1 << DOUBT_LATE |
-                       1 << DOUBT_UNMARKED | 1 << DOUBT_CLOSED_MONTH | 1 << DOUBT_BAD_COUPON |
-                       1 << DOUBT_UNMATCHED | 1 << DOUBT_BETTER_LEVEL | 1 << DOUBT_UNKNOWN_ROW
+    DOUBTS_OF_SHARDS = 1 << DOUBT_DEBTS | 1 << DOUBT_LATE | 1 << DOUBT_BAD_COUPON |
+                       1 << DOUBT_UNMATCHED | 1 << DOUBT_BETTER_LEVEL
 };
 
 static inline uint32_t doubt_bit(enum doubt d)

@@ -123,7 +123,7 @@ struct event_message {
     bool keeps_rest;  /* its sender cannot hear a refusal (prepare/prepare.h) */
     bool is_from_sdk; /* which adds properties unasked, so they refuse nothing */
     bool want_effect; /* see `effect` of the response */
-    bool is_opening;  /* it is a duplicate if the person has one of its counters */
+    bool is_opening;  /* its balances include all points until its time */
     uint32_t import;  /* with which it can be undone; 0: none */
     struct consent_message *consents;
     size_t n_consents;
@@ -133,7 +133,7 @@ struct event_message {
     bool spares_erased;    /* it brings no erased person back */
     bool is_public;        /* of a public source: it earns nothing, and cannot say yes */
     bool is_backfill;      /* history: it lets nobody enter an automation */
-    bool adds_balance;     /* with is_opening: only the message id makes it a duplicate */
+    bool adds_balance;     /* with is_opening: they include no earlier points */
     bool is_paid;          /* its spends have happened, so no balance is tested */
     uint32_t keeps;        /* EVENT_KEEPS_*: the parts of its record that it leaves as they are */
     /* The rest needs rules 25. */

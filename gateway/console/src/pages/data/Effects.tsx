@@ -54,18 +54,6 @@ const t = texts({
 
 /** By kind (docs/reference/doubts.md). */
 const doubtTexts: Record<string, (n: string, points: string) => string> = texts({
-  same_number: [
-    (n: string) => `Orders with the receipt of an earlier order: ${n}.`,
-    (n: string) => `${n} 笔订单与此前的订单使用了同一张小票。`,
-  ],
-  unmarked: [
-    (n: string) => `Rows of people with too many events to treat as history: ${n}. They may enter automations.`,
-    (n: string) => `${n} 行所属客户的事件过多，无法按历史数据处理，这些客户仍可能触发自动化。`,
-  ],
-  closed_month: [
-    (n: string) => `Rows that changed the entries of a closed month: ${n}. Report that month again.`,
-    (n: string) => `${n} 行改变了已结月份的流水，请重新出具该月报表。`,
-  ],
   bad_coupon: [
     (n: string) => `Orders that counted with a coupon that was used, expired or not valid: ${n}.`,
     (n: string) => `${n} 笔订单已计入，但所用的优惠券已使用、已过期或不可用。`,
@@ -75,12 +63,6 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       `Rows whose person keeps a better level that this source gave to another of her identities: ${n}. ` +
       'If it should end, end the grant on her page.',
     (n: string) => `${n} 行的客户仍保有该来源给其另一个身份的更好等级。如需终止，请在客户页面操作。`,
-  ],
-  unknown_row: [
-    (n: string) =>
-      `Orders with a product or a shop whose table lacks a value that a rule or a coupon tests: ${n}. ` +
-      'Their points may be wrong. Complete the table, and then run oneidctl import --earn-again.',
-    (n: string) => `${n} 笔订单中的商品或门店缺少积分规则或优惠券所需的资料，积分可能不正确。请补全资料表，再运行 oneidctl import --earn-again。`,
   ],
   debts: [
     (n: string, points: string) =>
