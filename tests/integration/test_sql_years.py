@@ -135,7 +135,8 @@ class YearsTest(unittest.TestCase):
         self.cluster.events([{"ids": {"member": old}, "ts": f"{paid:%FT%T}",
                               "event": {"name": "order", "order_no": "1", "amount": 131}}])
         feed = self.load(self.queries(), **ON_DEMAND)
-        self.cluster.wait(lambda: self.cluster.json("history", f"member:{old}")["items"][0]["state"] == "void", "a move")
+        self.cluster.wait(lambda: self.cluster.json("history", f"member:{old}")["items"][0]["state"] == "void",
+                          "a move")
         feed.full_pass().wait_equal()
         self.assertEqual(list(feed.complaints()), [])
 

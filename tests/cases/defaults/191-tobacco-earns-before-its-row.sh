@@ -1,4 +1,5 @@
 #!/bin/bash
+# shellcheck disable=SC2119,SC2317
 # Tobacco earns no points. A new tobacco product is sold in the morning, and reaches the table of products at night.
 # Expected: 0 points once the table has it. Got in 0.6: the 100 points stay.
 . "$(dirname "$(readlink -f "$0")")/lib.sh"

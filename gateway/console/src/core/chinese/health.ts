@@ -278,7 +278,8 @@ export const HEALTH = {
   feed_deletes_unsaid:
     '“$1”的映射必须说明删除的含义：若旧订单会被归档，请添加 keep_deleted: true；若删除即取消订单，请添加 keep_deleted: false',
   message_ids_collide:
-    '“$1”与“$2”可能有相同的 ID；请给其中一个映射添加 message_ids: per_table 并运行 oneid-feed --new-key，若两张表没有相同的 ID，请添加 message_ids: shared',
+    '“$1”与“$2”可能有相同的 ID；请给其中一个映射添加 message_ids: per_table 并运行 oneid-feed --new-key，' +
+    '若两张表没有相同的 ID，请添加 message_ids: shared',
   message_ids_unsaid:
     '“$1”的行可能已经导入过，会被重复计算；若确实如此，请在映射中添加 message_ids: shared，否则添加 message_ids: per_table',
   key_columns_changed: '“$1”的键原为“$2”，现为“$3”，同一行会被重复计算；请改回，或参阅 docs/reference/feed-operations.md 中的 --new-key',
