@@ -96,6 +96,11 @@ void cells_add(struct preparing *r, struct saga_ingest *out)
     }
     out->is_undated |= e->event.len == 0 && !is_change;
     said.since = said.last = r->moment;
+    if (e->event.len == 0 && e->sent > 0) { /* an importer's --as-of */
+        said.name = SAID_AS_OF;
+        said.digest = (uint32_t)(e->sent / 1000000);
+        said_add(&r->builder, &said);
+    }
     for (size_t i = 0; i < r->schema->n_namespaces && !is_element_of_row(e); i++) {
         said.name = r->schema->namespaces[i].id;
         if (!r->schema->namespaces[i].keeps_newest ||

@@ -3,6 +3,7 @@
 Debezium 3.7.1 has written the messages in mall_changes/ from MySQL 8.4.2.
 """
 import contextlib
+import itertools
 import json
 import pathlib
 import time
@@ -36,6 +37,7 @@ hold: %s
 items: {table: goods, match: %s, key: [id], columns: {sku: line sku, price: line amount}}
 """
 DB, T = Canal(), now()
+DAYS = itertools.count()
 
 
 def recorded(name, **cells):
@@ -56,10 +58,12 @@ def changed(message, seconds, **cells):
 
 
 class Mall:
-    """The order of 300 and its refund of 100, with a buyer and a hold of their own."""
+    """The order of 300 and its refund of 100, with a buyer and a hold of their own. So is the order's day, because
+    one number and time under two buyers would be an order that moves."""
 
     def __init__(self, name):
         self.name, (self.order, self.refund) = name, recorded("1-refund-by-id", buyer=name)
+        self.order["after"]["at"] -= 86_400_000 * next(DAYS)
         self.plain, self.by_id = (text.replace("hold: shop", f"hold: {name}") for text in (ORDERS, BY_ID))
         self.orders = self.plain + "row_id: [id]\n"
         self.returns = RETURNS + f"refunds: {{hold: {name}, match: {{order_id: id}}}}\n"

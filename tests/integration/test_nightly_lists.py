@@ -222,6 +222,30 @@ class CellsTest(ListsCase):
         self.cluster.ctl("check", *PATIENT)
 
 
+class ExportsTest(ListsCase):
+    options = {"nodes": 1, "shards": 2,
+               "schema": SCHEMA.replace("traits: [", "traits: [{name: points, type: counter}, ")
+               + "levels: {by: points, steps: {silver: 1000, gold: 5000}}\n"}
+
+    def load(self, days_ago, *rows):
+        mapping = pathlib.Path(self.cluster.folder, "export.yml")
+        mapping.write_text("source: crm\ncolumns: {m: id member, p: id phone, c: trait city, l: grant level, "
+                           "t: tag vip, b: balance points}\n", "utf-8")
+        day = str(datetime.date.today() - datetime.timedelta(days_ago))
+        self.cluster.ctl("import", "-", "--map", str(mapping), "--as-of", day, *PATIENT,
+                         data="m,p,c,l,t,b\n" + "".join(f"twice,{row},5\n" for row in rows))
+        person = self.get("twice")
+        return person["current"]["phone"][-1], person["traits"]["city"], person["level"], person["tags"]
+
+    def test_the_later_export_wins_in_either_order(self):
+        newer = ("2", "b", "gold", ["vip"])
+        self.load(9, "13900180001,a,silver,no")
+        self.assertEqual(self.load(5, "13900180002,b,gold,yes"), newer)
+        for days_ago in 9, 7:
+            self.assertEqual(self.load(days_ago, f"13900180001,a{days_ago},silver,no"), newer)
+        self.assertEqual(self.load(5, "13900180002,c,silver,no", "13900180002,d,silver,no"), ("2", "d", "silver", []))
+
+
 class SwitchTest(ListsCase):
     options = {**ListsCase.options, "rules": 25}
 

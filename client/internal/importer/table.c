@@ -11,6 +11,7 @@
 #include <base/iso_time.h>
 #include <formats/csv_lookup.h>
 #include <formats/value.h>
+#include <importer/balances.h>
 #include <importer/export_holds.h>
 #include <importer/preview.h>
 #include <importer/reconcile.h>
@@ -188,6 +189,15 @@ static void keep_best_level(struct table *t, struct table_event *out)
     out->left_out = &WHY;
 }
 
+/* The shard compares the times of two exports, so that the older one changes nothing. */
+static void mark_list_row(const struct table *t, struct oneid_event *e)
+{
+    msec_t ms;
+    e->is_listed |= EVENT_IS_LIST_ROW;
+    if (t->as_of && !e->name && iso_time_parse(bytes_of_str(t->as_of), &ms))
+        e->sent_us = 1000 * (ms + (balances_end_of_day(t->as_of)[0] ? MSEC_PER_DAY - 1 : 0));
+}
+
 /* Leaves to the sequel what a person gets from one list only. */
 static void hold_back_listed(struct table *t, struct table_event *out)
 {
@@ -358,7 +368,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
     out->sequel.row =
         e->event.time.len > 0 ? hash64_seed(bytes_of_str_of(e->event.time), e->hash) | 1 : 0;
     if (e->event.time.len == 0)
-        out->event.is_listed |= EVENT_IS_LIST_ROW;
+        mark_list_row(t, &out->event);
     if (e->event.time.len == 0 && !t->map.tags_again)
         hold_back_listed(t, out);
     if (is_early && t->pause.is_original)

@@ -24,7 +24,19 @@ static bool is_same(const struct said *was, const struct said *now)
     return was->digest == now->digest || was->digest == (now->digest | SAID_IS_CURRENT);
 }
 
-static struct cell compare(struct bytes view, struct said now)
+bool cells_are_of_older_list(struct bytes view, struct bytes event, msec_t *since)
+{
+    struct facts_iter it = said_iter_of(event, SAID_AS_OF);
+    struct said now, was;
+    struct fact stored;
+    if (!said_next(&it, SAID_AS_OF, &now) ||
+        !facts_find(view, FACT_SAID, SAID_AS_OF, now.speaker, &stored) || !said_take(&stored, &was))
+        return false;
+    *since = was.since;
+    return now.digest < was.digest;
+}
+
+static struct cell compare(struct bytes view, struct said now, bool is_older)
 {
     struct fact stored;
     struct said was;
@@ -39,6 +51,8 @@ static struct cell compare(struct bytes view, struct said now)
         now.since = min_i64(was.since, now.last);
         return (struct cell){CELL_SAME, now, now.since};
     }
+    if (is_older)
+        now.since = now.last = before(was.since);
     if (now.last < was.last)
         return (struct cell){CELL_OUTDATED, now, min_i64(now.last, before(was.since))};
     return (struct cell){CELL_CHANGED, now, now.last};
@@ -50,7 +64,7 @@ enum cell_news cells_news(struct bytes view, struct bytes event, name_id name, m
     struct said said;
     if (!said_next(&it, name, &said))
         return CELL_NONE;
-    const struct cell cell = compare(view, said);
+    const struct cell cell = compare(view, said, false);
     *since = cell.moment;
     return cell.news;
 }
@@ -102,16 +116,20 @@ struct bytes cells_date(struct machine *m, struct profile *p, const struct comma
     struct facts_iter stored = said_iter_of(p->view, 0);
     const struct bytes known = bytes_of(stored.r.p, reader_left(&stored.r));
     const bool has_room = count_cells(stored) < CELLS_MAX;
+    msec_t newer_since = 0;
+    const bool is_older = cells_are_of_older_list(known, event, &newer_since);
     struct facts_builder b;
     struct said said;
     struct fact f;
     facts_builder_init(&b, &m->scratch);
     for (struct facts_iter it = facts_iter_of(event); facts_next(&it, &f);) {
+        if (is_older && f.kind == FACT_LISTED)
+            f.ts = before(newer_since);
         if (!said_take(&f, &said)) {
             facts_builder_add(&b, &f);
             continue;
         }
-        struct cell cell = compare(known, said);
+        struct cell cell = compare(known, said, is_older);
         if (cell.news == CELL_FIRST)
             spare_handover(m, p, &cell);
         move_value(&b, &cell); /* the values sort first */

@@ -16,6 +16,8 @@ enum cell_news {
 
 /* `view` is from before the event. For CELL_SAME, `since` gets the cell's moment. */
 enum cell_news cells_news(struct bytes view, struct bytes event, name_id name, msec_t *since);
+/* Has its source sent a later export of this row? `since` then gets that one's moment. */
+bool cells_are_of_older_list(struct bytes view, struct bytes event, msec_t *since);
 /* The facts of the event `c` with each cell at its moment, in the scratch arena. A changed identity
  * is called current. Call it before the event counts. */
 struct bytes cells_date(struct machine *m, struct profile *p, const struct command *c,

@@ -10,6 +10,9 @@
 /* The digest of an identity is its facts_mark, with this bit if the row calls it current. */
 enum { SAID_MARK_BITS = 0xFFFFFF, SAID_IS_CURRENT = 1 << 24 };
 
+/* No declared name's cell: its digest is the time of the list's export, in seconds. */
+enum { SAID_AS_OF = 1 };
+
 struct said {
     name_id name;         /* of the trait, the consent or the namespace */
     struct bytes speaker; /* a facts_mark of the source and the row's key */
