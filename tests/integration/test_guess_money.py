@@ -1,4 +1,5 @@
 """What was paid and refunded, and when, as the guess reads it from the exports of tills and shops."""
+import time
 import unittest
 from datetime import date, timedelta
 
@@ -11,8 +12,8 @@ REFUNDS = "订单编号,退款编号,订单付款时间,退款的申请时间,�
 TILL = "单据编号,销售时间,单据类型,原单号,会员卡号,商品条码,数量,实收金额"
 
 
-def as_of(time):
-    return "--as-of", time.replace(" ", "T")
+def as_of(moment):
+    return "--as-of", moment.replace(" ", "T")
 
 
 class Files(unittest.TestCase):
@@ -67,6 +68,18 @@ class RefundsTest(Files):
         self.assertEqual(self.spent("tmall:b"), 170)
         self.load(TAOBAO, f"31000100,b,300,300,交易成功,{OLD},130", options=as_of(EXPORT))
         self.assertEqual(self.spent("tmall:b"), 170)
+
+    def test_a_later_refund_equals_the_sum(self):
+        self.load(TAOBAO, f"31000110,b2,300,300,交易成功,{OLD},50", options=as_of(BALANCE))
+        self.load(REFUNDS, f"31000110,1002,{OLD},{AFTER},{AFTER},b2,50,退款成功")
+        self.assertEqual(self.spent("tmall:b2"), 200)
+
+    def test_a_payment_in_unix_time_moves_its_order_only_to_another_day(self):
+        made = int(time.time()) // 86400 * 86400 - 9 * 86400 + 4 * 3600
+        self.load("订单号,会员卡号,下单时间,付款时间,实付金额", f"SO310001,G2,{made},{made + 60},5",
+                  f"SO310002,G2,{made},{made + 86400},5")
+        items = self.cluster.json("history", "member:G2")["items"]
+        self.assertEqual([item["ts"] // 1000 for item in items], [made + 86400, made])
 
     def test_nothing_shows_whether_taobaos_amount_is_net(self):
         self.stops("sums that were paid back", "订单编号,买家会员名,买家实付金额,订单状态,订单创建时间,退款金额",

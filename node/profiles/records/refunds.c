@@ -530,8 +530,9 @@ struct refunds_result refunds_apply(struct standing *s, struct arena *arena)
 
 /* --- the refund `total` --- */
 
-/* The sum knows the refunds up to its export. A list without times has them later, but then they
- * add up to it. Sheets from before RULES_ONE_MODEL have no patch, and keep their standing. */
+/* The sum knows the refunds up to its export. A list without times, or with another clock, has them
+ * later, but then they add up to it. Sheets from before RULES_ONE_MODEL have no patch, and keep
+ * their standing. */
 void refunds_settle_total(struct standing *s, struct arena *arena)
 {
     size_t at = 0;
@@ -556,7 +557,9 @@ void refunds_settle_total(struct standing *s, struct arena *arena)
     for (const struct standing_refund *r = trial.refunds; r < trial.refunds + s->n_refunds; r++) {
         if (r->version == total->version || r->version->is_exchange)
             continue;
-        all += r->amount;
+        const bool is_later = (r->timing->flags & VERSION_IS_DATED) &&
+                              r->timing->ts - MSEC_PER_DAY > total->version->updated / 1000;
+        all += is_later ? 0 : r->amount;
         earlier += r->timing->ts <= total->version->updated / 1000 ? r->amount : 0;
         has_lines |= r->version->lines.len > 0;
     }

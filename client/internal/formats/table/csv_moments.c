@@ -3,9 +3,17 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
+#include <base/clock.h>
+#include <base/iso_time.h>
+
 #include <stdlib.h>
 
-enum { DAY_LEN = 10 };
+/* Of a text from csv_cell_time, which has either ISO 8601 or milliseconds. */
+static msec_t ms_of(struct oneid_str time)
+{
+    msec_t ms;
+    return iso_time_parse(bytes_of(time.data, time.len), &ms) ? ms : strtoll(time.data, NULL, 10);
+}
 
 /* The latest time of the rows; may be empty. False: refused. */
 static bool read_latest(struct csv_events *e, const struct csv_row *rows, enum column_role role,
@@ -18,7 +26,7 @@ static bool read_latest(struct csv_events *e, const struct csv_row *rows, enum c
         const char *reason = csv_read_optional_time(e, csv_value(e, rows, i), false, &own);
         if (reason)
             return csv_refuse_cell(e, i, reason, why);
-        if (own.len > 0 && (out->len == 0 || strcmp(own.data, out->data) > 0))
+        if (own.len > 0 && (out->len == 0 || ms_of(own) > ms_of(*out)))
             *out = own;
     }
     return true;
@@ -31,7 +39,8 @@ static void move_to_payment(struct csv_events *e, struct oneid_str paid)
     static const struct oneid_value CORRECTS = {
         .name = "corrects", .type = ONEID_INTEGER, .integer = 1};
     struct oneid_str *time = &e->out.event.time;
-    if (paid.len == 0 || (time->len > 0 && strncmp(paid.data, time->data, DAY_LEN) <= 0))
+    if (paid.len == 0 ||
+        (time->len > 0 && clock_day_of_ms(ms_of(paid)) <= clock_day_of_ms(ms_of(*time))))
         return;
     *time = paid;
     if (!schema_any_field_by_name(e->behaviour, bytes_of_str(CORRECTS.name)))
