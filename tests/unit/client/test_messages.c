@@ -464,7 +464,10 @@ static void test_a_misread_column_stops_until_the_mapping_answers(void **state)
     check(ENVELOPE_ROWS, map, FLAT, "1!! x: a flattened row does not say what this number is;");
     check(ENVELOPE_ROWS, local, FLAT, STANDS_AT("2018-06-20T06:37:03"));
     check(ENVELOPE_ROWS, ORDERS(", x: time") "instants: [x]", FLAT, STANDS_AT("1529476623000"));
-    check(ENVELOPE_ROWS, ORDERS(""), ROW(",'__deleted':'true'"), VOID);
+    check(ENVELOPE_ROWS, ORDERS("") "keep_deleted: false", ROW(",'__deleted':'true'"), VOID);
+    check(ENVELOPE_ROWS, ORDERS(""), ROW(",'__op':'d'"),
+          "1!! the mapping of 'shop.t_*' must say what a delete means: add 'keep_deleted: true' if "
+          "old orders are archived;");
     check(ENVELOPE_ROWS, ORDERS(""), ROW(",'__deleted':'false'"), STANDS);
 
     const char *decoded = "columns: {x: id member}\ntypes: {x: unsigned}";

@@ -651,6 +651,16 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
         v->skipped[ENVELOPE_SKIP_DELETE]++;
         return CSV_END;
     }
+    if (v->change.op == ENVELOPE_DELETE && v->frame.is_flattened && e->has_keys &&
+        !e->map->says_deleted) {
+        (void)snprintf(
+            why->reason, sizeof why->reason,
+            CODED(feed_deletes_unsaid,
+                  "the mapping of '%s' must say what a delete means: add 'keep_deleted: true' "
+                  "if old orders are archived, or 'keep_deleted: false' if it cancels the order"),
+            document_show((const char *)v->table->pattern.data).text);
+        return CSV_FAILED;
+    }
     if (e->map->into)
         return status == CSV_ROW && v->change.op == ENVELOPE_UPDATE ? compare_keys(v, row, why)
                                                                     : status;
