@@ -19,9 +19,9 @@ events:
     keep_days: 400
 """
 TABLES = """
-CREATE TABLE orders (id INT PRIMARY KEY, buyer VARCHAR(40), paid_at DATETIME, amount INT);
-CREATE TABLE items (order_id INT, sku VARCHAR(9), qty INT, price INT);
-CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, amount INT)"""
+CREATE TABLE orders (id INT PRIMARY KEY, buyer VARCHAR(40), paid_at DATETIME, amount DECIMAL(9, 2));
+CREATE TABLE items (order_id INT, sku VARCHAR(9), qty INT, price DECIMAL(9, 2));
+CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, amount DECIMAL(9, 2))"""
 SHOPS = itertools.count(10)
 
 
