@@ -105,13 +105,13 @@ class EarningTest(unittest.TestCase):
 
     def test_an_order_waits_through_a_merge_an_unlink_and_a_patch(self):
         c = self.cluster
-        send(c, order("sun", "S1", V1=30))
-        send(c, {**order("", "S2", V1=200), "ids": {"phone": "13900001234"}})
-        send(c, {"ids": {"member": "sun", "phone": "13900001234"}})
-        send(c, {"ids": {"member": "sun"}, "event": {"name": "order", "order_no": "S1", "shop": "s1"}})
-        c.ctl("unlink", "member:sun", "phone:13900001234", "--yes", *PATIENT)
+        send(c, order("tan", "T1", V1=30))
+        send(c, {**order("", "T2", V1=200), "ids": {"phone": "13900001234"}})
+        send(c, {"ids": {"member": "tan", "phone": "13900001234"}})
+        send(c, {"ids": {"member": "tan"}, "event": {"name": "order", "order_no": "T1", "shop": "s1"}})
+        c.ctl("unlink", "member:tan", "phone:13900001234", "--yes", *PATIENT)
         put(c, "products", V1={"category": "奶粉"})
-        self.await_balances(sun=[30, 30])
+        self.await_balances(tan=[30, 30])
         c.wait(lambda: c.json("get", "phone:13900001234")["counters"]["points"] == 200, "the other side follows")
 
     def test_an_order_right_after_its_product_finds_the_row(self):
