@@ -125,8 +125,8 @@ class EventsTest(BuyerCase):
     def test_an_order_takes_its_lines_refunds_exchanges_and_receipt_along(self):
         self.sell("wrong receipt:RA", "A", lines=[{"sku": "T", "qty": 2, "amount": 60}, {"sku": "C", "amount": 40}])
         self.order("wrong", "A", refund="R", lines=[{"sku": "T", "qty": 1}])
-        self.order("wrong", "A", exchange="E", lines=[{"sku": "C", "qty": -1, "amount": -40},
-                                                           {"sku": "D", "qty": 1, "amount": 45}])
+        self.order("wrong", "A", exchange="E",
+                   lines=[{"sku": "C", "qty": -1, "amount": -40}, {"sku": "D", "qty": 1, "amount": 45}])
         self.sell("right", "A")
         self.await_sales({"wrong": 0, "right": 75})
         self.await_holder("RA", "right")
