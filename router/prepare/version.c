@@ -341,8 +341,7 @@ enum error_code version_begin(struct preparing *r)
     r->version->v.is_patch =
         r->version->v.is_extended && r->rules->makes_patches && !r->declared->is_built_in;
     r->version->v.corrects = r->version->v.is_patch && !is_false(marks[MARK_CORRECTS]);
-    r->version->v.is_confined =
-        r->version->v.is_patch && (r->event->is_public || r->rules->is_confined);
+    r->version->v.is_confined = r->version->v.is_patch && r->rules->is_confined;
     r->version->v.is_wide =
         r->version->v.is_extended &&
         (r->declared->n_fields > EVENT_FIELDS_FORMER_MAX ||

@@ -104,7 +104,9 @@ class UncertainSaleTest(BuyerCase):
 
 class EventsTest(BuyerCase):
     options = {**OPTIONS, "schema": SEARCHED.replace("traits:", "  - {name: receipt, limit: 9, walk_in: true}\ntraits:")
-               + "    lines: {sku: enum, qty: number, amount: number}\n"}
+               + "    lines: {sku: enum, qty: number, amount: number}\n",
+               "sources": {**OPTIONS["sources"],
+                           "desk": ("desk", "read, write", None, "scope: 'guide = g1'")}}
 
     def order(self, who, number, source="till", time="09:00:00", **fields):
         ids = dict(i.split(":") if ":" in i else ("member", i) for i in who.split())
@@ -137,6 +139,21 @@ class EventsTest(BuyerCase):
         self.await_sales({"wrong": 0, "right": 60})
         self.cluster.ctl("link", "member:wrong", "member:right", "--force", "--yes", *PATIENT)
         self.assertEqual(self.sales("right"), [60])
+
+    def test_a_check_finds_what_a_stopped_router_has_lost(self):
+        self.sell("lost", "F")
+        self.sell("found", "F")
+        self.cluster.kill("router-1")
+        self.cluster.start_router(1)
+        self.cluster.ctl("check", *PATIENT, check=False)
+        self.await_sales({"lost": 0, "found": 100})
+
+    def test_a_source_with_a_scope_takes_no_order(self):
+        self.post({"message_id": "joins", "ids": {"member": "guesser"}, "traits": {"guide": "g1"}})
+        self.sell("owner", "G")
+        self.post({"ids": {"member": "guesser"}, "ts": f"{DAY}T09:00:00",
+                   "event": {"name": "order", "order_no": "G", "shop": "north", "amount": 100}}, "desk")
+        self.await_sales({"owner": 100, "guesser": 0})
 
     def test_an_undo_moves_the_receipt_back(self):
         self.sell("first receipt:RB", "B")
