@@ -223,6 +223,8 @@ static bool take_holdings(struct batch *b, shard_id shard, struct bytes content)
 
 /* --- moves --- */
 
+/* @log order_twice: Two buyers have an order of one number and day, and it counts for both. Action:
+ * Void the wrong one, or [send it again](docs/reference/orders.md#one-order-for-two-members). */
 static void tell_clash(struct batch *b, const struct sought *s)
 {
     listing_note(
