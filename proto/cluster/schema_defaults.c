@@ -22,12 +22,23 @@ typedef void default_cb(void *ctx, struct default_key d);
 
 /* --- which keys --- */
 
+/* Then it is the members' key, and its limit keeps two members from merging. */
+static bool is_key(const struct schema *s, const struct schema_namespace *ns)
+{
+    for (size_t i = 0; i < s->n_namespaces; i++) {
+        if (s->namespaces[i].priority < ns->priority)
+            return false;
+    }
+    return ns->limit == 1;
+}
+
 static void each_of_phones(const struct schema *s, const struct schema_namespace *ns,
                            default_cb *cb, void *ctx)
 {
     if (ns->normalize != NORMALIZE_PHONE)
         return;
-    cb(ctx, (struct default_key){OF_IDENTITY, ns->name, "over_limit", "newest"});
+    if (!is_key(s, ns))
+        cb(ctx, (struct default_key){OF_IDENTITY, ns->name, "over_limit", "newest"});
     if (s->n_consents > 0)
         cb(ctx, (struct default_key){OF_IDENTITY, ns->name, "shared_opt_out", "true"});
 }

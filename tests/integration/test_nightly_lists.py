@@ -58,6 +58,21 @@ class ListsCase(SharedClusterTest):
     def is_reached(self, member):
         return self.get(member).get("consents", {}).get("marketing.sms")
 
+    def erase_and_rejoin(self):
+        c, phones = self.cluster, list(itertools.islice(PHONES, PEOPLE))
+        c.events([{"ids": {"phone": p}} for p in phones])
+        for p in phones:
+            c.ctl("erase", f"phone:{p}", "--yes", *PATIENT)
+        c.events([{"ids": {"phone": p}, "ts": ago(-0.001)} for p in phones])
+        return phones
+
+    def assert_replays_stay_away(self, phones):
+        c = self.cluster
+        c.events([{"ids": {"phone": p, "tmall": p}, "ts": ago(9), "traits": {"city": "old"}} for p in phones],
+                 check=False)
+        people = [c.json("get", f"phone:{p}") for p in phones]
+        self.assertEqual([(list(p["identities"]), p["traits"]) for p in people], [(["phone"], {})] * PEOPLE)
+
     def undo(self, number, *options, **more):
         return self.cluster.ctl("import", "undo", number, "--yes", *options, *PATIENT, **more)
 
@@ -202,6 +217,9 @@ class CellsTest(ListsCase):
         c.events([order(p, "new", ts=later) for p in phones])
         self.assertEqual([self.get(p)["metrics"]["order"]["count"] for p in phones], [1] * PEOPLE)
 
+    def test_a_replay_links_nothing_to_the_phones_new_person(self):
+        self.assert_replays_stay_away(self.erase_and_rejoin())
+
     def test_an_undo_with_opt_outs_needs_a_choice(self):
         for member, choice, is_reached in ("jo", "keep", False), ("kim", "remove", True):
             self.say_yes(member, 100)
@@ -255,6 +273,8 @@ class SwitchTest(ListsCase):
             self.link(member, own, ts=ago(9), **({} if member == "m0" else {"current": {"phone": own}}))
             self.link(member, typo)
         self.assertEqual([self.phone(m) for m in phones], [typo for _, typo in phones.values()])
+        rejoined = self.erase_and_rejoin()
         self.assertIn(f"current phone changes: {PEOPLE - 1};", self.cluster.ctl("upgrade", "--yes", *PATIENT).stdout)
         self.cluster.wait(lambda: [self.phone(m) for m in phones] == [pair[m == "m0"] for m, pair in phones.items()],
                           "each stated number is current")
+        self.assert_replays_stay_away(rejoined)

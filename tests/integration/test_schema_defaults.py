@@ -99,6 +99,15 @@ class NewClusterTest(DefaultsTest):
         self.assertEqual(c.count("guide = 王芳"), 40)
 
 
+class PhoneAsKeyTest(ClusterTest):
+    options = OPTIONS | {"schema": "identities: [{name: phone, limit: 1, normalize: phone}, {name: openid, limit: 5}]"}
+
+    def test_two_members_with_one_login_stay_two(self):
+        for phone in ("13900010001", "13900010002"):
+            self.cluster.events([{"ids": {"phone": phone, "openid": "family"}}])
+        self.assertEqual(self.cluster.count("has(phone)"), 2)
+
+
 class SwitchTest(DefaultsTest):
     options = OPTIONS | {"rules": 25}
 

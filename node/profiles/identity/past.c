@@ -53,6 +53,12 @@ struct bytes past_without(struct bytes facts)
     return after.len > 0 ? facts : bytes_of(facts.data, facts.len - from.len);
 }
 
+/* A profile's first identity begins at version 0, and the others at 1. A barrier adds one. */
+static bool may_have_past(const struct record *r, ptrdiff_t at)
+{
+    return at >= 0 && r->ids[at].version > (at > 0);
+}
+
 /* An identity that got its owner before rules 26 has only its barrier, if that is in this shard. */
 static struct past past_of(struct machine *m, const struct profile *p, struct identity id)
 {
@@ -66,7 +72,7 @@ static struct past past_of(struct machine *m, const struct profile *p, struct id
         if (facts_find(p->view, FACT_PAST, id.ns, bytes_of(mark.bytes, sizeof mark.bytes), &f))
             return (struct past){f.ts, (one_id)f.number};
     }
-    if (p->rec.ids[at].version > 1 && m->barriers > 0 && machine_owns(m, slot_of_identity(id)) &&
+    if (may_have_past(&p->rec, at) && m->barriers > 0 && machine_owns(m, slot_of_identity(id)) &&
         barrier_get(m, id, &b) && b.until != INT64_MAX)
         return past_of_barrier(m, &b, id);
     return (struct past){0};
@@ -75,8 +81,7 @@ static struct past past_of(struct machine *m, const struct profile *p, struct id
 bool past_concerns(struct machine *m, struct profile *p, const struct command *c)
 {
     for (size_t i = 0; i < c->n_ids && machine_rules(m) >= RULES_ONE_MODEL; i++) {
-        const ptrdiff_t at = record_find(&p->rec, c->ids[i]);
-        if (at < 0 || p->rec.ids[at].version <= 1) /* it has had no other owner */
+        if (!may_have_past(&p->rec, record_find(&p->rec, c->ids[i])))
             continue;
         if (p->view.len == 0)
             profile_load_view(m, p);
