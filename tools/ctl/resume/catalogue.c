@@ -81,8 +81,7 @@ static bool must_pause(const struct resuming *r, const struct oneid_automation *
 enum resume_state resume_pause_automations(struct resuming *r)
 {
     static const char REASON[] =
-        "after the restored time it left people out, or it or a definition that it uses was "
-        "changed "
+        "after the restored time it left people out, or it or one of its definitions was changed "
         "or dropped. If people were left out, resume it with --leave-out once the events are in";
     if (r->record.of[RESUME_DEFINITIONS] != RESUME_OPEN)
         return RESUME_NEEDLESS;
