@@ -40,6 +40,8 @@ static void emit_joined(struct emit *e, const char *name, const struct column *c
     for (size_t i = 0; i < c->n_parts; i++)
         emit_string(e, NULL, c->parts[i]);
     emit_end(e);
+    if (c->dated_part)
+        emit_string(e, c->is_by_minute ? "minute" : "day", c->parts[c->dated_part - 1]);
     emit_text(e, "as", buf_bytes(&meaning));
     emit_end(e);
     buf_free(&meaning);

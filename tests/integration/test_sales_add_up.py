@@ -7,9 +7,11 @@ import unittest
 from pathlib import Path
 
 import browser
-from harness import PATIENT, ClusterTest
+from described import Described
+from harness import ALL_RIGHTS, KEY, PATIENT, ClusterTest
 from test_activity import zone_at_noon
 from test_console_sales import TABLE
+from test_gateway_imports import TYPE, form
 
 ZONE, NOW = zone_at_noon()
 DAY = f"{NOW.date() - datetime.timedelta(1)}T10:00:00"
@@ -45,7 +47,8 @@ ORDERS = [order("member:li", "A", 300, {"sku": "001", "category": "milk", "amoun
 
 
 class ReportsTest(ClusterTest):
-    options = {"nodes": 1, "shards": 2, "gateways": 1, "timezone": ZONE, "schema": SCHEMA}
+    options = {"nodes": 1, "shards": 2, "gateways": 1, "timezone": ZONE, "schema": SCHEMA,
+               "sources": {"test": (KEY, ALL_RIGHTS)}}
 
     def ask(self, by, *more, check=True):
         return self.cluster.ctl("report", "true", "--of", "order", "--during", "30d", "--by", by, "--measure",
@@ -123,6 +126,12 @@ class ReportsTest(ClusterTest):
         see(2, 9, seq=2, category="toys")
         see(2, 9, seq=3)
         see(1, 1, seq=4, category=None)
+
+    def test_the_console_is_told_of_the_day_in_a_daily_key(self):
+        text = f"小票号,销售时间,门店,会员卡号,实收金额\n0001,{DAY},s1,V10001,5\n"
+        seen = Described(self.cluster.gateway_ports[0], KEY).post("/v1/imports/preview", form(file=text), headers=TYPE)
+        self.assertEqual(list(seen["options"]["joined"].values()),
+                         [{"of": ["门店", "销售时间", "小票号"], "day": "销售时间", "as": "field order_no"}])
 
     def test_an_undo_tells_of_changed_lines_and_takes_its_activity_back(self):
         c = self.cluster
