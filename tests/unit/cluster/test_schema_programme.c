@@ -292,7 +292,7 @@ static void test_each_change_is_told_once(void **state)
         {ORDER("key: no"), ORDER("key: [shop, no]"), "only gain", SCHEMA_REFUSED, 0},
         {ORDER("key: [shop, no]"), GROWN, "only gain", SCHEMA_REFUSED, 0},
         {ORDER("key: no"), RULE("gives: 1"), "import --earn-again", SCHEMA_CHANGES, 0},
-        {RULE("gives: 1"), ORDER("key: no"), "give it 'until'", SCHEMA_CHANGES, 0},
+        {RULE("gives: 1"), ORDER("key: no"), "records keep these points", SCHEMA_CHANGES, 0},
         {RULE("gives: 1"), RULE("gives: 1, until: 2025-03-01"), "until 2025-03-01 had another end",
          SCHEMA_CHANGES, 0},
         {ORDER(""), ORDER("charges: [post]"), "post is a charge", SCHEMA_CHANGES, 0},
