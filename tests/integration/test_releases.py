@@ -177,14 +177,15 @@ class OnlyRelease03(EachReleaseAfter02):
         """A new order would lose the category of its returned line, and would earn by the rule."""
         def figures():
             fields = ["sum(order.amount)", "points", "growth", "count(order where category = 奶粉)",
-                      "sum(order.line.qty)"]
+                      "sum(order.line.qty)",
+                      "count(order where category = 奶粉 and amount > 0)"]  # this reads the order's own category
             answer = c.json("get", "member:regular1", "--fields", ", ".join(f"({f} + 0)" for f in fields), *PATIENT)
             return [n or 0 for n in answer["measures"].values()]
 
         c = self.thaw("stopped")
         c.upgrade_and_serve()
         before = figures()
-        self.assertEqual(before, [12600, 300, 2700, 30, 90])
+        self.assertEqual(before, [12600, 300, 2700, 30, 90, 30])
         file, key = c.path / "cluster.yml", "    key: order_no\n"
         self.assertIn(key, file.read_text())
         file.write_text(file.read_text().replace(
@@ -194,7 +195,7 @@ class OnlyRelease03(EachReleaseAfter02):
         self.assertEqual((figures(), c.count("count(order.refund) + count(order.void) > 0")), (before, 0))
         c.events([{"ids": {"member": "regular1"},
                    "event": {"name": "order", "order_no": "week 3", "refund": "R", "lines": [{"sku": "N1"}]}}])
-        self.assertEqual([now - then for now, then in zip(figures(), before)], [-300, -8, -65, 0, -1])
+        self.assertEqual([now - then for now, then in zip(figures(), before)], [-300, -8, -65, -1, -1, 0])
         self.assertEqual((c.count("bonus > 0"), c.count("sum(order.refund.amount) = 300")), (0, 1))
         self.assertEqual(c.json("check", *PATIENT, check=False)["findings"], [])
 
