@@ -17,7 +17,7 @@ class MembersTest(test_sql_rows.Rows):
         self.db.script("""
             CREATE TABLE users (id INT PRIMARY KEY, card VARCHAR(40), mobile VARCHAR(20), wallet INT DEFAULT 10,
                                 sms INT DEFAULT 1, deleted INT DEFAULT 0);
-            CREATE TABLE orders (id INT PRIMARY KEY, card VARCHAR(40), mobile VARCHAR(20), made DATETIME(3), yuan INT);
+            CREATE TABLE orders (id INT PRIMARY KEY, card VARCHAR(40), mobile VARCHAR(20), made DATETIME(3), yuan DEC);
             CREATE TABLE ledger (id INT PRIMARY KEY, card VARCHAR(40), made DATETIME(3), delta INT)""")
 
     def begin(self, *mobiles):

@@ -36,8 +36,8 @@ SOURCES = {"reader": ("key-of-the-reader", "read, status"),
 TABLES = """
 CREATE TABLE orders (id INT PRIMARY KEY, buyer VARCHAR(40), paid_at DATETIME, amount VARCHAR(12), shipping DEC,
                      status VARCHAR(12));
-CREATE TABLE items (order_id INT, sku VARCHAR(9), qty INT, price INT);
-CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, buyer VARCHAR(40), amount INT, sku VARCHAR(9), qty INT)"""
+CREATE TABLE items (order_id INT, sku VARCHAR(9), qty INT, price DEC);
+CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, buyer VARCHAR(40), amount DEC, sku VARCHAR(9), qty INT)"""
 # The shops share a cluster, so each order's number begins with its shop's name.
 QUERIES = {
     "orders": ("orders", """SELECT id, CONCAT(DATABASE(), '-', id) AS "field order_no", buyer AS "id member",

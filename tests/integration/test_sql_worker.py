@@ -47,7 +47,7 @@ class Shop:
 
     def sells(self, keys, columns="id INT PRIMARY KEY", table="sales"):
         """Each key is a dict, or the column `id`. Each order is of 10."""
-        self.db.run(f"CREATE TABLE {table} ({columns}, number VARCHAR(30), paid_at DATETIME, yuan INT, "
+        self.db.run(f"CREATE TABLE {table} ({columns}, number VARCHAR(30), paid_at DATETIME, yuan DECIMAL(9, 2), "
                     "updated_at DATETIME(3))")
         self.db.insert(table, *({**(key if isinstance(key, dict) else {"id": key}), "number": f"{self.name}-{n}",
                                  "paid_at": self.paid_at, "yuan": 10, "updated_at": ago(days=2)}
