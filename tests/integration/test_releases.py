@@ -244,8 +244,8 @@ class Release01Test(EachRelease, unittest.TestCase):
             text = json.dumps(step["answer"], ensure_ascii=False)
             for old, new in CHANGED_SINCE_01:
                 text = re.sub(old, new, text)
-            if name == "restarted":  # importing again has linked the number with its plus
-                text = text.replace('"+8614155552672"', '"+8614155552672", "+14155552672"')
+            if name == "restarted":  # importing again has linked the number with its plus, and the newest is first
+                text = text.replace('"+8614155552672"', '"+14155552672", "+8614155552672"')
             answer, args = json.loads(text), step["ask"].get("ctl", [])
             if args[:1] == ["get"] and args[1] in UNKNOWN_SINCE_01:
                 answer = {"status": 1, "out": []}
