@@ -82,7 +82,7 @@ class NewcomerTest(unittest.TestCase):
         self.until_equal("2300")
 
     def test_refunds_in_another_unit_are_told(self):
-        feed = self.shop("unit", refund="fen")
+        feed = self.shop("unit", refund="fen * 1.0")
         self.assertIn("OVER TWICE THEIR ORDERS, so check their unit: 12 refunds of 60000", feed.run("--preview").stdout)
         feed.start()
         self.cluster.wait(lambda: "feed_large_refunds" in feed.complaints(), "check warns")
