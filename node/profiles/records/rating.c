@@ -469,7 +469,6 @@ static struct bytes answers_for(struct walk *w, const struct rated *o, struct by
     return buf_bytes(out);
 }
 
-/* Gives the versions the traits that the buyer had at the record's time. */
 /* Has an undo changed the value that the trait had at that moment? */
 static bool is_undone(const struct rating *r, const struct schema_trait *t, msec_t moment)
 {
@@ -482,7 +481,8 @@ static bool is_undone(const struct rating *r, const struct schema_trait *t, msec
     return !bytes_equal(was.text, now.text);
 }
 
-/* Only an undo reaches a closed month. */
+/* Gives the versions the traits that the buyer had at the record's time. Only an undo reaches a
+ * closed month. */
 static bool inherit_again(const struct walk *w, const struct rated *o, bool is_closed,
                           struct sheet *s)
 {
