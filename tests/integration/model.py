@@ -110,10 +110,15 @@ class Person:
     def orders(self, today, days, category):
         return [o for o in self.all_orders if today - days < day_of(o.ts) <= today and category in (None, o.category)]
 
+    def orders_with_line(self, today, days, category):
+        return [o for o in self.orders(today, days, None)
+                if category in (None, *([line["category"] for line in o.lines] if o.had_lines else [o.category]))]
+
     def order_lines(self, today, days, sku):
         """An order with a category and no lines counts as one line (docs/reference/paid.md)."""
         return [line for o in self.orders(today, days, None)
-                for line in o.lines or [{"sku": None, "qty": 0}] * bool(o.category) if sku in (None, line["sku"])]
+                for line in o.lines or [{"sku": None, "qty": 0}] * bool(o.category and not o.had_lines)
+                if sku in (None, line["sku"])]
 
 
 class Model:
@@ -167,6 +172,8 @@ def term(rng, today):
     trait, amount = rng.choice(["city", "shop", "nick"]), Decimal(rng.choice(["0", "0.3", "99.5", "9000000000000"]))
     days, category = rng.choice([1, 2, 30, 31, KEEP_DAYS]), rng.choice([None, text])
     window = (f' where category = "{category}"' if category else "") + f", {days}d"
+    # With a test of the amount, a measure reads the largest line. test_random_measures has the shares of lines.
+    of_largest = (f' where category = "{category}" and amount > -1000000' if category else "") + f", {days}d"
     sku, ago = rng.choice([None, *SKUS]), rng.choice([1, 2, 30, 500])
     of_lines = (f' where sku = "{sku}"' if sku else "") + f", {days}d"
     return rng.choice([
@@ -185,8 +192,8 @@ def term(rng, today):
         (f'interests = "{text}"', lambda p, v: text in v["interests"]),
         (f"best {sign} {n}", lambda p, v: v["best"] is not None and compare(v["best"], n)),
         (f"points {sign} {n}", lambda p, v: compare(v["points"], n)),
-        (f"count(order{window}) {sign} {n}", lambda p, v: compare(len(p.orders(today, days, category)), n)),
-        (f"sum(order.amount{window}) {sign} {amount}",
+        (f"count(order{window}) {sign} {n}", lambda p, v: compare(len(p.orders_with_line(today, days, category)), n)),
+        (f"sum(order.amount{of_largest}) {sign} {amount}",
          lambda p, v: compare(sum(o.amount for o in p.orders(today, days, category)), amount))])
 
 

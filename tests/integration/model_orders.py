@@ -12,7 +12,7 @@ RATES = {"CNY": 1, "RMB": 1, "USD": Fraction("7.1"), "JPY": Fraction("0.048")}
 COUNTERS = ["points", "miles"]
 EPOCH = datetime.date(1970, 1, 1)
 
-Order = collections.namedtuple("Order", "key ts amount category lines counters")
+Order = collections.namedtuple("Order", "key ts amount category lines counters had_lines")
 
 
 def number(value):
@@ -114,7 +114,8 @@ def order_of(messages):
     has_amount = event.get("amount") is not None
     amount = number(event["amount"]) * rate if has_amount else sum(line["amount"] for line in lines)
     counters = {name: round(n) for name, n in best["add"].items()}
-    order = Order(event.get("order_no"), time_of(versions), amount, event.get("category"), lines, counters)
+    order = Order(event.get("order_no"), time_of(versions), amount, event.get("category"), lines, counters,
+                  bool(lines))
     refunds = [r for r in map(winner, entries.values()) if r]
     order = refunded(order, rate, refunds) if refunds else order
     if order and order.lines and not order.category:
