@@ -51,10 +51,11 @@ static enum csv_status next_answered(struct export_holds *x, struct table *t, st
     if (status != CSV_ROW)
         return status;
     const struct csv_event *e = csv_events_read(t->events, row, why);
-    if (e)
-        return table_make_event(t, row, e, false, out, why);
-    opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
-    return CSV_REFUSED;
+    status = e ? table_make_event(t, row, e, false, out, why) : CSV_REFUSED;
+    if (!e)
+        opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
+    out->event.is_backfill = false; /* the hold takes an export as a snapshot, but it may be news */
+    return status;
 }
 
 enum csv_status export_holds_next(struct export_holds *x, struct table *t, struct csv_row *row,
