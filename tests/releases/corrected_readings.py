@@ -41,7 +41,8 @@ def correct_wangdiantong(reading: dict[str, Any]) -> None:
 # Up to 0.6 these findings were notes, or had no name yet. Those of the first set must still be found.
 KEPT_NOTES = {"in_cents", "finer_key", "former_key", "head_rows", "no_key", "skipped_zone", "other_zone",
               "skipped_level", "consent_as_tag", "orders_not_recorded"}
-NEW_STOPS = KEPT_NOTES | {"closed_accounts", "skipped_level_end", "display_names", "unclear_name", "lost_opt_out"}
+NEW_STOPS = KEPT_NOTES | {"closed_accounts", "skipped_level_end", "display_names", "unclear_name", "lost_opt_out",
+                          "return_without_sale"}
 
 
 def set_notes_apart(recorded: dict[str, Any], today: dict[str, Any]) -> None:
