@@ -132,10 +132,14 @@ struct move_verdict move_judge(const struct move_order *o, const struct holding 
     size_t n_rivals = 0, n_near = 0;
     assert(n > 0);
     for (const struct holding *h = all + 1; h < all + n; h++) {
-        if (!is(h, HOLDING_STANDS | HOLDING_IS_CANCELLED) ||
-            (!(o->flags & ORDER_IS_ALONE) && share_import(own, h)))
+        if (!is(h, HOLDING_STANDS | HOLDING_IS_CANCELLED))
             continue;
         const bool is_same = is_same_sale(own, h);
+        if (!(o->flags & ORDER_IS_ALONE) && share_import(own, h)) {
+            if (is_same && is(h, HOLDING_STANDS))
+                return (struct move_verdict){0};
+            continue;
+        }
         if (is(h, HOLDING_IS_CANCELLED)) {
             former = is_same && is(h, HOLDING_HAS_REST) ? h : former;
             continue;

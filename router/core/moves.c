@@ -318,6 +318,8 @@ static void end_move(struct batch *b, struct sought *s)
     struct buf *out = &b->ms->unlinked;
     if (from->flags & HOLDING_STANDS)
         s->outcome = OUTCOME_MOVED;
+    log_event(turn_of(b->ms)->o.log, LOG_LEVEL_INFO, "order_moved",
+              "from=%016" PRIx64 " to=%016" PRIx64, from->person, to->person);
     if (from->receipt.value.len == 0)
         return;
     buf_put_u32(out, b->import);

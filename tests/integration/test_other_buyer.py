@@ -140,6 +140,15 @@ class EventsTest(BuyerCase):
         self.cluster.ctl("link", "member:wrong", "member:right", "--force", "--yes", *PATIENT)
         self.assertEqual(self.sales("right"), [60])
 
+    def test_a_third_buyer_takes_no_part_of_a_shared_bill(self):
+        sale = {"ts": f"{DAY}T09:00:00", "event": {"name": "order", "order_no": "H", "shop": "north", "amount": 100}}
+        self.cluster.events([{"ids": {"member": who}, **sale} for who in ("half1", "half2")])
+        self.sell("third", "H")
+        self.sell("ahead", "I")
+        self.sell("behind", "I")
+        self.await_sales({"ahead": 0})  # orders are looked up in their order
+        self.assertEqual(self.sales("half1", "half2", "third"), [100, 100, 100])
+
     def test_a_check_finds_what_a_stopped_router_has_lost(self):
         self.sell("lost", "F")
         self.sell("found", "F")
