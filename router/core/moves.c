@@ -311,7 +311,7 @@ static bool send_next(struct batch *b)
     return false;
 }
 
-/* The void has made the former buyer's shard free the receipt. */
+/* @log order_moved: An order, or its refunds and receipt, went to its corrected buyer. */
 static void end_move(struct batch *b, struct sought *s)
 {
     const struct holding *from = b->verdict.from, *to = b->verdict.to;
@@ -320,7 +320,7 @@ static void end_move(struct batch *b, struct sought *s)
         s->outcome = OUTCOME_MOVED;
     log_event(turn_of(b->ms)->o.log, LOG_LEVEL_INFO, "order_moved",
               "from=%016" PRIx64 " to=%016" PRIx64, from->person, to->person);
-    if (from->receipt.value.len == 0)
+    if (from->receipt.value.len == 0) /* else the void has made its shard free it */
         return;
     buf_put_u32(out, b->import);
     holding_put(out, &(struct holding){.person = to->person,

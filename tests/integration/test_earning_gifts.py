@@ -64,7 +64,7 @@ class EarningGiftsTest(SharedClusterTest):
     def test_the_better_of_the_rates_by_level_and_by_card_counts(self):
         for who, level, points in (("member:a1", "gold", 300), ("member:a2", "black", 400)):
             self.send(event(who, ts=at(-2), grant={"level": level}), event(who, ts=at(-2), grant={"card": "plus"}),
-                      order(who, "1", 100, at(-1)))
+                      order(who, level, 100, at(-1)))
             self.assertEqual(self.person(who)["counters"]["points"], points)
 
     def test_at_least_tests_the_goods_that_refunds_leave(self):

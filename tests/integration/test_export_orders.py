@@ -93,7 +93,7 @@ class ExportOrdersTest(SharedClusterTest):
         """Far more than a pipe and the reading ahead hold. Returns the events."""
         sizes = [1200 if i == 7 else 130 if i % 90 == 0 else 3 for i in range(400)]
         events = [event("order", TS - k // 2, {"openid": f"{tag}{i}"}, {"tags": [tag], **parts}, source=PADDING,
-                        amount=i, **({"order_no": f"{i}-{k}"} if k > 1 else {}))
+                        amount=i, **({"order_no": f"{tag}{i}-{k}"} if k > 1 else {}))
                   for i, n in enumerate(sizes) for k in range(n)]
         send(self.cluster, events)
         return events

@@ -33,10 +33,13 @@ DIALECTS = {"canal": Canal(), "plain": Debezium(), "schemas": Debezium(schemas=T
 T = now() - timedelta(minutes=10)
 LATER = T + timedelta(seconds=5)
 PAID = T.replace(hour=23, minute=30) - timedelta(days=3)  # read as UTC, it would fall on the next day
+BUYERS = {}
 
 
 def order(buyer, **more):
-    return {"no": "A", "buyer": buyer, "paid": PAID, "amount": 100, "modified": PAID, **more}
+    """Each buyer has a time of her own, because one number and time would be one sale."""
+    paid = PAID - timedelta(minutes=2 * BUYERS.setdefault(buyer, len(BUYERS)))
+    return {"no": "A", "buyer": buyer, "paid": paid, "amount": 100, "modified": PAID, **more}
 
 
 def order_stories(db, table):
@@ -129,7 +132,7 @@ class FormatsTest(SharedClusterTest):
         def changes(name, db):
             for kind, paid in times.items():
                 table = Table(ORDERS.name, {**ORDERS.columns, "paid": kind})
-                yield db.insert(table, T, order(f"day-{name}", no=kind, paid=paid))
+                yield db.insert(table, T, order(f"day-{name}", no=kind, paid=paid, amount=ord(name[0])))
 
         self.assertEqual(self.change(changes), [])
         self.assertEqual(self.orders("day-", lambda row: row["day"]),

@@ -120,12 +120,14 @@ class OpeningsTest(SharedClusterTest):
 
     def test_the_order_of_arrival_does_not_matter(self):
         def old(who):
-            return [order(who, "A", 300, 500), order(who, "B", 200, 40), order(who, "B", 50, 30, refund="R0"),
+            return [order(who, f"{who}A", 300, 500), order(who, f"{who}B", 200, 40),
+                    order(who, f"{who}B", 50, 30, refund="R0"),
                     message(f"member:{who}", counters={"points": 70}, ts=ago(35)),
                     message(f"member:{who}", counters={"points": -30}, ts=ago(33))]
 
         def new(who):
-            return [order(who, "C", 60, 5), order(who, "A", 100, refund="R1"), order(who, "B", 0, void=True)]
+            return [order(who, f"{who}C", 60, 5), order(who, f"{who}A", 100, refund="R1"),
+                    order(who, f"{who}B", 0, void=True)]
 
         ways = {f"w{i}": way for i, way in enumerate(itertools.permutations((old, new, None)))}
         for turn in range(3):
@@ -139,7 +141,7 @@ class OpeningsTest(SharedClusterTest):
     def test_merges_unlinks_and_undos_follow(self):
         c, others = self.cluster, [f"openid:wx{i}" for i in range(4)]
         cards = [f"j{i}" for i in range(4)]
-        self.send(*(order(who, "A", 500, 40) for who in others[:2]),
+        self.send(*(order(who, f"{who}A", 500, 40) for who in others[:2]),
                   *(message(who, counters={"points": 500}, ts=ago(40)) for who in others[2:]))
         wrong = self.open(*cards, amount=80)
         self.open(*cards)
@@ -152,7 +154,7 @@ class OpeningsTest(SharedClusterTest):
             self.assertEqual(c.json("get", who)["counters"]["points"], 500)
         self.assertEqual(points(c, *cards), [800] * 4)
 
-        self.send(order("back", "A", 500, 40))
+        self.send(order("back", "BAA", 500, 40))
         self.undo(self.open("back"))
         self.assertEqual(points(c, "back"), [500])
 
@@ -174,14 +176,14 @@ class OpeningsTest(SharedClusterTest):
 
     def test_a_backfill_s_refund_without_a_time_is_history(self):
         self.open("past")
-        self.send(order("past", "A", 500, 40), order("past", "A", 200, refund="R"), order("past", "B", 90, 40),
-                  order("past", "B", 0, void=True), options=["--backfill"])
+        self.send(order("past", "PAA", 500, 40), order("past", "PAA", 200, refund="R"), order("past", "PAB", 90, 40),
+                  order("past", "PAB", 0, void=True), options=["--backfill"])
         self.assertEqual(points(self.cluster, "past"), [800])
 
     def test_the_level_follows_the_orders_until_its_balance(self):
-        self.send(order("climber", "A", 1000, 40), order("climber", "B", 10, 30), order("climber", "C", 10, 5))
+        self.send(order("climber", "CLA", 1000, 40), order("climber", "CLB", 10, 30), order("climber", "CLC", 10, 5))
         self.open("climber", amount=600, mapping=BALANCES.replace("balance points", "balance growth"))
-        self.send(order("climber", "D", 10, 20))
+        self.send(order("climber", "CLD", 10, 20))
         counters = self.cluster.json("get", "member:climber")["counters"]
         self.assertEqual(counters, {"points": 1000 + 20 + 20 + 10, "growth": 610})
 
@@ -197,11 +199,11 @@ class OpeningsTest(SharedClusterTest):
 
     def test_a_balance_includes_nothing_from_after_its_import(self):
         table(self.cluster, "card,points\nahead,800\n", BALANCES, "--as-of", ago(-0.5))
-        self.send(order("ahead", "A", 60, -0.01))
+        self.send(order("ahead", "AHA", 60, -0.01))
         self.assertEqual(points(self.cluster, "ahead"), [860])
 
     def test_its_list_gives_a_time_to_a_stored_balance(self):
-        self.send(order("twice", "A", 500, 40), order("twice", "B", 60, 5),
+        self.send(order("twice", "TWA", 500, 40), order("twice", "TWB", 60, 5),
                   {**message("member:twice", counters={"points": 800}), "message_id": "opening-balance-points"})
         self.open("twice", amount=801)
         self.assertEqual(points(self.cluster, "twice"), [1360])

@@ -127,9 +127,9 @@ class LinesTest(OrderTest):
         return self.ok(self.cluster.http("POST", "/v1/events", "\n".join(map(json.dumps, lines)))).json
 
     def test_the_last_of_many_versions_in_flight_wins(self):
-        versions = [order("A", 1, amount=n * 37 % 61 + 1) for n in range(1, 61)]
-        self.load(self.person(*versions))
-        self.post(self.person(*versions, member="n"))
+        loaded, posted = ([order(number, 1, amount=n * 37 % 61 + 1) for n in range(1, 61)] for number in "AB")
+        self.load(self.person(*loaded))
+        self.post(self.person(*posted, member="n"))
         self.assertEqual([self.figures("member:m"), self.figures("member:n")], [(1, 25), (1, 25)])
 
     def test_unreadable_numbers_do_not_use_up_the_order(self):

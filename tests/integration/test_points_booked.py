@@ -148,9 +148,9 @@ class BookedTest(SharedClusterTest):
                          [(None, 50), ("a", None), ("b", 800)])
 
     def test_a_first_import_counts_in_its_own_months_and_its_correction_today(self):
-        for event in (order("mo", "03-10", "A", amount=1000), order("mo", "04-10", "A", refund="R", amount=100),
-                      void("mo", "05-10", "A"), order("mo", "03-11", "B", amount=50),
-                      order("mo", "03-11", "B", amount=70)):
+        for event in (order("mo", "03-10", "MA", amount=1000), order("mo", "04-10", "MA", refund="R", amount=100),
+                      void("mo", "05-10", "MA"), order("mo", "03-11", "MB", amount=50),
+                      order("mo", "03-11", "MB", amount=70)):
             send(self.cluster, event, flags=())
         self.assertEqual([(row["month"], row["given"]) for row in self.months("mo")],
                          [("03", 1050), ("04", -100), ("05", -900), (f"{datetime.date.today():%m}", 20)])

@@ -117,7 +117,7 @@ class EarningTest(SharedClusterTest):
         for n in range(4):
             lines = [{"ids": {"member": f"h{n}"}, "ts": f"{YEAR}-{month}-01T09:00:00"} | change
                      for month, change in changes]
-            lines += [order(f"h{n}", "local", 10 ** i, f"0{2 * i + 1}-05", number=f"N{i}") for i in range(5)]
+            lines += [order(f"h{n}", "local", 10 ** i, f"0{2 * i + 1}-05", number=f"N{n}-{i}") for i in range(5)]
             random.Random(n).shuffle(lines)
             for line in lines:
                 self.assertNotIn("late", self.cluster.events([line]).stdout)

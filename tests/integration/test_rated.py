@@ -70,7 +70,7 @@ class RatedTest(SharedClusterTest):
         self.send(event("member:a1", ts=at(-100), grant={"level": "gold", "until": day(-1)}),
                   event("member:a2", ts=at(-8), grant={"card": "plus", "days": 7}),
                   event("member:a3", grant={"level": "gold", "days": 100}))
-        self.send(*(order(f"member:a{i}", "1", 1000, at(-1)) for i in (1, 2, 3)))
+        self.send(*(order(f"member:a{i}", f"A{i}", 1000, at(-1)) for i in (1, 2, 3)))
         self.assertEqual([self.account(f"member:a{i}")[0] for i in (1, 2, 3)], [2000, 2000, 1000])
 
     def test_a_desks_acts_may_follow_the_orders_as_after_a_restore(self):

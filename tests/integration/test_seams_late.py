@@ -35,7 +35,7 @@ class CounterTest(RowsCase):
 
     def test_a_level_that_is_older_than_an_order(self):
         for member, hour, growth, points in (("early", 9, 100, 60), ("after", 11, 100, 30), ("low", 9, 99, 30)):
-            self.post(order(member, 30))
+            self.post(order(member, 30, order_no=member))
             gift = {"message_id": "g", "ids": {"member": member}, "ts": f"{DAY}T{hour:02}:00:00",
                     "counters": {"growth": growth}}
             self.assertEqual([self.post(gift), self.post(gift)], [[], []], member)

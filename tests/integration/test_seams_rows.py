@@ -162,12 +162,14 @@ B2,{m}-yes,,{DAY},待付款,10,yes
         return self.cluster.json("history", f"member:{member}")["items"][0]["fields"]["amount"]
 
     def test_an_order_that_changes_back_is_refused_but_a_retry_is_not(self):
-        first, second, third = ({**order("back", n), "message_id": f"try{i}"} for i, n in enumerate((100, 80, 100)))
+        first, second, third = ({**order("back", n, order_no="K"), "message_id": f"try{i}"}
+                                for i, n in enumerate((100, 80, 100)))
         self.assertEqual([self.refusal(event) for event in (first, second, second, first)], [""] * 4)
         self.assertRegex(self.refusal(third), "earlier version.*--as-of.*'updated'")
         self.assertEqual(self.amount("back"), 80)
         soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
-        self.assertEqual(self.refusal(order("back", 100, updated=soon.isoformat(timespec="seconds"))), "")
+        dated = order("back", 100, order_no="K", updated=soon.isoformat(timespec="seconds"))
+        self.assertEqual(self.refusal(dated), "")
         self.assertEqual(self.amount("back"), 100)
 
     def test_an_unchanged_export_leaves_the_change_of_another_source(self):
