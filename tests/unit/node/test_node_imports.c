@@ -70,7 +70,8 @@ static void test_a_leader_undoes_in_steps_and_then_rests(void **state)
     assert_in_range(people(), 1, PEOPLE - 1);
     rig_run(1000);
     assert_int_equal(people(), 0);
-    assert_int_equal(rig_status(2, 0).applied - applied, 1 + (PEOPLE + 127) / 128);
+    /* Each entry of an undo is an erasure, which the scrub follows with one without effect. */
+    assert_int_equal(rig_status(2, 0).applied - applied, 2 * (1 + (PEOPLE + 127) / 128));
     expect_rest();
 }
 
