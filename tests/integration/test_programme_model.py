@@ -12,7 +12,7 @@ import model_programme
 from harness import PATIENT, Cluster
 from marks import optimised
 from model import day_of
-from test_model import SEED, record
+from test_model import SEED, placeholders, record
 
 N_FAMILIES = 120  # of four accounts, which may be linked in a chain
 
@@ -24,7 +24,7 @@ class ProgrammeModelTest(unittest.TestCase):
         self.today = day_of(self.now)
         self.cluster = Cluster(nodes=2, shards=4, schema=model_programme.schema(self.today))
         self.addCleanup(self.cluster.stop)
-        self.cluster.start()
+        self.cluster.start().events([e.line for e in placeholders()])
         self.rng, self.numbers = random.Random(SEED), itertools.count()
         self.accounts = [f"k{n}" for n in range(4 * N_FAMILIES)]
         self.messages = collections.defaultdict(list)
@@ -78,7 +78,7 @@ class ProgrammeModelTest(unittest.TestCase):
         out.unlink(missing_ok=True)
         c.ctl("export", "true", "--fields", ",".join(model_programme.FIELDS), "--ids", "openid", "--out", str(out))
         found = {frozenset(row["ids"]["openid"]): [row[field] or 0 for field in model_programme.FIELDS]
-                 for row in map(json.loads, out.read_text().splitlines())}
+                 for row in map(json.loads, out.read_text().splitlines()) if row["ids"].get("openid")}
         people = [self.person_from(n) for n in range(len(self.accounts)) if n not in self.joined]
         self.assertEqual(set(found), set(map(frozenset, people)))
         for person in people:

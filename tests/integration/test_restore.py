@@ -192,6 +192,7 @@ class UnderLoadTest(ArchiveCase):
         c = self.new_cluster(shards=5, replicas=3, schema=model.SCHEMA, secure=True).start()
         clerks = [test_model.event(self.rng, test_model.body(self.rng, -1 - i), [("member", f"clerk{i}"), key])
                   for i, key in enumerate(test_model.SHARED)]
+        c.events(self.lines(test_model.placeholders()))
         c.events(self.lines(clerks))
         stream = self.lines(test_model.customers(self.rng, n_events))
         self.backup(c, "run")
