@@ -321,7 +321,10 @@ static void test_member_sends_only_changed_cells(void **state)
     assert_int_equal(first.n_traits, 2);
     (void)change("1|M||Oslo|1990-01-02||0");
     assert_true(message().n_traits == 1 && message().ts_ms > first.ts_ms);
-    (void)change("1|M||Oslo|soon||0");
+    struct complaint why = {0};
+    assert_null(query_row_read(&g.file, fill("1|M||Oslo|soon||0"), &why));
+    assert_non_null(strstr(why.reason, "trait born: not a date"));
+    (void)change("1|M||Oslo|1990-01-02||0");
     assert_false(g.d.sends_row);
     (void)change("1|M|||1990-01-02||0");
     assert_true(message().n_traits == 1 && message().traits[0].type == ONEID_NULL);
