@@ -36,7 +36,7 @@ class CasesTest(unittest.TestCase):
         self.cluster.start()
 
     def order(self, who, age, products="A"):
-        return Order(f"N{age}", who, self.cluster.today - timedelta(age), dict.fromkeys(products, 10))
+        return Order(f"{who}-{age}", who, self.cluster.today - timedelta(age), dict.fromkeys(products, 10))
 
     def test_a_chance_follows_its_person(self):
         def expect(value, who="member:Li"):
@@ -51,7 +51,7 @@ class CasesTest(unittest.TestCase):
         c.ctl("trait", "define", "again", SCORECARD, *PATIENT)
         expect(57.4)
         expect(None, "member:Wu")
-        c.events([{"ids": ids_of("member:Li"), "event": {"name": "order", "order_no": "N10", "void": True}}])
+        c.events([{"ids": ids_of("member:Li"), "event": {"name": "order", "order_no": "member:Li-10", "void": True}}])
         expect(16.8)
         c.events([{"ids": ids_of("member:Li", "tmall:t1")}])
         expect(57.4)

@@ -44,8 +44,8 @@ class HonestyTest(unittest.TestCase):
         for i in range(20_000):
             ages = [rng.randrange(121, 300),
                     *(30 * month + rng.randint(1, 30) for month in range(4) if rng.random() < 0.25)]
-            orders += [Order(f"N{age}", f"member:m{i}", self.day(age), {rng.choice(PRODUCTS): rng.randrange(1, 500)})
-                       for age in ages]
+            orders += [Order(f"N{i}-{age}", f"member:m{i}", self.day(age),
+                             {rng.choice(PRODUCTS): rng.randrange(1, 500)}) for age in ages]
         c.load(orders, "--no-undo")
 
         model = c.train("predict", "again", AGAIN | {"consent": "none"})
@@ -106,7 +106,7 @@ class HonestyTest(unittest.TestCase):
         """Half of the people have dear baskets. Of them 30 % buy in a month, and of the others 5 %."""
         c, rng = self.cluster, self.rng
         for first in range(0, 250_000, 50_000):
-            c.load([Order(f"N{age}", f"member:m{i}", self.day(age), {"A": (10, 500)[i % 2]})
+            c.load([Order(f"N{i}-{age}", f"member:m{i}", self.day(age), {"A": (10, 500)[i % 2]})
                     for i in range(first, first + 50_000)
                     for age in (200, *(age for age in (105, 75, 45, 15) if rng.random() < (0.05, 0.3)[i % 2]))],
                    "--no-undo")

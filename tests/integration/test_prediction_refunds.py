@@ -19,7 +19,7 @@ class RefundsTest(unittest.TestCase):
     def send(self, person, age, number, **fields):
         time = f"{self.cluster.today - timedelta(age)}T08:00:00"
         self.events.append({"ids": {"member": f"m{person}"}, "ts": time,
-                            "event": {"name": "order", "order_no": number, "updated": time, **fields}})
+                            "event": {"name": "order", "order_no": f"{person}-{number}", "updated": time, **fields}})
 
     def train(self, **keys):
         self.cluster.events(self.events, (*PATIENT, "--no-undo", "--backfill"))
@@ -90,7 +90,7 @@ class RefundsTest(unittest.TestCase):
             self.send(i, 15, "A", amount=100)
             self.send(i, 14, "A", void=True)
         report, _ = self.regulars()
-        bought = {e["ids"]["member"] for e in self.events if e["event"]["order_no"] == "B0"}
+        bought = {e["ids"]["member"] for e in self.events if e["event"]["order_no"].endswith("-B0")}
         self.assertEqual((report["refusal"], report["changed_later"], report["tested"]),
                          ("none", sum(f"m{i}" not in bought for i in range(10)), PEOPLE))
 

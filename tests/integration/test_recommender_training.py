@@ -107,7 +107,7 @@ class ReturnsTest(SharedClusterTest):
                 for i, quantities in enumerate(people):
                     for age, n in enumerate(quantities, 2):
                         line = {of.split(".")[-1]: key} | ({} if n is None else {field: n})
-                        number = {"order_no" if name == "order" else "no": f"N{age}"}
+                        number = {"order_no" if name == "order" else "no": f"{key}{i}-{age}"}
                         events.append(event(f"{key}{i}", age, name, False,
                                             **line if name == "hire" else number | {"lines": [line]}))
             with self.subTest(name):
