@@ -233,15 +233,15 @@ static void mark_link(struct applying *a)
 }
 
 /* `cells` may be NULL. */
-static void add_behaviour(struct applying *a, uint64_t handle, bool has_sheet, struct buf *cells)
+static void add_behaviour(struct applying *a, uint64_t handle, const struct records_plan *plan,
+                          struct buf *cells)
 {
     struct machine *m = a->m;
     bool is_whole = behaviour_add(m, handle, &a->fragment, &a->behaviour, 1);
-    emit_behaviour(m, a->p.id, &a->behaviour, has_sheet);
+    emit_behaviour(m, a->p.id, &a->behaviour, records_adds_version(plan));
     if (cells)
         notes_put_cell(m, cells, &a->behaviour);
-    if (a->record &&
-        !records_add_lines(m, a->p.id, handle, &a->fragment, a->record, has_sheet, cells))
+    if (a->record && !records_add_lines(m, a->p.id, handle, &a->fragment, a->record, plan, cells))
         is_whole = false;
     if (!is_whole)
         on_left_out(a, bytes_of_str("event fields"), REFUSAL_VALUE_LIMIT);
@@ -272,8 +272,7 @@ static bool add_to_inbox(struct applying *a, const struct records_plan *plan)
         forgetting_expect(m, behaviour_expiry_day(m->o.schema, b->event, b->day));
         emit_behaviour(m, a->p.id, b, records_adds_version(plan));
         if (a->record) /* it has no lines, so this only emits its rest */
-            (void)records_add_lines(m, a->p.id, 0, NULL, a->record, records_adds_version(plan),
-                                    NULL);
+            (void)records_add_lines(m, a->p.id, 0, NULL, a->record, plan, NULL);
     }
     remember_message(a);
     return true;
@@ -295,7 +294,7 @@ static void add_to_fragment(struct applying *a, const struct records_plan *plan)
     ledger_book(m, handle, f, &a->arrival);
     f->facts = alone ? p->view : facts_joined(m, f->facts, a->facts);
     if (a->has_behaviour)
-        add_behaviour(a, handle, records_adds_version(plan), NULL);
+        add_behaviour(a, handle, plan, NULL);
     remember_message(a);
     f->memory = alone ? p->memory : (struct memory){0};
     fragment_put(m, handle, f);
@@ -313,7 +312,7 @@ static void add_to_layer(struct applying *a, const struct records_plan *plan)
     ledger_book(m, handle, f, &a->arrival);
     layers_add(m, f, a->import, a->facts);
     if (a->has_behaviour)
-        add_behaviour(a, handle, records_adds_version(plan), &cells);
+        add_behaviour(a, handle, plan, &cells);
     notes_add_counted(m, f, a->import, &a->arrival, buf_bytes(&cells));
     buf_free(&cells);
     memory_add(m, &a->p.memory, a->message, a->import);

@@ -113,6 +113,14 @@ class ReportsTest(ClusterTest):
         c.events([{"ids": {"member": "li"}, "event": {"name": "order", "order_no": "F", "void": True}}])
         self.assertEqual(c.count("count(order where category = toys, 30d) = 2"), 1)
 
+    def test_equal_orders_without_a_number_count_apart(self):
+        c, twice = self.cluster, "count(order where category = coffee, 30d) = 2"
+        c.events([order("member:sun", None, 5, category="coffee") | {"message_id": name} for name in "ab"])
+        self.assertEqual(c.count(twice), 1)
+        c.events([{"ids": {"member": "sun", "receipt": "other"}}])
+        c.ctl("unlink", "member:sun", "receipt:other", "--yes", *PATIENT)
+        self.assertEqual(c.count(twice), 1)
+
     def test_an_order_with_only_a_category_is_a_line_in_all_windows(self):
         c, early = self.cluster, f"{NOW.date() - datetime.timedelta(9)}T10:00:00"
 

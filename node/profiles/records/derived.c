@@ -44,13 +44,15 @@ static const struct schema_event *lines_of(const struct schema *schema, const st
     return schema_event_by_id(schema, order ? order->lines : s->line_event);
 }
 
-/* The fields have the order's number. A short tag costs a row one byte less. The long one is for
- * files without times of day, in which many orders have one midnight. */
+/* The fields have the order's number. An order without one has no digest, and its sheet has the
+ * hash of its message id. A short tag costs a row one byte less. The long one is for files without
+ * times of day, in which many orders have one midnight. */
 static uint32_t tag_of(const struct standing *s)
 {
     enum { SHORT_TAGS = 1 << 11, ZONE_STEP_MS = 15 * 60 * 1000 };
     const uint32_t tags = s->ts % ZONE_STEP_MS == 0 ? INDEX_TAGS : SHORT_TAGS;
-    return (uint32_t)hash64_seed(s->best->v.fields, (uint64_t)s->ts) & (tags - 1);
+    const uint64_t seed = (uint64_t)s->ts + (s->best->v.digest ? 0 : s->hash);
+    return (uint32_t)hash64_seed(s->best->v.fields, seed) & (tags - 1);
 }
 
 struct derived derived_of(const struct schema *schema, uint32_t rules, const struct standing *s,

@@ -59,7 +59,8 @@ int64_t records_spends_more(struct machine *m, const struct records_plan *plan, 
 /* Adds the lines of a plain event to its fragment, as behaviour_add does. `cells`, unless NULL,
  * gets them by notes_put_cell. */
 bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct fragment *f,
-                       const struct record_message *r, bool has_sheet, struct buf *cells);
+                       const struct record_message *r, const struct records_plan *plan,
+                       struct buf *cells);
 /* After the event's fragment is written. Emits the changes. */
 void records_file(struct machine *m, struct profile *p, uint64_t handle, struct records_plan *plan);
 

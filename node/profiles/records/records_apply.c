@@ -79,8 +79,10 @@ void records_add_facts(struct machine *m, const struct record_message *r, struct
 }
 
 bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct fragment *f,
-                       const struct record_message *r, bool has_sheet, struct buf *cells)
+                       const struct record_message *r, const struct records_plan *plan,
+                       struct buf *cells)
 {
+    const bool has_sheet = records_adds_version(plan);
     if (r->version.lines.len == 0 && !(has_sheet && m->o.schema->has_paid_key))
         return true;
     struct standing s = standing_of_plain(m, r);
@@ -89,6 +91,7 @@ bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct
         lines[i] = standing_behaviour(&s, i + 1, 1);
     bool is_whole = s.n_lines == 0 || behaviour_add(m, handle, f, lines, s.n_lines);
     if (has_sheet && derived_applies(m->o.schema, s.event)) {
+        s.hash = plan->now.place.hash;
         struct derived d = derived_of(m->o.schema, machine_rules(m), &s, &m->scratch);
         derived_emit_plain_rest(m, member, &d);
         for (size_t i = 0; i < s.n_lines; i++)
