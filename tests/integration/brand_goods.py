@@ -63,6 +63,10 @@ class GoodsCluster(YearCluster):
         answer = self.call("till", "profiles", {"key": key}, refusal=404)
         return answer.status == 200
 
+    def taken_back(self, people):
+        answers = zip(people, self.read(people, "history(step, 9)"), strict=True)
+        return {who for who, answer in answers if "taken_back" in dict(outcomes(answer["history"]["step"])).values()}
+
     def report(self, by, *options):
         return self.json("report", "true", "--of", "order.line", "--during", f"{WINDOW_DAYS}d", "--by", by,
                          "--measure", "sum(order.line.paid), people", *options, *PATIENT)
@@ -73,7 +77,7 @@ class GoodsCluster(YearCluster):
 
         def account(answer):
             counters, steps = answer.get("counters", {}), outcomes(answer["history"]["step"])
-            assert counters.get("gifts", 0) == len(steps), answer
+            assert counters.get("gifts", 0) == sum(outcome == "done" for _, outcome in steps), answer
             return [counters.get("points", 0), len(steps)]
 
         best = self.report("order.line.sku", "--limit", str(BEST), "--names")

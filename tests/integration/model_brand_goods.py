@@ -14,6 +14,7 @@ class Order:
     day: date
     paid: dict  # by SKU, after refunds
     earning: set = frozenset()  # the SKUs that were milk when the order was judged
+    waits: bool = False  # a SKU then had no category
 
 
 class Goods:
@@ -32,6 +33,15 @@ class Goods:
     def judge(self, number):
         order = self.orders[number]
         order.earning = {sku for sku in order.paid if self.cell(sku, "category") == MILK}
+        order.waits = not all(self.cell(sku, "category") for sku in order.paid)
+
+    def put(self, rows):
+        """The stories give each product its category within the month for which an order waits."""
+        for sku, row in rows.items():
+            self.products.setdefault(sku, {}).update(row)
+        for number, order in self.orders.items():
+            if order.waits:
+                self.judge(number)
 
     def buyer(self, order):
         """None for a walk-in."""
@@ -55,8 +65,11 @@ class Goods:
     def east(self):
         return {who for who, shop in self.stores.items() if self.regions[shop] == EAST}
 
+    def milk_buyers(self):
+        return {who for who, _, sku, _ in self.lines() if self.cell(sku, "category") == MILK}
+
     def take_steps(self):
-        self.greeted |= self.east() & {who for who, _, sku, _ in self.lines() if self.cell(sku, "category") == MILK}
+        self.greeted |= self.east() & self.milk_buyers()
 
     def people(self):
         """The points and the number of steps of each."""

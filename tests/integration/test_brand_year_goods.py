@@ -99,8 +99,7 @@ class GoodsYear:
                                       [[sku, *row.values()] for sku, row in rows.items()])
         else:
             self.cluster.call("till", "tables/products/rows", {"rows": [{"key": k, **row} for k, row in rows.items()]})
-        for sku, row in rows.items():
-            self.model.products.setdefault(sku, {}).update(row)
+        self.model.put(rows)
 
     def swap(self, sku, by_file=True):
         """With a product of another category, so that one of the two is milk."""
@@ -151,7 +150,7 @@ class GoodsYear:
         yield
 
     def corrected_till(self):
-        """A till sells a product that has no row. Its category comes later, and its points only with --correct."""
+        """A till sells a product that has no row. Its points come with its category, and --correct keeps them."""
         members, sku = self.members(2), f"X{next(self.numbers)}"
         hold, numbers = self.hold(members), [self.order(who, skus=[sku, min(self.model.products)])
                                              for who in (*members, None)]
@@ -168,16 +167,20 @@ class GoodsYear:
         yield
 
     def undone_till(self):
-        """One of its walk-ins is claimed before the undo. The names stay."""
-        members = self.members(2)
+        """One of its walk-ins is claimed before the undo. The names stay, and the gifts go."""
+        members, greeted = self.members(2), set(self.model.greeted)
         hold, numbers = self.hold(members), [self.order(who) for who in (*members, None, None)]
         batch = self.cluster.import_till(self.till_rows(numbers))["import"]["id"]
         yield
         self.link(members[0], f"receipt:{numbers[-2]}")
         yield
+        buyers, earlier = self.model.milk_buyers(), self.cluster.taken_back(members)
         self.cluster.json("import", "undo", batch, "--yes", *PATIENT)
         for number in numbers:
             del self.model.orders[number]
+        lost, taken = self.model.greeted & buyers - self.model.milk_buyers(), self.cluster.taken_back(members)
+        # A run of the minute before the import may count as one of its own.
+        self.test.assertTrue(lost - greeted <= taken <= lost | earlier, (lost, greeted, taken))
         self.test.assertFalse(self.cluster.is_known(f"receipt:{numbers[-1]}"))
         del self.held[hold]
         yield
