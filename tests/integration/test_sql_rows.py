@@ -270,19 +270,22 @@ class RowsTest(Rows):
         self.assertEqual(self.spent(self.b), 205)
 
     def test_an_erase_takes_the_keys_of_refused_rows_off_the_list(self):
-        """The first row is sent without a cell, and the others never."""
+        """The first row was sent before it became unreadable, and the others never."""
         def wait_keys(*keys):
             self.cluster.wait(lambda: sorted(r["key"] for r in feed.state()["queries"][0]["refusals"]) == list(keys),
                               f"the refused keys are {keys}")
 
         self.cluster.events([{"message_id": "joined", "ids": {"member": self.b}, "traits": {"city": "杭州"}}])
         self.db.run("CREATE TABLE t (id VARCHAR(99) PRIMARY KEY, born VARCHAR(99), wallet VARCHAR(99))")
-        self.db.insert("t", *({"id": card, "born": "soon", "wallet": wallet}
+        self.db.insert("t", *({"id": card, "born": "1990-01-02", "wallet": wallet}
                               for card, wallet in ((self.a, "1"), (self.b, "much"), (self.c, "much"))))
         sql = 'SELECT id, id AS "id member", born AS "trait born", wallet AS "total wallet" FROM t'
         feed = SqlFeed(self.cluster, self.db, {"t": query("t", sql)}, **ON_DEMAND)
         self.addCleanup(feed.close)
         feed.start().wait_passes("full", (), {}, 1, 1)
+        wait_keys(self.b, self.c)
+        self.db.run("UPDATE t SET born = 'soon'")
+        feed.full_pass()
         wait_keys(self.a, self.b, self.c)
         self.cluster.ctl("erase", f"member:{self.a}", "--yes", *PATIENT)
         wait_keys(self.b, self.c)
