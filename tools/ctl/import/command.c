@@ -4,6 +4,8 @@
 #include "session.h"
 #include "undo.h"
 
+#include <base/iso_time.h>
+
 #include <string.h>
 #include <strings.h>
 
@@ -68,7 +70,10 @@ static const char *find_misuse(const struct options *o)
 
 static int run_import(const struct options *given)
 {
+    const struct iso_text now = iso_time_stamp(clock_wall_ms(), ISO_MILLISECONDS);
     struct options o = *given;
+    if (o.as_of && strcmp(o.as_of, "now") == 0)
+        o.as_of = now.text;
     if (!o.has_in_flight)
         o.in_flight = 0; /* the window adapts */
     if (undo_is_meant(&o))
@@ -102,8 +107,8 @@ static const struct command_option IMPORT_OPTIONS[] = {
                 "with --envelope: the table to read, such as orders or 'shop.orders_*'.\n"
                 "For an export of a ledger: its pattern in the feed"),
     OPTION_ONCE("as-of", "TIME", as_of,
-                "when the table was exported: the time of its balances, and the\n"
-                "`updated` of orders that have none"),
+                "when the table was exported, or now: the time of its balances, and\n"
+                "the `updated` of orders that have none"),
     OPTION_FLAG("backfill", backfill, "the rows are history: they let nobody enter an automation"),
     OPTION_FLAG("news", news, "the rows are news: people who now match enter automations"),
     OPTION_FLAG("correct", correct,
