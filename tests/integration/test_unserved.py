@@ -137,8 +137,10 @@ class GatewayTest(UnservedCase):
         file.write_text(file.read_text().replace("\nwebhooks:\n", f"\n{CHANNEL}"))
         c.start_gateway(1)
         c.wait(lambda: self.health() == (503, True), "the gateway names the upgrade")
-        event = {"message_id": "late", "ids": {"member": "late", "phone": "13900009999"}, "tags": ["vip", "joined"]}
-        requests = [("POST", "/v1/events", json.dumps(event) + "\n", KEY),
+        # Two people, because a no that overtakes the greeting would stop it.
+        events = ({"message_id": "late", "ids": {"member": "late"}, "tags": ["vip", "joined"]},
+                  {"message_id": "tired", "ids": {"member": "tired", "phone": "13900009999"}})
+        requests = [("POST", "/v1/events", "".join(json.dumps(event) + "\n" for event in events), KEY),
                     ("POST", "/v1/identify", {"messageId": "sdk", "userId": "sdk", "traits": {"city": "Oslo"}}, KEY),
                     ("GET", "/v1/segments", None, f"{TILL_KEY}1"),  # a source of the directory
                     ("GET", "/v1/segments", None, KEY),
@@ -152,7 +154,7 @@ class GatewayTest(UnservedCase):
         self.assertEqual([c.http(*request).status for request in requests], [200] * len(requests))
         self.wait_count("city = Oslo", 1)
         person = c.json("get", "member:late", *PATIENT)
-        self.assertIs(person["consents"]["marketing.sms"], False)
+        self.assertIs(c.json("get", "member:tired", *PATIENT)["consents"]["marketing.sms"], False)
         c.wait(lambda: len(c.receiver.posts) > UNSENT_POSTS and c.receiver.steps, "the webhook and the automation post")
         self.assertEqual(len(c.receiver.posts), UNSENT_POSTS + 1)
         self.assertEqual([headers["webhook-id"] for headers, _ in c.receiver.steps],
