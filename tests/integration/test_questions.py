@@ -175,7 +175,7 @@ class QuestionsTest(SharedClusterTest):
         p = self.people[m]
         return {"one_id": m, "city": p["traits"].get("city"), "birth": p["traits"].get("birth"),
                 "points": p["counters"].get("points", 0), "level": p.get("level"), "tags": sorted(p.get("tags", [])),
-                "channels": sorted(p["channels"]),
+                "channels": sorted(p["channels"]), **({"current": p["current"]} if "current" in p else {}),
                 "ids": {n: sorted(p["identities"].get(n, [])) for n in ("phone", "tmall")}}
 
     def test_export_equals_the_profiles(self):
