@@ -110,7 +110,11 @@ static void test_a_settled_spelling_needs_no_question(void **state)
 {
     (void)state;
     assert_int_equal(check(LIST, MEMBERS, "").n_questions, 4);
-    assert_int_equal(check(LIST "formats: {m: plain}", MEMBERS, "").n_questions, 0);
+    /* Only the first card is still looked up, with 0 to 13 leading zeros. */
+    assert_int_equal(check(LIST "formats: {m: plain}", MEMBERS, "").n_questions, 14);
+    assert_int_equal(
+        check(LIST "formats: {m: plain}\naccept: {other_zeros m: yes}", MEMBERS, "").n_questions,
+        0);
     assert_int_equal(check(LIST "formats: {m: shown}", MEMBERS, "").n_questions, 0);
     const char *phones = "m\n\001A11:13900250001139-0025-0001\n";
     assert_int_equal(check(LIST "columns: {m: id phone}", phones, "").n_questions, 0);
