@@ -8,6 +8,7 @@
 #include "rewards.h"
 #include "wishes.h"
 
+#include <base/order.h>
 #include <segment/measure.h>
 
 #include <inttypes.h>
@@ -84,6 +85,7 @@ struct choice {
     int32_t first_day;
     uint32_t kind; /* 0: any */
     uint32_t sku;  /* of lines; SALE_SKUS: any */
+    bool with_own; /* of lines: a sale with only a kind is one */
 };
 
 struct figures {
@@ -110,6 +112,8 @@ static struct figures figures_of(const struct basket *b, struct choice c)
             continue;
         if (!c.of_lines && (!c.kind || c.kind == o->is.kind))
             add_figures(&f, o, o->is.amount, 0);
+        if (c.with_own && o->has_only_kind)
+            add_figures(&f, o, 0, 0);
         for (uint32_t sku = 0; c.of_lines && sku < SALE_SKUS; sku++) {
             if (o->is.lines[sku].exists && (c.sku == SALE_SKUS || c.sku == sku))
                 add_figures(&f, o, o->is.lines[sku].amount * MILLION, o->is.lines[sku].qty);
@@ -158,24 +162,51 @@ static bool is_alone_at_its_time(const struct basket *b, const struct sale_outco
     return n == 1;
 }
 
-static void check_totals(struct world *w, const struct ghost *g, struct bytes view,
-                         const struct basket *b, bool of_lines)
+/* Under `spread` and from rules 26, a sale with only a kind is a line too. If the schema or the
+ * rules change meanwhile, the arrival of each such sale decides. */
+static void check_line_totals(struct world *w, const struct ghost *g, struct bytes view,
+                              const struct basket *b)
 {
-    name_id event = name_id_of(NAME_EVENT, bytes_of_str(of_lines ? "sale.line" : "sale"));
-    struct figures want = figures_of(b, (struct choice){.of_lines = of_lines, .sku = SALE_SKUS});
+    const name_id event = name_id_of(NAME_EVENT, bytes_of_str("sale.line"));
+    const bool is_steady = !w->plan.changes_schema && w->plan.first_rules >= RULES_ONE_MODEL;
+    const bool spreads = schema_of(w, g)->has_paid_key;
+    const struct figures least = figures_of(
+        b, (struct choice){.of_lines = true, .sku = SALE_SKUS, .with_own = is_steady && spreads});
+    const struct figures most = figures_of(
+        b, (struct choice){.of_lines = true, .sku = SALE_SKUS, .with_own = !is_steady || spreads});
+    const int64_t count = number_in(view, FACT_TOTAL, event, bytes_of(NULL, 0));
     struct fact span;
     uint8_t amount[4];
 
     bytes_store_u32(amount, name_id_of(NAME_FIELD, bytes_of_str("amount")));
-    expect(w, g, of_lines ? "a count of lines of" : "a count of",
-           number_in(view, FACT_TOTAL, event, bytes_of(NULL, 0)), want.count);
-    expect(w, g, of_lines ? "a sum of lines of" : "a sum of",
-           number_in(view, FACT_TOTAL, event, bytes_of(amount, 4)), want.amount);
+    expect(w, g, "a count of lines of", count, min_i64(max_i64(count, least.count), most.count));
+    expect(w, g, "a sum of lines of", number_in(view, FACT_TOTAL, event, bytes_of(amount, 4)),
+           least.amount);
+    if (!facts_find(view, FACT_EVENT, event, bytes_of(NULL, 0), &span))
+        span = (struct fact){0};
+    if (count != least.count && count != most.count)
+        return;
+    const struct figures want = count == least.count ? least : most;
+    expect(w, g, "a first line at", span.ts, want.first ? want.first->ts : 0);
+    expect(w, g, "a last line at", span.number, want.last ? want.last->ts : 0);
+}
+
+static void check_totals(struct world *w, const struct ghost *g, struct bytes view,
+                         const struct basket *b)
+{
+    name_id event = name_id_of(NAME_EVENT, bytes_of_str("sale"));
+    struct figures want = figures_of(b, (struct choice){0});
+    struct fact span;
+    uint8_t amount[4];
+
+    bytes_store_u32(amount, name_id_of(NAME_FIELD, bytes_of_str("amount")));
+    expect(w, g, "a count of", number_in(view, FACT_TOTAL, event, bytes_of(NULL, 0)), want.count);
+    expect(w, g, "a sum of", number_in(view, FACT_TOTAL, event, bytes_of(amount, 4)), want.amount);
     if (!facts_find(view, FACT_EVENT, event, bytes_of(NULL, 0), &span))
         span = (struct fact){0};
     expect(w, g, "a first time of", span.ts, want.first ? want.first->ts : 0);
     expect(w, g, "a last time of", span.number, want.last ? want.last->ts : 0);
-    if (!of_lines && want.last && is_alone_at_its_time(b, want.last))
+    if (want.last && is_alone_at_its_time(b, want.last))
         check_last_fields(w, g, view, &span, want.last);
 }
 
@@ -268,8 +299,8 @@ void basket_check_view(struct world *w, const struct ghost *g, struct bytes view
     struct basket b;
 
     till_fill(w, g, &b);
-    check_totals(w, g, view, &b, false);
-    check_totals(w, g, view, &b, true);
+    check_totals(w, g, view, &b);
+    check_line_totals(w, g, view, &b);
     for (enum sale_counter c = 0; c < SALE_COUNTERS; c++)
         expect(w, g, shop_counter(c), number_in(view, FACT_SUM, trait_id(c), bytes_of(NULL, 0)),
                basket_balance(&b, c));

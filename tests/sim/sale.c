@@ -426,6 +426,7 @@ struct sale_outcome sale_outcome_of(const struct sale *const *list, size_t n)
     if (!o.counts)
         return o;
     o.is = net.left;
+    o.has_only_kind = whole.says.kind && !count_lines(&whole.says) && !count_lines(&o.is);
     if (!whole.says.kind && count_lines(&whole.says))
         o.is.kind = kind_of_lines(&o.is);
     for (enum sale_counter c = 0; c < SALE_COUNTERS && net.paid > 0; c++) {

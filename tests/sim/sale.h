@@ -73,6 +73,7 @@ struct sale_outcome {
     const struct sale *winner; /* of equal copies, the first in the list */
     int32_t last_day;          /* of the miles that it names or keeps */
     struct sale_state is;
+    bool has_only_kind;                                /* it came with a kind and no lines */
     struct sale_reversal reversals[SALE_EXCHANGE + 1]; /* also if it does not count */
     size_t n_reversals;
 };
