@@ -112,7 +112,7 @@ static void close_winner(struct filing *f, struct profile *w)
     if (rerating_follows_merge(f->book.m, w))
         filing_note(f, INT64_MIN);
     f->renews_inside |= openings_in(f->book.m, w->view).len > 0;
-    f->has_late_points = true;
+    f->has_late_points = !f->book.m->imports.tried; /* the copy of a preview must stay as it was */
     f->late_since = INT64_MIN;
     take_back_close(f, w);
 }
