@@ -89,7 +89,7 @@ class Siege:
         self.cluster.wait(lambda: self._unwell() == "", "the cluster is well")
         self.pids = {k: p.pid for k, p in c.processes.items()}
         self.rss, self.state = {k: [] for k in self.pids}, {k: [] for k in self.pids}
-        self.fds_start = {k: open_files(p) for k, p in self.pids.items()}
+        self.cluster.wait(self._count_files_at_rest, "the processes have opened their files")
         self.middle = Middle(c.router_ports[0], self.args.seed, every_s=2)
         self.middle.look_for(f"zqledger{self.args.seed}".encode())
         self.before_node = Middle(c.node_ports[0], self.args.seed + 1, every_s=5)
@@ -208,6 +208,13 @@ class Siege:
         """The memory that the process reports for its data."""
         f = self._figures(key)
         return int(sum(f.get("oneid_shard_memtable_bytes", []) + f.get("oneid_shard_index_bytes", []))) >> 10
+
+    def _count_files_at_rest(self):
+        """A cluster is well before its slowest node has made all its connections."""
+        before = {k: open_files(p) for k, p in self.pids.items()}
+        time.sleep(1)
+        self.fds_start = {k: open_files(p) for k, p in self.pids.items()}
+        return self.fds_start == before
 
     def _look_at(self, key):
         health, figures = self.cluster.page(key, "/healthz")[0], self._figures(key)
