@@ -65,6 +65,12 @@ class GuessOrdersTest(unittest.TestCase):
             self.load(head, rows(shop, DAYS, saved), 0, 0)
             self.load(head, rows(shop, DAYS[1:2], saved), 0, 0)
 
+    def test_a_second_tills_file_replaces_no_sale_of_the_first(self):
+        head = "小票号,销售时间,门店编号,会员卡号,商品编码,数量,实收金额"
+        for hour, paid in ((10, 10), (15, 7)):
+            self.load(head, [f"0001,{DAYS[0]} {hour}:00:00,S9,,A,1,{paid}",
+                             f"0002,{DAYS[0]} {hour}:30:00,S9,TW9001,A,1,{paid}"], 2, 2 * paid)
+
     def test_daily_numbers_beside_a_day_and_a_till(self):
         rows = [f"1,{day.replace('-', '')},10:0{till}:00,S3,{till},D{till},A,1,50" for day in DAYS for till in (1, 2)]
         self.load("流水号,销售日期,销售时间,门店编号,机号,会员卡号,商品编码,数量,实收金额", rows, 6, 300)

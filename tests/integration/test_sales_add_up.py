@@ -135,11 +135,11 @@ class ReportsTest(ClusterTest):
         see(2, 9, seq=3)
         see(1, 1, seq=4, category=None)
 
-    def test_the_console_is_told_of_the_day_in_a_daily_key(self):
+    def test_the_console_is_told_of_the_minute_in_a_daily_key(self):
         text = f"小票号,销售时间,门店,会员卡号,实收金额\n0001,{DAY},s1,V10001,5\n"
         seen = Described(self.cluster.gateway_ports[0], KEY).post("/v1/imports/preview", form(file=text), headers=TYPE)
         self.assertEqual(list(seen["options"]["joined"].values()),
-                         [{"of": ["门店", "销售时间", "小票号"], "day": "销售时间", "as": "field order_no"}])
+                         [{"of": ["门店", "销售时间", "小票号"], "minute": "销售时间", "as": "field order_no"}])
 
     def test_an_undo_tells_of_changed_lines_and_takes_its_activity_back(self):
         c = self.cluster

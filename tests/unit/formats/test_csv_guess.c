@@ -312,7 +312,9 @@ static void test_guess_numbers_that_begin_again(void **state)
 #define NEXT_DAY "2026-12-02 10:00:00"
     static const struct layout LAYOUTS[] = {
         {SLIPS("小票号") "17," T ",甲,M1,5\n",
-         .has = "{of: [门店, 销售时间, 小票号], day: 销售时间, as: field order_no}|"},
+         .has = "{of: [门店, 销售时间, 小票号], minute: 销售时间, as: field order_no}|"},
+        {SLIPS("小票号,机号") "17,2," T ",甲,M1,5\n",
+         .has = "[门店, 机号, 销售时间, 小票号], day: 销售时间|"},
         {SLIPS("订单号") "0017," T ",甲,M1,5\n", .has = "[门店, 销售时间, 订单号]|"},
         {SLIPS("订单号") "1," T ",甲,M1,5\n2," T ",甲,M1,5\n1," NEXT_DAY ",甲,M2,5\n2," NEXT_DAY
                          ",甲,M2,5\n",
@@ -337,8 +339,10 @@ static void test_guess_numbers_that_begin_again(void **state)
          .has = "day: 销售时间|"},
         {"小票号,销售时间,会员号,金额\n17," T ",M1,5\n17,2026-12-01 10:00:09,M1,6\n",
          .lacks = "order_no|"},
-        /* Two tills of one shop count apart. */
+        /* Two tills of one shop count apart. One till does not. */
         {SLIPS("小票号") "17," T ",甲,M1,5\n17,2026-12-01 15:00:00,甲,M2,6\n",
+         .has = "minute: 销售时间|"},
+        {SLIPS("小票号,机号") "17,2," T ",甲,M1,5\n17,2,2026-12-01 15:00:00,甲,M2,6\n",
          .lacks = "order_no|"},
     };
     (void)state;

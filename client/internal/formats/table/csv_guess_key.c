@@ -66,14 +66,17 @@ static bool is_of_one_day(const struct guess *g, const struct proposal *time)
     return true;
 }
 
-/* Do neighbours have one number, and times that differ by moments? The till then stamps each line,
- * and the minute would cut its receipts apart. */
-static bool stamps_lines(const struct guess *g, const struct proposal *time)
+/* Do neighbours have one number, shop and till, and times that differ by moments? The till then
+ * stamps each line, and the minute would cut its receipts apart. */
+static bool stamps_lines(const struct guess *g, const struct proposal *time,
+                         const struct proposal *shop, const struct proposal *till)
 {
     for (size_t r = 1; r < g->n_rows; r++) {
         struct bytes a = guess_cell(g, r - 1, time), b = guess_cell(g, r, time);
         if (a.len > 0 && b.len > 0 && !bytes_equal(a, b) && !guess_are_apart(a, b) &&
-            bytes_equal(guess_cell(g, r - 1, g->key), guess_cell(g, r, g->key)))
+            bytes_equal(guess_cell(g, r - 1, g->key), guess_cell(g, r, g->key)) &&
+            bytes_equal(guess_cell(g, r - 1, shop), guess_cell(g, r, shop)) &&
+            bytes_equal(guess_cell(g, r - 1, till), guess_cell(g, r, till)))
             return true;
     }
     return false;
@@ -173,9 +176,11 @@ bool guess_daily_key(struct guess *g)
     const struct proposal *till = unless_sparse(g, find_till(g));
     if (!begins_again(g, time, shop || till))
         return true;
-    /* Without a shop, only the time of day tells another shop's receipts from these. */
-    const bool is_by_minute = !shop && guess_any(g, time, has_clock);
-    if (is_by_minute ? stamps_lines(g, time) : repeats_in_a_day(g, time, shop, till))
+    /* Unless the file names both, only the time of day tells another shop's or till's receipts from
+     * these. */
+    const bool has_stamps = stamps_lines(g, time, shop, till);
+    const bool is_by_minute = !(shop && (till || has_stamps)) && guess_any(g, time, has_clock);
+    if (is_by_minute ? has_stamps : repeats_in_a_day(g, time, shop, till))
         return false;
     const struct proposal *parts[] = {shop, till, time};
     struct join join = {.name = "number of the order", .column = g->key->column};
