@@ -287,11 +287,11 @@ class YearsTest(unittest.TestCase):
 
     @staticmethod
     def baskets(store):
-        """The orders of 2017, moved into the year before last."""
+        """The orders of 2017, moved into the year before last. Under a shared number, one store would lose them."""
         orders = {}
         with gzip.open(JOURNEY, "rt", encoding="utf-8") as file:
             for row in csv.DictReader(file):
-                number, ts = row["basket_id"], row["transaction_timestamp"]
+                number, ts = store + row["basket_id"], row["transaction_timestamp"]
                 parts = {"ts": f"{int(ts[:4]) - 2017 + YEAR}{ts[4:]}"}
                 new = order(store + row["household_id"], number, parts, shop=row["store_id"], lines=[])
                 orders.setdefault(number, new)["event"]["lines"].append(
