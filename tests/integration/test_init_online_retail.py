@@ -33,7 +33,7 @@ class OnlineRetailTest(FolderTest):
         # The file has credit notes, write-offs without a price, and one invoice whose rows stand apart.
         mapping = Path(self.folder, "retail.yml")
         stopped = self.ctl("import", retail.find(), "--guess", "--yes", "--backfill", "--out", str(mapping),
-                           check=False)
+                           status=1)
         self.assertIn("such returns name no sale", stopped.stdout + stopped.stderr)
         mapping.write_text(mapping.read_text("utf-8") + "negative: leave_out\n", "utf-8")
         self.assertIn("accepted 20726, duplicates 0, rejected 0",
