@@ -89,6 +89,20 @@ class JourneyTest(ArchiveCase):
                                         where department = 'MEAT' and brand = 'Private'""")
         self.assertEqual(c.count("count(order.line where sku.department = MEAT and sku.brand = Private) >= 1"), buyers)
 
+    def points_by_sql(self):
+        """An order with a product that had no row still waits for it, and so follows the table."""
+        (points,), = self.db.execute("""
+            with waiting as (select basket from lines where sku not in (select key from first_products)),
+            judged as (select lines.*, iif(basket in waiting, p.department, f.department) as department,
+                              iif(basket in waiting, p.brand, f.brand) as brand, round(amount * 100) as cents
+                       from lines left join products p on p.key = sku left join first_products f on f.key = sku)
+            select sum(points) from (
+                select cast(sum(cents * (department is not 'FUEL')
+                                * (1 + (brand is 'Private' and substr(time, 6, 5) between '11-20' and '11-26')))
+                            as integer) / 100 + 5 * (sum(cents) >= 2000) as points
+                from judged group by household, basket)""")
+        return points
+
     def import_products(self, c):
         c.ctl("table", "import", "products", *self.file_of("products", PRODUCTS), "--replace", "--yes")
         c.wait(lambda: self.by_cluster(c, KEYS[2]) == self.by_sql(KEYS[2]), "queries see the table")
@@ -103,6 +117,10 @@ class JourneyTest(ArchiveCase):
         self.assert_equal_to_sql(c)
         points = ("report", "true", "--measure", "sum(points)", *PATIENT)
         self.assertEqual(c.json(*points)["rows"], [[200_874]])
+
+        self.db.executescript("""create table first_products (key primary key, department, brand);
+                                 insert into first_products select * from products;""")
+        self.assertEqual(self.points_by_sql(), 200_874)
 
         self.db.executescript("""update products set department = 'MEAT' where department = 'MEAT-PCKGD';
                                  update products set brand = null where key like '%7';
@@ -125,13 +143,15 @@ class JourneyTest(ArchiveCase):
         c.start_node(2)
         c.wait_serving()
 
+        earned = [[self.points_by_sql()]]
+        c.wait(lambda: c.json(*points)["rows"] == earned, "the waiting orders follow the table")
         self.backup(c, "run")
         c.ctl("table", "set", "products", "1034290", "department=LATER")
         c.terminate("router-1", "node-1", "node-2", "node-3")
         self.restore(c)
         c.start()
         self.assert_equal_to_sql(c)
-        self.assertEqual(c.json(*points)["rows"], [[200_874]])
+        self.assertEqual(c.json(*points)["rows"], earned)
 
 
 if __name__ == "__main__":
