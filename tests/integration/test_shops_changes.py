@@ -68,6 +68,14 @@ class ChangesTest(test_csv_shops.ShopTest):
         self.assertEqual([self.get(f"member:{m}")["consents"]["marketing.sms"] for m in ("c118", "y118")],
                          [False, True])
 
+    def test_an_update_to_a_placeholder_removes_a_date(self):
+        mapping = "columns: {m: id member, b: trait birth}"
+        for i, nothing in enumerate(("0000-00-00", "1900-01-01", "未知")):
+            self.send([canal({"m": f"b{i}", "b": "1990-03-03"}, ago=90)], mapping)
+            self.assertEqual(self.get(f"member:b{i}")["traits"], {"birth": "1990-03-03"})
+            self.send([canal({"m": f"b{i}", "b": nothing}, {"b": "1990-03-03"})], mapping)
+            self.assertEqual(self.get(f"member:b{i}").get("traits", {}), {})
+
     def test_a_large_column_that_is_left_out(self):
         """Case 120."""
         change = {"op": "u", "after": {"n": "A", "m": "c120", "a": "3", "items": "__debezium_unavailable_value"}}

@@ -173,8 +173,8 @@ static void add_time(struct evidence *c, const struct order *o)
     if (role_of(c) == COLUMN_TRAIT) {
         const struct oneid_event *e = &o->e->event;
         const struct oneid_value *v = oneid_find_value(e->traits, e->n_traits, c->column->target);
-        if (!v || v->text.data[0] == '-' || v->text.data[0] == 'l') /* yearless, or lunar */
-            return;
+        if (!v || v->text.len == 0 || v->text.data[0] == '-' || v->text.data[0] == 'l')
+            return; /* removed, yearless, or lunar */
         seconds = csv_look_seconds(bytes_of_str_of(v->text));
     }
     c->earliest = !c->has_times || seconds < c->earliest ? seconds : c->earliest;
