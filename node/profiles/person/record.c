@@ -93,7 +93,7 @@ static bool take_one_evidence(struct reader *r, struct evidence *out)
     uint8_t mandate = reader_u8(r);
     out->mandate = mandate & (uint8_t) ~(EVIDENCE_HAS_IMPORT | EVIDENCE_IS_BACKFILL |
                                          EVIDENCE_IS_UNDATED | SHOWN_BY_BITS);
-    out->shown_by = (mandate & SHOWN_BY_BITS) >> SHOWN_BY_SHIFT;
+    out->shown_by = (uint8_t)((mandate & SHOWN_BY_BITS) >> SHOWN_BY_SHIFT);
     out->is_undated = (mandate & EVIDENCE_IS_UNDATED) != 0;
     out->is_backfill = (mandate & EVIDENCE_IS_BACKFILL) != 0;
     out->import = mandate & EVIDENCE_HAS_IMPORT ? reader_u32(r) : 0;
