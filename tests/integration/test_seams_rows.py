@@ -186,6 +186,14 @@ B2,{m}-yes,,{DAY},待付款,10,yes
         self.assertEqual(self.amount("shops"), 2)
         self.assertEqual((self.refusal(order("shops", 3, shop="b", corrects=True)), self.amount("shops")), ("", 3))
 
+    def test_another_shop_may_refund_an_order_but_not_void_it(self):
+        self.post(order("voided", 300, shop="a"))
+        self.assertIn("is from another shop", self.refusal(order("voided", 0, shop="b", void=True)))
+        self.post(order("voided", 50, shop="b", refund="R"))
+        self.assertEqual(self.amount("voided"), 250)
+        self.post(order("voided", 0, shop="b", void=True, corrects=True))
+        self.assertEqual(self.cluster.json("history", "member:voided")["items"][0]["state"], "void")
+
     def test_a_confirmation_page_that_is_loaded_again_is_no_other_order(self):
         for at in (f"{DAY}T10:00:00", str(datetime.date.today())):
             self.assertEqual(self.refusal(order("page", 5, at, original=True)), "")

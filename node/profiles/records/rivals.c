@@ -127,11 +127,27 @@ static const char *refuse_refund(struct machine *m, const struct sheet *now,
     return NULL;
 }
 
+/* Any shop of a chain may take goods back, but only the order's own cancels it. A database's row
+ * may change its shop and its status at once. */
+static const char *refuse_void(struct machine *m, const struct sheet *was, const struct version *v)
+{
+    struct version said = *v;
+    said.flags = 0;
+    if ((v->flags & VERSION_IS_REFUND) || v->corrects || v->seq > 0 || v->is_removed ||
+        !doubts_is_other_sale(m, was, &said))
+        return NULL;
+    return CODED(void_of_other_shop,
+                 "the person's order of this number is from another shop: to cancel it, name its "
+                 "own shop or none, or send corrects: true");
+}
+
 const char *rivals_refuse_new(struct machine *m, const struct sheet *was, const struct sheet *now,
                               const struct version *v)
 {
-    if (!v->is_patch || (v->flags & VERSION_IS_VOID))
+    if (!v->is_patch)
         return NULL;
+    if (v->flags & VERSION_IS_VOID)
+        return refuse_void(m, was, v);
     if (v->flags & VERSION_IS_REFUND)
         return refuse_refund(m, now, v);
     if (v->corrects || !is_other_sale(m, was, v))

@@ -240,6 +240,7 @@ export const REQUESTS = {
   order_twice: '另一位买家在同一天有同号订单：请作废错误的那笔，或带上订单自己的时间和 corrects: true 重新发送正确的那笔',
   order_number_taken:
     '该客户已有同号订单，但门店或日期不同：如是另一笔销售，请把订单主键设为 [shop, order_no]，或把日期并入订单号；如是更正，请勾选“更正之前的导入”或带上 corrects: true',
+  void_of_other_shop: '该客户的同号订单属于另一家门店：如要取消它，请填写它自己的门店或不填门店，或带上 corrects: true',
   version_returns: '这是该订单较早的版本，可能已过时，也可能是改回了原样：请提供变更时间，文件填写导出时刻，事件带上 updated',
   refund_unknown_field: '“$1”没有字段“$2”，缺少数值会变成全额退款；请发送 amount，或去掉该字段',
   refund_needs_amount: '“$1”没有明细，部分退款须提供 amount',
