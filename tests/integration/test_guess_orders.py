@@ -71,6 +71,10 @@ class GuessOrdersTest(unittest.TestCase):
             self.load(head, [f"0001,{DAYS[0]} {hour}:00:00,S9,,A,1,{paid}",
                              f"0002,{DAYS[0]} {hour}:30:00,S9,TW9001,A,1,{paid}"], 2, 2 * paid)
 
+    def test_a_daily_receipt_that_is_a_sum_by_chance_is_a_sale(self):
+        rows = [f"{n},S10,{DAYS[0]},CH900{n},{paid}" for n, paid in enumerate((12, 13, 25, 15, 31), 1)]
+        self.load("小票号,门店,销售日期,会员卡号,实收金额", rows, 5, 96)
+
     def test_daily_numbers_beside_a_day_and_a_till(self):
         rows = [f"1,{day.replace('-', '')},10:0{till}:00,S3,{till},D{till},A,1,50" for day in DAYS for till in (1, 2)]
         self.load("流水号,销售日期,销售时间,门店编号,机号,会员卡号,商品编码,数量,实收金额", rows, 6, 300)

@@ -210,7 +210,7 @@ static const struct evidence *find_label(const struct reconcile *r, const struct
 }
 
 /* Points of 100, 200 and 300 are a sum by chance. A total without a label also lacks cells, or has
- * words where the others have numbers. */
+ * words where the others have numbers. The spaces of a joined key make no words. */
 static const struct evidence *find_oddity(const struct reconcile *r, const struct order *o,
                                           const struct line *l)
 {
@@ -219,8 +219,8 @@ static const struct evidence *find_oddity(const struct reconcile *r, const struc
     for (struct evidence *c = r->columns; c < r->end; c++) {
         if ((role_of(c) == COLUMN_ID || c == r->key) && c->now.filled > 0 &&
             (l->filled + 2 <= r->filled_above ||
-             (has_words(c->now.first) && !(c->hints & CSV_NAME_ACCOUNT) &&
-              3 * c->kinds[CSV_KIND_WORDS] <= cells_filled(c))))
+             (c < r->columns + r->n_cells && has_words(c->now.first) &&
+              !(c->hints & CSV_NAME_ACCOUNT) && 3 * c->kinds[CSV_KIND_WORDS] <= cells_filled(c))))
             return c;
     }
     return NULL;
