@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 enum { SAME_TIME_MS = 60000 }; /* a file may lack the seconds that the order's event had */
+enum { SERIAL_BYTES_MAX = 7 };
 enum { CLASH_RIVALS_MAX = 2 }; /* a number of more people is a placeholder */
 
 /* --- bytes --- */
@@ -82,18 +83,48 @@ static bool has_same_shop(const struct holding *a, const struct holding *b)
     return a->shop.len > 0 && bytes_equal(a->shop, b->shop);
 }
 
+static bool differ(struct bytes a, struct bytes b)
+{
+    return a.len > 0 && b.len > 0 && !bytes_equal(a, b);
+}
+
+static bool is_bare_day(const struct holding *h)
+{
+    return clock_day_of_ms(h->ts - 1) != clock_day_of_ms(h->ts);
+}
+
 /* Two shops may use one number, and two tills may on one day. So where the shop or the time of day
  * is missing, the amounts must agree too. */
-static bool is_same_sale(const struct holding *a, const struct holding *b)
+static bool looks_the_same(const struct holding *a, const struct holding *b)
 {
-    if (!(a->flags & b->flags & HOLDING_IS_DATED) || llabs(a->ts - b->ts) >= SAME_TIME_MS ||
-        (a->shop.len > 0 && b->shop.len > 0 && !has_same_shop(a, b)))
-        return false;
-    if (!has_same_shop(a, b) && a->channel.len > 0 && b->channel.len > 0 &&
-        !bytes_equal(a->channel, b->channel))
-        return false;
-    const bool is_bare_day = clock_day_of_ms(a->ts - 1) != clock_day_of_ms(a->ts);
-    return (has_same_shop(a, b) && !is_bare_day) || a->amount == b->amount;
+    return (a->flags & b->flags & HOLDING_IS_DATED) && llabs(a->ts - b->ts) < SAME_TIME_MS &&
+           !differ(a->shop, b->shop) &&
+           ((has_same_shop(a, b) && !is_bare_day(a)) || a->amount == b->amount);
+}
+
+/* A till's own count, perhaps behind the shop and the time that an import has joined to it. */
+static bool is_serial(struct bytes key)
+{
+    const struct bytes number = schema_key_number(key);
+    size_t n = 0;
+    while (n < number.len && number.data[number.len - 1 - n] != ' ')
+        n++;
+    return n <= SERIAL_BYTES_MAX;
+}
+
+static int change_compare(const struct holding *a, const struct holding *b)
+{
+    return a->updated != b->updated ? (a->updated > b->updated) - (a->updated < b->updated)
+                                    : (a->seq > b->seq) - (a->seq < b->seq);
+}
+
+/* For holdings that look the same. Two tills of a shop often reach one serial in one minute. A
+ * database that has both rows has two sales. */
+static bool is_certain(const struct move_order *o, const struct holding *a, const struct holding *b)
+{
+    return !is_serial(o->key) || (a->amount == b->amount && !is_bare_day(a) && !is_bare_day(b)) ||
+           is(change_compare(a, b) > 0 ? a : b, HOLDING_CORRECTS) ||
+           is(a, HOLDING_IS_OF_DATABASE) != is(b, HOLDING_IS_OF_DATABASE);
 }
 
 /* Two buyers in one import have shared a bill, or a number. */
@@ -106,12 +137,6 @@ static bool share_import(const struct holding *a, const struct holding *b)
         }
     }
     return false;
-}
-
-static int change_compare(const struct holding *a, const struct holding *b)
-{
-    return a->updated != b->updated ? (a->updated > b->updated) - (a->updated < b->updated)
-                                    : (a->seq > b->seq) - (a->seq < b->seq);
 }
 
 /* A database's `updated` is older than the time at which its export was sent. */
@@ -132,11 +157,11 @@ struct move_verdict move_judge(const struct move_order *o, const struct holding 
     size_t n_rivals = 0, n_near = 0;
     assert(n > 0);
     for (const struct holding *h = all + 1; h < all + n; h++) {
-        if (!is(h, HOLDING_STANDS | HOLDING_IS_CANCELLED))
+        if (!is(h, HOLDING_STANDS | HOLDING_IS_CANCELLED) || differ(own->channel, h->channel))
             continue;
-        const bool is_same = is_same_sale(own, h);
+        const bool is_alike = looks_the_same(own, h), is_same = is_alike && is_certain(o, own, h);
         if (!(o->flags & ORDER_IS_ALONE) && share_import(own, h)) {
-            if (is_same && is(h, HOLDING_STANDS))
+            if (is_alike && is(h, HOLDING_STANDS))
                 return (struct move_verdict){0};
             continue;
         }
@@ -146,7 +171,7 @@ struct move_verdict move_judge(const struct move_order *o, const struct holding 
         }
         rival = is_same ? h : rival;
         n_rivals += is_same;
-        n_near += is_same ||
+        n_near += is_alike ||
                   (has_same_shop(own, h) && clock_day_of_ms(own->ts) == clock_day_of_ms(h->ts));
     }
     if (is(own, HOLDING_IS_CANCELLED) && is(own, HOLDING_HAS_REST) && n_rivals == 1 &&

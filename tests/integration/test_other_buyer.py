@@ -30,11 +30,11 @@ class BuyerCase(RowsCase):
 
 class OtherBuyerTest(BuyerCase):
     def test_a_corrected_order_moves_with_its_refund_and_an_undo_moves_it_back(self):
-        first = table(("m800", "A", "09:00:05", "north", 100))
+        first = table(("m800", "SO-20001", "09:00:05", "north", 100))
         self.load(first, MAPPING)
-        self.refund("m800", "A", "R1", 20)
+        self.refund("m800", "SO-20001", "R1", 20)
         others = [(f"m{i}", f"N{i}", f"0{i % 9}:30", "north", 10 + i % 7) for i in range(300)]
-        text = table(*others[:200], ("m900", "A", "09:00", "north", 90), *others[200:])
+        text = table(*others[:200], ("m900", "SO-20001", "09:00", "north", 90), *others[200:])
         summary = self.load(text, MAPPING)
         self.assertEqual((summary["moved_orders"], self.sales("m800", "m900")), (1, [0, 70]))
         self.cluster.ctl("import", "undo", str(summary["import"]["id"]), "--yes", *PATIENT)
@@ -90,11 +90,30 @@ class TillInKeyTest(BuyerCase):
 
 
 class UncertainSaleTest(BuyerCase):
+    options = {**OPTIONS, "schema": SEARCHED.replace("shop: enum", "shop: enum, channel: enum")}
+
     def test_without_a_shop_or_a_time_of_day_the_amounts_must_agree(self):
         for who, time, shop in (("p", "09:00", ""), ("q", "00:00", "north")):
-            self.load(table((f"{who}1", f"{who}A", time, shop, 100), (f"{who}1", f"{who}B", time, shop, 5)), MAPPING)
-            self.load(table((f"{who}2", f"{who}A", time, shop, 70), (f"{who}2", f"{who}B", time, shop, 5)), MAPPING)
+            for buyer, amount in (f"{who}1", 100), (f"{who}2", 70):
+                self.load(table((buyer, f"{who}-order-A", time, shop, amount),
+                                (buyer, f"{who}-order-B", time, shop, 5)), MAPPING)
             self.assertEqual(self.sales(f"{who}1", f"{who}2"), [100, 75])
+
+    def test_a_serial_moves_only_with_its_time_and_amount_or_as_a_correction(self):
+        cases = (("7", "09:00", 500), ("north 09:00 0017", "09:00", 500), ("8", "00:00", 30), ("9", "09:00", 30))
+        self.load(table(*((f"till1-{i}", no, time, "north", 30) for i, (no, time, _) in enumerate(cases))), MAPPING)
+        second = table(*((f"till2-{i}", no, time, "north", amount) for i, (no, time, amount) in enumerate(cases)))
+        first_buyers = [f"till1-{i}" for i in range(len(cases))]
+        self.assertEqual((self.load(second, MAPPING)["moved_orders"], self.sales(*first_buyers)), (1, [30, 30, 30, 0]))
+        self.cluster.wait(lambda: "order_twice" in self.cluster.ctl("ignored").stdout, "the clash is listed")
+        self.load(second, MAPPING, "--correct")
+        self.assertEqual(self.sales(*first_buyers), [0] * 4)
+
+    def test_two_channels_of_a_shop_may_use_one_number(self):
+        for channel in "meituan", "eleme":
+            self.load(f"m,no,t,s,n,c\n{channel},SO-30001,{DAY} 09:00,north,30,{channel}\n",
+                      MAPPING.replace("}", ", c: field channel}"))
+        self.assertEqual(self.sales("meituan", "eleme"), [30, 30])
 
     def test_a_number_of_very_many_people_is_said_to_be_unchecked(self):
         self.load(table(*((f"many{i}", "1", "08:00", f"s{i}", 1 + i % 5) for i in range(140))), MAPPING)

@@ -134,6 +134,7 @@ static unsigned flags_of(const struct machine *m, const struct profile *p, const
            (sheet_timing(s)->flags & VERSION_IS_DATED ? HOLDING_IS_DATED : 0U) |
            (is_weak ? HOLDING_IS_WEAK : 0U) | (is_overruled(&g) ? HOLDING_IS_OVERRULED : 0U) |
            (v->corrects && v->seq > 0 ? HOLDING_IS_OF_DATABASE : 0U) |
+           (v->corrects && v->seq == 0 ? HOLDING_CORRECTS : 0U) |
            (v->flags & VERSION_HAS_UPDATED ? HOLDING_HAS_UPDATED : 0U) |
            (v->lines.len > 0 ? HOLDING_HAS_LINES : 0U) | (has_rest ? HOLDING_HAS_REST : 0U);
 }
