@@ -245,15 +245,34 @@ class ExportsTest(ListsCase):
                "schema": SCHEMA.replace("traits: [", "traits: [{name: points, type: counter}, ")
                + "levels: {by: points, steps: {silver: 1000, gold: 5000}}\n"}
 
-    def load(self, days_ago, *rows):
+    def load(self, days_ago, *rows, member="twice", level="grant level"):
         mapping = pathlib.Path(self.cluster.folder, "export.yml")
-        mapping.write_text("source: crm\ncolumns: {m: id member, p: id phone, c: trait city, l: grant level, "
+        mapping.write_text(f"source: crm\ncolumns: {{m: id member, p: id phone, c: trait city, l: {level}, "
                            "t: tag vip, b: balance points}\n", "utf-8")
-        day = str(datetime.date.today() - datetime.timedelta(days_ago))
-        self.cluster.ctl("import", "-", "--map", str(mapping), "--as-of", day, *PATIENT,
-                         data="m,p,c,l,t,b\n" + "".join(f"twice,{row},5\n" for row in rows))
-        person = self.get("twice")
-        return person["current"]["phone"][-1], person["traits"]["city"], person["level"], person["tags"]
+        day = "now" if days_ago is None else str(datetime.date.today() - datetime.timedelta(days_ago))
+        self.last = self.cluster.json("import", "-", "--map", str(mapping), "--as-of", day, *PATIENT,
+                                      data="m,p,c,l,t,b\n" + "".join(f"{member},{row},5\n" for row in rows))
+        return self.state(member)
+
+    def state(self, member):
+        person = self.get(member)
+        return person["current"]["phone"][-1], person["traits"]["city"], person.get("level"), person["tags"]
+
+    def test_an_older_row_that_is_a_duplicate_changes_nothing(self):
+        for days_ago, row in (9, "13900180011,a,,no"), (5, "13900180012,b,,yes"), (9, "13900180011,a,,no"):
+            phone, city, _, tags = self.load(days_ago, row, member="again", level="skip")
+        self.assertEqual((phone, city, tags), ("2", "b", ["vip"]))
+
+    def test_the_right_list_holds_once_a_wrong_one_with_a_later_time_is_undone(self):
+        self.load(1, "13900180021,a,silver,no", member="undone")
+        wrong = self.last["import"]["id"]
+        self.assertEqual(self.load(5, "13900180022,b,gold,yes", member="undone")[1:], ("a", "silver", []))
+        self.cluster.ctl("import", "undo", str(wrong), "--yes", *PATIENT)
+        self.assertEqual(self.state("undone"), ("2", "b", "gold", ["vip"]))
+
+    def test_a_fresh_export_follows_one_that_names_today(self):
+        self.load(0, "13900180031,a,silver,no", member="fresh")
+        self.assertEqual(self.load(None, "13900180032,b,gold,yes", member="fresh"), ("2", "b", "gold", ["vip"]))
 
     def test_the_later_export_wins_in_either_order(self):
         newer = ("2", "b", "gold", ["vip"])

@@ -135,6 +135,8 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
         part.ts_ms = row->ts_ms;
         part.order = part.order ? part.order : row->order;
     }
+    if (!row->name && part.n_counters == 0) /* the time of a list's export */
+        part.sent_us = row->sent_us;
     follow(s, oneid_ingest(s->all->writer(s->ctx), &part, 0), cb);
 }
 

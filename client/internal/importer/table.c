@@ -194,8 +194,10 @@ static void mark_list_row(const struct table *t, struct oneid_event *e)
 {
     msec_t ms;
     e->is_listed |= EVENT_IS_LIST_ROW;
-    if (t->as_of && !e->name && iso_time_parse(bytes_of_str(t->as_of), &ms))
-        e->sent_us = 1000 * (ms + (balances_end_of_day(t->as_of)[0] ? MSEC_PER_DAY - 1 : 0));
+    if (!t->as_of || e->name || !iso_time_parse(bytes_of_str(t->as_of), &ms))
+        return;
+    ms += balances_end_of_day(t->as_of)[0] ? MSEC_PER_DAY - 1 : 0;
+    e->sent_us = 1000 * (ms < t->begun_ms ? ms : t->begun_ms);
 }
 
 /* Leaves to the sequel what a person gets from one list only. */

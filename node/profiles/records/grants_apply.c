@@ -325,7 +325,7 @@ static bool has_better_series(const struct granting *g, struct grant_list all)
     return false;
 }
 
-/* True: the row says what its source has said before, or is from an older export. */
+/* True: the row says what its source has said before. */
 static bool repeats_list(struct granting *g)
 {
     struct grant_list all = grant_facts_list(g->p->view, INT64_MAX, &g->m->scratch);
@@ -337,8 +337,10 @@ static bool repeats_list(struct granting *g)
             keep_same(g);
         return true;
     }
-    if (before && cells_are_of_older_list(g->p->view, g->c->facts, &(msec_t){0}))
-        return true;
+    if (before && cells_are_of_older_list(g->p->view, g->c->facts, &(msec_t){0})) {
+        g->fact.moment = int64_add_saturating(before->moment, -1); /* until that one is undone */
+        return false;
+    }
     g->is_outranked = has_better_series(g, all);
     if (!before)
         return g->gift.name.len == 0;
