@@ -119,9 +119,13 @@ static int change_compare(const struct holding *a, const struct holding *b)
 }
 
 /* For holdings that look the same. Two tills of a shop often reach one serial in one minute. A
- * database that has both rows has two sales. */
+ * database that has both rows has two sales, but its feed cancels one if the buyer changes. */
 static bool is_certain(const struct move_order *o, const struct holding *a, const struct holding *b)
 {
+    const unsigned both = a->flags & b->flags, either = a->flags | b->flags;
+    if ((either & HOLDING_HAS_MOVED) ||
+        ((either & HOLDING_IS_CANCELLED) && (both & HOLDING_IS_OF_DATABASE)))
+        return true;
     return !is_serial(o->key) || (a->amount == b->amount && !is_bare_day(a) && !is_bare_day(b)) ||
            is(change_compare(a, b) > 0 ? a : b, HOLDING_CORRECTS) ||
            is(a, HOLDING_IS_OF_DATABASE) != is(b, HOLDING_IS_OF_DATABASE);

@@ -1,6 +1,7 @@
 """A file or an event that gives an order to another buyer moves it."""
 import json
 import unittest
+from datetime import UTC, datetime
 
 from harness import PATIENT
 from test_seams_rows import DAY, OPTIONS, SCHEMA, RowsCase
@@ -108,6 +109,24 @@ class UncertainSaleTest(BuyerCase):
         self.cluster.wait(lambda: "order_twice" in self.cluster.ctl("ignored").stdout, "the clash is listed")
         self.load(second, MAPPING, "--correct")
         self.assertEqual(self.sales(*first_buyers), [0] * 4)
+
+    def test_a_refund_follows_a_serial_that_a_database_gives_to_another_buyer(self):
+        def change(seconds, member, amount, **more):
+            row = {"m": member, "no": "1001", "t": f"{DAY} 09:00:00", "s": "north", "n": f"{amount}.00"}
+            message = {"table": "t", "es": int(datetime.now(UTC).timestamp() - 60 + seconds) * 1000, "type": "INSERT", "data": [row]}
+            self.load(json.dumps(message | more) + "\n", MAPPING, "--envelope", "canal")
+
+        change(0, "db1", 100)
+        self.refund("db1", "1001", "R1", 20)
+        change(10, "db2", 90, type="UPDATE", old=[{"m": "db1", "n": "100.00"}])
+        self.await_sales({"db1": 0, "db2": 70})
+
+    def test_a_late_refund_follows_a_serial_that_has_moved(self):
+        self.load(table(("was", "1002", "09:00", "north", 100)), MAPPING)
+        self.load(table(("is", "1002", "09:00", "north", 100)), MAPPING)
+        self.load(table(("is", "1002", "09:00", "north", 90)), MAPPING)
+        self.refund("was", "1002", "R1", 20)
+        self.await_sales({"was": 0, "is": 70})
 
     def test_two_channels_of_a_shop_may_use_one_number(self):
         for channel in "meituan", "eleme":

@@ -110,13 +110,20 @@ static void add_versions(struct machine *m, const struct sheet_group *g, const s
     out->refunds = take_row(m);
 }
 
+/* The last void that a move has made; NULL: there is none. */
+static const struct version *find_move(const struct sheet_group *g)
+{
+    const struct version *move = NULL;
+    for (size_t i = 0; i < g->n; i++)
+        move = g->versions[i].v.is_move ? &g->versions[i].v : move;
+    return move;
+}
+
 /* Messages without a source may be of two senders. One that says `corrects` by hand means what it
  * says. */
 static bool is_overruled(const struct sheet_group *g)
 {
-    const struct version *best = &g->best->v, *move = NULL;
-    for (size_t i = 0; i < g->n; i++)
-        move = g->versions[i].v.is_move ? &g->versions[i].v : move;
+    const struct version *best = &g->best->v, *move = find_move(g);
     return move && (best->source.len == 0 || !bytes_equal(move->source, best->source)) &&
            !(best->corrects && best->seq == 0);
 }
@@ -135,6 +142,7 @@ static unsigned flags_of(const struct machine *m, const struct profile *p, const
            (is_weak ? HOLDING_IS_WEAK : 0U) | (is_overruled(&g) ? HOLDING_IS_OVERRULED : 0U) |
            (v->corrects && v->seq > 0 ? HOLDING_IS_OF_DATABASE : 0U) |
            (v->corrects && v->seq == 0 ? HOLDING_CORRECTS : 0U) |
+           (g.is_cancelled && find_move(&g) ? HOLDING_HAS_MOVED : 0U) |
            (v->flags & VERSION_HAS_UPDATED ? HOLDING_HAS_UPDATED : 0U) |
            (v->lines.len > 0 ? HOLDING_HAS_LINES : 0U) | (has_rest ? HOLDING_HAS_REST : 0U);
 }

@@ -45,7 +45,8 @@ enum holding_flag {
     HOLDING_HAS_UPDATED = 1 << 7,
     HOLDING_HAS_LINES = 1 << 8,
     HOLDING_HAS_REST = 1 << 9, /* refunds or a receipt, which follow the order */
-    HOLDING_CORRECTS = 1 << 10
+    HOLDING_CORRECTS = 1 << 10,
+    HOLDING_HAS_MOVED = 1 << 11 /* a move has cancelled it */
 };
 /* What one person has of an order. Without flags, she has nothing. */
 struct holding {
