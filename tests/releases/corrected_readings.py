@@ -67,7 +67,6 @@ BIRTHDAYS: dict[str, dict[int, str | None]] = {
 
 def correct_birthdays(reading: dict[str, Any], births: dict[int, str | None]) -> None:
     found = reading["out"]["reconciliation"]
-    only(found["columns"], "role", "trait birth")["unreadable"] = 0
     for line, birth in births.items():
         row = only(reading["rows"], "line", line)
         row["left_out"] = None
@@ -81,7 +80,15 @@ def correct_birthdays(reading: dict[str, Any], births: dict[int, str | None]) ->
         found["totals"]["events"] -= 1
 
 
+def drop_unreadable(reading: dict[str, Any]) -> None:
+    """Up to 0.6, a column counted its cells that were left out. Such a cell now refuses its row."""
+    found = (reading["out"] or {}).get("reconciliation") or {}
+    for column in found.get("columns", ()):
+        column.pop("unreadable", None)
+
+
 def correct(release: str, mapping: str, reading: dict[str, Any]) -> None:
+    drop_unreadable(reading)
     if (release, mapping) == ("0.4", "shipped/case-exports-wangdiantong.csv.yml"):
         correct_wangdiantong(reading)
     births = BIRTHDAYS.get(mapping.partition("/")[2].removesuffix(".yml"))

@@ -229,8 +229,7 @@ static void show_mapped(FILE *out, const struct reconciliation *r)
     section_begin(&s, out, "Values", "<  ");
     for (const struct reconciled_column *c = r->columns; c < r->columns + r->n_columns; c++) {
         bool has_range = c->least.len > 0 && strncmp(c->role, "id ", 3) != 0;
-        if (c->is_skipped || c->is_status ||
-            (!has_range && c->empty + c->unreadable + c->n_odd == 0))
+        if (c->is_skipped || c->is_status || (!has_range && c->empty + c->n_odd == 0))
             continue;
         FILE *row = section_column(&s, c->name);
         const char *mark = has_range ? "; " : "";
@@ -238,10 +237,6 @@ static void show_mapped(FILE *out, const struct reconciliation *r)
             put_range(row, c);
         if (c->empty > 0) {
             (void)fprintf(row, "%s%" PRIu64 " empty", mark, c->empty);
-            mark = "; ";
-        }
-        if (c->unreadable > 0) {
-            (void)fprintf(row, "%s%" PRIu64 " unreadable and left out", mark, c->unreadable);
             mark = "; ";
         }
         for (size_t i = 0; i < c->n_odd && i < SHAPES_SHOWN; i++, mark = "; ") {

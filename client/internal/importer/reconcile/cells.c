@@ -325,7 +325,6 @@ void cells_describe(struct reconcile *r, struct evidence *c, struct reconciled_c
                     (are_numbers && c != r->price && !c->is_status && cells_are_money(c) &&
                      !(c->column && c->column->trait)),
         .empty = c->kinds[CSV_KIND_EMPTY],
-        .unreadable = c->unreadable,
         .spends = role_of(c) == COLUMN_SPEND ? target : NULL,
         .spending = c->spending,
         .spent = wide_bounded(c->spent),

@@ -738,7 +738,7 @@ static void judge_dates(struct reconcile *r, const struct evidence *c)
         /* A cell such as 0000-00-00 or 未知 is read as no date already. */
         const int64_t seconds = csv_look_cell_seconds(v->text, &r->map->notation);
         bool is_frequent = are_even && c->n_values > RARE_MAX && 100 * rows >= all &&
-                           rows * (c->n_values - 1) >= 4 * (kept - rows) && rows > c->unreadable &&
+                           rows * (c->n_values - 1) >= 4 * (kept - rows) && rows > 0 &&
                            seconds != 0 && seconds > YEAR_1901;
         if (!is_frequent && !(rows > 1 && 1000 * rows >= all && is_epoch(r, v)))
             continue;

@@ -152,7 +152,7 @@ struct evidence {
     struct shape shapes[SHAPES_MAX];
     size_t n_shapes;
     bool has_more_shapes;
-    uint64_t kinds[CSV_KINDS], fractions, shortest, unreadable;
+    uint64_t kinds[CSV_KINDS], fractions, shortest;
     wide_t sum, sum_per_order;
     decimal_t least, greatest;
     int64_t earliest, latest; /* seconds */

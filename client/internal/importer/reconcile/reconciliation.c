@@ -152,7 +152,6 @@ static void emit_contents(struct emit *e, const struct reconciled_column *c)
 static void emit_mapped(struct emit *e, const struct reconciled_column *c)
 {
     emit_string(e, "role", c->role);
-    emit_unsigned(e, "unreadable", c->unreadable);
     emit_array(e, "odd");
     for (size_t i = 0; i < c->n_odd; i++) {
         emit_object(e, NULL);

@@ -62,11 +62,10 @@ struct reconciled_column {
     const char *role;  /* as in the mapping: "field amount", "skip" */
     const char *holds; /* "numbers", "times", "texts" or "nothing" */
     bool is_status, is_skipped;
-    bool is_money;       /* `sum` is worth showing beside the orders' */
-    bool may_matter;     /* it is skipped, and has money, times or few values */
-    uint64_t empty;      /* rows */
-    uint64_t unreadable; /* cells of a trait that are left out */
-    decimal_t sum;       /* of all its numbers */
+    bool is_money;   /* `sum` is worth showing beside the orders' */
+    bool may_matter; /* it is skipped, and has money, times or few values */
+    uint64_t empty;  /* rows */
+    decimal_t sum;   /* of all its numbers */
     /* The same, but a number that all rows of an order repeat counts once. */
     decimal_t sum_per_order;
     struct bytes least, greatest;          /* of numbers and times; else empty */

@@ -35,10 +35,6 @@ const t = texts({
     (n: string) => `Totals and footers among the rows that are left out: ${n}.`,
     (n: string) => `不导入的行中有 ${n} 行是合计或表尾。`,
   ],
-  unreadable: [
-    (n: string) => `Cells that cannot be read, and are left out: ${n}`,
-    (n: string) => `${n} 个单元格无法识别，不会导入`,
-  ],
   sums: ['Columns of money', '金额列'],
   sumsHint: ['Compare them with the whole file’s amount.', '请与整个文件的金额对照。'],
   gap: [
@@ -196,7 +192,6 @@ const Named = ({ name, below }: { name: string; below: string }): JSX.Element =>
 
 function Content({ of }: { of: Described }): JSX.Element {
   const { least, greatest, values, empty } = of;
-  const unreadable = 'odd' in of ? (of.unreadable ?? 0) : 0;
   const named = values.slice(0, NAMED).map(({ value, rows }) => `${value || t.blank} ×${format.number(rows)}`);
   const parts = [
     ...(least && greatest ? [least === greatest ? least : t.range(least, greatest)] : named),
@@ -207,7 +202,6 @@ function Content({ of }: { of: Described }): JSX.Element {
   return (
     <>
       {parts.filter(Boolean).join(' · ')}
-      {unreadable > 0 && <div class="data-odd small">{t.unreadable(format.number(unreadable))}</div>}
       {'odd' in of &&
         of.odd.map(({ shape, example, line, rows }) => (
           <div key={shape} class="data-odd small">
@@ -251,7 +245,6 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
   const { totals, refusals } = found;
   const hasOrderSums = totals.columns.some(({ sum, sum_per_order }) => sum !== sum_per_order);
   const hasUncounted = totals.refused.rows + totals.duplicate.rows + totals.left_out.rows > (totals.footers ?? 0);
-  const isOdd = hasOddCells(found) || found.columns.some(({ unreadable }) => unreadable);
   const own = ['field amount', 'line amount'].flatMap((one) => totals.columns.filter(({ role }) => role === one))[0];
   const whole = signedTotals(found).file.money;
   const gap = own ? Math.abs((own.role === 'line amount' ? own.sum : own.sum_per_order) - whole) : 0;
@@ -322,7 +315,7 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
       </div>
       <details class="card data-more">
         <summary>
-          {t.mapped} {isOdd && <Badge tone="warn">{t.unusual}</Badge>}
+          {t.mapped} {hasOddCells(found) && <Badge tone="warn">{t.unusual}</Badge>}
         </summary>
         <Table
           label={t.mapped}

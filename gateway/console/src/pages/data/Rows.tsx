@@ -102,9 +102,6 @@ function RowParts({ row }: { row: Row }): JSX.Element {
         ({ id, problem, problem_parts: parts }, i) =>
           problem && <Remark key={i} tone="warn" label={t.notLinked} text={`${id} · ${plain(problem, parts)}`} />,
       )}
-      {row.left_out?.map(({ reason, reason_parts }, i) => (
-        <Remark key={i} tone="warn" label={t.leftOut} text={plain(reason, reason_parts)} />
-      ))}
     </>
   );
 }

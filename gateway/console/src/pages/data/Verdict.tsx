@@ -35,7 +35,6 @@ const t = texts({
   nothing: ['No row would count', '没有可计入的行'],
   remarks: ['See the notes in the preview', '请查看预览中的提示'],
   odd: ['Some cells look unusual', '部分单元格格式异常'],
-  unreadable: [(n: string) => `Unreadable cells: ${n}`, (n: string) => `${n} 个单元格无法识别`],
   clean: ['No problems', '未发现问题'],
   unread: ['The file cannot be read to its end.', '文件无法完整读取。'],
   tooMany: [
@@ -78,7 +77,7 @@ export function obstacleOf(check: Check): string | undefined {
 }
 
 const hasRemarks = ({ notes, rows }: Preview): boolean =>
-  notes.length > 0 || rows.some(({ left_out, ids }) => left_out?.length || ids?.some(({ problem }) => problem));
+  notes.length > 0 || rows.some(({ ids }) => ids?.some(({ problem }) => problem));
 
 /** Green only if none of the others applies. */
 function badgesOf(check: Check, base: Mapping): [Tone, string][] {
@@ -87,7 +86,6 @@ function badgesOf(check: Check, base: Mapping): [Tone, string][] {
   if (check.isStale) return [['warn', t.stale]];
   if (!isCurrent(check) || !data || !found) return [['bad', t.unchecked]];
   const { counted, cancelled, refunds, refused } = found.totals;
-  const unreadable = found.columns.reduce((sum, column) => sum + (column.unreadable ?? 0), 0);
   const stops = found.stops.length;
   const losesColumn = base.columns.some((one) => isSkippedJoining(base, one) || isUnrecorded(one));
   const all: [applies: boolean, Tone, string][] = [
@@ -96,7 +94,6 @@ function badgesOf(check: Check, base: Mapping): [Tone, string][] {
     [refused.rows > 0, 'bad', t.refused(format.number(refused.rows))],
     [!found.whole || found.partial || Boolean(found.unchecked_formats), 'warn', t.partial],
     [counted.rows + cancelled.rows + refunds.rows === 0, 'warn', t.nothing],
-    [unreadable > 0, 'warn', t.unreadable(format.number(unreadable))],
     [hasOddCells(found), 'warn', t.odd],
     [hasRemarks(data), 'warn', t.remarks],
   ];
