@@ -275,6 +275,7 @@ class UndoTest(FileTest):
         browser.click("Undo this import…")
         browser.see("People with data of this import: ")
         self.assertEqual(figures("People"), ["Removed, because only this import brought them", "1"])
+        self.assertEqual(figures("Orders"), ["Stay, and get their earlier lines, fields or time back", "1"])
         self.assertEqual(figures("Taken away")[:4], ["Order", "2", "Order · Amount", "38.5"])
         browser.driver.switch_to.active_element.send_keys(webdriver.Keys.ENTER)
         browser.wait(lambda: browser.driver.switch_to.active_element.text == "Undo this import…", "the focus returns")

@@ -31,6 +31,13 @@ events:
 tables:
   shops: {for: [order.shop, store], columns: {region: enum}}
 """
+DIALOG = "return document.querySelector('dialog[open]').innerText"
+# Queries see a write some seconds late. Here each report keeps its first answer, so that no luck can help.
+STALE_REPORTS = """
+const real = fetch, seen = {};
+window.fetch = async (url, options) => url.endsWith('/v1/segments/report')
+    ? Response.json(seen[options.body] ??= await (await real(url, options)).json()) : real(url, options);
+"""
 
 
 def order(who, number, amount, *lines, shop="s1", **fields):
@@ -158,6 +165,7 @@ class ReportsTest(ClusterTest):
         second = load([order("member:li", "B", 120, {"sku": "003", "category": "tea"}, seq=2)])
         wait_for(5, 2)
         self.assertEqual(self.sales("order.category")["tea"], 120)
+        self.assertEqual(c.json("import", "undo", second, "--preview", *PATIENT)["preview"]["changed_orders"], 1)
         preview = c.ctl("import", "undo", second, "--yes", *PATIENT).stdout
         self.assertIn("earlier lines, fields or time back: 1", preview)
         self.assertNotIn("tea", self.sales("order.category"))
@@ -193,11 +201,57 @@ class SwitchTest(ClusterTest):
 
 
 class PagesTest(browser.ConsoleTest):
-    options = {"timezone": ZONE, "schema": SCHEMA}
+    options = {"timezone": ZONE, "schema": SCHEMA.replace("counter}]", "counter, expires: {months: 12}}]") +
+               "levels: {by: points, steps: {silver: 1000, gold: 5000}}\n"}
 
     def see_revenue(self, *rows):
         script = TABLE + "return rows.map(({cells}) => `${cells[0].innerText.trim()} ${cells[1].innerText.trim()}`)"
         self.b.wait(lambda: self.b.script(script, "明细") == list(rows), f"the table has {rows}")
+
+    def refuse_bad_levels(self):
+        b = self.b
+        self.cluster.events([{"ids": {"member": "li"}, "message_id": "gift", "grant": {"level": "gold", "days": 7}}])
+        self.assertEqual(self.cluster.count("level = gold"), 1)
+        b.open("programme", "levels")
+        for field, text in (("门槛", "-5"), ("名称", "  ")):
+            b.fill(field, text, b.find("[role=group]", "金卡"))
+            b.see("请填写每个等级的名称和门槛")
+            self.assertIsNone(b.peek("button", "预览变更…"))
+            b.click("放弃修改")
+        b.click("删除", b.find("[role=group]", "金卡"))
+        b.click("预览变更…")
+        b.see("有 1 位会员获赠了它")
+        self.assertNotRegex(b.script(DIALOG), "[A-Za-z]")
+        self.assertIsNone(b.peek("button", "保存"))
+        b.click("取消")
+        b.click("放弃修改")
+
+    def preview_no_expiry_and_an_end(self):
+        b = self.b
+        b.open("programme", "points")
+        b.fill("有效期（月）", "")
+        b.click("积分规则")
+        b.click("今日结束")
+        b.click("预览变更…")
+        b.click("对已有数据的影响")
+        b.see("+ 积分，长期有效", "提前结束不会收回积分")
+        self.assertNotRegex(b.script(DIALOG), "1200|[A-Za-z]")
+        b.click("取消")
+        b.click("放弃修改")
+
+    def upload_a_missing_code(self):
+        b, script = self.b, TABLE + "return rows.map(({cells}) => cells[0].innerText.trim())"
+        self.cluster.events([order("member:li", "G", 5, shop="s3")])
+        self.assertEqual(self.cluster.count("count(order where shop = s3, 30d) = 1"), 1)
+        file = Path(self.cluster.folder, "shops.csv")
+        file.write_text("编码,名称,大区\ns1,三里屯店,华北\n", encoding="utf-8")
+        b.script(STALE_REPORTS)
+        b.open("data", "tables", "shops")
+        b.wait(lambda: b.script(script, "缺少资料的编码：订单店铺") == ["s1", "s3"], "two codes are missing")
+        b.click("上传文件")
+        b.wait(lambda: b.driver.find_element("css selector", "dialog [type=file]"), "a file").send_keys(str(file))
+        b.click("导入")
+        b.wait(lambda: b.script(script, "缺少资料的编码：订单店铺") == ["s3"], "one code is missing")
 
     def test_a_rule_is_replaced_and_sales_add_up(self):
         c = self.cluster
@@ -232,7 +286,9 @@ class PagesTest(browser.ConsoleTest):
         self.assertEqual([row[:2] for row in csv.reader(io.StringIO(data.decode("utf-8-sig")))],
                          [["商品编码", "销售额"], ["（未分配）", "20"], ['="001"', "10"], ["合计", "30"]])
 
-        b.open("data", "tables", "shops")
+        self.refuse_bad_levels()
+        self.preview_no_expiry_and_an_end()
+        self.upload_a_missing_code()
         b.click("下载")
         self.assertEqual(next(csv.reader(io.StringIO(b.downloaded()[1].decode("utf-8-sig")))), ["编码", "名称", "大区"])
 

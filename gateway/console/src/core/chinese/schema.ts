@@ -92,7 +92,7 @@ export const SCHEMA = {
   stored_events_stay: '已有的事件不变。',
   rule_removal_effect: '已有记录保留这些积分；若有新规则取而代之，则在下次更新时改按新规则计算。',
   rule_backdated_effect: '即使开始日期在过去，已有的订单也要到下次更新，或作为更正重新导入时才适用。',
-  rule_end_effect: '已有记录保留其积分。两个结束日期之间的订单，用 --earn-again 重新导入后按新的结束日期计算。',
+  rule_end_effect: '已有记录保留其积分。延后结束日期时，已有的订单要到下次更新，或作为更正重新导入时才适用；提前结束不会收回积分。',
   earns_before_discount: '事件 $1：明细金额未扣除整单优惠。如需按实付金额累积，请改按“明细实付金额”计算。',
   field_type_fixed: '事件 $1：不能修改字段 $2 的类型：已有值的含义会改变。请另建一个字段。',
   field_money_changed: '事件 $1：字段 $2 此后为$3。已有的值不变。',

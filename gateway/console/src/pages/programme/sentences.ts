@@ -67,10 +67,11 @@ export const pathName = (path: string): string =>
 export function labelled(d: Draft, saved: Draft, text: string): string {
   const levels = [d, saved].flatMap(levelsOf);
   const counters = d.traits.filter(({ type }) => type === 'counter').map(({ name }) => name);
+  const names = [...counters, ...Object.keys(d.events)];
   return text.replace(/"[^"]*"|\w+/g, (word) => {
     if (levels.includes(word)) return levelName(d, word);
     if ([d, saved].some((one) => one.levels?.cards?.includes(word))) return cardName(d, word);
-    return counters.includes(word) && traitName(d, word).toLowerCase() !== word ? traitName(d, word) : word;
+    return names.includes(word) && traitName(d, word).toLowerCase() !== word ? traitName(d, word) : word;
   });
 }
 
