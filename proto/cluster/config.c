@@ -118,7 +118,7 @@ static void read_sections(struct config_doc *d, bool only_schema, struct cluster
         if (SECTIONS[i].is_of_schema || !only_schema)
             SECTIONS[i].read(config_get(root, SECTIONS[i].key.name), c);
     }
-    config_read_rated(config_get(root, "events"), &c->schema);
+    config_read_rated(root, &c->schema);
     config_read_coupons(config_get(root, "traits"), c);
     config_read_earning(config_get(root, "events"), c);
 }

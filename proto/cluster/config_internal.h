@@ -61,7 +61,7 @@ void config_read_tags(struct config_node n, struct cluster_config *c);
 void config_read_events(struct config_node n, struct cluster_config *c);
 /* Call after reading the traits, and the event's fields and key. */
 /* After the levels. */
-void config_read_rated(struct config_node events, struct schema *s);
+void config_read_rated(struct config_node root, struct schema *s);
 void config_read_inherit(struct config_node n, struct schema *s, struct schema_event *e);
 /* A date YYYY-MM-DD. */
 int32_t config_read_day(struct config_node n);

@@ -2,6 +2,7 @@
 #include "config_internal.h"
 
 #include <base/coded.h>
+#include <cluster/rules.h>
 
 static bool has_amount(const struct schema_event *e)
 {
@@ -28,10 +29,27 @@ static void add_derived(struct config_node at, struct schema_event *e, struct sc
         e->fields[e->n_fields + e->n_derived++] = f;
 }
 
-static void read_spread(struct config_node n, struct config_names *fields, struct schema_event *e)
+/* Then the schema needs the `spread: paid` that it gets later (cluster/schema_defaults.h). The
+ * rules are checked afterwards. */
+static bool earns_on_default_spread(struct config_node n, const struct schema_event *e)
 {
-    struct schema_field f = {
-        .name = config_name(n), .type = FIELD_NUMBER, .summed = true, .is_money = true};
+    const struct config_node rules = config_get(n, "earn");
+    if (config_exists(config_get(n, "spread")) || strcmp(e->name, "order") != 0 || !e->key ||
+        !e->lines || schema_any_field_by_name(e + 1, bytes_of_str("paid")))
+        return false;
+    for (size_t i = 0; config_is_list(rules) && i < config_count(rules); i++) {
+        struct bytes of;
+        if (config_scalar(config_get(config_item(rules, i), "of"), &of, &(bool){false}) &&
+            bytes_equal(of, bytes_of_str("line.paid")))
+            return true;
+    }
+    return false;
+}
+
+static void read_spread(struct config_node n, const char *name, struct config_names *fields,
+                        struct schema_event *e)
+{
+    struct schema_field f = {.name = name, .type = FIELD_NUMBER, .summed = true, .is_money = true};
     f.id = config_names_add(fields, n, f.name, true);
     if (strcmp(f.name, "true") == 0 || strcmp(f.name, "false") == 0)
         config_fail(n, CODED(schema_spread_needs_name,
@@ -91,7 +109,8 @@ void config_read_paid(struct config_node n, struct config_names *fields, struct 
     struct config_node any = config_exists(spread)  ? spread
                              : config_exists(carry) ? carry
                                                     : entries;
-    if (!config_exists(any))
+    const bool is_implied = earns_on_default_spread(n, e);
+    if (!config_exists(any) && !is_implied)
         return;
     if (!e->key) {
         config_fail(
@@ -104,8 +123,12 @@ void config_read_paid(struct config_node n, struct config_names *fields, struct 
     s->has_paid_key = e->is_deriving = true;
     if (e->lines)
         e[1].is_deriving = true;
-    if (config_exists(spread))
-        read_spread(spread, fields, e);
+    if (is_implied) {
+        schema_needs(s, RULES_ONE_MODEL);
+        read_spread(config_get(n, "earn"), "paid", fields, e);
+    } else if (config_exists(spread)) {
+        read_spread(spread, config_name(spread), fields, e);
+    }
     if (config_bool(entries, false))
         read_entries(entries, fields, s, e);
     if (!config_list(carry, "field", 0, EVENT_FIELDS_MAX))

@@ -3,7 +3,21 @@
 #include <base/coded.h>
 #include <cluster/rules.h>
 
-static void read_rated(struct config_node n, struct schema *s, struct schema_event *e)
+/* A rating needs the ledger that the levels' counter gets later (cluster/schema_defaults.h). */
+static void imply_ledger(struct config_node traits, struct schema *s)
+{
+    for (size_t i = 0; i < s->n_traits; i++) {
+        struct schema_trait *t = &s->traits[i];
+        if (t != s->level_by || t->type != TRAIT_COUNTER ||
+            config_exists(config_get(config_item(traits, i), "ledger")))
+            continue;
+        t->has_ledger = true;
+        schema_needs(s, RULES_ONE_MODEL);
+    }
+}
+
+static void read_rated(struct config_node n, struct config_node traits, struct schema *s,
+                       struct schema_event *e)
 {
     /* @keys events.NAME.rated: See [earning](docs/reference/earning.md#rating-from-the-history).
      * @key from: A date. Records of earlier days keep the rating that they have. */
@@ -11,6 +25,7 @@ static void read_rated(struct config_node n, struct schema *s, struct schema_eve
     const struct schema_trait *by = s->level_by;
     if (!config_map(n, KEYS, 1) || !config_doc_ok(n.doc))
         return;
+    imply_ledger(traits, s);
     if (!e->key)
         config_fail(n, CODED(rated_needs_key, "expected a 'key' in '%s': only a record is 'rated'"),
                     e->name);
@@ -26,11 +41,12 @@ static void read_rated(struct config_node n, struct schema *s, struct schema_eve
     e->is_rated = s->has_rated = true;
 }
 
-void config_read_rated(struct config_node events, struct schema *s)
+void config_read_rated(struct config_node root, struct schema *s)
 {
+    const struct config_node events = config_get(root, "events");
     for (size_t i = 0; i < s->n_events && config_doc_ok(events.doc); i++) {
         if (!s->events[i].parent)
-            read_rated(config_get(config_get(events, s->events[i].name), "rated"), s,
-                       &s->events[i]);
+            read_rated(config_get(config_get(events, s->events[i].name), "rated"),
+                       config_get(root, "traits"), s, &s->events[i]);
     }
 }

@@ -123,6 +123,41 @@ class SwitchTest(DefaultsTest):
         self.assertEqual(c.ctl("upgrade").stdout, "nothing to do: the cluster has rules 26, the newest\n")
 
 
+class NeededKeysTest(ClusterTest):
+    """A file leaves out keys without which its other keys mean nothing."""
+
+    ON_PAID = "    earn: [{counter: points, of: line.paid, rate: 1, from: 2020-01-01}]\n"
+    RATED = "    rated: {from: 2020-01-01}\nlevels: {by: points, steps: {gold: 50}}\n"
+    options = OPTIONS | {"schema": SCHEMA.replace("tables:", ON_PAID + RATED + "tables:")}
+
+    def expect_the_keys(self):
+        c = self.cluster
+        c.events([{"ids": ORDER["ids"], "event": ORDER["event"]}])
+        self.assertEqual(c.count("points = 80 and level = gold"), 1)
+        self.assertRegex(c.ctl("schema", "show").stdout, "(?s)ledger: true.*spread: paid")
+        self.assertIn("matches the schema in force", c.ctl("schema", "diff").stdout)
+
+    def test_the_schema_gets_them(self):
+        self.expect_the_keys()
+
+
+class NeededKeysSwitchTest(NeededKeysTest):
+    options = OPTIONS | {"rules": 25}
+
+    def test_the_schema_gets_them(self):
+        c, file = self.cluster, pathlib.Path(self.cluster.file)
+        text = file.read_text()
+        for more in self.ON_PAID, self.RATED:
+            file.write_text(text.replace("tables:", more + "tables:"))
+            refused = c.ctl("schema", "apply", "--yes", check=False)
+            self.assertEqual(refused.returncode, 1)
+            self.assertIn("rules 26", refused.stdout + refused.stderr)
+        file.write_text(text.replace("tables:", self.ON_PAID + self.RATED + "tables:"))
+        c.ctl("upgrade", "--yes", *PATIENT)
+        c.ctl("schema", "apply", "--yes")
+        self.expect_the_keys()
+
+
 class PointsSwitchTest(ClusterTest):
     options = OPTIONS | {"rules": 25, "schema": SCHEMA.replace("tables:", """    earn:
       - {counter: points, of: amount, rate: 1, from: 2020-01-01}

@@ -70,7 +70,7 @@ static void test_mistakes_are_named(void **state)
         {SCHEMA_WITH(", d: enum, e: enum, f: enum, g: enum, h: enum, i: enum, j: enum, k: enum",
                      "key: no, carry: [shop, a, b, c], spread: paid"),
          "at most 16"},
-        {SCHEMA("key: no, " EARN), "expected 'spread: paid'"}};
+        {SCHEMA("key: no, spread: share, " EARN), "expected 'spread: paid'"}};
     (void)state;
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
         struct schema_version *v = NULL;

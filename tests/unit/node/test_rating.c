@@ -74,7 +74,8 @@ static void test_mistakes_are_named(void **state)
     static const char *const CASES[][2] = {
         {PLAIN("type: counter, ledger: true", "history_days: 9, rated: {from: 2027-01-01}"),
          "expected a 'key'"},
-        {PLAIN("type: counter", "key: no, rated: {from: 2027-01-01}"), "'ledger: true'"},
+        {PLAIN("type: counter, ledger: false", "key: no, rated: {from: 2027-01-01}"),
+         "'ledger: true'"},
         {PLAIN("type: number, merge: max", "key: no, rated: {from: 2027-01-01}"), "'ledger: true'"},
         {PLAIN("type: counter, ledger: true, pending_days: 7",
                "key: no, rated: {from: 2027-01-01}"),
