@@ -19,14 +19,17 @@ enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN
  * @key lines: The fields of a line, written like `fields`.
  * @key charges: Money fields within `amount` that are not goods, such as `[shipping, tax]`.
  * @key earn: Up to {EARN_RULES_MAX} rules that give points.
- * @key search (false): If true, people can be found by the `key`.
+ * @key search (true for `order`, else false): If true, people can be found by the `key`.
  * @key passive: Sent by One-ID, the event does not keep a person whom the undo of an import would
  * remove. Use it for delivery reports.
- * @key spread: Names a new field of lines, such as `paid`: their share of the order's `amount`.
- * @key carry: A list of enum fields that lines, refunds, voids and entries also get.
+ * @key spread (`paid` for `order`, else none): Names a new field of lines, such as `paid`: their
+ * share of the order's `amount`.
+ * @key carry (the `shop`, `channel` and `guide` of `order`, else none): A list of enum fields that
+ * lines, refunds, voids and entries also get.
  * @key inherit: Fills a record's missing enum fields with its buyer's traits.
  * @key rated: The day from which records are rated by the person's history. Without it, all are.
- * @key entries: Adds the event `NAME.entry`, in which a refund is booked on its own day. */
+ * @key entries (true for `order`, else false): Adds the event `NAME.entry`, in which a refund is
+ * booked on its own day. */
 static const struct config_key EVENT_KEYS[] = {
     {"fields", false},       {"metrics", true},  {"keep_days", true},    {"key", false},
     {"history_days", false}, {"lines", false},   {"key_default", false}, {"charges", false},

@@ -29,7 +29,8 @@ enum { WILD_MAX = 32, WILD_LEN_MAX = 64 };
  * @key search: With `last4`, people can be found by a value's last four digits.
  * @key hash: The values are hashes of another namespace, whose `limit`, `over_limit` and `bridges`
  * apply.
- * @key shared_opt_out: If true, a no to SMS also reaches whoever else has the event's phone.
+ * @key shared_opt_out (true for phones in a schema with `consents`, else false): If true, a no to
+ * SMS also reaches whoever else has the event's phone.
  * @key walk_in: If true, the values are receipts, and a profile with only these is no member.
  * With `over_limit: newest`, a member shows her newest receipts, and older ones still find her. */
 static const struct config_key NAMESPACE_KEYS[] = {

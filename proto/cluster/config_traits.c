@@ -15,10 +15,12 @@
  * @key sources: Up to {CONFIG_SOURCES_MAX} sources for `source_priority`, best first. Others rank
  * after them.
  * @key search (false): If true, people can be found by this string.
- * @key birthday (false): If true, a date also takes lunar birthdays and those without a year.
+ * @key birthday (true for `birth`, else false): If true, a date also takes lunar birthdays and
+ * those without a year.
  * @key min: Only 0. A counter then refuses a negative amount that exceeds the balance.
  * @key expires (never): The expiry of a counter's points.
- * @key ledger: Only true, which every counter gets: its changes are kept for statements.
+ * @key ledger (true for counters other than coupons): Only true. The counter's changes are kept for
+ * statements.
  * @key pending_from (event): With `earned`, `pending_days` count from the first version of an order
  * that earns.
  * @key pending_days (0): New points cannot be spent for 0 to {PENDING_DAYS_MAX} days. It must be

@@ -2,7 +2,8 @@
 
 The comment above each table has `@keys PATH`, and `@key NAME: text` for each of its keys. `@keys none: why` leaves
 a table out. Ranges and defaults come from the call that names the key. If there is none, or the default is computed,
-write `@key NAME (default): text`. `{CONSTANT}` stands for the value of an enum constant.
+write `@key NAME (default): text`. Do so also for a key that schema_defaults.c adds to a schema. `{CONSTANT}` stands for
+the value of an enum constant.
 """
 import re
 from collections.abc import Iterator
@@ -16,6 +17,7 @@ INTRODUCTION = """# Configuration keys of cluster.yml
 [Configuration](configuration.md) has an example, and says when a change takes effect. Below, `nodes[]` is an item of \
 the list `nodes`, and `events.NAME` is an entry with a name of your choice."""
 PARSER = r"proto/cluster/(config\w*|mapping)\.c"
+ADDED = re.compile(r'default_key\)\{\w+, \w+->[^,]+, "(\w+)"')
 TABLE = re.compile(r"(/\*(?:(?!\*/).)*\*/\s*)?(?:static const )?struct "
                    r"(?:config_key|limit|section \{[^}]*\}) (\w+)\[[^]]*\] =\s*(\{.*?\});", re.S)
 
@@ -68,7 +70,7 @@ def keys_of(initializer: str) -> dict[str, bool]:
             in re.findall(r'\{"(\w+)",\s*(\w+)\}|LIMIT\((\w+),', initializer)}
 
 
-def sections_of(path: str, text: str, headers: str) -> Iterator[tuple[Description, list[list[str]]]]:
+def sections_of(path: str, text: str, headers: str, added: set[str]) -> Iterator[tuple[Description, list[list[str]]]]:
     for constant, literal in re.findall(r'char (\w+)\[\] = ("\w+");', text):
         text = re.sub(rf"\b{constant}\b", literal, text)
     read, code = list(readings(code_of(text))), code_of(text) + headers
@@ -83,7 +85,7 @@ def sections_of(path: str, text: str, headers: str) -> Iterator[tuple[Descriptio
         keys, described, rows = keys_of(initializer), list(descriptions(comment, "key")), []
         check_described(keys, described, "key", path)
         for key in described:
-            default, values = default_and_range(key.name, read, code)
+            default, values = ("", "") if key.name in added else default_and_range(key.name, read, code)
             if key.detail and default and not keys[key.name]:
                 raise ValueError(f"{path}: the parser has the default of {key.name}: remove ({key.detail})")
             default = key.detail or ("required" if keys[key.name] else default or "none")
@@ -94,8 +96,9 @@ def sections_of(path: str, text: str, headers: str) -> Iterator[tuple[Descriptio
 def render(root: Path, programs: Path) -> str:
     files = read_files(root)
     headers = code_of("".join(text for path, text in files.items() if re.fullmatch(r"proto/cluster/.*\.h", path)))
+    added = set(ADDED.findall(files.get("proto/cluster/schema_defaults.c", "")))
     found = [section for path, text in files.items() if re.fullmatch(PARSER, path)
-             for section in sections_of(path, text, headers)]
+             for section in sections_of(path, text, headers, added)]
     parts = [INTRODUCTION]
     for name in sorted({section.name for section, _ in found}, key=lambda name: (name != "top", name)):
         parts.append("## Top level" if name == "top" else f"## `{name}`")
