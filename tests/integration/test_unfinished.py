@@ -1,7 +1,10 @@
-"""An import that the cluster takes in part, or that is killed: its totals and its table tell the truth."""
+"""An import that the cluster takes in part, or that is killed: its totals and its table tell the truth.
+
+Nor do the orders of one buyer overtake each other on their way.
+"""
 import json
 import unittest
-from datetime import date, timedelta
+from datetime import date, datetime, timedelta
 
 from test_init import FolderTest, wait
 
@@ -35,6 +38,18 @@ class UnfinishedTest(FolderTest):
         totals = json.loads(self.oneidctl(*command, "--json", "--group", status=1))["reconciliation"]["totals"]
         self.assertEqual((totals["counted"], totals["refused"], totals["events"]),
                          ({"rows": 1, "money": 100}, {"rows": 1, "money": 900}, 1))
+
+    def test_each_order_of_a_sorted_file_earns_at_the_level_of_its_time(self):
+        orders, rule = 1000, "      - {counter: points, of: amount, rate: 1, from: 2025-01-01}\n"
+        self.edit(lambda text: text.replace(rule, rule + rule.replace("from:", "level: [gold, black], from:")))
+        self.oneidctl("schema", "apply", "--yes")
+        self.oneidctl("import", self.write("member.jsonl", '{"message_id":"m","ids":{"member":"M1"}}\n'))
+        first, step = datetime.now() - timedelta(days=201), timedelta(days=200) / orders
+        text = "no,member,at,paid\n" + "".join(f"SO{i},M1,{first + i * step:%F %T},100\n" for i in range(orders))
+        self.assertNotIn("late:", self.oneidctl("import", self.write("orders.csv", text), "--backfill", "--map",
+                                                self.write("orders.yml", ORDERS + "walk_ins: receipt\n")))
+        right = 100 * orders + 100 * (orders - 50)  # gold from 5,000 on
+        wait(lambda: json.loads(self.oneidctl("get", "member:M1", "--json"))["counters"]["points"] == right)
 
     def test_a_killed_import_leaves_a_table_whole(self):
         rows = 30000
