@@ -585,8 +585,8 @@ static void test_calls_change_their_order(void **state)
         track(w, "ReturnOrder", "'order_id':'A','order_amount':9,'refund_amount':2"),
         "user:u order .no=A .amount=2 .refund=1");
     assert_non_null(strstr(track(w, "Order Refunded", "'total':1"), "order_id: missing"));
-    assert_non_null(
-        strstr(track(w, "Order Updated", "'order_id':'A','status':'sent'"), "leave it empty"));
+    assert_non_null(strstr(track(w, "Order Updated", "'order_id':'A','status':'sent'"),
+                           "total or its products"));
     assert_non_null(
         strstr(track(w, "Order Refunded", "'order_id':'A','products':['N']"), "send its total"));
     assert_non_null(

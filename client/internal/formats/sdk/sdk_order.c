@@ -205,10 +205,11 @@ static bool finish_record(struct sdk_reader *r)
                                                 "order_id: missing; an update, a cancellation or a "
                                                 "refund must name its order"));
     if (r->effect == EFFECT_UPDATE && r->lines.len == 0 && !has_figures(r))
-        return sdk_complain(r->complaint,
-                            CODED(sdk_update_empty,
-                                  "an update replaces the whole order, and this one would "
-                                  "leave it empty; send its total or its products"));
+        return sdk_complain(
+            r->complaint,
+            CODED(sdk_update_empty,
+                  "an update needs the order's total or its products; to change only other "
+                  "fields, send it under the event's name in the schema"));
     if (r->effect == EFFECT_REFUND && r->has_lost_figures && r->lines.len == 0 && !has_figures(r))
         return sdk_complain(
             r->complaint,

@@ -341,7 +341,7 @@ export const REQUESTS = {
   sdk_lines_form: '事件的“$1”应为对象列表',
   sdk_event_has_no_lines: '事件“$1”没有明细',
   sdk_order_id_missing: '缺少 order_id：更新、取消或退款必须指明订单',
-  sdk_update_empty: '更新会替换整个订单，本次更新会使订单为空；请发送总额或商品',
+  sdk_update_empty: '更新须包含订单总额或商品；如果只修改其他字段，请用数据模型中的事件名发送',
   sdk_refund_unmapped: '退款中的数值或商品未在数据模型中定义，忽略它们会变成全额退款；请发送退款总额，或设置对应关系',
   sdk_refund_product_unmapped: '退款商品的数值均未在数据模型中定义，会被当作退一件；请发送数量，或设置对应关系',
   sdk_too_many_products: '商品超过 2000 个或 256 KiB，请减少',
