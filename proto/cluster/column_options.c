@@ -86,6 +86,25 @@ bool column_map_risks_repeats(const struct column_map *m)
            !column_map_find(m, COLUMN_MESSAGE_ID) && !column_map_accepts(m, "no_key", NULL);
 }
 
+static bool marks_refunds(const struct column *c)
+{
+    return c->role == COLUMN_REFUND || c->role == COLUMN_REFUND_OF ||
+           column_reads(c, READING_REFUND);
+}
+
+bool column_map_risks_whole_refunds(const struct column_map *m)
+{
+    bool has_refunds = false, may_be_partial = column_map_find(m, COLUMN_EVENT) != NULL;
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->role == COLUMN_LINE || c->role == COLUMN_REFUND_AMOUNT || column_number_field(m, c))
+            return false;
+        has_refunds |= marks_refunds(c);
+    }
+    for (size_t i = 0; m->event && i < m->event->n_fields; i++)
+        may_be_partial |= m->event->fields[i].is_money;
+    return has_refunds && may_be_partial && !column_map_accepts(m, "no_amount", NULL);
+}
+
 static void read_scale(struct config_node name, struct config_node factor, struct column_map *m)
 {
     struct column *c = find_column(m, config_text(name, COLUMN_NAME_MAX));

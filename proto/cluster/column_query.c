@@ -23,7 +23,8 @@ bool column_query_check_keys(struct config_node root)
         {"currency", false},  {"keep_deleted", false},  {"compare_where", false},
         {"current", false},   {"keeps", false},         {"negative", false},
         {"reconcile", false}, {"revive_erased", false}, {"tags_again", false},
-        {"translate", false}, {"walk_ins", false},      {"seconds", false}};
+        {"translate", false}, {"walk_ins", false},      {"seconds", false},
+        {"accept", false}};
     return config_exists(config_get(root, "into"))
                ? config_map_repeating(root, INTO_KEYS, sizeof INTO_KEYS / sizeof *INTO_KEYS,
                                       REPEATING)

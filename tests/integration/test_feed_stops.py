@@ -158,6 +158,17 @@ class FeedsTest(StopsCase):
         feed.send([db.alter(ORDERS, T)[0] | {"ddl": "DROP TABLE `order_03`"}])
         self.await_told(feed, "feed_stopped", "offset 3: 'order_03' was dropped")
 
+    def test_refunds_without_an_amount_wait_until_they_are_called_whole(self):
+        self.send(DB.insert(ORDERS, T, order("whole")), PLAIN)
+        table = Table("refunds", {"id": TEXT, "sn": TEXT, "buyer": TEXT})
+        mapping = "event: order\nkeep_deleted: false\ncolumns: {id: refund, sn: field order_no, buyer: id member}\n"
+        feed = self.feed("refunds", {"refunds": mapping},
+                         DB.insert(table, at(1), {"id": "R1", "sn": "SO-whole", "buyer": "whole"})).start()
+        self.await_told(feed, "feed_fails", "would refund its whole order")
+        self.assert_lines("whole")
+        self.restart(feed, mapping + "accept: {no_amount: yes}\n").settle()
+        self.assertEqual(self.standing("whole"), {})
+
     def ledger(self, name):
         """A mapping with a column of ids that no other case has, a message, and an export of its row."""
         table = Table(name, {f"{name}_id": TEXT, "buyer": TEXT, "points": "bigint"})

@@ -81,6 +81,16 @@ class ValuesTest(unittest.TestCase):
         self.assertEqual(self.spent(), 95)
         self.assert_refused("0", "CONCAT('r', id)")
 
+    def test_refunds_without_an_amount_wait_until_they_are_called_whole(self):
+        self.shop("""CREATE TABLE t (id INT PRIMARY KEY, no INT, a DEC); CREATE TABLE r LIKE t;
+                     INSERT INTO t VALUES (1, 1, 100), (2, 2, 7); INSERT INTO r VALUES (1, 1, 30)""")
+        queries = {"orders": self.orders('a AS "field amount"'), "refunds": self.orders('id AS "refund"', "r")}
+        feed = self.declare(queries)
+        self.assertIn("would refund its whole order", feed.run(check=False).stderr)
+        feed.declare(queries | {"refunds": queries["refunds"] | {"accept": {"no_amount": "yes"}}})
+        feed.start().full_pass()
+        self.assertEqual(self.spent(), 7)
+
     def test_a_number_that_is_no_flag_leaves_no_order_standing(self):
         self.shop("""CREATE TABLE t (id INT PRIMARY KEY, no INT, v TINYINT(1));
                      INSERT INTO t VALUES (1, 1, 0), (2, 2, 1), (3, 3, -1)""")

@@ -86,6 +86,13 @@ static const struct layout LAYOUTS[] = {
     {"", ORDERS, TWO("Accepts Marketing", "yes", "no")},
 
     {"no_amount  ;", KEYED "}\n", TWO("x", "a", "b")},
+    {"no_amount  ;", KEYED ", r: refund}\n", TWO("r", "R1", "R2")},
+    {"no_amount  ;", KEYED ", r: refund}\n", "no,m,t,r\nA1,m1," T ",R1\n"},
+    {"no_amount  ;", KEYED ", r: refund}\n", "no,m,t,r\nA1,m1," T ",\nA1,m1," T2 ",R1\n"},
+    {"no_amount  ;", KEYED ", of: refund_of}\n", "no,m,t,of,退款金额\nB1,m1," T ",A1,5\n"},
+    {"", KEYED ", r: refund, sum: refund_amount}\n", TWO("r", "R1", "R2")},
+    {"", ITEMS ", r: refund}\n", "no,m,t,r,sku\nA1,m1," T ",R1,S1\n"},
+    {"", KEYED ", r: refund, s: void}\n", "no,m,t,r,s\nA1,m1," T ",R1,退款关闭\n"},
     {"empty_amount sum ;", ORDERS, "no,m,t,sum,现价\nA1,m1," T ",5,5\nA2,m2," T ",,7\n"},
     {"empty_amount sum ;", ORDERS, "no,m,t,sum\nA1,m1," T ",\n"},
     {"", ITEMS ", p: line price, sum: field amount}\n", "no,m,t,sku,p,sum\nA,m1," T ",S1,80,\n"},

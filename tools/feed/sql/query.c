@@ -116,6 +116,8 @@ static enum error_code open_events(struct query_file *q, const struct sql_answer
                                    "select it with / 100.0, or with * 1.0 for whole units"),
                              c->name);
     }
+    if (column_map_risks_whole_refunds(&q->map))
+        return error_set(err, ERR_CONFIG, CSV_WHOLE_REFUNDS);
     return csv_events_open(&q->map, &(struct csv_row){.cells = names, .n_cells = a->n_columns},
                            &q->events, err);
 }

@@ -396,7 +396,8 @@ static bool read_lines(struct csv_events *e, const struct csv_row *rows, struct 
     return true;
 }
 
-/* Without a number, the cluster would take the refund for the whole order. */
+/* Without a number, the cluster would take the refund for the whole order. A mapping that has no
+ * such column is stopped before: see column_map_risks_whole_refunds. */
 static bool check_refund(const struct csv_events *e, const struct csv_row *rows,
                          struct complaint *why)
 {

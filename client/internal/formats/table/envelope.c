@@ -162,6 +162,8 @@ enum error_code envelope_take_map(struct envelope *v, const struct column_map *m
         return err->code;
     if (v->is_tagged && check_names(map, err) != ERR_OK)
         return err->code;
+    if (v->is_tagged && column_map_risks_whole_refunds(map))
+        return error_set(err, ERR_CONFIG, CSV_WHOLE_REFUNDS);
     if (column_map_risks_repeats(map))
         return error_set(err, ERR_CONFIG,
                          "nothing names the rows, so a row that the producer repeats would count "

@@ -154,6 +154,26 @@ static void judge_missing_amount(struct reconcile *r)
     }
 }
 
+static bool may_be_refunded(const struct reconcile *r, const struct evidence *c)
+{
+    (void)r;
+    return cells_are(c, CSV_KIND_NUMBER, CSV_KIND_NUMBER) &&
+           !(c->hints & (CSV_NAME_KEY | CSV_NAME_QUANTITY));
+}
+
+/* Among sales, judge_missing_amount asks the same question. */
+static void judge_whole_refunds(struct reconcile *r)
+{
+    if (r->n_refunds == 0 || (r->sale && r->sales.rows > 0) ||
+        !column_map_risks_whole_refunds(r->map))
+        return;
+    stop_begin(r, "no_amount", NULL, NO_VALUE, &r->outcomes[RECONCILED_REFUNDS],
+               "the refunds have no amount, so each would refund its whole order; name its "
+               "column, or accept that they are whole");
+    choose_amounts(r, may_be_refunded);
+    stop_end(r, true);
+}
+
 static bool is_discount(const struct reconcile *r, const struct evidence *c)
 {
     return is_number(r, c) && csv_look_is_discount(c->name);
@@ -761,6 +781,7 @@ void orders_judge(struct reconcile *r)
     bool is_explained = structure_judge(r);
     judge_totals(r);
     judge_refund_ids(r);
+    judge_whole_refunds(r);
     for (size_t k = 0; r->key && r->map->event && k < r->map->event->n_scopes; k++)
         judge_scope(r, &r->map->event->scopes[k]);
     if (r->sale && r->amount)

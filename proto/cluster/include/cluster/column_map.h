@@ -234,6 +234,8 @@ bool column_map_accepts(const struct column_map *m, const char *kind, const char
 bool column_map_counts(const struct column_map *m);
 /* Its rows count, nothing names them, and it does not accept that. */
 bool column_map_risks_repeats(const struct column_map *m);
+/* Its refunds could have neither a number nor lines, and it does not accept `no_amount`. */
+bool column_map_risks_whole_refunds(const struct column_map *m);
 
 /* Keeps `schema`. ERR_CONFIG with `path`, line and column, or ERR_NOMEM. Close `out` in any case.
  */

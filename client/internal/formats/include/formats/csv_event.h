@@ -36,6 +36,11 @@ struct csv_event {
     size_t n_lookups;
 };
 
+/* Why a feed does not take a mapping with column_map_risks_whole_refunds. */
+#define CSV_WHOLE_REFUNDS                                                                          \
+    CODED(refunds_are_whole, "the refunds have no amount, so each would refund its whole order; "  \
+                             "map it as 'field amount', or add accept: {no_amount: yes}")
+
 struct csv_events;
 /* Keeps `map` and the head's cells. ERR_CONFIG: the head lacks a mapped column, or has it twice.
  * ERR_NOMEM. */

@@ -387,6 +387,8 @@ export const REQUESTS = {
   opt_out_refused: '其中的退订未生效：$1',
   mapping_updates_all: '更新只设置发生变化的单元格；请删除该项',
   query_whole_money: '“$1”列的金额是整数，可能以分为单位；请在查询中写 / 100.0，以元为单位则写 * 1.0',
+  refunds_are_whole:
+    '退款没有金额，每笔都会退掉整个订单；请把金额列指定为 field amount，或添加 accept: {no_amount: yes}',
   feed_renamed:
     '数据流“$1”读取过该主题，没有主键的行会重复计入；请沿用该名称，或设置 from: now，或参阅 docs/reference/feed-operations.md 中的 --new-key',
   envelope_decimal_encoded: '小数被编码为 base64，请把 Debezium 的 decimal.handling.mode 设为 string',
