@@ -90,6 +90,8 @@ static const struct layout LAYOUTS[] = {
     {"no_amount  ;", KEYED ", r: refund}\n", "no,m,t,r\nA1,m1," T ",R1\n"},
     {"no_amount  ;", KEYED ", r: refund}\n", "no,m,t,r\nA1,m1," T ",\nA1,m1," T2 ",R1\n"},
     {"no_amount  ;", KEYED ", of: refund_of}\n", "no,m,t,of,退款金额\nB1,m1," T ",A1,5\n"},
+    {"in_cents 退款金额(分) ;", KEYED ", r: refund, 退款金额(分): field amount}\n",
+     "no,m,t,r,退款金额(分)\nA1,m1," T ",R1,500\n"},
     {"", KEYED ", r: refund, sum: refund_amount}\n", TWO("r", "R1", "R2")},
     {"", ITEMS ", r: refund}\n", "no,m,t,r,sku\nA1,m1," T ",R1,S1\n"},
     {"", KEYED ", r: refund, s: void}\n", "no,m,t,r,s\nA1,m1," T ",R1,退款关闭\n"},

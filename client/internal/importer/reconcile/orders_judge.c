@@ -103,7 +103,7 @@ static bool is_paid_in_cents(const struct reconcile *r, const struct evidence *c
     return is_payment_in_cents(r, c) && (c->hints & CSV_NAME_ACTUAL);
 }
 
-static void judge_cents(struct reconcile *r)
+static void judge_cents(struct reconcile *r, const struct share *rows)
 {
     for (const struct evidence *c = r->columns; c < r->end; c++) {
         if (!(c->hints & CSV_NAME_CENTS) || !c->column || c->column->scale || c->fractions > 0)
@@ -112,7 +112,7 @@ static void judge_cents(struct reconcile *r)
         if (!(f ? f->is_money || c == r->amount || c == r->line_amount || c == r->price
                 : column_role_is_money(role_of(c))))
             continue;
-        stop_begin(r, "in_cents", c, NO_VALUE, &r->sales,
+        stop_begin(r, "in_cents", c, NO_VALUE, rows,
                    "is in cents by its name, so it counts a hundredfold; give it a scale");
         stop_choose(r, "scale", NULL);
         stop_edit_cents(r, c);
@@ -789,6 +789,8 @@ void orders_judge(struct reconcile *r)
     if (r->sales.rows == 0) {
         if (r->sale && r->key && orders_key_role(r)) /* two shops in one order refuse it */
             judge_reused_key(r, orders_key_role(r));
+        if (r->n_refunds > 0)
+            judge_cents(r, &r->outcomes[RECONCILED_REFUNDS]);
         return;
     }
     if (r->sale)
@@ -800,7 +802,7 @@ void orders_judge(struct reconcile *r)
     judge_negative(r);
     judge_lost_returns(r);
     judge_currency(r);
-    judge_cents(r);
+    judge_cents(r, &r->sales);
     if (r->has_events) {
         judge_times(r);
         judge_keys(r);
