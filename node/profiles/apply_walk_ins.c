@@ -38,8 +38,15 @@ static bool is_elsewhere(const struct applying *a, const struct skip *s)
            record_find(&a->p.rec, s->id) < 0;
 }
 
+static bool is_searched(const struct applying *a, name_id event)
+{
+    const struct schema_event *e = schema_event_by_id(a->m->o.schema, event);
+    return e && e->is_searched;
+}
+
 /* A feed, which gives each version a `seq`, voids a moved order for its earlier member. The two
- * messages may come in any order. A further version of an order that she has doubles nothing. */
+ * messages may come in any order. A router moves a corrected order. A further version of an order
+ * that she has doubles nothing. */
 static bool needs_no_receipt(struct applying *a, enum refusal reason)
 {
     const struct record_message *r = a->record;
@@ -47,7 +54,10 @@ static bool needs_no_receipt(struct applying *a, enum refusal reason)
     struct sheet_place place;
     if (!records_is_keyed(r) || reason == REFUSAL_NEVER_LINK)
         return false;
-    if (r->version.seq != 0 && (reason == REFUSAL_NON_BRIDGING || reason == REFUSAL_LIMIT))
+    const struct version *v = &r->version;
+    const bool moves = v->seq != 0 || (v->corrects && !v->is_confined && is_searched(a, r->event) &&
+                                       !(v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)));
+    if (moves && (reason == REFUSAL_NON_BRIDGING || reason == REFUSAL_LIMIT))
         return true;
     return a->p.rec.book && book_open(a->m, a->p.rec.book, &b) &&
            book_locate(&b, sheet_hash(r->event, r->key), &place);
@@ -86,8 +96,8 @@ bool apply_refuses_for_receipt(struct applying *a)
     if (found->reason == REFUSAL_NON_BRIDGING || found->reason == REFUSAL_LIMIT)
         return refuse(a, CODED(receipt_taken,
                                "another member has this receipt, and its order counts only for "
-                               "her: send a refund with the receipt alone, or unlink the receipt "
-                               "from her to move the order"));
+                               "her: send a refund with the receipt alone, or move the order by "
+                               "--correct or corrects: true"));
     return refuse(
         a,
         CODED(receipt_kept_apart,

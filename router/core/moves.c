@@ -78,13 +78,24 @@ static bool enqueue(struct moves *ms, const struct move_order *o)
     return true;
 }
 
-void moves_note(struct moves *ms, struct bytes record, struct move_order o)
+/* Returns the flags of its version. */
+static uint8_t read_head(struct bytes record, struct move_order *o)
 {
     struct reader r = reader_of(record);
-    o.event = reader_u32(&r);
-    o.key = reader_bytes(&r);
+    o->event = reader_u32(&r);
+    o->key = reader_bytes(&r);
     (void)reader_u64(&r);
-    const uint8_t flags = reader_u8(&r);
+    return reader_u8(&r);
+}
+
+bool moves_is_refund(struct bytes record)
+{
+    return (read_head(record, &(struct move_order){0}) & VERSION_IS_REFUND) != 0;
+}
+
+void moves_note(struct moves *ms, struct bytes record, struct move_order o)
+{
+    const uint8_t flags = read_head(record, &o);
     o.flags |= flags & VERSION_IS_REFUND ? ORDER_HAS_REFUND : 0;
     if (o.key.len > 0 && !(flags & VERSION_IS_VOID) && has_rules(ms) && is_searched(ms, o.event))
         (void)enqueue(ms, &o);

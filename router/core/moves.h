@@ -31,6 +31,7 @@ extern const struct task_kind MOVES_KIND;
 
 /* An event with this encoded `record` has been accepted. `o` has its person, import and flags. */
 void moves_note(struct moves *ms, struct bytes record, struct move_order o);
+bool moves_is_refund(struct bytes record);
 /* Begins a pass, unless there was one lately. */
 void moves_check(struct moves *ms);
 void moves_tick(struct moves *ms);

@@ -1,4 +1,5 @@
 #include "starts.h"
+#include "moves.h"
 
 #include "adjustments.h"
 #include "audit.h"
@@ -160,9 +161,9 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         return error_set(err, ERR_NOMEM, "event");
     in->want_effect = q->event->want_effect &&
                       permit_effect(gate_grant(s->gate, w->task->caller), rules.schema, q->event);
-    /* An import that may read everything has its rows looked up at its end. */
+    /* An import that may read everything has its sales looked up at its end. */
     if (!in->want_effect || grant || !(w->task->client->from.roles & ROLE_READER) ||
-        !(q->event->keeps & EVENT_KEEPS_OTHER_SPENDS)) {
+        !(q->event->keeps & EVENT_KEEPS_OTHER_SPENDS) || moves_is_refund(in->record)) {
         w->place->record = in->record;
         w->place->is_backfill = in->is_backfill;
     }

@@ -3,6 +3,7 @@
 ONEID_MODEL_SEED=5 begins with another seed.
 """
 import collections
+import contextlib
 import csv
 import dataclasses
 import os
@@ -59,12 +60,16 @@ class Brand:
         return f"139{self.seed:03}{member:03}0{kind}"
 
     def load(self, head, rows, *options):
-        out = self.cluster.ctl("import", "-", "--guess", "--yes", *options, *PATIENT, check=False,
+        guess = () if "--map" in options else ("--guess", "--yes")
+        out = self.cluster.ctl("import", "-", *guess, *options, *PATIENT, check=False,
                                data="\n".join([head, *rows, ""]))
         assert out.returncode == 0, out.stdout + out.stderr
 
-    def order(self, back, card, phone):
-        """The rows of an order. One of its lines may come back, before or after the export."""
+    def order(self, back, card, phone, buyer=None):
+        """The rows of an order. One of its lines may come back, before or after the export.
+
+        With `buyer`, the till has booked it on the wrong card.
+        """
         self.n_orders += 1
         number, rows = f"XS{self.seed:03}{self.n_orders:04}", []
         for product in self.rng.sample(range(6), self.rng.randint(1, 3)):
@@ -78,7 +83,7 @@ class Brand:
             else:
                 self.sales[goods.split(",")[1]] += paid
             if card:
-                self.points[card] += earned
+                self.points[buyer or card] += earned
         return rows
 
     def balances(self):
@@ -99,6 +104,25 @@ class Brand:
     def new_orders(self):
         rows = [row for m in self.members for row in self.order(self.rng.randint(3, EXPORTED - 1), m.card, m.listed)]
         return Step("new orders", lambda: self.load(LINES, rows, "--news"))
+
+    def wrong_cards(self):
+        """A later export has the right buyers. The list of refunds still has the wrong ones.
+
+        Their mapping has no receipts, which would need `--correct`, and so an order of the files.
+        """
+        first, later, mapping = [], [], os.path.join(self.cluster.folder, "cards.yml")
+        with open(mapping, "w", encoding="utf-8") as f:
+            f.write("event: order\ncolumns: {订单号: field order_no, 下单时间: time, 会员卡号: id member, 会员手机: skip, "
+                    "商品编码: line sku, 商品类别: line category, 数量: line qty, 实收金额: line amount}\n"
+                    "accept: {no_receipts 订单号: yes}")
+        for _ in range(4):
+            wrong, right = (m.card for m in self.rng.sample(self.members, 2))
+            rows = self.order(self.rng.randint(4, 2 * EXPORTED), wrong, "", right)
+            first += rows
+            later += [row.replace(wrong, right) for row in rows]
+        return [Step(name, lambda rows=rows, back=back: self.load(LINES, rows, "--map", mapping, "--backfill",
+                                                                  "--as-of", day(back)))
+                for name, rows, back in (("wrong cards", first, 3), ("right cards", later, 2))]
 
     def typos(self):
         """Today a cashier mistypes the phones of the other members."""
@@ -160,7 +184,8 @@ class Brand:
     def steps(self):
         """The nights keep their order."""
         balances, till = self.balances(), self.typos()
-        steps = [balances, *self.old_orders(), self.new_orders(), self.returns(), self.web(0), self.web(1)]
+        steps = [balances, *self.old_orders(), self.new_orders(), *self.wrong_cards(), self.returns(),
+                 self.web(0), self.web(1)]
         steps += self.rng.sample(steps, 3)
         self.rng.shuffle(steps)
         for _ in range(2):
@@ -202,7 +227,10 @@ class MovingInTest(unittest.TestCase):
             with self.subTest(seed=seed, steps=", ".join(step.name for step in steps)):
                 for step in steps:
                     step.run()
-                self.assertEqual(self.result(brand), {
-                    "points": brand.points, "phones": {m.card: m.phone or m.listed for m in brand.members},
-                    "texted": [m.card for m in brand.members if m.says_yes], "sales": dict(+brand.sales)})
+                expected = {"points": brand.points, "phones": {m.card: m.phone or m.listed for m in brand.members},
+                            "texted": [m.card for m in brand.members if m.says_yes], "sales": dict(+brand.sales)}
+                # A refund follows its order to the right buyer some seconds after its answer.
+                with contextlib.suppress(AssertionError):
+                    self.cluster.wait(lambda: self.result(brand)["sales"] == expected["sales"], "the sales")
+                self.assertEqual(self.result(brand), expected)
         self.cluster.ctl("check", *PATIENT)

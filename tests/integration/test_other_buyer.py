@@ -178,6 +178,16 @@ class EventsTest(BuyerCase):
         self.cluster.ctl("link", "member:wrong", "member:right", "--force", "--yes", *PATIENT)
         self.assertEqual(self.sales("right"), [60])
 
+    def test_a_receipt_of_another_member_moves_only_as_a_correction(self):
+        mapping = MAPPING + "\nwalk_ins: receipt"
+        self.load(table(("typed", "SO-40001", "09:00", "north", 100)), mapping)
+        right = table(("meant", "SO-40001", "09:00", "north", 100))
+        refused = self.run_import(right, mapping)
+        self.assertEqual((refused.returncode, "--correct" in refused.stderr, self.sales("typed")), (1, True, [100]))
+        self.load(right, mapping, "--correct")
+        self.assertEqual(self.sales("typed", "meant"), [0, 100])
+        self.await_holder("SO-40001", "meant")
+
     def test_a_third_buyer_takes_no_part_of_a_shared_bill(self):
         sale = {"ts": f"{DAY}T09:00:00", "event": {"name": "order", "order_no": "H", "shop": "north", "amount": 100}}
         self.cluster.events([{"ids": {"member": who}, **sale} for who in ("half1", "half2")])

@@ -86,7 +86,8 @@ void twins_note(struct twins *t, uint64_t line, const struct oneid_result *r)
         t->unchecked++;
         return;
     }
-    if (refund ? !bytes_equal(bytes_of_str_of(refund->text), bytes_of_str("1")) : !effect->stands)
+    if (refund ? !bytes_equal(bytes_of_str_of(refund->text), bytes_of_str("1"))
+               : !effect->stands && oneid_find_value(e->fields, e->n_fields, "void"))
         return;
     buf_put(&s->unwritten, &n, sizeof n);
     buf_put(&s->unwritten, e->name, strlen(e->name) + 1);

@@ -204,7 +204,9 @@ static struct sheet sheet_until(struct machine *m, const struct sheet *s, msec_t
                 put_refund(m, s, &g, ts, &out);
             continue;
         }
-        const bool revives = g.is_cancelled && !g.is_removed && void_ms(&g) > ts;
+        /* The new buyer of an old order gains nothing, so the former one must lose nothing. */
+        const bool revives =
+            g.is_cancelled && !g.is_removed && !sheet_first_void(&g)->is_move && void_ms(&g) > ts;
         for (size_t i = 0; i < g.n; i++) {
             if (!revives || !(g.versions[i].v.flags & VERSION_IS_VOID))
                 out.versions[out.n++] = g.versions[i];

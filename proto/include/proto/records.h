@@ -148,7 +148,7 @@ struct version {
     bool sums_lines;  /* its `amount` is that of its lines and charges */
     bool ends_total;  /* it withdraws an earlier REFUND_OF_TOTAL */
     bool corrects;    /* it may give the record another shop or day */
-    bool is_confined; /* its sender is public or has a scope, so it takes no order from another */
+    bool is_confined; /* its sender has a scope, so it takes no order from another */
     bool is_move;     /* a void that gives the order to another buyer, or holds a rebooking */
     uint32_t sender;  /* a hash of its message id, if it lacks `updated`; else 0 */
     struct bytes notes;
