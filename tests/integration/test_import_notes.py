@@ -80,7 +80,7 @@ class ImportNotesTest(data.FileTest):
         browser.see("“使用积分”共从会员余额中扣除 500，涉及 1 笔")
         browser.click("更换文件")
         self.give(browser, "b.csv", NO_AMOUNT.encode())
-        browser.see("订单没有金额")
+        browser.see("订单或退款没有金额")
         browser.click("更换文件")
         self.give(browser, "c.csv", SQUARE.replace("CUST", "WEB").encode())
         browser.see("未发现问题")

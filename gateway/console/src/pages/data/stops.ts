@@ -34,7 +34,10 @@ const kinds = texts({
   ],
   several_balances: ['Somebody has several balances, and only one would count', '同一人有多行余额，只有一行会计入'],
   no_shop: ['Orders are known by shop and number, but no column is the shop', '订单按店铺和订单号区分，但未指定店铺列'],
-  no_amount: ['The orders have no amount', '订单没有金额'],
+  no_amount: [
+    'The orders or refunds have no amount. A refund without one takes its whole order back',
+    '订单或退款没有金额。没有金额的退款会退掉整笔订单',
+  ],
   no_time: ['The rows have no time, and would count as today’s', '没有时间，将按今天计入'],
   no_time_of_day: ['The time of day is in another column', '具体时刻在另一列中'],
   skipped_zone: [
