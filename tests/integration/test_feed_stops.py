@@ -197,7 +197,8 @@ class FeedsTest(StopsCase):
             feed.rewind()
             feed.send([messages[0] | {"table": "other"}])
             feed.start().settle()
-            self.assertEqual((self.counter("old"), feed.metric("rows_total", outcome="duplicate")), (10, 1))
+            feed.wait_metric("rows_total", 1, outcome="duplicate")
+            self.assertEqual(self.counter("old"), 10)
 
 
 if __name__ == "__main__":

@@ -113,7 +113,8 @@ class UncertainSaleTest(BuyerCase):
     def test_a_refund_follows_a_serial_that_a_database_gives_to_another_buyer(self):
         def change(seconds, member, amount, **more):
             row = {"m": member, "no": "1001", "t": f"{DAY} 09:00:00", "s": "north", "n": f"{amount}.00"}
-            message = {"table": "t", "es": int(datetime.now(UTC).timestamp() - 60 + seconds) * 1000, "type": "INSERT", "data": [row]}
+            at_ms = int(datetime.now(UTC).timestamp() - 60 + seconds) * 1000
+            message = {"table": "t", "es": at_ms, "type": "INSERT", "data": [row]}
             self.load(json.dumps(message | more) + "\n", MAPPING, "--envelope", "canal")
 
         change(0, "db1", 100)

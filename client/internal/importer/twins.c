@@ -71,6 +71,9 @@ void twins_note(struct twins *t, uint64_t line, const struct oneid_result *r)
         oneid_find_value(e->fields, e->n_fields, "exchange"))
         return;
     const struct oneid_value *refund = oneid_find_value(e->fields, e->n_fields, "refund");
+    /* A database's change of the buyer cancels the former one's order, and shares no bill. */
+    if (!refund && !effect->stands && oneid_find_value(e->fields, e->n_fields, "void"))
+        return;
     if (!t->search) {
         t->search = zalloc_or_abort(sizeof *t->search);
         t->search->fd = scratch_open();
@@ -86,8 +89,7 @@ void twins_note(struct twins *t, uint64_t line, const struct oneid_result *r)
         t->unchecked++;
         return;
     }
-    if (refund ? !bytes_equal(bytes_of_str_of(refund->text), bytes_of_str("1"))
-               : !effect->stands && oneid_find_value(e->fields, e->n_fields, "void"))
+    if (refund && !bytes_equal(bytes_of_str_of(refund->text), bytes_of_str("1")))
         return;
     buf_put(&s->unwritten, &n, sizeof n);
     buf_put(&s->unwritten, e->name, strlen(e->name) + 1);
