@@ -72,7 +72,7 @@ static bool is_tendered(const struct guess *g, const struct proposal *amount,
         const wide_t back = guess_number(g, r, change), given = guess_number(g, r, amount);
         if (back > 0 && (given <= back || given % DECIMAL_ONE != 0))
             return false;
-        n += back > 0 && given % (10 * DECIMAL_ONE) == 0;
+        n += back > 0 && given % ((wide_t)10 * DECIMAL_ONE) == 0;
     }
     return n > 0 && csv_cell_mentions(amount->name.text, "实收|收款|tender|");
 }
