@@ -24,7 +24,8 @@ static bool is_other_sale(struct machine *m, const struct sheet *was, const stru
 
 /* --- two sales with one number --- */
 
-/* A database's rows always say `corrects`, so only their shops can tell. */
+/* A database's rows always say `corrects`, and versions from before RULES_ONE_MODEL could not. So
+ * only their shops can tell. */
 static bool are_two_sales(struct machine *m, const struct sheet *a, const struct sheet *b)
 {
     const struct sheet_version *of_a = walk_ins_content(a), *of_b = walk_ins_content(b);
@@ -36,7 +37,8 @@ static bool are_two_sales(struct machine *m, const struct sheet *a, const struct
     v.is_patch = true;
     v.ts = timing->ts;
     v.day = timing->day;
-    v.flags = of_a->v.corrects || v.corrects ? 0 : timing->flags;
+    const bool days_tell = of_a->v.is_patch && of_b->v.is_patch && !of_a->v.corrects && !v.corrects;
+    v.flags = days_tell ? timing->flags : 0;
     return is_other_sale(m, a, &v);
 }
 
