@@ -117,8 +117,9 @@ void rewards_print(char out[REWARDS_TEXT_MAX], uint32_t edition)
 
 static bool applies(const struct rule *r, const struct sale *version, int32_t day)
 {
-    return is_in_schema(r, version->edition) && r->occasion != IF_FALSE &&
-           (r->occasion != IF_TRUE || version->key) &&
+    return (is_in_schema(r, version->edition) ||
+            (r->edition > 0 && r->edition <= version->kept_editions[r->counter])) &&
+           r->occasion != IF_FALSE && (r->occasion != IF_TRUE || version->key) &&
            (r->occasion != ON_DAYS || calendar_of(day).tm_mday % 5 == 0) &&
            (r->occasion != ON_WEEKDAYS || calendar_of(day).tm_wday <= 2) &&
            day >= FIRST_DAY - r->from && (!r->until || day <= FIRST_DAY - r->until) &&

@@ -51,6 +51,7 @@ struct sale {
     struct sale_state says;
     /* The rest depends on when it arrives. */
     uint32_t edition; /* of the earning rules (rewards.h); 0: it earns by none */
+    uint32_t kept_editions[SALE_COUNTERS]; /* later ones, whose rules have left the schema */
     struct sale_stamp stamp;
     bool is_patch; /* a router has made it under RULES_ONE_MODEL */
     /* Of a version with its kept parts: the one that it has its lines from, if that is another. */

@@ -338,6 +338,19 @@ static int64_t free_coins(const struct world *w, const struct visit *v, const st
     return basket_balance(b, COINS) - basket_pending(w, b, COINS, today);
 }
 
+/* A patch that leaves its record's day goes on earning by the rules that the record had. */
+static void keep_editions(struct sale *s, const struct sale_outcome *was)
+{
+    if (!s->is_patch || !was->winner || was->winner->refund ||
+        (sale_is_dated(s) && s->ts / MSEC_PER_DAY != was->ts / MSEC_PER_DAY))
+        return;
+    for (enum sale_counter c = 0; c < SALE_COUNTERS; c++) {
+        const uint32_t own = was->winner->edition, kept = was->winner->kept_editions[c];
+        if (!was->winner->says.earned[c])
+            s->kept_editions[c] = own > kept ? own : kept;
+    }
+}
+
 /* The only place where points depend on the order of arrival (P2). */
 static const struct sale *stamped(struct world *w, const struct visit *v)
 {
@@ -345,9 +358,10 @@ static const struct sale *stamped(struct world *w, const struct visit *v)
         return v->sale;
     struct sale *s = memcpy(world_alloc(w, sizeof *s), v->sale, sizeof *s);
     s->stamp = sale_stamp_of(v->before.sales, v->before.n);
+    struct sale_outcome was = sale_outcome_of(v->before.sales, v->before.n);
+    keep_editions(s, &was);
     if (s->stamp.exists || !s->edition)
         return s;
-    struct sale_outcome was = sale_outcome_of(v->before.sales, v->before.n);
     int32_t day = (int32_t)((was.winner && !sale_is_dated(s) ? was.ts : s->ts) / MSEC_PER_DAY);
     int32_t born = w->plan.rates_people ? wishes_born(w, v->person) : 0;
     struct basket others;
