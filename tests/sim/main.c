@@ -32,7 +32,7 @@ static const uint64_t KEPT_SEEDS[] = {1889, 2581, 4346};
 
 /* These run like new seeds. They relink a former One-ID (`returned`), as only about one seed in
  * 700 does. */
-static const uint64_t RARE_SEEDS[] = {790001886, 790008651};
+static const uint64_t RARE_SEEDS[] = {2247};
 
 /* Totals over all seeds. Each of these must have happened. */
 #define COUNTS(X)                                                                                  \

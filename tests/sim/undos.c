@@ -277,9 +277,24 @@ static void check_sender(struct world *w, const struct command *c, id_set ids)
     world_fail(w, "a command of type %d links for a sender who did not (U3)", (int)c->type);
 }
 
+/* An erased person's event may be refused only after its links, and that reply names nobody. */
+static one_id person_of(struct world *w, const struct command *c, const struct reply *r)
+{
+    if (c->type == COMMAND_ABSORB)
+        return c->profile;
+    if (c->type != COMMAND_APPLY || r->status != REPLY_REFUSED || r->reason != REFUSAL_ERASED ||
+        r->profile)
+        return r->profile;
+    for (const struct ghost *g = w->ghosts; g < w->ghosts + w->n_ghosts; g++) {
+        if (g->state == PROFILE_LIVE && (g->ids & bit(world_id_of(w, c->ids[0]))))
+            return g->id;
+    }
+    return 0;
+}
+
 static void note_named(struct world *w, const struct command *c, const struct reply *r)
 {
-    const struct ghost *g = ghost_find(w, c->type == COMMAND_ABSORB ? c->profile : r->profile);
+    const struct ghost *g = ghost_find(w, person_of(w, c, r));
     const struct ghost *other = ghost_find(w, c->type == COMMAND_ABSORB ? c->other : r->other);
     bool is_merge = c->type == COMMAND_ABSORB && r->status == REPLY_ABSORBED;
 
