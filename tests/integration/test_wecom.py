@@ -19,7 +19,8 @@ from urllib.parse import parse_qsl, urlencode, urlsplit
 from browser import Browser, needs_browser
 from clocked import ClockedCluster
 from described import Described
-from harness import BIN, SCHEMA, WAIT_S, Cluster, with_clock
+from harness import BIN, SCHEMA, WAIT_S, Cluster, faketime_library, with_clock
+from marks import unsanitized
 from wecom_mock import AES_KEY, CORP_ID, TICKETS, TOKEN, WeCom
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -100,6 +101,8 @@ class NightCluster(ClockedCluster):
         return with_clock(args, self.clock)
 
 
+@unsanitized
+@unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class DefaultAlignTest(unittest.TestCase):
     def test_the_first_gateway_aligns_at_three(self):
         mock = WeCom()
