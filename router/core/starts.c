@@ -1,9 +1,9 @@
 #include "starts.h"
-#include "moves.h"
 
 #include "adjustments.h"
 #include "audit.h"
 #include "listing.h"
+#include "moves.h"
 
 #include <cluster/adjustment.h>
 #include <permit/permit.h>

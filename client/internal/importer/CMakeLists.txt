@@ -15,7 +15,8 @@ oneid_layer(importer
             sequel.c sorter.c table.c tally.c twins.c waves.c window.c
             lookup_batch.c lookup_load.c lookup_queue.c lookup_readers.c past.c stock_load.c stock_search.c
             balances.c opt_out.c owner.c preview_points.c change.c key_notes.c messages.c spellings.c whole.c
-            reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
+            reconcile/cells.c reconcile/lists_judge.c
+            reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
             reconcile/expected.c reconcile/items.c reconcile/names.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
             reconcile/answers.c reconcile/formatted.c reconcile/seen.c reconcile/stop.c

@@ -1,16 +1,11 @@
 /* Stops for orders whose amount, time or key is missing or in doubt, and for rows of totals. */
-#include "reconcile_internal.h"
+#include "judging.h"
 
-enum {
-    KEY_MIN = 6,        /* bytes of a number that does not begin again each day */
-    CANDIDATES_MAX = 8, /* columns that a stop offers */
-};
+enum { KEY_MIN = 6 }; /* bytes of a number that does not begin again each day */
 
-typedef bool (*column_cb)(const struct reconcile *r, const struct evidence *c);
 static const struct bytes NO_VALUE;
 
-/* The first skipped column that fits. NULL: none. */
-static const struct evidence *find_skipped(const struct reconcile *r, column_cb fits)
+const struct evidence *judging_find_skipped(const struct reconcile *r, column_cb fits)
 {
     for (struct evidence *c = r->columns; c < r->end; c++) {
         if (c->is_skipped && c->name.len > 0 && fits(r, c))
@@ -32,7 +27,7 @@ static void choose_each(struct reconcile *r, column_cb fits, const char *role,
 
 /* --- amounts --- */
 
-static bool is_number(const struct reconcile *r, const struct evidence *c)
+bool judging_is_number(const struct reconcile *r, const struct evidence *c)
 {
     (void)r;
     return cells_are(c, CSV_KIND_NUMBER, CSV_KIND_NUMBER) && c->filled.rows > 0 &&
@@ -41,7 +36,7 @@ static bool is_number(const struct reconcile *r, const struct evidence *c)
 
 static bool is_payment(const struct reconcile *r, const struct evidence *c)
 {
-    return is_number(r, c) && cells_are_money(c) && !(c->hints & CSV_NAME_ASIDE);
+    return judging_is_number(r, c) && cells_are_money(c) && !(c->hints & CSV_NAME_ASIDE);
 }
 
 static bool supplies_amount(const struct reconcile *r, const struct evidence *c)
@@ -52,7 +47,7 @@ static bool supplies_amount(const struct reconcile *r, const struct evidence *c)
 /* A price times a quantity knows no discount, and "total" is less than "paid". */
 static bool is_better_amount(const struct reconcile *r, const struct evidence *c)
 {
-    if (!is_number(r, c) || (c->hints & (CSV_NAME_ASIDE | CSV_NAME_QUANTITY)) ||
+    if (!judging_is_number(r, c) || (c->hints & (CSV_NAME_ASIDE | CSV_NAME_QUANTITY)) ||
         c->different.rows == 0 || (c->is_per_piece && r->amount))
         return false;
     bool is_near = 5 * c->near >= 4 * r->with_money;
@@ -65,10 +60,11 @@ static bool is_better_amount(const struct reconcile *r, const struct evidence *c
 static bool is_quantity(const struct reconcile *r, const struct evidence *c)
 {
     bool is_count = c->hints == 0 && !cells_are_money(c) && c->least == DECIMAL_ONE;
-    return is_number(r, c) && ((c->hints & CSV_NAME_QUANTITY) || is_count) && c->several.rows > 0;
+    return judging_is_number(r, c) && ((c->hints & CSV_NAME_QUANTITY) || is_count) &&
+           c->several.rows > 0;
 }
 
-static bool has_line_amounts(const struct reconcile *r, const struct schema_event *sale)
+bool judging_has_line_amounts(const struct reconcile *r, const struct schema_event *sale)
 {
     const struct schema_event *lines =
         sale ? schema_event_by_id(r->map->schema, sale->lines) : NULL;
@@ -78,7 +74,7 @@ static bool has_line_amounts(const struct reconcile *r, const struct schema_even
 /* An order's own amount stands alike in its rows, and that of a line does not. */
 static void choose_amounts(struct reconcile *r, column_cb fits)
 {
-    bool has_lines = r->key && has_line_amounts(r, r->sale);
+    bool has_lines = r->key && judging_has_line_amounts(r, r->sale);
     size_t n = 0;
     for (struct evidence *c = r->columns; c < r->end; c++) {
         if (!c->is_skipped || c->name.len == 0 || !fits(r, c) || n++ >= CANDIDATES_MAX)
@@ -134,16 +130,16 @@ static const char *name_cents(struct reconcile *r)
 static void judge_missing_amount(struct reconcile *r)
 {
     const struct evidence *own = r->amount ? r->amount : r->price;
-    const struct evidence *c = find_skipped(r, supplies_amount);
+    const struct evidence *c = judging_find_skipped(r, supplies_amount);
     if (!own) {
         stop_begin(
             r, "no_amount", NULL, NO_VALUE, &r->sales,
             reconcile_print(r, "the orders have no amount; name its column%s", name_cents(r)));
-        if (find_skipped(r, is_paid_in_cents))
+        if (judging_find_skipped(r, is_paid_in_cents))
             choose_amounts(r, is_paid_in_cents);
         else if (!c)
             choose_amounts(r, is_payment_in_cents);
-        choose_amounts(r, c ? is_payment : is_number);
+        choose_amounts(r, c ? is_payment : judging_is_number);
         stop_end(r, true);
     } else if (c || !r->has_money) {
         stop_begin(r, "empty_amount", own, NO_VALUE,
@@ -176,18 +172,18 @@ static void judge_whole_refunds(struct reconcile *r)
 
 static bool is_discount(const struct reconcile *r, const struct evidence *c)
 {
-    return is_number(r, c) && csv_look_is_discount(c->name);
+    return judging_is_number(r, c) && csv_look_is_discount(c->name);
 }
 
 static void judge_discount(struct reconcile *r)
 {
-    const struct evidence *c = find_skipped(r, is_discount);
+    const struct evidence *c = judging_find_skipped(r, is_discount);
     if (!c || r->amount || r->discount || !r->price || (r->price->hints & CSV_NAME_ACTUAL))
         return;
     stop_begin(r, "other_amount", c, NO_VALUE, &c->filled,
                "is skipped, so the orders count at their prices; subtract it, unless the prices "
                "are net of it");
-    if (has_line_amounts(r, r->sale) && !c->exceeds && !(c->hints & CSV_NAME_WHOLE) &&
+    if (judging_has_line_amounts(r, r->sale) && !c->exceeds && !(c->hints & CSV_NAME_WHOLE) &&
         (c->split.rows > 0 || r->with_rows == 0))
         stop_choose_column(r, "use_column", c, "line_discount", NULL);
     stop_end(r, true);
@@ -195,8 +191,8 @@ static void judge_discount(struct reconcile *r)
 
 static void judge_other_amount(struct reconcile *r)
 {
-    const struct evidence *c = find_skipped(r, is_better_amount);
-    const struct evidence *qty = r->amount || r->qty ? NULL : find_skipped(r, is_quantity);
+    const struct evidence *c = judging_find_skipped(r, is_better_amount);
+    const struct evidence *qty = r->amount || r->qty ? NULL : judging_find_skipped(r, is_quantity);
     if (!c && !qty) {
         judge_discount(r);
         return;
@@ -330,7 +326,7 @@ static void judge_currency(struct reconcile *r)
         column_map_find(r->map, COLUMN_CURRENCY))
         return;
     const char *named = csv_look_currency(own->name, false);
-    const struct evidence *c = named ? NULL : find_skipped(r, has_currencies);
+    const struct evidence *c = named ? NULL : judging_find_skipped(r, has_currencies);
     const struct value *v = c ? find_foreign(r, c) : NULL;
     if (!v && !is_foreign(r, named))
         return;
@@ -377,7 +373,7 @@ static void judge_refund_ids(struct reconcile *r)
 
 /* --- times --- */
 
-static bool is_time(const struct reconcile *r, const struct evidence *c)
+bool judging_is_time(const struct reconcile *r, const struct evidence *c)
 {
     (void)r;
     return cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT) && !(c->hints & CSV_NAME_KEY);
@@ -392,12 +388,12 @@ static bool is_clock(const struct reconcile *r, const struct evidence *c)
 
 static void judge_times(struct reconcile *r)
 {
-    const struct evidence *c = find_skipped(r, r->time ? is_clock : is_time);
+    const struct evidence *c = judging_find_skipped(r, r->time ? is_clock : judging_is_time);
     if (c && !r->time) {
         stop_begin(
             r, "no_time", c, NO_VALUE, &r->sales,
             "is skipped, so all events would count for today; name the column of their time");
-        choose_each(r, is_time, "time", NULL);
+        choose_each(r, judging_is_time, "time", NULL);
         stop_end(r, true);
     } else if (c && cells_are(r->time, CSV_KIND_DAY, CSV_KIND_DAY)) {
         stop_begin(r, "no_time_of_day", c, NO_VALUE, &r->sales,
@@ -409,7 +405,7 @@ static void judge_times(struct reconcile *r)
 
 /* --- keys --- */
 
-static bool is_named_key(const struct reconcile *r, const struct evidence *c)
+bool judging_is_named_key(const struct reconcile *r, const struct evidence *c)
 {
     (void)r;
     return (c->hints & CSV_NAME_KEY) && c->kinds[CSV_KIND_EMPTY] <= cells_filled(c) &&
@@ -417,11 +413,11 @@ static bool is_named_key(const struct reconcile *r, const struct evidence *c)
 }
 
 /* Short numbers without letters begin again each day. They matter only if they join rows. */
-static bool is_key(const struct reconcile *r, const struct evidence *c)
+bool judging_is_key(const struct reconcile *r, const struct evidence *c)
 {
     if (c->hints & (CSV_NAME_REFUND | CSV_NAME_REMARK))
         return false;
-    if (is_named_key(r, c))
+    if (judging_is_named_key(r, c))
         return r->key || c->stays > 0 || c->shortest >= KEY_MIN ||
                (!c->recurs && strchr(c->shapes[0].shape.text, 'a'));
     return !r->key && !(c->hints & CSV_NAME_THING) && c->n_shapes == 1 && !c->recurs &&
@@ -449,14 +445,14 @@ const char *orders_key_role(struct reconcile *r)
 /* It joins each sale with the rows of its goods, which name no buyer. */
 static bool is_slip_key(const struct reconcile *r, const struct evidence *c)
 {
-    return is_named_key(r, c) && !(c->hints & (CSV_NAME_REFUND | CSV_NAME_REMARK)) &&
+    return judging_is_named_key(r, c) && !(c->hints & (CSV_NAME_REFUND | CSV_NAME_REMARK)) &&
            c->nameless > 0 && 10 * c->nameless >= 9 * r->with_money;
 }
 
 static void judge_missing_key(struct reconcile *r, const char *role)
 {
-    bool is_of_layout = !find_skipped(r, is_key);
-    const struct evidence *c = find_skipped(r, is_of_layout ? is_slip_key : is_key);
+    bool is_of_layout = !judging_find_skipped(r, judging_is_key);
+    const struct evidence *c = judging_find_skipped(r, is_of_layout ? is_slip_key : judging_is_key);
     if (!c || !role || r->map->n_key > 0 || column_map_find(r->map, COLUMN_MESSAGE_ID))
         return;
     stop_begin(r, "no_key", c, NO_VALUE, &r->sales,
@@ -464,7 +460,7 @@ static void judge_missing_key(struct reconcile *r, const char *role)
                "and no later file can correct it");
     if (r->time && (c->recurs || c->shortest < KEY_MIN))
         stop_choose_join(r, r->time, c, role, NULL);
-    choose_each(r, is_of_layout ? is_slip_key : is_key, role, NULL);
+    choose_each(r, is_of_layout ? is_slip_key : judging_is_key, role, NULL);
     stop_end(r, true);
 }
 
@@ -492,7 +488,8 @@ static void judge_reused_key(struct reconcile *r, const char *role)
 
 static bool names_shops(const struct reconcile *r, const struct evidence *c)
 {
-    return is_shop(c) && cells_filled(c) > 0 && !(c->hints & CSV_NAME_ASIDE) && !is_time(r, c);
+    return is_shop(c) && cells_filled(c) > 0 && !(c->hints & CSV_NAME_ASIDE) &&
+           !judging_is_time(r, c);
 }
 
 static bool is_mapped(const struct reconcile *r, const struct schema_field *f)
@@ -511,7 +508,7 @@ static bool may_have_other_shops(const struct reconcile *r, const struct schema_
         if (is_shop(c) && c->n_values == 1 && bytes_equal(c->values[0]->text, s->fallback))
             return false;
     }
-    return find_skipped(r, names_shops) != NULL;
+    return judging_find_skipped(r, names_shops) != NULL;
 }
 
 static void judge_scope(struct reconcile *r, const struct schema_key_scope *s)
@@ -542,7 +539,7 @@ static void judge_keys(struct reconcile *r)
                    "is empty in some rows, so each of them would be an order of its own; fill it "
                    "in, or name another column");
         if (role)
-            choose_each(r, is_key, role, r->key);
+            choose_each(r, judging_is_key, role, r->key);
         stop_end(r, true);
     }
     judge_reused_key(r, role);
@@ -571,188 +568,7 @@ static void judge_keys(struct reconcile *r)
     }
 }
 
-/* --- a file without events --- */
-
-static bool has_order_numbers(const struct reconcile *r)
-{
-    for (struct evidence *c = r->columns; c < r->end; c++) {
-        if (is_named_key(r, c) && cells_filled(c) > 0 && (c->is_skipped || role_of(c) == COLUMN_ID))
-            return true;
-    }
-    return false;
-}
-
-static bool maps_only_identities(const struct reconcile *r)
-{
-    const struct evidence *c = r->columns;
-    while (c < r->end && (role_of(c) == COLUMN_SKIP || role_of(c) == COLUMN_ID))
-        c++;
-    return c == r->end;
-}
-
-static bool is_any_money(const struct reconcile *r, const struct evidence *c)
-{
-    (void)r;
-    return cells_are_money(c) && !(c->hints & CSV_NAME_ASIDE);
-}
-
-/* A row's place in the file is none. */
-static bool is_figure(const struct reconcile *r, const struct evidence *c)
-{
-    return is_number(r, c) && !(c->hints & CSV_NAME_THING) && c->least != c->greatest;
-}
-
-static bool is_odd_money(const struct reconcile *r, const struct evidence *c)
-{
-    return is_figure(r, c) && cells_are_money(c);
-}
-
-static bool is_event_time(const struct reconcile *r, const struct evidence *c)
-{
-    return is_time(r, c) && !(c->hints & (CSV_NAME_LIFETIME | CSV_NAME_OPT_OUT));
-}
-
-/* NULL: the schema has no event for orders. */
-static const struct schema_event *find_order_event(const struct reconcile *r)
-{
-    const struct schema_event *e = schema_event_by_name(r->map->schema, bytes_of_str("order"));
-    return e ? e : schema_event_by_name(r->map->schema, bytes_of_str("purchase"));
-}
-
-/* Makes orders of the rows, with each column that may be their amount. */
-static void choose_orders(struct reconcile *r, const struct evidence *time, column_cb fits)
-{
-    const struct schema_event *e = find_order_event(r);
-    if (!e || !schema_field_by_name(e, bytes_of_str("amount")))
-        return;
-    const struct evidence *key = e->key ? find_skipped(r, is_key) : NULL;
-    bool has_lines = key && key->stays > 0 && has_line_amounts(r, e);
-    size_t n = 0;
-    for (struct evidence *c = r->columns; c < r->end; c++) {
-        if (!c->is_skipped || c->name.len == 0 || c == key || !fits(r, c) ||
-            (c->hints & (CSV_NAME_REFUND | CSV_NAME_CENTS)) || n++ >= CANDIDATES_MAX)
-            continue;
-        stop_choose(r, "use_column", c);
-        stop_edit_key(r, "event", e->name);
-        if (!r->time)
-            stop_edit_role(r, time, "time");
-        if (key && key != time)
-            stop_edit_role(r, key,
-                           reconcile_print(r, "field %s", schema_any_field_by_id(e, e->key)->name));
-        stop_edit_role(r, c, has_lines ? "line amount" : "field amount");
-    }
-}
-
-/* Makes a ledger of the rows, for each counter that `c` may change. */
-static void choose_changes(struct reconcile *r, const struct evidence *time,
-                           const struct evidence *c)
-{
-    const struct schema *s = r->map->schema;
-    for (const struct schema_trait *t = s->traits; t < s->traits + s->n_traits; t++) {
-        if (t->merge != MERGE_SUM || (r->balance && (c != r->balance || t != c->column->trait)))
-            continue;
-        stop_choose(r, "use_column", c);
-        if (!r->time)
-            stop_edit_role(r, time, "time");
-        stop_edit_role(r, c, reconcile_print(r, "add %s", t->name));
-    }
-}
-
-/* Such a list may have a row for each day on which some of a person's points end. */
-static void judge_last_days(struct reconcile *r)
-{
-    if (r->returning == 0 || !column_map_find(r->map, COLUMN_LAST_DAY))
-        return;
-    for (const struct evidence *c = r->columns; c < r->end; c++) {
-        if (role_of(c) != COLUMN_BALANCE || c->column->trait->expires.months == 0)
-            continue;
-        stop_begin(
-            r, "several_balances", c, NO_VALUE, &r->sales,
-            "is a balance with a last day, but somebody has several rows, and only one would "
-            "count; if they add up, map it as 'add NAME' and import only this one list");
-        stop_choose(r, "use_column", c);
-        stop_edit_role(r, c, reconcile_print(r, "add %s", c->column->target));
-        stop_end(r, true);
-    }
-}
-
-static bool is_status(const struct reconcile *r, const struct evidence *c)
-{
-    (void)r;
-    return (c->hints & CSV_NAME_STATUS) && cells_filled(c) > 0;
-}
-
-/* A member's card or invoice may have a number and a state too, so the name must say "order". The
- * guess takes such a column for an identity, if the schema has one. NULL: none. */
-static const struct evidence *find_order_number(const struct reconcile *r)
-{
-    for (const struct evidence *c = r->columns; c < r->columns + r->n_cells; c++) {
-        if ((c->is_skipped || role_of(c) == COLUMN_ID) && is_named_key(r, c) &&
-            cells_filled(c) > 0 && csv_look_is_order_number(c->name))
-            return c;
-    }
-    return NULL;
-}
-
-/* Of orders without an amount, only the buyers would come in. */
-static void judge_lost_orders(struct reconcile *r)
-{
-    const struct evidence *key = find_order_number(r);
-    const struct evidence *time = r->time ? r->time : find_skipped(r, is_event_time);
-    const struct evidence *status = find_skipped(r, is_status);
-    const struct schema_event *e = find_order_event(r);
-    if (!key || (!time && !status))
-        return;
-    if (status)
-        stop_withdraw(r, "closed_accounts", status);
-    stop_begin(r, "orders_not_recorded", key, NO_VALUE, &r->sales,
-               "has numbers of orders, but no order is recorded: each row is read as a person. To "
-               "record them, add `event:`, and map their number, time, status and amount");
-    if (e && e->key && time) {
-        stop_choose(r, "as_orders", NULL);
-        stop_edit_key(r, "event", e->name);
-        if (time != r->time)
-            stop_edit_role(r, time, "time");
-        stop_edit_role(r, key,
-                       reconcile_print(r, "field %s", schema_any_field_by_id(e, e->key)->name));
-        if (status)
-            stop_edit_role(r, status, "void");
-    }
-    stop_end(r, true);
-}
-
-/* A list of people has each of them once, says something of them, has no order numbers, and its
- * times are those of their lives. */
-static void judge_list(struct reconcile *r)
-{
-    const struct evidence *money = find_skipped(r, is_any_money);
-    const struct evidence *when = find_skipped(r, is_event_time);
-    const struct evidence *time = when ? when : find_skipped(r, is_time);
-    bool is_log = time && 4 * r->returning >= r->n_sales && r->returning >= 2;
-    bool are_sales =
-        money && (when || is_log || has_order_numbers(r) || (time && maps_only_identities(r)));
-    const struct evidence *c = are_sales ? money : is_log ? r->balance : NULL;
-    if (!c && when && (is_log || maps_only_identities(r)))
-        c = find_skipped(r, is_odd_money);
-    if (!c && when && is_log)
-        c = find_skipped(r, is_figure);
-    if (!c) {
-        judge_last_days(r);
-        judge_lost_orders(r);
-        return;
-    }
-    stop_begin(r, "no_event", c, NO_VALUE, &r->sales,
-               c == r->balance
-                   ? "is a balance, but people have several rows; map the change as 'add NAME', "
-                     "and its time"
-                   : "is skipped, but the rows look like orders, refunds or changes; add "
-                     "`event:`, and map their time and amount");
-    if (time && c != r->balance)
-        choose_orders(r, time, are_sales ? is_any_money : is_figure);
-    if (time && !are_sales && (c == r->balance || !cells_are_money(c)))
-        choose_changes(r, time, c);
-    stop_end(r, true);
-}
+/* --- the whole file --- */
 
 static void judge_totals(struct reconcile *r)
 {
@@ -807,6 +623,6 @@ void orders_judge(struct reconcile *r)
         judge_times(r);
         judge_keys(r);
     } else if (!r->adds && !column_map_has_spend(r->map)) {
-        judge_list(r);
+        judging_list(r);
     }
 }
