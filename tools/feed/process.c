@@ -62,6 +62,10 @@ static void on_metrics(void *ctx, struct buf *out)
 {
     struct run *r = ctx;
     (void)copy_page(r, &r->page, out);
+    for (const struct running *j = r->jobs; j < r->end; j++) {
+        if (j->job->live_metrics)
+            j->job->live_metrics(j->state, out);
+    }
 }
 
 static bool is_serving(void *ctx, struct buf *out)

@@ -31,6 +31,8 @@ struct job {
     void (*close)(void *state);
     void (*metrics)(void *state, struct buf *out);
     const char *(*trouble)(void *state); /* for /healthz; NULL: none */
+    /* In place of `metrics`: the port's thread calls it for each request. */
+    void (*live_metrics)(void *state, struct buf *out);
 };
 
 enum { PROCESS_JOBS_MAX = 2 };

@@ -87,4 +87,4 @@ static const char *trouble(void *state)
     return j->state.trouble.code ? j->state.trouble.msg : NULL;
 }
 
-const struct job SQL_JOB = {start, work, drain, stop, close_job, metrics, trouble};
+const struct job SQL_JOB = {start, work, drain, stop, close_job, NULL, trouble, metrics};
