@@ -1,5 +1,5 @@
 """A TCP proxy in front of a router that corrupts traffic: flips bits, and repeats, drops or
-truncates chunks. It records client traffic, for replay attacks and to search it for plain text."""
+truncates chunks, in turn. It records client traffic, for replay attacks and to search it for plain text."""
 import random
 import select
 import socket
@@ -85,7 +85,7 @@ class Middle:
                     said.extend(data)
                 harm = None
                 if time.monotonic() > harm_at:
-                    harm, harm_at = rng.choice(HARMS), harm_at + 2 * self.every_s
+                    harm, harm_at = min(HARMS, key=self.harmed.get), harm_at + 2 * self.every_s
                 if not self._pass(rng, data, server if s is client else client, harm):
                     return
 

@@ -22,6 +22,8 @@ IDENTITIES = re.compile(r"zqmut|zqonce|zqledger|\bp\d+-[0-3]\b")
 SAMPLE = re.compile(r"^(\w+)(?:\{[^}]*\})? (\S+)$", re.M)
 # Small enough that a shard's memtable and log stop growing early in the run.
 LIMITS = "limits: {checkpoint_seconds: 5, memtable_mb: 4, log_keep_mb: 1, router_cache_mb: 1}"  # a filling cache would look like a leak
+SMALL_SANITIZER = "quarantine_size_mb=4:thread_local_quarantine_size_kb=16:max_uar_stack_size_log=16"
+RUNS_FILES = 3 * SHARDS  # descriptors of a node
 ATTACK_PAUSE_S = 2  # leaves CPU time for the other peers
 SAMPLES_A_SECOND, STATE_EVERY = 1, 5
 
@@ -40,10 +42,10 @@ class LiveCluster(Cluster):
         add_reader(self, "attacker")
 
     def command(self, key, args):
-        # A sanitizer's quarantine of freed memory would look like growth.
+        # A sanitizer's quarantine and its copies of stack frames fill slowly, which would look like growth.
         options = os.environ.get("ASAN_OPTIONS", "")
         if key != "client":
-            args = ["env", f"ASAN_OPTIONS=quarantine_size_mb=4:thread_local_quarantine_size_kb=16:{options}"] + args
+            args = ["env", f"ASAN_OPTIONS={options}:{SMALL_SANITIZER}"] + args
             args = (["prlimit", f"--nofile={self.files}"] if self.files else []) + args
         return args
 
@@ -68,7 +70,12 @@ def rss_kb(pid):
 
 
 def open_files(pid):
-    return len(os.listdir(f"/proc/{pid}/fd"))
+    """A shard opens its runs at its first checkpoint, so only an excess of those counts."""
+    folder = f"/proc/{pid}/fd"
+    targets = subprocess.run(["find", folder, "-type", "l", "-printf", "%l\n"], capture_output=True, text=True,
+                             check=False).stdout.splitlines()
+    assert targets, folder
+    return len(targets) - min(RUNS_FILES, sum("/runs-" in target for target in targets))
 
 
 def median(values):
