@@ -3,7 +3,7 @@
 # Compares a process's memory at the end with that at mid-run, when all its buffers have been used.
 # The load keeps adding profiles, so some growth is allowed.
 RSS_FACTOR, RSS_MORE_KB = 1.15, 20 << 10
-FDS_MORE = 24
+FDS_MORE = 14
 FORGED_TERM = 1000000000  # as live/forge.h
 RARE = ("oversized", "once", "forged", "impostor")  # not by all peers, or not in each short run
 
