@@ -87,4 +87,10 @@ static const char *trouble(void *state)
     return j->state.trouble.code ? j->state.trouble.msg : NULL;
 }
 
-const struct job SQL_JOB = {start, work, drain, stop, close_job, NULL, trouble, metrics};
+const struct job SQL_JOB = {.start = start,
+                            .work = work,
+                            .drain = drain,
+                            .stop = stop,
+                            .close = close_job,
+                            .trouble = trouble,
+                            .live_metrics = metrics};

@@ -1,4 +1,4 @@
-/* What orders_judge.c and lists_judge.c share: the tests of a skipped column. */
+/* The tests of a skipped column. orders_judge.c and lists_judge.c share them. */
 #ifndef RECONCILE_JUDGING_H
 #define RECONCILE_JUDGING_H
 
