@@ -7,14 +7,14 @@ add_library(oneid_feed_sql STATIC
 
     # A query's rows
     query.c query_rows.c difference.c difference_cells.c difference_messages.c handover.c sync.c sync_send.c
-    sync_consents.c sync_twins.c
+    sync_consents.c sync_decide.c sync_members.c sync_twins.c
 
     # Passes
     brake.c cluster_facts.c commands.c cursor.c tracker.c full_pass.c sql_lease.c paging.c quick_pass.c roster.c runs.c
-    spill.c merge_pass.c removal_pass.c worker.c
+    changed.c spellings.c spill.c merge_pass.c removal_pass.c worker.c
 
     # Totals and the feed's state
-    figure.c piles.c report.c totals.c totals_sum.c
+    comparison.c figure.c piles.c report.c totals.c totals_sum.c
 
 )
 target_include_directories(oneid_feed_sql PUBLIC .)

@@ -1,12 +1,12 @@
 /* Chooses the keys that a quick pass reads, and moves `:since` (docs/internals/sql-feed.md). A
- * core. Times of rows are the database's, as in paging.h.
+ * core. Times of rows are the database's, as in changed.h.
  *
  * Invariant: `:since` is never later than the database's clock, less the overlap, unless
  * cursor_skip has put it there. */
 #ifndef FEED_SQL_CURSOR_H
 #define FEED_SQL_CURSOR_H
 
-#include "paging.h"
+#include "changed.h"
 
 /* The owner zeroes it, and sets the first two. */
 struct cursor {

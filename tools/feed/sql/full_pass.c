@@ -13,7 +13,6 @@
 enum {
     SORT_BYTES = 16 << 20, /* for the passes of all queries */
     MERGED_PER_STEP = 16384,
-    DENSE_SAMPLES = 64, /* rows; the sample of orders then thins out */
     WITHOUT_CHANGED_MS = 60000,
     SECONDS_PER_DAY = 86400
 };
@@ -130,7 +129,7 @@ static enum error_code begin(struct tracker *t, struct error *err)
     t->work.progress->is_marking |= is_dry || is_first_load(t);
     t->work.pass += !is_dry;
     if (!is_dry)
-        sql_report_begin_pass(&s->report, s->totals, t->place);
+        comparison_begin(t);
     if (has_null) {
         sql_totals_put_unread(s->totals, t->place, 0);
         sql_report_refuse(
@@ -154,11 +153,8 @@ static enum error_code note_row(struct tracker *t, const struct query_row *row, 
     item.key_len = (uint32_t)row->key.len;
     for (size_t i = 0; i < progress->n_resend_months; i++)
         item.is_resent |= progress->resend_months[i] == sql_figure_month(row->figure);
-    query_row_add_balances(&t->file, row, &p->balances);
-    if (!p->is_dry && row->figure && row->figure->kind == ONEID__V1__FEED_FIGURE__KIND__ORDER &&
-        t->file.map.event->is_searched && t->file.map.event->n_scopes == 0 &&
-        row->name.check % (1 + p->rows / DENSE_SAMPLES) == 0)
-        key_list_add(&p->samples.list, row->key);
+    if (!p->is_dry)
+        comparison_take_row(t, row);
     t->report->done = ++p->rows;
     return spill_put(&p->keys, row->key, err) ? err->code : runs_add(&p->hashes, &item, err);
 }
@@ -305,19 +301,6 @@ static enum error_code find_missed_keys(struct tracker *t, struct error *err)
     return ERR_OK;
 }
 
-/* It follows the merge, so a row with a new buyer has left its former one. */
-static enum error_code search_samples(struct tracker *t, struct error *err)
-{
-    struct sync_result result;
-    enum error_code rc =
-        tracker_send(t, &t->work.full.samples, &(struct sync_options){0}, &result, err);
-    for (size_t i = 0; rc == ERR_OK && i < result.n_rows; i++) {
-        if (result.rows[i].row && result.rows[i].outcome == SYNC_SAME)
-            rc = tracker_check_order(t, result.rows[i].row, err);
-    }
-    return rc;
-}
-
 static enum error_code merge_some(struct tracker *t, struct error *err)
 {
     struct tracker_work *w = &t->work;
@@ -334,8 +317,8 @@ static enum error_code merge_some(struct tracker *t, struct error *err)
         return find_missed_keys(t, err);
     if (!is_merged(p))
         return find_differences(t, err);
-    if (tracker_batch_left(&p->samples))
-        return search_samples(t, err);
+    if (!p->is_dry && comparison_has_steps(t))
+        return comparison_step(t, err);
     w->progress->is_marking = false;
     if (p->is_dry)
         w->dry_ms = clock_wall_ms();
@@ -344,55 +327,6 @@ static enum error_code merge_some(struct tracker *t, struct error *err)
     p->phase = FULL_SETTLES;
     p->settled = w->removal.n_ended + 1 + (w->removal.scan.flags != 0);
     return ERR_OK;
-}
-
-/* --- balances --- */
-
-/* Over all queries of the feed. False: one with this counter has no sum. */
-static bool add_balances(const struct tracker *t, uint32_t counter, double *sum)
-{
-    const struct tracker *first = t - t->place;
-    for (const struct tracker *e = first; e < first + t->shared->feed->n_queries; e++) {
-        const struct column_map *m = &e->file.map;
-        for (size_t i = 0; e->file.schema && !e->work.has_balances && i < m->n_columns; i++) {
-            if (m->columns[i].is_total && m->columns[i].trait->id == counter)
-                return false;
-        }
-        for (size_t i = 0; i < e->work.balances.n; i++)
-            *sum += e->work.balances.counters[i] == counter ? e->work.balances.sums[i] : 0;
-    }
-    return true;
-}
-
-/* A `total` books only differences, so it never corrects what others have added to its counter.
- * Balances may change during the pass, so there is a margin, and a new excess must repeat. */
-static void compare_balances(struct tracker *t, const struct tracker_full *p)
-{
-    const struct column_map *m = &t->file.map;
-    const bool had_excess = t->work.has_excess;
-    t->work.has_excess = false;
-    t->work.balances = p->balances;
-    t->work.has_balances = !p->has_kept && t->work.counts.missing == 0;
-    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
-        char measure[NAME_MAX_LEN + sizeof "sum()"];
-        double database = 0, oneid;
-        if (!c->is_total || !add_balances(t, c->trait->id, &database))
-            continue;
-        (void)snprintf(measure, sizeof measure, "sum(%s)", c->target);
-        if (!cluster_facts_measure(t->shared->client, NULL, measure, &oneid) ||
-            oneid <= 1.01 * database)
-            continue;
-        t->work.has_excess = true;
-        if (!had_excess)
-            tracker_want_pass(t);
-        else
-            (void)error_set(sql_report_uncompared(t->report), ERR_INVALID,
-                            CODED(totals_balances_exceeded,
-                                  "oneid has more '%s' than the database, so balances may count "
-                                  "twice; undo the import or --remove the query that has added to "
-                                  "it too, or give `total` a new counter"),
-                            c->target);
-    }
 }
 
 /* --- the whole --- */
@@ -419,8 +353,7 @@ static void end(struct tracker *t)
         progress->has_spellings = t->file.closes_deleted && t->work.spellings.used > 0;
         t->work.ended_pass = t->work.pass;
         t->report->passed_ms = progress->passed_ms = clock_wall_ms();
-        sql_report_end_pass(&s->report, s->totals, t->place);
-        compare_balances(t, &p);
+        comparison_end(t);
         t->report->full_passes++;
         t->work.quick.must_judge = true;
     }
@@ -456,6 +389,5 @@ void full_pass_close(struct tracker_full *p)
     buf_free(&p->missed);
     key_list_free(&p->batch.list);
     key_list_free(&p->resent.list);
-    key_list_free(&p->samples.list);
     *p = (struct tracker_full){0};
 }

@@ -70,22 +70,8 @@ enum error_code paging_read(struct paging *p, const struct bytes *keys, size_t n
 /* May fewer keys succeed after this error of paging_read? */
 bool paging_may_halve(enum error_code code);
 
-/* The times below are those of the session's zone, counted as if it were UTC. */
-enum error_code paging_clock(struct paging *p, msec_t *now_ms, struct error *err);
-bool paging_has_since(const struct paging *p);
-/* ERR_SYNTAX: `changed` compares a number with `:since`. It leaves other errors to the passes. */
-enum error_code paging_check_since(struct paging *p, struct error *err);
-/* Runs `changed`. The answer has the key's columns and, with `:since`, a time.
- * ERR_TOO_LARGE: it has more than PAGING_CHANGED_MAX rows. */
-enum error_code paging_changed(struct paging *p, msec_t since_ms, struct sql_answer *answer,
-                               struct error *err);
-/* The greatest time that `changed` gives; 0: none. It needs `:since`. */
-enum error_code paging_last_change(struct paging *p, msec_t since_ms, msec_t *last_ms,
-                                   struct error *err);
 /* Replaces `key` with that in a row's first columns. False: one of them is NULL. */
 bool paging_key_of(const struct paging *p, const struct sql_answer *a, size_t row, struct buf *key);
-/* 0: the cell has no time. */
-msec_t paging_time_of(struct bytes cell);
 
 void paging_close(struct paging *p);
 

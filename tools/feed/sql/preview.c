@@ -3,7 +3,7 @@
 #include "brake.h"
 #include "cluster_facts.h"
 #include "figure.h"
-#include "paging.h"
+#include "changed.h"
 #include "runs.h"
 #include "sync.h"
 #include "totals.h"

@@ -1,4 +1,4 @@
-/* The state that the procedure (sync.c) shares with its third step (sync_send.c, sync_twins.c). */
+/* The state that the procedure (sync.c) shares with its steps (sync_*.c). */
 #ifndef FEED_SQL_SYNC_INTERNAL_H
 #define FEED_SQL_SYNC_INTERNAL_H
 
@@ -48,6 +48,19 @@ struct sync {
     struct arena scratch; /* of one message */
 };
 
+/* Fills `base` from the entry. False: that is malformed. */
+bool sync_unpack_base(struct sync *s, struct sync_task *t, struct error *err);
+/* NULL: it has neither. */
+Oneid__V1__SentPart *sync_pack_part(struct sync *s, const sql_sent *sent, uint64_t person);
+/* Changes nothing of the entry but its flags and its hash. */
+void sync_mark(struct sync_task *t, uint32_t flags, uint64_t hash);
+/* Sets the task's outcome, its next entry, and whether it sends. */
+enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sync_options *o,
+                            struct error *err);
+enum error_code sync_spare_open_people(struct sync *s, struct error *err);
+/* After sync_send: moves identities to and from the row's member. */
+enum error_code sync_settle_identities(struct sync *s, struct sync_task *t, struct error *err);
+enum error_code sync_follow_merges(struct sync *s, struct error *err);
 /* Aborts when memory is out. */
 void sync_open_feeder(struct sync *s);
 /* Before these tasks' removals: makes the next full pass send the other rows with those records or
@@ -61,6 +74,22 @@ enum error_code sync_return_consents(struct sync *s, const struct sync_task *t, 
  * `profile`, which is oneid_get's answer for the row's member. */
 enum error_code sync_reopen_merged(struct sync *s, const struct sync_task *t,
                                    struct oneid_result *profile, bool *is_open, struct error *err);
+
+static inline bool sync_has_flag(const struct sync_task *t, uint32_t flags)
+{
+    return (t->entry->flags & flags) != 0;
+}
+
+static inline void sync_set_action(struct sync_task *t, Oneid__V1__SentAction action)
+{
+    t->writes = true;
+    t->action = action;
+}
+
+static inline bool sync_is_dry(const struct sync_options *o)
+{
+    return o->is_dry || o->is_preview;
+}
 
 static inline ProtobufCBinaryData sync_pack(const sql_sent *sent, struct arena *arena)
 {

@@ -1,16 +1,10 @@
 #include "tracker.h"
 
-#include "difference.h"
-
 #include <base/arena_must.h>
-#include <base/hash.h>
 #include <base/order.h>
 #include <base/text.h>
-#include <formats/value.h>
-#include <oneid/history.h>
 
 #include <assert.h>
-#include <ctype.h>
 
 /* So many single keys in a row time out only if the query is slow for every key. */
 enum { TIMEOUTS_MAX = 3 };
@@ -61,7 +55,7 @@ uint64_t tracker_known(const struct sent_counts *counts)
     return excess_u64(counts->all, counts->gone + counts->erased);
 }
 
-static void report_refusal(struct tracker *t, struct bytes key, const char *reason)
+void tracker_refuse(struct tracker *t, struct bytes key, const char *reason)
 {
     struct buf text = {0};
     for (struct reader r = reader_of(key); r.ok && reader_left(&r) > 0;) {
@@ -74,111 +68,11 @@ static void report_refusal(struct tracker *t, struct bytes key, const char *reas
     t->work.unlisted_erased = 0; /* its entry may be erased already */
 }
 
-/* The first spelling counts. A full disk also stops the full pass, which reports it. */
-static bool has_other_case(struct tracker *t, const struct schema_namespace *ns, struct bytes cell)
-{
-    const struct oneid_identity id = {ns->name, {(const char *)cell.data, cell.len}};
-    const uint32_t exact =
-        (uint32_t)difference_digest(t->file.map.schema, &id, &t->shared->arena, &cell);
-    uint64_t lower = ns->id;
-    bool has_letter = false;
-    for (size_t i = 0; exact && i < cell.len; i++) {
-        lower = hash_u64(lower) + (uint64_t)tolower(cell.data[i]);
-        has_letter |= isalpha(cell.data[i]) != 0;
-    }
-    for (const struct tracker *e = t - t->place; has_letter && e <= t; e++) {
-        const uint64_t seen = tally_count(&e->work.spellings, lower);
-        if (seen >> 32 > (e == t ? e->work.pass : e->work.ended_pass))
-            return (uint32_t)seen != exact;
-    }
-    if (has_letter)
-        (void)tally_raise(&t->work.spellings, lower, (t->work.pass + 1) << 32 | exact,
-                          &(struct error){0});
-    return false;
-}
-
-void tracker_check_case(struct tracker *t, const struct query_row *row)
-{
-    const struct csv_place *places = csv_events_places(t->file.events, &(size_t){0});
-    for (size_t i = 0; i < t->paging.shape.n_columns; i++) {
-        const struct column *c = places[i].column;
-        if (t->paging.shape.columns[i].ignores_case && c && c->role == COLUMN_ID &&
-            c->ns->normalize == NORMALIZE_NONE && !c->ns->hash && !c->ns->is_walk_in &&
-            has_other_case(t, c->ns, query_row_cell(&t->file, row, i)))
-            report_refusal(
-                t, row->key,
-                CODED(sql_case_differs,
-                      "another row has an identity in another case of letters, which makes two "
-                      "people; correct it, or select it from the members' table"));
-    }
-}
-
-/* Two buyers may have one number, so the day and the amount must agree too. */
-static bool has_order(const struct tracker *t, uint64_t person, struct oneid_str number,
-                      const Oneid__V1__FeedFigure *f)
-{
-    const struct oneid_history_query query = {
-        .size = sizeof query, .events = &t->file.map.event->name, .n_events = 1, .limit = 1000};
-    struct oneid_result *r = oneid_wait(oneid_history(t->shared->client, NULL, person, &query, 0));
-    const struct oneid_history_page *page = oneid_result_history(r);
-    bool has_it = false;
-    for (size_t i = 0; page && i < page->n_items && !has_it; i++) {
-        const struct oneid_history_item *o = page->items[i];
-        const struct oneid_value *v = oneid_find_value(o->fields, o->n_fields, "amount");
-        decimal_t amount = 0;
-        has_it = o->state == ONEID_HISTORY_STANDS && is_same_str(o->key, number) &&
-                 clock_day_of_ms(o->ts_ms) == f->day &&
-                 (!v || (decimal_of_double(v->real, &amount) && amount == f->amount));
-    }
-    oneid_result_free(r);
-    return has_it;
-}
-
-enum error_code tracker_check_order(struct tracker *t, const struct query_row *row,
-                                    struct error *err)
-{
-    const char *field = schema_any_field_by_id(t->file.map.event, t->file.map.event->key)->name;
-    const struct csv_event *e = query_row_read(&t->file, row, &(struct complaint){0});
-    const struct oneid_value *key =
-        e ? oneid_find_value(e->event.fields, e->event.n_fields, field) : NULL;
-    if (!key || !row->figure)
-        return ERR_OK;
-    const char *number = difference_text(&t->shared->arena, key->text);
-    struct oneid_result *r = oneid_wait(oneid_search(t->shared->client, &number, 1, 0));
-    const struct oneid_matches *found = oneid_result_matches(r);
-    size_t n_people = 0;
-    for (size_t i = 0; found && found->n_matches > 1 && i < found->n_matches; i++)
-        n_people += has_order(t, found->matches[i]->one_id, key->text, row->figure);
-    if (n_people > 1)
-        report_refusal(t, row->key,
-                       CODED(sql_order_doubled,
-                             "this sampled order counts twice, because another person has its "
-                             "number, day and amount; undo the earlier import, or link the two"));
-    const bool fails = oneid_is_retryable(oneid_result_code(r)) && cluster_facts_check(r, err);
-    oneid_result_free(r);
-    return fails ? err->code : ERR_OK;
-}
-
-static void add_to_totals(struct tracker *t, const struct sync_row *r)
-{
-    struct sql_totals *totals = t->shared->totals;
-    if (r->outcome == SYNC_MISSING || r->outcome == SYNC_HELD)
-        sql_totals_put(totals, t->place, r->name.id, r->sent, SQL_STANDING_WAITS);
-    else if (r->outcome == SYNC_KEPT)
-        sql_totals_put(totals, t->place, r->name.id, r->sent, SQL_STANDING_KEPT);
-    else if (!r->row)
-        sql_totals_put(totals, t->place, r->name.id, NULL, SQL_STANDING_GONE);
-    else
-        sql_totals_put(totals, t->place, r->name.id, r->row->figure,
-                       r->outcome == SYNC_ERASED ? SQL_STANDING_ERASED : SQL_STANDING_READ);
-}
-
 static void take_outcome(struct tracker *t, const struct sync_row *r)
 {
-    add_to_totals(t, r);
-    t->work.full.has_kept |= r->outcome == SYNC_KEPT;
+    comparison_take_outcome(t, r);
     if (r->outcome == SYNC_REFUSED)
-        report_refusal(t, r->key, r->reason);
+        tracker_refuse(t, r->key, r->reason);
     else
         sql_report_accept(&t->shared->report, t->place, r->name.id);
     if (r->row && (r->outcome == SYNC_SENT || r->outcome == SYNC_SAME))
@@ -219,7 +113,7 @@ static enum error_code give_way(struct tracker *t, struct tracker_batch *b, size
         sync_refuse(t->shared->sync, w->progress->number, b->list.keys[b->at], err))
         return err->code;
     sql_totals_put_unread(t->shared->totals, t->place, sent_name_of(b->list.keys[b->at]).id);
-    report_refusal(t, b->list.keys[b->at++], why.msg);
+    tracker_refuse(t, b->list.keys[b->at++], why.msg);
     return ERR_OK;
 }
 
@@ -327,6 +221,7 @@ void tracker_rest(struct tracker *t)
     buf_free(&t->work.merges.cursor);
     buf_free(&t->work.merges.stored);
     full_pass_close(&t->work.full);
+    comparison_close(&t->work.comparison);
     tally_close(&t->work.spellings);
     t->work = (struct tracker_work){.page_keys = PAGING_KEYS};
 }

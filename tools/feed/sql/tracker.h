@@ -5,6 +5,7 @@
 #define FEED_SQL_TRACKER_H
 
 #include "cluster_facts.h"
+#include "comparison.h"
 #include "cursor.h"
 #include "report.h"
 #include "runs.h"
@@ -34,17 +35,6 @@ struct tracker_shared {
     struct arena arena;
 };
 
-/* Keys that wait for their turn. */
-struct tracker_batch {
-    struct key_list list;
-    size_t at; /* the earlier ones are done */
-};
-
-static inline size_t tracker_batch_left(const struct tracker_batch *b)
-{
-    return b->list.n - b->at;
-}
-
 struct tracker_quick {
     struct cursor cursor;
     struct tracker_batch batch;
@@ -62,13 +52,11 @@ enum full_phase { FULL_NONE, FULL_READS, FULL_MERGES, FULL_SETTLES };
 struct tracker_full {
     enum full_phase phase;
     bool is_dry;      /* it sends nothing, and only lets the brake judge a changed file */
-    bool has_kept;    /* oneid keeps a deleted row */
     bool is_outdated; /* a reason for a full pass has come after it began */
     msec_t begun_ms;  /* monotonic */
     uint64_t rows;    /* that the database has given */
     uint64_t sent;    /* the report's count at its beginning */
     uint64_t settled; /* it ends at the latest when so many removal passes have */
-    struct query_balances balances;
     struct buf last_key;
     struct runs hashes;
     struct spill keys;
@@ -78,7 +66,6 @@ struct tracker_full {
     size_t n_briefs;
     struct buf missed;                  /* struct sent_name, of entries without a row */
     struct tracker_batch batch, resent; /* the rows of the second are sent in any case */
-    struct tracker_batch samples;       /* orders that are sought among other people's */
 };
 
 /* A removal pass goes through the entries that are unfinished or wait to be taken out. */
@@ -120,17 +107,15 @@ struct tracker {
     struct tracker_work {
         Oneid__Feed__QueryProgress *progress; /* NULL: the query has no number yet */
         struct sent_counts counts;
-        uint64_t unlisted_erased; /* `counts.erased` when the refused keys were last tested */
-        bool is_counted;          /* `counts` are up to date */
-        msec_t counted_ms;        /* monotonic */
-        msec_t dry_ms;            /* the end of the last dry pass, by the wall clock; 0: none */
-        size_t page_keys;         /* PAGING_KEYS, or fewer after an error */
-        unsigned timeouts;        /* of single keys, in a row */
-        struct query_balances balances; /* of the last full pass */
-        bool has_balances;              /* and oneid then had no rows but those */
-        bool has_excess;                /* oneid then had more */
-        struct tally spellings;         /* by identity in lower case: (pass + 1) << 32 | hash */
-        uint64_t pass, ended_pass;      /* full passes that have begun; the last that ended */
+        uint64_t unlisted_erased;  /* `counts.erased` when the refused keys were last tested */
+        bool is_counted;           /* `counts` are up to date */
+        msec_t counted_ms;         /* monotonic */
+        msec_t dry_ms;             /* the end of the last dry pass, by the wall clock; 0: none */
+        size_t page_keys;          /* PAGING_KEYS, or fewer after an error */
+        unsigned timeouts;         /* of single keys, in a row */
+        struct tally spellings;    /* by identity in lower case: (pass + 1) << 32 | hash */
+        uint64_t pass, ended_pass; /* full passes that have begun; the last that ended */
+        struct comparison comparison;
         struct tracker_quick quick;
         struct tracker_full full;
         struct tracker_removal removal;
@@ -159,11 +144,10 @@ enum error_code tracker_send(struct tracker *t, struct tracker_batch *b,
 enum error_code tracker_add_entries(struct tracker *t, const struct sent_name *names, size_t n,
                                     struct tracker_batch *b, struct tracker_removal *removal,
                                     struct error *err);
+/* Lists the row as refused. */
+void tracker_refuse(struct tracker *t, struct bytes key, const char *reason);
 /* Lists the row if this pass or an earlier query has one of its identities in another case. */
 void tracker_check_case(struct tracker *t, const struct query_row *row);
-/* Lists a sent row if two people have its order. The errors of cluster_facts_check. */
-enum error_code tracker_check_order(struct tracker *t, const struct query_row *row,
-                                    struct error *err);
 /* Frees and zeroes `work`. */
 void tracker_rest(struct tracker *t);
 

@@ -1,0 +1,23 @@
+/* The parts of statements that paging.c and changed.c share. */
+#ifndef FEED_SQL_PAGING_INTERNAL_H
+#define FEED_SQL_PAGING_INTERNAL_H
+
+#include "paging.h"
+
+#include <base/text.h>
+
+static inline void paging_put(struct paging *p, const char *text)
+{
+    text_put(&p->statement, text);
+}
+
+void paging_put_limit(struct paging *p, int rows);
+/* Ends the user's statement, which follows "FROM (". */
+void paging_close_subquery(struct paging *p);
+/* The next placeholder, such as ":since", outside texts and comments. NULL: there is none. */
+const char *paging_find_name(const char *at, const char *name);
+/* Runs the statement that has been written. `what` is the file's key that it comes from. */
+enum error_code paging_run(struct paging *p, const char *what, struct sql_answer *answer,
+                           struct error *err);
+
+#endif

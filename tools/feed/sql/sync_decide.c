@@ -1,0 +1,280 @@
+/* The second step of the procedure (sync.h): decides what a row's entry will announce. */
+#include "sync_internal.h"
+
+enum {
+    ENTRY_SPARE_BYTES = 256, /* for what the shard and later marks add */
+    KEY_KEPT_MAX = 4096      /* bytes; a row with a longer key is refused anyway */
+};
+
+#define TOO_LARGE                                                                                  \
+    CODED(query_row_too_wide, "the row has too many cells or tags; select fewer of them")
+
+void sync_mark(struct sync_task *t, uint32_t flags, uint64_t hash)
+{
+    Oneid__V1__SentRow *entry = t->entry;
+    if (entry->flags == flags && entry->hash == hash)
+        return;
+    entry->flags = flags;
+    entry->hash = hash;
+    entry->missing_ms = flags & SENT_FLAG(MISSING) ? entry->missing_ms : 0;
+    if (entry->revision == 0 && t->out->key.len <= KEY_KEPT_MAX)
+        entry->key = binary_of_bytes(t->out->key);
+    sync_set_action(t, entry->revision ? SENT_ACTION(AMEND) : SENT_ACTION(WRITE));
+}
+
+static void stop_waiting(struct sync_task *t)
+{
+    sync_mark(t, t->entry->flags & ~SENT_FLAG(MISSING), t->entry->hash);
+}
+
+/* `since_ms` is 0 for a row that the database has. */
+static void make_wait(struct sync_task *t, msec_t since_ms)
+{
+    t->out->begins_wait = !sync_has_flag(t, SENT_FLAG(MISSING));
+    if (!sync_has_flag(t, SENT_FLAG(MISSING)) || (t->entry->missing_ms == 0) != (since_ms == 0)) {
+        t->entry->flags |= SENT_FLAG(MISSING);
+        t->entry->missing_ms = (uint64_t)since_ms;
+        sync_set_action(t, SENT_ACTION(AMEND));
+    }
+    t->out->outcome = since_ms ? SYNC_MISSING : SYNC_HELD;
+}
+
+/* The last version stays. Its cells count as unsure while the entry has the flag. */
+static void refuse(struct sync_task *t, const struct sync_options *o, const char *reason)
+{
+    const uint32_t settled = SENT_FLAG(MISSING) | SENT_FLAG(GONE) | SYNC_FLAG_CONTESTED |
+                             (t->is_blocked ? 0 : SENT_FLAG(UNFINISHED));
+    t->out->outcome = SYNC_REFUSED;
+    t->out->reason = reason;
+    t->sends_no = t->out->row && !sync_is_dry(o);
+    if (sync_is_dry(o))
+        stop_waiting(t);
+    else
+        sync_mark(t, (t->entry->flags & ~settled) | SENT_FLAG(REFUSED),
+                  t->out->row ? t->out->row->hash : t->entry->hash);
+}
+
+static bool has_messages(const struct difference *d)
+{
+    return d->sends_row || d->former || (d->own && d->own->n_removals + d->own->n_bookings > 0);
+}
+
+/* False: the entry would be too large. */
+static bool announce(struct sync *s, struct sync_task *t)
+{
+    const struct difference *d = &t->d;
+    const struct query_row *row = t->out->row;
+    Oneid__V1__SentRow next = {GENERATED(sent_row),
+                               .revision = t->entry->revision,
+                               .hash = row ? row->hash : 0,
+                               .flags = (has_messages(d) ? SENT_FLAG(UNFINISHED) : 0) |
+                                        (row ? 0 : SENT_FLAG(GONE)) |
+                                        (t->out->reason ? SENT_FLAG(REFUSED) : 0) |
+                                        (difference_is_closed(d->own) ? SYNC_FLAG_CLOSED : 0),
+                               .key = row ? binary_of_bytes(row->key) : t->entry->key,
+                               .own = sync_pack_part(s, d->own, d->person),
+                               .former = sync_pack_part(s, d->former, d->former_person)};
+    if (next.own && d->own) /* another table may have had an erased row with this key */
+        next.own->is_news = d->own->n_cells == 0 && !d->own->is_backfill;
+    if (protobuf_c_message_get_packed_size(&next.base) > SENT_ROW_BYTES_MAX - ENTRY_SPARE_BYTES)
+        return false;
+    t->is_erased &= d->person == t->base.person;
+    *t->entry = next;
+    t->entry->flags |= t->is_erased ? SENT_FLAG(ERASED) : 0;
+    t->sends = has_messages(d);
+    const bool is_needless = !row && !t->sends && !difference_needs_marker(d->own);
+    sync_set_action(t, is_needless ? SENT_ACTION(DELETE) : SENT_ACTION(WRITE));
+    return true;
+}
+
+static enum difference_absence absence_of(const struct query_file *q)
+{
+    return !q ? DIFFERENCE_TAKES_BACK : q->closes_deleted ? DIFFERENCE_CLOSES : DIFFERENCE_CLEARS;
+}
+
+static void keep(struct sync_task *t, const struct sync_options *o)
+{
+    t->out->outcome = SYNC_KEPT;
+    if (sync_is_dry(o))
+        stop_waiting(t);
+    else
+        sync_mark(t, 0, t->base.is_unsure ? 0 : t->entry->hash);
+}
+
+/* An archiver may delete the items before their order, whose amount may be their sum. */
+static bool has_lost_amount(const struct sync *s, const struct sync_task *t)
+{
+    const Oneid__V1__FeedFigure *f = t->out->row->figure;
+    return s->file->keeps_deleted && t->base.sent && t->base.sent->has_lines && f &&
+           f->kind == ONEID__V1__FEED_FIGURE__KIND__ORDER && f->n_lines == 0 && !f->has_amount;
+}
+
+static enum error_code decide_missing(struct sync *s, struct sync_task *t,
+                                      const struct sync_options *o, struct error *err)
+{
+    const Oneid__V1__SentRow *entry = t->entry;
+    if (entry->revision == 0 || !sync_is_missed(entry->flags))
+        return ERR_OK;
+    difference_of_absence(&t->d, &t->base, absence_of(s->file), &s->arena);
+    if (t->d.is_loss && s->file && s->file->keeps_deleted) {
+        keep(t, o);
+        return ERR_OK;
+    }
+    const msec_t now_ms = clock_wall_ms();
+    const msec_t since_ms = entry->missing_ms ? (msec_t)entry->missing_ms : now_ms;
+    t->out->is_loss = t->d.is_loss;
+    if (t->d.is_loss && (sync_is_dry(o) || !o->may_remove || since_ms > o->missing_before_ms)) {
+        make_wait(t, since_ms);
+        return ERR_OK;
+    }
+    t->out->outcome = SYNC_REMOVED;
+    if (sync_is_dry(o))
+        return ERR_OK;
+    bool has_returned = false; /* under another key */
+    if (t->d.sends_row && difference_is_closed(t->d.own) && sync_has_flag(t, SENT_FLAG(MISSING)) &&
+        handover_has_open_row(&s->handover, s->query, t->d.person, &has_returned, err) != ERR_OK)
+        return err->code;
+    if (has_returned)
+        difference_of_absence(&t->d, &t->base, DIFFERENCE_TAKES_BACK, &s->arena);
+    if (!announce(s, t))
+        refuse(t, o, TOO_LARGE);
+    return ERR_OK;
+}
+
+static void keep_figure(struct sync *s, struct sync_task *t)
+{
+    if (!t->out->row->figure)
+        return;
+    t->d.own->figure = difference_alloc(&s->arena, 1, sizeof *t->d.own->figure);
+    *t->d.own->figure = *t->out->row->figure;
+    t->d.own->figure->n_lines = 0;
+}
+
+/* False: the row is refused, and nothing else happens. */
+static bool find_difference(struct sync *s, struct sync_task *t, const struct sync_options *o)
+{
+    struct query_file *q = s->file;
+    struct complaint why;
+    const bool closes = t->base.sent && t->base.sent->n_cells > 0 && q->closes_deleted &&
+                        query_row_is_closed(q, t->out->row);
+    const struct csv_event *e = query_row_read(q, t->out->row, &why);
+    if (!e) {
+        t->out->reason = difference_text(&s->arena, oneid_str_of(why.reason));
+    } else if (e->is_unpaid) {
+        difference_of_absence(&t->d, &t->base, absence_of(q), &s->arena);
+        if (t->base.sent && q->keeps_deleted && !column_map_has_key(&q->map)) {
+            t->d = (struct difference){.own = t->base.sent, .person = t->base.person};
+            t->d.own->n_removals = t->d.own->n_bookings = 0;
+        }
+        t->sends_no = !sync_is_dry(o);
+    } else {
+        const bool is_news =
+            o->is_first && t->base.sent && !t->base.is_unsure && !sync_has_flag(t, SENT_FLAG(GONE));
+        const struct difference_history history = {o->is_backfill && !is_news,
+                                                   o->backfill_before_ms};
+        t->reads_row = difference_of_row(&t->d, &t->base, q, e, history, &s->arena);
+        t->out->reason = t->d.reason;
+    }
+    if (closes && (!t->reads_row || t->d.former)) {
+        difference_of_closing(&t->d, &t->base, query_row_read_opt_out(q, t->out->row), &s->arena);
+        t->reads_row = false;
+        t->out->reason = NULL;
+    }
+    if (t->reads_row)
+        keep_figure(s, t);
+    return t->reads_row || !t->out->reason;
+}
+
+/* Only a row with another person ends that. */
+static void stay_erased(struct sync_task *t, const struct sync_options *o)
+{
+    t->out->outcome = SYNC_ERASED;
+    t->out->reason = NULL;
+    t->sends_no = false;
+    if (!sync_is_dry(o))
+        sync_mark(t, t->entry->flags & ~SENT_FLAG(UNFINISHED),
+                  t->out->row ? t->out->row->hash : t->entry->hash);
+}
+
+/* The entry of a refused row has its key, so an erase must find it, also if it was never sent. */
+static void name_unsent(struct sync *s, struct sync_task *t, const struct sync_options *o)
+{
+    if (sync_is_dry(o) || !t->writes || s->file->map.into ||
+        (t->entry->own && !sync_has_flag(t, SYNC_FLAG_UNSENT)))
+        return;
+    const struct oneid_identity *id = query_row_read_strongest(s->file, t->out->row);
+    const uint64_t person =
+        id ? difference_digest(s->schema, id, &s->arena, &(struct bytes){0}) : 0;
+    t->entry->flags |= SYNC_FLAG_UNSENT;
+    t->entry->own = sync_pack_part(s, NULL, person);
+    if (t->entry->own)
+        t->entry->own->is_news = !s->file->closes_deleted && !o->is_backfill;
+}
+
+static void decide_row(struct sync *s, struct sync_task *t, const struct sync_options *o)
+{
+    const bool is_read = find_difference(s, t, o);
+    if (sync_has_flag(t, SENT_FLAG(ERASED)) && (!t->reads_row || t->d.person == t->base.person)) {
+        stay_erased(t, o);
+        return;
+    }
+    t->out->is_loss = is_read && t->d.is_loss;
+    if (t->out->is_loss && (sync_is_dry(o) || !o->may_close)) {
+        t->out->reason = NULL;
+        make_wait(t, 0);
+        return;
+    }
+    t->out->outcome = t->out->reason ? SYNC_REFUSED : SYNC_SENT;
+    if (is_read && sync_is_dry(o)) {
+        stop_waiting(t);
+    } else if (!is_read || !announce(s, t)) {
+        refuse(t, o, is_read ? TOO_LARGE : t->out->reason);
+        name_unsent(s, t, o);
+    }
+}
+
+enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sync_options *o,
+                            struct error *err)
+{
+    const struct query_row *row = t->out->row;
+    const bool is_erased = sync_has_flag(t, SENT_FLAG(ERASED));
+    const bool is_same = row && row->hash == t->entry->hash;
+    t->is_contested = sync_has_flag(t, SYNC_FLAG_CONTESTED);
+    t->base.is_unsure = o->resends || t->entry->hash == 0 ||
+                        sync_has_flag(t, SENT_FLAG(UNFINISHED) | SENT_FLAG(REFUSED));
+    t->base.is_repeated = t->base.is_unsure && is_same && !sync_has_flag(t, SENT_FLAG(REFUSED));
+    if (sync_has_flag(t, SENT_FLAG(GONE)) && !sync_has_flag(t, SENT_FLAG(UNFINISHED)))
+        t->base.is_unsure = o->resends;
+    if (is_erased && (is_same || !row)) {
+        stay_erased(t, o);
+        return ERR_OK;
+    }
+    if (sync_has_flag(t, SYNC_FLAG_SPARED) && !is_erased && s->file) {
+        bool is_open = false;
+        if (!sync_unpack_base(s, t, err) ||
+            handover_is_open(&s->handover, s->query, s->schema, t->base.sent, &is_open, err))
+            return err->code;
+        if (is_open && !sync_has_flag(t, SENT_FLAGS_OPEN) &&
+            (row ? is_same : sync_has_flag(t, SENT_FLAG(GONE))))
+            return ERR_OK;
+        t->has_sent_noes = !t->base.is_unsure;
+        t->base.is_unsure = true;
+    }
+    if (is_same && !t->base.is_unsure && !sync_has_flag(t, SYNC_FLAG_PARTIAL)) {
+        stop_waiting(t);
+        return t->is_contested && !sync_unpack_base(s, t, err) ? err->code : ERR_OK;
+    }
+    if (!sync_unpack_base(s, t, err))
+        return err->code;
+    if (sync_has_flag(t, SYNC_FLAG_SPARED) && difference_is_closed(t->base.sent))
+        difference_repeat_closing(t->base.sent, &s->arena);
+    if (!row)
+        return decide_missing(s, t, o, err);
+    if (t->is_blocked)
+        refuse(t, o, t->out->reason);
+    else if (!is_erased && has_lost_amount(s, t))
+        keep(t, o);
+    else
+        decide_row(s, t, o);
+    return ERR_OK;
+}
