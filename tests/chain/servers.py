@@ -21,11 +21,14 @@ class MySQL(databases.MySQL):
             CREATE USER {USER} IDENTIFIED BY '{PASSWORD}';
             GRANT SELECT, RELOAD, SHOW DATABASES, SHOW VIEW, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {USER};
             """)
-        self.command.remove("--tls-version=")
-        self.command.append("--default-time-zone=+08:00")
+        self.command.remove(self.without_tls)
+        self.command.append("--default-time-zone=+08:00")  # Java takes the system's name CST for Chicago
 
     def open_connection(self, name="mall"):
-        return super().open_connection(name)
+        """The shop stores zero dates."""
+        connection = super().open_connection(name)
+        connection.query("SET sql_mode = 'STRICT_TRANS_TABLES'")
+        return connection
 
     def connector(self, kafka):
         return {"connector.class": "io.debezium.connector.mysql.MySqlConnector", "database.port": self.port,
@@ -35,7 +38,7 @@ class MySQL(databases.MySQL):
 
 class PostgreSQL(databases.PostgreSQL):
     def __init__(self):
-        super().__init__(owner=USER)
+        super().__init__(owner=USER, zone="UTC")
         self.command.append("--wal_level=logical")
 
     def connector(self):

@@ -1,9 +1,9 @@
-"""A feed that reads SQL meets MySQL 8.4, with the tests that a landing runs against MariaDB."""
+"""A feed that reads SQL meets MySQL 8.4 and 5.7, with the tests that a landing runs against MariaDB."""
 import unittest
 
 import test_sql_newcomer
 import test_sql_property
-from databases import MySQL
+from databases import MySQL, MySQL57
 from sql_cases import Cases
 from sql_malls import Malls
 
@@ -20,8 +20,23 @@ class NewcomerTest(test_sql_newcomer.NewcomerTest):
     server_class = MySQL
 
 
+class Cases57Test(CasesTest):
+    server_class = MySQL57
+
+
+class Malls57Test(MallsTest):
+    server_class = MySQL57
+
+
+class Newcomer57Test(NewcomerTest):
+    server_class = MySQL57
+
+
 class PropertyTest(unittest.TestCase):
     maxDiff = None
 
     def test_ten_seeds(self):
         test_sql_property.play(self, MySQL, test_sql_property.SEED + 200, 10)
+
+    def test_five_seeds_on_5_7(self):
+        test_sql_property.play(self, MySQL57, test_sql_property.SEED + 300, 5)

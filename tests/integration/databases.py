@@ -5,6 +5,8 @@
     shop = server.create("mall")    # the owner's connection, with autocommit
     server.url("mall")              # for the cluster file: USER may only SELECT, and has PASSWORD
 
+The servers run as they are shipped, except for ports, folders and speed. `zone` is that of the server's machine.
+
 Committed data survives `kill()` and `start()`. With `tls=True` a server also speaks TLS. Its certificate is for
 127.0.0.1 but not for localhost, and `ca_file` has its authority.
 """
@@ -22,7 +24,8 @@ import pymysql
 from authority import Authority
 from harness import WAIT_S, free_ports
 
-MYSQL = Path(os.environ.get("ONEID_TEST_MYSQL") or Path(__file__).resolve().parents[2] / "build/chain/mysql")
+CHAIN = Path(__file__).resolve().parents[2] / "build/chain"
+CHINA = "Asia/Shanghai"
 USER, PASSWORD = "reader", "password-of-the-tests"
 IS_ROOT = os.geteuid() == 0
 
@@ -31,6 +34,7 @@ class Server:
     """A subclass prepares its folder, and sets `command`."""
 
     user = None
+    zone = CHINA
     kill_signal = signal.SIGKILL
 
     def __init__(self):
@@ -49,7 +53,7 @@ class Server:
     def spawn(self, command):
         with open(self.folder / "log", "ab") as log:
             return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.folder,
-                                    user=self.user)
+                                    user=self.user, env={**os.environ, "TZ": self.zone})
 
     def prepare(self, *command):
         assert self.spawn(command).wait() == 0, self.log_tail()
@@ -92,8 +96,9 @@ class Server:
 class Database(Server):
     PASSWORD = PASSWORD
 
-    def __init__(self, tls):
+    def __init__(self, tls, zone):
         super().__init__()
+        self.zone = zone
         self.ca_file = str(self.folder / "root.pem") if tls else None
         if tls:
             self.authority = Authority(self.folder)
@@ -116,20 +121,19 @@ class Database(Server):
 
 
 class MySQLFamily(Database):
-    """The owner is root, without a password, through `socket`. The server has no named time zones, and its own is
-    UTC. The SQL mode allows zero dates."""
+    """The owner is root, without a password, through `socket`. The server has no tables of named zones."""
 
     scheme = "mysql"
 
-    def __init__(self, tls):
-        super().__init__(tls)
+    def __init__(self, tls, zone):
+        super().__init__(tls, zone)
         self.socket = str(self.folder / "socket")
         self.storage = ["--no-defaults", f"--datadir={self.folder}/data", "--innodb-buffer-pool-size=64M",
                         "--innodb-use-native-aio=0", "--innodb-flush-log-at-trx-commit=2"]
         first = self.write("first.sql", f"CREATE USER IF NOT EXISTS {USER} IDENTIFIED BY '{PASSWORD}';\n")
         self.serving = [*IS_ROOT * ["--user=root"], "--bind-address=127.0.0.1", f"--port={self.port}",
                         f"--socket={self.socket}", f"--tmpdir={self.folder}", "--skip-name-resolve",
-                        "--default-time-zone=+00:00", "--sql-mode=STRICT_TRANS_TABLES", f"--init-file={first}",
+                        f"--init-file={first}",
                         *tls * [f"--ssl-cert={self.folder}/chain.pem", f"--ssl-key={self.folder}/tls.key"]]
 
     def open_connection(self, name=None):
@@ -141,8 +145,8 @@ class MySQLFamily(Database):
 
 
 class MariaDB(MySQLFamily):
-    def __init__(self, tls=False):
-        super().__init__(tls)
+    def __init__(self, tls=False, zone=CHINA):
+        super().__init__(tls, zone)
         storage = [*self.storage, "--innodb-log-file-size=16M"]
         self.prepare("mariadb-install-db", *storage, "--auth-root-authentication-method=normal", "--skip-test-db",
                      "--skip-name-resolve", f"--tmpdir={self.folder}")
@@ -156,25 +160,31 @@ class MariaDB(MySQLFamily):
 
 
 class MySQL(MySQLFamily):
-    """`tools/packages chain` installs it. The way to sign in and the binlog's format are the defaults."""
+    """Release 8.4. `tools/packages chain` installs it. Its default SQL mode refuses to store zero dates."""
 
-    program = MYSQL / "bin/mysqld"
+    program = Path(os.environ.get("ONEID_TEST_MYSQL") or CHAIN / "mysql", "bin/mysqld")
+    other_ports, without_tls = ["--mysqlx=OFF"], "--tls-version="
 
-    def __init__(self, tls=False):
-        super().__init__(tls)
+    def __init__(self, tls=False, zone=CHINA):
+        super().__init__(tls, zone)
         self.prepare(self.program, *self.storage, *IS_ROOT * ["--user=root"], "--initialize-insecure")
-        self.command = [self.program, *self.storage, *self.serving, "--mysqlx=OFF", *(not tls) * ["--tls-version="]]
+        self.command = [self.program, *self.storage, *self.serving, *self.other_ports, *(not tls) * [self.without_tls]]
+
+
+class MySQL57(MySQL):
+    program = Path(os.environ.get("ONEID_TEST_MYSQL57") or CHAIN / "mysql57", "bin/mysqld")
+    other_ports, without_tls = [], "--skip-ssl"
 
 
 class PostgreSQL(Database):
-    """The owner is `owner`, also with PASSWORD. The server's zone is UTC."""
+    """The owner is `owner`, also with PASSWORD."""
 
     scheme = "postgresql"
     user = "postgres" if IS_ROOT else None  # it refuses to run as root
     kill_signal = signal.SIGQUIT  # ends its children too
 
-    def __init__(self, tls=False, owner="shop"):
-        super().__init__(tls)
+    def __init__(self, tls=False, owner="shop", zone=CHINA):
+        super().__init__(tls, zone)
         self.owner = owner
         programs = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
         password = self.write("password", PASSWORD)
@@ -183,7 +193,7 @@ class PostgreSQL(Database):
         self.prepare(programs / "initdb", "-D", "data", "-U", owner, "--pwfile", password, "--auth=scram-sha-256",
                      "--encoding=UTF8", "--no-locale", "--no-sync")
         self.command = [programs / "postgres", "-D", "data", "-h", "127.0.0.1", "-p", str(self.port), "-k", "",
-                        "--fsync=off", "--timezone=UTC", "--jit=off",
+                        "--fsync=off", "--jit=off",
                         *tls * ["--ssl=on", f"--ssl_cert_file={self.folder}/chain.pem",
                                 f"--ssl_key_file={self.folder}/tls.key"]]
 
