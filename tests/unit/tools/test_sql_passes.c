@@ -1,4 +1,4 @@
-/* The parts of a SQL feed's passes that need no database: the brake, the cursor and the sorting. */
+/* The parts of a SQL feed's passes that need no database: states, brake, cursor and sorting. */
 #include "brake.h"
 #include "cursor.h"
 #include "runs.h"
@@ -14,6 +14,74 @@
 
 enum { TODAY = 20000, OVERLAP_MS = 300000 };
 #define NOON_MS (INT64_C(20000) * MSEC_PER_DAY + MSEC_PER_DAY / 2)
+
+enum { FILE_HASH = 7, OTHER_HASH = 8 };
+
+static void test_stored_progress_gives_its_state(void **state)
+{
+    static const struct {
+        uint64_t judged, passed;
+        bool is_edited, has_rows;
+        enum query_stage stage;
+    } CASES[] = {{0, 0, false, false, STAGE_LOADS},
+                 {FILE_HASH, 0, false, true, STAGE_LOADS},
+                 {OTHER_HASH, OTHER_HASH, false, false, STAGE_LOADS},
+                 {OTHER_HASH, 0, false, true, STAGE_EDITED},
+                 {OTHER_HASH, OTHER_HASH, false, true, STAGE_EDITED},
+                 {0, FILE_HASH, true, true, STAGE_EDITED}, /* an edit was taken back */
+                 {FILE_HASH, OTHER_HASH, true, true, STAGE_CORRECTS},
+                 {FILE_HASH, FILE_HASH, true, true, STAGE_CORRECTS},
+                 {FILE_HASH, FILE_HASH, false, true, STAGE_FOLLOWS}};
+    (void)state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        Oneid__Feed__QueryProgress p = {.judged_file = CASES[i].judged,
+                                        .passed_file = CASES[i].passed,
+                                        .is_edited = CASES[i].is_edited,
+                                        .since_ms = 1};
+        const struct query_state s = state_resume(&p, FILE_HASH, CASES[i].has_rows);
+        assert_int_equal(s.stage, CASES[i].stage);
+        assert_int_equal(state_needs_pass(s), s.stage != STAGE_FOLLOWS);
+        assert_int_equal(p.since_ms, CASES[i].judged == FILE_HASH);
+    }
+}
+
+/* A crash may come after any move. The next copy must neither lose a wish, nor judge a part of the
+ * marks, nor send for a file that the brake has not let pass. */
+static void test_no_walk_of_moves_loses_a_duty_in_a_crash(void **state)
+{
+    struct rng rng = rng_of_seed(1);
+    bool has_seen[STAGES][PASSES] = {0};
+    size_t n_seen = 0;
+    (void)state;
+    for (int walk = 0; walk < 500; walk++) {
+        Oneid__Feed__QueryProgress p = {0};
+        struct query_state s = state_resume(&p, FILE_HASH, walk % 2);
+        bool is_approved = walk % 2 == 0, is_wished = false, is_served = false;
+        for (int step = 0; step < 60; step++) {
+            const enum query_move move = (enum query_move)rng_below(&rng, MOVES);
+            if (!state_allows(s, move))
+                continue;
+            state_move(&s, move, &p, FILE_HASH);
+            is_approved |= move == MOVE_APPROVE;
+            is_served = move == MOVE_BEGIN || (is_served && move != MOVE_WISH && move != MOVE_FAIL);
+            is_wished = move == MOVE_WISH || (is_wished && (state_is_passing(s) || !is_served));
+            n_seen += !has_seen[s.stage][s.pass];
+            has_seen[s.stage][s.pass] = true;
+
+            Oneid__Feed__QueryProgress stored = p;
+            const struct query_state next = state_resume(&stored, FILE_HASH, true);
+            assert_int_equal(state_sends(next), is_approved);
+            assert_int_equal(next.wish == WISH_OPEN, is_wished);
+            assert_true(state_has_all_marks(s) || !state_has_all_marks(next));
+            assert_true(state_has_all_marks(next) || state_needs_pass(next));
+            if (rng_below(&rng, 10) == 0) {
+                s = next;
+                is_served = false;
+            }
+        }
+    }
+    assert_int_equal(n_seen, 21);
+}
 
 static bool holds(const struct brake *b, int32_t day, uint64_t waiting, uint64_t known)
 {
@@ -169,6 +237,8 @@ static void test_runs_give_all_items_in_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_stored_progress_gives_its_state),
+        cmocka_unit_test(test_no_walk_of_moves_loses_a_duty_in_a_crash),
         cmocka_unit_test(test_brake_holds_beyond_each_limit),
         cmocka_unit_test(test_brake_adds_up_a_day),
         cmocka_unit_test(test_brake_spends_a_confirmation_once),

@@ -87,19 +87,18 @@ bool full_pass_is_due(const struct tracker *t)
 {
     const struct tracker_work *w = &t->work;
     const Oneid__Feed__QueryProgress *p = w->progress;
-    if (w->full.phase != FULL_NONE)
-        return w->full.phase != FULL_SETTLES || w->removal.n_ended >= w->full.settled ||
+    if (state_is_passing(w->state))
+        return w->state.pass != PASS_SETTLES || w->removal.n_ended >= w->full.settled ||
                !removal_pass_is_due(t);
     for (const struct tracker *e = t - t->place; e < t; e++) {
         if (lacks_spellings(e) && e->report->trouble.code == ERR_OK)
             return false;
     }
-    if (p->wants_pass || p->is_marking || lacks_spellings(t))
+    if (state_needs_pass(w->state) || lacks_spellings(t))
         return true;
-    if (!tracker_is_judged(t))
-        return w->dry_ms == 0 || is_scheduled(t, w->dry_ms);
-    return p->passed_file != t->file.hash ||
-           (is_scheduled(t, p->passed_ms) && !awaits_comparison(t)) ||
+    if (w->state.stage == STAGE_SURVEYED)
+        return is_scheduled(t, w->dry_ms);
+    return (is_scheduled(t, p->passed_ms) && !awaits_comparison(t)) ||
            (sql_totals_lacks(t->shared->totals, t->place) &&
             (!t->report->full_passes ||
              clock_wall_ms() - p->passed_ms >= t->shared->feed->every_ms));
@@ -109,7 +108,7 @@ bool full_pass_is_due(const struct tracker *t)
 
 static bool is_first_load(const struct tracker *t)
 {
-    return !t->work.full.is_dry && t->work.progress->passed_file == 0;
+    return tracker_is_judged(t) && t->work.progress->passed_file == 0;
 }
 
 static enum error_code begin(struct tracker *t, struct error *err)
@@ -119,14 +118,12 @@ static enum error_code begin(struct tracker *t, struct error *err)
     if (paging_find_null(&t->paging, &has_null, err))
         return err->code;
     t->work.full = (struct tracker_full){
-        .phase = FULL_READS,
-        .is_dry = is_dry,
         .begun_ms = clock_mono_ms(),
         .sent = t->report->sent + t->report->removed,
         .hashes = {sizeof(struct row_hash), order_row_hashes,
                    .run_bytes = SORT_BYTES / (size_t)max_u64(s->feed->n_queries, 4)},
         .scan = {.query = t->work.progress->number}};
-    t->work.progress->is_marking |= is_dry || is_first_load(t);
+    tracker_move(t, MOVE_BEGIN);
     t->work.pass += !is_dry;
     if (!is_dry)
         comparison_begin(t);
@@ -153,7 +150,7 @@ static enum error_code note_row(struct tracker *t, const struct query_row *row, 
     item.key_len = (uint32_t)row->key.len;
     for (size_t i = 0; i < progress->n_resend_months; i++)
         item.is_resent |= progress->resend_months[i] == sql_figure_month(row->figure);
-    if (!p->is_dry)
+    if (tracker_is_judged(t))
         comparison_take_row(t, row);
     t->report->done = ++p->rows;
     return spill_put(&p->keys, row->key, err) ? err->code : runs_add(&p->hashes, &item, err);
@@ -176,7 +173,7 @@ static enum error_code read_page(struct tracker *t, struct error *err)
     }
     for (size_t i = 0; rc == ERR_OK && i < s->page.n_rows; i++) {
         const struct query_row *row = &s->page.rows[i];
-        if (!sends && !t->work.full.is_dry) {
+        if (!sends && tracker_is_judged(t)) {
             sql_totals_put(s->totals, t->place, row->name.id, row->figure, SQL_STANDING_READ);
             tracker_check_case(t, row);
         }
@@ -199,8 +196,7 @@ static enum error_code read_some(struct tracker *t, struct error *err)
         return err->code;
     if (p->batch.list.n > 0)
         return ERR_OK;
-    p->phase = FULL_MERGES;
-    t->work.progress->is_marking = true;
+    tracker_move(t, MOVE_READ);
     t->work.progress->is_empty = p->rows == 0;
     return runs_sort(&p->hashes, err);
 }
@@ -214,7 +210,7 @@ static enum error_code compare(struct tracker *t, const struct row_hash *row,
     struct tracker_full *p = &t->work.full;
     msec_t resend_ms = t->work.progress->resend_from_ms;
     bool is_erased = entry && entry->flags & SENT_FLAG(ERASED);
-    bool is_resent = !p->is_dry && entry && !is_erased &&
+    bool is_resent = tracker_is_judged(t) && entry && !is_erased &&
                      ((row && row->is_resent) ||
                       (resend_ms > 0 && entry->revision / 1000 >= (uint64_t)resend_ms));
     if (!row) {
@@ -223,12 +219,13 @@ static enum error_code compare(struct tracker *t, const struct row_hash *row,
             buf_put(&p->missed, &entry->name, sizeof entry->name);
         return ERR_OK;
     }
-    if (is_erased && !p->is_dry) {
+    if (is_erased && tracker_is_judged(t)) {
         sql_totals_put(t->shared->totals, t->place, row->name.id, NULL, SQL_STANDING_ERASED);
         sql_report_accept(&t->shared->report, t->place, row->name.id);
     }
     /* A new row cannot be a loss, and a dry pass looks for nothing else. */
-    if (entry ? !is_resent && row->hash == entry->hash && !sync_is_due(entry->flags) : p->is_dry)
+    if (entry ? !is_resent && row->hash == entry->hash && !sync_is_due(entry->flags)
+              : !tracker_is_judged(t))
         return ERR_OK;
     uint8_t *key = arena_must(&t->shared->arena, row->key_len);
     if (spill_read(&p->keys, row->key_at, key, row->key_len, err))
@@ -293,12 +290,45 @@ static enum error_code find_missed_keys(struct tracker *t, struct error *err)
     struct tracker_full *p = &t->work.full;
     size_t size = (size_t)min_u64(p->missed.len, PAGING_KEYS * sizeof(struct sent_name));
     const void *names = p->missed.data + p->missed.len - size;
-    bool resends = !p->is_dry && t->work.progress->resend_from_ms > 0;
+    bool resends = tracker_is_judged(t) && t->work.progress->resend_from_ms > 0;
     if (tracker_add_entries(t, names, size / sizeof(struct sent_name),
                             resends ? &p->resent : &p->batch, NULL, err))
         return err->code;
     p->missed.len -= size;
     return ERR_OK;
+}
+
+/* @log feed_pass: A full pass of a query has ended. With `dry=1` it has sent nothing, because the
+ * brake first judges a changed file. */
+static void finish(struct tracker *t, enum query_move move)
+{
+    struct tracker_work *w = &t->work;
+    const uint64_t sent = t->report->sent + t->report->removed - w->full.sent;
+    const bool is_routine =
+        !is_daily(t) && sent == 0 && w->state.wish == WISH_NONE && w->state.stage == STAGE_FOLLOWS;
+    tracker_move(t, move);
+    if (move == MOVE_END) {
+        if (w->state.wish == WISH_NONE) {
+            w->progress->resend_from_ms = 0;
+            w->progress->n_resend_months = 0;
+        }
+        w->progress->has_spellings = t->file.closes_deleted && w->spellings.used > 0;
+        w->ended_pass = w->pass;
+        t->report->passed_ms = w->progress->passed_ms = clock_wall_ms();
+        comparison_end(t);
+        t->report->full_passes++;
+        w->quick.must_judge = true;
+    } else {
+        w->dry_ms = clock_wall_ms();
+        count_judge(t);
+    }
+    t->report->done = 0;
+    t->shared->must_store = true;
+    log_event(t->shared->log, is_routine ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "feed_pass",
+              "query=%s rows=%" PRIu64 " sent=%" PRIu64 " waiting=%" PRIu64 " dry=%d ms=%" PRId64,
+              t->report->name, w->full.rows, sent, w->counts.missing, move != MOVE_END,
+              clock_mono_ms() - w->full.begun_ms);
+    full_pass_close(&w->full);
 }
 
 static enum error_code merge_some(struct tracker *t, struct error *err)
@@ -317,66 +347,36 @@ static enum error_code merge_some(struct tracker *t, struct error *err)
         return find_missed_keys(t, err);
     if (!is_merged(p))
         return find_differences(t, err);
-    if (!p->is_dry && comparison_has_steps(t))
+    if (tracker_is_judged(t) && comparison_has_steps(t))
         return comparison_step(t, err);
-    w->progress->is_marking = false;
-    if (p->is_dry)
-        w->dry_ms = clock_wall_ms();
     if (count_step(t, err))
         return err->code;
-    p->phase = FULL_SETTLES;
+    if (!tracker_is_judged(t)) {
+        finish(t, MOVE_MERGE);
+        return ERR_OK;
+    }
+    tracker_move(t, MOVE_MERGE);
+    count_judge(t);
     p->settled = w->removal.n_ended + 1 + (w->removal.scan.flags != 0);
     return ERR_OK;
 }
 
 /* --- the whole --- */
 
-/* @log feed_pass: A full pass of a query has ended. With `dry=1` it has sent nothing, because the
- * brake first judges a changed file. */
-static void end(struct tracker *t)
-{
-    struct tracker_shared *s = t->shared;
-    Oneid__Feed__QueryProgress *progress = t->work.progress;
-    const struct tracker_full p = t->work.full;
-    uint64_t sent = t->report->sent + t->report->removed - p.sent;
-    bool is_routine =
-        !is_daily(t) && sent == 0 && !progress->wants_pass && progress->passed_file == t->file.hash;
-    full_pass_close(&t->work.full);
-    progress->wants_pass = p.is_outdated;
-    if (!p.is_dry && !p.is_outdated) {
-        progress->resend_from_ms = 0;
-        progress->n_resend_months = 0;
-    }
-    if (!p.is_dry) {
-        progress->passed_file = t->file.hash;
-        progress->is_edited = false;
-        progress->has_spellings = t->file.closes_deleted && t->work.spellings.used > 0;
-        t->work.ended_pass = t->work.pass;
-        t->report->passed_ms = progress->passed_ms = clock_wall_ms();
-        comparison_end(t);
-        t->report->full_passes++;
-        t->work.quick.must_judge = true;
-    }
-    t->report->done = 0;
-    s->must_store = true;
-    log_event(s->log, is_routine ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "feed_pass",
-              "query=%s rows=%" PRIu64 " sent=%" PRIu64 " waiting=%" PRIu64 " dry=%d ms=%" PRId64,
-              t->report->name, p.rows, sent, t->work.counts.missing, p.is_dry,
-              clock_mono_ms() - p.begun_ms);
-}
-
 enum error_code full_pass_step(struct tracker *t, struct error *err)
 {
-    enum full_phase phase = t->work.full.phase;
-    if (phase == FULL_SETTLES) {
-        end(t);
+    const struct query_state state = t->work.state;
+    if (state.pass == PASS_SETTLES) {
+        finish(t, MOVE_END);
         return ERR_OK;
     }
-    enum error_code rc = phase == FULL_NONE    ? begin(t, err)
-                         : phase == FULL_READS ? read_some(t, err)
-                                               : merge_some(t, err);
-    if (rc == ERR_IO || rc == ERR_DISK_FULL)
+    if (!state_is_passing(state))
+        return begin(t, err);
+    enum error_code rc = state.pass == PASS_MERGES ? merge_some(t, err) : read_some(t, err);
+    if (rc == ERR_IO || rc == ERR_DISK_FULL) {
+        tracker_move(t, MOVE_FAIL);
         full_pass_close(&t->work.full);
+    }
     return rc;
 }
 

@@ -102,15 +102,16 @@ static enum error_code find_keys(struct tracker *t, struct error *err)
     m->batch.at = 0;
     for (size_t i = 0; all && i < all->n_transitions && rc == ERR_OK; i++)
         rc = take_change(t, all->transitions[i], err);
+    m->pause_ms = all && all->n_transitions > 0 ? 0 : t->shared->feed->every_ms;
     if (cursor && (code == ONEID_ERR_TOO_OLD || code == ONEID_ERR_INVALID)) {
         set_cursor(m, "");
         tracker_want_pass(t); /* for the merges that the cursor has lost */
-    } else {
-        m->has_failed = code != ONEID_OK; /* the cursor stays, so a later request catches up */
+        m->pause_ms = 0;
+    } else if (code != ONEID_OK) {
+        m->pause_ms *= RETRY_ROUNDS; /* the cursor stays, so a later request catches up */
     }
     if (all && rc == ERR_OK)
         set_cursor(m, oneid_result_cursor(r));
-    m->has_more = all ? all->n_transitions > 0 : !m->has_failed;
     oneid_result_free(r);
     return rc;
 }
@@ -130,8 +131,6 @@ enum error_code merge_pass_step(struct tracker *t, struct error *err)
     buf_put(&m->stored, m->cursor.data, m->cursor.len <= CURSOR_STORED_MAX ? m->cursor.len - 1 : 0);
     buf_put_u8(&m->stored, 0);
     t->work.progress->merges_cursor = (char *)m->stored.data;
-    if (!m->has_more)
-        m->due_ms = clock_mono_ms() +
-                    (msec_t)t->shared->feed->every_ms * (m->has_failed ? RETRY_ROUNDS : 1);
+    m->due_ms = clock_mono_ms() + m->pause_ms;
     return ERR_OK;
 }

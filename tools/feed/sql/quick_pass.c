@@ -12,7 +12,7 @@ bool quick_pass_is_due(const struct tracker *t)
 void quick_pass_suspect(struct tracker *t, const struct sync_result *result)
 {
     struct tracker_quick *q = &t->work.quick;
-    if (!paging_has_since(&t->paging) || t->work.progress->passed_file != t->file.hash)
+    if (!paging_has_since(&t->paging) || t->work.state.stage != STAGE_FOLLOWS)
         return;
     for (const struct sync_row *r = result->rows; r && r < result->rows + result->n_rows; r++) {
         if (r->outcome == SYNC_SENT && r->row &&
@@ -52,7 +52,7 @@ static enum error_code leave_to_full_pass(struct tracker *t, struct error *err)
         return err->code;
     cursor_skip(c, last_ms);
     t->work.progress->blind_passes = 0;
-    if (!t->work.progress->wants_pass && t->work.progress->passed_file == t->file.hash)
+    if (t->work.state.wish == WISH_NONE && t->work.state.stage == STAGE_FOLLOWS)
         log_event(t->shared->log, LOG_LEVEL_WARN, "feed_many_changes", "query=%s", t->report->name);
     tracker_want_pass(t);
     return ERR_OK;

@@ -18,10 +18,12 @@ static struct brake brake_of(const Oneid__Feed__QueryProgress *p)
 /* @log feed_braked: Too many rows of a query have vanished, closed or lost all lines, so they stay
  * in oneid. Action: Repair the query or the database, or allow it with `oneid-feed --confirm`.
  * @log feed_released: The brake no longer holds. So many `rows` go once `missing_for` is over. */
-static void judge(struct tracker *t)
+void count_judge(struct tracker *t)
 {
     struct tracker_work *w = &t->work;
     Oneid__Feed__QueryProgress *p = w->progress;
+    if (!state_has_all_marks(w->state))
+        return;
     uint64_t waiting = w->counts.missing, former = t->report->braked;
     uint64_t confirmed = sql_report_take_confirmation(t->report);
     /* After an edit of the file, another count tells of other rows. */
@@ -51,15 +53,8 @@ static void judge(struct tracker *t)
         log_event(t->shared->log, LOG_LEVEL_INFO, "feed_released", "query=%s rows=%" PRIu64,
                   t->report->name, waiting);
     }
-    if (!holds && !tracker_is_judged(t)) {
-        p->judged_file = t->file.hash;
-        tracker_want_pass(t);
-    }
-}
-
-static bool has_whole_count(const struct tracker *t)
-{
-    return !t->work.progress->is_marking && (tracker_is_judged(t) || t->work.dry_ms != 0);
+    if (!holds && w->state.stage == STAGE_SURVEYED)
+        tracker_move(t, MOVE_APPROVE);
 }
 
 bool count_is_due(const struct tracker *t)
@@ -99,8 +94,7 @@ enum error_code count_step(struct tracker *t, struct error *err)
     w->is_counted = true;
     w->counted_ms = clock_mono_ms();
     t->report->rows = excess_u64(w->counts.all, w->counts.gone);
-    if (has_whole_count(t))
-        judge(t);
+    count_judge(t);
     return ERR_OK;
 }
 
@@ -112,7 +106,8 @@ bool removal_pass_is_due(const struct tracker *t)
     if (w->removal.scan.flags)
         return true;
     return w->removal.due_ms <= clock_wall_ms() &&
-           (w->counts.unfinished > 0 || (w->counts.missing > 0 && has_whole_count(t)));
+           (w->counts.unfinished > 0 ||
+            (w->counts.missing > 0 && state_has_all_marks(t->work.state)));
 }
 
 /* While the brake holds, a removal pass only finds the rows that are back. */
@@ -125,7 +120,7 @@ static enum error_code send_some(struct tracker *t, struct error *err)
     if (t->shared->must_store)
         return ERR_OK;
     msec_t now_ms = clock_wall_ms();
-    bool may = has_whole_count(t) && t->report->braked == 0;
+    bool may = state_has_all_marks(t->work.state) && t->report->braked == 0;
     const struct sync_options o = {.may_remove = may,
                                    .missing_before_ms = now_ms - t->shared->feed->missing_for_ms,
                                    .may_close = may};

@@ -115,7 +115,7 @@ static Oneid__Feed__QueryProgress *add_progress(Oneid__Feed__Progress *p, struct
     return all[p->n_queries++] = arena_must(arena, sizeof **all);
 }
 
-/* A query without rows starts anew, as after --remove. The brake has nothing to judge for it. */
+/* A query without rows starts anew, as after --remove. */
 static enum error_code assign(struct tracker *t, Oneid__Feed__Progress *progress,
                               struct arena *arena, struct error *err)
 {
@@ -131,14 +131,9 @@ static enum error_code assign(struct tracker *t, Oneid__Feed__Progress *progress
         p->number = number;
         p->started_ms = clock_wall_ms();
     }
-    if (p->judged_file != t->file.hash) {
-        p->judged_file = has_rows ? 0 : t->file.hash;
-        p->since_ms = 0;
-        p->brake_allowed = 0;
-        p->is_edited = has_rows;
-    }
     p->is_declared = s->must_store = true;
     t->work.progress = p;
+    t->work.state = state_resume(p, t->file.hash, has_rows);
     return ERR_OK;
 }
 

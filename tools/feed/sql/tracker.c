@@ -39,15 +39,19 @@ enum error_code tracker_bind(struct tracker *t, struct error *err)
     return ERR_OK;
 }
 
+void tracker_move(struct tracker *t, enum query_move move)
+{
+    state_move(&t->work.state, move, t->work.progress, t->file.hash);
+}
+
 bool tracker_is_judged(const struct tracker *t)
 {
-    return t->work.progress->judged_file == t->file.hash;
+    return state_sends(t->work.state);
 }
 
 void tracker_want_pass(struct tracker *t)
 {
-    t->work.progress->wants_pass = true;
-    t->work.full.is_outdated = t->work.full.phase != FULL_NONE;
+    tracker_move(t, MOVE_WISH);
 }
 
 uint64_t tracker_known(const struct sent_counts *counts)
@@ -130,8 +134,8 @@ static enum error_code fetch(struct reading *r, const struct bytes *keys, size_t
                    : query_page_fill(&t->shared->page, &t->file, answer, err);
     struct sync_options o = *options;
     o.is_dry = !tracker_is_judged(t);
-    o.is_backfill = p->passed_file != t->file.hash || p->is_edited;
-    o.is_first = !p->is_edited;
+    o.is_backfill = t->work.state.stage != STAGE_FOLLOWS;
+    o.is_first = t->work.state.stage == STAGE_LOADS || !o.is_backfill;
     o.backfill_before_ms = p->started_ms;
     return sync_page(t->shared->sync, &(struct sync_query){&t->file, p->number, read_rows, r}, keys,
                      n, &o, result, err);
@@ -156,7 +160,8 @@ enum error_code tracker_send(struct tracker *t, struct tracker_batch *b,
     struct tracker_work *w = &t->work;
     struct reading reading = {.tracker = t};
     size_t n = (size_t)min_u64(w->page_keys, tracker_batch_left(b));
-    assert(n > 0);
+    assert(n > 0 && w->state.stage != STAGE_NONE);
+    assert(!options || !options->may_remove || state_has_all_marks(w->state));
     *result = (struct sync_result){0};
     t->shared->page.n_rows = 0;
     enum error_code rc = fetch(&reading, b->list.keys + b->at, n, options, result, err);

@@ -9,12 +9,12 @@
 #include "cursor.h"
 #include "report.h"
 #include "runs.h"
+#include "state.h"
 #include "sync.h"
 
 #include <base/logger.h>
 #include <client/sent_rows.h>
 #include <importer/tally.h>
-#include <progress.pb-c.h>
 
 /* The trackers of a feed share it. */
 struct tracker_shared {
@@ -46,13 +46,7 @@ struct tracker_quick {
     size_t n_named;  /* the first keys of `batch`, which `changed` has given */
 };
 
-/* NONE -> READS -> MERGES -> SETTLES -> NONE. An error of a temporary file leads to NONE. */
-enum full_phase { FULL_NONE, FULL_READS, FULL_MERGES, FULL_SETTLES };
-
 struct tracker_full {
-    enum full_phase phase;
-    bool is_dry;      /* it sends nothing, and only lets the brake judge a changed file */
-    bool is_outdated; /* a reason for a full pass has come after it began */
     msec_t begun_ms;  /* monotonic */
     uint64_t rows;    /* that the database has given */
     uint64_t sent;    /* the report's count at its beginning */
@@ -81,8 +75,8 @@ struct tracker_merges {
     struct tracker_batch batch;
     /* Texts with their NUL: the cursor after `batch`, and the one that the progress points to. */
     struct buf cursor, stored;
-    msec_t due_ms;             /* monotonic */
-    bool has_more, has_failed; /* of the last request */
+    msec_t due_ms;   /* monotonic */
+    msec_t pause_ms; /* once `batch` is sent */
 };
 
 enum tracker_task {
@@ -105,12 +99,13 @@ struct tracker {
 
     /* The rest is valid while this copy has the lease. */
     struct tracker_work {
-        Oneid__Feed__QueryProgress *progress; /* NULL: the query has no number yet */
+        struct query_state state;
+        Oneid__Feed__QueryProgress *progress; /* NULL in STAGE_NONE */
         struct sent_counts counts;
         uint64_t unlisted_erased;  /* `counts.erased` when the refused keys were last tested */
         bool is_counted;           /* `counts` are up to date */
         msec_t counted_ms;         /* monotonic */
-        msec_t dry_ms;             /* the end of the last dry pass, by the wall clock; 0: none */
+        msec_t dry_ms;             /* the end of the last dry pass, by the wall clock */
         size_t page_keys;          /* PAGING_KEYS, or fewer after an error */
         unsigned timeouts;         /* of single keys, in a row */
         struct tally spellings;    /* by identity in lower case: (pass + 1) << 32 | hash */
@@ -129,6 +124,7 @@ struct tracker {
 
 /* Describes the query, and binds its file to the schema. */
 enum error_code tracker_bind(struct tracker *t, struct error *err);
+void tracker_move(struct tracker *t, enum query_move move);
 /* Has the brake let the present file pass? Until then the query sends nothing. */
 bool tracker_is_judged(const struct tracker *t);
 /* Asks for a full pass that begins after now. */
@@ -154,6 +150,8 @@ void tracker_rest(struct tracker *t);
 /* --- the tasks: removal_pass.c, quick_pass.c, merge_pass.c and full_pass.c --- */
 
 bool count_is_due(const struct tracker *t);
+/* Lets the brake judge the last count, unless marks are missing. */
+void count_judge(struct tracker *t);
 /* Counts the entries, and lets the brake judge. */
 enum error_code count_step(struct tracker *t, struct error *err);
 bool removal_pass_is_due(const struct tracker *t);

@@ -30,8 +30,7 @@ struct worker {
     struct arena kept;               /* of `progress` */
     Oneid__Feed__Progress *progress; /* NULL: this copy lacks the lease */
     bool is_bound;                   /* all queries have been, once */
-    bool is_assigned;                /* all have their progress */
-    struct error wait;               /* else the reason */
+    struct error wait;               /* why some have no number */
     struct error outage;             /* of the database */
     msec_t round_due_ms;             /* monotonic */
     size_t turn;                     /* among all tasks of all trackers */
@@ -48,6 +47,14 @@ struct worker {
 static struct tracker *trackers_end(const struct worker *w)
 {
     return w->trackers + w->shared.feed->n_queries;
+}
+
+static bool is_assigned(const struct worker *w)
+{
+    const struct tracker *t = w->trackers;
+    while (t < trackers_end(w) && t->work.state.stage != STAGE_NONE)
+        t++;
+    return t == trackers_end(w);
 }
 
 static msec_t round_ms(const struct worker *w)
@@ -80,7 +87,7 @@ static void describe(const struct worker *w, struct tracker *t)
         r->phase = SQL_PHASE_WAITS;
     else if (!work->progress->passed_file)
         r->phase = SQL_PHASE_LOADS;
-    else if (work->full.phase != FULL_NONE)
+    else if (state_is_passing(work->state))
         r->phase = SQL_PHASE_COMPARES;
     else
         r->phase = tracker_is_judged(t) ? SQL_PHASE_FOLLOWS : SQL_PHASE_WAITS;
@@ -135,7 +142,7 @@ static void give_up_work(struct worker *w)
     arena_close(&w->kept);
     w->progress = NULL;
     w->renewed_ms = 0;
-    w->is_assigned = w->shared.must_store = false;
+    w->shared.must_store = false;
 }
 
 /* Figures from before are stale, because another copy has worked or the data is restored. */
@@ -158,7 +165,7 @@ static void follow_restore(struct worker *w)
     for (size_t i = 0; i < p->n_queries; i++) {
         Oneid__Feed__QueryProgress *q = p->queries[i];
         q->resend_from_ms = q->resend_from_ms ? min_i64(q->resend_from_ms, from_ms) : from_ms;
-        q->wants_pass = true;
+        state_wish_stored(q);
     }
     if (p->n_queries > 0)
         log_event(w->shared.log, LOG_LEVEL_INFO, "feed_restored", "generation=%u", p->generation);
@@ -219,7 +226,7 @@ static enum error_code store_progress(struct worker *w, struct error *err)
         return rc;
     w->renewed_ms = clock_mono_ms();
     w->shared.must_store = false;
-    for (size_t i = 0; (w->is_assigned || w->wait.code) && i < stored->n_wishes; i++) {
+    for (size_t i = 0; (is_assigned(w) || w->wait.code) && i < stored->n_wishes; i++) {
         if (stored->wishes[i]->number > w->progress->answered)
             take_wish(w, stored->wishes[i]);
     }
@@ -281,10 +288,7 @@ static enum error_code assign_all(struct worker *w, struct error *err)
     struct error wait;
     if (roster_assign(w->trackers, w->progress, &w->kept, &wait, err))
         return err->code;
-    w->is_assigned = true;
-    for (const struct tracker *t = w->trackers; t < trackers_end(w); t++)
-        w->is_assigned &= t->work.progress != NULL;
-    set_trouble(w, &w->wait, "new", w->is_assigned ? &(struct error){0} : &wait);
+    set_trouble(w, &w->wait, "new", is_assigned(w) ? &(struct error){0} : &wait);
     return w->shared.must_store ? store_progress(w, err) : ERR_OK;
 }
 
@@ -299,7 +303,7 @@ static enum error_code make_round(struct worker *w, struct error *err)
         give_up_work(w);
     if ((w->progress ? store_progress(w, err) : take_lease(w, err)) ||
         cluster_facts_admit(&s->facts, err) || (!w->is_bound && bind_all(w, err)) ||
-        (w->progress && !w->is_assigned && assign_all(w, err)))
+        (w->progress && !is_assigned(w) && assign_all(w, err)))
         return err->code;
     return ERR_OK;
 }
@@ -332,7 +336,7 @@ static void run_task(struct worker *w, struct tracker *t, size_t task)
     struct error err;
     if (TASKS[task].step(t, &err) == ERR_OK) {
         enum error_code former = t->work.troubles[task].code;
-        if ((former != ERR_IO && former != ERR_DISK_FULL) || t->work.full.phase == FULL_NONE)
+        if ((former != ERR_IO && former != ERR_DISK_FULL) || !state_is_passing(t->work.state))
             set_trouble(w, &t->work.troubles[task], t->report->name, &(struct error){0});
         return;
     }
