@@ -123,20 +123,79 @@ static void test_brake_spends_a_confirmation_once(void **state)
     assert_true(holds(&b, TODAY, 100, 880));
 }
 
-/* A pass `after_ms` after noon, whose answer has the key "k" unless `time_ms` is negative. Returns
- * how many keys it reads. */
-static size_t pass(struct cursor *c, msec_t after_ms, msec_t time_ms)
+/* A pass `after_ms` after noon, whose answer has the key "k" if `time_ms` is 0 or not before
+ * `:since`. Returns how many keys it reads. */
+static size_t pass_of(struct cursor *c, msec_t after_ms, msec_t time_ms, bool is_date)
 {
     struct key_list keys = {0};
     cursor_begin(c, after_ms, NOON_MS + after_ms);
     cursor_repeat(c, &keys);
-    if (time_ms >= 0)
-        cursor_take(c, bytes_of_str("k"), time_ms, &keys);
+    if (time_ms == 0 || time_ms >= c->from_ms)
+        (void)cursor_take(c, bytes_of_str("k"), time_ms, is_date, &keys);
     cursor_end(c);
     key_list_unique(&keys);
     size_t n = keys.n;
     key_list_free(&keys);
     return n;
+}
+
+static size_t pass(struct cursor *c, msec_t after_ms, msec_t time_ms)
+{
+    return pass_of(c, after_ms, time_ms, false);
+}
+
+static size_t passes(struct cursor *c, int n, msec_t after_ms, msec_t time_ms)
+{
+    size_t n_read = 0;
+    while (n-- > 0)
+        n_read += pass(c, after_ms, time_ms);
+    return n_read;
+}
+
+static void test_cursor_reads_a_late_commit_once_when_it_looks_back(void **state)
+{
+    const msec_t late_ms = NOON_MS - INT64_C(5) * 3600000;
+    struct cursor c = {.overlap_ms = OVERLAP_MS, .since_ms = NOON_MS - OVERLAP_MS};
+    (void)state;
+    assert_int_equal(passes(&c, CURSOR_LOOKS_BACK_EVERY - 1, 0, late_ms), 0);
+    assert_int_equal(pass(&c, 0, late_ms), 1);
+    assert_int_equal(passes(&c, 3 * CURSOR_LOOKS_BACK_EVERY, 3600000, late_ms), 0);
+    assert_int_equal(c.since_ms, NOON_MS - OVERLAP_MS);
+    cursor_close(&c);
+}
+
+static void test_cursor_looks_back_less_far_until_the_answer_fits(void **state)
+{
+    struct cursor c = {.overlap_ms = OVERLAP_MS, .since_ms = NOON_MS - OVERLAP_MS};
+    int tries = 0;
+    (void)state;
+    (void)passes(&c, CURSOR_LOOKS_BACK_EVERY - 1, 0, -1);
+    for (cursor_begin(&c, 0, NOON_MS); cursor_narrow(&c); cursor_begin(&c, 0, NOON_MS))
+        tries++;
+    assert_in_range(tries, 2, 7);
+    assert_int_equal(c.from_ms, c.since_ms);
+    cursor_skip(&c, NOON_MS - 1000);
+    cursor_begin(&c, 0, NOON_MS);
+    assert_int_equal(c.from_ms, NOON_MS - 999);
+    cursor_close(&c);
+}
+
+static void test_cursor_reads_a_date_until_its_day_is_over(void **state)
+{
+    const msec_t day_ms = NOON_MS - MSEC_PER_DAY / 2, night_ms = MSEC_PER_DAY / 2 + 5000;
+    struct cursor c = {.overlap_ms = OVERLAP_MS};
+    (void)state;
+    for (msec_t after_ms = 0; after_ms < night_ms; after_ms += 600000)
+        assert_int_equal(pass_of(&c, after_ms, day_ms, true), 1);
+    assert_int_equal(pass_of(&c, night_ms, day_ms, true), 1);
+    assert_int_equal(pass_of(&c, night_ms + OVERLAP_MS, day_ms, true), 1);
+    assert_int_equal(pass_of(&c, night_ms + OVERLAP_MS + 10000, day_ms, true), 0);
+    cursor_close(&c);
+
+    c = (struct cursor){.overlap_ms = OVERLAP_MS, .since_ms = NOON_MS}; /* a UNION hides the type */
+    assert_int_equal(passes(&c, 3 * CURSOR_LOOKS_BACK_EVERY, 0, day_ms), 3);
+    assert_int_equal(passes(&c, 3 * CURSOR_LOOKS_BACK_EVERY, night_ms, day_ms), 1);
+    cursor_close(&c);
 }
 
 static void test_cursor_reads_a_new_time_and_again_after_the_overlap(void **state)
@@ -187,11 +246,11 @@ static void test_cursor_reads_a_key_without_a_time_once_after_it_leaves(void **s
 static void test_times_ignore_their_offset(void **state)
 {
     (void)state;
-    assert_int_equal(paging_time_of(bytes_of_str("1970-01-02")), MSEC_PER_DAY);
-    assert_int_equal(paging_time_of(bytes_of_str("1970-01-01 00:00:01.500123+08:00")), 1500);
-    assert_int_equal(paging_time_of(bytes_of_str("1970-01-01 00:00:02-05")), 2000);
-    assert_int_equal(paging_time_of(bytes_of_str("1767225600")), 0);
-    assert_int_equal(paging_time_of(bytes_of(NULL, 0)), 0);
+    assert_int_equal(changed_time_of(bytes_of_str("1970-01-02")), MSEC_PER_DAY);
+    assert_int_equal(changed_time_of(bytes_of_str("1970-01-01 00:00:01.500123+08:00")), 1500);
+    assert_int_equal(changed_time_of(bytes_of_str("1970-01-01 00:00:02-05")), 2000);
+    assert_int_equal(changed_time_of(bytes_of_str("1767225600")), 0);
+    assert_int_equal(changed_time_of(bytes_of(NULL, 0)), 0);
 }
 
 static void test_a_daily_pass_is_due_once_in_the_clusters_zone(void **state)
@@ -243,6 +302,9 @@ int main(void)
         cmocka_unit_test(test_brake_adds_up_a_day),
         cmocka_unit_test(test_brake_spends_a_confirmation_once),
         cmocka_unit_test(test_cursor_reads_a_new_time_and_again_after_the_overlap),
+        cmocka_unit_test(test_cursor_reads_a_late_commit_once_when_it_looks_back),
+        cmocka_unit_test(test_cursor_looks_back_less_far_until_the_answer_fits),
+        cmocka_unit_test(test_cursor_reads_a_date_until_its_day_is_over),
         cmocka_unit_test(test_cursor_follows_the_rows_but_not_beyond_the_clock),
         cmocka_unit_test(test_cursor_reads_a_key_without_a_time_once_after_it_leaves),
         cmocka_unit_test(test_times_ignore_their_offset),

@@ -56,7 +56,7 @@ static bool is_word_byte(uint8_t c)
 }
 
 /* Quotes a plain name, because a table is often called `order` or `user`. */
-static void put_table(struct paging *p)
+void paging_put_table(struct paging *p)
 {
     const char *at = p->table;
     struct buf part = {0};
@@ -247,7 +247,7 @@ enum error_code paging_describe(struct paging *p, struct error *err)
     paging_put(p, "SELECT ");
     put_table_columns(p, ", ");
     paging_put(p, " FROM ");
-    put_table(p);
+    paging_put_table(p);
     paging_put_limit(p, 0);
     rc = paging_run(p, "table", &p->table_shape, err);
     for (size_t i = 0; rc == ERR_OK && i < p->n_key; i++)
@@ -273,7 +273,7 @@ enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_
     paging_put(p, "SELECT DISTINCT ");
     put_table_columns(p, ", ");
     paging_put(p, " FROM ");
-    put_table(p);
+    paging_put_table(p);
     paging_put(p, " WHERE ");
     put_table_columns(p, " IS NOT NULL AND ");
     paging_put(p, last->len > 0 ? " IS NOT NULL AND " : " IS NOT NULL");
@@ -301,7 +301,7 @@ enum error_code paging_find_null(struct paging *p, bool *has_null, struct error 
 {
     struct sql_answer a = {0};
     paging_put(p, "SELECT 1 FROM ");
-    put_table(p);
+    paging_put_table(p);
     paging_put(p, " WHERE ");
     put_table_columns(p, " IS NULL OR ");
     paging_put(p, " IS NULL");

@@ -11,6 +11,7 @@ static inline void paging_put(struct paging *p, const char *text)
     text_put(&p->statement, text);
 }
 
+void paging_put_table(struct paging *p);
 void paging_put_limit(struct paging *p, int rows);
 /* Ends the user's statement, which follows "FROM (". */
 void paging_close_subquery(struct paging *p);

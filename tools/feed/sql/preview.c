@@ -329,7 +329,7 @@ static enum error_code show_changes(struct trial *t, struct error *err)
 static enum error_code show_last_change(struct paging *p, msec_t now_ms, struct error *err)
 {
     msec_t last_ms = 0;
-    if (paging_last_change(p, now_ms - MSEC_PER_DAY, &last_ms, err) != ERR_OK)
+    if (changed_last_time(p, now_ms - MSEC_PER_DAY, &last_ms, err) != ERR_OK)
         return err->code;
     int64_t minutes = (last_ms - now_ms) / 60000;
     if (last_ms > 0 && (minutes > 0 || minutes <= -QUIET_MINUTES))
@@ -345,9 +345,9 @@ static enum error_code try_changed(struct trial *t, struct error *err)
 {
     struct paging *p = &t->query->pages;
     msec_t now_ms = 0;
-    if (paging_clock(p, &now_ms, err) != ERR_OK)
+    if (changed_clock(p, &now_ms, err) != ERR_OK)
         return err->code;
-    enum error_code rc = paging_changed(p, now_ms - t->preview->feed->overlap_ms, &t->answer, err);
+    enum error_code rc = changed_run(p, now_ms - t->preview->feed->overlap_ms, &t->answer, err);
     if (rc != ERR_OK && rc != ERR_TOO_LARGE)
         return rc;
     SAY("changed", "names %zu row%s now, in %.3f s%s", t->answer.n_rows,
@@ -356,7 +356,7 @@ static enum error_code try_changed(struct trial *t, struct error *err)
     if (t->answer.took_us > SLOW_US)
         SAY("slow", "`changed` runs every %g s; index the columns of its condition",
             t->preview->feed->every_ms / 1e3);
-    return paging_has_since(p) ? show_last_change(p, now_ms, err) : ERR_OK;
+    return changed_has_since(p) ? show_last_change(p, now_ms, err) : ERR_OK;
 }
 
 static enum error_code read_all(struct trial *t, struct error *err)
@@ -473,7 +473,7 @@ static enum error_code open_query(struct preview *p, size_t place, struct error 
     if (query_file_open(&q->file, p->feed->queries[place].mapping, err) != ERR_OK)
         return err->code;
     paging_init(&q->pages, &p->database, &q->file.keys, p->config->timezone);
-    if (paging_describe(&q->pages, err) || paging_check_since(&q->pages, err))
+    if (paging_describe(&q->pages, err) || changed_check_since(&q->pages, err))
         return err->code;
     if (query_file_bind(&q->file, p->cluster.schema, &q->pages.shape, err) == ERR_OK) {
         for (size_t i = 0; i < place; i++) {

@@ -2,6 +2,8 @@
 
 #include <base/hash.h>
 
+#include <assert.h>
+
 enum { BLIND_PASSES = 2 }; /* one may follow a repair by hand, or a restore */
 
 bool quick_pass_is_due(const struct tracker *t)
@@ -12,7 +14,7 @@ bool quick_pass_is_due(const struct tracker *t)
 void quick_pass_suspect(struct tracker *t, const struct sync_result *result)
 {
     struct tracker_quick *q = &t->work.quick;
-    if (!paging_has_since(&t->paging) || t->work.state.stage != STAGE_FOLLOWS)
+    if (!changed_has_since(&t->paging) || t->work.state.stage != STAGE_FOLLOWS)
         return;
     for (const struct sync_row *r = result->rows; r && r < result->rows + result->n_rows; r++) {
         if (r->outcome == SYNC_SENT && r->row &&
@@ -48,7 +50,7 @@ static enum error_code leave_to_full_pass(struct tracker *t, struct error *err)
 {
     struct cursor *c = &t->work.quick.cursor;
     msec_t last_ms = 0;
-    if (paging_has_since(&t->paging) && paging_last_change(&t->paging, c->since_ms, &last_ms, err))
+    if (changed_has_since(&t->paging) && changed_last_time(&t->paging, c->since_ms, &last_ms, err))
         return err->code;
     cursor_skip(c, last_ms);
     t->work.progress->blind_passes = 0;
@@ -58,37 +60,106 @@ static enum error_code leave_to_full_pass(struct tracker *t, struct error *err)
     return ERR_OK;
 }
 
+/* Adds the new keys of a page. Before the first answer, a key is new if the list lacks it. */
+static enum error_code sift_newest(struct tracker *t, const struct key_list *page, bool *has_old,
+                                   struct error *err)
+{
+    struct tracker_quick *q = &t->work.quick;
+    struct sent_name names[PAGING_KEYS];
+    Oneid__V1__SentRow *entries[PAGING_KEYS];
+    const bool is_first = !q->cursor.has_newest;
+    assert(page->n <= PAGING_KEYS);
+    for (size_t i = 0; is_first && i < page->n; i++)
+        names[i] = sent_name_of(page->keys[i]);
+    arena_reset(&t->shared->arena);
+    if (is_first && sent_rows_read(t->shared->client, t->work.progress->number, names, page->n,
+                                   &t->shared->arena, entries, err))
+        return err->code;
+    for (size_t i = 0; i < page->n; i++) {
+        if (is_first ? entries[i]->revision > 0 : cursor_had_newest(&q->cursor, page->keys[i])) {
+            *has_old = true;
+            continue;
+        }
+        cursor_take_new(&q->cursor, page->keys[i], &q->batch.list);
+        clear_suspect(q, page->keys[i]);
+    }
+    return ERR_OK;
+}
+
+/* A new row may have no time, or an old one. Where keys rise, it is among the greatest. */
+static enum error_code find_new_keys(struct tracker *t, struct error *err)
+{
+    struct key_list top = {0}, lower = {0};
+    struct buf least = {0};
+    enum error_code rc = ERR_OK;
+    bool is_done = false;
+    for (size_t n = 0; rc == ERR_OK && !is_done && n < PAGING_CHANGED_MAX; n += PAGING_KEYS) {
+        struct key_list *page = n == 0 ? &top : &lower;
+        rc = changed_newest_keys(&t->paging, &least, page, err);
+        is_done = page->n < PAGING_KEYS;
+        if (rc == ERR_OK)
+            rc = sift_newest(t, page, &is_done, err);
+    }
+    if (rc == ERR_OK && !is_done && t->work.quick.cursor.has_newest)
+        tracker_want_pass(t);
+    if (rc == ERR_OK)
+        cursor_note_newest(&t->work.quick.cursor, &top);
+    key_list_free(&top);
+    key_list_free(&lower);
+    buf_free(&least);
+    return rc;
+}
+
+static void take_changes(struct tracker *t, const struct sql_answer *answer)
+{
+    struct tracker_quick *q = &t->work.quick;
+    const size_t at = t->paging.n_key;
+    const bool has_since = changed_has_since(&t->paging);
+    const bool is_date = has_since && answer->columns[at].type == SQL_DATE;
+    struct buf key = {0};
+    for (size_t row = 0; row < answer->n_rows; row++) {
+        const msec_t time_ms = has_since ? changed_time_of(sql_cell(answer, row, at)) : 0;
+        if (paging_key_of(&t->paging, answer, row, &key) &&
+            cursor_take(&q->cursor, buf_bytes(&key), time_ms, is_date, &q->batch.list))
+            clear_suspect(q, buf_bytes(&key));
+    }
+    buf_free(&key);
+}
+
+static enum error_code ask_changed(struct tracker *t, struct error *err)
+{
+    struct cursor *c = &t->work.quick.cursor;
+    msec_t clock_ms = 0;
+    enum error_code rc;
+    if (changed_has_since(&t->paging) && changed_clock(&t->paging, &clock_ms, err))
+        return err->code;
+    c->overlap_ms = t->shared->feed->overlap_ms;
+    c->since_ms = t->work.progress->since_ms;
+    do {
+        cursor_begin(c, clock_mono_ms(), clock_ms);
+        rc = changed_run(&t->paging, c->from_ms, &t->shared->answer, err);
+    } while (paging_may_halve(rc) && cursor_narrow(c));
+    return rc;
+}
+
+/* After an error, the next step sends the keys that are found already. */
 static enum error_code find_keys(struct tracker *t, struct error *err)
 {
     struct tracker_quick *q = &t->work.quick;
-    struct sql_answer *answer = &t->shared->answer;
-    bool has_since = paging_has_since(&t->paging);
-    msec_t clock_ms = 0;
-    if (has_since && paging_clock(&t->paging, &clock_ms, err))
-        return err->code;
-    q->cursor.overlap_ms = t->shared->feed->overlap_ms;
-    q->cursor.since_ms = t->work.progress->since_ms;
-    cursor_begin(&q->cursor, clock_mono_ms(), clock_ms);
-    enum error_code rc = paging_changed(&t->paging, q->cursor.since_ms, answer, err);
-    if (rc != ERR_OK)
-        return rc == ERR_TOO_LARGE ? leave_to_full_pass(t, err) : rc;
-    struct buf key = {0};
     key_list_reset(&q->batch.list);
     q->batch.at = 0;
+    enum error_code rc = ask_changed(t, err);
+    if (rc != ERR_OK)
+        return rc == ERR_TOO_LARGE ? leave_to_full_pass(t, err) : rc;
     cursor_repeat(&q->cursor, &q->batch.list);
-    for (size_t row = 0; row < answer->n_rows; row++) {
-        msec_t time_ms = has_since ? paging_time_of(sql_cell(answer, row, t->paging.n_key)) : 0;
-        if (!paging_key_of(&t->paging, answer, row, &key))
-            continue;
-        cursor_take(&q->cursor, buf_bytes(&key), time_ms, &q->batch.list);
-        clear_suspect(q, buf_bytes(&key));
-    }
-    judge_suspects(t);
+    take_changes(t, &t->shared->answer);
     cursor_end(&q->cursor);
+    if (t->work.state.stage == STAGE_FOLLOWS && changed_may_rise(&t->paging))
+        rc = find_new_keys(t, err);
+    judge_suspects(t);
     key_list_unique(&q->batch.list);
     q->n_named = q->batch.list.n;
-    buf_free(&key);
-    return ERR_OK;
+    return rc;
 }
 
 /* `changed` may spell a key otherwise than the query does, as 'a' for 'A', or 7 for 007. The rows
@@ -116,7 +187,7 @@ enum error_code quick_pass_step(struct tracker *t, struct error *err)
         return err->code;
     if (tracker_batch_left(&q->batch))
         return ERR_OK;
-    t->work.progress->since_ms = paging_has_since(&t->paging) ? q->cursor.since_ms : 0;
+    t->work.progress->since_ms = changed_has_since(&t->paging) ? q->cursor.since_ms : 0;
     t->report->quick_passes++;
     q->due_ms = clock_mono_ms() + t->shared->feed->every_ms;
     return ERR_OK;

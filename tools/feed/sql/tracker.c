@@ -20,7 +20,7 @@ enum error_code tracker_bind(struct tracker *t, struct error *err)
     is_unsure &= !has_members;
     t->bound_schema = 0;
     if (paging_describe(&t->paging, err) ||
-        (!t->file.head_hash && paging_check_since(&t->paging, err)) ||
+        (!t->file.head_hash && changed_check_since(&t->paging, err)) ||
         query_file_bind(&t->file, s->facts.schema, &t->paging.shape, err))
         return err->code;
     for (const struct tracker *earlier = t - t->place; earlier < t; earlier++) {
