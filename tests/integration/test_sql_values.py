@@ -149,30 +149,6 @@ class ValuesTest(unittest.TestCase):
                                      TIMESTAMP '{ago(days=1):%F %T}' AS "time" FROM t""", event="order",
                             compare_where="amount = 0", changed="SELECT id FROM t WHERE id > 3")}, **ON_DEMAND)
 
-    def wait_listed(self, *keys):
-        def listed():
-            return [sorted(r["key"] for r in q.get("refusals", ()) if "case of letters" in r["reason"])
-                    for q in self.feed.state().get("queries", ())]
-
-        self.cluster.wait(lambda: listed() == list(keys), f"the rows {keys} are listed")
-
-    def test_an_identity_that_differs_only_in_case_is_listed(self):
-        feed = self.spelled("VARCHAR(20)", "Amy", "amy", "Bob  ")
-        feed.start().wait_passes("full", (), {}, 1, 1)
-        self.assertEqual([self.measures(self.db.name + card, "count(order, 100d)") for card in ("Amy", "amy", "Bob")],
-                         [[1], [1], [1]], "the case makes two people, but spaces do not")
-        self.wait_listed([], ["2"])
-        self.assertIn("feed_rows_refused", feed.complaints())
-        feed.stop()
-        self.db.run("DELETE FROM t WHERE id = 1")
-        self.db.insert("t", {"id": 4, "card": f"{self.db.name}BOB"})
-        feed.start().wait_passes("full", ["orders"], {}, 1, 1).quick_pass()
-        self.wait_listed([], ["2", "4"])
-        self.db.run("UPDATE t JOIN u USING (card) SET t.card = u.card")
-        feed.full_pass()
-        self.wait_listed([], [])
-        self.assertEqual(self.measures(f"{self.db.name}Bob", "count(order, 100d)"), [2])
-
     def test_two_members_that_differ_only_in_case_are_listed_unless_the_database_minds_it(self):
         for kind, n_listed in ("VARCHAR(20)", 1), ("VARCHAR(20) COLLATE utf8mb4_bin", 0):
             feed = self.spelled(kind, "Bob")

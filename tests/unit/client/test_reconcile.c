@@ -129,6 +129,13 @@ static const struct layout LAYOUTS[] = {
     {"repeated_amount sum ;", ITEMS ", sum: field amount}\n",
      "no,m,t,sku,sum\nA,m1," T ",1,60\nA,m1," T ",2,60\nB,m2," T ",1,60\n"},
 
+    {"repeated_lines sum ;", ITEMS ", p: line price, sum: field amount}\n",
+     "no,m,t,sku,p,sum\nA,m1," T ",S1,60,100\nA,m1," T ",S2,40,100\nA,m1," T ",S1,60,100\nA,m1," T
+     ",S2,40,100\n"},
+    {"", ITEMS ", p: line price, sum: field amount}\n",
+     "no,m,t,sku,p,sum\nA,m1," T ",S1,60,110\nA,m1," T ",S1,60,110\n"},
+    {"", ITEMS ", p: line price}\n", "no,m,t,sku,p\nA,m1," T ",S1,60\nA,m1," T ",S1,60\n"},
+
     {"no_time x ;", KEYLESS "event: order\ncolumns: {m: id member, sum: field amount}\n",
      "m,x,sum\nm1,2024/12/1,5\n"},
     {"no_time_of_day x ;", ORDERS, "no,m,t,sum,x\nA,m1,2024-12-01,5,11:30\n"},

@@ -6,12 +6,13 @@ add_library(oneid_feed_sql STATIC
     driver.c driver_faults.c driver_mysql.c driver_postgresql.c preview.c
 
     # A query's rows
-    query.c query_rows.c difference.c difference_cells.c difference_messages.c handover.c sync.c sync_send.c
+    query.c query_rows.c birthdays.c spellings.c
+    difference.c difference_cells.c difference_messages.c handover.c sync.c sync_send.c
     sync_consents.c sync_decide.c sync_members.c sync_twins.c
 
     # Passes
     brake.c cluster_facts.c commands.c cursor.c tracker.c full_pass.c sql_lease.c paging.c quick_pass.c roster.c runs.c
-    changed.c spellings.c spill.c state.c merge_pass.c removal_pass.c worker.c
+    changed.c spill.c state.c merge_pass.c removal_pass.c worker.c
 
     # Totals and the feed's state
     comparison.c figure.c piles.c report.c totals.c totals_sum.c

@@ -124,6 +124,8 @@ static enum error_code begin(struct tracker *t, struct error *err)
                    .run_bytes = SORT_BYTES / (size_t)max_u64(s->feed->n_queries, 4)},
         .scan = {.query = t->work.progress->number}};
     tracker_move(t, MOVE_BEGIN);
+    tally_close(&t->file.birthdays.counts);
+    t->file.birthdays.all = 0;
     t->work.pass += !is_dry;
     if (!is_dry)
         comparison_begin(t);
@@ -312,7 +314,7 @@ static void finish(struct tracker *t, enum query_move move)
             w->progress->resend_from_ms = 0;
             w->progress->n_resend_months = 0;
         }
-        w->progress->has_spellings = t->file.closes_deleted && w->spellings.used > 0;
+        w->progress->has_spellings = t->shared->spellings.members >> t->place & 1;
         w->ended_pass = w->pass;
         t->report->passed_ms = w->progress->passed_ms = clock_wall_ms();
         comparison_end(t);

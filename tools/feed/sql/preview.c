@@ -46,6 +46,7 @@ struct preview {
     struct sync *sync;
     struct sql_totals *totals;
     struct previewed *queries;
+    struct spellings spellings;
 };
 
 /* The pass of one query. */
@@ -191,6 +192,9 @@ static void note_doubts(struct trial *t, const struct query_row *row)
     struct bytes normal;
     char text[sizeof t->doubts.reasons->text];
     const struct csv_event *e = query_row_read(file, row, &why);
+    if (row->lacks_birthday)
+        reasons_add(&t->doubts, "the birthday is a date that stands for none, so it is left out",
+                    row->key);
     for (size_t i = 0; e && i < e->event.n_ids; i++) {
         const struct oneid_identity *id = &e->event.ids[i];
         const char *problem = csv_identity_problem(file->map.schema, id, &t->scratch, &normal);
@@ -402,6 +406,10 @@ static enum error_code try_query(struct preview *p, size_t place, struct error *
     if (q->file.map.warning)
         SAY("warning", "%s", q->file.map.warning);
     warn_of_earlier_orders(p, q);
+    p->spellings.client = p->client;
+    q->file.spellings = &p->spellings;
+    q->file.place = place;
+    q->file.is_scanning = true;
     enum error_code rc = q->pages.changed ? try_changed(&t, err) : ERR_OK;
     if (rc == ERR_OK)
         rc = paging_find_null(&q->pages, &has_null, err);
@@ -557,6 +565,7 @@ enum error_code preview_run(const struct cluster_config *config, const struct cl
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     enum error_code rc = run(&p, err);
     sync_close(p.sync);
+    tally_close(&p.spellings.seen);
     sql_totals_close(p.totals);
     for (size_t i = 0; i < feed->n_queries; i++) {
         paging_close(&p.queries[i].pages);

@@ -4,6 +4,7 @@
 #include <base/alloc.h>
 #include <base/file.h>
 #include <base/hash.h>
+#include <base/text.h>
 #include <cluster/tables.h>
 #include <importer/table.h>
 
@@ -41,6 +42,7 @@ static void unbind(struct query_file *q)
 void query_file_close(struct query_file *q)
 {
     unbind(q);
+    tally_close(&q->birthdays.counts);
     arena_close(&q->arena);
     *q = (struct query_file){0};
 }
@@ -172,6 +174,10 @@ enum error_code query_file_bind(struct query_file *q, struct schema_version *sch
     q->has_lines = false;
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++)
         q->has_lines |= c->role == COLUMN_LINE || c->is_per_line;
+    size_t joins = 0;
+    for (const char *at = q->keys.query; *at; at++)
+        joins += strncasecmp(at, "join", 4) == 0 && ascii_is_space((uint8_t)at[4]);
+    q->has_one_join = joins == 1;
     q->map_hash = hash_map(m);
     q->head_hash = query_hash_head(answer);
     return ERR_OK;

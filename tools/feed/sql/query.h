@@ -7,10 +7,28 @@
 
 #include <cluster/schema_version.h>
 #include <formats/csv_event.h>
+#include <importer/tally.h>
 #include <oneid/v1/feeds.pb-c.h>
 #include <proto/sent_row.h>
 
-enum { QUERY_KEY_BYTES_MAX = 200, QUERY_BALANCES_MAX = 16 };
+enum { QUERY_KEY_BYTES_MAX = 200, QUERY_BALANCES_MAX = 16, BIRTHDAYS_MAX = 32 };
+
+/* The queries of a feed share it (docs/internals/sql-rows.md#the-case-of-letters). Zero it to
+ * start. Each mask has a bit for a query's place. */
+struct spellings {
+    struct oneid_client *client; /* NULL: only the queries tell the tables' keys */
+    uint64_t readers, members;   /* those that have noted a name; a member's identity */
+    uint64_t outdated;           /* they have sent a name that has another spelling now */
+    struct tally seen;
+};
+
+/* docs/internals/sql-rows.md#unknown-birthdays. Zero it to start. */
+struct birthdays {
+    uint64_t unknown[BIRTHDAYS_MAX]; /* hashes of dates; the owner stores them */
+    size_t n;
+    struct tally counts; /* the owner clears these two for each full pass */
+    uint64_t all;
+};
 
 /* The owner only reads it, and must not move it. */
 struct query_file {
@@ -19,6 +37,13 @@ struct query_file {
     uint64_t hash;            /* of `text` */
     struct column_query keys; /* the statements, the table, its key, and the limits */
 
+    /* The owner may set these before each page. */
+    struct spellings *spellings; /* NULL: all cells keep their case */
+    size_t place;                /* in the feed */
+    uint64_t pass;               /* counts its full passes */
+    bool is_scanning;            /* the page is the next one of a full pass */
+    struct birthdays birthdays;
+
     /* query_file_bind sets the rest. */
     struct schema_version *schema; /* NULL: it is not bound */
     struct column_map map;
@@ -26,7 +51,7 @@ struct query_file {
     size_t key_columns[COLUMN_QUERY_KEY_MAX]; /* their places in the answer */
     bool keeps_deleted;                       /* also a look-up table without `deletes` */
     /* The rest is private. */
-    bool closes_deleted, has_lines;
+    bool closes_deleted, has_lines, has_one_join;
     uint64_t map_hash, head_hash;
     struct arena arena;
 };
@@ -58,6 +83,9 @@ struct query_row {
     struct csv_row *lines;         /* private */
     size_t n_lines;                /* of the answer */
     Oneid__V1__FeedFigure *figure; /* as by sql_figure_of */
+    bool is_multiplied;            /* a join seems to repeat its lines, so it is refused */
+    bool lacks_birthday;           /* its date stands for an unknown one */
+    bool differs_in_case;          /* from another row's identity, and no member's row decides */
 };
 
 /* Zero it to start. Further columns are left out. */
@@ -75,7 +103,7 @@ struct query_page {
 };
 
 /* The rows borrow from the answer. ERR_CONFIG: the answer's columns are not those that were bound.
- */
+ * Other errors are the cluster's. */
 enum error_code query_page_fill(struct query_page *p, struct query_file *q,
                                 const struct sql_answer *answer, struct error *err);
 /* NULL: the page has no such row. */
@@ -89,8 +117,6 @@ const struct csv_event *query_row_read(struct query_file *q, const struct query_
 /* Adds its positive balances to `sums`, in the order of the columns with the role `total`. */
 void query_row_add_balances(struct query_file *q, const struct query_row *row,
                             struct query_balances *sums);
-/* A cell of its first line, as the mapping reads it. */
-struct bytes query_row_cell(struct query_file *q, const struct query_row *row, size_t column);
 /* Does its `closed` say yes? That is known also if the row is refused. */
 bool query_row_is_closed(struct query_file *q, const struct query_row *row);
 /* As csv_events_read_strongest. */
@@ -98,5 +124,14 @@ const struct oneid_identity *query_row_read_strongest(struct query_file *q,
                                                       const struct query_row *row);
 /* As csv_events_read_opt_out. */
 const struct oneid_event *query_row_read_opt_out(struct query_file *q, const struct query_row *row);
+
+/* May replace the cell, and set `differs`. The errors are the cluster's. */
+enum error_code spellings_take(const struct query_file *q, const struct column *c,
+                               struct bytes *cell, bool *differs, struct arena *arena,
+                               struct error *err);
+
+/* Counts a page of a full pass, and may add unknown dates. */
+void birthdays_count(struct birthdays *b, const struct sql_answer *a, size_t column);
+bool birthdays_is_unknown(const struct birthdays *b, struct bytes cell);
 
 #endif

@@ -18,6 +18,7 @@ struct query_line {
     struct sent_name name;
     uint64_t hash;
     const char *column, *problem; /* a cell that refuses the row; NULL: none */
+    bool lacks_birthday, differs_in_case;
 };
 
 /* As with a database's change, no row is taken for a footer, and NULL clears a table's cell. */
@@ -76,8 +77,15 @@ static const char *adapt(const struct column_map *m, const struct column *c, enu
     return NULL;
 }
 
-static void adapt_line(const struct query_file *q, const struct sql_answer *a, struct bytes *cells,
-                       struct query_line *line, struct arena *arena)
+static bool is_birthday(const struct column *c)
+{
+    return c && c->role == COLUMN_TRAIT && c->trait->type == TRAIT_DATE &&
+           (c->trait->is_birthday || strstr(c->target, "birth"));
+}
+
+/* False: an error of spellings_take. */
+static bool adapt_line(const struct query_file *q, const struct sql_answer *a, struct bytes *cells,
+                       struct query_line *line, struct arena *arena, struct error *err)
 {
     const struct csv_place *places = csv_events_places(q->events, &(size_t){0});
     const struct bytes id = cells[q->key_columns[q->keys.n_key - 1]];
@@ -90,7 +98,15 @@ static void adapt_line(const struct query_file *q, const struct sql_answer *a, s
             line->column = c->name;
             line->problem = problem;
         }
+        if (is_birthday(c) && cells[i].len && birthdays_is_unknown(&q->birthdays, cells[i])) {
+            cells[i] = bytes_of("", 0);
+            line->lacks_birthday = true;
+        }
+        if (q->spellings && a->columns[i].ignores_case && c->n_values == 0 &&
+            spellings_take(q, c, &cells[i], &line->differs_in_case, arena, err))
+            return false;
     }
+    return true;
 }
 
 /* --- grouping --- */
@@ -121,9 +137,9 @@ static int compare_lines(const void *a, const void *b)
     return order;
 }
 
-/* NULL: out of memory. */
-static struct query_line *sort_lines(struct arena *arena, const struct query_file *q,
-                                     const struct sql_answer *a)
+/* NULL: out of memory, unless `err` is set. */
+static struct query_line *sort_lines(struct arena *arena, struct query_file *q,
+                                     const struct sql_answer *a, struct error *err)
 {
     const size_t n = a->n_columns;
     const struct csv_place *places = csv_events_places(q->events, &(size_t){0});
@@ -132,8 +148,13 @@ static struct query_line *sort_lines(struct arena *arena, const struct query_fil
     uint64_t *seeds = arena_alloc(arena, n * sizeof *seeds);
     struct buf key = {0};
     bool ok = lines && cells && seeds;
-    for (size_t i = 0; ok && i < n; i++)
+    /* Events have a member many times. */
+    const bool counts = q->is_scanning && !q->map.event && !column_map_find(&q->map, COLUMN_EVENT);
+    for (size_t i = 0; ok && i < n; i++) {
         seeds[i] = is_hashed(&places[i]) ? hash64(places[i].name) | 1 : 0;
+        if (counts && is_birthday(places[i].column))
+            birthdays_count(&q->birthdays, a, i);
+    }
     for (size_t r = 0; ok && r < a->n_rows; r++, cells += n) {
         for (size_t i = 0; i < n; i++)
             cells[i] = sql_cell(a, r, i).data ? sql_cell(a, r, i) : bytes_of("", 0);
@@ -144,9 +165,8 @@ static struct query_line *sort_lines(struct arena *arena, const struct query_fil
                                        .cells = cells,
                                        .key = arena_copy(arena, buf_bytes(&key)),
                                        .name = sent_name_of(buf_bytes(&key))};
-        adapt_line(q, a, cells, &lines[r], arena);
+        ok = lines[r].key.data && adapt_line(q, a, cells, &lines[r], arena, err);
         lines[r].hash = hash_line(cells, seeds, n);
-        ok = lines[r].key.data != NULL;
     }
     buf_free(&key);
     if (ok)
@@ -156,8 +176,12 @@ static struct query_line *sort_lines(struct arena *arena, const struct query_fil
 
 static struct query_row take_row(const struct query_file *q, struct query_line *lines, size_t n)
 {
-    struct query_row row = {
-        .key = lines->key, .name = lines->name, .hash = q->map_hash, .lines = &lines->row};
+    struct query_row row = {.key = lines->key,
+                            .name = lines->name,
+                            .hash = q->map_hash,
+                            .lines = &lines->row,
+                            .lacks_birthday = lines->lacks_birthday,
+                            .differs_in_case = lines->differs_in_case};
     for (; row.n_lines < n && sent_name_compare(lines[row.n_lines].name, row.name) == 0;
          row.n_lines++) {
         struct query_line *line = &lines[row.n_lines];
@@ -170,6 +194,14 @@ static struct query_row take_row(const struct query_file *q, struct query_line *
     return row;
 }
 
+/* False: out of memory. */
+static bool make_cells(struct query_file *q, const struct query_row *row)
+{
+    for (struct csv_row *line = row->lines; line; line = line->next)
+        line->cells = ((struct query_line *)(void *)line)->cells;
+    return csv_events_make_cells(q->events, row->lines);
+}
+
 enum error_code query_page_fill(struct query_page *p, struct query_file *q,
                                 const struct sql_answer *answer, struct error *err)
 {
@@ -180,16 +212,23 @@ enum error_code query_page_fill(struct query_page *p, struct query_file *q,
     if (query_hash_head(answer) != q->head_hash)
         return error_set(err, ERR_CONFIG,
                          CODED(query_columns_changed, "the query's columns have changed"));
-    struct query_line *lines = sort_lines(&p->arena, q, answer);
+    struct error failure = {0};
+    struct query_line *lines = sort_lines(&p->arena, q, answer, &failure);
     p->rows = arena_alloc(&p->arena, answer->n_rows * sizeof *p->rows);
     if (!lines || !p->rows)
-        return error_set(err, ERR_NOMEM, COMPLAINT_NO_MEMORY);
+        return failure.code ? (*err = failure).code
+                            : error_set(err, ERR_NOMEM, COMPLAINT_NO_MEMORY);
     bool has_records = column_map_has_key(&q->map);
     for (size_t i = 0; i < answer->n_rows;) {
         struct query_row *row = &p->rows[p->n_rows++];
         struct complaint why;
         *row = take_row(q, lines + i, answer->n_rows - i);
         i += row->n_lines;
+        /* One join cannot multiply lines. The hash lets a pass find such a row that was sent. */
+        row->is_multiplied = row->n_lines > 1 && row->n_lines <= EVENT_LINES_MAX &&
+                             !q->has_one_join && make_cells(q, row) &&
+                             csv_events_repeat_lines(q->events, row->lines, true);
+        row->hash = row->is_multiplied ? hash_u64(row->hash) | 1 : row->hash;
         if (has_records)
             row->figure = sql_figure_of(&q->map, q->events, row->lines,
                                         query_row_read(q, row, &why), &p->arena);
@@ -215,14 +254,6 @@ void query_page_close(struct query_page *p)
 }
 
 /* --- reading --- */
-
-/* False: out of memory. */
-static bool make_cells(struct query_file *q, const struct query_row *row)
-{
-    for (struct csv_row *line = row->lines; line; line = line->next)
-        line->cells = ((struct query_line *)(void *)line)->cells;
-    return csv_events_make_cells(q->events, row->lines);
-}
 
 static const struct csv_event *refuse(struct complaint *why, const char *reason)
 {
@@ -255,6 +286,11 @@ const struct csv_event *query_row_read(struct query_file *q, const struct query_
                       CODED(query_key_repeated,
                             "the query gives this key several times; correct its joins, or "
                             "give the columns of an order's lines aliases such as 'line sku'"));
+    if (row->is_multiplied)
+        return refuse(why,
+                      CODED(query_lines_multiplied,
+                            "all lines repeat, as after a join with payments or shipments; remove "
+                            "that join, or if the lines are real, select their id AS \"skip\""));
     for (const struct csv_row *r = row->lines; r; r = r->next) {
         const struct query_line *line = (const void *)r;
         if (!line->problem)
@@ -288,11 +324,6 @@ void query_row_add_balances(struct query_file *q, const struct query_row *row,
         sums->counters[sums->n] = places[i].column->trait->id;
         sums->sums[sums->n++] += balance > 0 ? (double)balance / DECIMAL_ONE : 0;
     }
-}
-
-struct bytes query_row_cell(struct query_file *q, const struct query_row *row, size_t column)
-{
-    return make_cells(q, row) ? csv_value(q->events, row->lines, column) : bytes_of("", 0);
 }
 
 bool query_row_is_closed(struct query_file *q, const struct query_row *row)

@@ -19,6 +19,9 @@ enum error_code tracker_bind(struct tracker *t, struct error *err)
     }
     is_unsure &= !has_members;
     t->bound_schema = 0;
+    s->spellings.client = s->client;
+    t->file.spellings = &s->spellings;
+    t->file.place = t->place;
     if (paging_describe(&t->paging, err) ||
         (!t->file.head_hash && changed_check_since(&t->paging, err)) ||
         query_file_bind(&t->file, s->facts.schema, &t->paging.shape, err))
@@ -70,6 +73,42 @@ void tracker_refuse(struct tracker *t, struct bytes key, const char *reason)
     sql_report_refuse(&t->shared->report, t->place, sent_name_of(key).id, buf_bytes(&text), reason);
     buf_free(&text);
     t->work.unlisted_erased = 0; /* its entry may be erased already */
+}
+
+void tracker_check_case(struct tracker *t, const struct query_row *row)
+{
+    if (row->differs_in_case)
+        tracker_refuse(t, row->key,
+                       CODED(sql_case_differs,
+                             "another row has an identity in another case of letters, which makes "
+                             "two people; correct it, or select it from the members' table"));
+}
+
+/* Tells the file what its page needs. The progress then points to the file's unknown birthdays. */
+static void prepare_file(struct tracker *t, const struct tracker_batch *batch)
+{
+    Oneid__Feed__QueryProgress *p = t->work.progress;
+    struct birthdays *b = &t->file.birthdays;
+    for (b->n = 0; b->n < min_u64(p->n_unknown_birthdays, BIRTHDAYS_MAX); b->n++)
+        b->unknown[b->n] = p->unknown_birthdays[b->n];
+    p->unknown_birthdays = b->unknown;
+    t->file.pass = t->work.pass;
+    t->file.is_scanning = batch == &t->work.full.batch && t->work.state.pass != PASS_MERGES;
+}
+
+/* A page may show that earlier rows were sent with a wrong birthday or spelling. */
+static void take_findings(struct tracker *t)
+{
+    Oneid__Feed__QueryProgress *p = t->work.progress;
+    if (t->file.birthdays.n > p->n_unknown_birthdays && (p->passed_file || t->work.full.rows))
+        tracker_want_pass(t);
+    p->n_unknown_birthdays = t->file.birthdays.n;
+    t->file.is_scanning = false;
+    uint64_t *outdated = &t->shared->spellings.outdated;
+    for (struct tracker *e = t - t->place; *outdated; e++, *outdated >>= 1) {
+        if (*outdated & 1)
+            tracker_want_pass(e);
+    }
 }
 
 static void take_outcome(struct tracker *t, const struct sync_row *r)
@@ -164,7 +203,9 @@ enum error_code tracker_send(struct tracker *t, struct tracker_batch *b,
     assert(!options || !options->may_remove || state_has_all_marks(w->state));
     *result = (struct sync_result){0};
     t->shared->page.n_rows = 0;
+    prepare_file(t, b);
     enum error_code rc = fetch(&reading, b->list.keys + b->at, n, options, result, err);
+    take_findings(t);
     w->is_counted &= !options;
     count_later_rows(t, result);
     if (rc != ERR_OK) {
@@ -227,6 +268,7 @@ void tracker_rest(struct tracker *t)
     buf_free(&t->work.merges.stored);
     full_pass_close(&t->work.full);
     comparison_close(&t->work.comparison);
-    tally_close(&t->work.spellings);
+    tally_close(&t->shared->spellings.seen);
+    t->shared->spellings = (struct spellings){.client = t->shared->client};
     t->work = (struct tracker_work){.page_keys = PAGING_KEYS};
 }

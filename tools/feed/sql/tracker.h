@@ -14,7 +14,6 @@
 
 #include <base/logger.h>
 #include <client/sent_rows.h>
-#include <importer/tally.h>
 
 /* The trackers of a feed share it. */
 struct tracker_shared {
@@ -27,6 +26,7 @@ struct tracker_shared {
     struct sync *sync;
     struct sql_totals *totals;
     struct sql_report report;
+    struct spellings spellings;
     /* Some progress must be stored before the next step that sends or marks a row. */
     bool must_store;
     /* These live for one step. */
@@ -108,7 +108,6 @@ struct tracker {
         msec_t dry_ms;             /* the end of the last dry pass, by the wall clock */
         size_t page_keys;          /* PAGING_KEYS, or fewer after an error */
         unsigned timeouts;         /* of single keys, in a row */
-        struct tally spellings;    /* by identity in lower case: (pass + 1) << 32 | hash */
         uint64_t pass, ended_pass; /* full passes that have begun; the last that ended */
         struct comparison comparison;
         struct tracker_quick quick;
@@ -142,7 +141,7 @@ enum error_code tracker_add_entries(struct tracker *t, const struct sent_name *n
                                     struct error *err);
 /* Lists the row as refused. */
 void tracker_refuse(struct tracker *t, struct bytes key, const char *reason);
-/* Lists the row if this pass or an earlier query has one of its identities in another case. */
+/* Lists the row if it has `differs_in_case`. */
 void tracker_check_case(struct tracker *t, const struct query_row *row);
 /* Frees and zeroes `work`. */
 void tracker_rest(struct tracker *t);

@@ -175,6 +175,13 @@ const char *csv_read_optional_time(struct csv_events *e, struct bytes text, bool
     return why;
 }
 
+/* The Unix time 0 in a zone, such as 1970-01-01 08:00:00. A midnight may be a birthday. */
+static bool is_second_zero(struct bytes text)
+{
+    return (csv_cell_take(&text, "1970-01-01 ") || csv_cell_take(&text, "1969-12-31 ")) &&
+           !csv_cell_take(&text, "00:00") && !csv_cell_take(&text, "0:00");
+}
+
 static const char *read_date(struct csv_events *e, const struct csv_row *row,
                              const struct column *c, struct bytes text, struct oneid_str *out)
 {
@@ -229,7 +236,8 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
     const char *why = NULL;
     if ((type == TRAIT_DATE || type == TRAIT_NUMBER) && csv_cell_is_no_value(text))
         return NULL;
-    if (is_no_answer(e, c, text) || (type == TRAIT_DATE && csv_cell_is_zero_date(text)))
+    if (is_no_answer(e, c, text) ||
+        (type == TRAIT_DATE && (csv_cell_is_zero_date(text) || is_second_zero(text))))
         return NULL;
     if (c->trait->table)
         v.text = str_of(csv_lookup_key(e, c, text));

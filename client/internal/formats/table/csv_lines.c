@@ -180,6 +180,52 @@ decimal_t csv_line_returned(const struct csv_events *e, const struct csv_refunds
     return is_all || (back == 0 && is_marked(e, rows, row)) ? CSV_WHOLE_LINE : back;
 }
 
+/* --- lines that a join has multiplied --- */
+
+/* Does each row occur a multiple of `n` times? Skipped cells count, so an id tells lines apart. */
+static bool repeat(const struct csv_row *rows, size_t n)
+{
+    size_t equal = 0;
+    for (const struct csv_row *a = rows; a && equal % n == 0; a = a->next) {
+        equal = 0;
+        for (const struct csv_row *b = rows; b; b = b->next) {
+            size_t i = 0;
+            while (i < a->n_cells && bytes_equal(a->cells[i], b->cells[i]))
+                i++;
+            equal += i == a->n_cells;
+        }
+    }
+    return equal % n == 0;
+}
+
+/* An amount may include shipping that no column names. So one copy need be only three quarters of
+ * it, which lets two equal lines pass with up to a third off. */
+bool csv_events_repeat_lines(struct csv_events *e, const struct csv_row *rows, bool if_unpriced)
+{
+    size_t n = 0, copies = 2;
+    for (const struct csv_row *row = rows; row; row = row->next)
+        n++;
+    while (copies <= n && (n % copies != 0 || !repeat(rows, copies)))
+        copies++;
+    if (copies > n || !e->map->event || !e->has_lines)
+        return false;
+    const struct csv_account a = csv_events_account(e, rows);
+    if (a.outcome != CSV_COUNTED && a.outcome != CSV_REFUND)
+        return false;
+    decimal_t own, money;
+    wide_t listed = 0;
+    for (const struct csv_row *row = rows; row; row = row->next) {
+        if (!csv_line_money(e, row, &money))
+            return if_unpriced && csv_has_item(e, e->map->event, row);
+        listed += csv_is_dropped(e, rows, row) ? 0 : a.is_refund ? unsigned_of(money) : money;
+    }
+    const struct bytes refund = csv_role_value(e, rows, COLUMN_REFUND_AMOUNT);
+    if (!csv_number(e, a.is_refund && refund.len ? refund : field_amount(e, rows), &own))
+        return if_unpriced && listed != 0;
+    const wide_t goods = unsigned_of(own) - charges_of(e, rows);
+    return goods > 0 && 4 * listed >= 3 * goods * (wide_t)copies;
+}
+
 /* --- reading --- */
 
 static bool check_money(const struct csv_events *e, const struct csv_row *rows,

@@ -481,6 +481,8 @@ static void compare_rows(struct reconcile *r, const struct order *o)
 {
     if (r->amount && !r->map->has_head_rows)
         compare_lines(r, o);
+    if (!r->items && csv_events_repeat_lines(r->events, o->rows, false))
+        share_add(&r->multiplied, o->n_rows, o->account.money, o->rows->line);
     if (has_several_times(r, o))
         share_add(&r->reused, o->n_rows, o->account.money, o->rows->line);
     for (struct evidence *c = r->columns; c < r->end; c++) {

@@ -602,6 +602,13 @@ void orders_judge(struct reconcile *r)
         judge_scope(r, &r->map->event->scopes[k]);
     if (r->sale && r->amount)
         judge_repeats(r, judge_repeated_amount, is_explained);
+    if (r->amount && r->multiplied.rows > 0) {
+        stop_begin(
+            r, "repeated_lines", r->amount, NO_VALUE, &r->multiplied,
+            "is far below the sum of lines that all repeat, as after a join with payments or "
+            "shipments; export each line once");
+        stop_end(r, true);
+    }
     if (r->sales.rows == 0) {
         if (r->sale && r->key && orders_key_role(r)) /* two shops in one order refuse it */
             judge_reused_key(r, orders_key_role(r));

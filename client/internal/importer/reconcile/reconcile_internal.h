@@ -319,6 +319,7 @@ struct reconcile {
     /* orders.c; of the orders that count. */
     struct seen records;
     struct share sales, keyless, reused, scattered, negative, returns, lost_returns, repeated;
+    struct share multiplied; /* orders whose lines all repeat, and exceed them */
     struct share echoes;     /* with the person, the time and the amount of the order above */
     struct share unreadable; /* rows, if the file is sorted */
     bool is_sorted;

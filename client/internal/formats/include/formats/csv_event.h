@@ -160,6 +160,9 @@ struct csv_account csv_events_account(struct csv_events *e, const struct csv_row
 /* For a sale without a refund that was just read: does a cell say so? With `is_whole`, an empty one
  * does too. */
 bool csv_events_is_unrefunded(struct csv_events *e, const struct csv_row *rows, bool is_whole);
+/* Do all rows repeat, as after a join with a second child table, and would fewer do for the order's
+ * amount? `if_unpriced` is the answer if they repeat, and the order or a line has no amount. */
+bool csv_events_repeat_lines(struct csv_events *e, const struct csv_row *rows, bool if_unpriced);
 /* Converts from that currency; an empty code is the schema's own. 0: the schema has no rate. */
 decimal_t csv_rate_of(const struct schema *s, struct bytes code);
 /* Does the row count for nothing, even if others of its order do? */

@@ -16,6 +16,7 @@ export const IMPORTS = {
   query_binary_cell: '这些字节不是 UTF-8 文本；请按其编码转换，或选取其十六进制数字',
   query_void_number: '这个数既不是 0 也不是 1；请选取一个条件，例如 status = 4 或 deleted <> 0',
   query_refund_zero: "0 可能是编号，也可能表示“否”；编号请选取 CONCAT('r', id)，是/否列请命名为 is_refund 或 is_exchange",
+  query_lines_multiplied: '所有明细行都重复出现，像是关联了支付或发货表；请去掉该 JOIN；若明细确实如此，请把明细的 id 选为 AS "skip"',
   query_key_repeated: '查询多次返回同一主键；请改正 JOIN，或给订单明细的列加上 line sku 这样的别名',
   query_identity_in_use: '有一个身份仍留在原持有人名下，因为另有一些行只写了这个身份；请在那些行中也选取会员号',
   query_key_too_long: '主键超过 200 字节；请在 key 中改用其他列',

@@ -91,6 +91,7 @@ const kinds = texts({
     'The rows of an order repeat one amount. Is it the order’s, or each item’s?',
     '同一订单各行的金额相同，请确认它是整单金额还是单品金额',
   ],
+  repeated_lines: ['All items of an order repeat, and exceed its amount', '订单的所有商品行都重复出现，合计超过订单金额'],
   repeated_totals: ['Each row of an order repeats the order’s total', '同一订单的各行重复填写整单金额'],
   other_amount: ['A skipped column suggests another amount', '被跳过的列给出了不同的金额'],
   return_key: [
@@ -158,6 +159,7 @@ const advice = texts({
     'Under “Columns”, choose the order’s number, or the amount of each row.',
     '请在“字段对应”中指定订单号列，或每行各自的金额列。',
   ],
+  repeated_lines: ['Export each item once, without payments or shipments.', '请让每个商品行只导出一次，不要关联支付或发货记录。'],
   other_amount: ['Under “Columns”, choose the amount that was paid.', '请在“字段对应”中指定实付金额列。'],
   return_key: RETURNS,
   return_without_sale: ['Export each return with the number of its sale.', '请在导出时为每笔退货带上原单号。'],
