@@ -4,7 +4,7 @@ oneid_layer(cluster
             include/cluster/former_steps.h
             include/cluster/config_node.h include/cluster/inherit.h include/cluster/wecom.h include/cluster/provider.h
             include/cluster/earn_where.h include/cluster/feeds.h include/cluster/gateways.h include/cluster/generation.h
-            include/cluster/hashed.h include/cluster/landline.h include/cluster/levels.h include/cluster/listen.h include/cluster/map.h include/cluster/mapping.h
+            include/cluster/address.h include/cluster/hashed.h include/cluster/landline.h include/cluster/levels.h include/cluster/listen.h include/cluster/map.h include/cluster/mapping.h
             include/cluster/outline.h include/cluster/password.h include/cluster/placement.h include/cluster/rules.h
             include/cluster/schema.h include/cluster/schema_change.h include/cluster/schema_version.h
             include/cluster/slot.h include/cluster/split.h include/cluster/member.h include/cluster/subnet.h include/cluster/walk_in.h

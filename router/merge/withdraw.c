@@ -1,8 +1,8 @@
 /* A refused event still withdraws consent. Its saga keeps the refusal, applies the event again with
  * nothing but its identities and its withdrawals, and then answers with the refusal.
  *
- * With `shared_opt_out`, the saga also applies a no to SMS once more for each phone whose link was
- * refused, with that phone alone. It answers only afterwards. A duplicate lists the refused links
+ * The saga also applies a no to a channel once more for each address of that channel whose link was
+ * refused, with that address alone. It answers only afterwards. A duplicate lists the refused links
  * too, so the sender's retry completes what a crash has cut. */
 #include "saga_internal.h"
 
@@ -44,10 +44,10 @@ bool withdraw_begin(struct saga *s)
     return true;
 }
 
-/* --- shared_opt_out --- */
+/* --- shared addresses --- */
 
-/* Of `shared_ids`, those whose link was refused. An erased or freed phone is no longer hers. */
-static uint64_t refused_phones(const struct saga_ingest *in, const struct saga_answer *a)
+/* Of `shared_ids`, those whose link was refused. An erased or freed address is no longer hers. */
+static uint64_t refused_addresses(const struct saga_ingest *in, const struct saga_answer *a)
 {
     uint64_t refused = 0;
 
@@ -65,7 +65,8 @@ bool withdraw_must_share(struct saga *s)
     struct ingest *g = &s->u.ingest;
 
     if (!g->sharing) {
-        if (g->in.shared_ids == 0 || (g->in.shared_ids = refused_phones(&g->in, &s->answer)) == 0)
+        if (g->in.shared_ids == 0 ||
+            (g->in.shared_ids = refused_addresses(&g->in, &s->answer)) == 0)
             return false;
         g->sharing = memcpy(saga_alloc(s, sizeof g->in), &g->in, sizeof g->in);
         g->sharing->refusal = memcpy(saga_alloc(s, sizeof s->answer), &s->answer, sizeof s->answer);
@@ -79,8 +80,8 @@ bool withdraw_must_share(struct saga *s)
 }
 
 /* Identity `at` of the event, and its hashes. */
-static void name_phone(struct saga *s, const struct saga_ingest *event, size_t at,
-                       struct saga_ingest *out)
+static void name_address(struct saga *s, const struct saga_ingest *event, size_t at,
+                         struct saga_ingest *out)
 {
     struct identity *ids = saga_alloc(s, event->n_ids * sizeof *ids);
     uint8_t *origins = saga_alloc(s, event->n_ids);
@@ -112,13 +113,13 @@ void withdraw_share(struct saga *s)
         .ts = event->ts,
         .day = event->day,
         .source = event->source,
-        .facts = event->shared_no,
+        .facts = event->shared_noes[at],
         .schema = event->schema,
         .import = event->import,
         .is_backfill = event->is_backfill,
         .spares_erased = true};
     event->shared_ids &= event->shared_ids - 1;
-    name_phone(s, event, at, &alone);
+    name_address(s, event, at, &alone);
     s->answer = (struct saga_answer){0};
     ingest_start(s, &alone);
     g->sharing = event;

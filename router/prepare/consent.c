@@ -2,6 +2,7 @@
 #include "preparing.h"
 
 #include <base/hash.h>
+#include <cluster/address.h>
 #include <proto/consent.h>
 
 enum { DATE_LEN = 10 };
@@ -219,40 +220,45 @@ bool prepare_withdrawal(const struct event_message *e, const struct prepare_rule
     return true;
 }
 
-/* --- shared_opt_out --- */
+/* --- shared addresses --- */
 
-/* A no to a whole purpose is narrowed to its channel `sms`, since only the phone is shared. */
-static void add_no_to_sms(const struct schema *schema, struct consent_statement no,
-                          struct facts_builder *out)
+/* A no to a whole purpose is narrowed to the address's channel, since only the address is shared.
+ * False: no memory. */
+static bool select_noes(const struct schema *schema, const struct schema_namespace *ns,
+                        struct bytes all, struct arena *arena, struct bytes *out)
 {
-    const name_id said = no.name;
-    for (size_t i = 0; i < schema->n_consents; i++) {
-        const struct schema_consent *c = &schema->consents[i];
-        no.name = c->id;
-        if ((c->id == said || c->purpose == said) &&
-            strcmp(c->name + strcspn(c->name, "."), ".sms") == 0)
-            consent_statement_add(out, &no);
+    struct facts_iter it = facts_iter_of(all);
+    struct facts_builder builder;
+    struct consent_statement no;
+    struct buf facts = {0};
+    facts_builder_init(&builder, arena);
+    for (struct fact f; ns && facts_next(&it, &f);) {
+        if (f.kind != FACT_STATEMENT || !consent_statement_take(&f, &no) || no.is_given)
+            continue;
+        const name_id said = no.name;
+        for (size_t i = 0; i < schema->n_consents; i++) {
+            const struct schema_consent *c = &schema->consents[i];
+            no.name = c->id;
+            if ((c->id == said || c->purpose == said) && address_has_channel(ns, c))
+                consent_statement_add(&builder, &no);
+        }
     }
+    const bool is_built = facts_builder_finish(&builder, &facts);
+    *out = arena_copy(arena, buf_bytes(&facts));
+    const bool is_kept = is_built && out->len == facts.len;
+    buf_free(&facts);
+    return is_kept;
 }
 
 bool prepare_shared_no(const struct schema *schema, struct arena *arena, struct saga_ingest *in)
 {
-    struct facts_iter it = facts_iter_of(in->facts);
-    struct facts_builder builder;
-    struct consent_statement said;
-    struct buf facts = {0};
-    facts_builder_init(&builder, arena);
-    for (struct fact f; facts_next(&it, &f);) {
-        if (f.kind == FACT_STATEMENT && consent_statement_take(&f, &said) && !said.is_given)
-            add_no_to_sms(schema, said, &builder);
+    struct bytes *noes = arena_alloc(arena, (in->n_ids + 1) * sizeof *noes);
+    in->shared_noes = noes;
+    for (size_t i = 1; noes && i < in->n_ids; i++) {
+        if (!select_noes(schema, schema_namespace_by_id(schema, in->ids[i].ns), in->facts, arena,
+                         &noes[i]))
+            return false;
+        in->shared_ids |= (uint64_t)(noes[i].len > 0) << i;
     }
-    const bool is_built = facts_builder_finish(&builder, &facts);
-    in->shared_no = arena_copy(arena, buf_bytes(&facts));
-    for (size_t i = 1; i < in->n_ids && facts.len > 0; i++) {
-        const struct schema_namespace *ns = schema_namespace_by_id(schema, in->ids[i].ns);
-        in->shared_ids |= (uint64_t)(ns && ns->shares_opt_out) << i;
-    }
-    const bool is_kept = is_built && in->shared_no.len == facts.len;
-    buf_free(&facts);
-    return is_kept;
+    return noes != NULL;
 }

@@ -421,6 +421,12 @@ static void plan_cells(struct difference *d, const struct difference_base *base,
 {
     sql_sent *own = d->own;
     list_cells(own, q, e, arena);
+    /* A shop may blank a closed row. Its identities leave only if it reopens without them. */
+    for (size_t i = 0; difference_is_closed(own) && i < old->n_cells && i < old->n_cell_hashes;
+         i++) {
+        if (old->cells[i] == difference_identity_cell(old->cell_hashes[i]))
+            set_cell(own, (struct difference_cell){old->cells[i], old->cell_hashes[i]}, arena);
+    }
     if (own->n_cells == 1 && own->n_bookings + old->n_points > 0 && old->n_cells == 0 &&
         !q->closes_deleted) {
         own->n_cells = own->n_cell_hashes = 0;
@@ -451,6 +457,8 @@ bool difference_of_row(struct difference *d, const struct difference_base *base,
     if (had && old != had) {
         d->former = take_back(had, arena);
         d->former->n_cells = d->former->n_cell_hashes = 0;
+        d->former->changed_cells = had->cells; /* the former member loses its identities */
+        d->former->n_changed_cells = had->n_cells;
         d->former_person = base->person;
     }
     if (had) {

@@ -226,7 +226,8 @@ static enum error_code compare(struct tracker *t, const struct row_hash *row,
         sql_report_accept(&t->shared->report, t->place, row->name.id);
     }
     /* A new row cannot be a loss, and a dry pass looks for nothing else. */
-    if (entry ? !is_resent && row->hash == entry->hash && !sync_is_due(entry->flags)
+    if (entry ? !is_resent && row->hash == entry->hash && !sync_is_due(entry->flags) &&
+                    !sync_is_unjudged(&t->file, entry->flags)
               : !tracker_is_judged(t))
         return ERR_OK;
     uint8_t *key = arena_must(&t->shared->arena, row->key_len);

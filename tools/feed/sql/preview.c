@@ -236,7 +236,7 @@ static enum error_code count_row(struct trial *t, const struct sync_row *r, stru
 static enum error_code try_keys(struct trial *t, const struct bytes *keys, size_t n_keys,
                                 struct error *err)
 {
-    const struct sync_query query = {&t->query->file, t->query->number, read_rows, t};
+    const struct sync_query query = {&t->query->file, t->query->number, read_rows, t, NULL};
     const struct sync_options options = {.is_preview = true,
                                          .is_backfill = query.number == 0,
                                          .backfill_before_ms =

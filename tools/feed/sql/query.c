@@ -199,6 +199,7 @@ void query_file_rank(struct query_file *q, bool *has_members)
     }
     bool is_wallet = has_points && !describes && n_ids == 1;
     q->closes_deleted = has_closed || (!*has_members && !is_ledger && !is_wallet);
+    q->is_of_members = has_closed || !is_ledger;
     *has_members |= q->closes_deleted;
 }
 

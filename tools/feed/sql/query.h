@@ -50,6 +50,7 @@ struct query_file {
     struct csv_events *events;
     size_t key_columns[COLUMN_QUERY_KEY_MAX]; /* their places in the answer */
     bool keeps_deleted;                       /* also a look-up table without `deletes` */
+    bool is_of_members; /* query_file_rank: the identities of its rows follow them */
     /* The rest is private. */
     bool closes_deleted, has_lines, has_one_join;
     uint64_t map_hash, head_hash;

@@ -122,7 +122,7 @@ Oneid__V1__SentPart *sync_pack_part(struct sync *s, const sql_sent *sent, uint64
 static enum error_code send_announced(struct sync *s, const struct sync_options *o,
                                       struct error *err)
 {
-    if (s->file && sync_mark_twins(s, o->is_backfill, err) != ERR_OK)
+    if (s->file && (sync_mark_twins(s, o->is_backfill, err) || sync_drop_identities(s, err)))
         return err->code;
     return sync_send(s, err);
 }
@@ -227,7 +227,7 @@ static enum error_code follow_rows(struct sync *s, const struct sync_options *o,
     if (sync_is_dry(o))
         return ERR_OK;
     s->is_loading = o->is_backfill;
-    if (sync_spare_open_people(s, err) != ERR_OK || send_announced(s, o, err) != ERR_OK)
+    if (sync_spare_open_people(s, err) || send_announced(s, o, err) || sync_link_closed(s, err))
         return err->code;
     for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
         if (sync_return_consents(s, t, err) != ERR_OK ||
@@ -245,7 +245,8 @@ static void begin(struct sync *s, uint32_t query, struct query_file *file,
     arena_reset(&s->arena);
     s->query = query;
     s->file = file;
-    s->schema = schema;
+    s->schema = s->handover.schema = schema;
+    buf_reset(&s->handover.queries);
 }
 
 enum error_code sync_page(struct sync *s, const struct sync_query *q, const struct bytes *keys,
@@ -273,6 +274,7 @@ enum error_code sync_page(struct sync *s, const struct sync_query *q, const stru
         t->out->row = query_page_find(&s->page, t->out->name);
         out->n_strays -= t->out->row != NULL;
     }
+    s->handover.query = q;
     rc = follow_rows(s, options, err);
     for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks && !options->is_preview; t++) {
         if (t->left_out && (t->out->outcome == SYNC_SAME || t->out->outcome == SYNC_SENT)) {

@@ -19,6 +19,7 @@ enum {
     SYNC_FLAG_PARTIAL = 512,   /* release 0.6 has sent the row without an unreadable cell */
     SYNC_FLAG_SPARED = 1024,   /* the row is closed, but its person has an open one */
     SYNC_FLAG_CLOSED = 2048,   /* the row is closed or gone, so a merge may make it a spared one */
+    SYNC_FLAG_FOLLOWS = 16384, /* its identities were judged; release 0.6 left some out */
     SYNC_FLAG_UNSENT = 4096    /* the row was never sent, and names its person only for an erase */
 };
 
@@ -29,6 +30,13 @@ static inline bool sync_is_due(uint32_t flags)
                         ? SENT_FLAG(UNFINISHED)
                         : SENT_FLAGS_OPEN | SENT_FLAG(GONE) | SYNC_FLAG_CONTESTED |
                               SYNC_FLAG_PARTIAL | SYNC_FLAG_SPARED | SYNC_FLAG_CLOSED);
+}
+
+/* Likewise for the identities of a row that release 0.6 has sent. */
+static inline bool sync_is_unjudged(const struct query_file *q, uint32_t flags)
+{
+    return q->is_of_members && !(flags & (SYNC_FLAG_FOLLOWS | SENT_FLAG(ERASED))) &&
+           (!q->closes_deleted || flags & SYNC_FLAG_CLOSED);
 }
 
 /* Must a full pass give it the key of this entry, whose row the database lacks? */
@@ -93,6 +101,8 @@ struct sync_query {
     uint32_t number;         /* in the list; 0, only in a preview: it has no entries */
     sync_read_cb read;
     void *ctx;
+    /* A row of any query has got its identities, because the page's rows gave them up. */
+    void (*on_linked)(void *ctx, uint32_t query, struct sent_name name);
 };
 
 struct sync;

@@ -9,13 +9,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Is `name` that consent, or one of its channels? */
-static bool is_within(const char *name, const char *consent)
-{
-    const size_t len = strlen(consent);
-    return strncmp(name, consent, len) == 0 && (name[len] == '\0' || name[len] == '.');
-}
-
 /* Is it stored under another identity in the namespace of `member`, which may be NULL? */
 static bool is_of_other(const struct oneid_consent_statement *said,
                         const struct oneid_identity *member)
@@ -33,7 +26,8 @@ static msec_t find_withdrawal(const struct oneid_consents *all, const char *name
     msec_t own_ms = 0, no_ms = INT64_MIN, yes_ms = INT64_MIN + 1;
     for (size_t i = 0; i < all->n_statements; i++) {
         const struct oneid_consent_statement *said = all->statements[i];
-        if (!is_within(name, said->name) && (said->is_given || !is_within(said->name, name)))
+        if (!sync_is_within(name, said->name) &&
+            (said->is_given || !sync_is_within(said->name, name)))
             continue;
         if (said->is_given) {
             if (said->at_ms && said->at_ms <= said->received_ms && !is_of_other(said, merged) &&
@@ -57,18 +51,6 @@ static struct oneid_consent lift(const char *name, msec_t withdrawn_ms, struct a
     (void)snprintf(at, DECIMAL_TEXT_MAX, "%" PRId64, withdrawn_ms + 1);
     return (struct oneid_consent){difference_text(arena, oneid_str_of(name)), true,
                                   oneid_str_of(at), oneid_str_of(SENT_PROOF_RETURNED)};
-}
-
-/* Frees the result. Only an error that a retry may mend is one. */
-static enum error_code end_call(struct oneid_result *r, struct error *err)
-{
-    const enum oneid_code code = oneid_result_code(r);
-    enum error_code rc =
-        oneid_is_retryable(code) || code == ONEID_ERR_CANCELLED || code == ONEID_ERR_DENIED
-            ? error_set(err, ERR_UNAVAILABLE, "%s", oneid_code_text(code))
-            : ERR_OK;
-    oneid_result_free(r);
-    return rc;
 }
 
 enum error_code sync_return_consents(struct sync *s, const struct sync_task *t, struct error *err)
@@ -98,9 +80,9 @@ enum error_code sync_return_consents(struct sync *s, const struct sync_task *t, 
         if (withdrawn_ms)
             yeses[e.n_consents++] = lift(c->name, withdrawn_ms, &s->arena);
     }
-    if (end_call(r, err) != ERR_OK)
+    if (handover_end(r, err) != ERR_OK)
         return err->code;
-    return e.n_consents ? end_call(oneid_wait(oneid_ingest(s->client, &e, 0)), err) : ERR_OK;
+    return e.n_consents ? handover_end(oneid_wait(oneid_ingest(s->client, &e, 0)), err) : ERR_OK;
 }
 
 /* The event lies under the open member, so an unlink closes the other one again. It is dated just
@@ -125,13 +107,15 @@ static enum error_code reopen(struct sync *s, const struct sync_task *t,
         const char *name = s->schema->consents[k].name;
         bool has_yes = false;
         for (size_t i = 0; i < all->n_statements; i++)
-            has_yes |= all->statements[i]->is_given && is_within(name, all->statements[i]->name) &&
+            has_yes |= all->statements[i]->is_given &&
+                       sync_is_within(name, all->statements[i]->name) &&
                        !is_of_other(all->statements[i], member);
         const msec_t withdrawn_ms = has_yes ? find_withdrawal(all, name, e.source, member) : 0;
         if (withdrawn_ms)
             yeses[e.n_consents++] = lift(name, withdrawn_ms, &s->arena);
     }
-    return end_call(r, err) ? err->code : end_call(oneid_wait(oneid_ingest(s->client, &e, 0)), err);
+    return handover_end(r, err) ? err->code
+                                : handover_end(oneid_wait(oneid_ingest(s->client, &e, 0)), err);
 }
 
 enum error_code sync_reopen_merged(struct sync *s, const struct sync_task *t,
@@ -146,10 +130,11 @@ enum error_code sync_reopen_merged(struct sync *s, const struct sync_task *t,
         if (strcmp(id->ns, own->ns) == 0 && !is_same_str(id->value, own->value))
             rc = handover_has_open_row(
                 &s->handover, s->query,
-                difference_digest(s->schema, id, &s->arena, &(struct bytes){0}), &has_row, err);
+                difference_digest(s->schema, id, &s->arena, &(struct bytes){0}), SENT_FLAG(MISSING),
+                &has_row, err);
         if (has_row)
             rc = reopen(s, t, id, err);
         *is_open |= has_row;
     }
-    return end_call(profile, err) ? err->code : rc;
+    return handover_end(profile, err) ? err->code : rc;
 }

@@ -42,8 +42,8 @@ static void make_wait(struct sync_task *t, msec_t since_ms)
 /* The last version stays. Its cells count as unsure while the entry has the flag. */
 static void refuse(struct sync_task *t, const struct sync_options *o, const char *reason)
 {
-    const uint32_t settled = SENT_FLAG(MISSING) | SENT_FLAG(GONE) | SYNC_FLAG_CONTESTED |
-                             (t->is_blocked ? 0 : SENT_FLAG(UNFINISHED));
+    const uint32_t settled =
+        SENT_FLAG(MISSING) | SENT_FLAG(GONE) | (t->is_blocked ? 0 : SENT_FLAG(UNFINISHED));
     t->out->outcome = SYNC_REFUSED;
     t->out->reason = reason;
     t->sends_no = t->out->row && !sync_is_dry(o);
@@ -68,7 +68,8 @@ static bool announce(struct sync *s, struct sync_task *t)
                                .revision = t->entry->revision,
                                .hash = row ? row->hash : 0,
                                .flags = (has_messages(d) ? SENT_FLAG(UNFINISHED) : 0) |
-                                        (row ? 0 : SENT_FLAG(GONE)) |
+                                        (row ? 0 : SENT_FLAG(GONE)) | SYNC_FLAG_FOLLOWS |
+                                        (t->is_contested ? SYNC_FLAG_CONTESTED : 0) |
                                         (t->out->reason ? SENT_FLAG(REFUSED) : 0) |
                                         (difference_is_closed(d->own) ? SYNC_FLAG_CLOSED : 0),
                                .key = row ? binary_of_bytes(row->key) : t->entry->key,
@@ -132,7 +133,8 @@ static enum error_code decide_missing(struct sync *s, struct sync_task *t,
         return ERR_OK;
     bool has_returned = false; /* under another key */
     if (t->d.sends_row && difference_is_closed(t->d.own) && sync_has_flag(t, SENT_FLAG(MISSING)) &&
-        handover_has_open_row(&s->handover, s->query, t->d.person, &has_returned, err) != ERR_OK)
+        handover_has_open_row(&s->handover, s->query, t->d.person, SENT_FLAG(MISSING),
+                              &has_returned, err) != ERR_OK)
         return err->code;
     if (has_returned)
         difference_of_absence(&t->d, &t->base, DIFFERENCE_TAKES_BACK, &s->arena);
@@ -239,7 +241,8 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
     const struct query_row *row = t->out->row;
     const bool is_erased = sync_has_flag(t, SENT_FLAG(ERASED));
     const bool is_same = row && row->hash == t->entry->hash;
-    t->is_contested = sync_has_flag(t, SYNC_FLAG_CONTESTED);
+    t->is_contested = sync_has_flag(t, SYNC_FLAG_CONTESTED) ||
+                      (row && !t->out->is_new && sync_is_unjudged(s->file, t->entry->flags));
     t->base.is_unsure = o->resends || t->entry->hash == 0 ||
                         sync_has_flag(t, SENT_FLAG(UNFINISHED) | SENT_FLAG(REFUSED));
     t->base.is_repeated = t->base.is_unsure && is_same && !sync_has_flag(t, SENT_FLAG(REFUSED));
@@ -252,7 +255,7 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
     if (sync_has_flag(t, SYNC_FLAG_SPARED) && !is_erased && s->file) {
         bool is_open = false;
         if (!sync_unpack_base(s, t, err) ||
-            handover_is_open(&s->handover, s->query, s->schema, t->base.sent, &is_open, err))
+            handover_is_open(&s->handover, s->query, t->base.sent, &is_open, err))
             return err->code;
         if (is_open && !sync_has_flag(t, SENT_FLAGS_OPEN) &&
             (row ? is_same : sync_has_flag(t, SENT_FLAG(GONE))))

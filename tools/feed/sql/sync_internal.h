@@ -58,6 +58,10 @@ void sync_mark(struct sync_task *t, uint32_t flags, uint64_t hash);
 enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sync_options *o,
                             struct error *err);
 enum error_code sync_spare_open_people(struct sync *s, struct error *err);
+/* Before sync_send: frees the identities that the rows have dropped. */
+enum error_code sync_drop_identities(struct sync *s, struct error *err);
+/* After sync_send: links the identities of rows that arrive closed. */
+enum error_code sync_link_closed(struct sync *s, struct error *err);
 /* After sync_send: moves identities to and from the row's member. */
 enum error_code sync_settle_identities(struct sync *s, struct sync_task *t, struct error *err);
 enum error_code sync_follow_merges(struct sync *s, struct error *err);
@@ -84,6 +88,13 @@ static inline void sync_set_action(struct sync_task *t, Oneid__V1__SentAction ac
 {
     t->writes = true;
     t->action = action;
+}
+
+/* Is `name` that consent, or one of its channels? */
+static inline bool sync_is_within(const char *name, const char *consent)
+{
+    const size_t len = strlen(consent);
+    return strncmp(name, consent, len) == 0 && (name[len] == '\0' || name[len] == '.');
 }
 
 static inline bool sync_is_dry(const struct sync_options *o)

@@ -8,34 +8,107 @@ enum error_code sync_spare_open_people(struct sync *s, struct error *err)
     for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
         if (t->sends && t->d.sends_row && difference_is_closed(t->d.own) &&
             difference_has_changed(t->d.own, DIFFERENCE_CELL_CLOSED) &&
-            handover_is_open(&s->handover, s->query, s->schema, t->d.own, &t->is_spared, err))
+            handover_is_open(&s->handover, s->query, t->d.own, &t->is_spared, err))
             return err->code;
         t->d.sends_row &= !t->is_spared;
     }
     return ERR_OK;
 }
 
+static bool has_lost_cells(const struct sync *s, const sql_sent *sent)
+{
+    for (size_t i = 0; sent && !difference_is_closed(sent) && i < sent->n_changed_cells; i++) {
+        if (!difference_find_cell(sent, sent->changed_cells[i]) &&
+            !schema_trait_by_id(s->schema, sent->changed_cells[i]))
+            return true;
+    }
+    return false;
+}
+
+/* The waiting claims come first, because they take the noes along. A row's new member claims its
+ * identities, but a WeChat row that has lost its member's number takes them away. */
+enum error_code sync_drop_identities(struct sync *s, struct error *err)
+{
+    struct handover *h = &s->handover;
+    for (const struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+        if (!t->sends || !s->file->is_of_members)
+            continue;
+        const struct difference *d = &t->d;
+        const bool is_unbound =
+            d->former && d->own && !s->file->closes_deleted &&
+            strcmp(d->own->ns, d->former->ns) != 0 &&
+            !difference_find_cell(d->own, difference_identity_cell(d->former_person));
+        const struct handover_row own = {.stamp = sync_stamp(s, t), .sent = d->own};
+        const struct handover_row old = {own.stamp, d->former, is_unbound ? NULL : d->own, false};
+        if ((t->base.sent && handover_release(h, d->person, err)) ||
+            handover_release(h, d->former_person, err) ||
+            (has_lost_cells(s, d->own) && handover_give_up(h, &own, false, err)) ||
+            handover_give_up(h, &old, false, err) || handover_give_up(h, &old, true, err))
+            return err->code;
+    }
+    return ERR_OK;
+}
+
+/* Is it the first version of a member, and closed? Release 0.6 linked nothing for such a row. */
+static bool arrives_closed(const struct sync_task *t)
+{
+    if (t->sends)
+        return t->reads_row && !t->is_stopped && !t->is_erased && difference_is_closed(t->d.own) &&
+               difference_has_changed(t->d.own, difference_identity_cell(t->d.person));
+    return t->out->row && t->out->outcome == SYNC_SAME && !sync_has_flag(t, SYNC_FLAG_FOLLOWS) &&
+           difference_is_closed(t->base.sent) && t->base.sent->changes == 0;
+}
+
+/* The links have a message of their own, or the closing's noes would reach a phone's new holder.
+ * Each call is waited for, also after an error. */
+enum error_code sync_link_closed(struct sync *s, struct error *err)
+{
+    struct oneid_call **calls =
+        (struct oneid_call **)difference_alloc(&s->arena, s->n_tasks, sizeof(void *));
+    enum error_code rc = ERR_OK;
+    size_t n = 0;
+    for (const struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+        const struct csv_event *row =
+            arrives_closed(t) ? query_row_read(s->file, t->out->row, &(struct complaint){0}) : NULL;
+        if (!row || row->event.n_ids < 2)
+            continue;
+        struct oneid_event e = difference_event_for(t->sends ? t->d.own : t->base.sent, &s->arena);
+        e.message_id = difference_message_id(sync_stamp(s, t), "ids", t->entry->hash, &s->arena);
+        e.time = row->event.time;
+        e.ids = row->event.ids;
+        e.n_ids = row->event.n_ids;
+        calls[n++] = oneid_ingest(s->client, &e, 0);
+    }
+    for (size_t i = 0; i < n; i++)
+        rc = handover_end(oneid_wait(calls[i]), err) != ERR_OK ? err->code : rc;
+    return rc;
+}
+
 enum error_code sync_settle_identities(struct sync *s, struct sync_task *t, struct error *err)
 {
     const enum sync_outcome outcome = t->out->outcome;
     const sql_sent *own = outcome == SYNC_SAME ? t->base.sent : t->d.own;
-    if (!own || t->is_stopped || t->is_erased || !s->file || !s->file->closes_deleted ||
+    if (!own || t->is_stopped || t->is_erased || !s->file || !s->file->is_of_members ||
         (outcome != SYNC_SAME && outcome != SYNC_SENT && outcome != SYNC_REMOVED)) {
         t->is_contested = false;
         return ERR_OK;
     }
-    if (t->sends && t->base.sent &&
-        handover_release(&s->handover, s->query, s->schema, t->base.sent, t->out->row ? own : NULL,
-                         err) != ERR_OK)
-        return err->code;
     const struct csv_event *e = t->is_contested && t->out->row && !difference_is_closed(own)
                                     ? query_row_read(s->file, t->out->row, &(struct complaint){0})
                                     : NULL;
     enum handover_outcome found = HANDOVER_SETTLED;
-    const struct handover_row row = {sync_stamp(s, t), t->base.sent, own, t->sends};
-    if (e && handover_claim(&s->handover, s->schema, &row, &e->event, &found, err))
+    const struct handover_row row = {sync_stamp(s, t), own, t->base.sent, t->base.is_unfinished};
+    const struct handover_row alone = {.stamp = row.stamp, .sent = own};
+    const bool gives_up =
+        t->is_spared || (t->sends ? has_lost_cells(s, own) : sync_has_flag(t, SYNC_FLAG_SPARED));
+    if ((e && handover_claim(&s->handover, &row, &e->event, &found, err)) ||
+        (gives_up && handover_give_up(&s->handover, &alone, true, err)))
         return err->code;
     t->is_contested = found != HANDOVER_SETTLED;
+    if (found == HANDOVER_TAKEN)
+        t->left_out = CODED(query_identity_taken,
+                            "an identity is not linked, because another member has it; correct "
+                            "a row, or merge the two with oneidctl link --force");
     if (found == HANDOVER_BARRED)
         t->left_out =
             CODED(query_link_barred,
@@ -46,9 +119,9 @@ enum error_code sync_settle_identities(struct sync *s, struct sync_task *t, stru
             CODED(query_identity_in_use,
                   "an identity stays with its old holder, because other rows name only that "
                   "identity; select the member's number in those rows too");
-    if (e && !t->sends)
+    if (t->out->row && !t->sends)
         sync_mark(t,
-                  (t->entry->flags & ~(uint32_t)SYNC_FLAG_CONTESTED) |
+                  (t->entry->flags & ~(uint32_t)SYNC_FLAG_CONTESTED) | SYNC_FLAG_FOLLOWS |
                       (t->is_contested ? SYNC_FLAG_CONTESTED : 0),
                   t->entry->hash);
     return ERR_OK;
@@ -87,6 +160,9 @@ enum error_code sync_follow_merges(struct sync *s, struct error *err)
             rc = sync_reopen_merged(s, t, profile, &is_open, err);
         else
             oneid_result_free(profile);
+        const struct handover_row row = {.stamp = sync_stamp(s, t), .sent = t->base.sent};
+        if (is_open && rc == ERR_OK)
+            rc = handover_give_up(&s->handover, &row, true, err);
         if (is_open) {
             sync_mark(t, t->entry->flags | SYNC_FLAG_SPARED, t->entry->hash);
             sync_set_action(

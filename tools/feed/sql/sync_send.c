@@ -51,6 +51,7 @@ static void on_answer(void *sync, uint64_t line, const struct oneid_result *r)
     for (size_t i = 0; i < out->n_refused; i++)
         t->is_contested |= strcmp(out->refused[i]->reason, "limit") == 0 ||
                            strcmp(out->refused[i]->reason, "erased") == 0 ||
+                           strcmp(out->refused[i]->reason, "non_bridging") == 0 ||
                            strcmp(out->refused[i]->reason, "never_link") == 0;
 }
 

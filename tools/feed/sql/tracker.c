@@ -132,6 +132,15 @@ struct reading {
     enum error_code rc; /* of the database */
 };
 
+static void on_linked(void *reading, uint32_t query, struct sent_name name)
+{
+    struct tracker *t = ((struct reading *)reading)->tracker, *all = t - t->place;
+    for (size_t i = 0; i < t->shared->feed->n_queries; i++) {
+        if (all[i].work.progress && all[i].work.progress->number == query)
+            sql_report_accept(&t->shared->report, i, name.id);
+    }
+}
+
 static enum error_code read_rows(void *ctx, const struct bytes *keys, size_t n,
                                  const struct sql_answer **answer, struct error *err)
 {
@@ -176,8 +185,9 @@ static enum error_code fetch(struct reading *r, const struct bytes *keys, size_t
     o.is_backfill = t->work.state.stage != STAGE_FOLLOWS;
     o.is_first = t->work.state.stage == STAGE_LOADS || !o.is_backfill;
     o.backfill_before_ms = p->started_ms;
-    return sync_page(t->shared->sync, &(struct sync_query){&t->file, p->number, read_rows, r}, keys,
-                     n, &o, result, err);
+    return sync_page(t->shared->sync,
+                     &(struct sync_query){&t->file, p->number, read_rows, r, on_linked}, keys, n,
+                     &o, result, err);
 }
 
 /* No confirmation covers these rows, not even one that the feed has yet to read. */

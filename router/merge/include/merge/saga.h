@@ -84,9 +84,9 @@ struct saga_ingest {
     struct bytes gifts;             /* likewise */
     bool lacks_grants;              /* it gives a grant, and the schema has no event for that yet */
     bool is_undated, earns_again;   /* as in a command */
-    /* Each of these ids, as bits, gets the facts `shared_no` alone if its link is refused. */
+    /* Each of these ids, as bits, gets its `shared_noes` alone if its link is refused. */
     uint64_t shared_ids;
-    struct bytes shared_no;
+    const struct bytes *shared_noes; /* facts, for each of `ids` */
 };
 
 /* True for an event with several identities, and without a spend or a mandate. */

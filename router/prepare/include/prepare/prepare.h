@@ -61,7 +61,7 @@ struct prepare_rules {
 enum error_code prepare_event(const struct event_message *e, const struct prepare_rules *rules,
                               struct arena *arena, struct saga_ingest *out, uint32_t *n_ignored,
                               struct error *err);
-/* Sets `shared_ids` and `shared_no` of a prepared event. False: no memory. */
+/* Sets `shared_ids` and `shared_noes` of a prepared event. False: no memory. */
 bool prepare_shared_no(const struct schema *schema, struct arena *arena, struct saga_ingest *in);
 
 /* For an event that prepare_event has refused: prepares its identities and its withdrawals of

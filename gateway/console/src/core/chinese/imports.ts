@@ -19,6 +19,7 @@ export const IMPORTS = {
   query_lines_multiplied: '所有明细行都重复出现，像是关联了支付或发货表；请去掉该 JOIN；若明细确实如此，请把明细的 id 选为 AS "skip"',
   query_key_repeated: '查询多次返回同一主键；请改正 JOIN，或给订单明细的列加上 line sku 这样的别名',
   query_identity_in_use: '有一个身份仍留在原持有人名下，因为另有一些行只写了这个身份；请在那些行中也选取会员号',
+  query_identity_taken: '有一个身份未能关联，因为它属于另一位会员；请查看 oneidctl refused，然后更正其中一行，或用 oneidctl link --force 合并两人',
   query_key_too_long: '主键超过 200 字节；请在 key 中改用其他列',
   query_lacks_key: '查询中缺少 key 的“$1”列；请不带别名再选取一次',
   query_link_barred: '有一个身份未能关联：原因是释放、解除关联、删除或上限；请查看 oneidctl refused，并使用 oneidctl link --force',
