@@ -162,6 +162,13 @@ class Results(Shop):
         feed.full_pass()
         self.assertEqual((self.count("exists(birth)"), self.count("birth = 1970-01-01")), (1, 1))
 
+    def test_an_edit_that_adds_birthdays_sends_no_unknown_one(self):
+        self.enrol(1, self.births(500) + ["2000-01-01"] * 30)
+        feed = self.load(members=self.members('store AS "trait store"')).stop()
+        feed.declare({"members": self.members()})
+        feed.start().full_pass()
+        self.assertEqual((self.count("exists(birth)"), feed.metric("query_sent_total")), (500, {"members": 530}))
+
     def test_a_first_load_corrects_the_pages_before_a_date_became_frequent(self):
         self.enrol(1, ["2000-01-01"] * 5 + self.births(495) + ["2000-01-01"] * 30)
         self.declare(members=self.members()).start().wait_passes("full", (), {}, 2, 1)

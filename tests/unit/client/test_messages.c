@@ -373,7 +373,7 @@ static void test_zero_dates_are_no_dates(void **state)
     canal(born, CANAL("INSERT", NOW("'1990-00-00'") "," NOW("'1990-05-00 00:00:00'")), "M1;M1;");
     canal(born, CANAL("INSERT", NOW("'1990-05-01'")), "M1 birth=1990-05-01;");
     canal(born, CANAL("INSERT", NOW("'1970-01-01 08:00:00'")), "M1;");
-    canal(born, CANAL("INSERT", NOW("'1969-12-31 19:00:00'")), "M1;");
+    canal(born, CANAL("INSERT", NOW("'1969/12/31 19:00'")), "M1;");
     canal(born, CANAL("INSERT", NOW("'1970-01-01 00:00:00'")), "M1 birth=1970-01-01;");
 }
 

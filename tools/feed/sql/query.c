@@ -4,7 +4,6 @@
 #include <base/alloc.h>
 #include <base/file.h>
 #include <base/hash.h>
-#include <base/text.h>
 #include <cluster/tables.h>
 #include <importer/table.h>
 
@@ -176,7 +175,7 @@ enum error_code query_file_bind(struct query_file *q, struct schema_version *sch
         q->has_lines |= c->role == COLUMN_LINE || c->is_per_line;
     size_t joins = 0;
     for (const char *at = q->keys.query; *at; at++)
-        joins += strncasecmp(at, "join", 4) == 0 && ascii_is_space((uint8_t)at[4]);
+        joins += strncasecmp(at, "join", 4) == 0 && strchr(" \t\r\n(`\"", at[4]);
     q->has_one_join = joins == 1;
     q->map_hash = hash_map(m);
     q->head_hash = query_hash_head(answer);

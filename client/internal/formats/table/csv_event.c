@@ -176,10 +176,12 @@ const char *csv_read_optional_time(struct csv_events *e, struct bytes text, bool
 }
 
 /* The Unix time 0 in a zone, such as 1970-01-01 08:00:00. A midnight may be a birthday. */
-static bool is_second_zero(struct bytes text)
+static bool is_second_zero(struct csv_events *e, struct bytes text, struct oneid_str day)
 {
-    return (csv_cell_take(&text, "1970-01-01 ") || csv_cell_take(&text, "1969-12-31 ")) &&
-           !csv_cell_take(&text, "00:00") && !csv_cell_take(&text, "0:00");
+    struct oneid_str time;
+    return csv_cell_is_among(bytes_of(day.data, day.len), "1970-01-01|1969-12-31|") &&
+           !read_time(e, text, false, &time) && strchr(time.data, 'T') &&
+           !strstr(time.data, "T00:00");
 }
 
 static const char *read_date(struct csv_events *e, const struct csv_row *row,
@@ -236,8 +238,7 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
     const char *why = NULL;
     if ((type == TRAIT_DATE || type == TRAIT_NUMBER) && csv_cell_is_no_value(text))
         return NULL;
-    if (is_no_answer(e, c, text) ||
-        (type == TRAIT_DATE && (csv_cell_is_zero_date(text) || is_second_zero(text))))
+    if (is_no_answer(e, c, text) || (type == TRAIT_DATE && csv_cell_is_zero_date(text)))
         return NULL;
     if (c->trait->table)
         v.text = str_of(csv_lookup_key(e, c, text));
@@ -251,7 +252,8 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
                               ? csv_cell_without_cents(text, &e->map->notation)
                               : text,
                           type == TRAIT_COUNTER, &v);
-    if (why || (type == TRAIT_SET && v.n_list == 0) || (type == TRAIT_DATE && is_no_day(v.text)))
+    if (why || (type == TRAIT_SET && v.n_list == 0) ||
+        (type == TRAIT_DATE && (is_no_day(v.text) || is_second_zero(e, text, v.text))))
         return why;
     buf_put(c->role == COLUMN_TRAIT ? &e->traits
             : c->role == COLUMN_ADD ? &e->counters
