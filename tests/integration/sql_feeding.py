@@ -204,6 +204,22 @@ class SqlFeed:
             raise AssertionError([month for month in totals.get("months", ()) if month["state"] != "equal"]) from e
         assert totals["equal"] > 0, totals
 
+    def wait_verdict(self, verdict="equal"):
+        """Waits for that verdict of comparisons that all follow this call. Returns the feed's state."""
+        def has_it():
+            state.clear()
+            state.update(self.state())
+            return state.get("compared_ms", 0) >= began_ms and state["verdict"] == verdict
+
+        state, began_ms = {}, 1000 * getattr(self.cluster, "seconds", time.time)()
+        if self.keys["full_every"] != QUICK["full_every"]:
+            self.run("--compare")
+        try:
+            self.cluster.wait(has_it, f"the verdict on {self.name} is {verdict}")
+        except AssertionError as e:
+            raise AssertionError(state) from e
+        return state
+
     def settled_complaints(self):
         """Those of `complaints`, once a full pass without news has ended any warning about `changed`."""
         self.cluster.wait(lambda: "feed_misses_changes" not in self.complaints(), f"{self.name} has a quiet full pass")

@@ -30,6 +30,7 @@ events:
     lines: {sku: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 1100
+    carry: [channel]
 """
 SOURCES = {"reader": ("key-of-the-reader", "read, status"),
            "narrow": ("key-of-the-narrow", "read, status", None, "fields: [city]")}
@@ -169,6 +170,7 @@ class TotalsTest(unittest.TestCase):
         months = self.until(unread=0)
         self.assertEqual([month for month in months.items() if month[1]["state"] != "equal"], [])
         self.assertGreater(len(months), 25)
+        self.assertGreater(self.feed.totals()["lines"], 100)
         out = self.check()
         self.assertRegex(out.stdout,
                          rf"\nfeed {self.name}, orders: equal in {len(months)} months, compared at \d\d:\d\d\n")
@@ -223,7 +225,7 @@ class TotalsTest(unittest.TestCase):
         self.assertCountEqual(self.feed.complaints(), ["feed_rows_refused", "feed_unmatched_refunds"])
         status = self.cluster.ctl("status", *PATIENT).stdout
         self.assertRegex(status, "refused key 4: field amount: .*\n")
-        self.assertIn("equal in 1 month, without 1 refused row, without 1 refund of 4", status)
+        self.assertIn("no difference in 1 month, without 1 refused row, without 1 refund of 4", status)
         self.assertNotIn("many", status)
         self.assert_bundle_has_no_money()
         self.db.update("orders", 4, amount=6)

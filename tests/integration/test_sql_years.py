@@ -95,7 +95,7 @@ class YearsTest(unittest.TestCase):
                                    f"WHERE {where}")
 
         def reasons():
-            return [q["uncompared"] for q in feed.state()["queries"] if "uncompared" in q]
+            return [d["reason"] for q in feed.state()["queries"] for d in q["read_back"]["differences"]]
 
         feed = self.load({"some": members("wallet", "id = 1"), "others": members("wallet", "id > 1")})
         feed.full_pass().stop()
@@ -105,7 +105,7 @@ class YearsTest(unittest.TestCase):
         self.cluster.wait(lambda: [q["name"] for q in feed.state()["queries"]] == ["members"], "the feed has restarted")
         for name in "some", "others":
             feed.run("--forget", name)
-        self.cluster.wait(lambda: "feed_uncomparable" in feed.complaints(), "check warns")
+        self.cluster.wait(lambda: "feed_differs" in feed.complaints(), "check tells")
         self.assertIn("more 'wallet' than the database", reasons()[0])
         feed.stop().declare({"members": members("purse")})
         feed.start().full_pass().stop()

@@ -4,6 +4,7 @@
 
 #include <base/coded.h>
 #include <base/decimal.h>
+#include <base/order.h>
 #include <base/text.h>
 #include <base/wide.h>
 #include <formats/codes.h>
@@ -81,6 +82,10 @@ const Oneid__V1__FeedState *feed_sql_unpack(const struct oneid_bookmark *b, stru
         for (size_t k = 0; k < q->n_refusals; k++) {
             clean(q->refusals[k]->key);
             clean(q->refusals[k]->reason);
+        }
+        for (size_t k = 0; q->read_back && k < q->read_back->n_differences; k++) {
+            clean(q->read_back->differences[k]->key);
+            clean(q->read_back->differences[k]->reason);
         }
     }
     for (size_t i = 0; i < s->sql->n_totals; i++) {
@@ -194,6 +199,8 @@ static void view_open(struct feed_sql_view *f, const struct cluster_feed *feed,
     bool is_restored = s->generation < generation;
     if (is_restored)
         s->sql->n_totals = 0;
+    for (size_t i = 0; is_restored && i < s->sql->n_queries; i++)
+        s->sql->queries[i]->read_back = NULL;
     /* One statement and its rest may keep the worker from reporting. */
     f->is_attended = !is_restored && !s->sql->has_ended &&
                      b->age_ms < FEED_STATE_STALE_MS + 2 * (int64_t)feed->database->timeout_ms;
@@ -251,6 +258,50 @@ uint64_t feed_sql_braked(const struct feed_sql_view *f, const Oneid__V1__FeedQue
                : 0;
 }
 
+uint64_t feed_sql_differing(const Oneid__V1__FeedQuery *q)
+{
+    return q->read_back && q->read_back->has_repeated ? q->read_back->differing : 0;
+}
+
+static bool differs(const struct feed_sql_view *f)
+{
+    bool has_difference = false;
+    for (size_t i = 0; i < f->sql->n_queries; i++) {
+        const Oneid__V1__FeedTotals *t = feed_sql_totals_of(f, i);
+        has_difference |= feed_sql_differing(f->sql->queries[i]) > 0 || (t && t->n_differing > 0);
+    }
+    return has_difference;
+}
+
+/* A feed of release 0.6 has compared only its months. */
+static const char *doubt_query(const struct feed_sql_view *f, size_t i)
+{
+    const Oneid__V1__FeedQuery *q = f->sql->queries[i];
+    const Oneid__V1__FeedTotals *t = feed_sql_totals_of(f, i);
+    const Oneid__V1__FeedReadBack *r = q->read_back;
+    if (!f->is_attended || f->trouble.len > 0 || q->trouble.len > 0 || f->now_ms > q->due_ms)
+        return CODED(doubt_feed_stands,
+                     "it does not run, a query fails, or a full pass is overdue");
+    if (q->braked > 0 || q->leaving > 0)
+        return CODED(doubt_rows_wait, "vanished rows wait for their removal");
+    if (q->refused > 0 || (t && (t->unread > 0 || t->unmatched)))
+        return CODED(doubt_rows_refused, "rows or links are refused, or refunds lack their order");
+    if (q->misses_changes)
+        return CODED(doubt_misses_changes, "`changed` misses changes");
+    if (q->uncompared.len > 0 || !(r ? r->compared_ms : q->passed_ms) || (r && r->differing > 0) ||
+        (t ? t->n_unsettled > 0 : r && r->has_months))
+        return CODED(doubt_unsettled, "a comparison is missing, or not settled");
+    return NULL;
+}
+
+const char *feed_sql_doubt(const struct feed_sql_view *f)
+{
+    const char *doubt = differs(f) ? CODED(doubt_differs, "oneid differs from the database") : NULL;
+    for (size_t i = 0; !doubt && i < f->sql->n_queries; i++)
+        doubt = doubt_query(f, i);
+    return f->sql->n_queries > 0 ? doubt : CODED(doubt_unreported, "it has not reported yet");
+}
+
 const char *feed_sql_phase(const Oneid__V1__FeedQuery *q)
 {
     static const char *const NAMES[] = {"waits", "loads", "compares", "follows"};
@@ -306,6 +357,8 @@ static void emit_month(struct emit *e, const Oneid__V1__FeedMonth *m)
     emit_sum(e, "erased", m->erased);
     emit_sum(e, "kept", m->kept);
     emit_sum(e, "difference", &difference);
+    emit_integer(e, "more_lines", m->more_lines);
+    emit_string(e, "more_pieces", feed_sql_money(m->more_pieces).text);
     emit_end(e);
 }
 
@@ -322,6 +375,7 @@ static void emit_totals(struct emit *e, const struct feed_sql_view *f,
     emit_unsigned(e, "differing", t->n_differing);
     emit_unsigned(e, "unsettled", t->n_unsettled);
     emit_unsigned(e, "unread", t->unread);
+    emit_integer(e, "lines", t->lines);
     emit_integer(e, "unmatched_refunds", sum_of(t->unmatched).orders);
     if (t->large_refunds)
         emit_integer(e, "large_refunds", t->large_refunds->orders);
@@ -335,6 +389,34 @@ static void emit_totals(struct emit *e, const struct feed_sql_view *f,
             emit_month(e, t->months[i]);
         emit_end(e);
     }
+    emit_end(e);
+}
+
+static void emit_rows(struct emit *e, const char *key, Oneid__V1__FeedRefusal *const *rows,
+                      size_t n)
+{
+    emit_array(e, key);
+    for (size_t i = 0; i < n; i++) {
+        emit_object(e, NULL);
+        emit_text(e, "key", bytes_of_binary(rows[i]->key));
+        emit_coded(e, "reason", bytes_of_binary(rows[i]->reason));
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_read_back(struct emit *e, const Oneid__V1__FeedQuery *q, bool with_rows)
+{
+    const Oneid__V1__FeedReadBack *r = q->read_back;
+    emit_object(e, "read_back");
+    emit_unsigned(e, "compared_ms", r->compared_ms);
+    emit_unsigned(e, "open", r->open);
+    emit_unsigned(e, "closed", r->closed);
+    emit_unsigned(e, "balances", r->balances);
+    emit_unsigned(e, "buyers", r->buyers);
+    emit_unsigned(e, "differing", feed_sql_differing(q));
+    if (with_rows)
+        emit_rows(e, "differences", r->differences, r->has_repeated ? r->n_differences : 0);
     emit_end(e);
 }
 
@@ -362,36 +444,43 @@ static void emit_query(struct emit *e, const struct feed_sql_view *f, size_t i, 
     emit_coded(e, "uncompared", bytes_of_binary(q->uncompared));
     if (totals)
         emit_totals(e, f, totals, with_rows);
-    if (with_rows) {
-        emit_array(e, "refusals");
-        for (size_t k = 0; k < q->n_refusals; k++) {
-            emit_object(e, NULL);
-            emit_text(e, "key", bytes_of_binary(q->refusals[k]->key));
-            emit_coded(e, "reason", bytes_of_binary(q->refusals[k]->reason));
-            emit_end(e);
-        }
-        emit_end(e);
-    }
+    if (q->read_back && q->read_back->compared_ms > 0)
+        emit_read_back(e, q, with_rows);
+    if (with_rows)
+        emit_rows(e, "refusals", q->refusals, q->n_refusals);
     emit_end(e);
 }
 
 static const char *state_of(const struct feed_sql_view *f)
 {
-    bool fails = f->trouble.len > 0, is_braked = false, differs = false, is_overdue = false;
+    bool fails = f->trouble.len > 0, is_braked = false, is_overdue = false;
     for (size_t i = 0; i < f->sql->n_queries; i++) {
         const Oneid__V1__FeedQuery *q = f->sql->queries[i];
         fails |= q->trouble.len > 0;
         is_braked |= feed_sql_braked(f, q) > 0;
         is_overdue |= f->now_ms > q->due_ms;
     }
-    for (size_t i = 0; i < f->sql->n_totals; i++)
-        differs |= f->sql->totals[i]->n_differing > 0;
     return !f->is_attended ? "unattended"
            : fails         ? "fails"
            : is_braked     ? "braked"
-           : differs       ? "differs"
+           : differs(f)    ? "differs"
            : is_overdue    ? "not_compared"
                            : "runs";
+}
+
+static void emit_verdict(struct emit *e, const struct feed_sql_view *f)
+{
+    const char *doubt = feed_sql_doubt(f);
+    uint64_t oldest_ms = f->sql->reported_ms;
+    for (size_t i = 0; i < f->sql->n_queries; i++) {
+        const Oneid__V1__FeedQuery *q = f->sql->queries[i];
+        const Oneid__V1__FeedTotals *t = feed_sql_totals_of(f, i);
+        oldest_ms = min_u64(oldest_ms, q->read_back ? q->read_back->compared_ms : q->passed_ms);
+        oldest_ms = min_u64(oldest_ms, t ? t->compared_ms : oldest_ms);
+    }
+    emit_string(e, "verdict", differs(f) ? "differs" : doubt ? "unsettled" : "equal");
+    emit_unsigned(e, "compared_ms", oldest_ms);
+    emit_coded(e, "doubt", bytes_of_str(doubt ? doubt : ""));
 }
 
 void feed_sql_emit(struct emit *e, const struct cluster_feed *feed,
@@ -403,6 +492,7 @@ void feed_sql_emit(struct emit *e, const struct cluster_feed *feed,
     emit_string(e, "kind", feed->database->kind == DATABASE_MYSQL ? "mysql" : "postgresql");
     emit_string(e, "state", state_of(&f));
     emit_coded(e, "reason", f.trouble);
+    emit_verdict(e, &f);
     emit_array(e, "queries");
     for (size_t i = 0; i < f.sql->n_queries; i++)
         emit_query(e, &f, i, with_rows);

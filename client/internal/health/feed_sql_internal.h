@@ -28,6 +28,10 @@ void feed_sql_visit(const struct cluster_status *v,
 const Oneid__V1__FeedTotals *feed_sql_totals_of(const struct feed_sql_view *f, size_t query);
 /* The rows that the brake holds, unless an admin has confirmed them. */
 uint64_t feed_sql_braked(const struct feed_sql_view *f, const Oneid__V1__FeedQuery *q);
+/* The rows of the query that have differed in two passes in a row. */
+uint64_t feed_sql_differing(const Oneid__V1__FeedQuery *q);
+/* Why the feed must not be called equal; NULL: it is. */
+const char *feed_sql_doubt(const struct feed_sql_view *f);
 const char *feed_sql_phase(const Oneid__V1__FeedQuery *q);
 /* "orders", or "orders + old_orders". */
 struct feed_sql_words feed_sql_name_queries(const struct feed_sql_view *f,

@@ -112,6 +112,9 @@ static void tell_months(const struct telling *tell, const Oneid__V1__FeedTotals 
                 feed_sql_month(m->month).text, feed_sql_differs(m) ? "differs" : "is not settled",
                 sum_text(m->database, "order").text, sum_text(m->oneid, "order").text,
                 sum_text(&difference, "order").text);
+        if (feed_sql_differs(m) && (m->more_lines != 0 || m->more_pieces != 0))
+            put(tell->out, "    unexplained lines: %" PRId64 ", and pieces: %s\n", m->more_lines,
+                feed_sql_money(m->more_pieces).text);
     }
     if (!tell->is_all)
         return;
@@ -127,7 +130,8 @@ static void tell_totals(const struct telling *tell, const struct feed_sql_view *
     if (t->n_differing > 0)
         put(tell->out, "differs in %u month%s, ", t->n_differing, text_plural(t->n_differing));
     if (t->n_equal > 0)
-        put(tell->out, "equal in %u month%s, ", t->n_equal, text_plural(t->n_equal));
+        put(tell->out, "%s in %u month%s, ", feed_sql_doubt(f) ? "no difference" : "equal",
+            t->n_equal, text_plural(t->n_equal));
     if (t->n_unsettled > 0)
         put(tell->out, "not settled in %u month%s, ", t->n_unsettled, text_plural(t->n_unsettled));
     if (t->n_differing == 0 && t->n_equal == 0 && t->n_unsettled == 0)
@@ -137,7 +141,37 @@ static void tell_totals(const struct telling *tell, const struct feed_sql_view *
     if (t->unmatched)
         put(tell->out, "without %s that no order has, ", sum_text(t->unmatched, "refund").text);
     put(tell->out, "compared at %s\n", time_of(tell, f, t->compared_ms).text);
+    if (t->lines > 0)
+        put(tell->out, "  with %" PRId64 " line%s and %s pieces\n", t->lines,
+            text_plural((uint64_t)t->lines), feed_sql_money(t->pieces).text);
     tell_months(tell, t);
+}
+
+static void tell_read_back(const struct telling *tell, const struct feed_sql_view *f,
+                           const Oneid__V1__FeedQuery *q)
+{
+    const Oneid__V1__FeedReadBack *r = q->read_back;
+    const uint64_t n = r ? r->open + r->closed + r->buyers : 0;
+    if (n == 0)
+        return;
+    put(tell->out, "feed %s, %.*s: ", f->feed->name, FEED_SQL_TEXT(q->name));
+    if (r->differing > 0)
+        put(tell->out, "%s in %" PRIu64 " of ", r->has_repeated ? "differs" : "not settled",
+            r->differing);
+    else
+        put(tell->out, "%s in ", feed_sql_doubt(f) ? "no difference" : "equal");
+    if (r->buyers > 0)
+        put(tell->out, "the buyers and lines of %" PRIu64 " order%s", n, text_plural(n));
+    else
+        put(tell->out,
+            "the people of %" PRIu64 " row%s (%" PRIu64 " closed, %" PRIu64 " balance%s)", n,
+            text_plural(n), r->closed, r->balances, text_plural(r->balances));
+    if (n < r->rows)
+        put(tell->out, ", out of %" PRIu64 " rows", r->rows);
+    put(tell->out, ", read back at %s\n", time_of(tell, f, r->compared_ms).text);
+    for (size_t i = 0; r->has_repeated && i < r->n_differences; i++)
+        put(tell->out, "  key %.*s: %.*s\n", FEED_SQL_TEXT(r->differences[i]->key),
+            FEED_SQL_TEXT(r->differences[i]->reason));
 }
 
 static void tell_query(const struct telling *tell, const struct feed_sql_view *f,
@@ -182,6 +216,10 @@ static void tell_feed(void *ctx, const struct feed_sql_view *f)
     }
     for (size_t i = 0; i < f->sql->n_totals; i++)
         tell_totals(tell, f, f->sql->totals[i]);
+    for (size_t i = 0; i < f->sql->n_queries; i++)
+        tell_read_back(tell, f, f->sql->queries[i]);
+    if (f->is_attended && feed_sql_doubt(f))
+        put(tell->out, "feed %s is in doubt: %s\n", f->feed->name, feed_sql_doubt(f));
 }
 
 void feed_sql_tell_totals(const struct cluster_status *v, struct buf *out)

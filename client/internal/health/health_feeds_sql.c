@@ -51,6 +51,19 @@ static void check_query(struct look *l, const struct feed_sql_view *f,
                              "oneid-feed -c FILE -f %s --confirm %s=%" PRIu64),
                        feed, name.text, q->braked);
     }
+    if (feed_sql_differing(q) > 0) {
+        x = finding_add(l, FINDING_FEED_DIFFERS);
+        finding_says(x,
+                     CODED(feed_rows_differ,
+                           "oneid differs from query %s of feed %s in at least %" PRIu64
+                           " of its rows"),
+                     name.text, feed, feed_sql_differing(q));
+        finding_remedy(x,
+                       CODED(mend_differing_rows,
+                             "`oneidctl status` shows their keys and remedies; then "
+                             "oneid-feed -c FILE -f %s --compare"),
+                       feed);
+    }
     if (f->is_attended && f->now_ms > q->due_ms) {
         x = finding_add(l, FINDING_FEED_NOT_COMPARED);
         finding_says(x,

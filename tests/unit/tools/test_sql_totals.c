@@ -303,6 +303,35 @@ static void test_refusals_last_until_the_row_is_sent_or_a_pass_misses_it(void **
     assert_refused(0, NULL);
 }
 
+/* These bytes have the fields of releases 0.5 and 0.6: one query with a pass and an equal month. */
+static void test_a_bookmark_without_rows_that_were_read_back_opens(void **state)
+{
+    static const char OLD[] = "\xa2\x01\x17\x0a\x0c\x0a\x06orders\x18\x07\x30\x01"
+                              "\x12\x07\x0a\x01\x00\x20\x01\x30\x01";
+    struct arena arena = {0};
+    (void)state;
+    sql_report_adopt(&report, &(struct oneid_bookmark){.value = {OLD, sizeof OLD - 1}});
+    const struct oneid_bookmark b = pack(&report);
+    const Oneid__V1__FeedSql *sql = feed_sql_unpack(&b, &arena)->sql;
+    assert_int_equal(sql->queries[0]->rows, 7);
+    assert_int_equal(sql->totals[0]->n_equal, 1);
+    assert_int_equal(sql->queries[0]->read_back->compared_ms, 0);
+    arena_close(&arena);
+}
+
+static void test_an_archived_order_that_another_row_has_counts_once(void **state)
+{
+    static const char ORDER[] = "no,m,t,sum,state\nA,1,2026-03-01,4,paid\n";
+    (void)state;
+    declare(0, ORDERS);
+    pass(0, ORDERS, ORDER);
+    put(0, ORDERS, ORDER, 2, SQL_STANDING_KEPT);
+    put(0, ORDERS, "no,m,t,sum,state\nA,2,2026-03-01,50,paid\n", 3, SQL_STANDING_KEPT);
+    const Oneid__V1__FeedMonth *m = compare()->months[0];
+    assert_sum(m->database, 1, 4);
+    assert_sum(m->kept, 1, 50);
+}
+
 static void test_the_largest_feed_fits_a_bookmark(void **state)
 {
     char names[FEED_QUERIES_MAX][NAME_MAX_LEN + 1], text[240], where[400];
@@ -330,6 +359,7 @@ static void test_the_largest_feed_fits_a_bookmark(void **state)
                                              .amount = INT64_MAX / 4, .has_amount = true};
             sql_totals_put(totals, i, (uint64_t)k, &f, SQL_STANDING_READ);
             sql_report_refuse(&report, i, (uint64_t)k % 10, bytes_of_str(text), text);
+            sql_report_differ(&report.queries[i], bytes_of(&k, sizeof k), text);
         }
         sql_report_end_pass(&report, totals, i);
     }
@@ -397,6 +427,8 @@ int main(void)
         TEST(test_passes_that_overlap_make_room_for_a_comparison),
         TEST(test_many_rows_go_through_the_file),
         TEST(test_refusals_last_until_the_row_is_sent_or_a_pass_misses_it),
+        TEST(test_a_bookmark_without_rows_that_were_read_back_opens),
+        TEST(test_an_archived_order_that_another_row_has_counts_once),
         TEST(test_the_largest_feed_fits_a_bookmark),
         TEST(test_a_pass_is_overdue_after_twice_its_interval_and_an_hour)};
     return clock_set_timezone("UTC") || cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@ add_library(oneid_feed_sql STATIC
     changed.c spill.c state.c merge_pass.c removal_pass.c worker.c
 
     # Totals and the feed's state
-    comparison.c figure.c piles.c report.c totals.c totals_sum.c
+    comparison.c figure.c piles.c read_back.c report.c totals.c totals_sum.c
 
 )
 target_include_directories(oneid_feed_sql PUBLIC .)

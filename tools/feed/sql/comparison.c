@@ -1,38 +1,26 @@
-#include "tracker.h"
+#include "read_back.h"
 
 #include "difference.h"
+#include "figure.h"
 
+#include <base/hash.h>
+#include <base/order.h>
 #include <formats/value.h>
 #include <oneid/history.h>
 
-enum { DENSE_SAMPLES = 64 }; /* rows; the sample of orders then thins out */
-
-/* --- rows --- */
-
-void comparison_begin(struct tracker *t)
-{
-    struct comparison *c = &t->work.comparison;
-    c->reading = (struct query_balances){0};
-    c->has_kept = false;
-    key_list_reset(&c->samples.list);
-    c->samples.at = 0;
-    sql_report_begin_pass(&t->shared->report, t->shared->totals, t->place);
-}
-
-void comparison_take_row(struct tracker *t, const struct query_row *row)
-{
-    struct comparison *c = &t->work.comparison;
-    query_row_add_balances(&t->file, row, &c->reading);
-    if (row->figure && row->figure->kind == ONEID__V1__FEED_FIGURE__KIND__ORDER &&
-        t->file.map.event->is_searched && t->file.map.event->n_scopes == 0 &&
-        row->name.check % (1 + t->work.full.rows / DENSE_SAMPLES) == 0)
-        key_list_add(&c->samples.list, row->key);
-}
+enum {
+    SAMPLE = 500,          /* rows, at most about */
+    CHANGED_MAX = 20000,   /* rows that are read back because they have changed */
+    DIFFERENCES_MAX = 100, /* so many end the reading */
+    WHOLE_EVERY_MS = 3600000,
+    IN_FLIGHT = 64,
+    STEP_MS = 2000,
+    SKEW_MS = 1000 /* between a revision and the feed's clock */
+};
 
 void comparison_take_outcome(struct tracker *t, const struct sync_row *r)
 {
     struct sql_totals *totals = t->shared->totals;
-    t->work.comparison.has_kept |= r->outcome == SYNC_KEPT;
     if (r->outcome == SYNC_MISSING || r->outcome == SYNC_HELD)
         sql_totals_put(totals, t->place, r->name.id, r->sent, SQL_STANDING_WAITS);
     else if (r->outcome == SYNC_KEPT)
@@ -92,83 +80,158 @@ static enum error_code check_order(struct tracker *t, const struct query_row *ro
     return fails ? err->code : ERR_OK;
 }
 
-bool comparison_has_steps(const struct tracker *t)
+/* --- the rows that are read back --- */
+
+/* Each pass has another sample. */
+static bool is_sampled(const struct tracker *t, struct sent_name name)
 {
-    return tracker_batch_left(&t->work.comparison.samples) > 0;
+    const uint64_t draw = hash_u64(name.id + sql_report_reading(t->report)->compared_ms);
+    uint64_t listed;
+    for (size_t i = 0; sql_report_listed(t->report, i, &listed); i++) {
+        if (listed == name.id)
+            return true;
+    }
+    return draw % (1 + t->work.full.rows / SAMPLE) == 0;
 }
 
-/* It follows the merge, so a row with a new buyer has left its former one. */
-enum error_code comparison_step(struct tracker *t, struct error *err)
+/* The pass has just brought the list in line with the database, so the list can name the rows. */
+static enum error_code pick_rows(struct tracker *t, struct error *err)
 {
-    struct sync_result result;
-    enum error_code rc =
-        tracker_send(t, &t->work.comparison.samples, &(struct sync_options){0}, &result, err);
-    for (size_t i = 0; rc == ERR_OK && i < result.n_rows; i++) {
-        if (result.rows[i].row && result.rows[i].outcome == SYNC_SAME)
-            rc = check_order(t, result.rows[i].row, err);
+    const uint32_t unsent = SENT_FLAGS_OPEN | SENT_FLAG(GONE) | SENT_FLAG(ERASED);
+    const uint64_t last_ms = sql_report_read_back(t->report)->compared_ms;
+    struct comparison *c = &t->work.comparison;
+    struct sent_scan scan = c->scan;
+    struct sent_brief *briefs;
+    size_t n, n_picked = 0;
+    if (!scan.next.id)
+        sql_report_reading(t->report)->compared_ms = (uint64_t)clock_wall_ms();
+    if (sent_rows_scan(t->shared->client, &scan, &t->shared->arena, &briefs, &n, err))
+        return err->code;
+    struct sent_name *names = difference_alloc(&t->shared->arena, n, sizeof *names);
+    for (const struct sent_brief *b = briefs; b < briefs + n; b++) {
+        const bool has_changed = last_ms > 0 && b->revision / 1000 + SKEW_MS >= last_ms;
+        if (!(b->flags & (unsent | SYNC_FLAG_CONTESTED)) &&
+            (c->is_whole || is_sampled(t, b->name) ||
+             (has_changed && c->n_changed++ < CHANGED_MAX)))
+            names[n_picked++] = b->name;
+    }
+    key_list_reset(&c->picked.list);
+    c->picked.at = 0;
+    if (tracker_add_entries(t, names, t->file.map.into ? 0 : n_picked, &c->picked, NULL, err))
+        return err->code;
+    c->scan = scan;
+    c->scan.is_done |= t->file.map.into != NULL;
+    return ERR_OK;
+}
+
+static enum error_code judge_row(struct tracker *t, struct tracker_batch *b,
+                                 const struct query_row *row, const struct oneid_result *answer,
+                                 struct error *err)
+{
+    struct comparison *c = &t->work.comparison;
+    Oneid__V1__FeedReadBack *counts = sql_report_reading(t->report), before = *counts;
+    struct error difference = {0};
+    if (read_back_judge(t, row, answer, &difference, err) ||
+        (row->figure && t->file.map.event->is_searched && t->file.map.event->n_scopes == 0 &&
+         is_sampled(t, row->name) && check_order(t, row, err))) {
+        *counts = before;
+        return err->code;
+    }
+    if (difference.code && c->repairs && b != &c->resent) {
+        *counts = before;
+        key_list_add(&c->resent.list, row->key);
+    } else if (difference.code) {
+        sql_report_differ(t->report, row->key, difference.msg);
+    }
+    return ERR_OK;
+}
+
+/* Each row is read and sent again first, so a change during the pass is no difference. After an
+ * error or a long time, the other rows return to the batch. */
+static enum error_code read_rows_back(struct tracker *t, struct tracker_batch *b, struct error *err)
+{
+    const struct sync_options options = {.resends = b == &t->work.comparison.resent};
+    struct oneid_call *calls[IN_FLIGHT];
+    struct sync_result sent;
+    enum error_code rc = tracker_send(t, b, &options, &sent, err);
+    const msec_t until_ms = clock_mono_ms() + STEP_MS;
+    for (size_t i = 0, asked = 0, n_judged = 0; i < sent.n_rows; i++) {
+        for (; asked < min_u64(sent.n_rows, i + IN_FLIGHT); asked++) {
+            const struct sync_row *r = &sent.rows[asked];
+            calls[asked % IN_FLIGHT] =
+                r->row && (r->outcome == SYNC_SAME || r->outcome == SYNC_SENT)
+                    ? read_back_ask(t, r->row)
+                    : NULL;
+        }
+        if (!calls[i % IN_FLIGHT])
+            continue;
+        struct oneid_result *answer = oneid_wait(calls[i % IN_FLIGHT]);
+        const bool is_late = n_judged++ > 0 && clock_mono_ms() > until_ms;
+        if (rc != ERR_OK || is_late || (rc = judge_row(t, b, sent.rows[i].row, answer, err)))
+            key_list_add(&b->list, sent.rows[i].key);
+        oneid_result_free(answer);
     }
     return rc;
 }
 
-/* --- balances --- */
+/* --- a full pass --- */
 
-/* Over all queries of the feed. False: one with this counter has no sum. */
-static bool add_balances(const struct tracker *t, uint32_t counter, double *sum)
+/* A merge or an erase that is under way looks like a difference, so a new one must repeat. */
+bool comparison_lacks_pass(const struct tracker *t)
 {
-    const struct tracker *first = t - t->place;
-    for (const struct tracker *e = first; e < first + t->shared->feed->n_queries; e++) {
-        const struct column_map *m = &e->file.map;
-        for (size_t i = 0; e->file.schema && !e->work.comparison.has_balances && i < m->n_columns;
-             i++) {
-            if (m->columns[i].is_total && m->columns[i].trait->id == counter)
-                return false;
-        }
-        for (size_t i = 0; i < e->work.comparison.balances.n; i++)
-            *sum += e->work.comparison.balances.counters[i] == counter
-                        ? e->work.comparison.balances.sums[i]
-                        : 0;
-    }
-    return true;
+    const Oneid__V1__FeedReadBack *last = sql_report_read_back(t->report);
+    return last->compared_ms == 0 || (last->differing > 0 && !last->has_repeated) ||
+           sql_totals_lacks(t->shared->totals, t->place);
 }
 
-/* A `total` books only differences, so it never corrects what others have added to its counter.
- * Balances may change during the pass, so there is a margin, and a new excess must repeat. */
-static void compare_balances(struct tracker *t)
+/* A first load reads only a sample back, so that it ends soon. After more differences than the
+ * report lists, only a reading of all rows can tell that they are gone. */
+void comparison_begin(struct tracker *t)
 {
-    const struct column_map *m = &t->file.map;
-    const bool had_excess = t->work.comparison.has_excess;
-    t->work.comparison.has_excess = false;
-    t->work.comparison.balances = t->work.comparison.reading;
-    t->work.comparison.has_balances = !t->work.comparison.has_kept && t->work.counts.missing == 0;
-    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
-        char measure[NAME_MAX_LEN + sizeof "sum()"];
-        double database = 0, oneid;
-        if (!c->is_total || !add_balances(t, c->trait->id, &database))
-            continue;
-        (void)snprintf(measure, sizeof measure, "sum(%s)", c->target);
-        if (!cluster_facts_measure(t->shared->client, NULL, measure, &oneid) ||
-            oneid <= 1.01 * database)
-            continue;
-        t->work.comparison.has_excess = true;
-        if (!had_excess)
-            tracker_want_pass(t);
-        else
-            (void)error_set(sql_report_uncompared(t->report), ERR_INVALID,
-                            CODED(totals_balances_exceeded,
-                                  "oneid has more '%s' than the database, so balances may count "
-                                  "twice; undo the import or --remove the query that has added to "
-                                  "it too, or give `total` a new counter"),
-                            c->target);
-    }
+    const Oneid__V1__FeedReadBack *last = sql_report_read_back(t->report);
+    struct comparison *c = &t->work.comparison;
+    bool has_members = t->file.closes_deleted;
+    for (size_t i = 0; i < t->file.map.n_columns; i++)
+        has_members |= t->file.map.columns[i].is_total;
+    const bool is_due = t->work.state.wish != WISH_NONE || c->whole_ms == 0 ||
+                        last->differing > 0 || clock_mono_ms() - c->whole_ms >= WHOLE_EVERY_MS;
+    const bool is_whole = last->differing > SQL_REPORT_LISTED ||
+                          (has_members && is_due && t->work.state.stage != STAGE_LOADS);
+    const struct comparison next = {.whole_ms = is_whole ? clock_mono_ms() : c->whole_ms,
+                                    .is_whole = is_whole,
+                                    .repairs = c->must_repair && !t->file.map.event,
+                                    .scan = {.query = t->work.progress->number}};
+    comparison_close(c);
+    *c = next;
+    sql_report_begin_pass(&t->shared->report, t->shared->totals, t->place);
+}
+
+bool comparison_has_steps(const struct tracker *t)
+{
+    const struct comparison *c = &t->work.comparison;
+    return sql_report_reading(t->report)->differing < DIFFERENCES_MAX &&
+           (!c->scan.is_done || tracker_batch_left(&c->picked) || tracker_batch_left(&c->resent));
+}
+
+enum error_code comparison_step(struct tracker *t, struct error *err)
+{
+    struct comparison *c = &t->work.comparison;
+    if (tracker_batch_left(&c->resent))
+        return read_rows_back(t, &c->resent, err);
+    return tracker_batch_left(&c->picked) ? read_rows_back(t, &c->picked, err) : pick_rows(t, err);
 }
 
 void comparison_end(struct tracker *t)
 {
+    Oneid__V1__FeedReadBack *counts = sql_report_reading(t->report);
+    counts->rows = t->work.full.rows;
+    counts->has_months = sql_totals_has_orders(t->shared->totals, t->place);
+    t->work.unlisted_erased = 0; /* a listed row may be erased already */
     sql_report_end_pass(&t->shared->report, t->shared->totals, t->place);
-    compare_balances(t);
 }
 
 void comparison_close(struct comparison *c)
 {
-    key_list_free(&c->samples.list);
+    key_list_free(&c->picked.list);
+    key_list_free(&c->resent.list);
 }

@@ -6,21 +6,25 @@
 #include "batch.h"
 #include "sync.h"
 
+#include <client/sent_rows.h>
+
 struct tracker;
 
 /* Zero it to start. */
 struct comparison {
-    struct query_balances reading;  /* of the full pass under way */
-    bool has_kept;                  /* and oneid keeps a deleted row */
-    struct tracker_batch samples;   /* orders that are sought among other people's */
-    struct query_balances balances; /* of the last full pass */
-    bool has_balances;              /* and oneid then had no rows but those */
-    bool has_excess;                /* oneid then had more */
+    bool must_repair; /* the worker sets it: the next pass resends the members that differ */
+    msec_t whole_ms;  /* when it last began to read all rows back; monotonic */
+    /* Of the full pass under way: */
+    bool is_whole, repairs;
+    uint64_t n_changed, wide_surveys;
+    struct sent_scan scan;
+    struct tracker_batch picked, resent; /* rows that are read back */
 };
 
+/* Is a full pass due, whatever the schedule says? */
+bool comparison_lacks_pass(const struct tracker *t);
 /* A full pass calls these in this order. It makes steps once it has sent all differences. */
 void comparison_begin(struct tracker *t);
-void comparison_take_row(struct tracker *t, const struct query_row *row);
 bool comparison_has_steps(const struct tracker *t);
 enum error_code comparison_step(struct tracker *t, struct error *err);
 void comparison_end(struct tracker *t);

@@ -159,6 +159,36 @@ uint32_t sql_figure_month(const figure *f)
     return year > 0 ? (uint32_t)(year * 100 + month) : 0;
 }
 
+/* Without a `sku`, the cluster may add texts. Amounts may be converted, or come from a price. */
+static uint64_t hash_line(figure_line l, bool has_skus, bool has_amounts)
+{
+    return hash_u64(hash_u64(hash_u64(has_skus ? l.goods : 0) + (uint64_t)l.qty) +
+                    (has_amounts ? (uint64_t)l.amount : 0));
+}
+
+bool sql_figure_has_lines(const figure *order, const struct oneid_line *lines, size_t n)
+{
+    bool has_skus = true, has_amounts = !order->is_converted;
+    uint64_t sum = 0;
+    for (size_t i = 0; i < order->n_lines; i++) {
+        has_skus &= (order->lines[i]->goods & 1) != 0;
+        has_amounts &= order->lines[i]->has_amount != 0;
+    }
+    for (size_t i = 0; n == order->n_lines && i < n; i++)
+        sum += hash_line(*order->lines[i], has_skus, has_amounts) -
+               hash_line(read_line(&lines[i], DECIMAL_ONE), has_skus, has_amounts);
+    return order->n_lines == 0 || (n == order->n_lines && sum == 0);
+}
+
+void sql_figure_count_lines(figure *f)
+{
+    f->line_count = (uint32_t)f->n_lines;
+    for (size_t i = 0; i < f->n_lines; i++) {
+        f->pieces = int64_add_saturating(f->pieces, f->lines[i]->qty);
+        f->line_count = f->lines[i]->has_qty && f->lines[i]->qty <= 0 ? 0 : f->line_count;
+    }
+}
+
 /* --- an order after its refunds --- */
 
 struct settling {
@@ -168,7 +198,7 @@ struct settling {
     /* Before the refunds: the amount less its charges, and the sum of the lines. */
     decimal_t goods, listed;
     wide_t returned; /* the list price of what came back without an amount */
-    bool is_inexact;
+    bool is_inexact, has_vague_lines;
 };
 
 static void add_line(struct settling *s, const figure_line *l)
@@ -207,6 +237,7 @@ static wide_t return_line(struct settling *s, const figure_line *back)
         decimal_t pieces = is_whole ? l->qty : min_i64(qty, l->qty), had = max_i64(l->amount, 0);
         decimal_t money =
             back->has_amount ? min_i64(named, had) : record_share(had, pieces, l->qty);
+        s->has_vague_lines |= is_found || !l->has_qty; /* a node picks by the price */
         is_found = true;
         qty -= is_whole ? 0 : pieces;
         named -= back->has_amount ? money : 0;
@@ -214,6 +245,7 @@ static wide_t return_line(struct settling *s, const figure_line *back)
         l->amount -= money;
         l->qty = had > 0 && money == had ? 0 : l->qty - pieces;
     }
+    s->has_vague_lines |= !is_found;
     /* A node also matches by a part of the texts, and knows the lines of a deleted order. */
     s->is_inexact |= !is_found && !back->has_amount && (!(back->goods & 1) || s->n_lines == 0);
     return back->has_amount ? without_sign(back->amount) : paid_for_returned(s) - before;
@@ -289,7 +321,17 @@ struct figure_net sql_figure_net(const figure *order, const figure *const *refun
     back = back > order->refunded ? back : order->refunded; /* that sum includes them */
     is_whole |= (back > 0 || exchanged > 0) && order->has_amount && back >= s.amount;
     is_whole |= s.amount <= 0 && order->n_lines > 0 && !has_lines_left(&s);
+    int64_t lines = order->n_lines ? 0 : order->line_count;
+    decimal_t pieces = order->n_lines ? 0 : order->pieces;
+    for (const figure_line *l = s.lines; l < s.lines + s.n_lines; l++) {
+        lines += l->qty > 0;
+        pieces = int64_add_saturating(pieces, l->has_qty ? l->qty : 0);
+    }
     return (struct figure_net){
+        .lines = is_whole ? 0 : lines,
+        .pieces = is_whole ? 0 : pieces,
+        .has_vague_lines =
+            !is_whole && (s.has_vague_lines || order->line_count == 0 || order->refunded > 0),
         .orders = !is_whole,
         .amount = is_whole || !order->has_amount ? 0 : wide_bounded(s.amount - back),
         .refunded = wide_bounded(back),

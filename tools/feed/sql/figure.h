@@ -14,11 +14,20 @@ const struct schema_event *sql_figure_event(const struct column_map *map);
 /* Reads the `time` of a row's event. False: it has none. */
 bool sql_figure_read_time(struct oneid_str text, msec_t *out);
 
+/* Are these the order's lines, in any order? An order without lines may have any. */
+bool sql_figure_has_lines(const Oneid__V1__FeedFigure *order, const struct oneid_line *lines,
+                          size_t n);
+/* Sets `pieces`, and `line_count`, which stays 0 if oneid may count otherwise. */
+void sql_figure_count_lines(Oneid__V1__FeedFigure *f);
+
 struct figure_net {
     int64_t orders; /* 0: it is wholly refunded */
     decimal_t amount;
     decimal_t refunded; /* also beyond the order's amount */
     bool is_inexact;    /* the amount may be another without a fault */
+    int64_t lines;
+    decimal_t pieces;
+    bool has_vague_lines; /* so may these two */
 };
 
 /* `order` is of the kind ORDER. Allocates in `arena`. */

@@ -99,7 +99,7 @@ bool full_pass_is_due(const struct tracker *t)
     if (w->state.stage == STAGE_SURVEYED)
         return is_scheduled(t, w->dry_ms);
     return (is_scheduled(t, p->passed_ms) && !awaits_comparison(t)) ||
-           (sql_totals_lacks(t->shared->totals, t->place) &&
+           (comparison_lacks_pass(t) &&
             (!t->report->full_passes ||
              clock_wall_ms() - p->passed_ms >= t->shared->feed->every_ms));
 }
@@ -152,8 +152,6 @@ static enum error_code note_row(struct tracker *t, const struct query_row *row, 
     item.key_len = (uint32_t)row->key.len;
     for (size_t i = 0; i < progress->n_resend_months; i++)
         item.is_resent |= progress->resend_months[i] == sql_figure_month(row->figure);
-    if (tracker_is_judged(t))
-        comparison_take_row(t, row);
     t->report->done = ++p->rows;
     return spill_put(&p->keys, row->key, err) ? err->code : runs_add(&p->hashes, &item, err);
 }

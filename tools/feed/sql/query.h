@@ -11,7 +11,7 @@
 #include <oneid/v1/feeds.pb-c.h>
 #include <proto/sent_row.h>
 
-enum { QUERY_KEY_BYTES_MAX = 200, QUERY_BALANCES_MAX = 16, BIRTHDAYS_MAX = 32 };
+enum { QUERY_KEY_BYTES_MAX = 200, BIRTHDAYS_MAX = 32 };
 
 /* The queries of a feed share it (docs/internals/sql-rows.md#the-case-of-letters). Zero it to
  * start. Each mask has a bit for a query's place. */
@@ -89,13 +89,6 @@ struct query_row {
     bool differs_in_case;          /* from another row's identity, and no member's row decides */
 };
 
-/* Zero it to start. Further columns are left out. */
-struct query_balances {
-    uint32_t counters[QUERY_BALANCES_MAX]; /* the ids of their traits */
-    double sums[QUERY_BALANCES_MAX];
-    size_t n;
-};
-
 /* Zero it to start. It may be filled again and again. */
 struct query_page {
     struct query_row *rows; /* in the order of sent_name_compare */
@@ -115,9 +108,6 @@ void query_page_close(struct query_page *p);
  * row is refused, and `why` has no value of it. */
 const struct csv_event *query_row_read(struct query_file *q, const struct query_row *row,
                                        struct complaint *why);
-/* Adds its positive balances to `sums`, in the order of the columns with the role `total`. */
-void query_row_add_balances(struct query_file *q, const struct query_row *row,
-                            struct query_balances *sums);
 /* Does its `closed` say yes? That is known also if the row is refused. */
 bool query_row_is_closed(struct query_file *q, const struct query_row *row);
 /* As csv_events_read_strongest. */

@@ -309,23 +309,6 @@ const struct csv_event *query_row_read(struct query_file *q, const struct query_
     return e;
 }
 
-void query_row_add_balances(struct query_file *q, const struct query_row *row,
-                            struct query_balances *sums)
-{
-    size_t n;
-    const struct csv_place *places = csv_events_places(q->events, &n);
-    sums->n = 0;
-    for (size_t i = 0; i < n && sums->n < QUERY_BALANCES_MAX; i++) {
-        decimal_t balance = 0;
-        if (!places[i].column || !places[i].column->is_total)
-            continue;
-        if (make_cells(q, row))
-            (void)decimal_parse(csv_value(q->events, row->lines, i), &balance);
-        sums->counters[sums->n] = places[i].column->trait->id;
-        sums->sums[sums->n++] += balance > 0 ? (double)balance / DECIMAL_ONE : 0;
-    }
-}
-
 bool query_row_is_closed(struct query_file *q, const struct query_row *row)
 {
     size_t n;

@@ -77,7 +77,7 @@ static enum error_code unlist_erased(struct tracker *t, struct error *err)
         if (sent_rows_scan(s->client, &scan, &s->arena, &first, &n, err))
             return err->code;
         if (n > 0 && first->name.id == id && first->flags & SENT_FLAG(ERASED))
-            sql_report_accept(&s->report, t->place, id);
+            sql_report_forget(&s->report, t->place, id);
         else
             i++;
     }

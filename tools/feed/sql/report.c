@@ -12,12 +12,12 @@
 #include <metrics/metrics.h>
 #include <proto/bookmark.h>
 #include <proto/generated.h>
+#include <proto/sent_row.h>
 
 #include <assert.h>
 #include <stdlib.h>
 
 enum {
-    SAMPLES = 10, /* refusals of a query that keep their key and reason */
     SHOWN_KEY_SIZE = 80,
     TEXT_MAX = 239,
     MONTHS_MAX = 128,
@@ -30,6 +30,16 @@ struct sample {
     char key[SHOWN_KEY_SIZE], reason[TEXT_MAX + 1];
 };
 
+struct samples {
+    struct sample all[SQL_REPORT_LISTED];
+    size_t n;
+};
+
+struct read_back {
+    Oneid__V1__FeedReadBack counts;
+    struct samples differences;
+};
+
 struct sql_report_kept {
     /* By key: a pass's number times 2^32, plus the key's refusals and acceptances. That is odd
      * while it is refused. Refusals from before the pass `oldest` are void. */
@@ -38,10 +48,10 @@ struct sql_report_kept {
     uint64_t n_refused, n_in_pass;
     uint64_t unlisted; /* further refused rows, which only an earlier copy has known */
     bool is_passing;
-    struct sample samples[SAMPLES];
-    size_t n_samples;
-    msec_t first_due_ms; /* of its first full pass; 0: not known yet */
-    uint64_t brake;      /* 0: it holds nothing */
+    struct samples refusals;
+    struct read_back reading, read; /* of the pass under way, and of the last one */
+    msec_t first_due_ms;            /* of its first full pass; 0: not known yet */
+    uint64_t brake;                 /* 0: it holds nothing */
     struct error uncompared;
     /* The last comparison is with the first of its queries. */
     struct buf totals;
@@ -122,13 +132,35 @@ static void mask(char *key)
     }
 }
 
-static struct sample *find_sample(struct sql_report_kept *k, uint64_t key_hash)
+static struct sample *find_sample(struct samples *list, uint64_t key_hash)
 {
-    for (size_t i = 0; i < k->n_samples; i++) {
-        if (k->samples[i].key_hash == key_hash)
-            return &k->samples[i];
+    for (size_t i = 0; i < list->n; i++) {
+        if (list->all[i].key_hash == key_hash)
+            return &list->all[i];
     }
     return NULL;
+}
+
+static void put_sample(struct samples *list, uint64_t key_hash, struct bytes key,
+                       struct bytes reason)
+{
+    struct sample *s = find_sample(list, key_hash);
+    if (!s && list->n == SQL_REPORT_LISTED)
+        return;
+    s = s ? s : &list->all[list->n++];
+    s->key_hash = key_hash;
+    copy_text(s->key, sizeof s->key, key);
+    copy_text(s->reason, sizeof s->reason, reason);
+    mask(s->key);
+}
+
+/* False: it was not listed. */
+static bool drop_sample(struct samples *list, uint64_t key_hash)
+{
+    struct sample *s = find_sample(list, key_hash);
+    if (s)
+        *s = list->all[--list->n];
+    return s != NULL;
 }
 
 /* Returns whether it was refused before. */
@@ -151,16 +183,9 @@ static bool mark(struct sql_report_kept *k, uint64_t key_hash, bool is_refused)
 static void refuse(struct sql_report_kept *k, uint64_t key_hash, struct bytes key,
                    struct bytes reason)
 {
-    struct sample *s = find_sample(k, key_hash);
     if (!mark(k, key_hash, true) && k->unlisted > 0)
         k->unlisted--;
-    if (!s && k->n_samples == SAMPLES)
-        return;
-    s = s ? s : &k->samples[k->n_samples++];
-    s->key_hash = key_hash;
-    copy_text(s->key, sizeof s->key, key);
-    copy_text(s->reason, sizeof s->reason, reason);
-    mask(s->key);
+    put_sample(&k->refusals, key_hash, key, reason);
 }
 
 void sql_report_refuse(struct sql_report *r, size_t query, uint64_t key_hash, struct bytes key,
@@ -172,16 +197,23 @@ void sql_report_refuse(struct sql_report *r, size_t query, uint64_t key_hash, st
 void sql_report_accept(struct sql_report *r, size_t query, uint64_t key_hash)
 {
     struct sql_report_kept *k = r->queries[query].kept;
-    struct sample *s = find_sample(k, key_hash);
     (void)mark(k, key_hash, false);
-    if (s)
-        *s = k->samples[--k->n_samples];
+    (void)drop_sample(&k->refusals, key_hash);
+}
+
+void sql_report_forget(struct sql_report *r, size_t query, uint64_t key_hash)
+{
+    struct read_back *last = &r->queries[query].kept->read;
+    sql_report_accept(r, query, key_hash);
+    last->counts.differing =
+        excess_u64(last->counts.differing, drop_sample(&last->differences, key_hash));
 }
 
 bool sql_report_listed(const struct sql_report_query *q, size_t i, uint64_t *key_hash)
 {
-    *key_hash = i < q->kept->n_samples ? q->kept->samples[i].key_hash : 0;
-    return i < q->kept->n_samples;
+    const struct samples *a = &q->kept->refusals, *b = &q->kept->read.differences;
+    *key_hash = i < a->n ? a->all[i].key_hash : i < a->n + b->n ? b->all[i - a->n].key_hash : 0;
+    return i < a->n + b->n;
 }
 
 static uint64_t count_refused(const struct sql_report_kept *k)
@@ -196,6 +228,7 @@ void sql_report_begin_pass(struct sql_report *r, struct sql_totals *t, size_t qu
     r->queries[query].kept->pass++;
     r->queries[query].kept->n_in_pass = 0;
     r->queries[query].kept->is_passing = true;
+    r->queries[query].kept->reading = (struct read_back){0};
     sql_totals_begin(t, query);
 }
 
@@ -218,9 +251,9 @@ static void keep_totals(struct sql_report *r, uint64_t queries, const Oneid__V1_
 
 static void forget_older_refusals(struct sql_report_kept *k)
 {
-    for (size_t i = k->n_samples; i-- > 0;) {
-        if (tally_count(&k->marks, k->samples[i].key_hash) >> 32 < k->pass)
-            k->samples[i] = k->samples[--k->n_samples];
+    for (size_t i = k->refusals.n; i-- > 0;) {
+        if (tally_count(&k->marks, k->refusals.all[i].key_hash) >> 32 < k->pass)
+            k->refusals.all[i] = k->refusals.all[--k->refusals.n];
     }
     k->oldest = k->pass;
     k->n_refused = k->n_in_pass;
@@ -235,6 +268,7 @@ void sql_report_end_pass(struct sql_report *r, struct sql_totals *t, size_t quer
     if (k->is_passing)
         forget_older_refusals(k);
     k->is_passing = false;
+    k->read = k->reading;
     sql_totals_end(t, query);
     if (!sql_totals_has_orders(t, query)) { /* it may have had some before an edit */
         keep_totals(r, UINT64_C(1) << query, NULL);
@@ -243,9 +277,34 @@ void sql_report_end_pass(struct sql_report *r, struct sql_totals *t, size_t quer
     sql_report_compare(r, t);
 }
 
-struct error *sql_report_uncompared(struct sql_report_query *q)
+Oneid__V1__FeedReadBack *sql_report_reading(const struct sql_report_query *q)
 {
-    return &q->kept->uncompared;
+    return &q->kept->reading.counts;
+}
+
+const Oneid__V1__FeedReadBack *sql_report_read_back(const struct sql_report_query *q)
+{
+    return &q->kept->read.counts;
+}
+
+bool sql_report_has_differed(const struct sql_report_query *q, uint64_t key_hash)
+{
+    return find_sample(&q->kept->read.differences, key_hash) != NULL;
+}
+
+void sql_report_differ(struct sql_report_query *q, struct bytes key, const char *reason)
+{
+    struct read_back *now = &q->kept->reading;
+    struct buf text = {0};
+    for (struct reader r = reader_of(key); r.ok && reader_left(&r) > 0;) {
+        const struct bytes column = reader_bytes(&r);
+        text_put(&text, text.len > 0 ? ", " : "");
+        buf_put(&text, column.data, column.len);
+    }
+    now->counts.differing++;
+    now->counts.has_repeated |= sql_report_has_differed(q, sent_name_of(key).id);
+    put_sample(&now->differences, sent_name_of(key).id, buf_bytes(&text), bytes_of_str(reason));
+    buf_free(&text);
 }
 
 void sql_report_compare(struct sql_report *r, struct sql_totals *t)
@@ -282,37 +341,51 @@ static ProtobufCBinaryData fit_text(struct bytes text, unsigned level)
     return binary_of_bytes(cut(text, TEXT_MAX >> (level > 3 ? level - 3 : 0)));
 }
 
+static Oneid__V1__FeedRefusal **describe_samples(const struct samples *list, unsigned level,
+                                                 struct arena *arena, size_t *n)
+{
+    Oneid__V1__FeedRefusal **all =
+        (Oneid__V1__FeedRefusal **)arena_must(arena, SQL_REPORT_LISTED * sizeof(void *));
+    *n = min_u64(list->n, SQL_REPORT_LISTED >> level);
+    for (size_t i = 0; i < *n; i++) {
+        all[i] = arena_must(arena, sizeof **all);
+        *all[i] =
+            (Oneid__V1__FeedRefusal){GENERATED(feed_refusal), .key_hash = list->all[i].key_hash,
+                                     .key = binary_of_bytes(bytes_of_str(list->all[i].key)),
+                                     .reason = fit_text(bytes_of_str(list->all[i].reason), level)};
+    }
+    return all;
+}
+
 static Oneid__V1__FeedQuery *describe_query(const struct sql_report_query *q, unsigned level,
                                             struct arena *arena)
 {
     const struct sql_report_kept *k = q->kept;
     Oneid__V1__FeedQuery *out = arena_must(arena, sizeof *out);
-    *out = (Oneid__V1__FeedQuery){
-        GENERATED(feed_query),
-        .name = binary_of_bytes(bytes_of_str(q->name)),
-        .phase = (Oneid__V1__FeedQuery__Phase)q->phase,
-        .rows = q->rows,
-        .done = q->done,
-        .changed_ms = (uint64_t)q->changed_ms,
-        .passed_ms = (uint64_t)q->passed_ms,
-        .due_ms = (uint64_t)due_of(q),
-        .trouble = fit_text(bytes_of_str(text_of(&q->trouble)), level),
-        .braked = q->braked,
-        .brake = k->brake,
-        .leaving = q->leaving,
-        .leaves_ms = q->leaving ? (uint64_t)q->leaves_ms : 0,
-        .misses_changes = q->misses_changes,
-        .refused = count_refused(k),
-        .n_refusals = min_u64(k->n_samples, SAMPLES >> level),
-        .refusals = (Oneid__V1__FeedRefusal **)arena_must(arena, SAMPLES * sizeof(void *)),
-        .uncompared = fit_text(bytes_of_str(text_of(&k->uncompared)), level)};
-    for (size_t i = 0; i < out->n_refusals; i++) {
-        out->refusals[i] = arena_must(arena, sizeof **out->refusals);
-        *out->refusals[i] =
-            (Oneid__V1__FeedRefusal){GENERATED(feed_refusal), .key_hash = k->samples[i].key_hash,
-                                     .key = binary_of_bytes(bytes_of_str(k->samples[i].key)),
-                                     .reason = fit_text(bytes_of_str(k->samples[i].reason), level)};
-    }
+    *out = (Oneid__V1__FeedQuery){GENERATED(feed_query),
+                                  .name = binary_of_bytes(bytes_of_str(q->name)),
+                                  .phase = (Oneid__V1__FeedQuery__Phase)q->phase,
+                                  .rows = q->rows,
+                                  .done = q->done,
+                                  .changed_ms = (uint64_t)q->changed_ms,
+                                  .passed_ms = (uint64_t)q->passed_ms,
+                                  .due_ms = (uint64_t)due_of(q),
+                                  .trouble = fit_text(bytes_of_str(text_of(&q->trouble)), level),
+                                  .braked = q->braked,
+                                  .brake = k->brake,
+                                  .leaving = q->leaving,
+                                  .leaves_ms = q->leaving ? (uint64_t)q->leaves_ms : 0,
+                                  .misses_changes = q->misses_changes,
+                                  .refused = count_refused(k),
+                                  .read_back = arena_must(arena, sizeof *out->read_back),
+                                  .uncompared =
+                                      fit_text(bytes_of_str(text_of(&k->uncompared)), level)};
+    out->refusals = describe_samples(&k->refusals, level, arena, &out->n_refusals);
+    *out->read_back = k->read.counts;
+    out->read_back->base =
+        (ProtobufCMessage)PROTOBUF_C_MESSAGE_INIT(&oneid__v1__feed_read_back__descriptor);
+    out->read_back->differences =
+        describe_samples(&k->read.differences, level, arena, &out->read_back->n_differences);
     return out;
 }
 
@@ -385,7 +458,8 @@ static msec_t time_of(uint64_t ms)
     return (msec_t)min_u64(ms, UINT64_C(1) << 47);
 }
 
-static void adopt_query(struct sql_report_query *q, const Oneid__V1__FeedQuery *from)
+static void adopt_query(struct sql_report_query *q, const Oneid__V1__FeedQuery *from,
+                        bool is_restored)
 {
     struct sql_report_kept *k = q->kept;
     q->rows = from->rows;
@@ -398,6 +472,14 @@ static void adopt_query(struct sql_report_query *q, const Oneid__V1__FeedQuery *
     for (size_t i = 0; i < from->n_refusals; i++)
         refuse(k, from->refusals[i]->key_hash, bytes_of_binary(from->refusals[i]->key),
                bytes_of_binary(from->refusals[i]->reason));
+    if (from->read_back && !is_restored)
+        k->read.counts = *from->read_back;
+    for (size_t i = 0; i < k->read.counts.n_differences; i++) {
+        const Oneid__V1__FeedRefusal *d = k->read.counts.differences[i];
+        put_sample(&k->read.differences, d->key_hash, bytes_of_binary(d->key),
+                   bytes_of_binary(d->reason));
+    }
+    k->read.counts.n_differences = 0;
     k->uncompared.code = from->uncompared.len > 0 ? ERR_INVALID : ERR_OK;
     copy_text(k->uncompared.msg, sizeof k->uncompared.msg, bytes_of_binary(from->uncompared));
 }
@@ -422,7 +504,7 @@ void sql_report_adopt(struct sql_report *r, const struct oneid_bookmark *b)
     for (size_t i = 0; sql && i < sql->n_queries; i++) {
         size_t at = place_of(r, sql->queries[i]);
         if (at < r->n_queries)
-            adopt_query(&r->queries[at], sql->queries[i]);
+            adopt_query(&r->queries[at], sql->queries[i], state->generation < r->generation);
     }
     for (size_t i = 0; sql && state->generation >= r->generation && i < sql->n_totals; i++) {
         uint64_t queries = 0;
@@ -566,6 +648,7 @@ enum {
     FAILS,
     OVERDUE,
     DIFFERING,
+    DIFFERING_ROWS,
     CHANGED,
     PASSED,
     FULL,
@@ -585,6 +668,7 @@ static void measure(const struct sql_report *r, size_t query, uint64_t out[FIGUR
     out[FAILS] = q->trouble.code != ERR_OK || r->trouble.code != ERR_OK;
     out[OVERDUE] = clock_wall_ms() > due_of(q);
     out[DIFFERING] = 0;
+    out[DIFFERING_ROWS] = q->kept->read.counts.has_repeated ? q->kept->read.counts.differing : 0;
     out[CHANGED] = (uint64_t)q->changed_ms / 1000;
     out[PASSED] = (uint64_t)q->passed_ms / 1000;
     out[FULL] = q->full_passes;
@@ -616,6 +700,7 @@ void sql_report_metrics(const struct sql_report *r, struct buf *out)
         {"oneid_feed_query_fails", "1: it cannot go on. `oneidctl check` says why."},
         {"oneid_feed_query_overdue", "1: no full pass has ended in time."},
         {"oneid_feed_query_differing_months", "Months in which oneid differs from the database."},
+        {"oneid_feed_query_differing_rows", "Rows whose member, balance, buyer or lines differ."},
         {"oneid_feed_query_changed_timestamp_seconds", "When it last sent a change."},
         {"oneid_feed_query_passed_timestamp_seconds", "When its last full pass ended."},
         {"oneid_feed_full_passes_total", "Full passes that have ended."},

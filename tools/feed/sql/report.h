@@ -9,6 +9,8 @@
 
 #include <oneid/segments.h>
 
+enum { SQL_REPORT_LISTED = 10 }; /* refusals or differences of a query that keep their key */
+
 enum sql_phase { SQL_PHASE_WAITS, SQL_PHASE_LOADS, SQL_PHASE_COMPARES, SQL_PHASE_FOLLOWS };
 
 struct sql_report_query {
@@ -67,15 +69,22 @@ void sql_report_refuse(struct sql_report *r, size_t query, uint64_t key_hash, st
                        const char *reason);
 /* The row was sent or is gone, so it is not refused any more. It is cheap for any other row. */
 void sql_report_accept(struct sql_report *r, size_t query, uint64_t key_hash);
-/* The hash of the query's listed key `i`. False: it lists fewer. An acceptance moves the last one.
- */
+/* The row's person is erased, so the row is neither refused nor a difference any more. */
+void sql_report_forget(struct sql_report *r, size_t query, uint64_t key_hash);
+/* The hash of the query's listed key `i`, which is refused or differs. False: it lists fewer.
+ * Dropping a key moves later ones. */
 bool sql_report_listed(const struct sql_report_query *q, size_t i, uint64_t *key_hash);
 /* Around a full pass, which retries all refused rows. Its end forgets those that it has not
  * refused again. These also call sql_totals_begin, or sql_totals_end and the comparisons. */
 void sql_report_begin_pass(struct sql_report *r, struct sql_totals *t, size_t query);
 void sql_report_end_pass(struct sql_report *r, struct sql_totals *t, size_t query);
-/* The reason of the warning `feed_uncomparable`. The end of the next full pass replaces it. */
-struct error *sql_report_uncompared(struct sql_report_query *q);
+/* The counts of the pass under way, and those of the last one. Both lack `differences`. */
+Oneid__V1__FeedReadBack *sql_report_reading(const struct sql_report_query *q);
+const Oneid__V1__FeedReadBack *sql_report_read_back(const struct sql_report_query *q);
+/* Counts a difference of the pass under way. `key` is as in struct query_row. */
+void sql_report_differ(struct sql_report_query *q, struct bytes key, const char *reason);
+/* Has the last pass listed that row as a difference? */
+bool sql_report_has_differed(const struct sql_report_query *q, uint64_t key_hash);
 /* After waiting rows were removed, so that their months need not wait for the next full pass. */
 void sql_report_compare(struct sql_report *r, struct sql_totals *t);
 

@@ -32,7 +32,7 @@ struct plan {
     uint32_t keep_days;
     uint64_t terms[EVENT_FIELDS_MAX]; /* hashes of the parts of its condition */
     size_t n_terms;
-    bool may_refund, has_lines, has_walk_ins, has_time, is_counted, is_summed;
+    bool may_refund, has_lines, has_walk_ins, has_time, is_counted, is_summed, has_qty;
 };
 
 struct month_memory {
@@ -46,6 +46,7 @@ struct query {
     struct plan plan;
     struct buf where; /* with a NUL */
     struct piles figures;
+    uint64_t n_kept; /* among them */
     bool has_begun, is_whole, keeps_lines, has_orders;
     uint64_t ended; /* the number of the pass that has made it whole */
     bool must_repeat;
@@ -148,6 +149,7 @@ static void make_plan(const struct column_map *map, const char *compare_where, s
             add_term(p, where, c);
         p->has_time |= c->role == COLUMN_TIME;
         p->has_lines |= c->role == COLUMN_LINE;
+        p->has_qty |= c->role == COLUMN_LINE && strcmp(c->target, "qty") == 0;
         p->has_walk_ins |= c->role == COLUMN_ID && c->ns->is_walk_in;
         p->may_refund |= c->role == COLUMN_REFUND || c->role == COLUMN_REFUND_OF ||
                          column_marks_exchanges(c) ||
@@ -207,7 +209,7 @@ static bool is_of_orders(const struct query *q)
 /* --- oneid's side --- */
 
 static enum error_code take_report(const struct oneid_result *r, const struct totals_side *days,
-                                   struct totals_sum *out, struct error *err)
+                                   bool is_of_lines, struct totals_sum *out, struct error *err)
 {
     const struct oneid_table *table = oneid_result_table(r);
     const enum oneid_code code = oneid_result_code(r);
@@ -230,34 +232,55 @@ static enum error_code take_report(const struct oneid_result *r, const struct to
             continue;
         if (table->n_columns > 2 && v[2].type != ONEID_NULL)
             (void)decimal_parse(bytes_of(v[2].text.data, v[2].text.len), &amount);
-        out[totals_place_of(day)].orders += v[1].integer;
-        out[totals_place_of(day)].amount += amount;
+        struct totals_sum *sum = &out[totals_place_of(day)];
+        sum->orders += is_of_lines ? 0 : v[1].integer;
+        sum->lines += is_of_lines ? v[1].integer : 0;
+        *(is_of_lines ? &sum->pieces : &sum->amount) += amount;
     }
+    for (size_t i = 0; i < TOTALS_MONTHS; i++)
+        out[i].has_lines = is_of_lines;
     return ERR_OK;
 }
 
-/* Fills TOTALS_MONTHS sums. ERR_INVALID: it would fail again. ERR_UNAVAILABLE. */
+static enum error_code ask_report(struct sql_totals *t, const struct query *leader,
+                                  const struct totals_side *days, bool is_of_lines,
+                                  struct totals_sum *out, struct error *err)
+{
+    const struct plan *p = &leader->plan;
+    char of[NAME_MAX_LEN + 8], by[NAME_MAX_LEN + 16], measures[NAME_MAX_LEN + 32] = "count";
+    struct oneid_report_query query = {.size = sizeof query,
+                                       .of = of,
+                                       .by = by,
+                                       .measures = measures,
+                                       .where = p->n_terms ? (char *)leader->where.data : NULL};
+    bool has_qty = false;
+    for (const struct query *q = t->queries; q < t->queries + FEED_QUERIES_MAX; q++) {
+        query.walk_ins |= covers(leader, q) && q->plan.has_walk_ins;
+        has_qty |= covers(leader, q) && q->plan.has_qty;
+    }
+    (void)snprintf(of, sizeof of, "%s%s", p->event, is_of_lines ? LINE_SUFFIX : "");
+    (void)snprintf(by, sizeof by, "%s.day", of);
+    if (is_of_lines ? has_qty : p->is_summed)
+        (void)snprintf(measures, sizeof measures, "count, sum(%s.%s)", of,
+                       is_of_lines ? "qty" : "amount");
+    const char *who = query.walk_ins ? "true" : "not false"; /* only "true" includes walk-ins */
+    struct oneid_result *r = oneid_wait(oneid_report(t->client, who, &query, REPORT_MS));
+    enum error_code rc = take_report(r, days, is_of_lines, out, err);
+    oneid_result_free(r);
+    return rc;
+}
+
+/* Fills TOTALS_MONTHS sums. ERR_INVALID: it would fail again. ERR_UNAVAILABLE. Lines are left out
+ * if they do not carry the fields of the condition. */
 static enum error_code ask_oneid(struct sql_totals *t, const struct query *leader,
                                  const struct totals_side *days, struct totals_sum *out,
                                  struct error *err)
 {
-    const struct plan *p = &leader->plan;
-    char by[NAME_MAX_LEN + 8], measures[NAME_MAX_LEN + 24] = "count";
-    struct oneid_report_query query = {.size = sizeof query,
-                                       .of = p->event,
-                                       .by = by,
-                                       .measures = measures,
-                                       .where = p->n_terms ? (char *)leader->where.data : NULL};
-    (void)snprintf(by, sizeof by, "%s.day", p->event);
-    if (p->is_summed)
-        (void)snprintf(measures, sizeof measures, "count, sum(%s.amount)", p->event);
-    for (const struct query *q = t->queries; q < t->queries + FEED_QUERIES_MAX; q++)
-        query.walk_ins |= covers(leader, q) && q->plan.has_walk_ins;
-    const char *who = query.walk_ins ? "true" : "not false"; /* only "true" includes walk-ins */
-    struct oneid_result *r = oneid_wait(oneid_report(t->client, who, &query, REPORT_MS));
     memset(out, 0, TOTALS_MONTHS * sizeof *out);
-    enum error_code rc = take_report(r, days, out, err);
-    oneid_result_free(r);
+    enum error_code rc = ask_report(t, leader, days, false, out, err);
+    if (rc == ERR_OK && leader->plan.has_lines &&
+        ask_report(t, leader, days, true, out, NULL) == ERR_UNAVAILABLE)
+        rc = error_set(err, ERR_UNAVAILABLE, "%s", oneid_code_text(ONEID_ERR_UNAVAILABLE));
     return rc;
 }
 
@@ -288,6 +311,7 @@ void sql_totals_begin(struct sql_totals *t, size_t query)
     if (!q->plan.event[0])
         return;
     piles_close(&q->figures);
+    q->n_kept = 0;
     q->has_begun = true;
     q->is_whole = q->keeps_lines = false;
     for (struct query *other = t->queries; other < t->queries + FEED_QUERIES_MAX; other++) {
@@ -308,11 +332,13 @@ void sql_totals_put(struct sql_totals *t, size_t query, uint64_t key_hash,
     buf_put_u8(&t->item, (uint8_t)standing);
     if (f) {
         Oneid__V1__FeedFigure own = *f;
+        sql_figure_count_lines(&own);
         own.n_lines = q->keeps_lines ? own.n_lines : 0;
         own.buyer |= 1; /* so that no figure is empty */
         generated_pack(&own.base, &t->item);
         q->has_orders |= f->kind == ONEID__V1__FEED_FIGURE__KIND__ORDER;
     }
+    q->n_kept += standing == SQL_STANDING_KEPT;
     piles_put(&q->figures, key_hash, buf_bytes(&t->item));
     for (size_t i = 0; standing == SQL_STANDING_GONE && i < FEED_QUERIES_MAX; i++)
         t->queries[i].has_lost |= t->queries[i].waits && has_same_event(q, &t->queries[i]);
@@ -378,18 +404,28 @@ enum occasion {
 
 static bool is_same(struct totals_sum a, struct totals_sum b)
 {
-    return a.orders == b.orders && a.amount - b.amount < TOLERANCE &&
-           b.amount - a.amount < TOLERANCE;
+    return a.orders == b.orders && a.lines == b.lines && a.pieces == b.pieces &&
+           a.amount - b.amount < TOLERANCE && b.amount - a.amount < TOLERANCE;
+}
+
+/* Lines that oneid may count otherwise are compared only if they agree. */
+static bool compares_lines(const struct totals_month *m, struct totals_sum oneid)
+{
+    return oneid.has_lines &&
+           (!m->has_vague_lines || (oneid.lines == m->lines && oneid.pieces == m->pieces));
 }
 
 static Oneid__V1__FeedMonth__Verdict judge(const struct totals_month *m, struct totals_sum oneid,
                                            enum occasion occasion, struct month_memory *memory)
 {
     const struct totals_sum difference = {
-        oneid.orders - m->database.orders + m->erased.orders - m->kept.orders,
-        oneid.amount - m->database.amount + m->erased.amount - m->kept.amount};
+        .orders = oneid.orders - m->database.orders + m->erased.orders - m->kept.orders,
+        .amount = oneid.amount - m->database.amount + m->erased.amount - m->kept.amount,
+        .lines = compares_lines(m, oneid) ? oneid.lines - m->lines : 0,
+        .pieces = compares_lines(m, oneid) ? oneid.pieces - m->pieces : 0};
     const bool is_equal = is_same(difference, (struct totals_sum){0});
-    if (is_equal || (m->is_inexact && difference.orders == 0)) {
+    if (is_equal ||
+        (m->is_inexact && !difference.orders && !difference.lines && !difference.pieces)) {
         memory->strikes = 0;
         memory->differs = false;
         return is_equal && !m->waits ? VERDICT(EQUAL) : VERDICT(UNSETTLED);
@@ -438,6 +474,12 @@ static bool list_months(struct sql_totals *t, struct query *leader, struct total
                                   .kept = pack_sum(own->kept, &t->arena)};
         if (oneid)
             m.verdict = judge(own, oneid[at], occasion, &leader->months[at]);
+        if (oneid && compares_lines(own, oneid[at])) {
+            m.more_lines = wide_bounded(oneid[at].lines - own->lines);
+            m.more_pieces = wide_bounded(oneid[at].pieces - own->pieces);
+            out->lines = wide_bounded(out->lines + own->lines);
+            out->pieces = wide_bounded(out->pieces + own->pieces);
+        }
         leader->waits |= own->waits;
         if (!m.database && !m.oneid && !m.kept && !m.erased)
             continue;
@@ -503,8 +545,8 @@ static enum error_code add_up(struct sql_totals *t, const struct query *leader,
                 err, ERR_INVALID,
                 CODED(totals_need_time, "the orders have no month; give a column the role `time`"));
         if (has_same_event(leader, q))
-            sources[n++] =
-                (struct totals_source){&q->figures, q->plan.may_refund, covers(leader, q)};
+            sources[n++] = (struct totals_source){&q->figures, q->n_kept, q->plan.may_refund,
+                                                  covers(leader, q)};
     }
     return totals_add_up(sources, n, &t->pulse, side, err);
 }

@@ -12,11 +12,14 @@ enum { TOTALS_MONTHS = 128 }; /* more than the longest `keep_days` has */
 struct totals_sum {
     int64_t orders;
     wide_t amount;
+    wide_t lines, pieces; /* only in oneid's report, and in a difference */
+    bool has_lines;       /* they were reported */
 };
 
 struct totals_month {
     struct totals_sum database, erased, kept;
-    bool waits, is_inexact;
+    wide_t lines, pieces; /* that oneid should have */
+    bool waits, is_inexact, has_vague_lines;
 };
 
 /* The database's side of one comparison. */
@@ -30,6 +33,7 @@ struct totals_side {
 /* A query's figures. Each item is a byte with its standing, and then a packed FeedFigure. */
 struct totals_source {
     const struct piles *figures;
+    uint64_t n_kept;
     bool may_refund;
     bool is_counted; /* else its orders only take their refunds */
 };

@@ -1,5 +1,5 @@
 /* Adds up the database's side. Refunds and their orders meet in piles by the order's key. A set of
- * bits names the keys that have refunds, so most orders are added at once. */
+ * bits names the keys that have refunds or kept rows, so most orders are added at once. */
 #include "figure.h"
 #include "totals_internal.h"
 
@@ -62,16 +62,18 @@ static struct figure_net net_of(const struct row *order, const struct row *refun
     const Oneid__V1__FeedFigure **own =
         (const Oneid__V1__FeedFigure **)arena_must(arena, (n + 1) * sizeof(void *));
     size_t n_own = 0;
-    bool lacks_lines = false;
+    bool lacks_lines = false, is_vague = false;
     if (!has(order))
         return (struct figure_net){0};
     for (const struct row *r = refunds; r < refunds + n; r++) {
         if (has(r))
             own[n_own++] = r->f;
         lacks_lines |= has(r) && !is_in_database(r) && !r->f->has_amount;
+        is_vague |= has(r) && !is_in_database(r);
     }
     struct figure_net net = sql_figure_net(order->f, own, n_own, arena);
     net.is_inexact |= lacks_lines;
+    net.has_vague_lines |= is_vague;
     return net;
 }
 
@@ -97,6 +99,9 @@ static void add_order(struct adding *a, const struct row *order, const struct ro
         m->waits |= refunds[i].standing == SQL_STANDING_WAITS;
     }
     m->is_inexact |= ours.is_inexact;
+    m->has_vague_lines |= ours.has_vague_lines;
+    m->lines += ours.lines;
+    m->pieces += ours.pieces;
     add(&m->database, theirs.orders, theirs.amount);
     if (is_erased)
         add(&m->erased, theirs.orders - ours.orders, (wide_t)theirs.amount - ours.amount);
@@ -113,7 +118,7 @@ static bool is_refund(const struct row *r)
 
 static int rank_of(const struct row *r)
 {
-    return is_refund(r) ? 2 : r->f->kind != KIND(ORDER);
+    return is_refund(r) ? 4 : 2 * (r->standing == SQL_STANDING_KEPT) + (r->f->kind != KIND(ORDER));
 }
 
 static int compare_rows(const void *left, const void *right)
@@ -165,7 +170,8 @@ static void on_record(void *ctx, const struct pile_item *items, size_t n)
     for (size_t i = 0, refunds = 0, end = 0; i < n; i = refunds = end) {
         for (; end < n && rows[end].f->buyer == rows[i].f->buyer; end++)
             refunds += !is_refund(&rows[end]);
-        for (size_t k = i; k < refunds; k++)
+        /* An archived order that another row has too is one order in oneid. */
+        for (size_t k = i; k < refunds && (k == i || rows[k].standing != SQL_STANDING_KEPT); k++)
             add_order(a, &rows[k], rows + refunds, k == i ? end - refunds : 0);
         for (size_t k = i; refunds == i && k < end; k++) {
             if (rows[k].standing == SQL_STANDING_READ)
@@ -175,6 +181,25 @@ static void on_record(void *ctx, const struct pile_item *items, size_t n)
 }
 
 /* --- what the passes have said of one row --- */
+
+/* Returns whether the bit of that key is set. */
+static bool mark(struct adding *a, uint64_t record, bool sets)
+{
+    uint8_t *byte = &a->bits[(record >> 8) % a->n_bytes];
+    const uint8_t bit = (uint8_t)(1U << (record >> 1 & 7));
+    *byte |= sets ? bit : 0;
+    return (*byte & bit) != 0;
+}
+
+static void on_kept(void *ctx, const struct pile_item *items, size_t n)
+{
+    struct adding *a = ctx;
+    struct row r;
+    arena_reset(&a->arena);
+    if (items[n - 1].data.data[0] == SQL_STANDING_KEPT &&
+        unpack(a, figure_in(&items[n - 1]), 0, &r))
+        (void)mark(a, r.f->record, true);
+}
 
 static void on_row(void *ctx, const struct pile_item *items, size_t n)
 {
@@ -191,11 +216,9 @@ static void on_row(void *ctx, const struct pile_item *items, size_t n)
         add(&a->out->left_out, 1, r.f->amount);
     a->out->unread += r.f->kind == KIND(UNREAD) && r.standing == SQL_STANDING_READ &&
                       (r.is_counted || a->source->may_refund);
-    uint8_t *byte = &a->bits[(r.f->record >> 8) % a->n_bytes];
-    const uint8_t bit = (uint8_t)(1U << (r.f->record >> 1 & 7));
-    *byte |= is_refund(&r) ? bit : 0;
+    const bool is_shared = mark(a, r.f->record, is_refund(&r));
     /* In a query with refunds, an order may come before them. */
-    if (!is_refund(&r) && (!r.f->record || (!a->source->may_refund && !(*byte & bit)))) {
+    if (!is_refund(&r) && (!r.f->record || (!a->source->may_refund && !is_shared))) {
         add_order(a, &r, NULL, 0);
         return;
     }
@@ -225,12 +248,16 @@ enum error_code totals_add_up(const struct totals_source *sources, size_t n,
 {
     struct adding a = {.out = out};
     enum error_code rc = ERR_OK;
-    uint64_t n_refunds = 0;
-    for (size_t i = 0; i < n; i++)
+    uint64_t n_refunds = 0, n_kept = 0;
+    for (size_t i = 0; i < n; i++) {
+        n_kept += sources[i].n_kept;
         n_refunds += sources[i].may_refund ? sources[i].figures->n : 0;
-    a.n_bytes = min_u64(2 * n_refunds + 1, BITS_BYTES_MAX);
+    }
+    a.n_bytes = min_u64(2 * (n_refunds + n_kept) + 1, BITS_BYTES_MAX);
     a.bits = zalloc_or_abort(a.n_bytes);
     pulse->due_ms = clock_mono_ms() + PULSE_MS;
+    for (size_t i = 0; i < n && rc == ERR_OK; i++)
+        rc = sources[i].n_kept ? walk(&a, sources[i].figures, on_kept, pulse, err) : ERR_OK;
     for (size_t i = 0; i < 2 * n && rc == ERR_OK; i++) { /* those with refunds first */
         a.source = &sources[i % n];
         bool is_needed = a.source->is_counted || n_refunds > 0;

@@ -201,6 +201,7 @@ static void take_wish(struct worker *w, const Oneid__Feed__Wish *wish)
         tracker_want_pass(t);
         if (wish->month == SQL_LEASE_ALL_MONTHS && (!t->file.schema || t->file.map.event))
             p->resend_from_ms = 1;
+        t->work.comparison.must_repair |= wish->month == SQL_LEASE_ALL_MONTHS;
         if (wish->month <= SQL_LEASE_ALL_MONTHS)
             continue;
         uint32_t *months = arena_must(&w->kept, (p->n_resend_months + 1) * sizeof *months);

@@ -34,11 +34,24 @@ const t = texts({
   loads: [(n: number) => `First load: ${count(n, 'row')}`, (n: number) => `首次导入：${format.number(n)} 行`],
   compares: [(n: number) => `Comparing: ${count(n, 'row')}`, (n: number) => `正在比对：${format.number(n)} 行`],
   equalAt: [(at: string) => `Equal to the database at ${at}`, (at: string) => `${at} 与数据库一致`],
-  partlyAt: [(at: string) => `Equal in part at ${at}`, (at: string) => `${at} 部分一致`],
+  inDoubt: ['Not known to be equal', '尚不能确认一致'],
   differsAt: [
     (n: number, at: string) => `${count(n, 'month')} differed at ${at}`,
     (n: number, at: string) => `${at} 有 ${n} 个月不一致`,
   ],
+  rowsDiffer: [(n: number) => `Rows that differ: ${format.number(n)}`, (n: number) => `不一致的行：${format.number(n)}`],
+  compared: [(at: string) => `Compared at ${at}`, (at: string) => `${at} 已核对`],
+  months: ['months', '月份'],
+  lines: ['order lines', '商品行'],
+  open: ['rows of open members', '未注销会员的行'],
+  closed: ['rows of closed members', '已注销会员的行'],
+  balances: ['balances', '余额'],
+  buyers: ['buyers of orders', '订单归属'],
+  moreLines: [
+    (n: number, pieces: string) => `Difference in lines: ${n}, in pieces: ${pieces}`,
+    (n: number, pieces: string) => `商品行相差 ${n} 行，件数相差 ${pieces}`,
+  ],
+  differences: [(name: string) => `Differing rows of ${name}`, (name: string) => `${name} 中不一致的行`],
   vanished: [
     (n: number) => `${count(n, 'row')} ${n === 1 ? 'has' : 'have'} vanished from the database.`,
     (n: number) => `有 ${format.number(n)} 行已从数据库中消失。`,
@@ -128,6 +141,7 @@ const TONES = {
   unsettled: 'warn',
 } as const;
 const KINDS = { mysql: 'MySQL / MariaDB', postgresql: 'PostgreSQL' };
+const COMPARED = ['months', 'lines', 'buyers', 'open', 'closed', 'balances'] as const;
 const FIRST_MONTHS = 12;
 
 const pathOf = (feed: string): string => `/v1/feeds/${encodeURIComponent(feed)}`;
@@ -136,12 +150,19 @@ const isZero = (sum?: Sum): boolean => !sum || (!sum.orders && !Number(sum.amoun
 const sumText = (label: string, orders: number, amount: number): string =>
   `${label}${t.colon}${t.orders(orders)} · ${format.money(amount)}`;
 
-/** Only a comparison of all rows is called equal. */
-function Verdict({ differing, unsettled, unread, unmatched_refunds, compared_ms }: Totals): JSX.Element {
-  const at = timeOf(compared_ms);
-  if (differing) return <Badge tone="bad">{t.differsAt(differing, at)}</Badge>;
-  if (unsettled || unread || unmatched_refunds) return <Badge tone="warn">{t.partlyAt(at)}</Badge>;
-  return <Badge tone="good">{t.equalAt(at)}</Badge>;
+/** What the last comparison of a query has covered, and found. */
+function Compared({ totals, read_back: read }: Query): JSX.Element | null {
+  const at = timeOf(totals?.compared_ms ?? read?.compared_ms ?? 0);
+  const counts = { ...read, months: totals && totals.equal + totals.differing + totals.unsettled, lines: totals?.lines };
+  const parts = COMPARED.flatMap((part) => (counts[part] ? `${t[part]} ${format.number(counts[part])}` : []));
+  if (!parts.length) return null;
+  return (
+    <div>
+      <div class="muted small">{`${t.compared(at)}${t.colon}${parts.join(' · ')}`}</div>
+      {!!totals?.differing && <Badge tone="bad">{t.differsAt(totals.differing, at)}</Badge>}
+      {!!read?.differing && <Badge tone="bad">{t.rowsDiffer(read.differing)}</Badge>}
+    </div>
+  );
 }
 
 function progressOf({ step, done, rows }: Query): JSX.Element {
@@ -164,7 +185,7 @@ const Side = ({ orders, amount }: Sum): JSX.Element => (
 const Note = ({ label, sum }: { label: string; sum?: Sum }): JSX.Element | null =>
   sum && !isZero(sum) ? <div class="muted small">{sumText(label, sum.orders, Number(sum.amount))}</div> : null;
 
-function Result({ month, state, difference, erased, kept }: Month): JSX.Element {
+function Result({ month, state, difference, erased, kept, more_lines = 0, more_pieces = '0' }: Month): JSX.Element {
   const { orders } = difference;
   const amount = Number(difference.amount);
   const isLess = orders <= 0 && amount <= 0;
@@ -180,6 +201,7 @@ function Result({ month, state, difference, erased, kept }: Month): JSX.Element 
           {isLess ? sumText(label, Math.abs(orders), Math.abs(amount)) : sumText(label, orders, amount)}
         </div>
       )}
+      {(more_lines !== 0 || more_pieces !== '0') && <div class="small">{t.moreLines(more_lines, more_pieces)}</div>}
       <Note label={t.erased} sum={erased} />
       <Note label={t.deleted} sum={kept} />
     </>
@@ -221,13 +243,13 @@ function Months(totals: Totals): JSX.Element {
   );
 }
 
-function Refusals({ name, refused, refusals = [] }: Query): JSX.Element | null {
-  if (!refusals.length) return null;
+function Rows({ title, hint, rows = [] }: { title: string; hint?: string; rows: Query['refusals'] }): JSX.Element | null {
+  if (!rows.length) return null;
   return (
-    <Card title={t.refusals(name)} hint={t.retried(refusals.length, refused)} flush>
+    <Card title={title} hint={hint} flush>
       <Table
-        label={t.refusals(name)}
-        rows={refusals}
+        label={title}
+        rows={rows}
         columns={[
           { title: t.key, cell: ({ key }) => <span class="mono">{key}</span> },
           { title: t.reason, cell: ({ reason = '', reason_parts }) => serverText(reason, reason_parts) },
@@ -268,17 +290,11 @@ function Brake({ feed, query, onConfirmed }: { feed: string; query: Query; onCon
 }
 
 function Queries({ name, state, queries }: Feed): JSX.Element {
-  // Rows that wait make an earlier "equal" untrue.
-  const isWaiting = queries.some(({ braked, leaving }) => braked || leaving);
   const stateOf = (query: Query): JSX.Element => (
     <div class="stack tight">
       <div>{state === 'unattended' ? '–' : progressOf(query)}</div>
       {query.leaving !== undefined && <div class="small">{t.leaving(query.leaving, timeOf(query.leaves_ms ?? 0))}</div>}
-      {query.totals && !(isWaiting && !query.totals.differing) && (
-        <div>
-          <Verdict {...query.totals} />
-        </div>
-      )}
+      <Compared {...query} />
     </div>
   );
   return (
@@ -330,13 +346,21 @@ export function SqlFeed({ listed, onChanged }: { listed: Feed; onChanged: () => 
       )}
       <Card title={name} hint={KINDS[kind]} actions={<Badge tone={TONES[state]}>{t[state]}</Badge>} flush>
         <Queries {...feed} />
+        <div class="feed-notes">
+          {feed.doubt ? (
+            <Notice tone="warn">{`${t.inDoubt}${t.colon}${serverText(feed.doubt, feed.doubt_parts)}`}</Notice>
+          ) : (
+            <Badge tone="good">{t.equalAt(timeOf(feed.compared_ms))}</Badge>
+          )}
+        </div>
       </Card>
       {queries.map(
         ({ name: own, totals }) => totals?.months && totals.queries[0] === own && <Months key={own} {...totals} />,
       )}
-      {queries.map((query) => (
-        <Refusals key={query.name} {...query} />
-      ))}
+      {queries.map(({ name: own, read_back: read, refusals, refused }) => [
+        <Rows key={`${own}/differs`} title={t.differences(own)} rows={read?.differences} />,
+        <Rows key={own} title={t.refusals(own)} hint={t.retried(refusals?.length ?? 0, refused)} rows={refusals} />,
+      ])}
     </>
   );
 }
