@@ -155,6 +155,13 @@ static int claim_compare(const struct holding *a, const struct holding *b)
     return change_compare(a, b);
 }
 
+/* May it get the refunds of a cancelled order? A walk-in may if both are a database's. */
+static bool inherits(const struct holding *to, const struct holding *from)
+{
+    return !is(to, HOLDING_IS_WEAK) ||
+           (is(to, HOLDING_IS_WALK_IN) && (to->flags & from->flags & HOLDING_IS_OF_DATABASE));
+}
+
 struct move_verdict move_judge(const struct move_order *o, const struct holding *all, size_t n)
 {
     const struct holding *own = all, *rival = NULL, *former = NULL;
@@ -179,11 +186,11 @@ struct move_verdict move_judge(const struct move_order *o, const struct holding 
                   (has_same_shop(own, h) && clock_day_of_ms(own->ts) == clock_day_of_ms(h->ts));
     }
     if (is(own, HOLDING_IS_CANCELLED) && is(own, HOLDING_HAS_REST) && n_rivals == 1 &&
-        !is(rival, HOLDING_IS_WEAK))
+        inherits(rival, own))
         return (struct move_verdict){.from = own, .to = rival};
     if (!is(own, HOLDING_STANDS) || (o->flags & ORDER_HAS_REFUND))
         return (struct move_verdict){0};
-    if (n_rivals == 0 && former && !is(own, HOLDING_IS_WEAK))
+    if (n_rivals == 0 && former && inherits(own, former))
         return (struct move_verdict){.from = former, .to = own};
     const int c = n_rivals == 1 ? claim_compare(own, rival) : 0;
     if (c == 0)
@@ -234,7 +241,7 @@ void move_put_messages(struct buf *out, const struct move_order *o, struct move_
     const bool voids = is(from, HOLDING_STANDS) || from->receipt.value.len > 0;
     struct reader best = reader_of(to->best), content = reader_of(from->content);
     struct version v;
-    assert(is(to, HOLDING_STANDS) && !is(to, HOLDING_IS_WEAK));
+    assert(is(to, HOLDING_STANDS) && inherits(to, from));
     /* Only a later `updated` outlasts the void, if the two people merge one day. */
     if (voids && (!is(to, HOLDING_HAS_UPDATED) || to->updated <= voided.updated) &&
         version_take(&best, &v)) {

@@ -294,7 +294,8 @@ static void begin_move(struct batch *b, const struct sought *s)
     b->phase = SENDING;
 }
 
-/* False: the move has no message left. */
+/* False: the move has no message left. A receipt brings the message ids of its former holder
+ * along, so the scope names the person. */
 static bool send_next(struct batch *b)
 {
     const struct move_order *o = &b->all[b->at].order;
@@ -309,7 +310,7 @@ static bool send_next(struct batch *b)
                                   .profile = person,
                                   .version = schemas_number(b->ms->sagas->schemas),
                                   .message_id = r.key,
-                                  .scope = hash_u64(r.version.digest + r.event),
+                                  .scope = hash_u64(r.version.digest + r.event + person),
                                   .ts = r.version.ts,
                                   .day = r.version.day,
                                   .source = r.version.source,

@@ -481,11 +481,9 @@ class FeedTest(TablesTest):
                       db.update(sales, when, {**moved, "buyer": f"{x}-wang"}, sum=35) +
                       db.update(sales, when, kept, buyer=None, sum=5))
             feed.settle()
-            self.assertEqual(self.sales(f"{x}9"), {False: [2, 40], True: [1, 30]})
-            self.assertEqual(self.cluster.json("get", f"member:{x}-wang")["metrics"]["order"]["count"], 1)
-            self.assertEqual([r["reason"][:29] for r in feed.refused()[1:]], ["the order has lost its member"])
-            self.cluster.ctl("unlink", f"member:{x}-zhao", f"receipt:{x}9/C", "--yes")
             self.assertEqual(self.sales(f"{x}9"), {False: [1, 35], True: [2, 35]})
+            self.assertEqual(self.cluster.json("get", f"member:{x}-wang")["metrics"]["order"]["count"], 1)
+            self.assertEqual(feed.refused()[1:], [])
             padded = {"k": f"{ord(x)}.0", "n": "三店"}
             feed.send(db.insert(stores, when, padded) + db.update(stores, when, padded, k=str(ord(x))))
             feed.settle()

@@ -3,6 +3,7 @@
 #include <base/hash.h>
 #include <proto/facts.h>
 #include <proto/request.h>
+#include <proto/sent_row.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -39,14 +40,17 @@ static void rank_record(struct table *t, const struct csv_row *row, struct oneid
 {
     const struct envelope_change *c = row->change;
     struct envelope_rank rank = change_rank(t, row);
+    const struct oneid_value removed = {"void", ONEID_TEXT,
+                                        .text = oneid_str_of(SENT_VOID_REMOVED)};
     t->fields.len = 0;
     for (const struct oneid_value *v = e->fields; v < e->fields + e->n_fields; v++) {
         /* Its money is in lines that are gone or kept. As an original, it would lose. */
         if (c->held.lacks_lines && strcmp(v->name, "original") == 0)
             continue;
+        const bool removes = c->frees_receipt && strcmp(v->name, "void") == 0;
         if (c->op == ENVELOPE_PLAIN ||
             (strcmp(v->name, "updated") != 0 && strcmp(v->name, "seq") != 0))
-            buf_put(&t->fields, v, sizeof *v);
+            buf_put(&t->fields, removes ? &removed : v, sizeof *v);
     }
     /* A time that equals `updated` would not count as the order's. */
     put_rank(&t->fields, "updated", rank.time_ms + 1);
@@ -153,6 +157,7 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
     uint64_t offset = t->stream->offset + row->line;
     out->sequel.mapping = 0;
     out->sequel.has_seq = true;
+    out->sequel.frees_receipt = c->frees_receipt;
     event->is_backfill = c->op == ENVELOPE_SNAPSHOT;
     if (!out->sequel.counts && c->op != ENVELOPE_PLAIN) /* these stay when the row changes */
         event->time = event->message_id = (struct oneid_str){0};

@@ -345,6 +345,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
         buf_put(&p->text, text.data, text.len);
     e.want_effect = f->plan.wants_effects;
     e.import_id = f->import.id;
+    e.n_ids -= parcel->sequel.frees_receipt && e.n_ids > 1; /* a late copy must not claim it */
     p->spares_erased = e.spares_erased;
     p->is_refund = e.want_effect && oneid_find_value(e.fields, e.n_fields, "refund") &&
                    !oneid_find_value(e.fields, e.n_fields, "void");
@@ -524,7 +525,9 @@ bool feeder_send_parcel(struct feeder *f, uint64_t line, const struct parcel *pa
     p->line = line;
     p->tag = tag;
     window_enter(&f->window, &p->row, &parcel->event, clock_mono_ms());
-    const bool must_wait = !waves_enter(&f->waves, &p->wave, &parcel->event, p);
+    struct oneid_event placed = parcel->event;
+    placed.n_coupons += parcel->sequel.frees_receipt; /* it keeps its place as a spend does */
+    const bool must_wait = !waves_enter(&f->waves, &p->wave, &placed, p);
     if (!must_wait && (is_first ? !begin(f, line) : !send_event(f, p, parcel))) {
         waves_leave(&f->waves, &p->wave); /* no row waits for it alone */
         window_leave(&f->window, &p->row);

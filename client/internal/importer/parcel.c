@@ -57,6 +57,7 @@
     ONE(u64, sequel.hold_revision)                                                                 \
     ONE(bytes, sequel.number_eraser)                                                               \
     ONE(u64, sequel.row)                                                                           \
+    ONE(flag, sequel.frees_receipt)                                                                \
     ONE(flag, sequel.counts)                                                                       \
     ONE(flag, sequel.is_opt_out)                                                                   \
     ONE(flag, sequel.has_seq)                                                                      \

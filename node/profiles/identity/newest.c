@@ -402,7 +402,7 @@ static one_id displace(struct machine *m, struct profile *p, const bool *leaves)
     return freed;
 }
 
-/* The receipt of a moved order is displaced, so an undo of the move brings it back. */
+/* The receipt of a moved or removed order is displaced, so an undo of the move brings it back. */
 static one_id release_receipt(struct machine *m, struct profile *p, const struct command *c)
 {
     const ptrdiff_t at = holdings_leaving_receipt(m, p, c);
@@ -419,8 +419,9 @@ static one_id release_receipt(struct machine *m, struct profile *p, const struct
 one_id newest_trim(struct machine *m, struct profile *p, const struct command *c)
 {
     bool *leaves = NULL, is_over = false;
-    if (c->type == COMMAND_UPDATE) /* it has not seen its identity in use */
-        return release_receipt(m, p, c);
+    const one_id released = release_receipt(m, p, c);
+    if (released || c->type == COMMAND_UPDATE) /* an update has not seen its identity in use */
+        return released;
     for (size_t i = 0; i < m->o.schema->n_namespaces && p->rec.n_ids > 1; i++) {
         const struct schema_namespace *ns = &m->o.schema->namespaces[i];
         struct aged *list;

@@ -5,6 +5,7 @@
 #include "walk_ins.h"
 
 #include <proto/moves.h>
+#include <proto/sent_row.h>
 
 enum { PAGE_PEOPLE = 128, PAGE_BYTES = 1 << 20 };
 
@@ -56,12 +57,20 @@ static ptrdiff_t leaving_receipt(struct machine *m, struct profile *p, const str
     return at >= 0 && !owns_other_order(m, p, s) ? at : -1;
 }
 
+/* A removal that names only the receipt says nothing about the member who has claimed it. */
+static bool ends_purchase(const struct machine *m, const struct command *c, const struct version *v)
+{
+    return v->is_move || (v->is_removed && !v->is_confined && !(v->flags & VERSION_IS_REFUND) &&
+                          machine_rules(m) >= RULES_ONE_MODEL && !walk_ins_has_only_receipts(m, c));
+}
+
 ptrdiff_t holdings_leaving_receipt(struct machine *m, struct profile *p, const struct command *c)
 {
     struct record_message r;
     struct sheet s;
-    if (c->record.len == 0 || !record_message_decode(c->record, &r) || !r.version.is_move ||
-        !find_sheet(m, p, r.event, r.key, &s) || !sheet_group_at(&s, &(size_t){0}).is_cancelled)
+    if (!m->o.schema->has_walk_ins || c->record.len == 0 || !record_message_decode(c->record, &r) ||
+        !ends_purchase(m, c, &r.version) || !find_sheet(m, p, r.event, r.key, &s) ||
+        !sheet_group_at(&s, &(size_t){0}).is_cancelled)
         return -1;
     return leaving_receipt(m, p, &s);
 }
@@ -100,11 +109,12 @@ static void add_versions(struct machine *m, const struct sheet_group *g, const s
     out->content = take_row(m);
     put_for_sending(&m->row, g->best->v);
     out->best = take_row(m);
-    for (size_t i = 0; i < s->n_refunds && !s->is_removed; i++) {
+    for (size_t i = 0; i < s->n_refunds; i++) {
         struct version refund = *s->refunds[i].version;
         refund.ts = s->refunds[i].timing->ts;
         refund.day = s->refunds[i].timing->day;
-        if (!refund.is_confined)
+        const bool is_of_sql = sent_rank_is_of_version(refund.updated / 1000, refund.seq);
+        if (!refund.is_confined && !(s->is_removed && is_of_sql)) /* that feed moves it itself */
             put_for_sending(&m->row, refund);
     }
     out->refunds = take_row(m);
@@ -133,13 +143,14 @@ static unsigned flags_of(const struct machine *m, const struct profile *p, const
 {
     const struct sheet_group g = sheet_group_at(s, &(size_t){0});
     const struct version *v = &now->best->v;
-    const bool is_weak = p->rec.is_walk_in || v->is_confined || (v->flags & VERSION_IS_ORIGINAL);
-    const bool has_rest = (now->n_refunds > 0 && !now->is_removed) ||
-                          find_receipt(m, &p->rec, s) >= 0 ||
+    const bool is_weak = v->is_confined || (v->flags & VERSION_IS_ORIGINAL);
+    const bool has_rest = now->n_refunds > 0 || find_receipt(m, &p->rec, s) >= 0 ||
                           (m->o.schema->has_walk_ins && p->rec.more.n > 0);
     return (g.is_cancelled ? HOLDING_IS_CANCELLED : HOLDING_STANDS) |
            (sheet_timing(s)->flags & VERSION_IS_DATED ? HOLDING_IS_DATED : 0U) |
-           (is_weak ? HOLDING_IS_WEAK : 0U) | (is_overruled(&g) ? HOLDING_IS_OVERRULED : 0U) |
+           (is_weak || p->rec.is_walk_in ? HOLDING_IS_WEAK : 0U) |
+           (!is_weak && p->rec.is_walk_in ? HOLDING_IS_WALK_IN : 0U) |
+           (is_overruled(&g) ? HOLDING_IS_OVERRULED : 0U) |
            (v->corrects && v->seq > 0 ? HOLDING_IS_OF_DATABASE : 0U) |
            (v->corrects && v->seq == 0 ? HOLDING_CORRECTS : 0U) |
            (g.is_cancelled && find_move(&g) ? HOLDING_HAS_MOVED : 0U) |

@@ -46,7 +46,8 @@ enum holding_flag {
     HOLDING_HAS_LINES = 1 << 8,
     HOLDING_HAS_REST = 1 << 9, /* refunds or a receipt, which follow the order */
     HOLDING_CORRECTS = 1 << 10,
-    HOLDING_HAS_MOVED = 1 << 11 /* a move has cancelled it */
+    HOLDING_HAS_MOVED = 1 << 11, /* a move has cancelled it */
+    HOLDING_IS_WALK_IN = 1 << 12 /* it is weak for no other reason */
 };
 /* What one person has of an order. Without flags, she has nothing. */
 struct holding {

@@ -238,6 +238,8 @@ struct bytes csv_lookup_cut_zero(struct bytes text);
 void csv_receipt_add(struct csv_events *e);
 /* Has the event an identity, even an unusable one, that is no word for "no member"? */
 bool csv_receipt_has_buyer(const struct csv_events *e);
+/* The digest of the member who gets the row's receipt; 0: none. It ends the event that was read. */
+uint64_t csv_receipt_holder(struct csv_events *e, const struct csv_row *row);
 
 /* --- csv_scale.c --- */
 

@@ -3,6 +3,7 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
+#include <cluster/slot.h>
 #include <cluster/walk_in.h>
 
 /* The text of the event's field; empty if it has none. */
@@ -76,6 +77,16 @@ void csv_receipt_add(struct csv_events *e)
         drop_words_for_nobody(e);
     e->ids[e->out.event.n_ids++] =
         (struct oneid_identity){e->map->walk_ins->name, {(const char *)receipt.data, receipt.len}};
+}
+
+uint64_t csv_receipt_holder(struct csv_events *e, const struct csv_row *row)
+{
+    const struct oneid_identity *id = e->map->walk_ins ? csv_events_read_strongest(e, row) : NULL;
+    struct identity held = {0};
+    if (!id || csv_identity_problem(e->map->schema, id, &e->arena, &held.value))
+        return 0;
+    held.ns = schema_namespace_by_name(e->map->schema, bytes_of_str(id->ns))->id;
+    return identity_digest(held);
 }
 
 const struct schema_namespace *csv_receipt_namespace(const struct schema *schema)

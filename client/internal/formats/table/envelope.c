@@ -51,9 +51,8 @@ struct envelope {
     struct mapped_table *table; /* NULL: it has no rows to read */
     size_t next_row;
     struct envelope_change change;
-    struct csv_row former; /* without cells: no void is due */
+    struct csv_row former; /* a void, or the version after a removal; without cells: none is due */
     bool is_of_items;
-    bool has_lost_member; /* a complaint is due after the void */
 
     struct holding holding;
     struct holding_file file;
@@ -316,7 +315,6 @@ void envelope_take(struct envelope *v, struct bytes text, uint64_t line)
     v->table = NULL;
     v->next_row = 0;
     v->former.cells = NULL;
-    v->has_lost_member = false;
     v->change = (struct envelope_change){0};
 }
 
@@ -447,22 +445,6 @@ static bool replaces(struct csv_events *e, const struct csv_row *now, const stru
             bytes_equal(csv_role_value(e, old, COLUMN_TIME), csv_role_value(e, now, COLUMN_TIME)));
 }
 
-static bool is_walk_in(struct csv_events *e, const struct csv_row *row)
-{
-    const struct csv_event *read = csv_events_read(e, row, &(struct complaint){0});
-    return read && read->is_walk_in;
-}
-
-/* The order keeps its receipt, so its new version finds the member again. */
-static bool loses_member(struct csv_events *e, const struct csv_row *now, const struct csv_row *old)
-{
-    const struct schema_event *event = csv_event_of(e, old);
-    return counts(e, now) && event == csv_event_of(e, now) &&
-           bytes_equal(csv_key_of(e, event, old), csv_key_of(e, event, now)) &&
-           csv_scope_hash(e, event, old) == csv_scope_hash(e, event, now) && is_walk_in(e, now) &&
-           !is_walk_in(e, old);
-}
-
 /* An old row that cannot be read was refused in its time. */
 static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
                                         struct complaint *why)
@@ -484,8 +466,11 @@ static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
             was && (was->event.name || was->event.n_counters + was->event.n_spends > 0);
         v->skipped[ENVELOPE_SKIP_UPDATE] += v->change.has_counted;
     } else if (!replaces(e, now, &old)) {
-        v->former = old;
-        v->has_lost_member = e->map->walk_ins && loses_member(e, now, &old);
+        const uint64_t holder = counts(e, now) ? csv_receipt_holder(e, &old) : 0;
+        v->change.frees_receipt = holder && holder != csv_receipt_holder(e, now);
+        v->change.op = v->change.frees_receipt ? ENVELOPE_FORMER : ENVELOPE_UPDATE;
+        v->former = v->change.frees_receipt ? *now : old;
+        *now = v->change.frees_receipt ? old : *now;
     }
     return CSV_ROW;
 }
@@ -698,8 +683,10 @@ static enum csv_status give_former(struct envelope *v, struct csv_row *row, stru
 {
     *row = v->former;
     v->former.cells = NULL;
-    v->change.op = ENVELOPE_FORMER;
-    bool is_read = csv_events_read(v->table->events, row, &(struct complaint){0}) != NULL;
+    v->change.op = v->change.frees_receipt ? ENVELOPE_UPDATE : ENVELOPE_FORMER;
+    v->change.frees_receipt = false;
+    bool is_read = !envelope_is_gone(row) ||
+                   csv_events_read(v->table->events, row, &(struct complaint){0}) != NULL;
     return hold_refund(v, is_read ? CSV_ROW : CSV_END, row, why);
 }
 
@@ -710,14 +697,6 @@ enum csv_status envelope_next(struct envelope *v, struct csv_row *row, struct co
     enum csv_status status = v->is_unread      ? open_message(v, why)
                              : v->former.cells ? give_former(v, row, why)
                                                : CSV_END;
-    if (status == CSV_END && v->has_lost_member) {
-        v->has_lost_member = false;
-        *row = empty_row(v);
-        return say(why, CSV_REFUSED,
-                   CODED(envelope_member_removed,
-                         "the order has lost its member, but its receipt still leads to her, so "
-                         "she keeps it: unlink the receipt from her"));
-    }
     while (status == CSV_END && v->table && v->next_row < v->frame.n_rows) {
         status = hold_refund(v, read_row(v, row, why), row, why);
         if (status == CSV_END && v->former.cells)

@@ -4,7 +4,15 @@
 #include <stdio.h>
 
 /* For each answer, in this order. */
-enum step { STEP_OPEN, STEP_VERSION, STEP_VOID_NOW, STEP_VOID_OLD, STEPS };
+enum step {
+    STEP_OPEN,
+    STEP_FREE_NOW,
+    STEP_FREE_OLD,
+    STEP_VERSION,
+    STEP_VOID_NOW,
+    STEP_VOID_OLD,
+    STEPS
+};
 
 struct joining {
     struct holding *holding;
@@ -307,8 +315,10 @@ static enum csv_status give_refund(const struct joining *j)
 }
 
 /* The held order decides, since the message's own new row may be outdated. If the two records are
- * one after all, the void loses to the held order's version. */
-static enum csv_status give_void(const struct joining *j, const Oneid__V1__HeldRow *image)
+ * one after all, the void loses to the held order's version. With `frees`, it gives only a void
+ * that frees a receipt, and otherwise only the others. */
+static enum csv_status give_void(const struct joining *j, const Oneid__V1__HeldRow *image,
+                                 bool frees)
 {
     const Oneid__V1__RowHold *h = j->batch->hold;
     const Oneid__V1__HeldRow *order = row_hold_order(h);
@@ -317,6 +327,10 @@ static enum csv_status give_void(const struct joining *j, const Oneid__V1__HeldR
     bool uncovers_idle =
         j->group->order->state == HELD(DELETED) && order && order->state == HELD(IDLE);
     if ((order && order->record == image->record && !uncovers_idle) || !read_order(j, image))
+        return CSV_END;
+    j->batch->change.frees_receipt = frees;
+    const uint64_t holder = order && order->n_buyers ? csv_receipt_holder(j->events, j->row) : 0;
+    if (frees != (holder && holder != order->buyers[0]))
         return CSV_END;
     rank(j, h->void_ms, 2 * h->void_revision, image->time_ms);
     bool is_delete = !order && j->group->change.op == ENVELOPE_DELETE;
@@ -349,7 +363,8 @@ enum csv_status holding_next(struct holding *h, struct holding_batch *b, struct 
         else if (step == STEP_VERSION)
             status = give_version(&j);
         else if (a->outcome == ROW_HOLD(TAKEN))
-            status = give_void(&j, step == STEP_VOID_NOW ? g->now : g->old);
+            status = give_void(&j, step == STEP_FREE_NOW || step == STEP_VOID_NOW ? g->now : g->old,
+                               step < STEP_VERSION);
     }
     return status;
 }

@@ -56,11 +56,12 @@ struct envelope_held {
 struct envelope_change {
     struct envelope_held held;
     enum envelope_op op;
-    size_t table;     /* by the order of envelope_add_table */
-    size_t row;       /* within its message, from 0 */
-    msec_t time_ms;   /* in the database; 0: the message has none */
-    uint64_t hash;    /* of the message */
-    bool has_counted; /* the update of a row whose event and counters cannot change */
+    size_t table;       /* by the order of envelope_add_table */
+    size_t row;         /* within its message, from 0 */
+    msec_t time_ms;     /* in the database; 0: the message has none */
+    uint64_t hash;      /* of the message */
+    bool has_counted;   /* the update of a row whose event and counters cannot change */
+    bool frees_receipt; /* a former row whose member is another: it goes first, as a removal */
 };
 
 /* The time that ranks a change. A snapshot's row may be older than its stamp, by as long as the

@@ -21,12 +21,13 @@ struct sequel_plan {
     size_t n_sets;
     /* Of the mapping, if the row's message id stays when that is corrected; else 0. */
     uint64_t mapping;
-    uint64_t row;    /* names it under every mapping, if it has a time; else 0 */
-    bool counts;     /* the row has a plain event or a counter */
-    bool adds;       /* it has a counter, and a message id that `event` or `key` would change */
-    bool has_seq;    /* its `seq` is the key of events, not a declared field */
-    bool has_words;  /* it has consents, or is a list's row with tags */
-    bool is_opt_out; /* the row is refused or left out, and the event has only its noes */
+    uint64_t row;       /* names it under every mapping, if it has a time; else 0 */
+    bool frees_receipt; /* a removal. Its last identity is the receipt, whose next rows must wait */
+    bool counts;        /* the row has a plain event or a counter */
+    bool adds;          /* it has a counter, and a message id that `event` or `key` would change */
+    bool has_seq;       /* its `seq` is the key of events, not a declared field */
+    bool has_words;     /* it has consents, or is a list's row with tags */
+    bool is_opt_out;    /* the row is refused or left out, and the event has only its noes */
     struct oneid_value refunded; /* these four are as in struct csv_event */
     struct oneid_str refunded_at;
     const decimal_t *returned;
