@@ -78,6 +78,12 @@ static sql_record *record_of(const struct schema *s, const struct csv_event *row
     return r;
 }
 
+bool difference_is_refund(const sql_record *r)
+{
+    const char *last = r->n_fields > 1 ? r->fields[r->n_fields - 1] : "";
+    return strcmp(last, "refund") == 0 || strcmp(last, "exchange") == 0;
+}
+
 static bool is_same_record(const sql_record *a, const sql_record *b)
 {
     bool is_same =
@@ -86,6 +92,14 @@ static bool is_same_record(const sql_record *a, const sql_record *b)
         is_same = strcmp(a->values[i], b->values[i]) == 0 &&
                   (i >= a->n_fields || strcmp(a->fields[i], b->fields[i]) == 0);
     return is_same;
+}
+
+bool difference_is_of_one_order(const sql_record *a, const sql_record *b)
+{
+    sql_record x = *a, y = *b;
+    x.n_values = x.n_fields -= difference_is_refund(a);
+    y.n_values = y.n_fields -= difference_is_refund(b);
+    return is_same_record(&x, &y);
 }
 
 static sql_record *find_record(sql_record *const *all, size_t n, const sql_record *r)
@@ -113,7 +127,9 @@ static void list_records(sql_sent *own, const sql_sent *old, const struct query_
     }
     if (!e->record)
         return;
-    own->records[own->n_records++] = record_of(q->map.schema, e, arena);
+    sql_record *record = own->records[own->n_records++] = record_of(q->map.schema, e, arena);
+    if (own->hides_refund_id && difference_is_refund(record))
+        record->values[record->n_values - 1][0] = '\0';
     bool is_void = oneid_find_value(e->event.fields, e->event.n_fields, "void") != NULL;
     if (e->is_refund || !(e->refunded.name || is_void))
         return;
@@ -310,7 +326,8 @@ bool difference_is_closed(const sql_sent *sent)
 
 bool difference_needs_marker(const sql_sent *sent)
 {
-    return sent && (sent->bookings_made > 0 || sent->n_cells + sent->n_changed_cells > 0);
+    return sent && (sent->bookings_made > 0 || sent->reuses > 0 ||
+                    sent->n_cells + sent->n_changed_cells > 0);
 }
 
 /* --- rows that no longer count --- */
@@ -453,6 +470,13 @@ bool difference_of_row(struct difference *d, const struct difference_base *base,
     *own = NOTHING;
     *d = (struct difference){.own = own, .person = name_person(own, q->map.schema, e, arena)};
     assert(!row->is_unpaid && (d->person != 0) == !q->map.into);
+    if (had && had->overruled == d->person && had->n_records > 0 && row->record &&
+        difference_is_of_one_order(had->records[0], record_of(q->map.schema, row, arena))) {
+        own->ns = had->ns;
+        own->identity = had->identity;
+        own->overruled = d->person;
+        d->person = base->person;
+    }
     const sql_sent *old = had && base->person == d->person ? had : &NOTHING;
     if (had && old != had) {
         d->former = take_back(had, arena);
@@ -464,6 +488,8 @@ bool difference_of_row(struct difference *d, const struct difference_base *base,
     if (had) {
         own->changes = old == had && base->is_repeated && had->changes == 0 ? 0 : had->changes + 1;
         own->bookings_made = (d->former ? d->former : had)->bookings_made;
+        own->reuses = had->reuses;
+        own->hides_refund_id = had->hides_refund_id;
     } else if (base->revision > 0) { /* an erase may have dropped the count */
         own->bookings_made = (uint32_t)(hash_u64(base->revision) >> 33);
     }
@@ -474,7 +500,7 @@ bool difference_of_row(struct difference *d, const struct difference_base *base,
                                "an amount of points is beyond a trillion; correct the row"));
     list_bookings(own, old, arena);
     own->source = difference_text(arena, e->source);
-    if (own->n_points > 0) {
+    if (own->n_points > 0 || q->keeps_deleted) {
         own->time = difference_text(arena, e->time);
         own->last_day = difference_text(arena, e->last_day);
     }
@@ -504,6 +530,7 @@ void difference_keep_last(struct difference *d, const struct difference_base *ba
     kept->ns = tried->ns;
     kept->identity = tried->identity;
     kept->changes = tried->changes;
+    kept->reuses = tried->reuses;
     kept->bookings_made = tried->bookings_made - (uint32_t)tried->n_bookings;
     kept->changed_cells = tried->changed_cells;
     kept->n_changed_cells = tried->n_changed_cells;
@@ -517,4 +544,64 @@ void difference_keep_last(struct difference *d, const struct difference_base *ba
     }
     if (kept->n_records == 0)
         kept->figure = NULL;
+}
+
+/* --- a key that an archived row has passed on --- */
+
+/* A correction may change any one thing. A day alone does not tell two rows apart. */
+static bool has_other_time(const sql_sent *had, const sql_sent *own, bool differs_in_all)
+{
+    msec_t was, now;
+    if (!sql_figure_read_time(oneid_str_of(had->time), &was) ||
+        !sql_figure_read_time(oneid_str_of(own->time), &now))
+        return differs_in_all ||
+               (had->figure && own->figure && had->figure->day != own->figure->day);
+    return was != now || (differs_in_all && clock_day_of_ms(now - 1) != clock_day_of_ms(now));
+}
+
+static uint64_t amount_of(const sql_sent *sent, bool *is_total)
+{
+    uint64_t sum = sent->figure ? (uint64_t)sent->figure->amount : 0;
+    for (size_t i = 0; i < sent->n_points; i++) {
+        sum += (uint64_t)sent->points[i]->amount;
+        *is_total |= sent->points[i]->is_total != 0;
+    }
+    return sum;
+}
+
+bool difference_is_other_row(const struct difference *d, const struct difference_base *base,
+                             const Oneid__V1__FeedFigure *figure, bool was_missed)
+{
+    const sql_sent *had = base->sent, *own = d->own;
+    if (d->is_absent) /* such as an order that is not paid yet */
+        return had->figure && figure && had->figure->record != figure->record;
+    bool is_total = false;
+    const bool moves = d->person != base->person;
+    const bool is_repriced = amount_of(had, &is_total) != amount_of(own, &is_total);
+    const bool is_retimed = has_other_time(had, own, moves && is_repriced);
+    if (had->n_records > 0 && own->n_records > 0 && !difference_has_record(had, own->records[0]))
+        return was_missed || is_retimed;
+    if (had->n_records > 0)
+        return was_missed && is_retimed && (moves || difference_is_refund(had->records[0]));
+    if (is_total)
+        return was_missed && moves;
+    return (had->n_points > 0 || had->plain_event) &&
+           was_missed + is_retimed + (moves || is_repriced) >= 2;
+}
+
+sql_sent *difference_archive(struct difference_base *base, const Oneid__V1__FeedFigure *figure,
+                             struct sent_name name, struct arena *arena)
+{
+    sql_sent *archived = base->sent;
+    archived->n_removals = archived->n_bookings = archived->n_changed_cells = 0;
+    archived->n_cells = archived->n_cell_hashes = 0;
+    archived->archived_from = name.id;
+    archived->archive_id = hash_u64(name.id + base->revision);
+    *base = (struct difference_base){difference_alloc(arena, 1, sizeof *archived),
+                                     .revision = base->revision};
+    *base->sent = (sql_sent){GENERATED(sql_sent), .bookings_made = archived->bookings_made,
+                             .reuses = archived->reuses + 1,
+                             .hides_refund_id = figure && archived->figure &&
+                                                figure->record == archived->figure->record};
+    return archived;
 }

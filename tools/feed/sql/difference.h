@@ -73,6 +73,18 @@ void difference_drop_booking(sql_sent *sent, sql_points *booking);
 bool difference_needs_marker(const sql_sent *sent);
 bool difference_has_record(const sql_sent *sent, const sql_record *record);
 bool difference_is_closed(const sql_sent *sent);
+/* An exchange is one too. */
+bool difference_is_refund(const sql_record *r);
+/* Each is an order or a refund. */
+bool difference_is_of_one_order(const sql_record *a, const sql_record *b);
+
+/* `d` takes the row for a correction of `base`. Is it another row instead? `was_missed`: a pass has
+ * found its key missing in between. */
+bool difference_is_other_row(const struct difference *d, const struct difference_base *base,
+                             const Oneid__V1__FeedFigure *figure, bool was_missed);
+/* Returns the base's content as an archived row, and leaves the base of the row with `figure`. */
+sql_sent *difference_archive(struct difference_base *base, const Oneid__V1__FeedFigure *figure,
+                             struct sent_name name, struct arena *arena);
 
 /* --- cells (difference_cells.c) --- */
 

@@ -21,6 +21,14 @@ struct oneid_str difference_message_id(struct difference_stamp stamp, const char
     return oneid_str_of(id);
 }
 
+/* It differs for each row that has had the key. */
+static struct oneid_str id_of_row(const sql_sent *sent, struct difference_stamp stamp,
+                                  struct arena *arena)
+{
+    stamp.name.id = sent->archived_from ? sent->archived_from : stamp.name.id;
+    return difference_message_id(stamp, sent->reuses ? "row" : NULL, sent->reuses, arena);
+}
+
 struct oneid_event difference_event_for(const sql_sent *sent, struct arena *arena)
 {
     struct oneid_identity *id = difference_alloc(arena, 1, sizeof *id);
@@ -77,16 +85,17 @@ static void plan_refund(const struct schema_event *event, const struct csv_event
 /* The database has the whole truth. So a version without an amount is no `original`, and an empty
  * `spend` spends nothing. */
 static void make_version(const struct column_map *m, const struct csv_event *row,
-                         struct difference_stamp stamp, struct arena *arena, struct parcel *out)
+                         const sql_sent *own, struct difference_stamp stamp, struct arena *arena,
+                         struct parcel *out)
 {
     struct oneid_event *e = &out->event;
     struct oneid_value *fields = difference_alloc(arena, e->n_fields + 2, sizeof *fields);
     e->n_fields = 0;
     for (size_t i = 0; i < row->event.n_fields; i++) {
         const struct oneid_value *v = &row->event.fields[i];
-        if (strcmp(v->name, "refund") == 0 && v->type != ONEID_TEXT)
-            fields[e->n_fields++] =
-                text_field(v->name, difference_message_id(stamp, NULL, 0, arena));
+        if (strcmp(v->name, row->is_exchange ? "exchange" : "refund") == 0 &&
+            (v->type != ONEID_TEXT || own->hides_refund_id))
+            fields[e->n_fields++] = text_field(v->name, id_of_row(own, stamp, arena));
         else if (strcmp(v->name, "original") != 0)
             fields[e->n_fields++] = *v;
     }
@@ -120,9 +129,15 @@ void difference_make_row(const struct difference *d, const struct difference_bas
     e->is_listed = !q->map.tags_again && (!row || row->event.time.len == 0);
     e->is_backfill = own->is_backfill != 0;
     if (e->message_id.len == 0 || !e->name)
-        e->message_id = difference_message_id(stamp, e->name ? NULL : "r", stamp.revision, arena);
+        e->message_id = e->name ? id_of_row(own, stamp, arena)
+                                : difference_message_id(stamp, "r", stamp.revision, arena);
+    if (own->overruled) {
+        e->ids = bare.ids;
+        e->n_ids = 1;
+        e->n_current = 0;
+    }
     if (row && row->record) {
-        make_version(&q->map, row, stamp, arena, out);
+        make_version(&q->map, row, own, stamp, arena, out);
         if (!whole_state(&q->map, !own->has_lines, arena, e))
             abort(); /* out of memory, as in difference_alloc */
         return;
@@ -149,7 +164,7 @@ void difference_make_removal(const sql_sent *sent, const sql_record *record, con
     struct oneid_value *fields = difference_alloc(arena, record->n_fields + 3, sizeof *fields);
     *out = difference_event_for(sent, arena);
     out->name = record->name;
-    out->message_id = difference_message_id(stamp, NULL, 0, arena);
+    out->message_id = id_of_row(sent, stamp, arena);
     date(out, record->revision);
     for (size_t i = 0; i < record->n_fields && i < record->n_values; i++)
         fields[out->n_fields++] =

@@ -202,7 +202,7 @@ void query_file_rank(struct query_file *q, bool *has_members)
     *has_members |= q->closes_deleted;
 }
 
-static bool has_refunds(const struct query_file *q)
+bool query_file_has_refunds(const struct query_file *q)
 {
     return column_map_find(&q->map, COLUMN_REFUND) || column_map_find(&q->map, COLUMN_REFUND_OF);
 }
@@ -213,7 +213,7 @@ enum error_code query_file_check_pair(const struct query_file *a, const struct q
     const struct query_file *kept = a->keeps_deleted ? a : b, *other = kept == a ? b : a;
     if (!a->schema || !b->schema || !a->map.event || !b->map.event ||
         strcmp(a->map.event->name, b->map.event->name) != 0 || !kept->keeps_deleted ||
-        has_refunds(kept) || other->keeps_deleted || !has_refunds(other))
+        query_file_has_refunds(kept) || other->keeps_deleted || !query_file_has_refunds(other))
         return ERR_OK;
     return error_set(err, ERR_CONFIG,
                      CODED(query_refunds_not_kept,

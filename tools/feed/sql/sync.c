@@ -122,7 +122,7 @@ Oneid__V1__SentPart *sync_pack_part(struct sync *s, const sql_sent *sent, uint64
 static enum error_code send_announced(struct sync *s, const struct sync_options *o,
                                       struct error *err)
 {
-    if (s->file && (sync_mark_twins(s, o->is_backfill, err) || sync_drop_identities(s, err)))
+    if (sync_mark_others(s, o, err) || (s->file && sync_drop_identities(s, err)))
         return err->code;
     return sync_send(s, err);
 }

@@ -15,9 +15,11 @@
 
 /* Flags of an entry. */
 enum {
-    SYNC_FLAG_CONTESTED = 256, /* another member has one of the row's identities */
-    SYNC_FLAG_PARTIAL = 512,   /* release 0.6 has sent the row without an unreadable cell */
-    SYNC_FLAG_SPARED = 1024,   /* the row is closed, but its person has an open one */
+    SYNC_FLAG_KEPT = 1 << 16, /* the database has lacked the row, and it stays by `keep_deleted` */
+    SYNC_FLAG_ARCHIVED = 1 << 17, /* another row has its key now, so the entry has none */
+    SYNC_FLAG_CONTESTED = 256,    /* another member has one of the row's identities */
+    SYNC_FLAG_PARTIAL = 512,      /* release 0.6 has sent the row without an unreadable cell */
+    SYNC_FLAG_SPARED = 1024,      /* the row is closed, but its person has an open one */
     SYNC_FLAG_CLOSED = 2048,   /* the row is closed or gone, so a merge may make it a spared one */
     SYNC_FLAG_FOLLOWS = 16384, /* its identities were judged; release 0.6 left some out */
     SYNC_FLAG_UNSENT = 4096    /* the row was never sent, and names its person only for an erase */
@@ -28,7 +30,7 @@ static inline bool sync_is_due(uint32_t flags)
 {
     return flags & (flags & SENT_FLAG(ERASED)
                         ? SENT_FLAG(UNFINISHED)
-                        : SENT_FLAGS_OPEN | SENT_FLAG(GONE) | SYNC_FLAG_CONTESTED |
+                        : SENT_FLAGS_OPEN | SENT_FLAG(GONE) | SYNC_FLAG_KEPT | SYNC_FLAG_CONTESTED |
                               SYNC_FLAG_PARTIAL | SYNC_FLAG_SPARED | SYNC_FLAG_CLOSED);
 }
 
@@ -57,6 +59,7 @@ struct sync_options {
     bool is_backfill;          /* the first full pass after a new or changed file */
     bool is_first;             /* the file is new, so a change of a sent row is news */
     msec_t backfill_before_ms; /* the query's first start */
+    const uint32_t *refund_queries; /* the numbers of the feed's, and then 0; may be NULL */
 };
 
 enum sync_outcome {
@@ -75,13 +78,16 @@ struct sync_row {
     struct bytes key;
     struct sent_name name;
     enum sync_outcome outcome;
-    bool is_new;        /* it had no entry */
-    bool is_loss;       /* it has needed `may_remove` or `may_close` */
-    bool begins_wait;   /* its entry gets the flag MISSING; also set if the call then fails */
-    bool is_too_old;    /* the row no longer counts, but its order is retired, and stays */
-    const char *reason; /* with SYNC_REFUSED; it has no value of the row */
-    const struct query_row *row;       /* NULL: the database lacks it */
-    const Oneid__V1__FeedFigure *sent; /* of the version that oneid had before; may be NULL */
+    bool is_new;              /* it had no entry */
+    bool is_loss;             /* it has needed `may_remove` or `may_close` */
+    bool begins_wait;         /* its entry gets the flag MISSING; also set if the call then fails */
+    bool is_too_old;          /* the row no longer counts, but its order is retired, and stays */
+    bool moves_refunds;       /* it has left entries of `refund_queries` unfinished */
+    struct sent_name archive; /* of the entry that keeps the key's former row; zero: none */
+    const Oneid__V1__FeedFigure *archived; /* of that row; may be NULL */
+    const char *reason;                    /* with SYNC_REFUSED; it has no value of the row */
+    const struct query_row *row;           /* NULL: the database lacks it */
+    const Oneid__V1__FeedFigure *sent;     /* of the version that oneid had before; may be NULL */
 };
 
 /* It lives until the next call on its sync. */

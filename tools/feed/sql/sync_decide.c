@@ -99,7 +99,8 @@ static void keep(struct sync_task *t, const struct sync_options *o)
     if (sync_is_dry(o))
         stop_waiting(t);
     else
-        sync_mark(t, 0, t->base.is_unsure ? 0 : t->entry->hash);
+        sync_mark(t, t->out->row ? t->entry->flags & SYNC_FLAG_KEPT : SYNC_FLAG_KEPT,
+                  t->base.is_unsure ? 0 : t->entry->hash);
 }
 
 /* An archiver may delete the items before their order, whose amount may be their sum. */
@@ -117,7 +118,8 @@ static enum error_code decide_missing(struct sync *s, struct sync_task *t,
     if (entry->revision == 0 || !sync_is_missed(entry->flags))
         return ERR_OK;
     difference_of_absence(&t->d, &t->base, absence_of(s->file), &s->arena);
-    if (t->d.is_loss && s->file && s->file->keeps_deleted) {
+    if ((t->d.is_loss || (t->d.own && t->d.own->plain_event)) && s->file &&
+        s->file->keeps_deleted) {
         keep(t, o);
         return ERR_OK;
     }
@@ -187,6 +189,23 @@ static bool find_difference(struct sync *s, struct sync_task *t, const struct sy
     return t->reads_row || !t->out->reason;
 }
 
+/* A row that has only inherited its key starts anew. After an edit of the file, all rows may differ
+ * from their entries. */
+static bool find_reuse(struct sync *s, struct sync_task *t, const struct sync_options *o)
+{
+    const struct difference_base base = t->base;
+    const bool was_missed = sync_has_flag(t, SYNC_FLAG_KEPT);
+    if (!s->file->keeps_deleted || !base.sent || !base.person ||
+        (o->is_backfill && !o->is_first && !was_missed) ||
+        !difference_is_other_row(&t->d, &base, t->out->row->figure, was_missed))
+        return true;
+    sql_sent *archived = difference_archive(&t->base, t->out->row->figure, t->out->name, &s->arena);
+    const bool is_read = find_difference(s, t, o);
+    t->d.former = archived;
+    t->d.former_person = base.person;
+    return is_read;
+}
+
 /* Only a row with another person ends that. */
 static void stay_erased(struct sync_task *t, const struct sync_options *o)
 {
@@ -215,7 +234,7 @@ static void name_unsent(struct sync *s, struct sync_task *t, const struct sync_o
 
 static void decide_row(struct sync *s, struct sync_task *t, const struct sync_options *o)
 {
-    const bool is_read = find_difference(s, t, o);
+    const bool is_read = find_difference(s, t, o) && find_reuse(s, t, o);
     if (sync_has_flag(t, SENT_FLAG(ERASED)) && (!t->reads_row || t->d.person == t->base.person)) {
         stay_erased(t, o);
         return;
@@ -264,7 +283,7 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
         t->base.is_unsure = true;
     }
     if (is_same && !t->base.is_unsure && !sync_has_flag(t, SYNC_FLAG_PARTIAL)) {
-        stop_waiting(t);
+        sync_mark(t, t->entry->flags & ~(SENT_FLAG(MISSING) | SYNC_FLAG_KEPT), t->entry->hash);
         return t->is_contested && !sync_unpack_base(s, t, err) ? err->code : ERR_OK;
     }
     if (!sync_unpack_base(s, t, err))

@@ -67,9 +67,9 @@ enum error_code sync_settle_identities(struct sync *s, struct sync_task *t, stru
 enum error_code sync_follow_merges(struct sync *s, struct error *err);
 /* Aborts when memory is out. */
 void sync_open_feeder(struct sync *s);
-/* Before these tasks' removals: makes the next full pass send the other rows with those records or
- * traits. With `sends_all`, this pass sends all records anyway. */
-enum error_code sync_mark_twins(struct sync *s, bool sends_all, struct error *err);
+/* Before sync_send: makes later passes send the twins of these rows and the refunds of moved
+ * orders, and writes the entries of archived rows. */
+enum error_code sync_mark_others(struct sync *s, const struct sync_options *o, struct error *err);
 /* Sends the messages of the tasks with `sends` or `sends_no`, and notes the answers in them. */
 enum error_code sync_send(struct sync *s, struct error *err);
 /* After sync_send: gives a row that was only missing its consents back. */

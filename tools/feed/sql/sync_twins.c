@@ -1,17 +1,23 @@
-/* Two rows may name one record, as when a shop inserts an order twice. Removing the later row's
- * record also removes the earlier row's, so that row must be sent again. Likewise, two rows such as
- * addresses may set one trait. */
+/* Changes the other entries that a row's change concerns, before the row is sent. Two rows may name
+ * one record, so removing it for one row means sending the other again. Likewise, two addresses may
+ * set one trait. Refunds follow their order, and an archived row gets an entry of its own. */
 #include "sync_internal.h"
-
-#include <base/order.h>
 
 /* The search would be quadratic for a person such as a till's account. */
 enum { PERSON_ROWS_MAX = 512 };
 
-static bool loses_record(const sql_sent *twin, const sql_sent *part)
+struct entries {
+    struct sent_name names[PERSON_ROWS_MAX];
+    Oneid__V1__SentRow *rows[PERSON_ROWS_MAX];
+    sql_sent *sent[PERSON_ROWS_MAX]; /* empty unless it is the person's, and has a key */
+    size_t n;
+};
+
+static bool loses_record(const sql_sent *twin, uint64_t revision, const sql_sent *part)
 {
     for (size_t i = 0; i < part->n_removals; i++) {
-        if (difference_has_record(twin, part->removals[i]))
+        if (revision <= part->removals[i]->revision &&
+            difference_has_record(twin, part->removals[i]))
             return true;
     }
     return false;
@@ -37,24 +43,29 @@ static bool clears_traits(const struct sync_task *t, const sql_sent *part)
     return t->d.is_absent && t->d.sends_row && part == t->d.own && part->n_cells == 0;
 }
 
-/* Lists the person's other entries that may rank below one of the removals. */
-static enum error_code list_older(struct sync *s, const struct sync_task *t, const sql_sent *part,
-                                  uint64_t person, struct sent_name *names, size_t *n,
-                                  struct error *err)
+static enum error_code read_person(struct sync *s, uint32_t query, uint64_t person,
+                                   struct entries *out, struct error *err)
 {
-    struct sent_scan scan = {.query = s->query, .person = person, .limit = PERSON_ROWS_MAX};
-    uint64_t revision = clears_traits(t, part) ? UINT64_MAX : 0;
-    for (size_t i = 0; i < part->n_removals; i++)
-        revision = max_u64(revision, part->removals[i]->revision);
-    for (size_t seen = 0; !scan.is_done && seen < PERSON_ROWS_MAX;) {
+    struct sent_scan scan = {.query = query, .person = person, .limit = PERSON_ROWS_MAX};
+    arena_reset(&s->scratch);
+    for (out->n = 0; person && !scan.is_done && out->n < PERSON_ROWS_MAX;) {
         struct sent_brief *rows;
-        size_t n_rows;
-        if (sent_rows_scan(s->client, &scan, &s->scratch, &rows, &n_rows, err) != ERR_OK)
+        size_t n;
+        if (sent_rows_scan(s->client, &scan, &s->scratch, &rows, &n, err) != ERR_OK)
             return err->code;
-        for (size_t i = 0; i < n_rows && seen < PERSON_ROWS_MAX; i++, seen++) {
-            if (rows[i].revision <= revision && sent_name_compare(rows[i].name, t->out->name) != 0)
-                names[(*n)++] = rows[i].name;
-        }
+        for (size_t i = 0; i < n && out->n < PERSON_ROWS_MAX; i++)
+            out->names[out->n++] = rows[i].name;
+    }
+    if (sent_rows_read(s->client, query, out->names, out->n, &s->scratch, out->rows, err) != ERR_OK)
+        return err->code;
+    for (size_t i = 0; i < out->n; i++) {
+        const Oneid__V1__SentPart *own = out->rows[i]->own;
+        const bool is_own = own && own->person == person && out->rows[i]->key.len > 0;
+        out->sent[i] = generated_unpack(&oneid__v1__sql_sent__descriptor,
+                                        is_own ? bytes_of_binary(own->content) : bytes_of(NULL, 0),
+                                        &s->scratch, err);
+        if (!out->sent[i])
+            return err->code;
     }
     return ERR_OK;
 }
@@ -63,45 +74,126 @@ static enum error_code list_older(struct sync *s, const struct sync_task *t, con
 static enum error_code mark_twins(struct sync *s, const struct sync_task *t, sql_sent *part,
                                   uint64_t person, struct error *err)
 {
-    struct sent_name names[PERSON_ROWS_MAX];
-    Oneid__V1__SentRow *entries[PERSON_ROWS_MAX];
-    size_t n = 0;
-    if (!part || (part->n_removals == 0 && !clears_traits(t, part)) || person == 0)
+    struct entries all;
+    if (!part || (part->n_removals == 0 && !clears_traits(t, part)))
         return ERR_OK;
-    arena_reset(&s->scratch);
-    if (list_older(s, t, part, person, names, &n, err) != ERR_OK ||
-        sent_rows_read(s->client, s->query, names, n, &s->scratch, entries, err) != ERR_OK)
+    if (read_person(s, s->query, person, &all, err) != ERR_OK)
         return err->code;
-    for (size_t i = 0; i < n; i++) {
-        Oneid__V1__SentPart *own = entries[i]->own;
-        if (!own || own->person != person)
+    for (size_t i = 0; i < all.n; i++) {
+        Oneid__V1__SentRow *entry = all.rows[i];
+        if (sent_name_compare(all.names[i], t->out->name) == 0)
             continue;
-        sql_sent *twin = generated_unpack(&oneid__v1__sql_sent__descriptor,
-                                          bytes_of_binary(own->content), &s->scratch, err);
-        if (!twin)
-            return err->code;
-        if (clears_traits(t, part) && !(entries[i]->flags & SENT_FLAG(MISSING)) &&
-            hand_on_traits(s->schema, twin, part))
-            own->content = sync_pack(twin, &s->scratch);
-        else if (!loses_record(twin, part))
+        if (clears_traits(t, part) && !(entry->flags & SENT_FLAG(MISSING)) &&
+            hand_on_traits(s->schema, all.sent[i], part))
+            entry->own->content = sync_pack(all.sent[i], &s->scratch);
+        else if (!loses_record(all.sent[i], entry->revision, part))
             continue;
-        struct sent_write write = {
-            .name = names[i], .action = SENT_ACTION(AMEND), .row = entries[i]};
-        entries[i]->hash = 0;
+        struct sent_write write = {all.names[i], SENT_ACTION(AMEND), .row = entry};
+        entry->hash = 0;
         if (sent_rows_write(s->client, s->query, &write, 1, err) != ERR_OK)
             return err->code;
     }
     return ERR_OK;
 }
 
-enum error_code sync_mark_twins(struct sync *s, bool sends_all, struct error *err)
+/* A write conflicts if an earlier attempt has made it. */
+static enum error_code write_archived(struct sync *s, struct error *err)
 {
+    struct sent_write *writes = difference_alloc(&s->arena, s->n_tasks, sizeof *writes);
+    size_t n = 0;
     for (const struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
-        if (!t->sends || (sends_all && !clears_traits(t, t->d.own)))
+        const sql_sent *old = t->d.former;
+        if (!t->sends || !old || !old->archive_id)
             continue;
-        if (mark_twins(s, t, t->d.own, t->d.person, err) != ERR_OK ||
-            mark_twins(s, t, t->d.former, t->d.former_person, err) != ERR_OK)
+        Oneid__V1__SentRow *entry = difference_alloc(&s->arena, 1, sizeof *entry);
+        *entry = (Oneid__V1__SentRow){GENERATED(sent_row), .flags = SYNC_FLAG_ARCHIVED,
+                                      .own = sync_pack_part(s, old, t->d.former_person)};
+        t->out->archived = old->figure;
+        t->out->archive = (struct sent_name){.id = old->archive_id};
+        writes[n++] = (struct sent_write){t->out->archive, SENT_ACTION(WRITE), .row = entry};
+    }
+    return n > 0 ? sent_rows_write(s->client, s->query, writes, n, err) : ERR_OK;
+}
+
+/* Gives a refund's entry the order's buyer, and leaves it unfinished, so that its query reads and
+ * sends it again. An entry without a hash has sent nothing since its last move. */
+static void hand_on(struct sync *s, const struct sync_task *t, Oneid__V1__SentRow *entry,
+                    sql_sent *refund)
+{
+    const struct difference_base base = {refund, .person = entry->own->person};
+    struct difference d;
+    if (refund->records[0]->revision == 0)
+        refund->records[0]->revision = entry->revision;
+    if (base.person != t->d.person) {
+        difference_of_absence(&d, &base, DIFFERENCE_TAKES_BACK, &s->scratch);
+        if (entry->hash != 0 || !entry->former)
+            entry->former = sync_pack_part(s, d.own, base.person);
+        refund->ns = t->d.own->ns;
+        refund->identity = t->d.own->identity;
+        refund->overruled = refund->overruled ? refund->overruled : base.person;
+    }
+    entry->own = sync_pack_part(s, refund, t->d.person);
+    entry->flags |= SENT_FLAG(UNFINISHED);
+    entry->hash = 0;
+}
+
+/* If a write conflicts, the refund has just been read again, or erased. */
+static enum error_code move_refunds(struct sync *s, struct sync_task *t, const sql_record *order,
+                                    uint32_t query, uint64_t person, struct error *err)
+{
+    struct entries all;
+    if (read_person(s, query, person, &all, err) != ERR_OK)
+        return err->code;
+    for (size_t i = 0; i < all.n; i++) {
+        const sql_record *r = all.sent[i]->n_records > 0 ? all.sent[i]->records[0] : NULL;
+        if (!r || !difference_is_refund(r) || !difference_is_of_one_order(r, order))
+            continue;
+        hand_on(s, t, all.rows[i], all.sent[i]);
+        t->out->moves_refunds = true;
+        struct sent_write write = {all.names[i], SENT_ACTION(WRITE), .row = all.rows[i]};
+        if (sent_rows_write(s->client, query, &write, 1, err) != ERR_OK)
             return err->code;
     }
     return ERR_OK;
+}
+
+/* The order under which the row's refunds lie; NULL: it has kept its buyer and its number. */
+static const sql_record *former_order(const struct difference *d)
+{
+    const sql_sent *left = d->former ? d->former : d->own;
+    if (!d->own || d->own->n_records == 0 || difference_is_refund(d->own->records[0]) ||
+        left->archive_id)
+        return NULL;
+    if (left->n_removals > 0 && !difference_is_refund(left->removals[left->n_removals - 1]))
+        return left->removals[left->n_removals - 1];
+    return d->former ? d->own->records[0] : NULL;
+}
+
+/* 0: the row has none. */
+static uint64_t receipt_of(struct sync *s, const struct sync_task *t)
+{
+    const struct csv_event *e = query_row_read(s->file, t->out->row, &(struct complaint){0});
+    for (size_t i = 0; e && i < e->event.n_ids; i++) {
+        if (schema_namespace_by_name(s->schema, bytes_of_str(e->event.ids[i].ns))->is_walk_in)
+            return difference_digest(s->schema, &e->event.ids[i], &s->arena, &(struct bytes){0});
+    }
+    return 0;
+}
+
+enum error_code sync_mark_others(struct sync *s, const struct sync_options *o, struct error *err)
+{
+    for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+        if (t->sends && s->file && (!o->is_backfill || clears_traits(t, t->d.own)) &&
+            (mark_twins(s, t, t->d.own, t->d.person, err) != ERR_OK ||
+             mark_twins(s, t, t->d.former, t->d.former_person, err) != ERR_OK))
+            return err->code;
+        const sql_record *order = t->sends && t->out->row ? former_order(&t->d) : NULL;
+        const uint64_t buyer = t->d.former ? t->d.former_person : t->d.person;
+        for (const uint32_t *q = o->refund_queries; order && q && *q; q++) {
+            if (move_refunds(s, t, order, *q, receipt_of(s, t), err) != ERR_OK ||
+                move_refunds(s, t, order, *q, buyer, err) != ERR_OK)
+                return err->code;
+        }
+    }
+    return write_archived(s, err);
 }

@@ -1,5 +1,7 @@
 #include "tracker.h"
 
+#include "difference.h"
+
 #include <base/arena_must.h>
 #include <base/order.h>
 #include <base/text.h>
@@ -111,8 +113,19 @@ static void take_findings(struct tracker *t)
     }
 }
 
+static void take_kept(struct tracker *t, struct sent_name name, const Oneid__V1__FeedFigure *f)
+{
+    comparison_take_outcome(t, &(struct sync_row){.name = name, .outcome = SYNC_KEPT, .sent = f});
+}
+
 static void take_outcome(struct tracker *t, const struct sync_row *r)
 {
+    for (size_t i = 0; r->moves_refunds && i < t->shared->feed->n_queries; i++) {
+        (t - t->place)[i].work.is_counted = false;
+        (t - t->place)[i].work.removal.due_ms = 0;
+    }
+    if (r->archive.id)
+        take_kept(t, r->archive, r->archived);
     comparison_take_outcome(t, r);
     if (r->outcome == SYNC_REFUSED)
         tracker_refuse(t, r->key, r->reason);
@@ -180,7 +193,13 @@ static enum error_code fetch(struct reading *r, const struct bytes *keys, size_t
         return read_rows(r, keys, n, &answer, err)
                    ? err->code
                    : query_page_fill(&t->shared->page, &t->file, answer, err);
+    uint32_t refund_queries[FEED_QUERIES_MAX + 1] = {0}, *next = refund_queries;
+    for (struct tracker *e = t - t->place; e < t - t->place + t->shared->feed->n_queries; e++) {
+        if (e->work.progress && (!e->file.schema || query_file_has_refunds(&e->file)))
+            *next++ = e->work.progress->number;
+    }
     struct sync_options o = *options;
+    o.refund_queries = refund_queries;
     o.is_dry = !tracker_is_judged(t);
     o.is_backfill = t->work.state.stage != STAGE_FOLLOWS;
     o.is_first = t->work.state.stage == STAGE_LOADS || !o.is_backfill;
@@ -253,6 +272,11 @@ enum error_code tracker_add_entries(struct tracker *t, const struct sent_name *n
         return err->code;
     for (size_t i = 0; i < n; i++) {
         const Oneid__V1__SentRow *e = entries[i];
+        if (e->flags & SYNC_FLAG_ARCHIVED && e->own && tracker_is_judged(t)) {
+            const sql_sent *sent = generated_unpack(
+                &oneid__v1__sql_sent__descriptor, bytes_of_binary(e->own->content), &s->arena, err);
+            take_kept(t, names[i], sent ? sent->figure : NULL);
+        }
         msec_t due_ms = (msec_t)min_u64(e->missing_ms, INT64_MAX / 2) + s->feed->missing_for_ms;
         if (removal && !(e->flags & SENT_FLAG(UNFINISHED)) && due_ms > clock_wall_ms())
             removal->due_ms = min_i64(removal->due_ms, due_ms);

@@ -366,7 +366,6 @@ export const REQUESTS = {
   sdk_set_once_needs_first: 'profile_set_once 要求属性“$1”设置 merge: first',
   sdk_append_needs_set: 'profile_append 要求属性“$1”设置 type: set',
   sdk_trait_too_large: '属性“$1”的值有嵌套或过大',
-  envelope_member_removed: '订单已不再有会员，但小票仍关联该会员，订单仍计入该会员：请解除小票与该会员的关联',
   envelope_no_table: '消息未指明表，请只给该数据流设置一份对应关系',
   envelope_table_unclear: '消息未指明表，无法区分订单与商品；请原样发送 Canal 或 Debezium 的消息',
   envelope_value_left_out: 'Debezium 省略了该值，请设置 REPLICA IDENTITY FULL',
