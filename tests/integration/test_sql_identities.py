@@ -1,4 +1,4 @@
-"""Each identity that a member's row names follows that row (docs/internals/sql-rows.md#identities-follow-their-rows)."""
+"""Each identity that a member's row names follows that row (docs/reference/sql-feeds.md#identities)."""
 import itertools
 import pathlib
 import unittest
@@ -56,7 +56,8 @@ class Shop(unittest.TestCase):
                                 sms INT DEFAULT 1, news INT DEFAULT 1, deleted INT DEFAULT 0);
             CREATE TABLE logins (id INT PRIMARY KEY, card VARCHAR(20), openid VARCHAR(20), unionid VARCHAR(20),
                                  device VARCHAR(20));
-            CREATE TABLE orders (id INT PRIMARY KEY, openid VARCHAR(20), mobile VARCHAR(20), made DATETIME, yuan DEC)""")
+            CREATE TABLE orders (id INT PRIMARY KEY, openid VARCHAR(20), mobile VARCHAR(20), made DATETIME,
+                                 yuan DEC)""")
         self.db.insert("users", *({"id": i + 1, "card": card} for i, card in enumerate((self.a, self.b, self.c))))
 
     def declare(self, **keys):
@@ -199,7 +200,8 @@ class MovesTest(Shop):
         self.db.run("CREATE TABLE changes (id INT)")
         self.login(1, self.a, self.x)
         self.login(2, self.b, self.x)
-        self.declare(**ON_DEMAND).declare({**QUERIES, "users": {**QUERIES["users"], "changed": "SELECT id FROM changes"}})
+        users = {**QUERIES["users"], "changed": "SELECT id FROM changes"}
+        self.declare(**ON_DEMAND).declare({**QUERIES, "users": users})
         self.feed.start().full_pass()
         self.becomes(self.listed, [TAKEN])
         winner = 1 if self.ids("openid", self.a) == [[self.x]] else 2
