@@ -12,6 +12,8 @@
 #define ROWS_MAX UINT64_C(2000000000)
 enum {
     SORT_BYTES = 16 << 20, /* for the passes of all queries */
+    LOADED_PER_STEP = 32 * PAGING_KEYS,
+    LOAD_STEP_MS = 1000,
     MERGED_PER_STEP = 16384,
     WITHOUT_CHANGED_MS = 60000,
     SECONDS_PER_DAY = 86400
@@ -156,6 +158,62 @@ static enum error_code note_row(struct tracker *t, const struct query_row *row, 
     return spill_put(&p->keys, row->key, err) ? err->code : runs_add(&p->hashes, &item, err);
 }
 
+static enum error_code note_sent(struct tracker *t, const struct sync_result *sent,
+                                 struct error *err)
+{
+    bool is_fresh = sent->n_rows > 0;
+    for (size_t i = 0; i < sent->n_rows; i++) {
+        const struct sync_row *r = &sent->rows[i];
+        is_fresh &= r->is_new && r->outcome != SYNC_RACED;
+        if (r->row && r->outcome != SYNC_RACED && note_row(t, r->row, err))
+            return err->code;
+    }
+    t->work.full.is_fresh = is_fresh;
+    return ERR_OK;
+}
+
+/* Reads each page while the cluster works on the one before. It ends when the database is owed a
+ * rest. A failure is left to read_page, which knows what to do about each kind. */
+static enum error_code load_pages(struct tracker *t, struct error *err)
+{
+    struct tracker_full *p = &t->work.full;
+    const msec_t end_ms = clock_mono_ms() + LOAD_STEP_MS;
+    size_t n_flying = 0, n = (size_t)min_u64(t->work.page_keys, tracker_batch_left(&p->batch));
+    size_t n_left = tracker_batch_left(&p->batch); /* a raced key returns to the batch */
+    enum error_code rc = ERR_OK;
+    while (n + n_flying > 0) {
+        struct sync_result sent;
+        if (tracker_load(t, &p->batch, &n_flying, n, &sent, &(struct error){0})) {
+            p->is_fresh = false;
+            break;
+        }
+        if (rc == ERR_OK && sent.n_rows > 0)
+            rc = note_sent(t, &sent, err);
+        n_left -= n;
+        const bool goes_on = n > 0 && rc == ERR_OK && p->is_fresh && clock_mono_ms() < end_ms &&
+                             t->shared->database.rested_us <= clock_mono_us();
+        n = goes_on ? (size_t)min_u64(n, n_left) : 0;
+    }
+    return rc;
+}
+
+static enum error_code next_keys(struct tracker *t, struct error *err)
+{
+    struct tracker_full *p = &t->work.full;
+    struct key_list more = {0};
+    p->batch.at = 0;
+    enum error_code rc = paging_next_keys(&t->paging, &p->last_key, &p->batch.list, err);
+    for (size_t n = p->batch.list.n;
+         rc == ERR_OK && n == PAGING_KEYS && p->is_fresh && p->batch.list.n < LOADED_PER_STEP;
+         n = more.n) {
+        rc = paging_next_keys(&t->paging, &p->last_key, &more, err);
+        for (size_t i = 0; i < more.n; i++)
+            key_list_add(&p->batch.list, more.keys[i]);
+    }
+    key_list_free(&more);
+    return rc;
+}
+
 /* A first load sends each page at once. It leaves rows to the merge whose keys it has not asked
  * for, such as 'A' for 'a'. */
 static enum error_code read_page(struct tracker *t, struct error *err)
@@ -167,10 +225,8 @@ static enum error_code read_page(struct tracker *t, struct error *err)
         tracker_send(t, &t->work.full.batch, sends ? &(struct sync_options){0} : NULL, &sent, err);
     if (rc == ERR_OK && sent.n_strays > 0)
         rc = query_page_fill(&s->page, &t->file, &s->answer, err);
-    for (size_t i = 0; rc == ERR_OK && sent.n_strays == 0 && i < sent.n_rows; i++) {
-        if (sent.rows[i].row && sent.rows[i].outcome != SYNC_RACED)
-            rc = note_row(t, sent.rows[i].row, err);
-    }
+    else if (rc == ERR_OK)
+        rc = note_sent(t, &sent, err);
     for (size_t i = 0; rc == ERR_OK && i < s->page.n_rows; i++) {
         const struct query_row *row = &s->page.rows[i];
         if (!sends && tracker_is_judged(t)) {
@@ -190,9 +246,8 @@ static enum error_code read_some(struct tracker *t, struct error *err)
                          CODED(sql_too_many_rows,
                                "the query has over 2 billion rows; split it into several queries"));
     if (tracker_batch_left(&p->batch))
-        return read_page(t, err);
-    p->batch.at = 0;
-    if (paging_next_keys(&t->paging, &p->last_key, &p->batch.list, err))
+        return p->is_fresh ? load_pages(t, err) : read_page(t, err);
+    if (next_keys(t, err))
         return err->code;
     if (p->batch.list.n > 0)
         return ERR_OK;

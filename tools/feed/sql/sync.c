@@ -23,6 +23,8 @@ void sync_close(struct sync *s)
     buf_free(&s->flights);
     query_page_close(&s->page);
     arena_close(&s->arena);
+    query_page_close(&s->other.page);
+    arena_close(&s->other.arena);
     arena_close(&s->scratch);
     free(s);
 }
@@ -62,18 +64,19 @@ static void list_tasks(struct sync *s, const struct bytes *keys, const struct se
     *out = (struct sync_result){.rows = rows, .n_rows = n_rows};
 }
 
-static enum error_code read_entries(struct sync *s, struct error *err)
+/* With `query` 0, all are taken to be absent. */
+static enum error_code read_entries(struct sync *s, uint32_t query, struct error *err)
 {
     struct sent_name *names = difference_alloc(&s->arena, s->n_tasks, sizeof *names);
     Oneid__V1__SentRow **entries =
         (Oneid__V1__SentRow **)difference_alloc(&s->arena, s->n_tasks, sizeof(void *));
     for (size_t i = 0; i < s->n_tasks; i++) {
         names[i] = s->tasks[i].out->name;
-        entries[i] = s->query ? NULL : sent_row_decode(bytes_of(NULL, 0), &s->arena);
-        if (!s->query && !entries[i])
+        entries[i] = query ? NULL : sent_row_decode(bytes_of(NULL, 0), &s->arena);
+        if (!query && !entries[i])
             return error_set(err, ERR_NOMEM, COMPLAINT_NO_MEMORY);
     }
-    if (s->query && sent_rows_read(s->client, s->query, names, s->n_tasks, &s->arena, entries, err))
+    if (query && sent_rows_read(s->client, query, names, s->n_tasks, &s->arena, entries, err))
         return err->code;
     for (size_t i = 0; i < s->n_tasks; i++) {
         s->tasks[i].entry = entries[i];
@@ -119,12 +122,14 @@ Oneid__V1__SentPart *sync_pack_part(struct sync *s, const sql_sent *sent, uint64
     return sent || person ? part : NULL;
 }
 
+/* sync_send_rest must follow. */
 static enum error_code send_announced(struct sync *s, const struct sync_options *o,
                                       struct error *err)
 {
     if (sync_mark_others(s, o, err) || (s->file && sync_drop_identities(s, err)))
         return err->code;
-    return sync_send(s, err);
+    sync_send_first(s);
+    return ERR_OK;
 }
 
 /* Removals and bookings that an entry has announced may not have arrived. They must, before the
@@ -142,7 +147,7 @@ static enum error_code repeat_unfinished(struct sync *s, const struct sync_optio
         t->d.former_person = t->entry->former ? t->entry->former->person : 0;
         t->d.is_absent = sync_has_flag(t, SENT_FLAG(GONE));
     }
-    if (send_announced(s, o, err) != ERR_OK)
+    if (send_announced(s, o, err) || sync_send_rest(s, err))
         return err->code;
     for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
         if (t->out->reason && t->base.sent) /* a refused booking is taken out */
@@ -157,18 +162,22 @@ static enum error_code repeat_unfinished(struct sync *s, const struct sync_optio
 
 /* --- step 2: what will be sent --- */
 
-static enum error_code write_entries(struct sync *s, struct error *err)
+static size_t list_writes(const struct sync_task *tasks, size_t n_tasks, struct sent_write *writes)
 {
-    struct sent_write *writes = difference_alloc(&s->arena, s->n_tasks, sizeof *writes);
     size_t n = 0;
-    for (const struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+    for (size_t i = 0; i < n_tasks; i++) {
+        const struct sync_task *t = &tasks[i];
         if (t->writes)
             writes[n++] =
                 (struct sent_write){.name = t->out->name, .action = t->action, .row = t->entry};
     }
-    if (n > 0 && sent_rows_write(s->client, s->query, writes, n, err) != ERR_OK)
-        return err->code;
-    for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+    return n;
+}
+
+static void take_writes(struct sync_task *tasks, size_t n_tasks, const struct sent_write *writes)
+{
+    for (size_t i = 0; i < n_tasks; i++) {
+        struct sync_task *t = &tasks[i];
         if (!t->writes)
             continue;
         const Oneid__V1__SentOutcome outcome = (writes++)->outcome;
@@ -179,6 +188,20 @@ static enum error_code write_entries(struct sync *s, struct error *err)
         t->out->reason = NULL;
         t->sends = t->sends_no = t->is_contested = false;
     }
+}
+
+/* Of both pages, so that they share one wait for the shards' logs. */
+static enum error_code write_entries(struct sync *s, struct error *err)
+{
+    const struct sync_other *o = &s->other;
+    struct sent_write *writes =
+        difference_alloc(&s->arena, s->n_tasks + o->n_tasks, sizeof *writes);
+    const size_t n_own = list_writes(s->tasks, s->n_tasks, writes);
+    const size_t n = n_own + list_writes(o->tasks, o->n_tasks, writes + n_own);
+    if (n > 0 && sent_rows_write(s->client, s->query, writes, n, err) != ERR_OK)
+        return err->code;
+    take_writes(s->tasks, s->n_tasks, writes);
+    take_writes(o->tasks, o->n_tasks, writes + n_own);
     return ERR_OK;
 }
 
@@ -214,20 +237,25 @@ static void finish(struct sync *s, struct sync_task *t)
 
 /* --- the procedure --- */
 
-static enum error_code follow_rows(struct sync *s, const struct sync_options *o, struct error *err)
+static enum error_code decide_all(struct sync *s, const struct sync_options *o, struct error *err)
 {
-    if (!sync_is_dry(o) && repeat_unfinished(s, o, err) != ERR_OK)
-        return err->code;
     for (size_t i = 0; i < s->n_tasks; i++) {
         if (sync_decide(s, &s->tasks[i], o, err) != ERR_OK)
             return err->code;
     }
-    if (!o->is_preview && write_entries(s, err) != ERR_OK)
-        return err->code;
-    if (sync_is_dry(o))
-        return ERR_OK;
+    return ERR_OK;
+}
+
+static enum error_code launch(struct sync *s, const struct sync_options *o, struct error *err)
+{
     s->is_loading = o->is_backfill;
-    if (sync_spare_open_people(s, err) || send_announced(s, o, err) || sync_link_closed(s, err))
+    return sync_spare_open_people(s, err) ? err->code : send_announced(s, o, err);
+}
+
+/* Leaves the last write of the entries to the caller. */
+static enum error_code land(struct sync *s, struct error *err)
+{
+    if (sync_send_rest(s, err) || sync_link_closed(s, err))
         return err->code;
     for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
         if (sync_return_consents(s, t, err) != ERR_OK ||
@@ -236,7 +264,17 @@ static enum error_code follow_rows(struct sync *s, const struct sync_options *o,
         if (t->sends)
             finish(s, t);
     }
-    return sync_follow_merges(s, err) != ERR_OK ? err->code : write_entries(s, err);
+    return sync_follow_merges(s, err);
+}
+
+static enum error_code follow_rows(struct sync *s, const struct sync_options *o, struct error *err)
+{
+    if ((!sync_is_dry(o) && repeat_unfinished(s, o, err)) || decide_all(s, o, err) ||
+        (!o->is_preview && write_entries(s, err)))
+        return err->code;
+    if (sync_is_dry(o))
+        return ERR_OK;
+    return launch(s, o, err) || land(s, err) ? err->code : write_entries(s, err);
 }
 
 static void begin(struct sync *s, uint32_t query, struct query_file *file,
@@ -247,42 +285,98 @@ static void begin(struct sync *s, uint32_t query, struct query_file *file,
     s->file = file;
     s->schema = s->handover.schema = schema;
     buf_reset(&s->handover.queries);
+    s->other.n_tasks = s->is_flying ? s->other.n_tasks : 0;
 }
 
-enum error_code sync_page(struct sync *s, const struct sync_query *q, const struct bytes *keys,
-                          size_t n, const struct sync_options *options, struct sync_result *out,
-                          struct error *err)
+/* Step 1. With `are_new`, it reads no entry: a write fails if there is one. */
+static enum error_code read_page(struct sync *s, const struct sync_query *q,
+                                 const struct bytes *keys, size_t n, bool are_new,
+                                 struct error *err)
 {
-    assert(q->file->schema && (q->number || options->is_preview));
     begin(s, q->number, q->file, q->file->map.schema);
+    s->handover.query = q;
     struct sent_name *names = difference_alloc(&s->arena, n, sizeof *names);
     for (size_t i = 0; i < n; i++)
         names[i] = sent_name_of(keys[i]);
-    list_tasks(s, keys, names, n, out);
+    list_tasks(s, keys, names, n, &s->result);
     if (n == 0)
         return ERR_OK;
     const struct sql_answer *answer = NULL;
-    enum error_code rc = read_entries(s, err);
+    enum error_code rc = read_entries(s, are_new ? 0 : s->query, err);
     if (rc == ERR_OK)
         rc = q->read(q->ctx, keys, n, &answer, err);
     if (rc == ERR_OK)
         rc = query_page_fill(&s->page, q->file, answer, err);
     if (rc != ERR_OK)
         return rc;
-    out->n_strays = s->page.n_rows;
+    s->result.n_strays = s->page.n_rows;
     for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
         t->out->row = query_page_find(&s->page, t->out->name);
-        out->n_strays -= t->out->row != NULL;
+        s->result.n_strays -= t->out->row != NULL;
     }
-    s->handover.query = q;
-    rc = follow_rows(s, options, err);
-    for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks && !options->is_preview; t++) {
+    return ERR_OK;
+}
+
+static void refuse_left_out(struct sync *s)
+{
+    for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
         if (t->left_out && (t->out->outcome == SYNC_SAME || t->out->outcome == SYNC_SENT)) {
             t->out->outcome = SYNC_REFUSED;
             t->out->reason = t->left_out;
         }
     }
+}
+
+enum error_code sync_page(struct sync *s, const struct sync_query *q, const struct bytes *keys,
+                          size_t n, const struct sync_options *options, struct sync_result *out,
+                          struct error *err)
+{
+    assert(q->file->schema && (q->number || options->is_preview) && !s->is_flying);
+    enum error_code rc = read_page(s, q, keys, n, false, err);
+    *out = s->result;
+    if (rc != ERR_OK || n == 0)
+        return rc;
+    rc = follow_rows(s, options, err);
+    if (!options->is_preview)
+        refuse_left_out(s);
     return rc;
+}
+
+static void turn_page(struct sync *s)
+{
+    const struct sync_other o = s->other;
+    s->other = (struct sync_other){s->page, s->tasks, s->n_tasks, s->arena, s->result};
+    s->page = o.page;
+    s->tasks = o.tasks;
+    s->n_tasks = o.n_tasks;
+    s->arena = o.arena;
+    s->result = o.result;
+}
+
+/* The new page sends once the one before has all its answers, so old orders still come first. */
+enum error_code sync_load(struct sync *s, const struct sync_query *q, const struct bytes *keys,
+                          size_t n, const struct sync_options *options, struct sync_result *out,
+                          struct error *err)
+{
+    const bool has_former = s->is_flying;
+    assert(q->file->schema && q->number && !sync_is_dry(options) && !options->resends);
+    *out = (struct sync_result){0};
+    turn_page(s);
+    enum error_code rc = read_page(s, q, keys, n, true, err);
+    if (rc == ERR_OK && s->result.n_strays > 0)
+        rc = error_set(err, ERR_CONFLICT, "the answer has rows with other keys");
+    if (rc == ERR_OK)
+        rc = decide_all(s, options, err);
+    turn_page(s);
+    if (has_former && rc != ERR_OK)
+        (void)sync_send_rest(s, &(struct error){0});
+    if (rc != ERR_OK || (has_former && land(s, err)) || write_entries(s, err))
+        return err->code;
+    refuse_left_out(s);
+    if (has_former)
+        *out = s->result;
+    turn_page(s);
+    return n > 0 ? launch(s, options, err) : ERR_OK;
 }
 
 enum error_code sync_refuse(struct sync *s, uint32_t query, struct bytes key, struct error *err)
@@ -292,7 +386,7 @@ enum error_code sync_refuse(struct sync *s, uint32_t query, struct bytes key, st
     s->arena = (struct arena){0};
     begin(s, query, NULL, NULL);
     list_tasks(s, &key, &name, 1, &(struct sync_result){0});
-    enum error_code rc = read_entries(s, err);
+    enum error_code rc = read_entries(s, s->query, err);
     if (rc == ERR_OK && !sync_has_flag(s->tasks, SENT_FLAG(ERASED))) {
         const Oneid__V1__SentRow *entry = s->tasks->entry;
         sync_mark(s->tasks, (entry->flags & ~SENT_FLAG(MISSING)) | SENT_FLAG(REFUSED), entry->hash);
@@ -312,5 +406,5 @@ enum error_code sync_remove(struct sync *s, uint32_t query, const struct schema 
     list_tasks(s, NULL, names, n, out);
     if (n == 0)
         return ERR_OK;
-    return read_entries(s, err) != ERR_OK ? err->code : follow_rows(s, &options, err);
+    return read_entries(s, s->query, err) != ERR_OK ? err->code : follow_rows(s, &options, err);
 }

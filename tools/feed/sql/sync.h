@@ -123,6 +123,14 @@ void sync_close(struct sync *s);
 enum error_code sync_page(struct sync *s, const struct sync_query *q, const struct bytes *keys,
                           size_t n, const struct sync_options *options, struct sync_result *out,
                           struct error *err);
+/* As sync_page, for keys that probably have no entry. The rows of those that have one are
+ * SYNC_RACED. It returns while the page's messages are in flight, so that the cluster works while
+ * the next call reads. `out` is the result of the page before, whose answer must still live.
+ * Call it with no keys before any other call, unless it has failed. After an error, give both pages
+ * to sync_page. ERR_CONFLICT: the answer has rows with other keys. */
+enum error_code sync_load(struct sync *s, const struct sync_query *q, const struct bytes *keys,
+                          size_t n, const struct sync_options *options, struct sync_result *out,
+                          struct error *err);
 /* Marks the entry of a row that cannot be fetched as refused. Its last version stays. */
 enum error_code sync_refuse(struct sync *s, uint32_t query, struct bytes key, struct error *err);
 /* Takes back the records and points of these entries, without a file or a database. It closes no

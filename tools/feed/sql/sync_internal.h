@@ -45,7 +45,18 @@ struct sync {
     struct sync_task *tasks; /* in the caller's order, so that old orders are sent first */
     size_t n_tasks;
     struct arena arena;
+    struct sync_result result;
     struct arena scratch; /* of one message */
+
+    /* sync_load has two pages. The other one trades places with the members above. */
+    struct sync_other {
+        struct query_page page;
+        struct sync_task *tasks;
+        size_t n_tasks;
+        struct arena arena;
+        struct sync_result result;
+    } other;
+    bool is_flying; /* sync_send_first has run for one of them, and sync_send_rest has not */
 };
 
 /* Fills `base` from the entry. False: that is malformed. */
@@ -58,21 +69,23 @@ void sync_mark(struct sync_task *t, uint32_t flags, uint64_t hash);
 enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sync_options *o,
                             struct error *err);
 enum error_code sync_spare_open_people(struct sync *s, struct error *err);
-/* Before sync_send: frees the identities that the rows have dropped. */
+/* Before sync_send_rest: frees the identities that the rows have dropped. */
 enum error_code sync_drop_identities(struct sync *s, struct error *err);
-/* After sync_send: links the identities of rows that arrive closed. */
+/* After sync_send_rest: links the identities of rows that arrive closed. */
 enum error_code sync_link_closed(struct sync *s, struct error *err);
-/* After sync_send: moves identities to and from the row's member. */
+/* After sync_send_rest: moves identities to and from the row's member. */
 enum error_code sync_settle_identities(struct sync *s, struct sync_task *t, struct error *err);
 enum error_code sync_follow_merges(struct sync *s, struct error *err);
 /* Aborts when memory is out. */
 void sync_open_feeder(struct sync *s);
-/* Before sync_send: makes later passes send the twins of these rows and the refunds of moved
+/* Before sync_send_first: makes later passes send the twins of these rows and the refunds of moved
  * orders, and writes the entries of archived rows. */
 enum error_code sync_mark_others(struct sync *s, const struct sync_options *o, struct error *err);
-/* Sends the messages of the tasks with `sends` or `sends_no`, and notes the answers in them. */
-enum error_code sync_send(struct sync *s, struct error *err);
-/* After sync_send: gives a row that was only missing its consents back. */
+/* Send the messages of the tasks with `sends` or `sends_no`, and note the answers in them. The
+ * first returns while the rows' own messages are in flight. */
+void sync_send_first(struct sync *s);
+enum error_code sync_send_rest(struct sync *s, struct error *err);
+/* After sync_send_rest: gives a row that was only missing its consents back. */
 enum error_code sync_return_consents(struct sync *s, const struct sync_task *t, struct error *err);
 /* For a closed row: lifts the closing if its person has an open row under another identity. Frees
  * `profile`, which is oneid_get's answer for the row's member. */

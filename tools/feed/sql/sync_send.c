@@ -4,6 +4,7 @@
 
 #include <formats/csv_lookup.h>
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -254,18 +255,40 @@ static void refuse_names(struct sync *s)
     lookup_queue_resume_names(q);
 }
 
-enum error_code sync_send(struct sync *s, struct error *err)
+static void await_round(struct sync *s)
+{
+    while (s->feeder.n_pending > 0)
+        (void)oneid_poll(s->client, POLL_MS);
+}
+
+static void send_round(struct sync *s, enum round round)
+{
+    await_round(s);
+    buf_reset(&s->flights);
+    for (size_t i = 0; i < s->n_tasks && s->feeder.failure == ONEID_OK; i++) {
+        arena_reset(&s->scratch);
+        send_task(s, &s->tasks[i], round);
+    }
+}
+
+void sync_send_first(struct sync *s)
+{
+    assert(!s->is_flying);
+    send_round(s, ROUND_REMOVALS);
+    send_round(s, ROUND_ROWS);
+    if (s->feeder.n_pending > 0)
+        (void)oneid_poll(s->client, 0);
+    s->is_flying = true;
+}
+
+enum error_code sync_send_rest(struct sync *s, struct error *err)
 {
     struct feeder *f = &s->feeder;
-    for (enum round round = 0; round < ROUNDS && f->failure == ONEID_OK; round++) {
-        buf_reset(&s->flights);
-        for (size_t i = 0; i < s->n_tasks && f->failure == ONEID_OK; i++) {
-            arena_reset(&s->scratch);
-            send_task(s, &s->tasks[i], round);
-        }
-        while (f->n_pending > 0)
-            (void)oneid_poll(s->client, POLL_MS);
-    }
+    assert(s->is_flying);
+    for (enum round round = ROUND_ROWS + 1; round < ROUNDS; round++)
+        send_round(s, round);
+    await_round(s);
+    s->is_flying = false;
     if (f->lookups.names_problem[0])
         refuse_names(s);
     if (f->failure == ONEID_OK)

@@ -142,6 +142,7 @@ static void take_outcome(struct tracker *t, const struct sync_row *r)
 
 struct reading {
     struct tracker *tracker;
+    struct sql_answer *answer;
     enum error_code rc; /* of the database */
 };
 
@@ -158,8 +159,8 @@ static enum error_code read_rows(void *ctx, const struct bytes *keys, size_t n,
                                  const struct sql_answer **answer, struct error *err)
 {
     struct reading *r = ctx;
-    *answer = &r->tracker->shared->answer;
-    return r->rc = paging_read(&r->tracker->paging, keys, n, &r->tracker->shared->answer, err);
+    *answer = r->answer;
+    return r->rc = paging_read(&r->tracker->paging, keys, n, r->answer, err);
 }
 
 /* Halves a page that the database has not given, or refuses its only key. */
@@ -182,6 +183,23 @@ static enum error_code give_way(struct tracker *t, struct tracker_batch *b, size
     return ERR_OK;
 }
 
+static struct sync_options complete(const struct tracker *t, struct sync_options o)
+{
+    uint32_t *next = t->shared->refund_queries;
+    for (const struct tracker *e = t - t->place; e < t - t->place + t->shared->feed->n_queries;
+         e++) {
+        if (e->work.progress && (!e->file.schema || query_file_has_refunds(&e->file)))
+            *next++ = e->work.progress->number;
+    }
+    *next = 0;
+    o.refund_queries = t->shared->refund_queries;
+    o.is_dry = !tracker_is_judged(t);
+    o.is_backfill = t->work.state.stage != STAGE_FOLLOWS;
+    o.is_first = t->work.state.stage == STAGE_LOADS || !o.is_backfill;
+    o.backfill_before_ms = t->work.progress->started_ms;
+    return o;
+}
+
 static enum error_code fetch(struct reading *r, const struct bytes *keys, size_t n,
                              const struct sync_options *options, struct sync_result *result,
                              struct error *err)
@@ -193,17 +211,7 @@ static enum error_code fetch(struct reading *r, const struct bytes *keys, size_t
         return read_rows(r, keys, n, &answer, err)
                    ? err->code
                    : query_page_fill(&t->shared->page, &t->file, answer, err);
-    uint32_t refund_queries[FEED_QUERIES_MAX + 1] = {0}, *next = refund_queries;
-    for (struct tracker *e = t - t->place; e < t - t->place + t->shared->feed->n_queries; e++) {
-        if (e->work.progress && (!e->file.schema || query_file_has_refunds(&e->file)))
-            *next++ = e->work.progress->number;
-    }
-    struct sync_options o = *options;
-    o.refund_queries = refund_queries;
-    o.is_dry = !tracker_is_judged(t);
-    o.is_backfill = t->work.state.stage != STAGE_FOLLOWS;
-    o.is_first = t->work.state.stage == STAGE_LOADS || !o.is_backfill;
-    o.backfill_before_ms = p->started_ms;
+    const struct sync_options o = complete(t, *options);
     return sync_page(t->shared->sync,
                      &(struct sync_query){&t->file, p->number, read_rows, r, on_linked}, keys, n,
                      &o, result, err);
@@ -221,12 +229,33 @@ static void count_later_rows(struct tracker *t, const struct sync_result *result
 
 /* @log feed_too_old: Vanished orders are beyond `history_days`, so they stay in lifetime sums and
  * points. */
+static void take_result(struct tracker *t, struct tracker_batch *b,
+                        const struct sync_result *result)
+{
+    struct tracker_work *w = &t->work;
+    size_t n_too_old = 0;
+    for (size_t i = 0; i < result->n_rows; i++) {
+        const struct sync_row *r = &result->rows[i];
+        n_too_old += r->is_too_old;
+        if (r->outcome == SYNC_RACED)
+            key_list_add(&b->list, r->key);
+        else if (tracker_is_judged(t))
+            take_outcome(t, r);
+        if ((r->outcome == SYNC_MISSING || r->outcome == SYNC_HELD) && b != &w->removal.batch &&
+            !t->report->braked)
+            w->removal.due_ms = 0;
+    }
+    if (n_too_old > 0)
+        log_event(t->shared->log, LOG_LEVEL_WARN, "feed_too_old", "query=%s rows=%zu",
+                  t->report->name, n_too_old);
+}
+
 enum error_code tracker_send(struct tracker *t, struct tracker_batch *b,
                              const struct sync_options *options, struct sync_result *result,
                              struct error *err)
 {
     struct tracker_work *w = &t->work;
-    struct reading reading = {.tracker = t};
+    struct reading reading = {.tracker = t, .answer = &t->shared->answer};
     size_t n = (size_t)min_u64(w->page_keys, tracker_batch_left(b));
     assert(n > 0 && w->state.stage != STAGE_NONE);
     assert(!options || !options->may_remove || state_has_all_marks(w->state));
@@ -244,21 +273,29 @@ enum error_code tracker_send(struct tracker *t, struct tracker_batch *b,
     b->at += n;
     w->timeouts = 0;
     w->page_keys = (size_t)min_u64(PAGING_KEYS, w->page_keys + w->page_keys / 4 + 1);
-    size_t n_too_old = 0;
-    for (size_t i = 0; i < result->n_rows; i++) {
-        const struct sync_row *r = &result->rows[i];
-        n_too_old += r->is_too_old;
-        if (r->outcome == SYNC_RACED)
-            key_list_add(&b->list, r->key);
-        else if (tracker_is_judged(t))
-            take_outcome(t, r);
-        if ((r->outcome == SYNC_MISSING || r->outcome == SYNC_HELD) && b != &w->removal.batch &&
-            !t->report->braked)
-            w->removal.due_ms = 0;
-    }
-    if (n_too_old > 0)
-        log_event(t->shared->log, LOG_LEVEL_WARN, "feed_too_old", "query=%s rows=%zu",
-                  t->report->name, n_too_old);
+    take_result(t, b, result);
+    return ERR_OK;
+}
+
+enum error_code tracker_load(struct tracker *t, struct tracker_batch *b, size_t *n_flying, size_t n,
+                             struct sync_result *result, struct error *err)
+{
+    struct tracker_shared *s = t->shared;
+    const struct sync_options o = complete(t, (struct sync_options){0});
+    struct reading reading = {.tracker = t, .answer = &s->loaded[s->n_loaded++ % 2]};
+    assert(*n_flying + n <= tracker_batch_left(b));
+    t->work.is_counted = false;
+    const struct sync_query q = {&t->file, t->work.progress->number, read_rows, &reading,
+                                 on_linked};
+    prepare_file(t, b);
+    enum error_code rc =
+        sync_load(s->sync, &q, b->list.keys + b->at + *n_flying, n, &o, result, err);
+    take_findings(t);
+    if (rc != ERR_OK)
+        return rc;
+    b->at += *n_flying;
+    *n_flying = n;
+    take_result(t, b, result);
     return ERR_OK;
 }
 

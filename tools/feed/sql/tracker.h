@@ -31,6 +31,9 @@ struct tracker_shared {
     bool must_store;
     /* These live for one step. */
     struct sql_answer answer;
+    struct sql_answer loaded[2]; /* of tracker_load's pages, in turns */
+    size_t n_loaded;
+    uint32_t refund_queries[FEED_QUERIES_MAX + 1]; /* for struct sync_options */
     struct query_page page;
     struct arena arena;
 };
@@ -51,6 +54,7 @@ struct tracker_full {
     uint64_t rows;    /* that the database has given */
     uint64_t sent;    /* the report's count at its beginning */
     uint64_t settled; /* it ends at the latest when so many removal passes have */
+    bool is_fresh;    /* it loads, and no key of its last page had an entry */
     struct buf last_key;
     struct runs hashes;
     struct spill keys;
@@ -135,6 +139,10 @@ uint64_t tracker_known(const struct sent_counts *counts);
 enum error_code tracker_send(struct tracker *t, struct tracker_batch *b,
                              const struct sync_options *options, struct sync_result *result,
                              struct error *err);
+/* The same by sync_load, for the `n` keys after the `*n_flying` ones of its last call. The result
+ * is of those. After an error, all are still in the batch. */
+enum error_code tracker_load(struct tracker *t, struct tracker_batch *b, size_t *n_flying, size_t n,
+                             struct sync_result *result, struct error *err);
 /* Adds the keys of these entries. With `removal`, only of those whose time has come. */
 enum error_code tracker_add_entries(struct tracker *t, const struct sent_name *names, size_t n,
                                     struct tracker_batch *b, struct tracker_removal *removal,

@@ -515,6 +515,8 @@ void worker_close(struct worker *w)
     sql_close(s->database.connection);
     schema_version_drop(s->facts.schema);
     sql_answer_free(&s->answer);
+    sql_answer_free(&s->loaded[0]);
+    sql_answer_free(&s->loaded[1]);
     query_page_close(&s->page);
     arena_close(&s->arena);
     buf_free(&w->metrics);
