@@ -168,6 +168,16 @@ class MariaDBTest(unittest.TestCase):
         s.send(3, counters={"stars": -1})
         s.feed.wait_verdict()
 
+    def test_a_balance_that_another_feed_sends_too_differs(self):
+        s = self.shop.start()
+        twin = SqlFeed(self.cluster, s.db, {"members": query("users", f"""SELECT id, id AS "id member",
+            wallet AS "total wallet" FROM users WHERE id = '{s.id(1)}'""")}, f"twin{next(SHOPS)}")
+        self.addCleanup(twin.close)
+        twin.start().full_pass().close()
+        self.assert_differs("members", s.id(1), "more 'wallet'")
+        s.feed.run("--remove", f"{twin.name}/members")
+        s.feed.wait_verdict()
+
     def test_a_missing_member_differs(self):
         s = self.shop
         s.add_members(5)

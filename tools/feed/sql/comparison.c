@@ -85,7 +85,7 @@ static enum error_code check_order(struct tracker *t, const struct query_row *ro
 /* Each pass has another sample. */
 static bool is_sampled(const struct tracker *t, struct sent_name name)
 {
-    const uint64_t draw = hash_u64(name.id + sql_report_reading(t->report)->compared_ms);
+    const uint64_t draw = hash_u64(name.id + t->report->reading.compared_ms);
     uint64_t listed;
     for (size_t i = 0; sql_report_listed(t->report, i, &listed); i++) {
         if (listed == name.id)
@@ -98,13 +98,13 @@ static bool is_sampled(const struct tracker *t, struct sent_name name)
 static enum error_code pick_rows(struct tracker *t, struct error *err)
 {
     const uint32_t unsent = SENT_FLAGS_OPEN | SENT_FLAG(GONE) | SENT_FLAG(ERASED);
-    const uint64_t last_ms = sql_report_read_back(t->report)->compared_ms;
+    const uint64_t last_ms = t->report->read.compared_ms;
     struct comparison *c = &t->work.comparison;
     struct sent_scan scan = c->scan;
     struct sent_brief *briefs;
     size_t n, n_picked = 0;
     if (!scan.next.id)
-        sql_report_reading(t->report)->compared_ms = (uint64_t)clock_wall_ms();
+        t->report->reading.compared_ms = (uint64_t)clock_wall_ms();
     if (sent_rows_scan(t->shared->client, &scan, &t->shared->arena, &briefs, &n, err))
         return err->code;
     struct sent_name *names = difference_alloc(&t->shared->arena, n, sizeof *names);
@@ -129,21 +129,20 @@ static enum error_code judge_row(struct tracker *t, struct tracker_batch *b,
                                  struct error *err)
 {
     struct comparison *c = &t->work.comparison;
-    Oneid__V1__FeedReadBack *counts = sql_report_reading(t->report), before = *counts;
+    Oneid__V1__FeedReadBack *counts = &t->report->reading, before = *counts;
     struct error difference = {0};
-    if (read_back_judge(t, row, answer, &difference, err) ||
+    const bool fails =
+        read_back_judge(t, row, answer, &difference, err) ||
         (row->figure && t->file.map.event->is_searched && t->file.map.event->n_scopes == 0 &&
-         is_sampled(t, row->name) && check_order(t, row, err))) {
+         is_sampled(t, row->name) && check_order(t, row, err));
+    const bool repairs = !fails && difference.code && c->repairs && b != &c->resent;
+    if (fails || repairs) /* the row is judged again */
         *counts = before;
-        return err->code;
-    }
-    if (difference.code && c->repairs && b != &c->resent) {
-        *counts = before;
-        key_list_add(&c->resent.list, row->key);
-    } else if (difference.code) {
+    else if (difference.code)
         sql_report_differ(t->report, row->key, difference.msg);
-    }
-    return ERR_OK;
+    if (repairs)
+        key_list_add(&c->resent.list, row->key);
+    return fails ? err->code : ERR_OK;
 }
 
 /* Each row is read and sent again first, so a change during the pass is no difference. After an
@@ -179,7 +178,7 @@ static enum error_code read_rows_back(struct tracker *t, struct tracker_batch *b
 /* A merge or an erase that is under way looks like a difference, so a new one must repeat. */
 bool comparison_lacks_pass(const struct tracker *t)
 {
-    const Oneid__V1__FeedReadBack *last = sql_report_read_back(t->report);
+    const Oneid__V1__FeedReadBack *last = &t->report->read;
     return last->compared_ms == 0 || (last->differing > 0 && !last->has_repeated) ||
            sql_totals_lacks(t->shared->totals, t->place);
 }
@@ -188,7 +187,7 @@ bool comparison_lacks_pass(const struct tracker *t)
  * report lists, only a reading of all rows can tell that they are gone. */
 void comparison_begin(struct tracker *t)
 {
-    const Oneid__V1__FeedReadBack *last = sql_report_read_back(t->report);
+    const Oneid__V1__FeedReadBack *last = &t->report->read;
     struct comparison *c = &t->work.comparison;
     bool has_members = t->file.closes_deleted;
     for (size_t i = 0; i < t->file.map.n_columns; i++)
@@ -209,7 +208,7 @@ void comparison_begin(struct tracker *t)
 bool comparison_has_steps(const struct tracker *t)
 {
     const struct comparison *c = &t->work.comparison;
-    return sql_report_reading(t->report)->differing < DIFFERENCES_MAX &&
+    return t->report->reading.differing < DIFFERENCES_MAX &&
            (!c->scan.is_done || tracker_batch_left(&c->picked) || tracker_batch_left(&c->resent));
 }
 
@@ -223,9 +222,8 @@ enum error_code comparison_step(struct tracker *t, struct error *err)
 
 void comparison_end(struct tracker *t)
 {
-    Oneid__V1__FeedReadBack *counts = sql_report_reading(t->report);
-    counts->rows = t->work.full.rows;
-    counts->has_months = sql_totals_has_orders(t->shared->totals, t->place);
+    t->report->reading.rows = t->work.full.rows;
+    t->report->reading.has_months = sql_totals_has_orders(t->shared->totals, t->place);
     t->work.unlisted_erased = 0; /* a listed row may be erased already */
     sql_report_end_pass(&t->shared->report, t->shared->totals, t->place);
 }

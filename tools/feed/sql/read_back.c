@@ -78,7 +78,7 @@ static void judge_order(struct probe *p, const struct oneid_result *r)
     }
     if (page && !is_found && oneid_result_cursor(r)[0])
         return;
-    sql_report_reading(p->t->report)->buyers++;
+    p->t->report->reading.buyers++;
     if (!is_same)
         (void)error_set(
             p->difference, ERR_CONFLICT,
@@ -92,7 +92,7 @@ static void judge_order(struct probe *p, const struct oneid_result *r)
 
 /* They explain why a profile differs from one row, as after a merge. */
 struct survey {
-    const char *counter; /* NULL: none */
+    const struct column *of; /* whose points it adds up; NULL: none */
     decimal_t points;
     bool has_closed, has_open;
     bool is_unsure; /* a change is on its way, or the pass may ask no more */
@@ -125,8 +125,9 @@ static enum error_code survey_query(const struct probe *p, struct sent_scan scan
             s->is_unsure |= (all[i]->flags & SENT_FLAG(UNFINISHED)) != 0;
             s->has_closed |= difference_is_closed(sent);
             s->has_open |= has_members && sent && sent->n_cells > 0 && !difference_is_closed(sent);
-            for (size_t k = 0; sent && s->counter && k < sent->n_points; k++) {
-                if (strcmp(sent->points[k]->counter, s->counter) == 0)
+            for (size_t k = 0; sent && s->of && k < sent->n_points; k++) {
+                if (strcmp(sent->points[k]->counter, s->of->target) == 0 &&
+                    (sent->points[k]->is_total || !s->of->is_total))
                     s->points = int64_add_saturating(s->points, sent->points[k]->amount);
             }
         }
@@ -135,31 +136,34 @@ static enum error_code survey_query(const struct probe *p, struct sent_scan scan
     return rc;
 }
 
-/* A narrow survey has the row's own query and namespace. A wide one has those of all feeds. */
+/* A narrow survey has the row's own query and namespace. A wide one has those of all feeds. A
+ * `total` counts twice if a ledger adds to it, or another feed under the same identity. */
 static enum error_code survey(const struct probe *p, bool is_wide, struct survey *s,
                               struct error *err)
 {
     struct tracker *t = p->t;
     const struct tracker *first = t - t->place;
     const Oneid__V1__SentQueries *all;
-    *s = (struct survey){.counter = s->counter};
+    *s = (struct survey){.of = s->of};
     s->is_unsure = is_wide && ++t->work.comparison.wide_surveys > WIDE_SURVEYS &&
                    !sql_report_has_differed(t->report, p->row->name.id);
     if (s->is_unsure || sent_rows_list_queries(t->shared->client, &t->shared->arena, &all, err))
         return s->is_unsure ? ERR_OK : err->code;
     for (size_t q = 0; q < all->n_queries; q++) {
         const uint32_t number = all->queries[q]->number;
+        uint64_t doubled = s->of && s->of->is_total ? digest_of(p, p->owner) : 0;
         bool has_members = true, is_read = is_wide || number == t->work.progress->number;
         for (const struct tracker *e = first; e < first + t->shared->feed->n_queries; e++) {
             if (!e->work.progress || e->work.progress->number != number || !e->file.schema)
                 continue;
+            doubled = 0;
             has_members = e->file.closes_deleted;
             is_read &= !e->file.map.into && !sql_figure_event(&e->file.map);
         }
         for (size_t i = 0; is_read && i < p->profile->n_ids; i++) {
             const struct oneid_identity *id = &p->profile->ids[i];
             const struct sent_scan scan = {.query = number, .person = digest_of(p, id)};
-            if (scan.person &&
+            if (scan.person && scan.person != doubled &&
                 (is_wide ? !namespace_of(p, id)->is_walk_in : strcmp(id->ns, p->owner->ns) == 0) &&
                 survey_query(p, scan, has_members, s, err))
                 return err->code;
@@ -195,7 +199,7 @@ static bool is_knowable(const struct probe *p, const struct column *c)
         const struct column_map *m = &e->file.map;
         for (size_t i = 0; e->file.schema && i < m->n_columns; i++)
             is_known &= !m->columns[i].trait || m->columns[i].trait->id != c->trait->id ||
-                        (m->columns[i].role != COLUMN_BALANCE && !sql_figure_event(m));
+                        (m->columns[i].role != COLUMN_BALANCE && !column_map_has_key(m));
     }
     for (size_t i = 0; !c->is_total && i < p->profile->n_channels; i++)
         is_known &= is_same_str(p->profile->channels[i]->source, p->event->source);
@@ -206,21 +210,22 @@ static enum error_code judge_balance(struct probe *p, const struct column *c, st
 {
     const struct oneid_event *e = p->event;
     const decimal_t has = amount_of(p->profile->counters, p->profile->n_counters, c->target);
-    struct survey s = {.counter = c->target,
+    struct survey s = {.of = c,
                        .points = amount_of(e->counters, e->n_counters, c->target) -
                                  amount_of(e->spends, e->n_spends, c->target)};
     if (((s.points != has || !c->is_total) && survey(p, false, &s, err)) ||
         (s.points != has && survey(p, true, &s, err)))
         return err->code;
-    sql_report_reading(p->t->report)->balances += !s.is_unsure;
+    p->t->report->reading.balances += !s.is_unsure;
     if (s.points != has && !s.is_unsure)
         (void)error_set(
             p->difference, ERR_CONFLICT,
-            has > s.points ? CODED(row_balance_exceeds,
-                                   "oneid has more '%s' than the database; undo the import that "
-                                   "has added to it, book the difference, or take a new counter")
-                           : CODED(row_balance_lacks, "oneid has less '%s' than the database; "
-                                                      "book the difference, or take a new counter"),
+            has > s.points
+                ? CODED(row_balance_exceeds,
+                        "oneid has more '%s' than the database; undo the import or --remove the "
+                        "query that has added to it too, or book the difference")
+                : CODED(row_balance_lacks, "oneid has less '%s' than the database; "
+                                           "book the difference, or take a new counter"),
             c->target);
     return ERR_OK;
 }
@@ -274,24 +279,21 @@ static enum error_code judge_member(struct probe *p, bool is_closed, struct erro
 static enum error_code judge_profile(struct probe *p, struct error *err)
 {
     const struct column_map *m = &p->t->file.map;
-    Oneid__V1__FeedReadBack *counts = sql_report_reading(p->t->report);
     const bool is_closed = query_row_is_closed(&p->t->file, p->row);
     bool is_ledger = false;
-    ++*(is_closed ? &counts->closed : &counts->open);
-    if (!p->profile) {
+    ++*(is_closed ? &p->t->report->reading.closed : &p->t->report->reading.open);
+    if (!p->profile && !p->event->name)
         (void)error_set(p->difference, ERR_CONFLICT,
                         CODED(row_member_missing,
                               "oneid lacks this member; if its identity was freed, give that back "
                               "with oneidctl link --force; else use --resend all"));
-        return ERR_OK;
-    }
-    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+    for (const struct column *c = m->columns; p->profile && c < m->columns + m->n_columns; c++) {
         const bool is_points = c->role == COLUMN_ADD || c->role == COLUMN_SPEND;
         is_ledger |= is_points && !c->is_total;
         if (is_points && is_knowable(p, c) && judge_balance(p, c, err))
             return err->code;
     }
-    return is_ledger || p->event->name ? ERR_OK : judge_member(p, is_closed, err);
+    return is_ledger || p->event->name || !p->profile ? ERR_OK : judge_member(p, is_closed, err);
 }
 
 /* --- any row --- */

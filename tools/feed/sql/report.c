@@ -35,11 +35,6 @@ struct samples {
     size_t n;
 };
 
-struct read_back {
-    Oneid__V1__FeedReadBack counts;
-    struct samples differences;
-};
-
 struct sql_report_kept {
     /* By key: a pass's number times 2^32, plus the key's refusals and acceptances. That is odd
      * while it is refused. Refusals from before the pass `oldest` are void. */
@@ -49,9 +44,9 @@ struct sql_report_kept {
     uint64_t unlisted; /* further refused rows, which only an earlier copy has known */
     bool is_passing;
     struct samples refusals;
-    struct read_back reading, read; /* of the pass under way, and of the last one */
-    msec_t first_due_ms;            /* of its first full pass; 0: not known yet */
-    uint64_t brake;                 /* 0: it holds nothing */
+    struct samples differing, differed; /* in the pass under way, and in the last one */
+    msec_t first_due_ms;                /* of its first full pass; 0: not known yet */
+    uint64_t brake;                     /* 0: it holds nothing */
     struct error uncompared;
     /* The last comparison is with the first of its queries. */
     struct buf totals;
@@ -203,15 +198,14 @@ void sql_report_accept(struct sql_report *r, size_t query, uint64_t key_hash)
 
 void sql_report_forget(struct sql_report *r, size_t query, uint64_t key_hash)
 {
-    struct read_back *last = &r->queries[query].kept->read;
+    struct sql_report_query *q = &r->queries[query];
     sql_report_accept(r, query, key_hash);
-    last->counts.differing =
-        excess_u64(last->counts.differing, drop_sample(&last->differences, key_hash));
+    q->read.differing = excess_u64(q->read.differing, drop_sample(&q->kept->differed, key_hash));
 }
 
 bool sql_report_listed(const struct sql_report_query *q, size_t i, uint64_t *key_hash)
 {
-    const struct samples *a = &q->kept->refusals, *b = &q->kept->read.differences;
+    const struct samples *a = &q->kept->refusals, *b = &q->kept->differed;
     *key_hash = i < a->n ? a->all[i].key_hash : i < a->n + b->n ? b->all[i - a->n].key_hash : 0;
     return i < a->n + b->n;
 }
@@ -228,7 +222,8 @@ void sql_report_begin_pass(struct sql_report *r, struct sql_totals *t, size_t qu
     r->queries[query].kept->pass++;
     r->queries[query].kept->n_in_pass = 0;
     r->queries[query].kept->is_passing = true;
-    r->queries[query].kept->reading = (struct read_back){0};
+    r->queries[query].kept->differing.n = 0;
+    r->queries[query].reading = (Oneid__V1__FeedReadBack){0};
     sql_totals_begin(t, query);
 }
 
@@ -268,7 +263,8 @@ void sql_report_end_pass(struct sql_report *r, struct sql_totals *t, size_t quer
     if (k->is_passing)
         forget_older_refusals(k);
     k->is_passing = false;
-    k->read = k->reading;
+    k->differed = k->differing;
+    r->queries[query].read = r->queries[query].reading;
     sql_totals_end(t, query);
     if (!sql_totals_has_orders(t, query)) { /* it may have had some before an edit */
         keep_totals(r, UINT64_C(1) << query, NULL);
@@ -277,33 +273,22 @@ void sql_report_end_pass(struct sql_report *r, struct sql_totals *t, size_t quer
     sql_report_compare(r, t);
 }
 
-Oneid__V1__FeedReadBack *sql_report_reading(const struct sql_report_query *q)
-{
-    return &q->kept->reading.counts;
-}
-
-const Oneid__V1__FeedReadBack *sql_report_read_back(const struct sql_report_query *q)
-{
-    return &q->kept->read.counts;
-}
-
 bool sql_report_has_differed(const struct sql_report_query *q, uint64_t key_hash)
 {
-    return find_sample(&q->kept->read.differences, key_hash) != NULL;
+    return find_sample(&q->kept->differed, key_hash) != NULL;
 }
 
 void sql_report_differ(struct sql_report_query *q, struct bytes key, const char *reason)
 {
-    struct read_back *now = &q->kept->reading;
     struct buf text = {0};
     for (struct reader r = reader_of(key); r.ok && reader_left(&r) > 0;) {
         const struct bytes column = reader_bytes(&r);
         text_put(&text, text.len > 0 ? ", " : "");
         buf_put(&text, column.data, column.len);
     }
-    now->counts.differing++;
-    now->counts.has_repeated |= sql_report_has_differed(q, sent_name_of(key).id);
-    put_sample(&now->differences, sent_name_of(key).id, buf_bytes(&text), bytes_of_str(reason));
+    q->reading.differing++;
+    q->reading.has_repeated |= sql_report_has_differed(q, sent_name_of(key).id);
+    put_sample(&q->kept->differing, sent_name_of(key).id, buf_bytes(&text), bytes_of_str(reason));
     buf_free(&text);
 }
 
@@ -381,11 +366,11 @@ static Oneid__V1__FeedQuery *describe_query(const struct sql_report_query *q, un
                                   .uncompared =
                                       fit_text(bytes_of_str(text_of(&k->uncompared)), level)};
     out->refusals = describe_samples(&k->refusals, level, arena, &out->n_refusals);
-    *out->read_back = k->read.counts;
+    *out->read_back = q->read;
     out->read_back->base =
         (ProtobufCMessage)PROTOBUF_C_MESSAGE_INIT(&oneid__v1__feed_read_back__descriptor);
     out->read_back->differences =
-        describe_samples(&k->read.differences, level, arena, &out->read_back->n_differences);
+        describe_samples(&k->differed, level, arena, &out->read_back->n_differences);
     return out;
 }
 
@@ -473,13 +458,12 @@ static void adopt_query(struct sql_report_query *q, const Oneid__V1__FeedQuery *
         refuse(k, from->refusals[i]->key_hash, bytes_of_binary(from->refusals[i]->key),
                bytes_of_binary(from->refusals[i]->reason));
     if (from->read_back && !is_restored)
-        k->read.counts = *from->read_back;
-    for (size_t i = 0; i < k->read.counts.n_differences; i++) {
-        const Oneid__V1__FeedRefusal *d = k->read.counts.differences[i];
-        put_sample(&k->read.differences, d->key_hash, bytes_of_binary(d->key),
-                   bytes_of_binary(d->reason));
+        q->read = *from->read_back;
+    for (size_t i = 0; i < q->read.n_differences; i++) {
+        const Oneid__V1__FeedRefusal *d = q->read.differences[i];
+        put_sample(&k->differed, d->key_hash, bytes_of_binary(d->key), bytes_of_binary(d->reason));
     }
-    k->read.counts.n_differences = 0;
+    q->read.n_differences = 0;
     k->uncompared.code = from->uncompared.len > 0 ? ERR_INVALID : ERR_OK;
     copy_text(k->uncompared.msg, sizeof k->uncompared.msg, bytes_of_binary(from->uncompared));
 }
@@ -499,8 +483,10 @@ void sql_report_adopt(struct sql_report *r, const struct oneid_bookmark *b)
     const Oneid__V1__FeedState *state = feed_sql_unpack(b, &arena);
     const Oneid__V1__FeedSql *sql = state ? state->sql : NULL;
     *r->stored = (struct sql_report_stored){.version = b ? b->version : 0};
-    for (size_t i = 0; i < r->n_queries; i++)
+    for (size_t i = 0; i < r->n_queries; i++) {
         forget(r->queries[i].kept);
+        r->queries[i].read = (Oneid__V1__FeedReadBack){0};
+    }
     for (size_t i = 0; sql && i < sql->n_queries; i++) {
         size_t at = place_of(r, sql->queries[i]);
         if (at < r->n_queries)
@@ -668,7 +654,7 @@ static void measure(const struct sql_report *r, size_t query, uint64_t out[FIGUR
     out[FAILS] = q->trouble.code != ERR_OK || r->trouble.code != ERR_OK;
     out[OVERDUE] = clock_wall_ms() > due_of(q);
     out[DIFFERING] = 0;
-    out[DIFFERING_ROWS] = q->kept->read.counts.has_repeated ? q->kept->read.counts.differing : 0;
+    out[DIFFERING_ROWS] = q->read.has_repeated ? q->read.differing : 0;
     out[CHANGED] = (uint64_t)q->changed_ms / 1000;
     out[PASSED] = (uint64_t)q->passed_ms / 1000;
     out[FULL] = q->full_passes;

@@ -31,6 +31,8 @@ struct sql_report_query {
     /* sql_report_store sets it: an admin allows so many of the braked rows. It is 0 again once
      * `braked` was stored as 0. */
     uint64_t confirmed;
+    /* Of the pass under way, and of the last one. Both lack `differences`. */
+    Oneid__V1__FeedReadBack reading, read;
     struct sql_report_kept *kept; /* private */
 };
 
@@ -78,9 +80,6 @@ bool sql_report_listed(const struct sql_report_query *q, size_t i, uint64_t *key
  * refused again. These also call sql_totals_begin, or sql_totals_end and the comparisons. */
 void sql_report_begin_pass(struct sql_report *r, struct sql_totals *t, size_t query);
 void sql_report_end_pass(struct sql_report *r, struct sql_totals *t, size_t query);
-/* The counts of the pass under way, and those of the last one. Both lack `differences`. */
-Oneid__V1__FeedReadBack *sql_report_reading(const struct sql_report_query *q);
-const Oneid__V1__FeedReadBack *sql_report_read_back(const struct sql_report_query *q);
 /* Counts a difference of the pass under way. `key` is as in struct query_row. */
 void sql_report_differ(struct sql_report_query *q, struct bytes key, const char *reason);
 /* Has the last pass listed that row as a difference? */

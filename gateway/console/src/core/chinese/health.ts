@@ -313,7 +313,7 @@ export const HEALTH = {
   query_refunds_not_kept: '归档的订单会保留，但其退款会丢失；请在 $1 中也加上 keep_deleted: true',
   row_lines_differ: '这笔订单在 oneid 中的商品行不同；请使用 --resend $1',
   row_buyer_differs: '在 oneid 中，其买家名下没有这笔订单；请使用 --resend $1',
-  row_balance_exceeds: 'oneid 中的“$1”多于数据库；请撤销多写入的导入，或补记差额，或换一个新的计数器',
+  row_balance_exceeds: 'oneid 中的“$1”多于数据库；请撤销也写入了它的导入，或用 --remove 移除这样的查询，或补记差额',
   row_balance_lacks: 'oneid 中的“$1”少于数据库；请补记差额，或换一个新的计数器',
   row_identity_differs: '在 oneid 中，该会员没有本行的“$1”；请用 oneidctl link --force 恢复关联',
   row_closing_differs: '该会员只在一边是已注销状态；请在 oneid 中添加或移除标签 `closed`',
