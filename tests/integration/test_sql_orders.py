@@ -58,8 +58,11 @@ class Shop(unittest.TestCase):
                           or "{}")
 
     def holder(self, number):
-        found = self.cluster.json("get", f"receipt:{self.named(number)}", *PATIENT)
-        return [card.removeprefix(f"{self.shop}-") for card in found["identities"].get("member", [])]
+        """None: the receipt is between two holders."""
+        out = self.cluster.ctl("get", f"receipt:{self.named(number)}", "--json", *PATIENT, check=False)
+        if out.returncode:
+            return None
+        return [card.removeprefix(f"{self.shop}-") for card in json.loads(out.stdout)["identities"].get("member", [])]
 
     def expect(self, sales, **points):
         def is_reached():
@@ -164,6 +167,7 @@ class Sql:
         self.expect((3, 630), a=454, b=182)
         self.assertEqual(self.profile("a")["metrics"]["visit"]["count"], 2)
         self.feed.wait_equal()
+        self.assertEqual(self.feed.settled_complaints(), {})
 
         self.db.script("UPDATE ledger SET points = 5; UPDATE refunds SET yuan = 50")
         self.feed.full_pass()

@@ -290,7 +290,7 @@ static enum error_code carry_rows(struct handover *h, const struct handover_clai
         row->sent->identity = difference_text(&h->arena, holder->value);
         row->entry->own->person = digest_of(h, holder);
         row->entry->own->content = sync_pack(row->sent, &h->arena);
-        row->entry->flags |= SENT_FLAG(UNFINISHED);
+        row->entry->flags |= row->entry->flags & SYNC_FLAG_ARCHIVED ? 0 : SENT_FLAG(UNFINISHED);
         row->entry->hash = 0;
         if (amend(h, row, may_move, err) != ERR_OK)
             return err->code;
