@@ -11,7 +11,7 @@ import time
 import unittest
 
 from authority import DAY, Authority
-from databases import PASSWORD, USER, MariaDB, MySQL, PostgreSQL
+from databases import PASSWORD, USER, MariaDB, MySQL, MySQL57, PostgreSQL
 from harness import BIN, WAIT_S, free_ports
 from marks import long_form
 
@@ -112,12 +112,12 @@ class DriverCases:
                  ("TEXT", "''", "", "text"), ("TEXT", "'张''三😀'", "张'三😀", "text"),
                  ("TEXT", "CONCAT('a', CHAR(92), ''') OR 1=1 --')".replace("CHAR", self.character),
                   "a\\') OR 1=1 --", "text"), *self.kinds]
-        self.sql(f"CREATE TABLE kinds ({', '.join(f'c{i} {kind[0]}' for i, kind in enumerate(kinds))})",
+        self.sql(*self.lenient, f"CREATE TABLE kinds ({', '.join(f'c{i} {kind[0]}' for i, kind in enumerate(kinds))})",
                  f"INSERT INTO kinds VALUES ({', '.join(kind[1] for kind in kinds)})")
         probe = self.probe()
         self.assertEqual(probe.read("SELECT * FROM kinds"), [kind[2] for kind in kinds])
         self.assertEqual(probe.types, [kind[3] for kind in kinds])
-        self.assertRegex(probe.text, rf"^{self.kind.__name__} \d+\.\d+")
+        self.assertRegex(probe.text, rf"^{self.kind.__name__.rstrip('57')} \d+\.\d+")
         for name, literal, cell in list(zip(probe.names, probe.literals, probe.cells)):
             if cell is not None:
                 self.assertEqual(probe.read(f"SELECT {name} FROM kinds WHERE {name} IN ({literal})"), [cell])
@@ -218,6 +218,7 @@ class DriverCases:
 
 class MySQLCases(DriverCases):
     character, sleep, forbidden = "CHAR", "SLEEP", "mysql.user"
+    lenient = ["SET sql_mode = ''"]  # to store zero dates
     lock = "LOCK TABLES people WRITE"
     sleepers = "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP%'"
     cipher = "SHOW SESSION STATUS LIKE 'Ssl_cipher'"
@@ -236,7 +237,7 @@ class MySQLCases(DriverCases):
                         f"SELECT * FROM (SELECT {cell} x FROM flags GROUP BY id) q"):
                 self.assertEqual(probe.read(sql), ["1"], sql)
         self.assertEqual(probe.read("SELECT * FROM (SELECT w, COALESCE(w, w) + 0 FROM flags) q"), ["49", "49"])
-        if self.kind is MySQL:
+        if self.kind is not MariaDB:
             self.assert_fails(probe, "SYNTAX", r"add \+ 0 to it: x", "SELECT COALESCE(w, w) x FROM flags")
         else:
             self.assertEqual(probe.read("SELECT COALESCE(w, w) FROM flags"), ["49"])
@@ -256,7 +257,7 @@ class MySQLCases(DriverCases):
         self.restart()
 
     def check_a_zone_without_tables_is_an_offset(self):
-        self.sql("CREATE TABLE times (t TIMESTAMP, d DATETIME)",
+        self.sql("SET time_zone = '+00:00'", "CREATE TABLE times (t TIMESTAMP, d DATETIME)",
                  "INSERT INTO times VALUES ('2026-01-01 00:00:00', '2026-01-01 00:00:00')")
         probe = self.probe()
         for zone, local in (("Asia/Shanghai", "2026-01-01 08:00"), ("-03:30", "2025-12-31 20:30"),
@@ -270,7 +271,8 @@ class MySQLCases(DriverCases):
 
     def check_a_timestamp_in_an_expression_needs_the_zone_tables(self):
         """In Berlin the first is on 1 January and the second on 2 July. No single offset gives both."""
-        self.sql("CREATE TABLE sales (paid TIMESTAMP NULL, paid_on DATE)", "CREATE TABLE plans (paid DATETIME)",
+        self.sql("SET time_zone = '+00:00'", "CREATE TABLE sales (paid TIMESTAMP NULL, paid_on DATE)",
+                 "CREATE TABLE plans (paid DATETIME)",
                  "INSERT INTO sales VALUES ('2026-01-01 22:30:00', NULL), ('2026-07-01 22:30:00', NULL)")
         probe = self.probe()
         for sql in ("SELECT DATE(paid) FROM sales", "SELECT /* it's a text */ CONCAT(s.`PAID`) FROM sales s",
@@ -289,12 +291,19 @@ class MariaDBTest(MySQLCases, unittest.TestCase):
 @long_form
 @unittest.skipUnless(os.path.exists(MySQL.program), "MySQL is not installed: tools/packages chain")
 class MySQLTest(MySQLCases, unittest.TestCase):
-    kind, without_tls = MySQL, "--tls-version="
+    kind, without_tls = MySQL, MySQL.without_tls
+
+
+@long_form
+@unittest.skipUnless(os.path.exists(MySQL57.program), "MySQL 5.7 is not installed: tools/packages chain")
+class MySQL57Test(MySQLCases, unittest.TestCase):
+    kind, without_tls = MySQL57, MySQL57.without_tls
 
 
 class PostgreSQLTest(DriverCases, unittest.TestCase):
     kind, without_tls = PostgreSQL, "--ssl=off"
     character, sleep, forbidden = "CHR", "pg_sleep", "pg_authid"
+    lenient = []
     lock = "BEGIN; LOCK TABLE people"
     sleepers = "SELECT 1 FROM pg_stat_activity WHERE query LIKE 'SELECT pg_sleep%'"
     cipher = "SELECT cipher FROM pg_stat_ssl WHERE pid = pg_backend_pid()"

@@ -59,6 +59,9 @@ static const struct {
                      CODED(
                          sql_grant_missing,
                          "the account may not read this; check the name, and GRANT SELECT on it")},
+    [FAULT_POLICY] = {ERR_DENIED,
+                      CODED(sql_row_security, "row security would hide rows from the account; run "
+                                              "ALTER ROLE with BYPASSRLS for it")},
     [FAULT_WRITES] = {ERR_SYNTAX,
                       CODED(sql_not_select,
                             "a feed only reads; write one SELECT that changes and locks nothing")},
@@ -80,10 +83,10 @@ static const struct {
     [FAULT_TIMEOUT] = {ERR_TIMEOUT,
                        CODED(sql_timeout, "the statement took too long; index the columns of its "
                                           "key and joins, or raise the feed's timeout")},
-    [FAULT_TOO_LARGE] =
-        {ERR_TOO_LARGE,
-         CODED(sql_answer_too_large,
-               "the answer has over 64 MiB; select fewer or shorter columns, and check the joins")},
+    [FAULT_TOO_LARGE] = {ERR_TOO_LARGE,
+                         CODED(sql_answer_too_large,
+                               "the answer has over 64 MiB, or a value exceeds max_allowed_packet; "
+                               "select fewer or shorter columns, and check the joins")},
     [FAULT_CUT] = {ERR_INVALID,
                    CODED(sql_concat_cut,
                          "the database cut a GROUP_CONCAT; raise its group_concat_max_len")},

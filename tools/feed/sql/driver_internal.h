@@ -30,6 +30,7 @@ enum sql_fault {
     /* of a statement */
     FAULT_QUERY,
     FAULT_GRANT,
+    FAULT_POLICY,
     FAULT_WRITES,
     FAULT_ZONE,
     FAULT_BITS,

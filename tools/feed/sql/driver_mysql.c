@@ -2,6 +2,7 @@
 #include "driver_internal.h"
 
 #include <base/alloc.h>
+#include <base/arena_must.h>
 #include <base/text.h>
 #include <cluster/zone.h>
 
@@ -17,6 +18,7 @@
 enum { CHARSET_BINARY = 63, DAY_S = 86400, ZONE_SIZE = 96 };
 /* The codes of MySQL that MariaDB's header lacks. */
 enum { MYSQL_TIMEOUT = 3024, MYSQL_LOCKED = 3118, MYSQL_NEEDS_TLS = 3159, MYSQL_IDLE = 4031 };
+#define MYSQL_DEPRECATIONS "3719 3720 3778 4095 4096 4119" /* utf8, N'', 2020/01/01, and others */
 
 struct session {
     MYSQL *mysql;
@@ -25,6 +27,7 @@ struct session {
     const struct zone *rules; /* of that zone */
     struct arena arena;       /* of `rules` */
     bool has_summer_time;     /* that zone had another offset within ten years */
+    bool is_system;           /* that zone is also that of the server's machine */
     MYSQL_RES *stamps;        /* the columns of type TIMESTAMP; NULL: not needed yet */
 };
 
@@ -82,6 +85,7 @@ static enum sql_fault fault_of_statement(unsigned code)
     case ER_FILSORT_ABORT:
         return FAULT_TIMEOUT;
     case CR_NET_PACKET_TOO_LARGE:
+    case ER_WARN_ALLOWED_PACKET_OVERFLOWED:
     case ER_NET_PACKET_TOO_LARGE:
         return FAULT_TOO_LARGE;
     case ER_SERVER_SHUTDOWN:
@@ -149,6 +153,9 @@ static enum sql_fault note_syntax(struct sql_connection *c, const char *text)
 static enum sql_fault note_error(struct sql_connection *c, MYSQL *m)
 {
     unsigned code = mysql_errno(m);
+    /* The library reports a row over its limit as a lost connection. Only its buffer tells. */
+    if (code == CR_SERVER_LOST && m->net.max_packet > SQL_ANSWER_MAX_BYTES / 2)
+        return FAULT_TOO_LARGE;
     if (code == ER_PARSE_ERROR)
         return note_syntax(c, mysql_error(m));
     if (fault_with_names(code))
@@ -236,7 +243,8 @@ static enum sql_fault prepare(struct sql_connection *c, MYSQL *m)
         "SET sql_select_limit = 18446744073709551615",
         "SET sql_notes = 0",
         "SET div_precision_increment = CAST(GREATEST(@@div_precision_increment, 4) AS UNSIGNED)",
-        "SET max_error_count = 64",
+        "SET max_error_count = 65535",
+        "SET sql_mode = REPLACE(REPLACE(@@sql_mode, 'NO_ZERO_IN_DATE', ''), 'NO_ZERO_DATE', '')",
         timeout,
         locks};
     for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
@@ -280,35 +288,15 @@ static void close_session(void *handle)
 
 /* --- the time zone --- */
 
-static int32_t offset_s(const struct session *s, int64_t days_ago)
+static int32_t offset_s(const struct session *s, int64_t utc_s)
 {
-    int64_t utc_s = clock_wall_ms() / 1000 - days_ago * DAY_S;
     return zone_offset_s(s->rules, utc_s + zone_offset_s(s->rules, utc_s));
-}
-
-static bool find_summer_time(const struct session *s)
-{
-    for (int64_t days_ago = 14; days_ago < 3660; days_ago += 14) {
-        if (offset_s(s, days_ago) != offset_s(s, 0))
-            return true;
-    }
-    return false;
 }
 
 /* With one offset, the times of half the year would be wrong by an hour. */
 static bool lacks_offsets(const struct session *s)
 {
-    return *s->name && s->has_summer_time;
-}
-
-static bool converts_unix_time(const char *statement)
-{
-    static const char FROM[] = "FROM_UNIXTIME", TO[] = "UNIX_TIMESTAMP";
-    for (const char *p = statement; *p; p++) {
-        if (strncasecmp(p, FROM, strlen(FROM)) == 0 || strncasecmp(p, TO, strlen(TO)) == 0)
-            return true;
-    }
-    return false;
+    return *s->name && !s->is_system && s->has_summer_time;
 }
 
 static bool is_name_byte(char c)
@@ -363,10 +351,42 @@ static bool try_zone(struct session *s, const char *zone)
     return is_set;
 }
 
-/* Many servers have no tables of named zones. They get the zone's present offset. */
+static bool try_offset(struct session *s, int32_t east_s)
+{
+    char text[24];
+    (void)snprintf(text, sizeof text, "%c%02d:%02d", east_s < 0 ? '-' : '+', abs(east_s) / 3600,
+                   abs(east_s) / 60 % 60);
+    return try_zone(s, text);
+}
+
+/* Compares the zone with that of the server's machine, each 14 days since 1970. */
+static void study_zone(struct session *s, int64_t now_s)
+{
+    struct buf text = {0};
+    char term[96];
+    s->has_summer_time = false;
+    text_put(&text, "SELECT 1 FROM DUAL WHERE TRUE");
+    for (int64_t t = 2 * DAY_S; t < now_s + 366 * DAY_S; t += 14 * DAY_S) {
+        s->has_summer_time |= t > now_s - 3660 * DAY_S && offset_s(s, t) != offset_s(s, now_s);
+        (void)snprintf(term, sizeof term,
+                       " AND FROM_UNIXTIME(%lld) = '1970-01-01' + INTERVAL %lld SECOND",
+                       (long long)t, (long long)t + offset_s(s, t));
+        text_put(&text, offset_s(s, t - DAY_S) == offset_s(s, t + DAY_S) ? term : "");
+    }
+    MYSQL_RES *same =
+        try_zone(s, "SYSTEM") && !mysql_real_query(s->mysql, (const char *)text.data, text.len)
+            ? mysql_store_result(s->mysql)
+            : NULL;
+    s->is_system = same && mysql_num_rows(same) > 0;
+    mysql_free_result(same);
+    buf_free(&text);
+}
+
+/* Many servers have no tables of named zones. They get their machine's zone if that is the same,
+ * and else the zone's present offset. */
 static enum sql_fault set_zone(struct sql_connection *c, struct session *s, const char *zone)
 {
-    char offset[24];
+    const int64_t now_s = clock_wall_ms() / 1000;
     if (strcmp(s->name, zone) != 0) {
         s->name[0] = '\0';
         if (try_zone(s, zone))
@@ -376,12 +396,9 @@ static enum sql_fault set_zone(struct sql_connection *c, struct session *s, cons
             !(s->rules = zone_open(zone, &s->arena)))
             return note_error(c, s->mysql);
         (void)snprintf(s->name, sizeof s->name, "%s", zone);
-        s->has_summer_time = find_summer_time(s);
+        study_zone(s, now_s);
     }
-    int minutes = offset_s(s, 0) / 60;
-    (void)snprintf(offset, sizeof offset, "%c%02d:%02d", minutes < 0 ? '-' : '+', abs(minutes) / 60,
-                   abs(minutes) % 60);
-    return try_zone(s, offset) ? FAULT_NONE : note_error(c, s->mysql);
+    return s->is_system || try_offset(s, offset_s(s, now_s)) ? FAULT_NONE : note_error(c, s->mysql);
 }
 
 /* --- the answer --- */
@@ -489,7 +506,8 @@ static enum sql_fault judge_warnings(struct sql_connection *c, MYSQL *m)
     for (MYSQL_ROW row; mysql_num_fields(result) > 1 && left > 0 && (row = mysql_fetch_row(result));
          left--) {
         code = row[1] ? (unsigned)strtoul(row[1], NULL, 10) : 0;
-        if (code != ER_WARN_DEPRECATED_SYNTAX && code != ER_WARN_DEPRECATED_SYNTAX_NO_REPLACEMENT)
+        if (code != ER_WARN_DEPRECATED_SYNTAX && code != ER_WARN_DEPRECATED_SYNTAX_NO_REPLACEMENT &&
+            (!code || mariadb_connection(m) || !strstr(MYSQL_DEPRECATIONS, row[1])))
             break;
     }
     mysql_free_result(result);
@@ -498,28 +516,77 @@ static enum sql_fault judge_warnings(struct sql_connection *c, MYSQL *m)
     return code ? note(c, fault_of_statement(code), code, NULL) : FAULT_VALUE; /* it lists none */
 }
 
-static enum sql_fault query(struct sql_connection *c, const char *zone, const char *statement,
-                            struct sql_answer *a)
+static enum sql_fault run(struct sql_connection *c, const char *statement, struct sql_answer *a)
 {
     struct session *s = c->handle;
     MYSQL *m = s->mysql;
-    enum sql_fault fault = set_zone(c, s, zone);
-    if (!fault && lacks_offsets(s))
-        fault = find_timestamp(c, s, statement);
-    if (fault)
-        return fault;
-    if (lacks_offsets(s) && converts_unix_time(statement))
-        return sql_note(c, FAULT_ZONE, NULL, s->name);
     MYSQL_RES *result = mysql_query(m, statement) ? NULL : mysql_use_result(m);
     if (!result)
         return mysql_errno(m) ? note_error(c, m) : FAULT_WRITES;
-    fault = fetch(c, s, result, a);
+    enum sql_fault fault = fetch(c, s, result, a);
     if (fault && !mysql_errno(m))
         sql_break(c);
     mysql_free_result(result);
     if (fault)
         return fault;
     return mysql_more_results(m) ? FAULT_WRITES : judge_warnings(c, m);
+}
+
+/* The local time with which a cell begins, or 0. A date counts from 23:00, to cover summer's eve.
+ */
+static int64_t time_of(struct bytes cell)
+{
+    int year, month, day, hour = 23;
+    if (cell.len < 10 || cell.data[4] != '-' ||
+        sscanf((const char *)cell.data, "%4d-%2d-%2d %2d", &year, &month, &day, &hour) < 3 ||
+        year < 1970)
+        return 0;
+    return (int64_t)clock_day_of_date(year, month, day) * DAY_S + hour * 3600;
+}
+
+/* China had summer time from 1986 to 1991. With today's offset, a birthday of those summers is a
+ * day early. So a cell of a time with another offset comes from a second run, with that one. */
+static enum sql_fault mend_times(struct sql_connection *c, const char *statement,
+                                 struct sql_answer *a)
+{
+    struct session *s = c->handle;
+    struct sql_answer other = {0};
+    struct bytes *cells = (void *)a->cells.data;
+    enum sql_fault fault = FAULT_NONE;
+    int32_t present = offset_s(s, clock_wall_ms() / 1000), ran = present;
+    for (size_t i = 0; !fault && i < a->n_rows * a->n_columns; i++) {
+        const int64_t t = time_of(cells[i]);
+        if (t == 0 || zone_offset_s(s->rules, t) == present)
+            continue;
+        if (ran != zone_offset_s(s->rules, t)) {
+            sql_answer_free(&other);
+            fault = try_offset(s, ran = zone_offset_s(s->rules, t)) ? run(c, statement, &other)
+                                                                    : FAULT_LOST;
+        }
+        if (!fault &&
+            (other.n_rows != a->n_rows || llabs(time_of(sql_cell(&other, 0, i)) - t) > DAY_S))
+            fault = FAULT_CONFLICT; /* the rows have changed meanwhile */
+        else if (!fault)
+            cells[i].data =
+                arena_must_copy(&a->arena, bytes_of(sql_cell(&other, 0, i).data, cells[i].len + 1))
+                    .data;
+    }
+    sql_answer_free(&other);
+    return fault;
+}
+
+static enum sql_fault query(struct sql_connection *c, const char *zone, const char *statement,
+                            struct sql_answer *a)
+{
+    struct session *s = c->handle;
+    enum sql_fault fault = set_zone(c, s, zone);
+    if (!fault && lacks_offsets(s))
+        fault = uses_name(statement, "FROM_UNIXTIME") || uses_name(statement, "UNIX_TIMESTAMP")
+                    ? sql_note(c, FAULT_ZONE, NULL, s->name)
+                    : find_timestamp(c, s, statement);
+    fault = fault ? fault : run(c, statement, a);
+    return fault || !*s->name || s->is_system || s->has_summer_time ? fault
+                                                                    : mend_times(c, statement, a);
 }
 
 const struct sql_driver SQL_MYSQL = {connect_to, query, close_session};

@@ -69,6 +69,9 @@ static enum sql_fault note_error(struct sql_connection *c, const PGresult *r)
     if (!state || !text)
         return FAULT_LOST;
     enum sql_fault fault = fault_of(state);
+    const char *source = PQresultErrorField(r, PG_DIAG_SOURCE_FUNCTION);
+    if (fault == FAULT_GRANT && source && strcmp(source, "check_enable_rls") == 0)
+        return sql_note(c, FAULT_POLICY, state, text);
     bool is_of_parser = PQresultErrorField(r, PG_DIAG_STATEMENT_POSITION) != NULL;
     bool is_nested = PQresultErrorField(r, PG_DIAG_CONTEXT) != NULL;
     bool has_names = (fault == FAULT_QUERY && is_of_parser) || fault == FAULT_GRANT;
@@ -294,7 +297,8 @@ static enum sql_fault begin(struct sql_connection *c, const char *zone)
     /* Without constraint_exclusion, a search for NULL keys scans a table whose key is NOT NULL. */
     text_put(&text, "BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY; SET LOCAL DateStyle = ISO; "
                     "SET LOCAL bytea_output = hex; SET LOCAL extra_float_digits = 1; "
-                    "SET LOCAL constraint_exclusion = on; "
+                    "SET LOCAL constraint_exclusion = on; SET LOCAL row_security = off; "
+                    "SET LOCAL random_page_cost = 1.1; "
                     "SET LOCAL client_min_messages = warning; SET LOCAL TIME ZONE ");
     text_put(&text, *zone == '+' || *zone == '-' ? "INTERVAL " : "");
     sql_put_value(DATABASE_POSTGRESQL, SQL_TEXT, bytes_of_str(zone), &text);
