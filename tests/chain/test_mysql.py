@@ -3,6 +3,7 @@ import unittest
 
 import test_sql_newcomer
 import test_sql_property
+import test_sql_servers
 from databases import MySQL, MySQL57
 from sql_cases import Cases
 from sql_malls import Malls
@@ -18,6 +19,14 @@ class MallsTest(Malls, unittest.TestCase):
 
 class NewcomerTest(test_sql_newcomer.NewcomerTest):
     server_class = MySQL
+
+
+class ServersTest(test_sql_servers.MySQLCases, unittest.TestCase):
+    server_class = MySQL
+
+
+class Servers57Test(ServersTest):
+    server_class = MySQL57
 
 
 class Cases57Test(CasesTest):

@@ -12,7 +12,7 @@ add_library(oneid_feed_sql STATIC
 
     # Passes
     brake.c cluster_facts.c commands.c cursor.c tracker.c full_pass.c sql_lease.c paging.c quick_pass.c roster.c runs.c
-    changed.c spill.c state.c merge_pass.c removal_pass.c worker.c
+    changed.c narrowing.c spill.c state.c merge_pass.c removal_pass.c worker.c
 
     # Totals and the feed's state
     comparison.c figure.c piles.c read_back.c report.c totals.c totals_sum.c

@@ -197,6 +197,7 @@ static enum error_code load_pages(struct tracker *t, struct error *err)
     return rc;
 }
 
+/* @log feed_scans: The database scans a large table for each page. The text has the remedy. */
 static enum error_code next_keys(struct tracker *t, struct error *err)
 {
     struct tracker_full *p = &t->work.full;
@@ -211,6 +212,10 @@ static enum error_code next_keys(struct tracker *t, struct error *err)
             key_list_add(&p->batch.list, more.keys[i]);
     }
     key_list_free(&more);
+    if (*t->paging.scan)
+        log_event(t->shared->log, LOG_LEVEL_WARN, "feed_scans", "query=%s text=\"%s\"",
+                  t->report->name, t->paging.scan);
+    t->paging.scan[0] = '\0';
     return rc;
 }
 

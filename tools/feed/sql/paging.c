@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <base/arena_must.h>
+#include <base/hash.h>
 #include <base/order.h>
 #include <base/text.h>
 
@@ -9,6 +10,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+
+#define KEYS " IN (:keys)"
+enum { SCAN_ROWS = 10000, SCAN_COST = 200 }; /* PostgreSQL's cost of scanning as many rows */
 
 void key_list_add(struct key_list *l, struct bytes key)
 {
@@ -55,6 +59,11 @@ static bool is_word_byte(uint8_t c)
     return ascii_is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_' || c >= 0x80;
 }
 
+bool paging_is_in_name(char c)
+{
+    return is_word_byte((uint8_t)c) || c == '.' || c == '"' || c == '`';
+}
+
 /* Quotes a plain name, because a table is often called `order` or `user`. */
 void paging_put_table(struct paging *p)
 {
@@ -87,27 +96,20 @@ void paging_close_subquery(struct paging *p)
     paging_put(p, "\n) q");
 }
 
-static void put_query(struct paging *p)
+const char *paging_skip(const char *at)
 {
-    paging_put(p, "SELECT * FROM (");
-    paging_put(p, p->query);
-    paging_close_subquery(p);
+    const char *end = *at && strchr("'\"`", *at) ? strchr(at + 1, *at)
+                      : !strncmp(at, "--", 2)    ? strchr(at, '\n')
+                      : !strncmp(at, "/*", 2)    ? strstr(at + 2, "*/")
+                                                 : at;
+    return !end || !*at ? at + strlen(at) : end + 1 + (end > at && *at == '/');
 }
 
 const char *paging_find_name(const char *at, const char *name)
 {
-    for (; *at; at++) {
-        const char *end = *at == '\''             ? strchr(at + 1, '\'')
-                          : !strncmp(at, "--", 2) ? strchr(at, '\n')
-                          : !strncmp(at, "/*", 2) ? strstr(at, "*/")
-                                                  : at;
-        if (!end)
-            return NULL;
-        at = end;
-        if (!strncmp(at, name, strlen(name)) && !is_word_byte((uint8_t)at[strlen(name)]))
-            return at;
-    }
-    return NULL;
+    while (*at && (strncasecmp(at, name, strlen(name)) || is_word_byte((uint8_t)at[strlen(name)])))
+        at = paging_skip(at);
+    return *at ? at : NULL;
 }
 
 /* MySQL sorts an ENUM by its position but compares it as a text, so pages would skip keys. */
@@ -163,24 +165,47 @@ static void put_after(struct paging *p, struct bytes key)
         paging_put(p, ")");
 }
 
-/* Writes `a IN (1, 2)`, or `a = 1 AND b = 2 OR ...`. MariaDB would turn `(a, b) IN (...)` into a
- * subquery, which it does not push into a query with GROUP BY. */
-static void put_among(struct paging *p, const struct bytes *keys, size_t n)
+/* Writes `(a IN (1, 2))`, or `(a = 1 AND b = 2 OR ...)`, because MySQL 5.7 uses no index for
+ * `(a, b) IN (...)`. Commas part the `names`. Without them, it takes those of the answer. */
+static void put_among(struct paging *p, struct bytes names, const struct bytes *keys, size_t n)
 {
     bool is_list = p->n_key == 1;
     for (size_t k = 0; k < n; k++) {
-        struct reader r = reader_of(keys[k]);
+        struct reader r = reader_of(keys[k]), name = reader_of(names);
         for (size_t i = 0; i < p->n_key; i++) {
             const struct sql_column *column = &p->shape.columns[p->key_columns[i]];
-            paging_put(p, i > 0 ? " AND " : k == 0 ? "" : is_list ? ", " : " OR ");
+            paging_put(p, i > 0 ? " AND " : k == 0 ? "(" : is_list ? ", " : " OR ");
             if (k == 0 || !is_list) {
-                sql_put_name(p->database->kind, column->name, &p->statement);
+                if (!names.data)
+                    sql_put_name(p->database->kind, column->name, &p->statement);
+                for (uint8_t c; (c = reader_u8(&name)) && c != ',';)
+                    buf_put_u8(&p->statement, c);
                 paging_put(p, is_list ? " IN (" : " = ");
             }
             sql_put_value(p->database->kind, column->type, reader_bytes(&r), &p->statement);
         }
     }
-    paging_put(p, is_list ? ")" : "");
+    paging_put(p, n == 0 ? "TRUE" : is_list ? "))" : ")");
+}
+
+/* Each `a IN (:keys)` or `(a, b) IN (:keys)` gets the first `n_inner` keys, and is true without
+ * any. The condition around the query gets the first `n`. */
+static void put_query(struct paging *p, const struct bytes *keys, size_t n_inner, size_t n)
+{
+    const char *rest = p->narrowed.len > 0 ? (const char *)p->narrowed.data : p->query;
+    paging_put(p, "SELECT * FROM (");
+    for (const char *at, *from; (from = at = paging_find_name(rest, KEYS));) {
+        const bool is_row = at > rest && at[-1] == ')';
+        while (from > rest && (is_row ? *from != '(' : paging_is_in_name(from[-1])))
+            from--;
+        buf_put(&p->statement, rest, (size_t)(from - rest));
+        put_among(p, bytes_of(from + is_row, (size_t)(at - from - 2 * is_row)), keys, n_inner);
+        rest = at + strlen(KEYS);
+    }
+    paging_put(p, rest);
+    paging_close_subquery(p);
+    paging_put(p, " WHERE ");
+    put_among(p, (struct bytes){0}, keys, n);
 }
 
 /* --- statements --- */
@@ -238,7 +263,8 @@ void paging_init(struct paging *p, struct paging_database *database,
 enum error_code paging_describe(struct paging *p, struct error *err)
 {
     assert(p->n_key > 0 && p->n_key <= PAGING_KEY_COLUMNS_MAX);
-    put_query(p);
+    buf_reset(&p->narrowed);
+    put_query(p, NULL, 0, 0);
     paging_put_limit(p, 0);
     enum error_code rc = paging_run(p, "query", &p->shape, err);
     if (rc != ERR_OK)
@@ -252,7 +278,16 @@ enum error_code paging_describe(struct paging *p, struct error *err)
     rc = paging_run(p, "table", &p->table_shape, err);
     for (size_t i = 0; rc == ERR_OK && i < p->n_key; i++)
         rc = find_key_column(p, i, err);
-    return rc;
+    if (rc != ERR_OK || paging_find_name(p->query, KEYS))
+        return rc;
+    struct sql_answer a = {0};
+    paging_narrow(p);
+    put_query(p, &(struct bytes){0}, 1, 1); /* a key of NULLs */
+    paging_put_limit(p, 0);
+    if ((rc = paging_run(p, "query", &a, err)) == ERR_SYNTAX) /* the SELECT was misread */
+        buf_reset(&p->narrowed);
+    sql_answer_free(&a);
+    return rc == ERR_SYNTAX ? ERR_OK : rc;
 }
 
 bool paging_key_of(const struct paging *p, const struct sql_answer *a, size_t row, struct buf *key)
@@ -266,10 +301,60 @@ bool paging_key_of(const struct paging *p, const struct sql_answer *a, size_t ro
     return true;
 }
 
+/* Reads a line of EXPLAIN. MariaDB's has one column less before `rows`. */
+static bool is_scan(const struct sql_answer *a, size_t row, char table[64])
+{
+    const char *const line = (const char *)sql_cell(a, row, 0).data;
+    double cost = 0, rows = 0;
+    if (a->n_columns == 1)
+        return strstr(line, " on ") && strstr(line, "(cost=") &&
+               sscanf(strstr(line, " on "), " on %63s%*[^=]=%*[0-9].%*[0-9]..%lf rows=%lf", table,
+                      &cost, &rows) == 3 &&
+               (rows >= SCAN_ROWS || (strstr(line, "Seq Scan") && cost >= SCAN_COST));
+    struct bytes name = sql_cell(a, row, 2), n = sql_cell(a, row, 8 + (a->n_columns > 10));
+    return name.data && n.data && sscanf((const char *)name.data, "%63[^<]", table) == 1 &&
+           strtod((const char *)n.data, NULL) >= SCAN_ROWS;
+}
+
+/* Asks the planner about two keys. It then scans only a table in which it cannot look them up. */
+static void find_scan(struct paging *p, const struct key_list *keys, struct sql_answer *a)
+{
+    paging_put(p, "EXPLAIN ");
+    put_query(p, keys->keys, min_u64(keys->n, 2), min_u64(keys->n, 2));
+    (void)paging_run(p, "query", a, &(struct error){0});
+    for (size_t row = 0; row < a->n_rows; row++) {
+        char table[64];
+        if (is_scan(a, row, table))
+            (void)snprintf(
+                p->scan, sizeof p->scan,
+                "each page scans all of '%s'; index the columns of the key and the joins, "
+                "and write `COLUMN IN (:keys)` into each subquery or part of a UNION that reads it",
+                table);
+    }
+}
+
+/* A row must not depend on which other keys `:keys` has: none, the rest of the page, or all. */
+static bool has_misplaced_keys(struct paging *p, const struct key_list *keys, struct sql_answer *a)
+{
+    const size_t n = (keys->n + 2) / 3, inner[] = {n, keys->n, 0};
+    uint64_t sums[3] = {0};
+    for (size_t i = 0; i < 3 && paging_find_name(p->query, KEYS); i++) {
+        put_query(p, keys->keys, inner[i], n);
+        if (paging_run(p, "query", a, &(struct error){0}) != ERR_OK)
+            return p->is_misplaced;
+        for (size_t cell = 0; cell < a->n_rows * a->n_columns; cell++)
+            sums[i] += hash64_seed(sql_cell(a, 0, cell), cell % a->n_columns);
+        if (sums[i] != sums[0])
+            return true;
+    }
+    return false;
+}
+
 enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_list *keys,
                                  struct error *err)
 {
     struct sql_answer a = {0};
+    const bool is_first = last->len == 0;
     paging_put(p, "SELECT DISTINCT ");
     put_table_columns(p, ", ");
     paging_put(p, " FROM ");
@@ -292,6 +377,10 @@ enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_
                 error_set(err, ERR_SYNTAX,
                           CODED(sql_key_zero_date,
                                 "`table` has a zero date in a key's column; take the primary key"));
+    }
+    if (rc == ERR_OK && is_first && keys->n > 0) {
+        find_scan(p, keys, &a);
+        p->is_misplaced = has_misplaced_keys(p, keys, &a);
     }
     sql_answer_free(&a);
     return rc;
@@ -316,9 +405,12 @@ enum error_code paging_read(struct paging *p, const struct bytes *keys, size_t n
                             struct sql_answer *answer, struct error *err)
 {
     assert(n > 0);
-    put_query(p);
-    paging_put(p, " WHERE ");
-    put_among(p, keys, n);
+    if (p->is_misplaced)
+        return error_set(err, ERR_SYNTAX,
+                         CODED(sql_keys_misplaced,
+                               "`:keys` changes the query's rows; compare it only with "
+                               "columns that hold the row's own key"));
+    put_query(p, keys, n, n);
     return paging_run(p, "query", answer, err);
 }
 
@@ -332,4 +424,5 @@ void paging_close(struct paging *p)
     sql_answer_free(&p->shape);
     sql_answer_free(&p->table_shape);
     buf_free(&p->statement);
+    buf_free(&p->narrowed);
 }

@@ -86,14 +86,18 @@ static void put_shown(struct bytes text, struct buf *out)
     text_put(out, len < text.len ? "..." : "");
 }
 
-/* For MySQL, 'Amy' and 'amy' are usually one member's number. */
+/* For MySQL, 'Amy' and 'amy' are usually one member's number. WeChat's and WeCom's ids keep their
+ * case. Their namespace's name shows them, or else their form. */
 static void note_case(const struct trial *t, size_t i, struct bytes cell)
 {
     const struct query_file *q = &t->query->file;
     const struct column *c = csv_column_of(&q->map, bytes_of_str(t->answer.columns[i].name));
-    if (t->preview->database.kind == DATABASE_MYSQL && t->answer.columns[i].type == SQL_TEXT &&
-        cell.data && c && c->role == COLUMN_ID && c->ns->normalize == NORMALIZE_NONE &&
-        strspn((const char *)cell.data, "0123456789") < cell.len)
+    if (t->answer.columns[i].ignores_case && cell.data && c && c->role == COLUMN_ID &&
+        c->ns->normalize == NORMALIZE_NONE &&
+        strspn((const char *)cell.data, "0123456789") < cell.len && !strstr(c->ns->name, "open") &&
+        !strstr(c->ns->name, "union") && !strstr(c->ns->name, "wecom") &&
+        !strstr(c->ns->name, "external") && !(cell.len == 28 && *cell.data == 'o') &&
+        !(cell.len == 32 && *cell.data == 'w'))
         SAY("note",
             "in oneid, the identity '%s' minds the case of letters; if the database does not, give "
             "it normalize: lower before the first load",
@@ -423,6 +427,8 @@ static enum error_code try_query(struct preview *p, size_t place, struct error *
         rc = read_all(&t, err);
     if (rc == ERR_OK)
         rc = show_changes(&t, err);
+    if (*q->pages.scan)
+        SAY("scan", "%s", q->pages.scan);
     reasons_show(&t.refused, "refused");
     reasons_show(&t.doubts, "doubt");
     if (rc == ERR_OK)
