@@ -6,11 +6,13 @@ import subprocess
 import unittest
 from datetime import timedelta
 
+import released
 from binlog import MONEY, TEXT, Canal, Debezium, Table
 from databases import MariaDB, PostgreSQL
 from feeding import Feed, now
 from harness import BIN, PATIENT, WAIT_S, Cluster
 from kafka_broker import Broker, needs_kafka
+from marks import unsanitized
 from sql_feeding import ON_DEMAND, ShopDatabase, SqlFeed, query
 
 SCHEMA = """identities: [{name: member, limit: 1}, {name: receipt, limit: 1000, over_limit: newest, walk_in: true}]
@@ -282,6 +284,27 @@ class Sql:
 
 class MariaDBTest(Sql, Shop):
     server_class = MariaDB
+
+    @unsanitized
+    def test_entries_of_release_0_6_are_archived_and_moved(self):
+        """They have the day of an order, but not its time."""
+        for i in (1, 2, 3):
+            self.sell(i, f"SO-{i}", "a", 100)
+        self.add("refunds", 1, "a", 1, order_id=3, yuan=10)
+        kept = {"walk_ins": "receipt", "keep_deleted": True}
+        feed = SqlFeed(self.cluster, self.db, {"orders": self.orders(**kept), "refunds": self.refunds(**kept)},
+                       **ON_DEMAND)
+        self.addCleanup(feed.close)
+        old = released.built("0.6") / "build/bin/oneid-feed"
+        feed.command = lambda *options: [str(old), *SqlFeed.command(feed, *options)[1:]]
+        feed.start().full_pass().stop()
+        del feed.command
+        self.db.run("DELETE FROM orders WHERE id = 1")
+        self.sell(1, "SO-4", "a", 100, minute=24 * 60)
+        self.db.update("orders", 2, no=self.named("SO-5"))
+        self.move(3, None)
+        feed.start().wait_equal()
+        self.expect((4, 390), a=300)
 
     def test_an_archived_order_outlives_a_restore(self):
         def archive(verb, flag):
