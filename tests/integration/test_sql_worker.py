@@ -311,16 +311,16 @@ class MariaDBTest(Dialect, unittest.TestCase):
         self.assertEqual(feed.full_pass().metric("query_sent_total"), {"orders": 0})
 
     def test_an_interrupted_load_resumes(self):
-        """The database stalls on the third page. The list then has more rows than one page of its scan."""
+        """The database stalls on the second page. The list then has more rows than one page of its scan."""
         self.sells(range(8500))
         self.db.script("CREATE TABLE stall (seconds INT); INSERT INTO stall VALUES (3600)")
-        feed = self.feed(self.orders(amount="yuan + IF(id = 1200, SLEEP((SELECT seconds FROM stall)), 0)"))
+        feed = self.feed(self.orders(amount="yuan + IF(id = 700, SLEEP((SELECT seconds FROM stall)), 0)"))
         feed.start()
-        self.wait_sales(1000, 10000)
+        self.cluster.wait(lambda: feed.metric("query_sent_total") == {"orders": 500}, "the first page is sent")
         feed.stop()
         self.db.run("UPDATE stall SET seconds = 0")
         feed.start().wait_passes("full", (), {}, 1, 1)
-        self.assertEqual((self.sales(), feed.metric("query_sent_total")), ((8500, 85000), {"orders": 7500}))
+        self.assertEqual((self.sales(), feed.metric("query_sent_total")), ((8500, 85000), {"orders": 8000}))
 
     def test_commands_refuse_bad_arguments(self):
         feed = self.feed(self.orders())

@@ -6,7 +6,7 @@ add_library(oneid_feed_sql STATIC
     driver.c driver_faults.c driver_mysql.c driver_postgresql.c preview.c
 
     # A query's rows
-    query.c query_rows.c birthdays.c spellings.c
+    kept_event.c query.c query_rows.c birthdays.c spellings.c
     difference.c difference_cells.c difference_messages.c handover.c sync.c sync_send.c
     sync_consents.c sync_decide.c sync_members.c sync_twins.c
 

@@ -83,6 +83,7 @@ struct query_row {
     struct sent_name name;
     uint64_t hash;                 /* of the mapping and the lines, in any order. Never 0 */
     struct csv_row *lines;         /* private */
+    const struct csv_event *event; /* private */
     size_t n_lines;                /* of the answer */
     Oneid__V1__FeedFigure *figure; /* as by sql_figure_of */
     bool is_multiplied;            /* a join seems to repeat its lines, so it is refused */
@@ -94,6 +95,7 @@ struct query_row {
 struct query_page {
     struct query_row *rows; /* in the order of sent_name_compare */
     size_t n_rows;
+    bool keeps_events; /* the owner sets it, if it will read most rows */
     struct arena arena;
 };
 

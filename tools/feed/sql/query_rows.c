@@ -1,6 +1,7 @@
 /* Groups the lines of an answer into rows, and reads a row by its query's mapping. */
 #include "query.h"
 
+#include "kept_event.h"
 #include "totals.h"
 
 #include <base/arena_must.h>
@@ -229,9 +230,11 @@ enum error_code query_page_fill(struct query_page *p, struct query_file *q,
                              !q->has_one_join && make_cells(q, row) &&
                              csv_events_repeat_lines(q->events, row->lines, true);
         row->hash = row->is_multiplied ? hash_u64(row->hash) | 1 : row->hash;
-        if (has_records)
-            row->figure = sql_figure_of(&q->map, q->events, row->lines,
-                                        query_row_read(q, row, &why), &p->arena);
+        if (!has_records)
+            continue;
+        const struct csv_event *e = query_row_read(q, row, &why);
+        row->figure = sql_figure_of(&q->map, q->events, row->lines, e, &p->arena);
+        row->event = e && p->keeps_events ? kept_event_of(e, &p->arena) : NULL;
     }
     return ERR_OK;
 }
@@ -273,6 +276,8 @@ static size_t key_bytes(const struct query_row *row)
 const struct csv_event *query_row_read(struct query_file *q, const struct query_row *row,
                                        struct complaint *why)
 {
+    if (row->event)
+        return row->event;
     if (!make_cells(q, row))
         return refuse(why, COMPLAINT_NO_MEMORY);
     if (key_bytes(row) > QUERY_KEY_BYTES_MAX)

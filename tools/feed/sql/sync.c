@@ -305,6 +305,7 @@ static enum error_code read_page(struct sync *s, const struct sync_query *q,
     enum error_code rc = read_entries(s, are_new ? 0 : s->query, err);
     if (rc == ERR_OK)
         rc = q->read(q->ctx, keys, n, &answer, err);
+    s->page.keeps_events = are_new;
     if (rc == ERR_OK)
         rc = query_page_fill(&s->page, q->file, answer, err);
     if (rc != ERR_OK)
