@@ -219,6 +219,14 @@ class MovesTest(Shop):
         self.feed.full_pass("logins")
         self.assertEqual(self.ids("openid", self.b) + self.ids("unionid", self.b), [[self.x], [self.u]])
 
+    def test_a_login_may_move_to_a_closed_member(self):
+        self.db.update("users", 2, deleted=1)
+        self.login(1, self.a, self.x)
+        self.begin()
+        self.db.update("logins", 1, card=self.b)
+        self.feed.full_pass("logins")
+        self.assertEqual(self.ids("openid", self.a, self.b), [[], [self.x]])
+
     def test_another_source_may_link_a_dropped_openid_again(self):
         self.login(1, self.a, self.x)
         self.buy(f"{self.x}-1", 100, member=self.a, openid=self.x)

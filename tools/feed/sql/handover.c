@@ -601,13 +601,20 @@ enum error_code handover_give_up(struct handover *h, const struct handover_row *
 {
     if (!row->sent)
         return ERR_OK;
+    struct handover_row part = *row;
+    struct held *rows = NULL;
+    arena_reset(&h->arena);
+    if (row->other && read_rows(h, digest_of(h, difference_event_for(row->other, &h->arena).ids),
+                                false, &rows, err))
+        return err->code;
+    part.other = is_closed_member(rows) ? NULL : row->other; /* she would claim nothing */
     struct oneid_result *r = get_member(h, row->sent);
     const struct oneid_profile *p = oneid_result_profile(r);
     enum error_code rc = ERR_OK;
     for (size_t i = 0; p && i < p->n_ids && rc == ERR_OK; i++) {
         const struct oneid_identity *id = &p->ids[i];
         const bool stays = namespace_of(h, id->ns)->keeps_newest;
-        if (stays == restates && gives_up(h, row, id))
+        if (stays == restates && gives_up(h, &part, id))
             rc = (stays ? replace_current : free_dropped)(h, row, p, id, err);
     }
     return handover_end(r, err) != ERR_OK ? err->code : rc;

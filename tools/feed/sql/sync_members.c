@@ -127,8 +127,11 @@ enum error_code sync_settle_identities(struct sync *s, struct sync_task *t, stru
     return ERR_OK;
 }
 
+/* A closing that is spared when it is repeated may have arrived before the merge. */
 static bool may_be_merged(const struct sync *s, const struct sync_task *t)
 {
+    if (t->is_spared)
+        return difference_is_closed(t->base.sent) && t->base.person == t->d.person;
     return t->out->outcome == SYNC_SAME && s->file && sync_has_flag(t, SYNC_FLAG_CLOSED) &&
            !sync_has_flag(t, SYNC_FLAG_SPARED) && t->entry->own && t->entry->own->content.len > 0;
 }
