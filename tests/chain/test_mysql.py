@@ -1,6 +1,7 @@
 """A feed that reads SQL meets MySQL 8.4 and 5.7, with the tests that a landing runs against MariaDB."""
 import unittest
 
+import test_sql_cursor
 import test_sql_newcomer
 import test_sql_property
 import test_sql_servers
@@ -27,6 +28,30 @@ class ServersTest(test_sql_servers.MySQLCases, unittest.TestCase):
 
 class Servers57Test(ServersTest):
     server_class = MySQL57
+
+
+class CursorTest(test_sql_cursor.Cursor, unittest.TestCase):
+    server_class = MySQL
+
+
+class SkippedHourTest(test_sql_cursor.SkippedHourTest):
+    database = MySQL
+
+
+class RepeatedHourTest(test_sql_cursor.RepeatedHourTest):
+    database = MySQL
+
+
+class Cursor57Test(CursorTest):
+    server_class = MySQL57
+
+
+class SkippedHour57Test(SkippedHourTest):
+    database = MySQL57
+
+
+class RepeatedHour57Test(RepeatedHourTest):
+    database = MySQL57
 
 
 class Cases57Test(CasesTest):

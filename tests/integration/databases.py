@@ -163,17 +163,17 @@ class MySQL(MySQLFamily):
     """Release 8.4. `tools/packages chain` installs it. Its default SQL mode refuses to store zero dates."""
 
     program = Path(os.environ.get("ONEID_TEST_MYSQL") or CHAIN / "mysql", "bin/mysqld")
-    other_ports, without_tls = ["--mysqlx=OFF"], "--tls-version="
+    options, without_tls = ["--mysqlx=OFF"], "--tls-version="
 
     def __init__(self, tls=False, zone=CHINA):
         super().__init__(tls, zone)
         self.prepare(self.program, *self.storage, *IS_ROOT * ["--user=root"], "--initialize-insecure")
-        self.command = [self.program, *self.storage, *self.serving, *self.other_ports, *(not tls) * [self.without_tls]]
+        self.command = [self.program, *self.storage, *self.serving, *self.options, *(not tls) * [self.without_tls]]
 
 
 class MySQL57(MySQL):
     program = Path(os.environ.get("ONEID_TEST_MYSQL57") or CHAIN / "mysql57", "bin/mysqld")
-    other_ports, without_tls = [], "--skip-ssl"
+    options, without_tls = [f"--lc-messages-dir={program.parents[1]}/share/mysql"], "--skip-ssl"
 
 
 class PostgreSQL(Database):

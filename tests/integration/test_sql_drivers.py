@@ -235,7 +235,8 @@ class MySQLCases(DriverCases):
         for cell in "b", "MAX(b)", "IFNULL(b, 0)", "COALESCE(b, b)", "IF(id, b, b)", "b = 1", "(SELECT b FROM flags)":
             for sql in (f"SELECT {cell} FROM flags GROUP BY id", f"SELECT * FROM (SELECT {cell} x FROM flags) q",
                         f"SELECT * FROM (SELECT {cell} x FROM flags GROUP BY id) q"):
-                self.assertEqual(probe.read(sql), ["1"], sql)
+                flag, = probe.read(sql)  # 5.7 gives IFNULL's digit as bytes, which the feed reads as UTF-8
+                self.assertEqual(unhex(flag) if probe.types == ["binary"] else flag, "1", sql)
         self.assertEqual(probe.read("SELECT * FROM (SELECT w, COALESCE(w, w) + 0 FROM flags) q"), ["49", "49"])
         if self.kind is not MariaDB:
             self.assert_fails(probe, "SYNTAX", r"add \+ 0 to it: x", "SELECT COALESCE(w, w) x FROM flags")
@@ -298,6 +299,10 @@ class MySQLTest(MySQLCases, unittest.TestCase):
 @unittest.skipUnless(os.path.exists(MySQL57.program), "MySQL 5.7 is not installed: tools/packages chain")
 class MySQL57Test(MySQLCases, unittest.TestCase):
     kind, without_tls = MySQL57, MySQL57.without_tls
+
+    def check_tls_is_verified(self):
+        """This build cannot read a key of an elliptic curve, so it starts without TLS."""
+        self.assert_fails(self.probe(ca_file=self.server.ca_file), "CONFIG", "offers no TLS")
 
 
 class PostgreSQLTest(DriverCases, unittest.TestCase):

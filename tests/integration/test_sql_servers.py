@@ -131,12 +131,13 @@ class Cases:
     def test_no_page_scans_a_table_for_a_key_of_two_columns(self):
         self.assert_reads_pages(PAIR_FORMS, ("shop", "no"))
 
-    def test_the_pages_of_keys_and_the_search_for_null_read_the_table_once(self):
-        for key in ("id",), ("shop", "no"):
+    def test_the_pages_of_keys_and_the_search_for_null_read_few_rows_each(self):
+        """A page of two columns is a UNION, and MySQL counts the rows of its temporary tables too."""
+        for key, most in (("id",), 1.1), (("shop", "no"), 5.1):
             said, n_read = self.preview(f"""SELECT {", ".join(key)}, id AS "id member" FROM orders WHERE 1 = 0""",
                                         "orders", key)
             self.assertIn(f"0, of the {LARGE} keys", said)
-            self.assertLess(n_read, 1.1 * LARGE)
+            self.assertLess(n_read, most * LARGE)
 
     def test_a_scan_is_told_by_the_preview_and_the_feed(self):
         told = r"each page scans all of 'items'.*IN \(:keys\)"
@@ -158,18 +159,18 @@ class Cases:
         self.assertNotIn("one_id", self.cluster.json("get", "-", data=f"member:{self.db.name}-1\n", check=False))
 
     def test_a_row_that_depends_on_other_pages_keeps_its_value(self):
-        """Each query gives the last order, and no other, the trait 7."""
-        last = f"{LARGE - 500 * PAGES + 1}"
+        """Each query has only the first order of `latest`, with the trait 7."""
+        first = str(LARGE - 500 * PAGES + 1)
         head = 'id, id AS "id member"'
         forms = [f'SELECT {head}, 7 AS "trait n" FROM latest ORDER BY id LIMIT 1',
-                 f'(SELECT {head}, 7 AS "trait n" FROM latest WHERE id = {last}) UNION '
+                 f'(SELECT {head}, 7 AS "trait n" FROM latest WHERE id = {first}) UNION '
                  'SELECT no, id, 7 FROM latest WHERE shop = 2',
-                 f"""SELECT o.id, o.id AS "id member", 7 AS "trait n" FROM latest o
+                 """SELECT o.id, o.id AS "id member", 7 AS "trait n" FROM latest o
                      JOIN (SELECT id FROM latest ORDER BY id LIMIT 1) i ON i.id = o.id""",
                  f"""SELECT o.id, o.id AS "id member", 7 AS "trait n" FROM latest o
                      JOIN (SELECT id FROM latest) i ON i.id = o.id + {500 * PAGES - 1}"""]
         if self.server_class in (MariaDB, PostgreSQL):
-            forms.append(f"""SELECT o.id, o.id AS "id member", 7 AS "trait n" FROM latest o JOIN (SELECT id,
+            forms.append("""SELECT o.id, o.id AS "id member", 7 AS "trait n" FROM latest o JOIN (SELECT id,
                 (ROW_NUMBER() OVER (ORDER BY id)) AS r FROM latest) i ON i.id = o.id WHERE r = 1""")
         if self.server_class is MariaDB:
             forms.append(f'SELECT {head}, COUNT(*) - {500 * PAGES - 7} AS "trait n" FROM latest '
@@ -177,7 +178,7 @@ class Cases:
         for sql in forms:
             said, _ = self.preview(sql)
             self.assertIn("1 new, 0 changed, 0 unchanged, 0 refused", said, sql)
-            self.assertEqual(self.sample(said), [last, "7"], sql)
+            self.assertEqual(self.sample(said), [first, "7"], sql)
 
     # --- values ---
 
@@ -229,7 +230,7 @@ class MySQLCases(Cases):
         self.shop("""CREATE TABLE t (id INT PRIMARY KEY, born DATE NOT NULL);
                      INSERT INTO t VALUES (1, '0000-00-00'), (2, '1990-06-15')""")
         for rest in "", "GROUP BY id, born", "UNION SELECT id, id, born, 1 FROM t WHERE id = 0":
-            feed = self.members('born AS "trait birth", (SELECT COUNT(*) FROM t u WHERE u.id = t.id) AS "trait n"', rest)
+            feed = self.members('born AS "trait birth", (SELECT SUM(1) FROM t u WHERE u.id = t.id) AS "trait n"', rest)
             self.assertIn("2 new, 0 changed, 0 unchanged, 0 refused", feed.run("--preview").stdout)
         feed.start().full_pass()
         self.assertEqual([self.traits(1), self.traits(2)], [{"n": 1}, {"n": 1, "birth": "1990-06-15"}])

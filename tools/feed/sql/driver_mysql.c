@@ -442,7 +442,7 @@ static enum sql_type type_of(const MYSQL_FIELD *f)
  * flag of binary data, and MySQL does not. Only up to 5 bits can a byte not look like a digit. */
 static bool has_bytes(const MYSQL_FIELD *f, const char *text)
 {
-    return !(f->flags & BINARY_FLAG) && (f->length > 5 || *text < '0');
+    return f->length > 5 ? !(f->flags & BINARY_FLAG) : *text < '0';
 }
 
 static bool has_unclear_bits(MYSQL *m, const MYSQL_FIELD *f)

@@ -130,39 +130,26 @@ static void put_table_columns(struct paging *p, const char *between)
     }
 }
 
-/* Writes `(a > 1 OR a = 1 AND (b > 2))`. MySQL would use no index for `(a, b) > (1, 2)`, and
- * PostgreSQL uses all of the index's columns only for that form. */
-static void put_after(struct paging *p, struct bytes key)
+/* Selects a page of the keys that first exceed `after` in their column `n`, from 1. 0: any keys. */
+static void put_keys(struct paging *p, struct bytes after, size_t n)
 {
-    enum database_kind kind = p->database->kind;
-    struct reader r = reader_of(key);
-    if (kind == DATABASE_POSTGRESQL) {
-        paging_put(p, "(");
-        put_table_columns(p, ", ");
-        paging_put(p, ") > (");
-    }
+    struct reader r = reader_of(after);
+    paging_put(p, "(SELECT DISTINCT ");
+    put_table_columns(p, ", ");
+    paging_put(p, " FROM ");
+    paging_put_table(p);
     for (size_t i = 0; i < p->n_key; i++) {
-        enum sql_type type = p->table_shape.columns[i].type;
-        struct bytes value = reader_bytes(&r);
-        if (kind == DATABASE_POSTGRESQL) {
-            sql_put_value(kind, type, value, &p->statement);
-            paging_put(p, i + 1 < p->n_key ? ", " : ")");
-            continue;
-        }
-        paging_put(p, "(");
+        paging_put(p, i > 0 ? " AND " : " WHERE ");
         put_table_column(p, i);
-        paging_put(p, " > ");
-        sql_put_value(kind, type, value, &p->statement);
-        if (i + 1 == p->n_key)
-            break;
-        paging_put(p, " OR ");
-        put_table_column(p, i);
-        paging_put(p, " = ");
-        sql_put_value(kind, type, value, &p->statement);
-        paging_put(p, " AND ");
+        paging_put(p, i >= n ? " IS NOT NULL" : i + 1 < n ? " = " : " > ");
+        if (i < n)
+            sql_put_value(p->database->kind, p->table_shape.columns[i].type, reader_bytes(&r),
+                          &p->statement);
     }
-    for (size_t i = 0; kind == DATABASE_MYSQL && i < p->n_key; i++)
-        paging_put(p, ")");
+    paging_put(p, " ORDER BY ");
+    put_table_columns(p, ", ");
+    paging_put_limit(p, PAGING_KEYS);
+    paging_put(p, ")");
 }
 
 /* Writes `(a IN (1, 2))`, or `(a = 1 AND b = 2 OR ...)`, because MySQL 5.7 uses no index for
@@ -350,23 +337,28 @@ static bool has_misplaced_keys(struct paging *p, const struct key_list *keys, st
     return false;
 }
 
+static enum error_code refuse_keys(struct error *err)
+{
+    return error_set(err, ERR_SYNTAX,
+                     CODED(sql_keys_misplaced, "`:keys` changes the query's rows; compare it only "
+                                               "with columns that hold the row's own key"));
+}
+
 enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_list *keys,
                                  struct error *err)
 {
     struct sql_answer a = {0};
     const bool is_first = last->len == 0;
-    paging_put(p, "SELECT DISTINCT ");
-    put_table_columns(p, ", ");
-    paging_put(p, " FROM ");
-    paging_put_table(p);
-    paging_put(p, " WHERE ");
-    put_table_columns(p, " IS NOT NULL AND ");
-    paging_put(p, last->len > 0 ? " IS NOT NULL AND " : " IS NOT NULL");
-    if (last->len > 0)
-        put_after(p, buf_bytes(last));
-    paging_put(p, " ORDER BY ");
-    put_table_columns(p, ", ");
-    paging_put_limit(p, PAGING_KEYS);
+    /* For `(a, b) > (1, 2)`, also if it is written with OR, MySQL may read from the index's start.
+     */
+    for (size_t n = is_first ? 1 : p->n_key; n > 0; n--) {
+        put_keys(p, buf_bytes(last), is_first ? 0 : n);
+        paging_put(p, n > 1 ? " UNION ALL " : "");
+    }
+    if (!is_first && p->n_key > 1) {
+        buf_put(&p->statement, " ORDER BY 1, 2, 3, 4", strlen(" ORDER BY") + 3 * p->n_key - 1);
+        paging_put_limit(p, PAGING_KEYS);
+    }
     enum error_code rc = paging_run(p, "table", &a, err);
     key_list_reset(keys);
     for (size_t row = 0; rc == ERR_OK && row < a.n_rows; row++) {
@@ -380,7 +372,11 @@ enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_
     }
     if (rc == ERR_OK && is_first && keys->n > 0) {
         find_scan(p, keys, &a);
-        p->is_misplaced = has_misplaced_keys(p, keys, &a);
+        if ((p->is_misplaced = has_misplaced_keys(p, keys, &a))) { /* a retry checks again */
+            buf_reset(last);
+            key_list_reset(keys);
+            rc = refuse_keys(err);
+        }
     }
     sql_answer_free(&a);
     return rc;
@@ -406,10 +402,7 @@ enum error_code paging_read(struct paging *p, const struct bytes *keys, size_t n
 {
     assert(n > 0);
     if (p->is_misplaced)
-        return error_set(err, ERR_SYNTAX,
-                         CODED(sql_keys_misplaced,
-                               "`:keys` changes the query's rows; compare it only with "
-                               "columns that hold the row's own key"));
+        return refuse_keys(err);
     put_query(p, keys, n, n);
     return paging_run(p, "query", answer, err);
 }

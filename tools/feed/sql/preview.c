@@ -174,6 +174,8 @@ static enum error_code read_rows(void *trial, const struct bytes *keys, size_t n
                                  const struct sql_answer **answer, struct error *err)
 {
     struct trial *t = trial;
+    if (*t->query->pages.scan && t->read_us == 0)
+        SAY("scan", "%s", t->query->pages.scan);
     enum error_code rc = paging_read(&t->query->pages, keys, n, &t->answer, err);
     usec_t took_us = t->answer.took_us;
     if (took_us > SLOW_US && t->slowest_us <= SLOW_US)
@@ -427,8 +429,6 @@ static enum error_code try_query(struct preview *p, size_t place, struct error *
         rc = read_all(&t, err);
     if (rc == ERR_OK)
         rc = show_changes(&t, err);
-    if (*q->pages.scan)
-        SAY("scan", "%s", q->pages.scan);
     reasons_show(&t.refused, "refused");
     reasons_show(&t.doubts, "doubt");
     if (rc == ERR_OK)
