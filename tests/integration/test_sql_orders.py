@@ -192,14 +192,16 @@ class Sql:
         feed.run("--remove", "refunds")
         self.expect((1, 100), a=100)
 
-    def test_another_column_for_number_and_time_replaces_all_orders(self):
+    def test_an_edited_file_replaces_old_orders_but_finds_a_new_one(self):
         self.sell(1, "SO-1", "a", 100)
+        self.sell(2, "SO-8", "b", 1)
         orders = self.orders(keep_deleted=True)
         feed = self.start(orders=orders).stop()
         self.db.update("orders", 1, no=self.named("SO-2"), at=self.began - timedelta(hours=8), yuan=90)
+        self.db.update("orders", 2, no=self.named("SO-9"), at=now(), yuan=2)
         feed.declare({"orders": {**orders, "query": orders["query"] + " WHERE id > 0"}})
         feed.start().full_pass()
-        self.expect((1, 90), a=90)
+        self.expect((3, 93), a=90, b=3)
 
     # --- buyers ---
 

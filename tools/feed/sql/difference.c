@@ -570,11 +570,16 @@ static uint64_t amount_of(const sql_sent *sent, bool *is_total)
 }
 
 bool difference_is_other_row(const struct difference *d, const struct difference_base *base,
-                             const Oneid__V1__FeedFigure *figure, bool was_missed)
+                             const Oneid__V1__FeedFigure *figure, bool was_missed, bool is_edited)
 {
     const sql_sent *had = base->sent, *own = d->own;
     if (d->is_absent) /* such as an order that is not paid yet */
         return had->figure && figure && had->figure->record != figure->record;
+    msec_t ms = 0;
+    if (is_edited && !was_missed && /* an edit may change all cells, but not date old rows anew */
+        !(sql_figure_read_time(oneid_str_of(own->time), &ms) &&
+          ms + 60000 > (msec_t)(base->revision / 1000)))
+        return false;
     bool is_total = false;
     const bool moves = d->person != base->person;
     const bool is_repriced = amount_of(had, &is_total) != amount_of(own, &is_total);

@@ -79,9 +79,9 @@ bool difference_is_refund(const sql_record *r);
 bool difference_is_of_one_order(const sql_record *a, const sql_record *b);
 
 /* `d` takes the row for a correction of `base`. Is it another row instead? `was_missed`: a pass has
- * found its key missing in between. */
+ * found its key missing in between. `is_edited`: the query's file has changed. */
 bool difference_is_other_row(const struct difference *d, const struct difference_base *base,
-                             const Oneid__V1__FeedFigure *figure, bool was_missed);
+                             const Oneid__V1__FeedFigure *figure, bool was_missed, bool is_edited);
 /* Returns the base's content as an archived row, and leaves the base of the row with `figure`. */
 sql_sent *difference_archive(struct difference_base *base, const Oneid__V1__FeedFigure *figure,
                              struct sent_name name, struct arena *arena);

@@ -95,12 +95,10 @@ static enum difference_absence absence_of(const struct query_file *q)
 
 static void keep(struct sync_task *t, const struct sync_options *o)
 {
+    const uint32_t stay = sync_is_dry(o) ? ~SENT_FLAG(MISSING) : SYNC_FLAG_KEPT;
     t->out->outcome = SYNC_KEPT;
-    if (sync_is_dry(o))
-        stop_waiting(t);
-    else
-        sync_mark(t, t->out->row ? t->entry->flags & SYNC_FLAG_KEPT : SYNC_FLAG_KEPT,
-                  t->base.is_unsure ? 0 : t->entry->hash);
+    sync_mark(t, (t->entry->flags & stay) | (t->out->row ? 0 : SYNC_FLAG_KEPT),
+              t->base.is_unsure && !sync_is_dry(o) ? 0 : t->entry->hash);
 }
 
 /* An archiver may delete the items before their order, whose amount may be their sum. */
@@ -189,15 +187,14 @@ static bool find_difference(struct sync *s, struct sync_task *t, const struct sy
     return t->reads_row || !t->out->reason;
 }
 
-/* A row that has only inherited its key starts anew. After an edit of the file, all rows may differ
- * from their entries. */
+/* A row that has only inherited its key starts anew. */
 static bool find_reuse(struct sync *s, struct sync_task *t, const struct sync_options *o)
 {
     const struct difference_base base = t->base;
     const bool was_missed = sync_has_flag(t, SYNC_FLAG_KEPT);
     if (!s->file->keeps_deleted || !base.sent || !base.person ||
-        (o->is_backfill && !o->is_first && !was_missed) ||
-        !difference_is_other_row(&t->d, &base, t->out->row->figure, was_missed))
+        !difference_is_other_row(&t->d, &base, t->out->row->figure, was_missed,
+                                 o->is_backfill && !o->is_first))
         return true;
     sql_sent *archived = difference_archive(&t->base, t->out->row->figure, t->out->name, &s->arena);
     const bool is_read = find_difference(s, t, o);
