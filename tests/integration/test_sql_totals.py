@@ -351,10 +351,12 @@ class TotalsTest(unittest.TestCase):
         b.sign_in("admin")
         b.open("data", "feeds")
         b.see("12 orders have vanished from the database", "1 month differed at", "oneid has less: 1 order · 1,234.50",
-              "Refused rows of orders", "Not settled")
+              "Refused rows of orders", "Not settled", "Not known to be equal: oneid differs",
+              "Differing rows of orders")
         self.look(b, "en")
         b.set_look("zh", "dark")
-        b.see("有 12 笔订单已从数据库中消失", "oneid 少：1 笔 · 1,234.50", "被拒绝的行")
+        b.see("有 12 笔订单已从数据库中消失", "oneid 少：1 笔 · 1,234.50", "被拒绝的行", "尚不能确认一致：oneid 与数据库不一致",
+              "其买家名下没有这笔订单")
         self.look(b, "zh")
         b.click("确认…")
         b.check_access()
@@ -366,7 +368,7 @@ class TotalsTest(unittest.TestCase):
         self.feed.run("--resend", month_of(71))
         self.compare(differing=0, unsettled=0, unread=0)
         b.set_look("en", "light")
-        b.see("Equal to the database at")
+        b.see("Equal to the database at", "buyers of orders")
         self.look(b, "equal")
         self.assertEqual(b.faults(), [])
 

@@ -1,5 +1,6 @@
 /** A feed that reads SQL: its queries, their totals beside the database's, refused rows and the brake. */
-import type { SqlFeed as Feed, SqlFeedMonth as Month, SqlFeedSum as Sum, SqlFeedTotals as Totals } from 'openapi';
+import type { SqlFeed as Feed, SqlFeedMonth as Month, SqlFeedRows } from 'openapi';
+import type { SqlFeedSum as Sum, SqlFeedTotals as Totals } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { get, post } from '../../core/api';
@@ -153,7 +154,8 @@ const sumText = (label: string, orders: number, amount: number): string =>
 /** What the last comparison of a query has covered, and found. */
 function Compared({ totals, read_back: read }: Query): JSX.Element | null {
   const at = timeOf(totals?.compared_ms ?? read?.compared_ms ?? 0);
-  const counts = { ...read, months: totals && totals.equal + totals.differing + totals.unsettled, lines: totals?.lines };
+  const months = totals && totals.equal + totals.differing + totals.unsettled;
+  const counts = { ...read, months, lines: totals?.lines };
   const parts = COMPARED.flatMap((part) => (counts[part] ? `${t[part]} ${format.number(counts[part])}` : []));
   if (!parts.length) return null;
   return (
@@ -243,7 +245,7 @@ function Months(totals: Totals): JSX.Element {
   );
 }
 
-function Rows({ title, hint, rows = [] }: { title: string; hint?: string; rows: Query['refusals'] }): JSX.Element | null {
+function Rows({ title, hint, rows = [] }: { title: string; hint?: string; rows?: SqlFeedRows }): JSX.Element | null {
   if (!rows.length) return null;
   return (
     <Card title={title} hint={hint} flush>
