@@ -172,8 +172,8 @@ void consumer_defer_row(struct consumer *c)
     if (c->row.is_lookup)
         return;
     if (!all->follower) {
-        bool must_follow =
-            c->row.releases || c->row.is_refund || (c->row.event.n_spends > 0 && !c->row.is_record);
+        bool must_follow = c->row.n_had > 0 || c->row.is_refund ||
+                           (c->row.event.n_spends > 0 && !c->row.is_record);
         if (!must_follow || !h || (!h->open && all->n == 0))
             return;
         all->follower = c->current;
@@ -183,7 +183,9 @@ void consumer_defer_row(struct consumer *c)
     struct buf packed = {0};
     parcel_pack(&(struct parcel){.event = c->row.event, .sequel = c->row.sequel}, &packed);
     buf_put_varint(&all->following, c->row_line);
-    buf_put_u8(&all->following, c->row.releases);
+    buf_put_bytes(&all->following, buf_bytes(&packed));
+    buf_reset(&packed);
+    parcel_pack(&(struct parcel){.event = {.ids = c->row.had, .n_ids = c->row.n_had}}, &packed);
     buf_put_bytes(&all->following, buf_bytes(&packed));
     buf_free(&packed);
     c->has_row = false;
@@ -193,19 +195,20 @@ void consumer_defer_row(struct consumer *c)
 static bool read_deferred(struct consumer *c)
 {
     struct consumer_holds *all = &c->holds;
-    struct parcel parcel = {0};
+    struct parcel parcel = {0}, had = {0};
     struct reader r = reader_of(buf_bytes(&all->following));
     (void)reader_take(&r, all->followed_bytes);
     if (reader_left(&r) == 0 || c->feeder.failure)
         return false;
     c->row_line = reader_varint(&r);
-    bool releases = reader_u8(&r);
     arena_reset(&all->unpacked);
-    c->has_row = parcel_unpack(reader_bytes(&r), &all->unpacked, &parcel);
+    c->has_row = parcel_unpack(reader_bytes(&r), &all->unpacked, &parcel) &&
+                 parcel_unpack(reader_bytes(&r), &all->unpacked, &had);
     if (!c->has_row)
         feeder_fail(&c->feeder, c->row_line, ONEID_ERR_NOMEM, "");
-    c->row =
-        (struct table_event){.event = parcel.event, .sequel = parcel.sequel, .releases = releases};
+    c->row = (struct table_event){.event = parcel.event, .sequel = parcel.sequel};
+    c->row.had = had.event.ids;
+    c->row.n_had = had.event.n_ids;
     all->followed_bytes = all->following.len - reader_left(&r);
     return c->has_row;
 }

@@ -63,7 +63,7 @@ struct consumer_holds {
     struct arena unpacked;
 };
 
-enum { CONSUMER_REFUNDS = 4096 };
+enum { CONSUMER_REFUNDS = 4096, CONSUMER_CLAIMS = 4096 };
 
 /* Refunds that the cluster has taken without their orders. */
 struct consumer_refunds {
@@ -112,6 +112,10 @@ struct consumer {
     bool has_reject[OFFSETS_WINDOW]; /* by entry */
     struct consumer_holds holds;
     struct consumer_refunds refunds;
+    struct oneid_result
+        *claims[CONSUMER_CLAIMS]; /* rows that wait for an identity, by its digest */
+    struct buf had;      /* a parcel with the former identities of the row that was sent last */
+    struct arena moving; /* of one row's moves */
 
     struct consumer_counts counts; /* without those of `feeder` */
     bool is_broker_up;
@@ -181,6 +185,9 @@ void consumer_ask_refunds(struct consumer *c);
 bool consumer_await_order(struct consumer *c, struct offsets_entry *e);
 /* Is it time to read such a message again? */
 bool consumer_must_retry(const struct consumer *c);
+
+/* consumer_moves.c: the feeder's `on_answer`. */
+void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_result *r);
 
 /* consumer_status.c */
 void consumer_stop_partition(struct consumer *c, int32_t id, int64_t offset, const char *reason);

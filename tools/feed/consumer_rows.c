@@ -286,11 +286,15 @@ bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
     if (c->row.is_lookup)
         return send_lookup(c, e);
     bool must_follow =
-        c->awaits_release || c->row.releases ||
+        c->awaits_release || c->row.n_had > 0 ||
         (c->row.event.n_spends + c->row.event.n_coupons > 0 && !c->row.event.is_paid);
     if (!feeder_may_send(&c->feeder, &c->row.event) || (must_follow && c->feeder.n_pending > 0))
         return false;
-    c->awaits_release = c->row.releases;
+    c->awaits_release = c->row.n_had > 0;
+    const struct parcel had = {.event = {.ids = c->row.had, .n_ids = c->row.n_had}};
+    buf_reset(&c->had);
+    if (c->awaits_release)
+        parcel_pack(&had, &c->had);
     const struct parcel parcel = {.event = c->row.event, .sequel = c->row.sequel};
     if (feeder_send_parcel(&c->feeder, c->row_line, &parcel, e))
         offsets_add_part(e);
@@ -369,6 +373,7 @@ enum error_code consumer_open_rows(struct consumer *c, struct error *err)
                                      .on_doubts = on_doubts,
                                      .on_unmatched = consumer_watch_refund,
                                      .on_settled = on_settled,
+                                     .on_answer = consumer_move_identities,
                                      .skips_erased = true};
     assert(c->window.n == 0 && c->feeder.n_pending == 0 && c->n_rejects == 0);
     c->counts = consumer_count(c);
@@ -382,6 +387,10 @@ enum error_code consumer_open_rows(struct consumer *c, struct error *err)
 
 void consumer_close_rows(struct consumer *c)
 {
+    for (size_t i = 0; i < CONSUMER_CLAIMS; i++)
+        oneid_result_free(c->claims[i]);
+    buf_free(&c->had);
+    arena_close(&c->moving);
     kafka_close(&c->rejects);
     for (size_t i = 0; i < c->window.n; i++)
         rd_kafka_message_destroy(c->window.entries[(c->window.first + i) % OFFSETS_WINDOW].message);

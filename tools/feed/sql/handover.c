@@ -371,17 +371,20 @@ static enum error_code copy_noes(struct handover *h, const struct handover_claim
 /* --- claims --- */
 
 /* The preview makes sure that the identity leaves this holder, and no later one. */
-static enum error_code free_identity(struct handover *h, const struct oneid_identity *id,
-                                     uint64_t holder, bool *is_free, struct error *err)
+enum error_code handover_free(struct oneid_client *client, const struct oneid_identity *id,
+                              uint64_t holder, msec_t until_ms, bool *is_free, struct error *err)
 {
     const struct oneid_change change = {
         .size = sizeof change, .kind = ONEID_FREE, .ids = id, .n_ids = 1};
-    struct oneid_result *shown = oneid_wait(oneid_preview_change(h->client, &change, 0));
+    struct oneid_result *shown = oneid_wait(oneid_preview_change(client, &change, 0));
     const struct oneid_preview *preview = oneid_result_preview(shown);
-    *is_free = false;
-    if (!preview || preview->one_id != holder)
+    const struct oneid_graph *g = oneid_result_graph(shown);
+    bool is_newer = *is_free = false;
+    for (size_t i = 0; g && i < g->n_edges; i++)
+        is_newer |= g->edges[i]->b == g->asked && g->edges[i]->ts_ms > until_ms;
+    if (!preview || preview->one_id != holder || is_newer)
         return handover_end(shown, err);
-    struct oneid_result *done = oneid_wait(sent_rows_hand_over(h->client, id, preview));
+    struct oneid_result *done = oneid_wait(sent_rows_hand_over(client, id, preview));
     oneid_result_free(shown);
     *is_free = oneid_result_code(done) == ONEID_OK;
     return handover_end(done, err);
@@ -430,9 +433,10 @@ static enum error_code take_over(struct handover *h, struct handover_claim *c,
             return err->code;
     }
     const bool fails =
-        may_move && ((c->has_waited && copy_noes(h, c, &c->ids[1], &c->ids[0], err)) ||
-                     free_identity(h, &c->ids[1], holder->one_id, &is_free, err) ||
-                     (is_free && link_identity(h, c, false, out, err)));
+        may_move &&
+        ((c->has_waited && copy_noes(h, c, &c->ids[1], &c->ids[0], err)) ||
+         handover_free(h->client, &c->ids[1], holder->one_id, INT64_MAX, &is_free, err) ||
+         (is_free && link_identity(h, c, false, out, err)));
     return fails ? err->code : ERR_OK;
 }
 
@@ -557,7 +561,8 @@ static enum error_code free_dropped(struct handover *h, const struct handover_ro
     struct finding f;
     if (find(h, p, id, &row->stamp, &f, err) != ERR_OK)
         return err->code;
-    return f.is_named ? ERR_OK : free_identity(h, id, p->one_id, &(bool){false}, err);
+    return f.is_named ? ERR_OK
+                      : handover_free(h->client, id, p->one_id, INT64_MAX, &(bool){false}, err);
 }
 
 /* Makes a value of an open row current in the place of `id`, or none. The event ranks just above
@@ -603,7 +608,6 @@ enum error_code handover_give_up(struct handover *h, const struct handover_row *
         return ERR_OK;
     struct handover_row part = *row;
     struct held *rows = NULL;
-    arena_reset(&h->arena);
     if (row->other && read_rows(h, digest_of(h, difference_event_for(row->other, &h->arena).ids),
                                 false, &rows, err))
         return err->code;

@@ -54,6 +54,9 @@ enum error_code handover_has_open_row(struct handover *h, uint32_t query, uint64
 /* Has the person of `own`, which may be NULL, an open row in the query, as a merged member may? */
 enum error_code handover_is_open(struct handover *h, uint32_t query, const sql_sent *own, bool *out,
                                  struct error *err);
+/* Frees the holder's identity, unless it was linked after `until_ms`. It may return to her. */
+enum error_code handover_free(struct oneid_client *client, const struct oneid_identity *id,
+                              uint64_t holder, msec_t until_ms, bool *is_free, struct error *err);
 /* Frees the result. A refusal is no failure, unless a retry or another key may mend it. */
 enum error_code handover_end(struct oneid_result *r, struct error *err);
 void handover_close(struct handover *h);

@@ -38,6 +38,21 @@ static bool is_same_person(struct csv_events *e, const struct csv_row *row)
     return shares_one;
 }
 
+/* The next reading overwrites the event. Without memory, the identities stay where they are. */
+static void keep_ids(struct csv_events *e, struct csv_row *row, const struct oneid_event *was)
+{
+    bool differs = false;
+    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++)
+        differs |= csv_role_at(e, i) == COLUMN_ID && has_changed(e, row, i);
+    struct oneid_identity *had = differs ? arena_alloc(&e->made, was->n_ids * sizeof *had) : NULL;
+    for (size_t i = 0; had && i < was->n_ids; i++) {
+        const struct bytes copy = arena_copy(&e->made, bytes_of_str_of(was->ids[i].value));
+        had[row->n_had++] =
+            (struct oneid_identity){was->ids[i].ns, {(const char *)copy.data, copy.len}};
+    }
+    row->had = had;
+}
+
 /* A row opens a balance only once. Whose points count after that, only the mapping can say. */
 bool csv_update_compare(struct csv_events *e, struct csv_row *row, const struct csv_row *old,
                         struct complaint *why)
@@ -46,6 +61,8 @@ bool csv_update_compare(struct csv_events *e, struct csv_row *row, const struct 
         return true;
     const struct csv_event *was = csv_events_read(e, old, &(struct complaint){0});
     row->before = old->cells;
+    if (was && !was->is_unpaid)
+        keep_ids(e, row, &was->event);
     if (!was || was->is_unpaid || !is_same_person(e, row))
         row->before = NULL;
     for (size_t i = e->first_of[COLUMN_BALANCE]; row->before && i < e->n_places; i++) {
@@ -148,8 +165,6 @@ void csv_update_put_current(struct csv_events *e, const struct csv_row *row, siz
     if (envelope_is_gone(row) || (!is_news && (!has_value || row->before)))
         return;
     assert(to->n_current < COLUMN_CURRENT_MAX);
-    e->out.releases |=
-        is_news && e->places[i].column->ns->limit == 1 && value_before(e, row, i).len > 0;
     to->current = e->current;
     e->current[to->n_current++] =
         has_value ? e->ids[first_id] : (struct oneid_identity){.ns = e->places[i].column->ns->name};

@@ -4,8 +4,6 @@
 
 #include <cluster/schema.h>
 
-#include <string.h>
-
 static inline bool address_has_channel(const struct schema_namespace *ns,
                                        const struct schema_consent *consent)
 {

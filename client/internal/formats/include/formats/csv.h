@@ -33,6 +33,9 @@ struct csv_row {
     uint64_t item_line; /* of its item in a second table (formats/csv_join.h); else 0 */
     /* The cells before a member's update, with the made ones, if they have come in; else NULL. */
     const struct bytes *before;
+    /* The identities before a member's update, if it changes any. */
+    const struct oneid_identity *had;
+    size_t n_had;
 };
 
 /* Is it a refused row of the second table alone? Then `line` is of that table too. */

@@ -28,7 +28,6 @@ struct csv_event {
     bool is_unpaid;   /* nothing is sent, and only the flags are set: it does not count yet, or */
     bool is_left_out; /* `values` leaves it out, or it is a return that names no sale */
     bool is_footer;   /* it is left out, as a row of totals or a footer */
-    bool releases;    /* an update replaces the only value of a `current` identity */
     bool has_unsplit; /* a list has a usual separator that is none in the mapping */
     bool is_walk_in;  /* only its receipt names somebody */
     /* The names of `name_of`. With `into`, the row itself, and there is no event. */

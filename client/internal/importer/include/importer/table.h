@@ -93,7 +93,9 @@ struct table_event {
     struct sequel_plan sequel;
     const struct complaint *left_out; /* the cells that event.ignored stands for */
     bool is_unpaid;                   /* the row itself is not sent */
-    bool is_record, is_refund, is_left_out, has_unsplit, releases; /* as in struct csv_event */
+    bool is_record, is_refund, is_left_out, has_unsplit; /* as in struct csv_event */
+    const struct oneid_identity *had;                    /* as in struct csv_row */
+    size_t n_had;
     /* Only after a pause. An early order is to be sent, not noted: it comes again when it is whole.
      * It then `was_begun`, also with CSV_REFUSED; if it `was_sent`, it is only to be noted. */
     bool is_early, was_begun, was_sent;

@@ -1,0 +1,102 @@
+"""A member's identities follow the updates of her row in a Kafka feed (docs/reference/envelopes.md#members)."""
+import itertools
+import pathlib
+import unittest
+from datetime import timedelta
+
+from binlog import TEXT, Debezium, Table
+from feeding import Feed, now
+from harness import PATIENT, Cluster
+from kafka_broker import Broker
+from test_sql_identities import SCHEMA
+
+MEMBERS = Table("members", dict.fromkeys(("id", "card", "openid", "unionid", "phone"), TEXT))
+MAPPING = "columns: {card: id member, openid: id openid, unionid: id unionid, phone: id phone}\ncurrent: [phone]\n"
+CASES = itertools.count(10)
+
+
+class IdentitiesTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.broker = Broker()
+        cls.addClassCleanup(cls.broker.close)
+        cls.cluster = Cluster(nodes=1, shards=2, schema=SCHEMA).start()
+        cls.addClassCleanup(cls.cluster.stop)
+        cls.feed = Feed(cls.cluster, cls.broker, "members", "debezium", {"members": MAPPING})
+        cls.addClassCleanup(cls.feed.stop)
+        cls.feed.start()
+
+    def setUp(self):
+        n = next(CASES)
+        self.a, self.b, self.x, self.y = (f"{letter}{n}" for letter in "abxy")
+        self.p, self.q = (f"+86139{n}00000{k}" for k in (1, 2))
+        self.db, self.rows, self.time = Debezium(), {}, now() - timedelta(hours=1)
+
+    def put(self, key, **cells):
+        """Returns the messages of an insert or an update, a second after the last one."""
+        self.time += timedelta(seconds=1)
+        old = self.rows.get(key)
+        self.rows[key] = {**(old or {"id": key}), **cells}
+        return self.db.update(MEMBERS, self.time, old, **cells) if old else self.db.insert(MEMBERS, self.time,
+                                                                                           self.rows[key])
+
+    def deliver(self, *changes):
+        self.feed.send(sum(changes, []))
+        self.feed.settle()
+
+    def people(self):
+        return [self.cluster.json("get", f"member:{card}", *PATIENT) for card in (self.a, self.b)]
+
+    def ids(self, namespace):
+        return [person["identities"].get(namespace, []) for person in self.people()]
+
+    def current(self):
+        return [person.get("current", {}).get("phone") for person in self.people()]
+
+    def test_identities_move_with_their_row(self):
+        self.deliver(self.put("1", card=self.a, openid=self.x, unionid=self.y, phone=self.p),
+                     self.put("1", card=self.b))
+        self.assertEqual(self.ids("openid") + self.ids("unionid"), [[], [self.x], [], [self.y]])
+        self.assertEqual(self.current(), [None, self.p])
+
+    def test_a_dropped_openid_leaves_and_makes_room(self):
+        self.deliver(self.put("1", card=self.a, openid=self.x, unionid=self.x), self.put("2", card=self.b),
+                     self.put("1", openid=None, unionid=self.y))
+        self.assertEqual(self.ids("openid") + self.ids("unionid"), [[], [], [self.y], []])
+
+    def test_a_former_phone_stays_until_another_row_has_it(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p), self.put("2", card=self.b), self.put("1", phone=self.q))
+        self.assertEqual(self.ids("phone"), [[self.p, self.q], []])
+        self.deliver(self.put("2", phone=self.p))
+        self.assertEqual((self.ids("phone"), self.current()), ([[self.q], [self.p]], [self.q, self.p]))
+
+    def test_shared_identities_stay_until_the_first_row_drops_them(self):
+        self.deliver(self.put("1", card=self.a, openid=self.x, phone=self.p))
+        self.deliver(self.put("2", card=self.b, openid=self.x, phone=self.p))
+        self.assertEqual((self.ids("openid"), self.current()), ([[self.x], []], [self.p, None]))
+        self.deliver(self.put("1", openid=None, phone=None))
+        self.assertEqual((self.ids("openid"), self.current()), ([[], [self.x]], [None, self.p]))
+
+    def test_swaps_hold_through_a_replay(self):
+        self.deliver(self.put("1", card=self.a, openid=self.x, phone=self.p),
+                     self.put("2", card=self.b, openid=self.y, phone=self.q))
+        for x, y, p, q in ((self.y, self.x, self.q, self.p), (self.x, self.y, self.p, self.q)):
+            self.deliver(self.put("1", openid=x, phone=p), self.put("2", openid=y, phone=q))
+            self.assertEqual((self.ids("openid"), self.current()), ([[x], [y]], [p, q]))
+        before = self.feed.metric("messages_total")
+        self.feed.rewind()
+        total = before + sum(self.broker.ends(self.feed.topic))
+        self.cluster.wait(lambda: self.feed.metric("messages_total") >= total, "the topic is read again")
+        self.deliver(self.put("3", card=self.x))
+        self.assertEqual((self.ids("openid"), self.current()), ([[self.x], [self.y]], [self.p, self.q]))
+
+    def test_a_list_names_the_remedy_for_an_identity_with_two_owners(self):
+        mapping = pathlib.Path(self.cluster.folder, "list.yml")
+        mapping.write_text("columns: {card: id member, openid: id openid}")
+        for card in (self.a, self.b):
+            out = self.cluster.ctl("import", "-", "--map", str(mapping), *PATIENT,
+                                   data=f"card,openid\n{card},{self.x}\n")
+        self.assertIn("oneidctl free IDENTITY --to OWNER", out.stdout)
+        self.assertIn(f"openid:{self.x} with member:{self.b}", self.cluster.ctl("refused", *PATIENT).stdout)
+        self.cluster.ctl("free", f"openid:{self.x}", "--to", f"member:{self.b}", "--yes", *PATIENT)
+        self.assertEqual(self.ids("openid"), [[], [self.x]])

@@ -1,0 +1,122 @@
+/* Makes a member's identities follow her row (docs/internals/feeds.md#members). Its calls block. */
+#include "consumer_internal.h"
+
+#include "figure.h"
+#include "handover.h"
+
+#include <formats/value.h>
+
+static const struct schema_namespace *kind_of(struct consumer *c, const struct oneid_identity *id)
+{
+    return schema_namespace_by_name(schema_version_schema(c->contact.schema), bytes_of_str(id->ns));
+}
+
+static uint64_t digest_of(struct consumer *c, const struct oneid_identity *id)
+{
+    const struct schema *s = schema_version_schema(c->contact.schema);
+    return id ? difference_digest(s, id, &c->moving, &(struct bytes){0}) : 0;
+}
+
+static bool has(struct consumer *c, const struct oneid_identity *ids, size_t n, uint64_t digest)
+{
+    while (n > 0 && digest_of(c, &ids[n - 1]) != digest)
+        n--;
+    return digest && n > 0;
+}
+
+/* NULL: it has no usable identity. */
+static const struct oneid_identity *member_of(struct consumer *c, const struct oneid_event *e)
+{
+    const struct oneid_identity *best = NULL;
+    for (const struct oneid_identity *id = e->ids; id != e->ids + e->n_ids; id++) {
+        if (digest_of(c, id) && (!best || kind_of(c, id)->priority < kind_of(c, best)->priority))
+            best = id;
+    }
+    return best;
+}
+
+/* Frees the identity if the member `giver` has it, or if it is its holder's former one. Then links
+ * it if the row names it. A row that names it in vain waits. */
+static enum error_code move(struct consumer *c, const struct oneid_result *row,
+                            const struct oneid_identity *id, uint64_t giver, struct error *err)
+{
+    const struct oneid_event *e = oneid_result_event(row);
+    const struct oneid_identity *member = member_of(c, e), ids[] = {member ? *member : *id, *id};
+    const uint64_t digest = digest_of(c, id);
+    struct oneid_client *client = c->process->client;
+    struct oneid_result *r = oneid_wait(oneid_get(client, id, 0, 0));
+    const struct oneid_profile *p = oneid_result_profile(r);
+    const bool claims = has(c, e->ids, e->n_ids, digest);
+    bool is_free = oneid_result_code(r) == ONEID_ERR_NOT_FOUND;
+    msec_t ms = e->ts_ms ? e->ts_ms : clock_wall_ms();
+    (void)sql_figure_read_time(e->time, &ms);
+    const msec_t until_ms = ms - oneid_result_outcome(row)->duplicate; /* a replay loses a tie */
+    const bool is_taken = p && claims && !has(c, p->ids, p->n_ids, digest_of(c, ids));
+    const bool leaves =
+        p && (is_taken || !claims) &&
+        (has(c, p->ids, p->n_ids, giver) ||
+         (kind_of(c, id)->keeps_newest && !has(c, p->current, p->n_current, digest)));
+    const bool fails = leaves && handover_free(client, id, p->one_id, until_ms, &is_free, err);
+    if (handover_end(r, err) != ERR_OK || fails)
+        return err->code;
+    if (is_taken && !is_free) {
+        oneid_result_free(c->claims[digest % CONSUMER_CLAIMS]);
+        c->claims[digest % CONSUMER_CLAIMS] = oneid_result_copy(row);
+    }
+    struct oneid_event link = {.size = sizeof link, .ids = ids, .n_ids = 2, .spares_erased = true};
+    link.message_id = difference_message_id((struct difference_stamp){0}, "link",
+                                            (uint64_t)clock_wall_us(), &c->moving);
+    link.source = e->source;
+    link.ts_ms = ms;
+    link.is_backfill = e->is_backfill;
+    link.current = id;
+    link.n_current = has(c, e->current, e->n_current, digest);
+    is_free &= claims;
+    return is_free ? handover_end(oneid_wait(oneid_ingest(client, &link, 0)), err) : ERR_OK;
+}
+
+/* An identity that the row has had goes to the row that waits for it, or else is freed. */
+static enum error_code drop(struct consumer *c, const struct oneid_result *row,
+                            const struct oneid_identity *id, uint64_t giver, struct error *err)
+{
+    const struct oneid_event *e = oneid_result_event(row);
+    const uint64_t digest = digest_of(c, id);
+    struct oneid_result **slot = &c->claims[digest % CONSUMER_CLAIMS], *claim = *slot;
+    const struct oneid_event *other = claim ? oneid_result_event(claim) : NULL;
+    const bool is_claimed = other && has(c, other->ids, other->n_ids, digest);
+    const bool waits = is_claimed && digest_of(c, member_of(c, other)) != giver;
+    const bool goes = digest && digest != giver && !has(c, e->ids, e->n_ids, digest) &&
+                      (waits || !kind_of(c, id)->keeps_newest);
+    claim = (waits ? goes : is_claimed) ? claim : NULL;
+    *slot = claim ? NULL : *slot;
+    const enum error_code rc = goes ? move(c, waits ? claim : row, id, giver, err) : ERR_OK;
+    oneid_result_free(claim);
+    return rc;
+}
+
+/* A row with former identities is alone in flight. Its drops make room under a limit. */
+void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_result *r)
+{
+    struct consumer *c = consumer;
+    const struct oneid_event *e = oneid_result_event(r);
+    const struct oneid_outcome *out = oneid_result_outcome(r);
+    struct parcel old = {0};
+    struct error err = {0};
+    bool is_refused = false;
+    if (oneid_result_code(r) != ONEID_OK || !c->decoder.tables || !e || e->name ||
+        e->n_counters + e->n_spends > 0)
+        return;
+    for (size_t i = 0; i < out->n_refused; i++)
+        is_refused |= strcmp(out->refused[i]->reason, "limit") == 0;
+    arena_reset(&c->moving);
+    bool fails = c->had.len > 0 && !parcel_unpack(buf_bytes(&c->had), &c->moving, &old);
+    const uint64_t giver = digest_of(c, member_of(c, &old.event));
+    for (size_t i = 0; i < old.event.n_ids && !fails; i++)
+        fails = drop(c, r, &old.event.ids[i], giver, &err);
+    for (size_t i = 0; is_refused && i < e->n_ids && !fails; i++) {
+        const bool was_own = has(c, old.event.ids, old.event.n_ids, digest_of(c, &e->ids[i]));
+        fails = move(c, r, &e->ids[i], was_own ? giver : 0, &err);
+    }
+    if (fails)
+        feeder_fail(&c->feeder, line, ONEID_ERR_UNAVAILABLE, err.msg);
+}
