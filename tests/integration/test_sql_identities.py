@@ -317,6 +317,18 @@ class ClosingTest(Shop):
         self.db.update("users", 2, mobile=None, deleted=1)
         self.becomes(lambda: self.current("phone", self.a) + self.current("email", self.a), [self.p, None])
 
+    def test_a_closed_account_without_a_current_address_leaves_the_open_one_its_own(self):
+        self.db.update("users", 1, mail=self.mail)
+        self.db.update("users", 2, mail=f"old.{self.mail}")
+        self.begin()
+        self.db.update("users", 2, mail=None)
+        self.feed.full_pass("users")
+        self.db.update("users", 2, deleted=1)
+        self.becomes(lambda: self.get(self.b)["tags"], ["closed"])
+        self.cluster.ctl("link", f"member:{self.a}", f"member:{self.b}", "--force", "--yes", *PATIENT)
+        self.feed.full_pass("users")
+        self.assertEqual(self.current("email", self.a), [self.mail])
+
 
 class NoesTest(Shop):
     def test_an_old_no_holds_for_the_address_that_its_row_gets(self):

@@ -618,7 +618,11 @@ enum error_code handover_give_up(struct handover *h, const struct handover_row *
     for (size_t i = 0; p && i < p->n_ids && rc == ERR_OK; i++) {
         const struct oneid_identity *id = &p->ids[i];
         const bool stays = namespace_of(h, id->ns)->keeps_newest;
-        if (stays == restates && gives_up(h, &part, id))
+        const bool lacks_current =
+            stays && !oneid_find_identity(p->current, p->n_current, id->ns) &&
+            (difference_is_closed(row->sent) ||
+             difference_has_changed(row->sent, difference_identity_cell(digest_of(h, id))));
+        if (stays == restates && (lacks_current || gives_up(h, &part, id)))
             rc = (stays ? replace_current : free_dropped)(h, row, p, id, err);
     }
     return handover_end(r, err) != ERR_OK ? err->code : rc;
