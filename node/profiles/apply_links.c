@@ -3,6 +3,7 @@
 #include "apply_internal.h"
 #include "backfill.h"
 #include "erase.h"
+#include "holdings.h"
 #include "marks.h"
 #include "records.h"
 #include "runs.h"
@@ -221,7 +222,9 @@ static void link_one(struct applying *a, size_t j)
     ptrdiff_t value = aliases_origin(a->c, j);
     if (value >= 0 && record_find(&a->p.rec, a->c->ids[value]) < 0)
         return; /* its value is refused, or another APPLY follows */
-    if (record_find(&a->p.rec, id) >= 0 || is_skipped(a->c, id) || !may_link_now(a, j))
+    if (record_find(&a->p.rec, id) >= 0 || is_skipped(a->c, id) ||
+        (walk_ins_is_receipt(a->m, id) && holdings_has_left(a->m, &a->p, a->record)) ||
+        !may_link_now(a, j))
         return;
     if (!machine_owns(a->m, slot_of_identity(id))) {
         add_missing(a, j, 0);

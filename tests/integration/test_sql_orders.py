@@ -102,7 +102,7 @@ class Sql:
         """`changed` names all rows, so each quick pass reads them."""
         return query("orders", f"""SELECT id, no AS "field order_no", buyer AS "id member", at AS "time", state,
             yuan * 1.0 AS "field amount", '{self.shop}' AS "field shop" FROM orders""", event="order",
-                     columns={"state": "void"}, values={"state": {"paid": "stands", "new": "unpaid"}},
+                     columns={"state": "void"}, values={"state": {"paid": "stands", "new": "unpaid", "void": "void"}},
                      changed="SELECT id FROM orders", compare_where=f"shop = {self.shop}", **mapping)
 
     def refunds(self, buyer='o.buyer AS "id member",', refund="r.id", **mapping):
@@ -254,6 +254,14 @@ class Sql:
         self.expect((2, 111), a=0, b=111)
         self.cluster.wait(lambda: self.holder("SO-000001") == ["b"], "the receipt follows")
 
+    def test_an_order_that_arrived_cancelled_loses_its_buyer(self):
+        self.sell(1, "SO-1", "a", 100, state="void")
+        feed = self.start(orders=self.orders(walk_ins="receipt"))
+        self.move(1, "b")
+        feed.quick_pass()
+        self.db.update("orders", 1, buyer=None, state="paid")
+        self.expect((1, 100), a=0, b=0)
+
     def test_a_deleted_order_returns_without_its_buyer(self):
         self.sell(1, "SO-1", "a", 100)
         self.sell(2, "SO-2", "b", 1)
@@ -336,9 +344,10 @@ class PostgreSQLTest(Sql, Shop):
     server_class = PostgreSQL
 
 
-SALES = Table("sales", {"id": "bigint", "no": TEXT, "shop": TEXT, "buyer": TEXT, "at": "datetime", "yuan": MONEY})
+SALES = Table("sales", {"id": "bigint", "no": TEXT, "shop": TEXT, "buyer": TEXT, "at": "datetime", "yuan": MONEY,
+                        "off": "bigint"})
 RETURNS = Table("returns", SALES.columns)
-COLUMNS = "no: field order_no, shop: field shop, buyer: id member, at: time, yuan: field amount"
+COLUMNS = "no: field order_no, shop: field shop, buyer: id member, at: time, yuan: field amount, off: void"
 OF_SALES = f"event: order\nwalk_ins: receipt\nkeep_deleted: true\ncolumns: {{{COLUMNS}}}\n"
 OF_RETURNS = OF_SALES.replace("{", "{id: refund, ")
 
@@ -346,7 +355,7 @@ OF_RETURNS = OF_SALES.replace("{", "{id: refund, ")
 class ChangesTest(Shop):
     def sale(self, number, buyer, yuan, minute=0):
         return {"id": 1, "no": self.named(number), "shop": self.shop, "buyer": self.named(buyer),
-                "at": self.began + timedelta(minutes=minute), "yuan": yuan}
+                "at": self.began + timedelta(minutes=minute), "yuan": yuan, "off": 0}
 
     def follows_changes(self, db, more=""):
         broker = Broker()
@@ -364,10 +373,18 @@ class ChangesTest(Shop):
             feed.settle()
             self.expect((1, 360), **{card: 360 * (card == buyer) for card in "abc"})
             self.assertEqual(self.holder("SO-000001"), [buyer] if buyer else [])
-        feed.stop()
+        other = {**self.sale("SO-000009", "c", 7), "id": 9, "off": 1}
+        feed.send(db.insert(SALES, next(clock), other))
+        for cells in ({"buyer": None}, {"off": 0}):
+            feed.settle()
+            feed.send(db.update(SALES, next(clock), other, **cells))
+            other.update(cells)
+        self.expect((2, 367), c=0)
         feed.rewind()
-        feed.start().settle()
-        self.expect((1, 360), a=0, b=0, c=0)
+        self.cluster.wait(lambda: feed.metric("messages_total") >= 2 * sum(broker.ends(feed.topic)), "the replay")
+        feed.send(db.insert(RETURNS, next(clock), {**self.sale("SO-000001", "a", 9, 2), "id": 2}))
+        feed.settle()
+        self.expect((2, 358), a=0, b=0, c=0)
         return feed, row, clock
 
     @needs_kafka
@@ -376,7 +393,7 @@ class ChangesTest(Shop):
         feed, row, clock = self.follows_changes(db)
         feed.send(db.delete(SALES, next(clock), row) + db.insert(SALES, next(clock), self.sale("SO-2", "c", 50, 2)) +
                   db.insert(RETURNS, next(clock), self.sale("SO-2", "c", 5, 3)))
-        self.expect((2, 405), c=45)
+        self.expect((3, 403), c=45)
 
     @needs_kafka
     def test_a_held_order_moves(self):

@@ -14,15 +14,14 @@ static bool find_sheet(struct machine *m, const struct profile *p, name_id event
 {
     const struct sheet like = {.place.hash = sheet_hash(event, key), .kind = SHEET_IDLE};
     struct book b;
-    return p->rec.book && book_open(m, p->rec.book, &b) && book_get(&b, &like, out) &&
-           walk_ins_content(out);
+    return p->rec.book && book_open(m, p->rec.book, &b) && book_get(&b, &like, out);
 }
 
 /* --- receipts --- */
 
 static bool owns_other_order(struct machine *m, const struct profile *p, const struct sheet *s)
 {
-    const uint64_t owner = walk_ins_content(s)->owner;
+    const uint64_t owner = sheet_group_at(s, &(size_t){0}).best->owner;
     const struct arena_mark mark = arena_mark(&m->scratch);
     struct sheet_head h;
     struct sheet other;
@@ -41,7 +40,7 @@ static ptrdiff_t find_receipt(const struct machine *m, const struct record *r,
                               const struct sheet *s)
 {
     for (size_t i = 0; !r->is_walk_in && i < r->n_ids; i++) {
-        if (r->ids[i].handle == walk_ins_content(s)->owner)
+        if (r->ids[i].handle == sheet_group_at(s, &(size_t){0}).best->owner)
             return walk_ins_is_receipt(m, r->ids[i].id) ? (ptrdiff_t)i : -1;
     }
     return -1;
@@ -73,6 +72,17 @@ ptrdiff_t holdings_leaving_receipt(struct machine *m, struct profile *p, const s
         !sheet_group_at(&s, &(size_t){0}).is_cancelled)
         return -1;
     return leaving_receipt(m, p, &s);
+}
+
+bool holdings_has_left(struct machine *m, const struct profile *p, const struct record_message *r)
+{
+    struct sheet s;
+    if (!r || r->version.seq == 0 || machine_rules(m) < RULES_ONE_MODEL ||
+        !find_sheet(m, p, r->event, r->key, &s) || !sheet_is_removed(&s))
+        return false;
+    const struct version *v = &r->version, *last = &sheet_group_at(&s, &(size_t){0}).best->v;
+    return (v->flags & VERSION_IS_REFUND) ||
+           (v->updated != last->updated ? v->updated < last->updated : v->seq <= last->seq);
 }
 
 /* --- one order --- */
@@ -176,7 +186,8 @@ static struct holding holding_of(struct machine *m, const struct move_order *o, 
     if (p.rec.state == PROFILE_MERGING || p.rec.state == PROFILE_REDIRECT)
         return (struct holding){.person = p.rec.state == PROFILE_MERGING ? p.id : p.rec.target,
                                 .flags = HOLDING_IS_AWAY};
-    if (p.rec.state != PROFILE_LIVE || !find_sheet(m, &p, o->event, o->key, &s))
+    if (p.rec.state != PROFILE_LIVE || !find_sheet(m, &p, o->event, o->key, &s) ||
+        !walk_ins_content(&s))
         return h;
     const struct standing now = standing_of(&s, &m->scratch);
     const struct sheet_group g = sheet_group_at(&s, &(size_t){0});

@@ -7,8 +7,10 @@
 /* COMMAND_ORDER_READ; proto/moves.h has the contents. */
 void holdings_read(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                    struct reply *out);
-/* After an UPDATE: if it has moved an order away, the place of the receipt that must follow. The
- * record is then fully fetched. -1: there is none. */
+/* After a command that has moved or removed an order: the place of the receipt that must follow.
+ * The record is then fully fetched. -1: there is none. */
 ptrdiff_t holdings_leaving_receipt(struct machine *m, struct profile *p, const struct command *c);
+/* Is a database's message about a removed order, which it does not bring back? */
+bool holdings_has_left(struct machine *m, const struct profile *p, const struct record_message *r);
 
 #endif

@@ -458,19 +458,22 @@ static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
         return !has_old || csv_update_compare(e, now, &old, why) ? CSV_ROW : CSV_FAILED;
     }
     enum csv_status status = v->frame.old ? read_image(v, true, &old, why) : CSV_ROW;
-    if (status != CSV_ROW || !counts(e, &old))
+    if (status != CSV_ROW)
         return status == CSV_FAILED ? status : CSV_ROW;
+    const uint64_t holder = csv_receipt_holder(e, &old);
+    const bool leaves = holder && holder != csv_receipt_holder(e, now);
+    if (!counts(e, &old) && !(leaves && csv_outcome_of(e, &old) == CSV_CANCELLED))
+        return CSV_ROW;
     if (!csv_order_has_key(e, &old)) {
         const struct csv_event *was = csv_events_read(e, &old, why);
         v->change.has_counted =
             was && (was->event.name || was->event.n_counters + was->event.n_spends > 0);
         v->skipped[ENVELOPE_SKIP_UPDATE] += v->change.has_counted;
     } else if (!replaces(e, now, &old)) {
-        const uint64_t holder = counts(e, now) ? csv_receipt_holder(e, &old) : 0;
-        v->change.frees_receipt = holder && holder != csv_receipt_holder(e, now);
-        v->change.op = v->change.frees_receipt ? ENVELOPE_FORMER : ENVELOPE_UPDATE;
-        v->former = v->change.frees_receipt ? *now : old;
-        *now = v->change.frees_receipt ? old : *now;
+        v->change.frees_receipt = leaves;
+        v->change.op = leaves ? ENVELOPE_FORMER : ENVELOPE_UPDATE;
+        v->former = leaves ? *now : old;
+        *now = leaves ? old : *now;
     }
     return CSV_ROW;
 }

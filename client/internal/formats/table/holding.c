@@ -577,7 +577,8 @@ static const char *add_order(const struct adding *a)
     if (a->table->row_id.n > 0 && a->op != ENVELOPE_DELETE && g->now->record)
         g->number_eraser = put_number(a, read_as_void(a, *c->now));
     if (had_key && is_same_address(at, was) && holding_record(e, c->old) != g->now->record &&
-        holding_counts(outcome_of(e, *c->old))) {
+        (holding_counts(outcome_of(e, *c->old)) ||
+         (e->map->walk_ins && outcome_of(e, *c->old) == CSV_CANCELLED))) {
         g->old = copy_cells(a, c->old);
         g->old->record = holding_record(e, c->old);
     }

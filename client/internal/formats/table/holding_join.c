@@ -3,16 +3,8 @@
 
 #include <stdio.h>
 
-/* For each answer, in this order. */
-enum step {
-    STEP_OPEN,
-    STEP_FREE_NOW,
-    STEP_FREE_OLD,
-    STEP_VERSION,
-    STEP_VOID_NOW,
-    STEP_VOID_OLD,
-    STEPS
-};
+/* For each answer, in this order. The last two give voids. */
+enum step { STEP_OPEN, STEP_FREE_NOW, STEP_FREE_OLD, STEP_VERSION, STEP_NOW, STEP_OLD, STEPS };
 
 struct joining {
     struct holding *holding;
@@ -329,8 +321,8 @@ static enum csv_status give_void(const struct joining *j, const Oneid__V1__HeldR
     if ((order && order->record == image->record && !uncovers_idle) || !read_order(j, image))
         return CSV_END;
     j->batch->change.frees_receipt = frees;
-    const uint64_t holder = order && order->n_buyers ? csv_receipt_holder(j->events, j->row) : 0;
-    if (frees != (holder && holder != order->buyers[0]))
+    const uint64_t holder = order && order->record ? csv_receipt_holder(j->events, j->row) : 0;
+    if (frees != (holder && (!order->n_buyers || holder != order->buyers[0])))
         return CSV_END;
     rank(j, h->void_ms, 2 * h->void_revision, image->time_ms);
     bool is_delete = !order && j->group->change.op == ENVELOPE_DELETE;
@@ -363,7 +355,7 @@ enum csv_status holding_next(struct holding *h, struct holding_batch *b, struct 
         else if (step == STEP_VERSION)
             status = give_version(&j);
         else if (a->outcome == ROW_HOLD(TAKEN))
-            status = give_void(&j, step == STEP_FREE_NOW || step == STEP_VOID_NOW ? g->now : g->old,
+            status = give_void(&j, step == STEP_FREE_NOW || step == STEP_NOW ? g->now : g->old,
                                step < STEP_VERSION);
     }
     return status;
