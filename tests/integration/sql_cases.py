@@ -165,20 +165,22 @@ class Cases:
             feed.full_pass()
             self.assertEqual(self.sales(), (1, yuan))
 
-    def test_a_commit_that_is_days_late_counts_after_the_full_pass(self):
+    def test_a_late_commit_brings_new_rows_at_once_and_old_changes_in_the_full_pass(self):
         self.sells(self.order(1, 100, updated_at=ago(days=3)))
         feed = self.load({"orders": self.of_orders(changed=CHANGED)}, **ON_DEMAND)
         slow, self.db.connection = self.db.connection, self.server.connect(self.name)
         with contextlib.closing(slow), slow.cursor() as cursor:
             cursor.execute("BEGIN")
+            cursor.execute(f"INSERT INTO orders VALUES ({', '.join(['%s'] * 8)})",
+                           tuple(self.order(2, 20, updated_at=ago(minutes=10)).values()))
             cursor.execute("UPDATE orders SET fen = 12000, updated_at = %s WHERE id = 1", (ago(days=2.5),))
             self.db.insert("orders", self.order(3, 3))
             self.cluster.wait(lambda: self.sales() == (2, 103), "a quick pass brings the later order")
             cursor.execute("COMMIT")
         feed.quick_pass()
-        self.assertEqual(self.sales(), (2, 103), "no cursor sees this change")
+        self.assertEqual(self.sales(), (3, 123), "no cursor sees a change that is days old")
         feed.full_pass()
-        self.assertEqual(self.sales(), (2, 123))
+        self.assertEqual(self.sales(), (3, 143))
 
     def test_a_deleted_line_leaves_its_order(self):
         def lines():
