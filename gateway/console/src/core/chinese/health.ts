@@ -304,7 +304,8 @@ export const HEALTH = {
   sql_key_zero_date: 'table 的键列中有零日期；请改用主键',
   sql_changed_columns:
     'changed 必须选出各键列，使用 :since 时还要再选出一个日期时间；' +
-    'Unix 时间戳请选出 FROM_UNIXTIME(t) 或 to_timestamp(t)，并把 t 与 UNIX_TIMESTAMP(:since) 或 extract(epoch from :since)::bigint 比较',
+    'Unix 时间戳请选出 FROM_UNIXTIME(t) 或 to_timestamp(t)，' +
+    '并把 t 与 UNIX_TIMESTAMP(:since) 或 extract(epoch from :since)::bigint 比较',
   sql_changed_finds_nothing: 'changed 把数字与日期时间 :since 比较，因此找不到任何变更；请写成 UNIX_TIMESTAMP(:since)',
   sql_feed_in_rehearsal: '本集群是演练集群，不会读取数据库',
   sql_former_query:
