@@ -7,10 +7,11 @@ from harness import PATIENT, Cluster
 from sql_feeding import ON_DEMAND, ShopDatabase, SqlFeed, ago, query
 
 SCHEMA = """identities: [{name: member, limit: 1}, {name: openid, limit: 3}]
-traits: [{name: wallet, type: counter}, {name: stars, type: counter}]
+traits: [{name: city, type: enum}, {name: wallet, type: counter}, {name: stars, type: counter}]
 events:
   order:
     key: order_no
+    search: true
     history_days: 400
     fields: {order_no: text, amount: number, channel: enum}
     lines: {sku: enum, qty: number, amount: number}
@@ -241,6 +242,48 @@ class MariaDBTest(unittest.TestCase):
         for shop in s, other:
             shop.feed.full_pass().wait_verdict()
             self.assertEqual(shop.feed.complaints(), {})
+
+    def test_a_doubled_order_stays_listed_while_the_sample_changes(self):
+        shop = self.shop
+        shop.send("other", ts=f"{shop.paid:%FT%T}", event={
+            "name": "order", "order_no": shop.id(2), "amount": 50, "channel": "csv"})
+        shop.start().add_orders(*range(5, 1600))
+        for _ in range(2):
+            shop.feed.full_pass()
+            self.assertIn("feed_rows_refused", shop.feed.complaints())
+
+    def test_an_edited_file_is_not_equal_before_its_own_comparison(self):
+        feed = self.shop.start().feed
+        feed.wait_verdict()
+        self.cluster.wait(lambda: feed.state()["queries"][0]["step"] == "follows", "no pass runs")
+        members = feed.stop().queries["members"]
+        sleep = "LENGTH(CONCAT(pg_sleep(9)))" if self.shop.db.is_postgresql else "SLEEP(9)"
+        feed.declare({**feed.queries, "members": {
+            **members, "query": members["query"].replace("wallet AS", f"wallet + 7 + {sleep} AS")}})
+        feed.start()
+        self.cluster.wait(lambda: feed.state()["queries"][0]["step"] == "compares", "the edited file is read")
+        self.assertEqual(feed.state()["verdict"], "unsettled")
+        self.assertNotIn("members: equal", self.check().stdout)
+
+    def test_rows_that_the_feed_sends_again_are_no_misses_of_changed(self):
+        shop = self.shop
+        shop.db.run("CREATE TABLE homes (id INT PRIMARY KEY, card VARCHAR(40), city VARCHAR(9), t DATETIME)")
+        shop.db.insert("homes", *({"id": n, "card": shop.id(1 + n % 3), "city": f"c{n}", "t": ago(days=9)}
+                                  for n in range(6)))
+        feed = SqlFeed(self.cluster, shop.db, {
+            "members": query("users", 'SELECT id, id AS "id member" FROM users'),
+            "homes": query("homes", 'SELECT id, card AS "id member", city AS "trait city" FROM homes',
+                           changed="SELECT id, t FROM homes WHERE t >= :since")}, **ON_DEMAND)
+        self.addCleanup(feed.close)
+        feed.start().wait_passes("full", (), {}, 1, 1)
+        for n in (3, 4, 5):
+            shop.db.run("DELETE FROM homes WHERE id = %s", n)
+            before = feed.metric("full_passes_total")
+            feed.run("--compare")
+            feed.wait_passes("full", (), before, 1, 1).quick_pass("homes")
+            self.cluster.wait(lambda n=n: feed.metric("query_removed_total")["homes"] == n - 2, "the home is removed")
+        feed.quick_pass("homes")
+        self.assertNotIn("feed_misses_changes", feed.complaints())
 
     def test_changes_during_passes_are_no_difference(self):
         s = self.shop.start(keys={})

@@ -8,6 +8,8 @@
 #include <formats/value.h>
 #include <oneid/history.h>
 
+#include <stdlib.h>
+
 enum {
     SAMPLE = 500,          /* rows, at most about */
     CHANGED_MAX = 20000,   /* rows that are read back because they have changed */
@@ -82,7 +84,7 @@ static enum error_code check_order(struct tracker *t, const struct query_row *ro
 
 /* --- the rows that are read back --- */
 
-/* Each pass has another sample. */
+/* Each pass has another sample. A load takes the first names, which are hashes. */
 static bool is_sampled(const struct tracker *t, struct sent_name name)
 {
     const uint64_t draw = hash_u64(name.id + t->report->reading.compared_ms);
@@ -91,7 +93,7 @@ static bool is_sampled(const struct tracker *t, struct sent_name name)
         if (listed == name.id)
             return true;
     }
-    return draw % (1 + t->work.full.rows / SAMPLE) == 0;
+    return t->work.state.stage == STAGE_LOADS || draw % (1 + t->work.full.rows / SAMPLE) == 0;
 }
 
 /* The pass has just brought the list in line with the database, so the list can name the rows. */
@@ -103,6 +105,8 @@ static enum error_code pick_rows(struct tracker *t, struct error *err)
     struct sent_scan scan = c->scan;
     struct sent_brief *briefs;
     size_t n, n_picked = 0;
+    const bool loads = t->work.state.stage == STAGE_LOADS && !c->is_whole;
+    scan.limit = loads ? (uint32_t)(SAMPLE - c->n_scanned) : 0;
     if (!scan.next.id)
         t->report->reading.compared_ms = (uint64_t)clock_wall_ms();
     if (sent_rows_scan(t->shared->client, &scan, &t->shared->arena, &briefs, &n, err))
@@ -120,13 +124,14 @@ static enum error_code pick_rows(struct tracker *t, struct error *err)
     if (tracker_add_entries(t, names, t->file.map.into ? 0 : n_picked, &c->picked, NULL, err))
         return err->code;
     c->scan = scan;
-    c->scan.is_done |= t->file.map.into != NULL;
+    c->n_scanned += n;
+    c->scan.is_done |= t->file.map.into || (loads && c->n_scanned >= SAMPLE);
     return ERR_OK;
 }
 
 static enum error_code judge_row(struct tracker *t, struct tracker_batch *b,
                                  const struct query_row *row, const struct oneid_result *answer,
-                                 struct error *err)
+                                 bool was_listed, struct error *err)
 {
     struct comparison *c = &t->work.comparison;
     Oneid__V1__FeedReadBack *counts = &t->report->reading, before = *counts;
@@ -134,7 +139,7 @@ static enum error_code judge_row(struct tracker *t, struct tracker_batch *b,
     const bool fails =
         read_back_judge(t, row, answer, &difference, err) ||
         (row->figure && t->file.map.event->is_searched && t->file.map.event->n_scopes == 0 &&
-         is_sampled(t, row->name) && check_order(t, row, err));
+         (was_listed || is_sampled(t, row->name)) && check_order(t, row, err));
     const bool repairs = !fails && difference.code && c->repairs && b != &c->resent;
     if (fails || repairs) /* the row is judged again */
         *counts = before;
@@ -152,6 +157,11 @@ static enum error_code read_rows_back(struct tracker *t, struct tracker_batch *b
     const struct sync_options options = {.resends = b == &t->work.comparison.resent};
     struct oneid_call *calls[IN_FLIGHT];
     struct sync_result sent;
+    uint64_t listed[2 * SQL_REPORT_LISTED + 1]; /* sending takes a row off the list */
+    size_t n_listed = 0;
+    while (sql_report_listed(t->report, n_listed, &listed[n_listed]))
+        n_listed++;
+    qsort(listed, n_listed, sizeof *listed, order_u64);
     enum error_code rc = tracker_send(t, b, &options, &sent, err);
     const msec_t until_ms = clock_mono_ms() + STEP_MS;
     for (size_t i = 0, asked = 0, n_judged = 0; i < sent.n_rows; i++) {
@@ -165,8 +175,11 @@ static enum error_code read_rows_back(struct tracker *t, struct tracker_batch *b
         if (!calls[i % IN_FLIGHT])
             continue;
         struct oneid_result *answer = oneid_wait(calls[i % IN_FLIGHT]);
+        const bool was_listed =
+            bsearch(&sent.rows[i].name.id, listed, n_listed, sizeof *listed, order_u64);
         const bool is_late = n_judged++ > 0 && clock_mono_ms() > until_ms;
-        if (rc != ERR_OK || is_late || (rc = judge_row(t, b, sent.rows[i].row, answer, err)))
+        if (rc != ERR_OK || is_late ||
+            (rc = judge_row(t, b, sent.rows[i].row, answer, was_listed, err)))
             key_list_add(&b->list, sent.rows[i].key);
         oneid_result_free(answer);
     }
@@ -193,7 +206,8 @@ void comparison_begin(struct tracker *t)
     for (size_t i = 0; i < t->file.map.n_columns; i++)
         has_members |= t->file.map.columns[i].is_total;
     const bool is_due = t->work.state.wish != WISH_NONE || c->whole_ms == 0 ||
-                        last->differing > 0 || clock_mono_ms() - c->whole_ms >= WHOLE_EVERY_MS;
+                        (last->differing > 0 && !last->has_repeated) ||
+                        clock_mono_ms() - c->whole_ms >= WHOLE_EVERY_MS;
     const bool is_whole = last->differing > SQL_REPORT_LISTED ||
                           (has_members && is_due && t->work.state.stage != STAGE_LOADS);
     const struct comparison next = {.whole_ms = is_whole ? clock_mono_ms() : c->whole_ms,

@@ -16,7 +16,7 @@ struct comparison {
     msec_t whole_ms;  /* when it last began to read all rows back; monotonic */
     /* Of the full pass under way: */
     bool is_whole, repairs;
-    uint64_t n_changed, wide_surveys;
+    uint64_t n_scanned, n_changed, wide_surveys;
     struct sent_scan scan;
     struct tracker_batch picked, resent; /* rows that are read back */
 };

@@ -202,7 +202,7 @@ static enum error_code next_keys(struct tracker *t, struct error *err)
 {
     struct tracker_full *p = &t->work.full;
     struct key_list more = {0};
-    p->batch.at = 0;
+    p->batch.at = p->counted = 0;
     enum error_code rc = paging_next_keys(&t->paging, &p->last_key, &p->batch.list, err);
     for (size_t n = p->batch.list.n;
          rc == ERR_OK && n == PAGING_KEYS && p->is_fresh && p->batch.list.n < LOADED_PER_STEP;

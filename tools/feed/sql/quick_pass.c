@@ -17,7 +17,7 @@ void quick_pass_suspect(struct tracker *t, const struct sync_result *result)
     if (!changed_has_since(&t->paging) || t->work.state.stage != STAGE_FOLLOWS)
         return;
     for (const struct sync_row *r = result->rows; r && r < result->rows + result->n_rows; r++) {
-        if (r->outcome == SYNC_SENT && r->row &&
+        if (r->outcome == SYNC_SENT && r->has_changed &&
             q->n_suspects < sizeof q->suspects / sizeof *q->suspects)
             q->suspects[q->n_suspects++] = hash64(r->key);
     }
@@ -60,23 +60,27 @@ static enum error_code leave_to_full_pass(struct tracker *t, struct error *err)
     return ERR_OK;
 }
 
-/* Adds the new keys of a page. Before the first answer, a key is new if the list lacks it. */
+/* Adds the new keys of a page. If the last answer cannot tell, as at a start or after a mass
+ * deletion, a key is new if the list lacks it. */
 static enum error_code sift_newest(struct tracker *t, const struct key_list *page, bool *has_old,
                                    struct error *err)
 {
     struct tracker_quick *q = &t->work.quick;
     struct sent_name names[PAGING_KEYS];
     Oneid__V1__SentRow *entries[PAGING_KEYS];
-    const bool is_first = !q->cursor.has_newest;
+    bool asks_list = page->n == PAGING_KEYS;
     assert(page->n <= PAGING_KEYS);
-    for (size_t i = 0; is_first && i < page->n; i++)
+    for (size_t i = 0; asks_list && i < page->n; i++)
+        asks_list = !cursor_had_newest(&q->cursor, page->keys[i]);
+    asks_list |= !q->cursor.has_newest;
+    for (size_t i = 0; asks_list && i < page->n; i++)
         names[i] = sent_name_of(page->keys[i]);
     arena_reset(&t->shared->arena);
-    if (is_first && sent_rows_read(t->shared->client, t->work.progress->number, names, page->n,
-                                   &t->shared->arena, entries, err))
+    if (asks_list && sent_rows_read(t->shared->client, t->work.progress->number, names, page->n,
+                                    &t->shared->arena, entries, err))
         return err->code;
     for (size_t i = 0; i < page->n; i++) {
-        if (is_first ? entries[i]->revision > 0 : cursor_had_newest(&q->cursor, page->keys[i])) {
+        if (asks_list ? entries[i]->revision > 0 : cursor_had_newest(&q->cursor, page->keys[i])) {
             *has_old = true;
             continue;
         }

@@ -189,6 +189,25 @@ void sql_report_refuse(struct sql_report *r, size_t query, uint64_t key_hash, st
     refuse(r->queries[query].kept, key_hash, key, bytes_of_str(reason));
 }
 
+/* Its columns as a person would read them. */
+static struct buf key_text(struct bytes key)
+{
+    struct buf text = {0};
+    for (struct reader r = reader_of(key); r.ok && reader_left(&r) > 0;) {
+        const struct bytes column = reader_bytes(&r);
+        text_put(&text, text.len > 0 ? ", " : "");
+        buf_put(&text, column.data, column.len);
+    }
+    return text;
+}
+
+void sql_report_refuse_row(struct sql_report *r, size_t query, struct bytes key, const char *reason)
+{
+    struct buf text = key_text(key);
+    sql_report_refuse(r, query, sent_name_of(key).id, buf_bytes(&text), reason);
+    buf_free(&text);
+}
+
 void sql_report_accept(struct sql_report *r, size_t query, uint64_t key_hash)
 {
     struct sql_report_kept *k = r->queries[query].kept;
@@ -280,12 +299,7 @@ bool sql_report_has_differed(const struct sql_report_query *q, uint64_t key_hash
 
 void sql_report_differ(struct sql_report_query *q, struct bytes key, const char *reason)
 {
-    struct buf text = {0};
-    for (struct reader r = reader_of(key); r.ok && reader_left(&r) > 0;) {
-        const struct bytes column = reader_bytes(&r);
-        text_put(&text, text.len > 0 ? ", " : "");
-        buf_put(&text, column.data, column.len);
-    }
+    struct buf text = key_text(key);
     q->reading.differing++;
     q->reading.has_repeated |= sql_report_has_differed(q, sent_name_of(key).id);
     put_sample(&q->kept->differing, sent_name_of(key).id, buf_bytes(&text), bytes_of_str(reason));

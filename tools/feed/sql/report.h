@@ -69,6 +69,9 @@ void sql_report_metrics(const struct sql_report *r, struct buf *out);
 /* `key` is the key's columns as a person would read them, such as "17" or "north, 17". */
 void sql_report_refuse(struct sql_report *r, size_t query, uint64_t key_hash, struct bytes key,
                        const char *reason);
+/* The same for a key as in struct query_row. */
+void sql_report_refuse_row(struct sql_report *r, size_t query, struct bytes key,
+                           const char *reason);
 /* The row was sent or is gone, so it is not refused any more. It is cheap for any other row. */
 void sql_report_accept(struct sql_report *r, size_t query, uint64_t key_hash);
 /* The row's person is erased, so the row is neither refused nor a difference any more. */

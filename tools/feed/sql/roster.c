@@ -134,6 +134,8 @@ static enum error_code assign(struct tracker *t, Oneid__Feed__Progress *progress
     p->is_declared = s->must_store = true;
     t->work.progress = p;
     t->work.state = state_resume(p, t->file.hash, has_rows);
+    if (t->work.state.stage != STAGE_FOLLOWS) /* another file was compared */
+        oneid__v1__feed_read_back__init(&t->report->read);
     return ERR_OK;
 }
 

@@ -79,6 +79,7 @@ struct sync_row {
     struct sent_name name;
     enum sync_outcome outcome;
     bool is_new;              /* it had no entry */
+    bool has_changed;         /* in the database, since its entry was written */
     bool is_loss;             /* it has needed `may_remove` or `may_close` */
     bool begins_wait;         /* its entry gets the flag MISSING; also set if the call then fails */
     bool is_too_old;          /* the row no longer counts, but its order is retired, and stays */

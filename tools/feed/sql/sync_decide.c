@@ -257,6 +257,7 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
     const struct query_row *row = t->out->row;
     const bool is_erased = sync_has_flag(t, SENT_FLAG(ERASED));
     const bool is_same = row && row->hash == t->entry->hash;
+    t->out->has_changed = row && !is_same && (t->entry->hash != 0 || t->out->is_new);
     t->is_contested = sync_has_flag(t, SYNC_FLAG_CONTESTED) ||
                       (row && !t->out->is_new && sync_is_unjudged(s->file, t->entry->flags));
     t->base.is_unsure = o->resends || t->entry->hash == 0 ||

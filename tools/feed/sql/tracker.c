@@ -4,7 +4,6 @@
 
 #include <base/arena_must.h>
 #include <base/order.h>
-#include <base/text.h>
 
 #include <assert.h>
 
@@ -66,14 +65,7 @@ uint64_t tracker_known(const struct sent_counts *counts)
 
 void tracker_refuse(struct tracker *t, struct bytes key, const char *reason)
 {
-    struct buf text = {0};
-    for (struct reader r = reader_of(key); r.ok && reader_left(&r) > 0;) {
-        struct bytes column = reader_bytes(&r);
-        text_put(&text, text.len > 0 ? ", " : "");
-        buf_put(&text, column.data, column.len);
-    }
-    sql_report_refuse(&t->shared->report, t->place, sent_name_of(key).id, buf_bytes(&text), reason);
-    buf_free(&text);
+    sql_report_refuse_row(&t->shared->report, t->place, key, reason);
     t->work.unlisted_erased = 0; /* its entry may be erased already */
 }
 
@@ -86,8 +78,9 @@ void tracker_check_case(struct tracker *t, const struct query_row *row)
                              "two people; correct it, or select it from the members' table"));
 }
 
-/* Tells the file what its page needs. The progress then points to the file's unknown birthdays. */
-static void prepare_file(struct tracker *t, const struct tracker_batch *batch)
+/* Tells the file what its page needs. The progress then points to the file's unknown birthdays. A
+ * page that is tried again must not count its birthdays twice. */
+static void prepare_file(struct tracker *t, const struct tracker_batch *batch, size_t at)
 {
     Oneid__Feed__QueryProgress *p = t->work.progress;
     struct birthdays *b = &t->file.birthdays;
@@ -95,7 +88,8 @@ static void prepare_file(struct tracker *t, const struct tracker_batch *batch)
         b->unknown[b->n] = p->unknown_birthdays[b->n];
     p->unknown_birthdays = b->unknown;
     t->file.pass = t->work.pass;
-    t->file.is_scanning = batch == &t->work.full.batch && t->work.state.pass != PASS_MERGES;
+    t->file.is_scanning = batch == &t->work.full.batch && t->work.state.pass != PASS_MERGES &&
+                          at >= t->work.full.counted;
 }
 
 /* A page may show that earlier rows were sent with a wrong birthday or spelling. */
@@ -143,6 +137,7 @@ static void take_outcome(struct tracker *t, const struct sync_row *r)
 struct reading {
     struct tracker *tracker;
     struct sql_answer *answer;
+    size_t at;          /* of its keys in their batch */
     enum error_code rc; /* of the database */
 };
 
@@ -160,7 +155,10 @@ static enum error_code read_rows(void *ctx, const struct bytes *keys, size_t n,
 {
     struct reading *r = ctx;
     *answer = r->answer;
-    return r->rc = paging_read(&r->tracker->paging, keys, n, r->answer, err);
+    r->rc = paging_read(&r->tracker->paging, keys, n, r->answer, err);
+    if (r->rc == ERR_OK && r->tracker->file.is_scanning)
+        r->tracker->work.full.counted = r->at + n;
+    return r->rc;
 }
 
 /* Halves a page that the database has not given, or refuses its only key. */
@@ -255,13 +253,13 @@ enum error_code tracker_send(struct tracker *t, struct tracker_batch *b,
                              struct error *err)
 {
     struct tracker_work *w = &t->work;
-    struct reading reading = {.tracker = t, .answer = &t->shared->answer};
+    struct reading reading = {.tracker = t, .answer = &t->shared->answer, .at = b->at};
     size_t n = (size_t)min_u64(w->page_keys, tracker_batch_left(b));
     assert(n > 0 && w->state.stage != STAGE_NONE);
     assert(!options || !options->may_remove || state_has_all_marks(w->state));
     *result = (struct sync_result){0};
     t->shared->page.n_rows = 0;
-    prepare_file(t, b);
+    prepare_file(t, b, b->at);
     enum error_code rc = fetch(&reading, b->list.keys + b->at, n, options, result, err);
     take_findings(t);
     w->is_counted &= !options;
@@ -282,12 +280,13 @@ enum error_code tracker_load(struct tracker *t, struct tracker_batch *b, size_t 
 {
     struct tracker_shared *s = t->shared;
     const struct sync_options o = complete(t, (struct sync_options){0});
-    struct reading reading = {.tracker = t, .answer = &s->loaded[s->n_loaded++ % 2]};
+    struct reading reading = {
+        .tracker = t, .answer = &s->loaded[s->n_loaded++ % 2], .at = b->at + *n_flying};
     assert(*n_flying + n <= tracker_batch_left(b));
     t->work.is_counted = false;
     const struct sync_query q = {&t->file, t->work.progress->number, read_rows, &reading,
                                  on_linked};
-    prepare_file(t, b);
+    prepare_file(t, b, b->at + *n_flying);
     enum error_code rc =
         sync_load(s->sync, &q, b->list.keys + b->at + *n_flying, n, &o, result, err);
     take_findings(t);

@@ -55,6 +55,7 @@ struct tracker_full {
     uint64_t sent;    /* the report's count at its beginning */
     uint64_t settled; /* it ends at the latest when so many removal passes have */
     bool is_fresh;    /* it loads, and no key of its last page had an entry */
+    size_t counted;   /* the keys of `batch` whose rows the file has seen */
     struct buf last_key;
     struct runs hashes;
     struct spill keys;
