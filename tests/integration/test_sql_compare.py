@@ -255,13 +255,12 @@ class MariaDBTest(unittest.TestCase):
     def test_an_edited_file_is_not_equal_before_its_own_comparison(self):
         feed = self.shop.start().feed
         feed.wait_verdict()
-        self.cluster.wait(lambda: feed.state()["queries"][0]["step"] == "follows", "no pass runs")
         members = feed.stop().queries["members"]
-        sleep = "LENGTH(CONCAT(pg_sleep(9)))" if self.shop.db.is_postgresql else "SLEEP(9)"
+        sleep = "LENGTH(CONCAT(pg_sleep(3600)))" if self.shop.db.is_postgresql else "SLEEP(3600)"
         feed.declare({**feed.queries, "members": {
             **members, "query": members["query"].replace("wallet AS", f"wallet + 7 + {sleep} AS")}})
         feed.start()
-        self.cluster.wait(lambda: feed.state()["queries"][0]["step"] == "compares", "the edited file is read")
+        self.cluster.wait(lambda: feed.state()["state"] == "runs", "the new copy has reported")
         self.assertEqual(feed.state()["verdict"], "unsettled")
         self.assertNotIn("members: equal", self.check().stdout)
 
