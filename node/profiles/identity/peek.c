@@ -88,7 +88,7 @@ static bool predict_link(struct peeking *k, size_t j)
     if (at >= 0)
         return origin < 0 || aliases_are_joined(r, (size_t)value, (size_t)at);
     uint32_t room = limits_room(k->m, r, id.ns), coming = 0;
-    if (room == 0 || (walk_ins_is_receipt(k->m, id) && r->n_moved + r->more_moved > 0))
+    if (room == 0 || (walk_ins_is_receipt(k->m, id) && r->book))
         return false; /* the receipt may have left this person with its order */
     for (size_t i = 0; i < k->n_missing; i++)
         coming += k->coming[i].ns == id.ns;

@@ -8,6 +8,7 @@
 #include <cluster/rules.h>
 #include <proto/doubt.h>
 #include <proto/graph.h>
+#include <proto/sent_row.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -276,6 +277,22 @@ static void test_a_feed_moves_an_order_in_any_order_of_its_messages(void **state
         assert_int_equal(points(w, word), 7);
     }
     world_check(w);
+}
+
+/* An order that never had its receipt displaces none when it is removed. */
+static void test_a_peek_promises_no_link_to_the_receipt_of_a_removed_order(void **state)
+{
+    struct world *w = *state;
+    struct identity ids[] = {named(w, "m1"), named(w, "a2")};
+    const struct command peek = {.type = COMMAND_PEEK, .ids = ids, .n_ids = 2};
+    FIRM("m1 city=a");
+    assert_int_equal(world_run(w, &peek).status, REPLY_MISSING);
+    FIRM("m1 | order_no=R1 amount=10 updated=1 seq=1");
+    FIRM("m1 | order_no=R1 updated=2 seq=2 void=" SENT_VOID_REMOVED);
+    const struct reply predicted = world_run(w, &peek);
+    FIRM("m1 a2 | order_no=R1 amount=10 updated=1 seq=1");
+    assert_int_equal(owner(w, "a2"), 0);
+    assert_int_equal(predicted.status, REPLY_ELSE);
 }
 
 static void test_a_spend_never_leaves_with_its_receipt(void **state)
@@ -731,6 +748,7 @@ int main(void)
         TEST(test_a_refused_receipt_refuses_its_order, setup_refusing),
         TEST(test_an_unlinked_receipt_takes_its_order_along, setup),
         TEST(test_a_feed_moves_an_order_in_any_order_of_its_messages, setup),
+        TEST(test_a_peek_promises_no_link_to_the_receipt_of_a_removed_order, setup),
         TEST(test_a_spend_never_leaves_with_its_receipt, setup),
         TEST(test_an_unlink_never_counts_an_order_twice, setup),
         TEST(test_a_correction_outlasts_the_import_of_its_receipt, setup),
