@@ -10,8 +10,11 @@ from harness import PATIENT, Cluster
 from kafka_broker import Broker
 from test_sql_identities import SCHEMA
 
-MEMBERS = Table("members", dict.fromkeys(("id", "card", "openid", "unionid", "phone"), TEXT))
-MAPPING = "columns: {card: id member, openid: id openid, unionid: id unionid, phone: id phone}\ncurrent: [phone]\n"
+MEMBERS = Table("members", dict.fromkeys(("id", "card", "openid", "unionid", "phone", "sms", "note"), TEXT))
+MAPPING = """columns: {card: id member, openid: id openid, unionid: id unionid, phone: id phone,
+  sms: consent marketing.sms}
+current: [phone]
+"""
 CASES = itertools.count(10)
 
 
@@ -76,6 +79,60 @@ class IdentitiesTest(unittest.TestCase):
         self.assertEqual((self.ids("openid"), self.current()), ([[self.x], []], [self.p, None]))
         self.deliver(self.put("1", openid=None, phone=None))
         self.assertEqual((self.ids("openid"), self.current()), ([[], [self.x]], [None, self.p]))
+
+    def test_a_row_that_gets_its_first_number_takes_nothing_from_another_member(self):
+        self.deliver(self.put("1", card=self.a, openid=self.x, phone=self.p))
+        self.deliver(self.put("2", phone=self.p), self.put("2", card=self.b))
+        self.assertEqual(self.current(), [self.p, None])
+        self.deliver(self.put("3", openid=self.x, phone=self.p), self.put("3", card=self.y))
+        self.assertEqual((self.ids("openid"), self.current()), ([[self.x], []], [self.p, None]))
+
+    def texted(self):
+        """The phones of this test that may get an SMS."""
+        out = self.cluster.ctl("export", "true", "--ids", "phone", "--consent", "marketing.sms", *PATIENT).stdout
+        return [phone for phone in (self.p, self.q) if phone in out]
+
+    def share_a_phone_and_say_no(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p, sms="1"))
+        self.deliver(self.put("2", card=self.b, phone=self.p[3:], sms="1"))
+        self.assertEqual(self.texted(), [self.p])
+        self.deliver(self.put("1", sms="0"))
+        self.assertEqual(self.texted(), [])
+
+    def test_a_no_follows_a_shared_phone(self):
+        self.share_a_phone_and_say_no()
+        self.deliver(self.put("1", phone=None))
+        self.assertEqual((self.current(), self.texted()), ([None, self.p], []))
+
+    def test_a_no_follows_a_shared_phone_after_a_restart(self):
+        self.share_a_phone_and_say_no()
+        self.feed.stop()
+        self.feed.start()
+        self.deliver(self.put("1", phone=None), self.put("2", note="moved"))
+        self.assertEqual((self.current(), self.texted()), ([None, self.p], []))
+
+    def test_a_phone_that_was_given_up_brings_no_opt_out(self):
+        self.deliver(self.put("2", card=self.b, sms="1"), self.put("1", card=self.a, phone=self.p, sms="0"))
+        self.deliver(self.put("1", phone=None), self.put("2", phone=self.p))
+        self.assertEqual(self.texted(), [self.p])
+
+    def test_a_copy_forgets_its_waiting_rows_in_a_rebalance(self):
+        feed = Feed(self.cluster, self.broker, "shared", "debezium", {"members": MAPPING}, partitions=2)
+        self.addCleanup(feed.stop)
+
+        def change_both(prefix, has_openid):
+            for partition, (card, openid) in enumerate(((self.a, self.x), (self.b, self.y))):
+                feed.send(self.put(prefix + card, card=prefix + card, openid=openid if has_openid else None), partition)
+            feed.settle()
+
+        feed.start(1)
+        change_both("holds", True)
+        change_both("", True)
+        feed.start(2).wait_shared()
+        change_both("", False)
+        self.cluster.terminate(feed.key(2))
+        change_both("holds", False)
+        self.assertEqual(self.ids("openid"), [[], []])
 
     def test_swaps_hold_through_a_replay(self):
         self.deliver(self.put("1", card=self.a, openid=self.x, phone=self.p),

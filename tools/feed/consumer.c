@@ -222,6 +222,7 @@ static enum error_code survey(struct consumer *c, struct error *err)
         return err->code;
     if (c->topic.n_partitions < c->n_partitions)
         return topic_error(&c->topic, RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION, err);
+    consumer_forget_claims(c); /* another copy may have read their rows' later changes */
     c->history = present(c);
     c->is_surveyed = c->is_broker_up = true;
     for (int32_t i = 0; i < c->n_partitions; i++) {

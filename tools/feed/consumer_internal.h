@@ -110,6 +110,7 @@ struct consumer {
     size_t n_rejects;    /* in flight */
     struct buf reject;
     bool has_reject[OFFSETS_WINDOW]; /* by entry */
+    bool is_update[OFFSETS_WINDOW];  /* likewise, as in struct table_event */
     struct consumer_holds holds;
     struct consumer_refunds refunds;
     struct oneid_result
@@ -188,6 +189,7 @@ bool consumer_must_retry(const struct consumer *c);
 
 /* consumer_moves.c: the feeder's `on_answer`. */
 void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_result *r);
+void consumer_forget_claims(struct consumer *c);
 
 /* consumer_status.c */
 void consumer_stop_partition(struct consumer *c, int32_t id, int64_t offset, const char *reason);

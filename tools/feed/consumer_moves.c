@@ -36,9 +36,11 @@ static const struct oneid_identity *member_of(struct consumer *c, const struct o
 }
 
 /* Frees the identity if the member `giver` has it, or if it is its holder's former one. Then links
- * it if the row names it. A row that names it in vain waits. */
+ * it if the row names it. A row that names it in vain waits. If it `was_shared`, the holder's noes
+ * go along. */
 static enum error_code move(struct consumer *c, const struct oneid_result *row,
-                            const struct oneid_identity *id, uint64_t giver, struct error *err)
+                            const struct oneid_identity *id, uint64_t giver, bool was_shared,
+                            struct error *err)
 {
     const struct oneid_event *e = oneid_result_event(row);
     const struct oneid_identity *member = member_of(c, e), ids[] = {member ? *member : *id, *id};
@@ -56,17 +58,20 @@ static enum error_code move(struct consumer *c, const struct oneid_result *row,
         p && (is_taken || !claims) &&
         (has(c, p->ids, p->n_ids, giver) ||
          (kind_of(c, id)->keeps_newest && !has(c, p->current, p->n_current, digest)));
-    const bool fails = leaves && handover_free(client, id, p->one_id, until_ms, &is_free, err);
+    struct oneid_event link = {.size = sizeof link, .ids = ids, .n_ids = 2, .spares_erased = true};
+    link.source = e->source;
+    const struct schema *s = schema_version_schema(c->contact.schema);
+    const bool fails =
+        leaves && ((claims && was_shared && handover_pass_noes(client, s, &link, until_ms, err)) ||
+                   handover_free(client, id, p->one_id, until_ms, &is_free, err));
     if (handover_end(r, err) != ERR_OK || fails)
         return err->code;
     if (is_taken && !is_free) {
         oneid_result_free(c->claims[digest % CONSUMER_CLAIMS]);
         c->claims[digest % CONSUMER_CLAIMS] = oneid_result_copy(row);
     }
-    struct oneid_event link = {.size = sizeof link, .ids = ids, .n_ids = 2, .spares_erased = true};
     link.message_id = difference_message_id((struct difference_stamp){0}, "link",
                                             (uint64_t)clock_wall_us(), &c->moving);
-    link.source = e->source;
     link.ts_ms = ms;
     link.is_backfill = e->is_backfill;
     link.current = id;
@@ -89,12 +94,13 @@ static enum error_code drop(struct consumer *c, const struct oneid_result *row,
                       (waits || !kind_of(c, id)->keeps_newest);
     claim = (waits ? goes : is_claimed) ? claim : NULL;
     *slot = claim ? NULL : *slot;
-    const enum error_code rc = goes ? move(c, waits ? claim : row, id, giver, err) : ERR_OK;
+    const enum error_code rc = goes ? move(c, waits ? claim : row, id, giver, waits, err) : ERR_OK;
     oneid_result_free(claim);
     return rc;
 }
 
-/* A row with former identities is alone in flight. Its drops make room under a limit. */
+/* A row with former identities is alone in flight. Its drops make room under a limit. It takes the
+ * others along only if its strongest identity is replaced: a weaker one may have been shared. */
 void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_result *r)
 {
     struct consumer *c = consumer;
@@ -110,13 +116,26 @@ void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_
         is_refused |= strcmp(out->refused[i]->reason, "limit") == 0;
     arena_reset(&c->moving);
     bool fails = c->had.len > 0 && !parcel_unpack(buf_bytes(&c->had), &c->moving, &old);
-    const uint64_t giver = digest_of(c, member_of(c, &old.event));
+    const struct oneid_identity *was = member_of(c, &old.event), *is = member_of(c, e);
+    const uint64_t giver = digest_of(c, was);
+    const bool is_replaced =
+        was && is && kind_of(c, was) == kind_of(c, is) && !has(c, e->ids, e->n_ids, giver);
     for (size_t i = 0; i < old.event.n_ids && !fails; i++)
         fails = drop(c, r, &old.event.ids[i], giver, &err);
     for (size_t i = 0; is_refused && i < e->n_ids && !fails; i++) {
-        const bool was_own = has(c, old.event.ids, old.event.n_ids, digest_of(c, &e->ids[i]));
-        fails = move(c, r, &e->ids[i], was_own ? giver : 0, &err);
+        const bool was_own = c->had.len > 0
+                                 ? has(c, old.event.ids, old.event.n_ids, digest_of(c, &e->ids[i]))
+                                 : c->is_update[line % OFFSETS_WINDOW];
+        fails = move(c, r, &e->ids[i], was_own && is_replaced ? giver : 0, was_own, &err);
     }
     if (fails)
         feeder_fail(&c->feeder, line, ONEID_ERR_UNAVAILABLE, err.msg);
+}
+
+void consumer_forget_claims(struct consumer *c)
+{
+    for (size_t i = 0; i < CONSUMER_CLAIMS; i++) {
+        oneid_result_free(c->claims[i]);
+        c->claims[i] = NULL;
+    }
 }

@@ -291,6 +291,7 @@ bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
     if (!feeder_may_send(&c->feeder, &c->row.event) || (must_follow && c->feeder.n_pending > 0))
         return false;
     c->awaits_release = c->row.n_had > 0;
+    c->is_update[c->row_line % OFFSETS_WINDOW] = c->row.is_update;
     const struct parcel had = {.event = {.ids = c->row.had, .n_ids = c->row.n_had}};
     buf_reset(&c->had);
     if (c->awaits_release)
@@ -387,8 +388,7 @@ enum error_code consumer_open_rows(struct consumer *c, struct error *err)
 
 void consumer_close_rows(struct consumer *c)
 {
-    for (size_t i = 0; i < CONSUMER_CLAIMS; i++)
-        oneid_result_free(c->claims[i]);
+    consumer_forget_claims(c);
     buf_free(&c->had);
     arena_close(&c->moving);
     kafka_close(&c->rejects);

@@ -370,6 +370,36 @@ static enum error_code copy_noes(struct handover *h, const struct handover_claim
 
 /* --- claims --- */
 
+static bool is_linked_after(const struct oneid_graph *g, msec_t ms)
+{
+    for (size_t i = 0; g && i < g->n_edges; i++) {
+        if (g->edges[i]->b == g->asked && g->edges[i]->ts_ms > ms)
+            return true;
+    }
+    return false;
+}
+
+enum error_code handover_pass_noes(struct oneid_client *client, const struct schema *schema,
+                                   const struct oneid_event *link, msec_t until_ms,
+                                   struct error *err)
+{
+    struct handover h = {.client = client, .schema = schema};
+    struct handover_claim c = {.ids = {link->ids[0], link->ids[1]}};
+    struct bytes normal;
+    (void)difference_digest(schema, &c.ids[1], &h.arena, &normal);
+    c.ids[1].value = (struct oneid_str){(const char *)normal.data, normal.len};
+    (void)snprintf(c.source, sizeof c.source, "%.*s", (int)link->source.len,
+                   link->source.len ? link->source.data : "");
+    const struct oneid_change change = {
+        .size = sizeof change, .kind = ONEID_FREE, .ids = &c.ids[1], .n_ids = 1};
+    struct oneid_result *shown = oneid_wait(oneid_preview_change(client, &change, 0));
+    const bool fails = oneid_result_preview(shown) &&
+                       !is_linked_after(oneid_result_graph(shown), until_ms) &&
+                       copy_noes(&h, &c, &c.ids[1], &c.ids[0], err);
+    arena_close(&h.arena);
+    return handover_end(shown, err) != ERR_OK || fails ? err->code : ERR_OK;
+}
+
 /* The preview makes sure that the identity leaves this holder, and no later one. */
 enum error_code handover_free(struct oneid_client *client, const struct oneid_identity *id,
                               uint64_t holder, msec_t until_ms, bool *is_free, struct error *err)
@@ -378,11 +408,9 @@ enum error_code handover_free(struct oneid_client *client, const struct oneid_id
         .size = sizeof change, .kind = ONEID_FREE, .ids = id, .n_ids = 1};
     struct oneid_result *shown = oneid_wait(oneid_preview_change(client, &change, 0));
     const struct oneid_preview *preview = oneid_result_preview(shown);
-    const struct oneid_graph *g = oneid_result_graph(shown);
-    bool is_newer = *is_free = false;
-    for (size_t i = 0; g && i < g->n_edges; i++)
-        is_newer |= g->edges[i]->b == g->asked && g->edges[i]->ts_ms > until_ms;
-    if (!preview || preview->one_id != holder || is_newer)
+    *is_free = false;
+    if (!preview || preview->one_id != holder ||
+        is_linked_after(oneid_result_graph(shown), until_ms))
         return handover_end(shown, err);
     struct oneid_result *done = oneid_wait(sent_rows_hand_over(client, id, preview));
     oneid_result_free(shown);

@@ -57,6 +57,11 @@ enum error_code handover_is_open(struct handover *h, uint32_t query, const sql_s
 /* Frees the holder's identity, unless it was linked after `until_ms`. It may return to her. */
 enum error_code handover_free(struct oneid_client *client, const struct oneid_identity *id,
                               uint64_t holder, msec_t until_ms, bool *is_free, struct error *err);
+/* Before such a free: `link` names a member, and an identity that she has shared with its holder.
+ * Gives her the holder's noes that concern it. */
+enum error_code handover_pass_noes(struct oneid_client *client, const struct schema *schema,
+                                   const struct oneid_event *link, msec_t until_ms,
+                                   struct error *err);
 /* Frees the result. A refusal is no failure, unless a retry or another key may mend it. */
 enum error_code handover_end(struct oneid_result *r, struct error *err);
 void handover_close(struct handover *h);

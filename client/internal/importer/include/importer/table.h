@@ -96,6 +96,7 @@ struct table_event {
     bool is_record, is_refund, is_left_out, has_unsplit; /* as in struct csv_event */
     const struct oneid_identity *had;                    /* as in struct csv_row */
     size_t n_had;
+    bool is_update; /* of a member, with its old row */
     /* Only after a pause. An early order is to be sent, not noted: it comes again when it is whole.
      * It then `was_begun`, also with CSV_REFUSED; if it `was_sent`, it is only to be noted. */
     bool is_early, was_begun, was_sent;
