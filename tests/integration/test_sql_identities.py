@@ -213,8 +213,7 @@ class MovesTest(Shop):
         self.login(1, self.a, self.x, unionid=self.u)
         self.begin()
         self.db.update("logins", 1, card=None)
-        self.feed.full_pass("logins")
-        self.assertEqual(self.get(self.a)["identities"], {"member": [self.a]})
+        self.becomes(lambda: self.get(self.a)["identities"], {"member": [self.a]})
         self.db.update("logins", 1, card=self.b)
         self.feed.full_pass("logins")
         self.assertEqual(self.ids("openid", self.b) + self.ids("unionid", self.b), [[self.x], [self.u]])
@@ -232,8 +231,8 @@ class MovesTest(Shop):
         self.buy(f"{self.x}-1", 100, member=self.a, openid=self.x)
         self.begin()
         self.db.update("logins", 1, openid=None)
+        self.becomes(lambda: self.ids("openid", self.a), [[]])
         self.feed.full_pass("logins")
-        self.assertEqual(self.ids("openid", self.a), [[]])
         self.buy(f"{self.x}-2", 20, member=self.a, openid=self.x)
         self.feed.full_pass("logins")
         self.assertEqual((self.ids("openid", self.a), self.spent(self.a)), ([[self.x]], [120]))
@@ -297,6 +296,15 @@ class ClosingTest(Shop):
         self.assertEqual((self.ids("phone", self.a, self.x), self.listed()), ([[self.p], []], []))
         self.assertIn(self.p, self.audience("phone", "sms"))
 
+    def test_a_row_that_arrives_closed_leaves_a_holder_without_a_number_alone(self):
+        self.cluster.events([{"message_id": self.p, "ids": {"phone": self.p}, "consent": {"marketing.sms": True}}])
+        self.buy(f"{self.x}-1", 100, phone=self.q, openid=self.x)
+        self.db.update("users", 1, mobile=self.p, mail=self.mail, deleted=1)
+        self.db.update("users", 2, mobile=self.q, deleted=1)
+        self.begin()
+        self.assertEqual(self.ids("phone", self.a, self.b) + self.ids("email", self.a), [[], [], [self.mail]])
+        self.assertIn(self.p, self.audience("phone", "sms"))
+
     def test_a_blanked_row_keeps_its_identities_until_it_reopens(self):
         self.db.update("users", 1, mail=self.mail)
         self.begin()
@@ -328,6 +336,60 @@ class ClosingTest(Shop):
         self.cluster.ctl("link", f"member:{self.a}", f"member:{self.b}", "--force", "--yes", *PATIENT)
         self.feed.full_pass("users")
         self.assertEqual(self.current("email", self.a), [self.mail])
+
+
+class WrongQueryTest(Shop):
+    def begin_with_logins(self):
+        self.openids = sorted(f"{self.x}-{i}" for i in range(12))
+        for i, openid in enumerate(self.openids):
+            self.login(i, self.a, openid)
+        self.begin()
+
+    def held(self):
+        return sorted(self.ids("openid", self.a)[0])
+
+    def wait_braked(self):
+        self.cluster.wait(lambda: "12 rows" in self.feed.complaints().get("feed_braked", ""), "the brake holds")
+
+    def test_the_brake_holds_rows_that_lose_their_openids(self):
+        self.begin_with_logins()
+        self.db.run("UPDATE logins SET openid = NULL")
+        self.feed.full_pass("logins")
+        self.assertEqual(self.held(), self.openids)
+        self.wait_braked()
+        self.feed.run("--confirm", "logins=12")
+        self.becomes(self.held, [])
+
+    def test_the_brake_holds_rows_that_lose_their_member(self):
+        self.begin_with_logins()
+        self.db.run("UPDATE logins SET card = NULL")
+        self.feed.full_pass("logins")
+        self.assertEqual(self.held(), self.openids)
+        self.wait_braked()
+
+    def test_a_held_row_still_says_no(self):
+        self.db.insert("users", *({"id": i, "card": f"{self.u}-{i}", "mail": f"{self.x}-{i}"} for i in range(4, 16)))
+        users = query("users", 'SELECT id, card AS "id member", mail AS "id openid", sms AS "consent marketing.sms" '
+                               "FROM users")
+        self.declare().declare({"users": users})
+        self.feed.start().full_pass()
+        self.db.run("UPDATE users SET mail = NULL")
+        self.db.update("users", 4, sms=0)
+        self.feed.full_pass()
+        self.assertEqual(self.ids("openid", f"{self.u}-4"), [[f"{self.x}-4"]])
+        self.assertEqual(self.measure("consent(marketing.sms)", f"{self.u}-4", f"{self.u}-5"), [False, True])
+
+    def test_a_column_that_leaves_the_file_frees_nothing(self):
+        self.db.update("users", 1, mail=self.mail)
+        self.begin_with_logins()
+        for gone in ('openid AS "id openid",', 'card AS "id member",'):
+            logins = {**QUERIES["logins"], "query": QUERIES["logins"]["query"].replace(gone, "")}
+            users = {**QUERIES["users"], "query": QUERIES["users"]["query"].replace('mail AS "id email",', "")}
+            for queries in ({**QUERIES, "logins": logins, "users": users}, QUERIES):
+                self.feed.stop().declare(queries)
+                self.feed.start().full_pass()
+                self.assertEqual((self.held(), self.current("email", self.a)), (self.openids, [self.mail]))
+                self.assertNotIn("feed_braked", self.feed.complaints())
 
 
 class NoesTest(Shop):

@@ -98,6 +98,24 @@ class MembersTest(test_sql_rows.Rows):
         self.assertEqual((self.get(self.a)["counters"], self.spent(self.a), self.spent(self.b)), ({"points": 7}, 0, 5))
         self.assertEqual(self.current(self.a, self.b), [None, None])
 
+    def test_an_erased_row_says_no_for_a_member_who_has_returned(self):
+        self.begin(self.p, self.q)
+        self.do("erase", f"member:{self.a}")
+        self.do("erase", f"member:{self.b}")
+        self.add("orders", id=7, card=self.a, made=ago(seconds=-5), yuan=5)
+        for n, (cells, tags) in enumerate((({"sms": 0}, []), ({"sms": 0}, []), ({"deleted": 1}, ["closed"]))):
+            yes = {"marketing.sms": {"given": True, "at": ago().isoformat(timespec="milliseconds")}}
+            self.cluster.events([{"message_id": f"{self.a}-{n}", "ids": {"member": self.a}, "consent": yes}])
+            self.change(1, sms=1, wallet=7)
+            self.assertEqual(self.state(self.a), ([], True))
+            self.db.update("users", 2, **cells)
+            self.change(1, **cells)
+            self.assertEqual(self.state(self.a), (tags, False))
+        self.change(1, deleted=0)
+        self.assertEqual(self.state(self.a), ([], False))
+        self.assertEqual((self.current(self.a), self.get(self.a)["counters"].get("wallet", 0)), ([None], 0))
+        self.assertFalse(self.is_known(self.b))
+
     # --- phones ---
 
     def test_two_phones_are_swapped_and_swapped_back(self):

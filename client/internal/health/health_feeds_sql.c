@@ -43,7 +43,7 @@ static void check_query(struct look *l, const struct feed_sql_view *f,
         finding_says(x,
                      CODED(feed_rows_braked,
                            "%" PRIu64 " rows of query %s of feed %s have vanished, closed or lost "
-                           "all lines, and oneid keeps them for now"),
+                           "lines or identities, and oneid keeps them for now"),
                      q->braked, name.text, feed);
         finding_remedy(x,
                        CODED(confirm_braked_rows,

@@ -569,6 +569,15 @@ enum error_code handover_release(struct handover *h, uint64_t member, struct err
 
 /* --- identities that a row gives up --- */
 
+bool handover_is_mapped(const struct handover *h, const char *ns)
+{
+    const struct column_map *m = &h->query->file->map;
+    bool has_it = false;
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++)
+        has_it |= c->role == COLUMN_ID && strcmp(c->ns->name, ns) == 0;
+    return has_it;
+}
+
 /* A closed row gives up all that it has. No row gives up its strongest identity. */
 static bool gives_up(struct handover *h, const struct handover_row *row,
                      const struct oneid_identity *id)
@@ -578,8 +587,9 @@ static bool gives_up(struct handover *h, const struct handover_row *row,
     if (is_same_identity(id, difference_event_for(sent, &h->arena).ids) ||
         (row->other && difference_find_cell(row->other, cell)))
         return false;
-    return difference_find_cell(sent, cell) ? difference_is_closed(sent)
-                                            : difference_has_changed(sent, cell);
+    return difference_find_cell(sent, cell)
+               ? difference_is_closed(sent)
+               : difference_has_changed(sent, cell) && handover_is_mapped(h, id->ns);
 }
 
 static enum error_code free_dropped(struct handover *h, const struct handover_row *row,

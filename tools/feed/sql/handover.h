@@ -48,6 +48,8 @@ enum error_code handover_release(struct handover *h, uint64_t member, struct err
  * `over_limit: newest` stay. With `restates`, it instead ends their being current. */
 enum error_code handover_give_up(struct handover *h, const struct handover_row *row, bool restates,
                                  struct error *err);
+/* Has the page's query a column of that namespace? */
+bool handover_is_mapped(const struct handover *h, const char *ns);
 /* Has the member an open row in the query, beside those with one of the flags `unless`? */
 enum error_code handover_has_open_row(struct handover *h, uint32_t query, uint64_t person,
                                       uint32_t unless, bool *out, struct error *err);

@@ -15,8 +15,9 @@ static struct brake brake_of(const Oneid__Feed__QueryProgress *p)
     return (struct brake){p->brake_day, p->brake_taken, p->brake_allowed};
 }
 
-/* @log feed_braked: Too many rows of a query have vanished, closed or lost all lines, so they stay
- * in oneid. Action: Repair the query or the database, or allow it with `oneid-feed --confirm`.
+/* @log feed_braked: Too many rows of a query have vanished, closed or lost lines or identities, so
+ * they stay in oneid. Action: Repair the query or the database, or allow it with
+ * `oneid-feed --confirm`.
  * @log feed_released: The brake no longer holds. So many `rows` go once `missing_for` is over. */
 void count_judge(struct tracker *t)
 {

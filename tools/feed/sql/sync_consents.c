@@ -1,5 +1,5 @@
 /* Lifts the feed's own withdrawal once a missing row is back, or a closed member is merged with an
- * open one (docs/internals/sql-rows.md). */
+ * open one. Passes on the noes of erased rows (docs/internals/sql-rows.md). */
 #include "sync_internal.h"
 
 #include <base/order.h>
@@ -137,4 +137,44 @@ enum error_code sync_reopen_merged(struct sync *s, const struct sync_task *t,
         *is_open |= has_row;
     }
     return handover_end(profile, err) ? err->code : rc;
+}
+
+/* The entry has no cells, so each version says its noes. Only its flag tells that it was closed. */
+enum error_code sync_reach_returned(struct sync *s, struct sync_task *t, struct error *err)
+{
+    const struct query_row *row = s->file && s->file->is_of_members ? t->out->row : NULL;
+    const struct oneid_identity *id = row ? query_row_read_strongest(s->file, row) : NULL;
+    struct bytes value;
+    if (!id || !t->entry->own ||
+        difference_digest(s->schema, id, &s->arena, &value) != t->entry->own->person)
+        return ERR_OK;
+    sql_sent own = {
+        GENERATED(sql_sent), .ns = difference_text(&s->arena, oneid_str_of(id->ns)),
+        .identity =
+            difference_text(&s->arena, (struct oneid_str){(const char *)value.data, value.len}),
+        .source = difference_text(&s->arena, oneid_str_of(s->file->map.source)), .changes = 1};
+    const bool is_closed = query_row_is_closed(s->file, row);
+    const bool turns = is_closed != (!t->out->is_new && sync_has_flag(t, SYNC_FLAG_CLOSED));
+    const struct oneid_event *no = query_row_read_opt_out(s->file, row);
+    bool is_spared = false;
+    t->entry->flags ^= turns ? SYNC_FLAG_CLOSED : 0;
+    if (!turns && (is_closed || !no))
+        return ERR_OK;
+    struct oneid_event e = difference_event_for(&own, &s->arena);
+    struct oneid_result *r = oneid_wait(oneid_get(s->client, e.ids, 0, 0));
+    const bool has_returned = oneid_result_profile(r) != NULL;
+    if (handover_end(r, err) ||
+        (has_returned && handover_is_open(&s->handover, s->query, &own, &is_spared, err)))
+        return err->code;
+    e.consents = no ? no->consents : NULL;
+    e.n_consents = no ? no->n_consents : 0;
+    e.message_id =
+        difference_message_id(sync_stamp(s, t), "no", (uint64_t)clock_wall_us(), &s->arena);
+    own.cells = &(uint32_t){DIFFERENCE_CELL_CLOSED};
+    own.cell_hashes = &(uint64_t){1};
+    own.n_cells = own.n_cell_hashes = is_closed;
+    difference_repeat_closing(&own, &s->arena);
+    if (turns && !is_spared)
+        difference_select_cells(s->file, &own, clock_wall_ms(), false, &s->arena, &e);
+    return has_returned ? handover_end(oneid_wait(oneid_ingest(s->client, &e, 0)), err) : ERR_OK;
 }

@@ -229,18 +229,21 @@ static void name_unsent(struct sync *s, struct sync_task *t, const struct sync_o
         t->entry->own->is_news = !s->file->closes_deleted && !o->is_backfill;
 }
 
-static void decide_row(struct sync *s, struct sync_task *t, const struct sync_options *o)
+static enum error_code decide_row(struct sync *s, struct sync_task *t, const struct sync_options *o,
+                                  struct error *err)
 {
     const bool is_read = find_difference(s, t, o) && find_reuse(s, t, o);
     if (sync_has_flag(t, SENT_FLAG(ERASED)) && (!t->reads_row || t->d.person == t->base.person)) {
         stay_erased(t, o);
-        return;
+        return ERR_OK;
     }
+    if (is_read && sync_judge_drop(s, t, !o->may_close && !sync_is_dry(o), err))
+        return err->code;
     t->out->is_loss = is_read && t->d.is_loss;
     if (t->out->is_loss && (sync_is_dry(o) || !o->may_close)) {
         t->out->reason = NULL;
         make_wait(t, 0);
-        return;
+        return ERR_OK;
     }
     t->out->outcome = t->out->reason ? SYNC_REFUSED : SYNC_SENT;
     if (is_read && sync_is_dry(o)) {
@@ -249,6 +252,7 @@ static void decide_row(struct sync *s, struct sync_task *t, const struct sync_op
         refuse(t, o, is_read ? TOO_LARGE : t->out->reason);
         name_unsent(s, t, o);
     }
+    return ERR_OK;
 }
 
 enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sync_options *o,
@@ -269,6 +273,8 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
         stay_erased(t, o);
         return ERR_OK;
     }
+    if (is_erased && !sync_is_dry(o) && sync_reach_returned(s, t, err))
+        return err->code;
     if (sync_has_flag(t, SYNC_FLAG_SPARED) && !is_erased && s->file) {
         bool is_open = false;
         if (!sync_unpack_base(s, t, err) ||
@@ -295,6 +301,6 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
     else if (!is_erased && has_lost_amount(s, t))
         keep(t, o);
     else
-        decide_row(s, t, o);
+        return decide_row(s, t, o, err);
     return ERR_OK;
 }

@@ -69,6 +69,10 @@ void sync_mark(struct sync_task *t, uint32_t flags, uint64_t hash);
 enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sync_options *o,
                             struct error *err);
 enum error_code sync_spare_open_people(struct sync *s, struct error *err);
+/* Makes it a loss if the row that was just read would only free identities. */
+enum error_code sync_judge_drop(struct sync *s, struct sync_task *t, bool waits, struct error *err);
+/* For a changed row of an erased member who has returned: sends only its noes and its closing. */
+enum error_code sync_reach_returned(struct sync *s, struct sync_task *t, struct error *err);
 /* Before sync_send_rest: frees the identities that the rows have dropped. */
 enum error_code sync_drop_identities(struct sync *s, struct error *err);
 /* After sync_send_rest: links the identities of rows that arrive closed. */

@@ -25,6 +25,38 @@ static bool has_lost_cells(const struct sync *s, const sql_sent *sent)
     return false;
 }
 
+static bool names(struct sync *s, const sql_sent *row, const struct oneid_identity *id)
+{
+    const uint64_t digest = difference_digest(s->schema, id, &s->arena, &(struct bytes){0});
+    return difference_find_cell(row, difference_identity_cell(digest));
+}
+
+/* Only the profile tells the namespaces of an entry's cells. A row that waits says its new noes. */
+enum error_code sync_judge_drop(struct sync *s, struct sync_task *t, bool waits, struct error *err)
+{
+    const sql_sent *had = t->base.sent, *own = t->d.own;
+    bool drops = s->file->is_of_members && t->reads_row && had && !t->d.is_loss &&
+                 (t->d.former || has_lost_cells(s, own));
+    for (size_t i = 0; drops && i < own->n_cells; i++)
+        drops = own->cells[i] != difference_identity_cell(own->cell_hashes[i]) ||
+                difference_find_cell(had, own->cells[i]);
+    if (!drops)
+        return ERR_OK;
+    struct oneid_result *r =
+        oneid_wait(oneid_get(s->client, difference_event_for(had, &s->arena).ids, 0, 0));
+    const struct oneid_profile *p = oneid_result_profile(r);
+    for (size_t i = 0; p && i < p->n_ids; i++)
+        t->d.is_loss |=
+            names(s, had, &p->ids[i]) && !names(s, own, &p->ids[i]) &&
+            handover_is_mapped(&s->handover, p->ids[i].ns) &&
+            !schema_namespace_by_name(s->schema, bytes_of_str(p->ids[i].ns))->keeps_newest;
+    const struct oneid_event *no = query_row_read_opt_out(s->file, t->out->row);
+    struct oneid_event news = no ? *no : (struct oneid_event){0};
+    difference_select_noes(own, NULL, &s->arena, &news);
+    t->sends_no = waits && t->d.is_loss && news.n_consents > 0;
+    return handover_end(r, err);
+}
+
 /* The waiting claims come first, because they take the noes along. A row's new member claims its
  * identities, but a WeChat row that has lost its member's number takes them away. */
 enum error_code sync_drop_identities(struct sync *s, struct error *err)
@@ -36,7 +68,7 @@ enum error_code sync_drop_identities(struct sync *s, struct error *err)
         const struct difference *d = &t->d;
         const bool is_unbound =
             d->former && d->own && !s->file->closes_deleted &&
-            strcmp(d->own->ns, d->former->ns) != 0 &&
+            strcmp(d->own->ns, d->former->ns) != 0 && handover_is_mapped(h, d->former->ns) &&
             !difference_find_cell(d->own, difference_identity_cell(d->former_person));
         const struct handover_row own = {.stamp = sync_stamp(s, t), .sent = d->own};
         const struct handover_row old = {own.stamp, d->former, is_unbound ? NULL : d->own, false};
@@ -59,6 +91,30 @@ static bool arrives_closed(const struct sync_task *t)
            difference_is_closed(t->base.sent) && t->base.sent->changes == 0;
 }
 
+/* Leaves out those whose holder has a consent, or an identity that the row lacks. */
+static enum error_code add_unheld(struct sync *s, const sql_sent *own,
+                                  const struct oneid_event *row, struct oneid_event *e,
+                                  struct error *err)
+{
+    struct oneid_identity *ids = difference_alloc(&s->arena, row->n_ids + 1, sizeof *ids);
+    e->ids = memcpy(ids, e->ids, sizeof *ids);
+    for (const struct oneid_identity *id = row->ids; id < row->ids + row->n_ids; id++) {
+        struct oneid_result *r = oneid_wait(oneid_get(s->client, id, 0, 0));
+        const struct oneid_profile *p = oneid_result_profile(r);
+        bool is_held = p && p->n_consents > 0;
+        for (size_t i = 0; p && i < p->n_ids; i++) {
+            const struct schema_namespace *ns =
+                schema_namespace_by_name(s->schema, bytes_of_str(p->ids[i].ns));
+            is_held |= ns && !ns->is_walk_in && !ns->hash && !names(s, own, &p->ids[i]);
+        }
+        ids[e->n_ids] = *id;
+        e->n_ids += !is_held;
+        if (handover_end(r, err) != ERR_OK)
+            return err->code;
+    }
+    return ERR_OK;
+}
+
 /* The links have a message of their own, or the closing's noes would reach a phone's new holder.
  * Each call is waited for, also after an error. */
 enum error_code sync_link_closed(struct sync *s, struct error *err)
@@ -67,17 +123,18 @@ enum error_code sync_link_closed(struct sync *s, struct error *err)
         (struct oneid_call **)difference_alloc(&s->arena, s->n_tasks, sizeof(void *));
     enum error_code rc = ERR_OK;
     size_t n = 0;
-    for (const struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+    for (const struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks && rc == ERR_OK; t++) {
         const struct csv_event *row =
             arrives_closed(t) ? query_row_read(s->file, t->out->row, &(struct complaint){0}) : NULL;
         if (!row || row->event.n_ids < 2)
             continue;
-        struct oneid_event e = difference_event_for(t->sends ? t->d.own : t->base.sent, &s->arena);
+        const sql_sent *own = t->sends ? t->d.own : t->base.sent;
+        struct oneid_event e = difference_event_for(own, &s->arena);
         e.message_id = difference_message_id(sync_stamp(s, t), "ids", t->entry->hash, &s->arena);
         e.time = row->event.time;
-        e.ids = row->event.ids;
-        e.n_ids = row->event.n_ids;
-        calls[n++] = oneid_ingest(s->client, &e, 0);
+        rc = add_unheld(s, own, &row->event, &e, err);
+        if (rc == ERR_OK)
+            calls[n++] = oneid_ingest(s->client, &e, 0);
     }
     for (size_t i = 0; i < n; i++)
         rc = handover_end(oneid_wait(calls[i]), err) != ERR_OK ? err->code : rc;
@@ -88,6 +145,8 @@ enum error_code sync_settle_identities(struct sync *s, struct sync_task *t, stru
 {
     const enum sync_outcome outcome = t->out->outcome;
     const sql_sent *own = outcome == SYNC_SAME ? t->base.sent : t->d.own;
+    if (outcome == SYNC_ERASED && t->out->is_new && sync_reach_returned(s, t, err))
+        return err->code;
     if (!own || t->is_stopped || t->is_erased || !s->file || !s->file->is_of_members ||
         (outcome != SYNC_SAME && outcome != SYNC_SENT && outcome != SYNC_REMOVED)) {
         t->is_contested = false;

@@ -86,7 +86,7 @@ export const HEALTH = {
   check_refund_unit: '这些订单会被算作全额退款；请让退款和订单使用同一单位，例如 fen / 100.0',
   feed_query_blocked: '数据流 $2 的查询 $1 无法继续：$3',
   check_feed_database: '排除该原因后数据流会自动继续；若修改了它的文件，请重启数据流',
-  feed_rows_braked: '数据流 $3 的查询 $2 有 $1 行已消失、已注销或没有了商品行，oneid 暂时保留它们',
+  feed_rows_braked: '数据流 $3 的查询 $2 有 $1 行已消失、已注销，或没有了商品行或身份，oneid 暂时保留它们',
   confirm_braked_rows: '若属误操作，请恢复这些行或修正查询；否则请执行 `oneid-feed -c FILE -f $1 --confirm $2=$3`',
   feed_pass_overdue: '数据流 $2 的查询 $1 的全量比对已逾期 $3',
   speed_up_pass: '若 `oneidctl status` 显示仍有进展，请等待；否则请查看数据流的日志，并用 `oneid-feed --preview` 测量查询耗时',
