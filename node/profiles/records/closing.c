@@ -26,14 +26,36 @@ static int32_t first_day_of(const struct sheet *was, const struct version *v)
                                                           : least(day, sheet_timing(was)->day);
 }
 
-static bool books_the_same(const struct sheet *was, const struct sheet *sent, struct arena *arena)
+/* A late version may have moved the order out of a closed month, which still has its entries.
+ * INT32_MAX: the version follows no late one. */
+static int32_t first_day_before_late(const struct sheet *was, const struct version *v)
+{
+    struct sheet_group g;
+    int32_t day = INT32_MAX;
+    bool has_late = false;
+    if (!was || !sheet_find_group(was, v, &g))
+        return day;
+    for (const struct sheet_version *w = g.versions; w < g.versions + g.n; w++) {
+        day = least(day, w->v.day);
+        has_late |= w->v.late_day != 0;
+    }
+    return has_late ? day : INT32_MAX;
+}
+
+/* With `only_money`, it may have other lines and enums. */
+static bool books_the_same(const struct sheet *was, const struct sheet *sent, bool only_money,
+                           struct arena *arena)
 {
     const struct arena_mark mark = arena_mark(arena);
     const struct sheet now = sheet_unite(was, sent, arena);
     const struct standing a = standing_of(was, arena), b = standing_of(&now, arena);
-    const bool same =
-        a.best && b.best && standing_counts_the_same(&a, &b) &&
-        order_entries_are_equal(order_entries_of(&a, arena), order_entries_of(&b, arena));
+    bool same = a.best && b.best && (only_money || standing_counts_the_same(&a, &b));
+    if (same) {
+        const struct order_entries x = order_entries_of(&a, arena), y = order_entries_of(&b, arena);
+        for (size_t i = 0; only_money && i < x.n && i < y.n; i++)
+            y.items[i].fields = x.items[i].fields;
+        same = order_entries_are_equal(x, y);
+    }
     arena_rewind(arena, mark);
     return same;
 }
@@ -92,16 +114,22 @@ bool closing_has_late_points(const struct machine *m, const struct command *c, m
            !(c->import && closed_unseen(m, known_ms, day));
 }
 
-/* A removal is a backfill only to spare automations. */
+/* A removal is a backfill only to spare automations. A backfill that repeats the money of a late
+ * change is no history either. */
 void closing_mark(struct machine *m, const struct command *c, msec_t known_ms,
                   const struct sheet *was, struct sheet *sent)
 {
     struct version *v = &sent->versions->v;
     assert(sent->n == 1 && !v->late_day); /* by record_message_decode */
     assert(!was || was->place.hash == sent->place.hash);
-    if (!v->is_patch || (c->is_backfill && !v->is_removed) || (was && was->kind == SHEET_RETIRED))
+    if (!v->is_patch || (was && was->kind == SHEET_RETIRED))
         return;
-    const int32_t day = first_day_of(was, v);
+    const bool is_backfill = c->is_backfill && !v->is_removed;
+    const int32_t booked =
+        machine_rules(m) >= RULES_ONE_MODEL ? first_day_before_late(was, v) : INT32_MAX;
+    if (is_backfill && (booked == INT32_MAX || !books_the_same(was, sent, true, &m->scratch)))
+        return;
+    const int32_t day = least(first_day_of(was, v), booked);
     if (day >= m->today - 1 || day >= derived_first_open_day(m->today))
         return;
     if (closed_unseen(m, known_ms, day) && is_history(c, was, sent->versions))
@@ -112,7 +140,7 @@ void closing_mark(struct machine *m, const struct command *c, msec_t known_ms,
         return;
     v->late_day = m->today;
     v->late_ms = m->clock;
-    if (!was || !books_the_same(was, sent, &m->scratch))
+    if (!was || !books_the_same(was, sent, is_backfill, &m->scratch))
         return;
     /* It repeats the record, so it belongs with the last change, and may take that one's place. */
     v->late_day = 0;
