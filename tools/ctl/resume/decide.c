@@ -252,6 +252,10 @@ static void add_feeds(const struct listing *l)
     if (l->f->has_feeds)
         add(l, "feeds", "Start the feeds: '%s'.",
             l->f->has_units ? "systemctl start oneid-feed@NAME" : "oneidctl up");
+    if (l->f->has_sql_feeds)
+        add(l, "archived",
+            "If a SQL feed has keep_deleted, put the rows that were archived after the restored "
+            "time back into its tables, until 'oneid-feed -f NAME --compare' has compared them.");
 }
 
 static void add_withdrawals(const struct listing *l)

@@ -114,9 +114,10 @@ struct resume_facts {
     size_t n_old_folders;    /* that still exist */
     size_t n_suspended;      /* entries of the directory */
     bool has_feeds;          /* that may not be running */
-    bool is_clearing_up;     /* --delete-old, which usually follows the other tasks */
-    struct buf erases;       /* each is a struct resume_erase */
-    struct buf rewinds;      /* the commands for them, each with its NUL */
+    bool has_sql_feeds;
+    bool is_clearing_up; /* --delete-old, which usually follows the other tasks */
+    struct buf erases;   /* each is a struct resume_erase */
+    struct buf rewinds;  /* the commands for them, each with its NUL */
     struct buf webhooks_start, webhooks_now; /* restarted ones: names, with commas between them */
 };
 

@@ -105,6 +105,7 @@ int resume_look_at_feeds(struct resuming *r)
         char command[PATH_MAX + 128];
         r->facts.has_feeds |=
             !feed->database || !feed_sql_runs(feed, oneid_result_bookmarks(stored), r->generation);
+        r->facts.has_sql_feeds |= feed->database != NULL;
         if (b)
             from_ms = feed_state_sum(b, r->generation).rewind_ms;
         if (!feed->topic || (b && from_ms == 0))
