@@ -25,6 +25,7 @@ events:
     lines: {sku: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 400
+    entries: true
     history_days: 400
     earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01}]
   visit: {fields: {shop: enum}, metrics: [count], keep_days: 100}
@@ -123,6 +124,57 @@ class Sql:
 
     def move(self, row_id, buyer):
         self.db.update("orders", row_id, buyer=self.named(buyer))
+
+    # --- rows that leave a query with `keep_deleted` ---
+
+    def kept(self, join, lines="LEFT JOIN items i ON i.order_id = o.id WHERE o.at IS NOT NULL"):
+        """Four orders of 100 have an item and a refund of 10 each. A ledger gives each buyer 1 point."""
+        self.db.run("CREATE TABLE items (order_id INT, sku VARCHAR(9))")
+        for n, buyer in enumerate("abcd", 1):
+            self.sell(n, f"SO-{n}", buyer, 100)
+            self.db.insert("items", {"order_id": n, "sku": "N1"})
+            self.add("refunds", n, buyer, 1, order_id=n, yuan=10)
+            self.add("ledger", n, buyer, 1, points=1)
+        orders, refunds = self.orders(keep_deleted=True), self.refunds(keep_deleted=True)
+        orders["query"] = orders["query"].replace(" FROM orders", f', sku AS "line sku" FROM orders o {lines}')
+        refunds["query"] = refunds["query"].replace("JOIN", join) + " WHERE r.at IS NOT NULL"
+        ledger = query("ledger", """SELECT id, buyer AS "id member", at AS "time", points AS "add points" FROM ledger
+                       WHERE at IS NOT NULL""", keep_deleted=True)
+        feed = self.start(orders=orders, refunds=refunds, ledger=ledger)
+        self.expect((4, 360), a=91, b=91, c=91, d=91)
+        return feed
+
+    def test_a_row_that_leaves_the_condition_is_not_deleted(self):
+        feed = self.kept("JOIN").stop()
+        self.db.script("""UPDATE orders SET at = NULL WHERE id = 1; UPDATE refunds SET at = NULL WHERE id = 2;
+            UPDATE ledger SET at = NULL WHERE id = 1; DELETE FROM orders WHERE id > 2; DELETE FROM ledger WHERE id > 2;
+            INSERT INTO orders (id, no, buyer) VALUES (4, 'unpaid', 'e'); DELETE FROM refunds WHERE id = 4;
+            INSERT INTO ledger (id, buyer, points) VALUES (4, 'e', 5)""")
+        feed.start().full_pass()
+        self.expect((3, 280), a=0, b=101, c=91, d=91)
+        feed.wait_equal()
+
+    def loses_items(self, lines):
+        feed = self.kept("JOIN", lines)
+        self.db.script("""DELETE FROM items WHERE order_id = 2; UPDATE orders SET at = NULL WHERE id = 1;
+            UPDATE refunds SET at = NULL WHERE id = 1""")
+        feed.full_pass().full_pass()
+        self.expect((3, 270), a=1, b=91)
+        feed.wait_equal()
+
+    def test_an_order_stays_if_its_join_needs_its_archived_items(self):
+        self.loses_items("JOIN items i ON i.order_id = o.id WHERE o.at IS NOT NULL")
+
+    def test_an_order_stays_if_its_condition_needs_its_archived_items(self):
+        self.loses_items("LEFT JOIN items i ON i.order_id = o.id WHERE o.at IS NOT NULL AND sku <> 'gift'")
+
+    def test_a_left_join_lists_only_the_late_refund_of_an_archived_order(self):
+        feed = self.kept("LEFT JOIN")
+        self.db.run("DELETE FROM orders WHERE id < 3")
+        self.add("refunds", 5, "a", 9, order_id=1, yuan=30)
+        feed.full_pass().wait_equal()
+        self.assertEqual([r["key"] for q in feed.state()["queries"] for r in q.get("refusals", ())], ["5"])
+        self.expect((4, 360), a=91, b=91)
 
     # --- reused keys ---
 
@@ -316,11 +368,59 @@ class MariaDBTest(Sql, Shop):
         feed.start().wait_equal()
         self.expect((4, 390), a=300)
 
-    def test_an_archived_order_outlives_a_restore(self):
-        def archive(verb, flag):
-            subprocess.run([f"{BIN}/oneid-backup", verb, f"{c.folder}/archive", "-c", c.file, flag],
-                           capture_output=True, timeout=WAIT_S, check=True)
+    def test_repeating_a_late_change_leaves_the_closed_month_alone(self):
+        def closed():
+            rows = self.cluster.json("report", "true", "--of", "order.entry", "--during", str(self.began.date()),
+                                     "--measure", "count, sum(order.entry.amount)", *PATIENT)["rows"]
+            return tuple(rows[0])
 
+        self.began = now() - timedelta(days=100)
+        for n, buyer in enumerate("abc", 1):
+            self.sell(n, f"SO-{n}", buyer, 100)
+        orders = self.orders()
+        feed = self.start(orders=orders)
+        self.db.run("UPDATE orders SET at = %s WHERE id < 3", now() - timedelta(minutes=1))
+        self.db.update("orders", 3, yuan=80)
+        self.expect((3, 280))
+        self.assertEqual(closed(), (3, 300))
+        feed.run("--resend", "all")
+        feed.full_pass()
+        self.assertEqual(closed(), (3, 300))
+        feed.stop().declare({"orders": {**orders, "constants": {"line sku": "N1"}}})
+        feed.start().full_pass()
+        self.assertEqual(closed(), (3, 300))
+        self.db.script("UPDATE orders SET yuan = 90 WHERE id = 1; DELETE FROM orders WHERE id = 2")
+        feed.full_pass()
+        self.expect((2, 170))
+        self.assertEqual(closed(), (3, 300))
+
+    def archive(self, verb, flag):
+        subprocess.run([f"{BIN}/oneid-backup", verb, f"{self.cluster.folder}/archive", "-c", self.cluster.file, flag],
+                       capture_output=True, timeout=WAIT_S, check=True)
+
+    def test_resume_asks_for_the_rows_that_were_archived_after_the_backup(self):
+        c = self.cluster = Cluster(nodes=1, shards=2, schema=SCHEMA)
+        self.addCleanup(c.stop)
+        c.start()
+        self.sell(1, "SO-1", "a", 100)
+        feed = self.start(orders=self.orders(keep_deleted=True))
+        self.archive("run", "--plain")
+        self.db.update("orders", 1, state="void")
+        self.sell(2, "SO-2", "b", 70)
+        self.expect((1, 70))
+        self.db.script("CREATE TABLE old AS SELECT * FROM orders; DELETE FROM orders")
+        feed.stop()
+        c.terminate(*c.processes)
+        self.archive("restore", "--yes")
+        left = c.start().json("resume", "--yes", "--skip", "backup,check", check=False)["left"]
+        self.assertIn("archived", [task["kind"] for task in left])
+        feed.start().full_pass()
+        for sql in "INSERT INTO orders SELECT * FROM old", "DELETE FROM orders":
+            self.db.run(sql)
+            feed.full_pass().wait_equal()
+            self.expect((1, 70), a=0, b=70)
+
+    def test_an_archived_order_outlives_a_restore(self):
         c = self.cluster = Cluster(nodes=1, shards=2, schema=SCHEMA)
         self.addCleanup(c.stop)
         c.start()
@@ -329,12 +429,12 @@ class MariaDBTest(Sql, Shop):
         for turn, buyer in ((2, "b"), (3, "c")):
             self.empty()
             if turn == 3:
-                archive("run", "--plain")
+                self.archive("run", "--plain")
             self.sell(1, f"SO-{turn}", buyer, 100, minute=turn)
             feed.start().full_pass()
         feed.stop()
         c.terminate(*c.processes)
-        archive("restore", "--yes")
+        self.archive("restore", "--yes")
         c.start().ctl("resume", "--yes", "--skip", "backup,check", check=False)
         feed.start().wait_equal()
         self.expect((3, 300), a=100, b=100, c=100)

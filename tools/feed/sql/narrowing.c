@@ -161,3 +161,30 @@ void paging_narrow(struct paging *p)
     narrow(&n, (struct token){p->query, 0}, names);
     buf_put(&p->narrowed, n.copied, strlen(n.copied) + 1);
 }
+
+enum error_code paging_read_unfiltered(const struct paging *p, const struct bytes *keys, size_t n,
+                                       struct sql_answer *answer, struct error *err)
+{
+    struct paging wide = *p;
+    struct narrowing w = {.p = &wide, .copied = p->query};
+    bool has_comma = false; /* since FROM */
+    wide.narrowed = wide.statement = (struct buf){0};
+    for (struct token t = {p->query, 0}; (t = next(&w, t)).len > 0;) {
+        has_comma = is(t, ", ") || (has_comma && !is(t, "FROM "));
+        if (is(t, "WHERE ") && !has_comma)
+            insert(&w, t.at + t.len, " TRUE OR ");
+    }
+    if (w.copied == p->query)
+        return ERR_OK;
+    buf_put(&wide.narrowed, w.copied, strlen(w.copied) + 1);
+    struct buf text = wide.narrowed;
+    wide.query = (const char *)text.data;
+    wide.narrowed = (struct buf){0};
+    if (p->narrowed.len > 0)
+        paging_narrow(&wide);
+    const enum error_code rc = paging_read(&wide, keys, n, answer, err);
+    buf_free(&wide.statement);
+    buf_free(&wide.narrowed);
+    buf_free(&text);
+    return rc;
+}

@@ -70,6 +70,10 @@ enum error_code paging_find_null(struct paging *p, bool *has_null, struct error 
 /* Runs the query for these keys, of which there is at least one. */
 enum error_code paging_read(struct paging *p, const struct bytes *keys, size_t n,
                             struct sql_answer *answer, struct error *err);
+/* The same without the conditions of the outermost WHERE. If there are none, or they may join
+ * tables, it leaves `answer` alone. */
+enum error_code paging_read_unfiltered(const struct paging *p, const struct bytes *keys, size_t n,
+                                       struct sql_answer *answer, struct error *err);
 /* May fewer keys succeed after this error of paging_read? */
 bool paging_may_halve(enum error_code code);
 

@@ -190,6 +190,12 @@ static enum error_code read_rows(void *trial, const struct bytes *keys, size_t n
     return rc;
 }
 
+static enum error_code read_unfiltered(void *trial, const struct bytes *keys, size_t n,
+                                       struct sql_answer *answer, struct error *err)
+{
+    return paging_read_unfiltered(&((struct trial *)trial)->query->pages, keys, n, answer, err);
+}
+
 /* A row counts without the identities that are not linked. */
 static void note_doubts(struct trial *t, const struct query_row *row)
 {
@@ -242,7 +248,8 @@ static enum error_code count_row(struct trial *t, const struct sync_row *r, stru
 static enum error_code try_keys(struct trial *t, const struct bytes *keys, size_t n_keys,
                                 struct error *err)
 {
-    const struct sync_query query = {&t->query->file, t->query->number, read_rows, t, NULL};
+    const struct sync_query query = {&t->query->file, t->query->number, read_rows, t, NULL,
+                                     read_unfiltered};
     const struct sync_options options = {.is_preview = true,
                                          .is_backfill = query.number == 0,
                                          .backfill_before_ms =

@@ -113,6 +113,8 @@ const struct csv_event *query_row_read(struct query_file *q, const struct query_
                                        struct complaint *why);
 /* Does its `closed` say yes? That is known also if the row is refused. */
 bool query_row_is_closed(struct query_file *q, const struct query_row *row);
+/* Has the first column of its lines a value? That too is known if the row is refused. */
+bool query_row_has_lines(struct query_file *q, const struct query_row *row);
 /* As csv_events_read_strongest. */
 const struct oneid_identity *query_row_read_strongest(struct query_file *q,
                                                       const struct query_row *row);

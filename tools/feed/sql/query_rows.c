@@ -326,6 +326,17 @@ bool query_row_is_closed(struct query_file *q, const struct query_row *row)
     return false;
 }
 
+bool query_row_has_lines(struct query_file *q, const struct query_row *row)
+{
+    size_t n;
+    const struct csv_place *places = csv_events_places(q->events, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (places[i].column && places[i].column->role == COLUMN_LINE && make_cells(q, row))
+            return csv_value(q->events, row->lines, i).len > 0;
+    }
+    return false;
+}
+
 const struct oneid_identity *query_row_read_strongest(struct query_file *q,
                                                       const struct query_row *row)
 {

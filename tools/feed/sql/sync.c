@@ -315,7 +315,7 @@ static enum error_code read_page(struct sync *s, const struct sync_query *q,
         t->out->row = query_page_find(&s->page, t->out->name);
         s->result.n_strays -= t->out->row != NULL;
     }
-    return ERR_OK;
+    return sync_find_filtered(s, q, err);
 }
 
 static void refuse_left_out(struct sync *s)

@@ -110,6 +110,9 @@ struct sync_query {
     void *ctx;
     /* A row of any query has got its identities, because the page's rows gave them up. */
     void (*on_linked)(void *ctx, uint32_t query, struct sent_name name);
+    /* As paging_read_unfiltered. */
+    enum error_code (*read_unfiltered)(void *ctx, const struct bytes *keys, size_t n,
+                                       struct sql_answer *answer, struct error *err);
 };
 
 struct sync;

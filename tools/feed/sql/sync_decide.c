@@ -101,12 +101,56 @@ static void keep(struct sync_task *t, const struct sync_options *o)
               t->base.is_unsure && !sync_is_dry(o) ? 0 : t->entry->hash);
 }
 
-/* An archiver may delete the items before their order, whose amount may be their sum. */
-static bool has_lost_amount(const struct sync *s, const struct sync_task *t)
+/* An archiver may delete an order before its refunds, or the items that give an order's amount. */
+static bool has_lost_join(const struct sync *s, const struct sync_task *t)
 {
     const Oneid__V1__FeedFigure *f = t->out->row->figure;
-    return s->file->keeps_deleted && t->base.sent && t->base.sent->has_lines && f &&
-           f->kind == ONEID__V1__FEED_FIGURE__KIND__ORDER && f->n_lines == 0 && !f->has_amount;
+    const sql_sent *sent = t->base.sent;
+    if (!s->file->keeps_deleted || !sent || !f)
+        return false;
+    if (sent->n_records > 0 && difference_is_refund(sent->records[0]))
+        return f->record == 0;
+    return sent->has_lines && f->kind == ONEID__V1__FEED_FIGURE__KIND__ORDER && f->n_lines == 0 &&
+           !f->has_amount;
+}
+
+/* It is not if another row has taken the key, or if an archiver has deleted what it joins. */
+static bool is_sent_row(struct sync *s, const struct sync_task *t, const struct query_row *row)
+{
+    const sql_sent *sent = t->base.sent;
+    if (row->figure && sent->figure)
+        return row->figure->record == sent->figure->record &&
+               (!sent->has_lines || query_row_has_lines(s->file, row));
+    const struct oneid_identity *id = query_row_read_strongest(s->file, row);
+    return id && difference_digest(s->schema, id, &s->arena, &(struct bytes){0}) == t->base.person;
+}
+
+enum error_code sync_find_filtered(struct sync *s, const struct sync_query *q, struct error *err)
+{
+    if (!s->file->keeps_deleted || s->file->map.into)
+        return ERR_OK;
+    struct bytes *keys = difference_alloc(&s->arena, s->n_tasks, sizeof *keys);
+    struct sql_answer answer = {0};
+    struct query_page page = {0};
+    size_t n = 0;
+    for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+        if (t->out->row || sync_has_flag(t, SYNC_FLAG_KEPT | SENT_FLAG(ERASED) | SENT_FLAG(GONE)))
+            continue;
+        if (!sync_unpack_base(s, t, err))
+            return err->code;
+        if (t->base.sent)
+            keys[n++] = t->out->key;
+    }
+    enum error_code rc = n > 0 ? q->read_unfiltered(q->ctx, keys, n, &answer, err) : ERR_OK;
+    if (rc == ERR_OK && answer.n_rows > 0)
+        rc = query_page_fill(&page, s->file, &answer, err);
+    for (struct sync_task *t = s->tasks; rc == ERR_OK && t < s->tasks + s->n_tasks; t++) {
+        const struct query_row *row = query_page_find(&page, t->out->name);
+        t->is_filtered = row && t->base.sent && is_sent_row(s, t, row);
+    }
+    query_page_close(&page);
+    sql_answer_free(&answer);
+    return rc;
 }
 
 static enum error_code decide_missing(struct sync *s, struct sync_task *t,
@@ -117,7 +161,7 @@ static enum error_code decide_missing(struct sync *s, struct sync_task *t,
         return ERR_OK;
     difference_of_absence(&t->d, &t->base, absence_of(s->file), &s->arena);
     if ((t->d.is_loss || (t->d.own && t->d.own->plain_event)) && s->file &&
-        s->file->keeps_deleted) {
+        s->file->keeps_deleted && !t->is_filtered) {
         keep(t, o);
         return ERR_OK;
     }
@@ -298,7 +342,7 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
         return decide_missing(s, t, o, err);
     if (t->is_blocked)
         refuse(t, o, t->out->reason);
-    else if (!is_erased && has_lost_amount(s, t))
+    else if (!is_erased && has_lost_join(s, t))
         keep(t, o);
     else
         return decide_row(s, t, o, err);

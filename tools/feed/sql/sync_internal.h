@@ -27,6 +27,7 @@ struct sync_task {
     bool is_spared;     /* its closing waits, because its person has an open row */
     bool has_sent_noes; /* it was spared, and the noes of that version have arrived */
     bool is_repeated;   /* its own message, after its member has been opened alone */
+    bool is_filtered;   /* the database has the row, but the query's WHERE leaves it out */
     bool is_contested;  /* another member has one of its identities */
 };
 
@@ -65,6 +66,8 @@ bool sync_unpack_base(struct sync *s, struct sync_task *t, struct error *err);
 Oneid__V1__SentPart *sync_pack_part(struct sync *s, const sql_sent *sent, uint64_t person);
 /* Changes nothing of the entry but its flags and its hash. */
 void sync_mark(struct sync_task *t, uint32_t flags, uint64_t hash);
+/* With `keep_deleted`, sets `is_filtered` for the page's missing rows. */
+enum error_code sync_find_filtered(struct sync *s, const struct sync_query *q, struct error *err);
 /* Sets the task's outcome, its next entry, and whether it sends. */
 enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sync_options *o,
                             struct error *err);

@@ -161,6 +161,13 @@ static enum error_code read_rows(void *ctx, const struct bytes *keys, size_t n,
     return r->rc;
 }
 
+static enum error_code read_unfiltered(void *ctx, const struct bytes *keys, size_t n,
+                                       struct sql_answer *answer, struct error *err)
+{
+    struct reading *r = ctx;
+    return r->rc = paging_read_unfiltered(&r->tracker->paging, keys, n, answer, err);
+}
+
 /* Halves a page that the database has not given, or refuses its only key. */
 static enum error_code give_way(struct tracker *t, struct tracker_batch *b, size_t n,
                                 struct error *err)
@@ -210,9 +217,10 @@ static enum error_code fetch(struct reading *r, const struct bytes *keys, size_t
                    ? err->code
                    : query_page_fill(&t->shared->page, &t->file, answer, err);
     const struct sync_options o = complete(t, *options);
-    return sync_page(t->shared->sync,
-                     &(struct sync_query){&t->file, p->number, read_rows, r, on_linked}, keys, n,
-                     &o, result, err);
+    return sync_page(
+        t->shared->sync,
+        &(struct sync_query){&t->file, p->number, read_rows, r, on_linked, read_unfiltered}, keys,
+        n, &o, result, err);
 }
 
 /* No confirmation covers these rows, not even one that the feed has yet to read. */
@@ -284,8 +292,8 @@ enum error_code tracker_load(struct tracker *t, struct tracker_batch *b, size_t 
         .tracker = t, .answer = &s->loaded[s->n_loaded++ % 2], .at = b->at + *n_flying};
     assert(*n_flying + n <= tracker_batch_left(b));
     t->work.is_counted = false;
-    const struct sync_query q = {&t->file, t->work.progress->number, read_rows, &reading,
-                                 on_linked};
+    const struct sync_query q = {&t->file,  t->work.progress->number, read_rows, &reading,
+                                 on_linked, read_unfiltered};
     prepare_file(t, b, b->at + *n_flying);
     enum error_code rc =
         sync_load(s->sync, &q, b->list.keys + b->at + *n_flying, n, &o, result, err);
