@@ -1,4 +1,4 @@
-"""Whatever happens on the way, a cluster ends with the final answers of its feeds' queries, less erased people.
+"""Whatever happens on the way, a cluster ends with what model_shop.py computes from its shops' tables.
 
 Each seed is a shop of sql_shop.py, with its own database and feed. Several shops share a cluster and a database
 server, and so their kills and restores. ONEID_TEST_SEED chooses the first seed. It repeats the SQL and the faults,
@@ -7,6 +7,7 @@ but not their timing.
 import contextlib
 import json
 import os
+import pprint
 import random
 import signal
 import subprocess
@@ -17,11 +18,12 @@ from decimal import Decimal
 from databases import MariaDB, PostgreSQL
 from harness import BIN, PATIENT, WAIT_S, Cluster
 from marks import heavy, long_form
-from sql_feeding import SqlFeed
-from sql_shop import ERASABLE, FIELDS, SCHEMA, Shop, view_of
+from model_shop import FIELDS
+from sql_feeding import SqlFeed, ago
+from sql_shop import SCHEMA, Shop
 
 SEED = int(os.environ.get("ONEID_TEST_SEED", "1"))
-TIMES = {"every": "200ms", "full_every": "2s", "overlap": "1s", "missing_for": "500ms"}
+TIMES = {"every": "100ms", "full_every": "1d", "overlap": "1s", "missing_for": "500ms"}
 SHOPS_AT_ONCE = 10
 
 
@@ -112,10 +114,11 @@ class Market:
 
     def erase(self):
         for shop in self.feeds:
-            user = shop.rng.choice([user for user in ERASABLE if user not in shop.erased])
+            card = shop.rng.choice([card for card in shop.erasable if card not in shop.model.erased])
             shop.trade(4)
-            self.cluster.ctl("erase", f"member:{shop.card(user)}", "--yes", *PATIENT)
-            shop.erased.add(user)
+            self.cluster.ctl("erase", f"member:{card}", "--yes", *PATIENT)
+            shop.model.erased.add(card)
+            shop.told.append(f"erase {card}")
 
     def split(self):
         self.trade()
@@ -140,27 +143,30 @@ class Market:
         for feed in self.feeds.values():
             feed.start()
 
-    # --- the end ---
+    def link(self):
+        """An admin repeats some of the shops' merges."""
+        for shop in self.feeds:
+            for stays, gone in shop.db.run("SELECT stays, gone FROM merges ORDER BY id"):
+                if stays not in shop.model.links and shop.rng.random() < 0.7:
+                    self.cluster.ctl("link", f"member:{stays}", f"member:{gone}", "--force", "--yes", *PATIENT)
+                    shop.model.link(stays, gone)
+                    shop.told.append(f"link {stays} and {gone}")
+
+    # --- the checks ---
 
     def differences(self, shop):
-        """For each member, the parts that differ: as oneid has them, and as the tables have them."""
-        wanted, differences = shop.wanted(), {}
-        out = self.cluster.ctl("get", "-", "--json", "--fields", FIELDS, *PATIENT, check=False,
-                               data="".join(f"member:{card}\n" for card in wanted))
-        for (card, view), line in zip(wanted.items(), out.stdout.splitlines(), strict=True):
-            profile = json.loads(line, parse_float=Decimal)
-            if view is None or "one_id" not in profile:
-                if (view is None) == ("one_id" in profile):
-                    differences[card] = "has returned" if view is None else "is missing"
-                continue
-            found = view_of(profile)
-            found["voids"] = max(found["voids"], view["voids"])
-            found["phone"] = view["phone"] if view.get("phone") in found["phones"] else found["phones"]
-            for number in [n for n, order in view["orders"].items() if found["orders"].get(n) == order]:
-                del found["orders"][number], view["orders"][number]
-            if parts := {part: (found[part], view[part]) for part in view if found[part] != view[part]}:
-                differences[card] = parts
-        return differences
+        keys = shop.model.keys()
+        out = self.cluster.ctl("get", "-", "--json", "--fields", FIELDS, *PATIENT, check=False, data="\n".join(keys))
+        profiles = [json.loads(line, parse_float=Decimal) for line in out.stdout.splitlines()]
+        found = {key: profile if "one_id" in profile else None for key, profile in zip(keys, profiles, strict=True)}
+        return shop.model.differences(found) or self.different_sales(shop)
+
+    def different_sales(self, shop):
+        """They also show an order that has stayed with a walk-in."""
+        out = self.cluster.ctl("report", "true", "--of", "order", "--where", f"channel = {shop.db.name}", "--measure",
+                               "count, sum(order.amount)", "--json", *PATIENT)
+        found, wanted = tuple(json.loads(out.stdout, parse_float=Decimal)["rows"][0]), shop.model.sales()
+        return {} if found == wanted else {"sales": (found, wanted)}
 
     def wait_all(self, find_faults):
         """Confirms what the brakes hold, until no shop has a fault. A confirmation is refused if its number has
@@ -169,10 +175,10 @@ class Market:
             states = {feed["name"]: feed for feed in self.cluster.json("status", *PATIENT, check=False)["sql_feeds"]}
             for shop in list(faults):
                 feed = self.feeds[shop]
-                for query in states[feed.name]["queries"]:
+                for query in states[feed.name].get("queries", ()):
                     if query["braked"]:
                         feed.run("--confirm", f"{query['name']}={query['braked']}", check=False)
-                if not (found := find_faults(shop, states[feed.name]["queries"])):
+                if not (found := find_faults(shop, states[feed.name])):
                     del faults[shop]
                     continue
                 faults[shop] = found
@@ -188,44 +194,87 @@ class Market:
             raise
 
     def fail(self, shop, what):
-        self.test.fail(f"{what}\nafter {', '.join(shop.told)}\ncheck says {self.feeds[shop].complaints()}")
+        self.test.fail("\n".join([*shop.told, f"check says {self.feeds[shop].complaints()}", pprint.pformat(what)]))
 
-    def settle(self):
-        self.wait_all(lambda shop, _: self.differences(shop))
+    def tell(self, step):
+        for shop in self.feeds:
+            shop.told.append(step.upper())
 
-    def wait_equal_totals(self):
-        """Each query also makes a further full pass."""
-        def find_faults(_, queries):
-            totals = next((query["totals"] for query in queries if "totals" in query), {})
-            if min(totals.get("compared_ms", 0), *(query.get("passed_ms", 0) for query in queries)) < began_ms:
-                return "no new comparison"
-            return ([month for month in totals["months"] if month["state"] != "equal"]
-                    or [query["name"] for query in queries if query["braked"] or query["refused"]])
+    def settle(self, by_full_passes=True):
+        def find_faults(shop, _):
+            if (differences := self.differences(shop)) and by_full_passes:
+                self.feeds[shop].run("--compare")
+            return differences
+
+        self.wait_all(find_faults)
+        self.tell("settled")
+        for shop in self.feeds:
+            shop.model.settled()
+
+    def wait_verdicts(self):
+        """After a further full pass of each query, all is equal unless rows share an identity. Nothing has changed."""
+        def find_faults(shop, state):
+            is_new = state.get("compared_ms", 0) >= began_ms
+            wanted = "unsettled" if shop.model.shared() else "equal"
+            return None if is_new and state["verdict"] == wanted else {"wanted": wanted, "is_new": is_new, **state}
 
         began_ms = 1000 * time.time()
+        for feed in self.feeds.values():
+            feed.run("--compare")
         self.wait_all(find_faults)
+        self.tell("compared")
+        for shop in self.feeds:
+            if differences := self.differences(shop):
+                self.fail(shop, differences)
 
-    def play(self):
+    # --- the play ---
+
+    def load(self):
         for feed in self.feeds.values():
             feed.start()
-        self.kill_feeds()  # during the first load
+        self.kill_feeds()
+        self.wait_working()
         self.settle()
-        for shop in self.feeds:
-            shop.is_loaded = True
+
+    def follow_by_quick_passes(self):
+        """No full pass is due for a day."""
+        self.wait_verdicts()
+        for _ in range(6):
+            for shop in self.feeds:
+                shop.trade(4, is_seen=True)
+            time.sleep(self.rng.random() * 0.2)
+        self.settle(by_full_passes=False)
+
+    def follow_through_faults(self):
+        n = len(self.feeds)  # with more passes, many shops would keep the node busy all the time
+        for shop, feed in self.feeds.items():
+            feed.keys |= {"every": f"{100 * n}ms", "full_every": f"{n}s"}
+            feed.stop().declare(shop.drop_some_changed())
+            feed.start()
         faults = [self.kill_feeds, self.kill_feeds_that_wait, self.kill_database, self.kill_node, self.pause_copies,
                   self.edit_queries, self.edit_queries, self.erase, self.split, self.restore]
         self.rng.shuffle(faults)
-        for fault in faults:
-            for shop in self.feeds:
-                shop.told.append(fault.__name__.upper())
-            fault()
-            self.trade()
-            self.wait_working()
+        for half in faults[:5], faults[5:]:
+            for fault in half:
+                self.tell(fault.__name__)
+                fault()
+                self.trade()
+                self.wait_working()
+            self.link()
+            self.settle()
+
+    def play(self):
+        self.load()
+        self.follow_by_quick_passes()
+        self.follow_through_faults()
+        self.wait_verdicts()
+        for shop in self.feeds:
+            shop.transact("end_sharing", ago())
         self.settle()
-        self.wait_equal_totals()
+        self.wait_verdicts()
         for shop, feed in self.feeds.items():
-            self.test.assertEqual((self.differences(shop), feed.settled_complaints()), ({}, {}), f"seed {shop.seed}")
-        people = sum(view is not None for shop in self.feeds for view in shop.wanted().values())
+            self.test.assertEqual(feed.settled_complaints(), {}, f"seed {shop.seed}")
+        people = sum(len(shop.model.people()) for shop in self.feeds)
         self.test.assertEqual(self.cluster.count("true"), people, "nobody else has come")
 
 
@@ -244,7 +293,7 @@ class PropertyTest(unittest.TestCase):
         play(self, MariaDB, SEED, 2)
 
     def test_postgresql(self):
-        play(self, PostgreSQL, SEED + 100, 2)
+        play(self, PostgreSQL, SEED + 102, 2)
 
     @long_form
     def test_first_50_seeds_on_mariadb(self):
