@@ -98,11 +98,8 @@ bool apply_refuses_for_receipt(struct applying *a)
                                "another member has this receipt, and its order counts only for "
                                "her: send a refund with the receipt alone, or move the order by "
                                "--correct or corrects: true"));
-    return refuse(
-        a,
-        CODED(receipt_kept_apart,
-              "this receipt was unlinked from the member, or she has another order with its "
-              "number, or an older version that earns more: undo an unlink with 'oneidctl link', "
-              "put the shop into order numbers, or first send her the new version without the "
-              "receipt"));
+    return refuse(a, CODED(receipt_kept_apart,
+                           "this receipt was unlinked (use 'oneidctl link'), or the member has "
+                           "another order with its number (add the shop to it), or an older "
+                           "version that earns more (first send this one without receipt)"));
 }

@@ -11,6 +11,7 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <strings.h>
 
 static const char *const ROLES[] = {
     "skip",       "id",         "trait",     "balance",       "add",           "spend",
@@ -475,6 +476,15 @@ static bool read_values(struct listing *l, struct config_node key, struct config
 {
     const char *name = config_text(key, COLUMN_NAME_MAX);
     struct column *c = find_named(l->map, name, false);
+    bool is_known = c || !l->aliases;
+    for (size_t i = 0; !is_known && i < l->aliases->n; i++)
+        is_known = strcasecmp(l->aliases->names[i], name) == 0;
+    if (!is_known) {
+        config_fail(key, CODED(query_values_unknown,
+                               "the query has no such column; write its whole alias, such as "
+                               "'trait gender'"));
+        return false;
+    }
     column_values_read(n, c ? c : put_column(l, NULL, name, key));
     return true;
 }

@@ -92,6 +92,9 @@ const Oneid__V1__FeedState *feed_sql_unpack(const struct oneid_bookmark *b, stru
         const Oneid__V1__FeedTotals *t = s->sql->totals[i];
         bool is_valid = t->n_queries > 0 && t->n_queries <= s->sql->n_queries;
         clean(t->where);
+        clean(t->unmatched_key);
+        for (size_t k = 0; k < t->n_twin_keys; k++)
+            clean(t->twin_keys[k]);
         for (size_t k = 0; k < t->n_queries; k++)
             is_valid &= t->queries[k] < s->sql->n_queries;
         if (!is_valid)

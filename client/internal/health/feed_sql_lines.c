@@ -81,11 +81,25 @@ static void tell_sum(struct buf *out, const Oneid__V1__FeedSum *s, const char *n
         put(out, "  %s: %s\n", what, sum_text(s, noun).text);
 }
 
+static void tell_twins(const Oneid__V1__FeedTotals *t, struct buf *out)
+{
+    if (t->n_twin_keys == 2)
+        put(out,
+            "  keys %.*s and %.*s have one number and buyer, so oneid keeps only one of them "
+            "(%" PRIu64 " such number%s); give each order its own number\n",
+            FEED_SQL_TEXT(t->twin_keys[0]), FEED_SQL_TEXT(t->twin_keys[1]), t->twins,
+            text_plural(t->twins));
+}
+
 void feed_sql_tell_rest(const Oneid__V1__FeedTotals *t, struct buf *out)
 {
+    tell_twins(t, out);
     tell_sum(out, t->left_out, "order", "unpaid or left out");
     tell_sum(out, t->outside, "order", "before keep_days or after today");
     tell_sum(out, t->unmatched, "refund", "NOT SUBTRACTED, because no query has their order");
+    if (t->unmatched_key.len > 0)
+        put(out, "    such as key %.*s; select only the refunds of orders that the feed reads\n",
+            FEED_SQL_TEXT(t->unmatched_key));
     tell_sum(out, t->large_refunds, "refund", "OVER TWICE THEIR ORDERS, so check their unit");
     if (t->unread > 0)
         put(out, "  refused, and so in no month: %" PRIu64 " row%s\n", t->unread,
@@ -116,6 +130,8 @@ static void tell_months(const struct telling *tell, const Oneid__V1__FeedTotals 
             put(tell->out, "    unexplained lines: %" PRId64 ", and pieces: %s\n", m->more_lines,
                 feed_sql_money(m->more_pieces).text);
     }
+    if (!tell->is_all && t->n_differing > 0)
+        tell_twins(t, tell->out);
     if (!tell->is_all)
         return;
     tell_sum(tell->out, &erased, "order", "of erased people");
@@ -144,6 +160,9 @@ static void tell_totals(const struct telling *tell, const struct feed_sql_view *
     if (t->lines > 0)
         put(tell->out, "  with %" PRId64 " line%s and %s pieces\n", t->lines,
             text_plural((uint64_t)t->lines), feed_sql_money(t->pieces).text);
+    if (t->n_lineless > 0)
+        put(tell->out, "  without the lines of %u month%s, which cannot be computed\n",
+            t->n_lineless, text_plural(t->n_lineless));
     tell_months(tell, t);
 }
 
@@ -167,7 +186,9 @@ static void tell_read_back(const struct telling *tell, const struct feed_sql_vie
             "the people of %" PRIu64 " row%s (%" PRIu64 " closed, %" PRIu64 " balance%s)", n,
             text_plural(n), r->closed, r->balances, text_plural(r->balances));
     if (n < r->rows)
-        put(tell->out, ", out of %" PRIu64 " rows", r->rows);
+        put(tell->out,
+            ", out of %" PRIu64 " rows (the rest is not sampled, erased, closed or cancelled)",
+            r->rows);
     put(tell->out, ", read back at %s\n", time_of(tell, f, r->compared_ms).text);
     for (size_t i = 0; r->has_repeated && i < r->n_differences; i++)
         put(tell->out, "  key %.*s: %.*s\n", FEED_SQL_TEXT(r->differences[i]->key),

@@ -42,8 +42,8 @@ static void check_query(struct look *l, const struct feed_sql_view *f,
         x = finding_add(l, FINDING_FEED_BRAKED);
         finding_says(x,
                      CODED(feed_rows_braked,
-                           "%" PRIu64 " rows of query %s of feed %s have vanished, closed or lost "
-                           "lines or identities, and oneid keeps them for now"),
+                           "the brake holds %" PRIu64 " of the rows of query %s of feed %s, which "
+                           "vanished, closed, or lost lines or identities"),
                      q->braked, name.text, feed);
         finding_remedy(x,
                        CODED(confirm_braked_rows,
@@ -89,6 +89,12 @@ static void check_totals(struct look *l, const struct feed_sql_view *f,
                        "oneid differs from query %s of feed %s in %u of %" PRIu64 " months"),
                  feed_sql_name_queries(f, t).text, f->feed->name, t->n_differing,
                  (uint64_t)t->n_equal + t->n_differing + t->n_unsettled);
+    if (t->twins > 0) {
+        finding_remedy(x, CODED(renumber_twins,
+                                "several rows have one order number and buyer; give each its "
+                                "own number. `oneidctl status` shows two keys"));
+        return;
+    }
     finding_remedy(x,
                    CODED(resend_month,
                          "correct any refused rows; if other senders or a forgotten query have "

@@ -224,8 +224,9 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
           CODED(feed_refunds_unmatched,
                 "refunds of these feeds have found no order, so they lower no revenue: "),
           CODED(match_feed_refunds,
-                "a refund needs its order's number and buyer; join them in the query, or with "
-                "Kafka add `refunds` to the mapping (docs/reference/holds.md#refunds)")},
+                "select each refund with its order's number and buyer, and none of an order that "
+                "the feed leaves out, such as an unpaid one; `oneidctl status` shows a key. With "
+                "Kafka, add `refunds` to the mapping (docs/reference/holds.md#refunds)")},
      [WARNING_TABLES_LAG] =
          {"tables_lag",
           CODED(shards_read_old_tables,

@@ -182,7 +182,7 @@ bool sql_figure_has_lines(const figure *order, const struct oneid_line *lines, s
 
 void sql_figure_count_lines(figure *f)
 {
-    f->line_count = (uint32_t)f->n_lines;
+    f->line_count = f->n_lines ? (uint32_t)f->n_lines : f->line_count;
     for (size_t i = 0; i < f->n_lines; i++) {
         f->pieces = int64_add_saturating(f->pieces, f->lines[i]->qty);
         f->line_count = f->lines[i]->has_qty && f->lines[i]->qty <= 0 ? 0 : f->line_count;
@@ -307,7 +307,7 @@ struct figure_net sql_figure_net(const figure *order, const figure *const *refun
         add_line(&s, order->lines[i]);
     take_stock(&s);
     const wide_t exchanged = exchange_all(&s, refunds, n);
-    wide_t back = 0;
+    wide_t back = 0, unlisted = 0;
     s.amount -= exchanged;
     take_stock(&s);
     for (size_t i = 0; i < n; i++) {
@@ -315,7 +315,10 @@ struct figure_net sql_figure_net(const figure *order, const figure *const *refun
         is_priced &= refunds[i]->has_amount;
         if (refunds[i]->is_exchange)
             continue;
-        is_whole |= !refunds[i]->has_amount && refunds[i]->n_lines == 0;
+        if (!refunds[i]->has_amount && refunds[i]->n_lines == 0) { /* a kept one has its pieces */
+            unlisted += without_sign(refunds[i]->pieces);
+            is_whole |= refunds[i]->pieces == 0 || unlisted >= order->pieces;
+        }
         back += price_refund(&s, refunds[i]);
     }
     back = back > order->refunded ? back : order->refunded; /* that sum includes them */

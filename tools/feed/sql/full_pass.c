@@ -236,7 +236,7 @@ static enum error_code read_page(struct tracker *t, struct error *err)
         const struct query_row *row = &s->page.rows[i];
         if (!sends && tracker_is_judged(t)) {
             sql_totals_put(s->totals, t->place, row->name.id, row->figure, SQL_STANDING_READ);
-            tracker_check_case(t, row);
+            tracker_check_identities(t, row);
         }
         rc = note_row(t, row, err);
     }

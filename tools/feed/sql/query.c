@@ -207,13 +207,36 @@ bool query_file_has_refunds(const struct query_file *q)
     return column_map_find(&q->map, COLUMN_REFUND) || column_map_find(&q->map, COLUMN_REFUND_OF);
 }
 
+/* A counter that `a` follows with `total`, and that `b` changes in another way; else NULL. */
+static const char *find_doubled(const struct column_map *a, const struct column_map *b)
+{
+    for (const struct column *c = a->columns; c < a->columns + a->n_columns; c++) {
+        for (size_t i = 0; c->is_total && i < b->n_columns; i++) {
+            const struct column *other = &b->columns[i];
+            if (other->trait && other->trait->id == c->trait->id && !other->is_total)
+                return c->target;
+        }
+    }
+    return NULL;
+}
+
 enum error_code query_file_check_pair(const struct query_file *a, const struct query_file *b,
                                       struct error *err)
 {
+    if (!a->schema || !b->schema)
+        return ERR_OK;
+    const char *counter = find_doubled(&a->map, &b->map);
+    if (counter || (counter = find_doubled(&b->map, &a->map)))
+        return error_set(err, ERR_CONFIG,
+                         CODED(query_total_and_ledger,
+                               "one query has 'total %s' and another changes that counter too, so "
+                               "points would count twice; drop one of the two columns, or give it "
+                               "another counter"),
+                         counter);
     const struct query_file *kept = a->keeps_deleted ? a : b, *other = kept == a ? b : a;
-    if (!a->schema || !b->schema || !a->map.event || !b->map.event ||
-        strcmp(a->map.event->name, b->map.event->name) != 0 || !kept->keeps_deleted ||
-        query_file_has_refunds(kept) || other->keeps_deleted || !query_file_has_refunds(other))
+    if (!a->map.event || !b->map.event || strcmp(a->map.event->name, b->map.event->name) != 0 ||
+        !kept->keeps_deleted || query_file_has_refunds(kept) || other->keeps_deleted ||
+        !query_file_has_refunds(other))
         return ERR_OK;
     return error_set(err, ERR_CONFIG,
                      CODED(query_refunds_not_kept,

@@ -69,8 +69,8 @@ enum error_code query_file_bind(struct query_file *q, struct schema_version *sch
  * the queries whose deleted rows close members: the first one of members, and all with `closed`. */
 void query_file_rank(struct query_file *q, bool *has_members);
 bool query_file_has_refunds(const struct query_file *q);
-/* ERR_CONFIG: one of the two keeps deleted orders, and the other would take their refunds back. An
- * unbound query passes. */
+/* ERR_CONFIG: one of the two keeps deleted orders, and the other would take their refunds back; or
+ * one has the `total` of a counter that the other changes. An unbound query passes. */
 enum error_code query_file_check_pair(const struct query_file *a, const struct query_file *b,
                                       struct error *err);
 /* Of the names and types of an answer's columns. */

@@ -7,6 +7,7 @@
 #include <base/arena_must.h>
 #include <base/hash.h>
 #include <formats/envelope.h>
+#include <proto/generated.h>
 
 #include <sodium.h>
 #include <stdio.h>
@@ -234,6 +235,8 @@ enum error_code query_page_fill(struct query_page *p, struct query_file *q,
             continue;
         const struct csv_event *e = query_row_read(q, row, &why);
         row->figure = sql_figure_of(&q->map, q->events, row->lines, e, &p->arena);
+        if (row->figure)
+            row->figure->key = binary_of_bytes(row->key);
         row->event = e && p->keeps_events ? kept_event_of(e, &p->arena) : NULL;
     }
     return ERR_OK;

@@ -82,9 +82,10 @@ static void judge_order(struct probe *p, const struct oneid_result *r)
     if (!is_same)
         (void)error_set(
             p->difference, ERR_CONFLICT,
-            is_found
-                ? CODED(row_lines_differ, "the order has other lines in oneid; use --resend %s")
-                : CODED(row_buyer_differs, "its buyer lacks this order in oneid; use --resend %s"),
+            is_found ? CODED(row_lines_differ, "the order has other lines in oneid; use --resend "
+                                               "%s, unless another row has its number")
+                     : CODED(row_buyer_differs, "its buyer lacks this order in oneid; use --resend "
+                                                "%s, or oneidctl link if its receipt was unlinked"),
             p->row->figure->day ? feed_sql_month(sql_figure_month(p->row->figure)).text : "all");
 }
 
@@ -294,6 +295,31 @@ static enum error_code judge_profile(struct probe *p, struct error *err)
             return err->code;
     }
     return is_ledger || p->event->name || !p->profile ? ERR_OK : judge_member(p, is_closed, err);
+}
+
+/* A placeholder means "none", and shops spoil the phones of closed accounts on purpose. */
+void read_back_check_links(struct tracker *t, const struct query_row *row)
+{
+    struct query_file *q = &t->file;
+    struct arena arena = {0};
+    struct error why = {0};
+    const struct csv_event *e =
+        q->is_of_members ? query_row_read(q, row, &(struct complaint){0}) : NULL;
+    for (size_t i = 0; e && i < e->event.n_ids; i++) {
+        const struct oneid_identity *id = &e->event.ids[i];
+        const enum identity_verdict v =
+            schema_normalize(schema_namespace_by_name(q->map.schema, bytes_of_str(id->ns)),
+                             bytes_of_str_of(id->value), &arena, &(struct bytes){0});
+        if (v > IDENTITY_EMPTY)
+            (void)error_set(&why, ERR_INVALID,
+                            CODED(row_identity_invalid,
+                                  "the row counts, but its '%s' is invalid and "
+                                  "not linked; correct it, or select NULL for it"),
+                            id->ns);
+    }
+    if (why.code && !query_row_is_closed(q, row))
+        tracker_refuse(t, row->key, why.msg);
+    arena_close(&arena);
 }
 
 /* --- any row --- */

@@ -12,5 +12,8 @@ struct oneid_call *read_back_ask(struct tracker *t, const struct query_row *row)
 enum error_code read_back_judge(struct tracker *t, const struct query_row *row,
                                 const struct oneid_result *answer, struct error *difference,
                                 struct error *err);
+/* Lists an open member's row as refused if one of its identities cannot be linked. It asks nobody.
+ */
+void read_back_check_links(struct tracker *t, const struct query_row *row);
 
 #endif

@@ -18,7 +18,6 @@
 #include <stdlib.h>
 
 enum {
-    SHOWN_KEY_SIZE = 80,
     TEXT_MAX = 239,
     MONTHS_MAX = 128,
     OVERDUE_MS = 3600000, /* at least */
@@ -27,7 +26,7 @@ enum {
 
 struct sample {
     uint64_t key_hash;
-    char key[SHOWN_KEY_SIZE], reason[TEXT_MAX + 1];
+    char key[sizeof(struct sql_shown_key)], reason[TEXT_MAX + 1];
 };
 
 struct samples {
@@ -127,6 +126,21 @@ static void mask(char *key)
     }
 }
 
+struct sql_shown_key sql_report_show_key(struct bytes key)
+{
+    struct sql_shown_key shown;
+    struct buf text = {0};
+    for (struct reader r = reader_of(key); r.ok && reader_left(&r) > 0;) {
+        const struct bytes column = reader_bytes(&r);
+        text_put(&text, text.len > 0 ? ", " : "");
+        buf_put(&text, column.data, column.len);
+    }
+    copy_text(shown.text, sizeof shown.text, buf_bytes(&text));
+    buf_free(&text);
+    mask(shown.text);
+    return shown;
+}
+
 static struct sample *find_sample(struct samples *list, uint64_t key_hash)
 {
     for (size_t i = 0; i < list->n; i++) {
@@ -189,23 +203,10 @@ void sql_report_refuse(struct sql_report *r, size_t query, uint64_t key_hash, st
     refuse(r->queries[query].kept, key_hash, key, bytes_of_str(reason));
 }
 
-/* Its columns as a person would read them. */
-static struct buf key_text(struct bytes key)
-{
-    struct buf text = {0};
-    for (struct reader r = reader_of(key); r.ok && reader_left(&r) > 0;) {
-        const struct bytes column = reader_bytes(&r);
-        text_put(&text, text.len > 0 ? ", " : "");
-        buf_put(&text, column.data, column.len);
-    }
-    return text;
-}
-
 void sql_report_refuse_row(struct sql_report *r, size_t query, struct bytes key, const char *reason)
 {
-    struct buf text = key_text(key);
-    sql_report_refuse(r, query, sent_name_of(key).id, buf_bytes(&text), reason);
-    buf_free(&text);
+    const struct sql_shown_key shown = sql_report_show_key(key);
+    sql_report_refuse(r, query, sent_name_of(key).id, bytes_of_str(shown.text), reason);
 }
 
 void sql_report_accept(struct sql_report *r, size_t query, uint64_t key_hash)
@@ -299,11 +300,11 @@ bool sql_report_has_differed(const struct sql_report_query *q, uint64_t key_hash
 
 void sql_report_differ(struct sql_report_query *q, struct bytes key, const char *reason)
 {
-    struct buf text = key_text(key);
+    const struct sql_shown_key shown = sql_report_show_key(key);
     q->reading.differing++;
     q->reading.has_repeated |= sql_report_has_differed(q, sent_name_of(key).id);
-    put_sample(&q->kept->differing, sent_name_of(key).id, buf_bytes(&text), bytes_of_str(reason));
-    buf_free(&text);
+    put_sample(&q->kept->differing, sent_name_of(key).id, bytes_of_str(shown.text),
+               bytes_of_str(reason));
 }
 
 void sql_report_compare(struct sql_report *r, struct sql_totals *t)

@@ -97,4 +97,10 @@ uint64_t sql_report_take_confirmation(struct sql_report_query *q);
 enum error_code sql_report_confirm(struct oneid_client *c, const char *feed, const char *query,
                                    uint64_t rows, struct error *err);
 
+struct sql_shown_key {
+    char text[80];
+};
+/* A row's key for a person to read. It is masked if it looks like a phone or an e-mail address. */
+struct sql_shown_key sql_report_show_key(struct bytes key);
+
 #endif

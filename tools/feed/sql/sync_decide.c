@@ -1,4 +1,5 @@
 /* The second step of the procedure (sync.h): decides what a row's entry will announce. */
+#include "figure.h"
 #include "sync_internal.h"
 
 enum {
@@ -193,7 +194,8 @@ static void keep_figure(struct sync *s, struct sync_task *t)
         return;
     t->d.own->figure = difference_alloc(&s->arena, 1, sizeof *t->d.own->figure);
     *t->d.own->figure = *t->out->row->figure;
-    t->d.own->figure->n_lines = 0;
+    sql_figure_count_lines(t->d.own->figure);
+    t->d.own->figure->n_lines = t->d.own->figure->key.len = 0;
 }
 
 /* False: the row is refused, and nothing else happens. */

@@ -483,6 +483,7 @@ static bool list_months(struct sql_totals *t, struct query *leader, struct total
         leader->waits |= own->waits;
         if (!m.database && !m.oneid && !m.kept && !m.erased)
             continue;
+        out->n_lineless += oneid && leader->plan.has_lines && !compares_lines(own, oneid[at]);
         must_repeat |= m.verdict == VERDICT(UNSETTLED) && leader->months[at].strikes == 1;
         /* No later pass would settle it, and it may hide a fault. */
         if (oneid && m.verdict == VERDICT(UNSETTLED) && own->is_inexact && !own->waits &&
@@ -551,6 +552,11 @@ static enum error_code add_up(struct sql_totals *t, const struct query *leader,
     return totals_add_up(sources, n, &t->pulse, side, err);
 }
 
+static ProtobufCBinaryData pack_key(const struct sql_shown_key *key, struct arena *arena)
+{
+    return binary_of_bytes(arena_copy(arena, bytes_of_str(key->text)));
+}
+
 static Oneid__V1__FeedTotals *describe(struct sql_totals *t, const struct query *leader,
                                        const struct totals_side *side)
 {
@@ -564,7 +570,12 @@ static Oneid__V1__FeedTotals *describe(struct sql_totals *t, const struct query 
         .outside = pack_sum(side->outside, &t->arena),
         .unmatched = pack_sum(side->unmatched, &t->arena),
         .large_refunds = pack_sum(side->large_refunds, &t->arena),
-        .unread = side->unread};
+        .unread = side->unread,
+        .twins = side->twins,
+        .twin_keys = arena_must(&t->arena, 2 * sizeof *out->twin_keys),
+        .unmatched_key = pack_key(&side->unmatched_key, &t->arena)};
+    for (; side->twins > 0 && out->n_twin_keys < 2; out->n_twin_keys++)
+        out->twin_keys[out->n_twin_keys] = pack_key(&side->twin_keys[out->n_twin_keys], &t->arena);
     return out;
 }
 

@@ -3,7 +3,7 @@
 #define FEED_SQL_TOTALS_INTERNAL_H
 
 #include "piles.h"
-#include "totals.h"
+#include "report.h"
 
 #include <base/wide.h>
 
@@ -27,7 +27,8 @@ struct totals_side {
     int32_t first_day, last_day;
     struct totals_month months[TOTALS_MONTHS]; /* by totals_place_of */
     struct totals_sum left_out, outside, unmatched, large_refunds;
-    uint64_t unread;
+    uint64_t unread, twins;
+    struct sql_shown_key twin_keys[2], unmatched_key;
 };
 
 /* A query's figures. Each item is a byte with its standing, and then a packed FeedFigure. */

@@ -25,6 +25,7 @@ struct adding {
     struct totals_side *out;
     const struct totals_source *source;
     struct piles records;
+    struct piles numbers; /* the keys of the orders' rows, by number and buyer */
     uint8_t *bits;
     size_t n_bytes;
     struct arena arena;
@@ -174,10 +175,20 @@ static void on_record(void *ctx, const struct pile_item *items, size_t n)
         for (size_t k = i; k < refunds && (k == i || rows[k].standing != SQL_STANDING_KEPT); k++)
             add_order(a, &rows[k], rows + refunds, k == i ? end - refunds : 0);
         for (size_t k = i; refunds == i && k < end; k++) {
-            if (rows[k].standing == SQL_STANDING_READ)
-                add(&a->out->unmatched, 1, rows[k].f->amount);
+            if (rows[k].standing != SQL_STANDING_READ)
+                continue;
+            add(&a->out->unmatched, 1, rows[k].f->amount);
+            a->out->unmatched_key = sql_report_show_key(bytes_of_binary(rows[k].f->key));
         }
     }
+}
+
+static void on_number(void *ctx, const struct pile_item *items, size_t n)
+{
+    struct totals_side *out = ((struct adding *)ctx)->out;
+    out->twins += n > 1;
+    for (size_t i = 0; n > 1 && i < 2; i++)
+        out->twin_keys[i] = sql_report_show_key(items[i].data);
 }
 
 /* --- what the passes have said of one row --- */
@@ -216,6 +227,9 @@ static void on_row(void *ctx, const struct pile_item *items, size_t n)
         add(&a->out->left_out, 1, r.f->amount);
     a->out->unread += r.f->kind == KIND(UNREAD) && r.standing == SQL_STANDING_READ &&
                       (r.is_counted || a->source->may_refund);
+    if ((r.f->kind == KIND(ORDER) || r.f->kind == KIND(VOID)) && r.f->record && r.is_counted &&
+        r.standing == SQL_STANDING_READ)
+        piles_put(&a->numbers, r.f->record + r.f->buyer, bytes_of_binary(r.f->key));
     const bool is_shared = mark(a, r.f->record, is_refund(&r));
     /* In a query with refunds, an order may come before them. */
     if (!is_refund(&r) && (!r.f->record || (!a->source->may_refund && !is_shared))) {
@@ -266,7 +280,10 @@ enum error_code totals_add_up(const struct totals_source *sources, size_t n,
     }
     if (rc == ERR_OK)
         rc = walk(&a, &a.records, on_record, pulse, err);
+    if (rc == ERR_OK)
+        rc = walk(&a, &a.numbers, on_number, pulse, err);
     piles_close(&a.records);
+    piles_close(&a.numbers);
     arena_close(&a.arena);
     buf_free(&a.item);
     free(a.bits);

@@ -1,6 +1,7 @@
 #include "tracker.h"
 
 #include "difference.h"
+#include "read_back.h"
 
 #include <base/arena_must.h>
 #include <base/order.h>
@@ -69,8 +70,9 @@ void tracker_refuse(struct tracker *t, struct bytes key, const char *reason)
     t->work.unlisted_erased = 0; /* its entry may be erased already */
 }
 
-void tracker_check_case(struct tracker *t, const struct query_row *row)
+void tracker_check_identities(struct tracker *t, const struct query_row *row)
 {
+    read_back_check_links(t, row);
     if (row->differs_in_case)
         tracker_refuse(t, row->key,
                        CODED(sql_case_differs,
@@ -126,7 +128,7 @@ static void take_outcome(struct tracker *t, const struct sync_row *r)
     else
         sql_report_accept(&t->shared->report, t->place, r->name.id);
     if (r->row && (r->outcome == SYNC_SENT || r->outcome == SYNC_SAME))
-        tracker_check_case(t, r->row);
+        tracker_check_identities(t, r->row);
     if (r->outcome == SYNC_SENT || r->outcome == SYNC_REMOVED) {
         ++*(r->outcome == SYNC_SENT ? &t->report->sent : &t->report->removed);
         t->report->changed_ms = clock_wall_ms();

@@ -150,8 +150,8 @@ enum error_code tracker_add_entries(struct tracker *t, const struct sent_name *n
                                     struct error *err);
 /* Lists the row as refused. */
 void tracker_refuse(struct tracker *t, struct bytes key, const char *reason);
-/* Lists the row if it has `differs_in_case`. */
-void tracker_check_case(struct tracker *t, const struct query_row *row);
+/* Lists the row if it has `differs_in_case`, or an invalid identity. */
+void tracker_check_identities(struct tracker *t, const struct query_row *row);
 /* Frees and zeroes `work`. */
 void tracker_rest(struct tracker *t);
 

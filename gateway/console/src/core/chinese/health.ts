@@ -264,7 +264,7 @@ export const HEALTH = {
   xa_rolled_back: '有 XA 事务已回滚，但其中的行仍被计入：',
   compare_xa_rows: '请将该消息之前的行与数据库核对；请用 --correct 导入来取消这些订单',
   feed_refunds_unmatched: '以下数据流有退款找不到订单，因此未从销售额中扣除：',
-  match_feed_refunds: '退款需要订单号和买家；请在查询中关联它们，使用 Kafka 时请在映射中添加 `refunds`（docs/reference/holds.md#refunds）',
+  match_feed_refunds: '请为每笔退款选出订单号和买家，并排除数据流不读取的订单（如未付款订单）的退款；`oneidctl status` 会列出一个键。使用 Kafka 时请在映射中添加 `refunds`（docs/reference/holds.md#refunds）',
   envelope_ids_shared:
     '“$1”与同一模式下的另一张表可能有相同的 ID；请为每张表单独写一个模式，若两张表没有相同的 ID，请添加 accept: {shared_ids: yes}',
   envelope_lacks_old_row:
@@ -312,8 +312,12 @@ export const HEALTH = {
     '它可能就是原来的查询“$1”（$2 行），因此暂不开始；请以该名称作为 OLD，运行 oneid-feed 的 --rename OLD=NEW、--forget OLD 或 --remove OLD',
   sql_former_feed: '数据流可能已改名，因此暂不开始；请运行 oneid-feed --rename $1=$2，其余查询同理；否则请用 --forget 或 --remove',
   query_refunds_not_kept: '归档的订单会保留，但其退款会丢失；请在 $1 中也加上 keep_deleted: true',
-  row_lines_differ: '这笔订单在 oneid 中的商品行不同；请使用 --resend $1',
-  row_buyer_differs: '在 oneid 中，其买家名下没有这笔订单；请使用 --resend $1',
+  query_total_and_ledger: '一个查询使用了 total $1，另一个查询也会改动该计数器，积分会重复计算；请去掉其中一列，或为它换一个计数器',
+  query_values_unknown: '查询中没有这一列；请写出完整的别名，如 trait gender',
+  row_identity_invalid: '该行已计入，但其 $1 无效，未被关联；请更正，或在查询中将其改为 NULL',
+  renumber_twins: '有多行的订单号和买家相同；请为每笔订单使用不同的订单号。`oneidctl status` 会列出其中两个键',
+  row_lines_differ: '这笔订单在 oneid 中的商品行不同；若没有其他行使用同一订单号，请使用 --resend $1',
+  row_buyer_differs: '在 oneid 中，其买家名下没有这笔订单；请使用 --resend $1；若其小票已被解除关联，请使用 oneidctl link',
   row_balance_exceeds: 'oneid 中的“$1”多于数据库；请撤销也写入了它的导入，或用 --remove 移除这样的查询，或补记差额',
   row_balance_lacks: 'oneid 中的“$1”少于数据库；请补记差额，或换一个新的计数器',
   row_identity_differs: '在 oneid 中，该会员没有本行的“$1”；请用 oneidctl link --force 恢复关联',
