@@ -154,6 +154,12 @@ class Sql:
         self.expect((3, 280), a=0, b=101, c=91, d=91)
         feed.wait_equal()
 
+    def test_a_row_that_a_condition_on_its_age_hides_stays(self):
+        feed = self.kept("JOIN", "LEFT JOIN items i ON i.order_id = o.id WHERE o.id > (SELECT COUNT(*) - 4 FROM items)")
+        self.db.insert("items", {"order_id": 9, "sku": "N1"}, {"order_id": 9, "sku": "N2"})
+        feed.full_pass().full_pass()
+        self.expect((4, 360), a=91, b=91)
+
     def loses_items(self, lines):
         feed = self.kept("JOIN", lines)
         self.db.script("""DELETE FROM items WHERE order_id = 2; UPDATE orders SET at = NULL WHERE id = 1;

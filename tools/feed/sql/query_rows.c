@@ -340,6 +340,19 @@ bool query_row_has_lines(struct query_file *q, const struct query_row *row)
     return false;
 }
 
+bool query_row_is_undone(struct query_file *q, const struct query_row *row)
+{
+    size_t n;
+    const struct csv_place *places = csv_events_places(q->events, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (places[i].column && places[i].column->role == COLUMN_TIME && make_cells(q, row) &&
+            csv_value(q->events, row->lines, i).len == 0)
+            return true;
+    }
+    const struct csv_event *e = query_row_read(q, row, &(struct complaint){0});
+    return e && (e->is_unpaid || oneid_find_value(e->event.fields, e->event.n_fields, "void"));
+}
+
 const struct oneid_identity *query_row_read_strongest(struct query_file *q,
                                                       const struct query_row *row)
 {

@@ -147,7 +147,8 @@ enum error_code sync_find_filtered(struct sync *s, const struct sync_query *q, s
         rc = query_page_fill(&page, s->file, &answer, err);
     for (struct sync_task *t = s->tasks; rc == ERR_OK && t < s->tasks + s->n_tasks; t++) {
         const struct query_row *row = query_page_find(&page, t->out->name);
-        t->is_filtered = row && t->base.sent && is_sent_row(s, t, row);
+        t->is_filtered =
+            row && t->base.sent && is_sent_row(s, t, row) && query_row_is_undone(s->file, row);
     }
     query_page_close(&page);
     sql_answer_free(&answer);
