@@ -10,6 +10,7 @@ The servers run as they are shipped, except for ports, folders and speed. `zone`
 Committed data survives `kill()` and `start()`. With `tls=True` a server also speaks TLS. Its certificate is for
 127.0.0.1 but not for localhost, and `ca_file` has its authority.
 """
+import copy
 import os
 import shutil
 import signal
@@ -196,6 +197,17 @@ class PostgreSQL(Database):
                         "--fsync=off", "--jit=off",
                         *tls * ["--ssl=on", f"--ssl_cert_file={self.folder}/chain.pem",
                                 f"--ssl_key_file={self.folder}/tls.key"]]
+
+    def start_replica(self):
+        """Returns a standby that streams from this server."""
+        replica = copy.copy(self)
+        Server.__init__(replica)
+        if self.user:
+            shutil.chown(replica.folder, self.user)
+        replica.prepare(self.command[0].with_name("pg_basebackup"), "-D", "data", "-R", "--no-sync", "-c", "fast", "-d",
+                        f"host=127.0.0.1 port={self.port} user={self.owner} password={PASSWORD}")
+        replica.command = [str(replica.port) if word == str(self.port) else word for word in self.command]
+        return replica.start()
 
     def open_connection(self, name=None):
         connection = psycopg2.connect(host="127.0.0.1", port=self.port, user=self.owner, password=PASSWORD,

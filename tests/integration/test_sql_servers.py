@@ -17,25 +17,32 @@ LARGE, PAGES = 120_000, 2
 HEAD = 'o.id, o.id AS "id member"'
 PAIR = 'o.shop, o.no, o.no AS "id member"'
 GROUPED = "(SELECT order_id, SUM(qty) AS qty FROM items {} GROUP BY order_id) i"
+DIGITS = "CREATE TABLE digits (n INT); INSERT INTO digits VALUES " + ", ".join(f"({n})" for n in range(50))
+LATEST = f"+ 0 > {LARGE - 500 * PAGES}"  # uses no index
 # In each, order n has the trait 2n.
 FORMS = {
-    "join": f'SELECT {HEAD}, 2 * i.qty AS "trait n" FROM orders o LEFT JOIN items i ON i.order_id = o.id',
+    "join": f'SELECT {HEAD}, 2 * i.qty AS "trait n" FROM orders o LEFT JOIN items i ON i.order_id = o.id '
+            f'WHERE o.no {LATEST}',
     "subquery": f"""SELECT {HEAD}, (SELECT 2 * qty FROM items WHERE order_id = o.id LIMIT 1) AS "trait n"
-                    FROM orders o WHERE o.shop = 0 OR o.shop = 1 -- it's a comment""",
+                    FROM orders o WHERE o.shop = 2 OR o.no {LATEST} -- it's a comment""",
     "grouping": f"""SELECT {HEAD}, 2 * SUM(i.qty) AS "trait n" FROM orders o JOIN items i ON i.order_id = o.id
-                    GROUP BY o.id HAVING COUNT(*) > 0;""",
-    "distinct": 'select distinct order_id as id, order_id as "id member", 2 * qty as "trait n" /* from */ from items',
-    "union": """SELECT id, id AS "id member", 2 * no AS "trait n" FROM orders WHERE shop = 0
-                UNION SELECT order_id, order_id, 2 * qty FROM items""",
+                    WHERE o.no {LATEST} GROUP BY o.id HAVING COUNT(*) > 0;""",
+    "distinct": 'select distinct order_id as id, order_id as "id member", 2 * qty as "trait n" /* from */ from items '
+                f'where qty {LATEST}',
+    "union": f"""SELECT id, id AS "id member", 2 * no AS "trait n" FROM orders WHERE shop = 0 AND no {LATEST}
+                UNION SELECT order_id, order_id, 2 * qty FROM items WHERE qty {LATEST}""",
     "grouped_join": f"""SELECT {HEAD}, 2 * i.qty AS "trait n"
-                        FROM orders o LEFT JOIN {GROUPED.format("")} ON i.order_id = o.id""",
+                        FROM orders o LEFT JOIN {GROUPED.format("")} ON i.order_id = o.id WHERE o.no {LATEST}""",
     "placeholder": f"""SELECT {HEAD}, 2 * i.qty AS "trait n" FROM orders o
-                       LEFT JOIN {GROUPED.format("WHERE order_id IN (:keys)")} ON (i.order_id = o.id)""",
+                       LEFT JOIN {GROUPED.format("WHERE order_id IN (:keys)")} ON (i.order_id = o.id)
+                       WHERE o.no {LATEST}""",
 }
 PAIR_FORMS = {
-    "join": f'SELECT {PAIR}, 2 * i.qty AS "trait n" FROM orders o LEFT JOIN items i ON i.order_id = o.id',
-    "subquery": f'SELECT {PAIR}, (SELECT 2 * qty FROM items WHERE order_id = o.id) AS "trait n" FROM orders o',
-    "grouping": f'SELECT {PAIR}, 2 * SUM(o.id) AS "trait n" FROM orders o GROUP BY o.no, o.shop',
+    "join": f'SELECT {PAIR}, 2 * i.qty AS "trait n" FROM orders o LEFT JOIN items i ON i.order_id = o.id '
+            f'WHERE o.no {LATEST}',
+    "subquery": f'SELECT {PAIR}, (SELECT 2 * qty FROM items WHERE order_id = o.id) AS "trait n" FROM orders o '
+                f'WHERE o.no {LATEST}',
+    "grouping": f'SELECT {PAIR}, 2 * SUM(o.id) AS "trait n" FROM orders o WHERE o.no {LATEST} GROUP BY o.no, o.shop',
 }
 
 
@@ -59,7 +66,9 @@ class Cases:
             CREATE INDEX of_order ON items (order_id);
             CREATE TABLE latest (id INT PRIMARY KEY, shop INT NOT NULL, no INT NOT NULL, UNIQUE (shop, no));
             INSERT INTO latest SELECT * FROM orders WHERE id > {LARGE - 500 * PAGES};
-            {"ANALYZE" if cls.large.is_postgresql else "ANALYZE TABLE orders, items, latest"}""")
+            CREATE TABLE later (id INT PRIMARY KEY, shop INT NOT NULL, no INT NOT NULL, UNIQUE (shop, no));
+            INSERT INTO later SELECT * FROM orders WHERE id > {LARGE - 2 * 500 * PAGES};
+            {"ANALYZE" if cls.large.is_postgresql else "ANALYZE TABLE orders, items, latest, later"}""")
 
     @classmethod
     def start_server(cls, zone):
@@ -110,6 +119,7 @@ class Cases:
         return said, self.rows_read() - before
 
     def assert_reads_pages(self, forms, key):
+        """The checks of a full pass scan, so this counts what further pages read."""
         for name, sql in forms.items():
             with self.subTest(name):
                 said, n_read = self.preview(sql, key=key)
@@ -117,8 +127,7 @@ class Cases:
                 member, n = map(int, self.sample(said))
                 self.assertEqual(n, 2 * member)
                 self.assertNotIn("scans", said)
-                once = 4 * LARGE if ":keys" in sql else 0  # the feed checks where `:keys` stands
-                self.assertLess(n_read, once + 20 * 500 * PAGES)
+                self.assertLess(self.preview(sql, "later", key)[1] - n_read, 20 * 500 * PAGES)
 
     @staticmethod
     def sample(said):
@@ -141,8 +150,8 @@ class Cases:
 
     def test_a_scan_is_told_by_the_preview_and_the_feed(self):
         told = r"each page scans all of 'items'.*IN \(:keys\)"
-        sql = f"""SELECT {HEAD}, i.qty AS "trait n" FROM orders o
-                  LEFT JOIN {GROUPED.format("")} ON i.order_id + 1 = o.id"""
+        sql = f"""SELECT {HEAD}, i.qty AS "trait n" FROM latest o
+                  JOIN {GROUPED.format("")} ON i.order_id + 1 = o.id"""
         said, n_read = self.preview(sql)
         self.assertRegex(said, told)
         self.assertGreater(n_read, PAGES * LARGE)
@@ -158,6 +167,52 @@ class Cases:
         self.cluster.wait(lambda: "`:keys` changes" in feed.complaints().get("feed_fails", ""), "check names it")
         self.assertNotIn("one_id", self.cluster.json("get", "-", data=f"member:{self.db.name}-1\n", check=False))
 
+    def test_a_placeholder_that_meets_a_referrer_is_refused(self):
+        """Members from `first` on are referred by an earlier one. The others stand for themselves."""
+        self.shop(f"""{DIGITS}; CREATE TABLE t (id INT PRIMARY KEY);
+                      INSERT INTO t SELECT 50 * a.n + b.n FROM digits a, digits b""")
+        for first in 1, 2300:
+            feed = self.members('v.n AS "trait n"', f"""
+                LEFT JOIN (SELECT id AS ref, COUNT(*) AS n FROM t WHERE id IN (:keys) GROUP BY id) v
+                ON v.ref = CASE WHEN t.id >= {first} THEN FLOOR(t.id / 2) ELSE t.id END""")
+            self.assertIn("`:keys` changes the query's rows", feed.run("--preview", check=False).stderr)
+        feed.start()
+        self.cluster.wait(lambda: "`:keys` changes" in feed.complaints().get("feed_fails", ""), "check names it")
+
+    def test_rows_whose_key_is_not_in_the_table_are_refused(self):
+        self.shop("""CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE past (id INT PRIMARY KEY);
+                     INSERT INTO t VALUES (1); INSERT INTO past VALUES (1), (2);
+                     CREATE VIEW every AS SELECT id FROM t UNION SELECT id FROM past""")
+        head, told = 'SELECT id, id AS "id member"', "rows whose key is not in `table`"
+        self.assertIn("2 new", self.feed(self.db, query("every", f"{head} FROM every")).run("--preview").stdout)
+        for rest in "t RIGHT JOIN past USING (id)", "past", "every", f"t UNION {head} FROM past":
+            feed = self.feed(self.db, query("t", f"{head} FROM {rest}"))
+            self.assertIn(told, feed.run("--preview", check=False).stderr, rest)
+        self.db.run("DELETE FROM t")
+        feed.start()
+        self.cluster.wait(lambda: told in feed.complaints().get("feed_fails", ""), "check names it")
+        self.db.run("INSERT INTO t VALUES (1), (2)")
+        self.cluster.wait(lambda: "feed_fails" not in feed.complaints(), "it goes on")
+
+    def test_a_changed_without_an_index_is_told(self):
+        told = "`changed` scans all of 'stamps'"
+        self.shop(f"""{DIGITS}; CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1);
+            CREATE TABLE stamps (id INT, at DATETIME);
+            INSERT INTO stamps SELECT a.n, TIMESTAMP '2020-01-01 00:00:00' FROM digits a, digits b, digits c
+                WHERE c.n < 12; ANALYZE {"" if self.large.is_postgresql else "TABLE"} stamps""")
+        feed = self.feed(self.db, query("t", f"SELECT {HEAD} FROM t o",
+                                        changed="SELECT id, at FROM stamps WHERE at >= :since; -- done"))
+        self.assertIn(told, feed.run("--preview").stdout)
+        self.assertRegex(feed.start().full_pass().log(), f"feed_scans.*{told}")
+        self.db.run("CREATE INDEX of_time ON stamps (at)")
+        self.assertNotIn("scans", feed.run("--preview").stdout)
+
+    def test_comments_may_follow_the_semicolon(self):
+        self.shop("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)")
+        for rest in "; -- it's done", "WHERE '; --' > '' ; /* done */;\n# done":
+            self.assertIn("1 new", self.members('id AS "trait n"', rest).run("--preview").stdout)
+        self.assertEqual(self.members("1 AS \"trait n\"", "; SELECT 1").run("--preview", check=False).returncode, 1)
+
     def test_a_row_that_depends_on_other_pages_keeps_its_value(self):
         """Each query has only the first order of `latest`, with the trait 7."""
         first = str(LARGE - 500 * PAGES + 1)
@@ -172,6 +227,8 @@ class Cases:
         if self.server_class in (MariaDB, PostgreSQL):
             forms.append("""SELECT o.id, o.id AS "id member", 7 AS "trait n" FROM latest o JOIN (SELECT id,
                 (ROW_NUMBER() OVER (ORDER BY id)) AS r FROM latest) i ON i.id = o.id WHERE r = 1""")
+        if self.server_class is not PostgreSQL:
+            forms.append(f'SELECT {head}, 7 AS "trait n" FROM latest ORDER BY id /*!50000 LIMIT 1 */')
         if self.server_class is MariaDB:
             forms.append(f'SELECT {head}, COUNT(*) - {500 * PAGES - 7} AS "trait n" FROM latest '
                          "FORCE INDEX (PRIMARY) WHERE id > 0 GROUP BY shop > 5")
@@ -260,6 +317,32 @@ class MariaDBTest(MySQLCases, unittest.TestCase):
 
 class PostgreSQLTest(Cases, unittest.TestCase):
     server_class = PostgreSQL
+
+    def test_a_replica_that_is_behind_is_a_trouble(self):
+        """The owner's own now() stands for the passing of time."""
+        primary = self.start_server(CHINA)
+        self.shop("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)", primary)
+        self.db.run(f"ALTER ROLE {USER} SET search_path = public, pg_catalog")
+        replica = self.db.server = primary.start_replica()
+        self.addCleanup(replica.close)
+        feed, told = self.members('id AS "trait n"'), "a replica that is paused, cut off"
+
+        def wait_for(condition):
+            self.cluster.wait(lambda: replica.execute(self.db.name, f"SELECT 1 WHERE {condition}"), condition)
+
+        replica.execute(None, "SELECT pg_wal_replay_pause()")
+        wait_for("pg_get_wal_replay_pause_state() = 'paused'")
+        self.db.run("INSERT INTO t VALUES (2)")
+        wait_for("pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()")
+        feed.start()
+        self.cluster.wait(lambda: told in feed.complaints().get("feed_fails", ""), "check names it")
+        replica.execute(None, "SELECT pg_wal_replay_resume()")
+        feed.wait_verdict()
+        self.db.run("CREATE FUNCTION public.now() RETURNS timestamptz RETURN pg_catalog.now() + INTERVAL '1 hour'")
+        wait_for("to_regproc('public.now') IS NOT NULL")
+        self.cluster.wait(lambda: "2 unchanged" in feed.run("--preview", check=False).stdout, "idle is not behind")
+        primary.kill()
+        self.cluster.wait(lambda: told in feed.run("--preview", check=False).stderr, "it is cut off")
 
     def test_row_security_gives_an_error_in_place_of_fewer_rows(self):
         self.shop("""CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (2);

@@ -31,7 +31,7 @@ static msec_t before_clock_change(const char *name, msec_t local_ms)
 }
 
 /* Without a zone, PostgreSQL's `extract(epoch ...)` would take the time for one in UTC. */
-static void put_changed(struct paging *p, msec_t since_ms)
+void paging_put_changed(struct paging *p, msec_t since_ms)
 {
     struct iso_text since =
         iso_time_stamp(before_clock_change(p->zone, since_ms), ISO_MILLISECONDS);
@@ -93,7 +93,7 @@ enum error_code changed_run(struct paging *p, msec_t since_ms, struct sql_answer
                             struct error *err)
 {
     paging_put(p, "SELECT *");
-    put_changed(p, since_ms);
+    paging_put_changed(p, since_ms);
     paging_put_limit(p, PAGING_CHANGED_MAX + 1);
     if (paging_run(p, "changed", answer, err) != ERR_OK)
         return err->code;
@@ -116,7 +116,7 @@ enum error_code changed_last_time(struct paging *p, msec_t since_ms, msec_t *las
     (void)snprintf(order, sizeof order, " ORDER BY %zu DESC", p->n_key + 1);
     struct sql_answer a = {0};
     paging_put(p, "SELECT *");
-    put_changed(p, since_ms);
+    paging_put_changed(p, since_ms);
     paging_put(p, order);
     paging_put_limit(p, 1);
     enum error_code rc = paging_run(p, "changed", &a, err);
@@ -168,7 +168,7 @@ static bool probe_changed(struct paging *p, msec_t since_ms, msec_t *time_ms)
     struct sql_answer a = {0};
     struct error ignored;
     paging_put(p, "SELECT *");
-    put_changed(p, since_ms);
+    paging_put_changed(p, since_ms);
     paging_put_limit(p, 1);
     enum error_code rc = paging_run(p, "changed", &a, &ignored);
     bool has_run = rc == ERR_INVALID || (rc == ERR_OK && has_changed_shape(p, &a));

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #define ENDS_WHERE "GROUP HAVING WINDOW ORDER FOR LOCK "
+#define HIDES_SQL(text) (strstr(text, "/*!") || strstr(text, "/*M!")) /* MySQL runs those */
 
 /* A name with its dots, a text, a sign, or brackets with their contents. It is empty at the end. */
 struct token {
@@ -151,9 +152,24 @@ static void narrow(struct narrowing *n, struct token t, const struct token *name
     buf_free(&list);
 }
 
+bool paging_may_stray(struct paging *p)
+{
+    const struct token table = {p->table, strlen(p->table)};
+    struct narrowing n = {.p = p};
+    bool is_from_table = false;
+    for (struct token before = {p->query, 0}, t; (t = next(&n, before)).len > 0; before = t) {
+        const bool is_table = t.len <= table.len + 2 && has_name(t, table);
+        if (is(t, "UNION ") || (is(before, "RIGHT FULL ") && is(t, "JOIN OUTER ")) ||
+            (is_table && !is_from_table && is(before, "WITH RECURSIVE , ")))
+            return true;
+        is_from_table |= is_table && is(before, "FROM ");
+    }
+    return !is_from_table || HIDES_SQL(p->query);
+}
+
 void paging_narrow(struct paging *p)
 {
-    struct narrowing n = {p, p->query, 0, strchr(p->query, '\\') != NULL};
+    struct narrowing n = {p, p->query, 0, strchr(p->query, '\\') || HIDES_SQL(p->query)};
     struct token names[PAGING_KEY_COLUMNS_MAX];
     for (size_t i = 0; i < p->n_key; i++)
         names[i] = (struct token){p->key[i], strlen(p->key[i])};

@@ -87,10 +87,20 @@ void paging_put_table(struct paging *p)
     buf_free(&part);
 }
 
-/* The line break ends a comment on the last line. */
+/* Cuts a `;` that only comments follow. The line break ends a comment on the last line. */
 void paging_close_subquery(struct paging *p)
 {
     struct buf *s = &p->statement;
+    const char *cut = NULL;
+    *buf_reserve(s, 1) = 0;
+    for (const char *at = (const char *)s->data; *at; at = paging_skip(at)) {
+        at += cut && *at == '#' ? strcspn(at, "\n") : 0;
+        if (*at == ';' && !cut)
+            cut = at;
+        else if (!strchr("; \t\r\n", *at) && strncmp(at, "--", 2) && strncmp(at, "/*", 2))
+            cut = NULL;
+    }
+    s->len = cut ? (size_t)(cut - (const char *)s->data) : s->len;
     while (ascii_is_space(s->data[s->len - 1]) || s->data[s->len - 1] == ';')
         s->len--;
     paging_put(p, "\n) q");
@@ -303,45 +313,126 @@ static bool is_scan(const struct sql_answer *a, size_t row, char table[64])
            strtod((const char *)n.data, NULL) >= SCAN_ROWS;
 }
 
-/* Asks the planner about two keys. It then scans only a table in which it cannot look them up. */
-static void find_scan(struct paging *p, const struct key_list *keys, struct sql_answer *a)
+/* Runs the EXPLAIN that has been written, and adds its last scan to `scan`. */
+static void tell_scan(struct paging *p, struct sql_answer *a, const char *who, const char *what)
 {
-    paging_put(p, "EXPLAIN ");
-    put_query(p, keys->keys, min_u64(keys->n, 2), min_u64(keys->n, 2));
+    const size_t len = strlen(p->scan);
+    char table[64];
     (void)paging_run(p, "query", a, &(struct error){0});
     for (size_t row = 0; row < a->n_rows; row++) {
-        char table[64];
         if (is_scan(a, row, table))
-            (void)snprintf(
-                p->scan, sizeof p->scan,
-                "each page scans all of '%s'; index the columns of the key and the joins, "
-                "and write `COLUMN IN (:keys)` into each subquery or part of a UNION that reads it",
-                table);
+            (void)snprintf(p->scan + len, sizeof p->scan - len, "%s%s scans all of '%s'; index %s",
+                           len > 0 ? "; " : "", who, table, what);
     }
 }
 
-/* A row must not depend on which other keys `:keys` has: none, the rest of the page, or all. */
-static bool has_misplaced_keys(struct paging *p, const struct key_list *keys, struct sql_answer *a)
+/* For two keys, or the changes of tomorrow, the planner scans only where it has no index. */
+static void find_scans(struct paging *p, const struct key_list *keys, struct sql_answer *a)
 {
-    const size_t n = (keys->n + 2) / 3, inner[] = {n, keys->n, 0};
-    uint64_t sums[3] = {0};
-    for (size_t i = 0; i < 3 && paging_find_name(p->query, KEYS); i++) {
-        put_query(p, keys->keys, inner[i], n);
+    p->scan[0] = '\0';
+    paging_put(p, "EXPLAIN ");
+    put_query(p, keys->keys, min_u64(keys->n, 2), min_u64(keys->n, 2));
+    tell_scan(p, a, "each page",
+              "the columns of the key and the joins, and write `COLUMN IN (:keys)` into each "
+              "subquery or part of a UNION that reads it");
+    if (!p->changed)
+        return;
+    paging_put(p, "EXPLAIN SELECT *");
+    paging_put_changed(p, clock_wall_ms() + MSEC_PER_DAY);
+    tell_scan(p, a, "each run of `changed`", "the columns of its condition");
+}
+
+/* Each key of the pass has the same chance of each place. True: the sample is to be checked, which
+ * is before the first row is sent, and after the last of several pages. */
+static bool take_sample(struct paging *p, bool is_first, const struct key_list *keys)
+{
+    enum { SAMPLE_KEYS = 3 * PAGING_KEYS };
+    struct key_list *s = &p->sample;
+    if (is_first) {
+        key_list_reset(s);
+        p->n_offered = 0;
+        p->n_passes++;
+    }
+    for (size_t i = 0, n = paging_find_name(p->query, KEYS) ? keys->n : 0; i < n; i++) {
+        const uint64_t at = hash64_seed(keys->keys[i], p->n_passes) % ++p->n_offered;
+        if (at >= SAMPLE_KEYS)
+            continue;
+        key_list_add(s, keys->keys[i]);
+        const struct bytes key = s->keys[s->n - 1];
+        s->keys[s->n - 1] = s->keys[at];
+        s->keys[at] = key;
+        s->n -= s->n > SAMPLE_KEYS;
+    }
+    return is_first ? s->n > 0 : keys->n == 0 && s->n > PAGING_KEYS;
+}
+
+/* A row must not depend on which other keys `:keys` has: none, the rest of the sample, or all. The
+ * last run repeats the first, because the shop may have changed a row meanwhile. */
+static enum error_code check_keys(struct paging *p, struct sql_answer *a, struct error *err)
+{
+    const size_t n = (p->sample.n + 2) / 3, inner[] = {n, p->sample.n, 0, n};
+    uint64_t sums[4] = {0};
+    bool differs = false;
+    for (size_t i = 0; i < 3u + differs; i += 1u + (i == 1 && differs)) {
+        put_query(p, p->sample.keys, inner[i], n);
         if (paging_run(p, "query", a, &(struct error){0}) != ERR_OK)
-            return p->is_misplaced;
+            break;
         for (size_t cell = 0; cell < a->n_rows * a->n_columns; cell++)
             sums[i] += hash64_seed(sql_cell(a, 0, cell), cell % a->n_columns);
-        if (sums[i] != sums[0])
-            return true;
+        differs |= sums[i] != sums[0];
+        if (i == 3 ? sums[3] == sums[0] : i == 2 && !differs)
+            p->is_misplaced = differs;
     }
-    return false;
-}
-
-static enum error_code refuse_keys(struct error *err)
-{
+    if (!p->is_misplaced)
+        return ERR_OK;
     return error_set(err, ERR_SYNTAX,
                      CODED(sql_keys_misplaced, "`:keys` changes the query's rows; compare it only "
                                                "with columns that hold the row's own key"));
+}
+
+/* No page has a row whose key is not in `table`. */
+static enum error_code check_strays(struct paging *p, struct sql_answer *a, struct error *err)
+{
+    if (!paging_may_stray(p))
+        return ERR_OK;
+    put_query(p, NULL, 0, 0);
+    paging_put(p, " AND NOT EXISTS (SELECT 1 FROM ");
+    paging_put_table(p);
+    for (size_t i = 0; i < p->n_key; i++) {
+        paging_put(p, i > 0 ? " AND " : " WHERE ");
+        sql_put_name(p->database->kind, p->key[i], &p->statement);
+        paging_put(p, " = q.");
+        sql_put_name(p->database->kind, p->shape.columns[p->key_columns[i]].name, &p->statement);
+    }
+    paging_put(p, ") LIMIT 1");
+    enum error_code rc = paging_run(p, "query", a, err);
+    if (a->n_rows == 0 && rc != ERR_SYNTAX && !paging_may_halve(rc))
+        return rc;
+    return error_set(
+        err, ERR_SYNTAX,
+        CODED(sql_strays, "no pass reads rows whose key is not in `table`, and the query has some, "
+                          "or its search for them fails or exceeds `timeout`; take a view of all "
+                          "rows as `table` and begin FROM with it, or write a second query"));
+}
+
+/* An idle primary sends no commits, so an old one is a lag only with log that is not replayed, or
+ * without a connection. A server that lacks these functions is not judged. */
+static enum error_code check_replica(struct paging *p, struct sql_answer *a, struct error *err)
+{
+    if (p->database->kind != DATABASE_POSTGRESQL)
+        return ERR_OK;
+    paging_put(p, "SELECT 1 FROM (SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() AS "
+                  "gap, COALESCE(pg_last_xact_replay_timestamp(), pg_postmaster_start_time()) < "
+                  "now() - INTERVAL '5 minutes' AS is_old) r WHERE CASE "
+                  "WHEN NOT pg_is_in_recovery() OR gap IS NULL THEN FALSE "
+                  "WHEN gap > 0 THEN is_old OR pg_is_wal_replay_paused() "
+                  "ELSE is_old AND NOT EXISTS (SELECT 1 FROM pg_stat_wal_receiver) END");
+    if (paging_run(p, "table", a, err) != ERR_OK || a->n_rows == 0)
+        return p->database->is_up ? ERR_OK : err->code;
+    return error_set(err, ERR_CONFLICT,
+                     CODED(sql_replica_behind,
+                           "the database is a replica that is paused, cut off or over 5 minutes "
+                           "behind; repair the replication, or read the primary"));
 }
 
 enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_list *keys,
@@ -349,6 +440,12 @@ enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_
 {
     struct sql_answer a = {0};
     const bool is_first = last->len == 0;
+    key_list_reset(keys);
+    if ((p->is_misplaced && check_keys(p, &a, err)) || /* the same sample decides again */
+        (is_first && (check_replica(p, &a, err) || check_strays(p, &a, err)))) {
+        sql_answer_free(&a);
+        return err->code;
+    }
     /* For `(a, b) > (1, 2)`, also if it is written with OR, MySQL may read from the index's start.
      */
     for (size_t n = is_first ? 1 : p->n_key; n > 0; n--) {
@@ -360,7 +457,6 @@ enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_
         paging_put_limit(p, PAGING_KEYS);
     }
     enum error_code rc = paging_run(p, "table", &a, err);
-    key_list_reset(keys);
     for (size_t row = 0; rc == ERR_OK && row < a.n_rows; row++) {
         if (paging_key_of(p, &a, row, last))
             key_list_add(keys, buf_bytes(last));
@@ -370,13 +466,11 @@ enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_
                           CODED(sql_key_zero_date,
                                 "`table` has a zero date in a key's column; take the primary key"));
     }
-    if (rc == ERR_OK && is_first && keys->n > 0) {
-        find_scan(p, keys, &a);
-        if ((p->is_misplaced = has_misplaced_keys(p, keys, &a))) { /* a retry checks again */
-            buf_reset(last);
-            key_list_reset(keys);
-            rc = refuse_keys(err);
-        }
+    if (rc == ERR_OK && is_first && keys->n > 0)
+        find_scans(p, keys, &a);
+    if (rc == ERR_OK && take_sample(p, is_first, keys) && (rc = check_keys(p, &a, err))) {
+        last->len = is_first ? 0 : last->len;
+        key_list_reset(keys);
     }
     sql_answer_free(&a);
     return rc;
@@ -401,8 +495,8 @@ enum error_code paging_read(struct paging *p, const struct bytes *keys, size_t n
                             struct sql_answer *answer, struct error *err)
 {
     assert(n > 0);
-    if (p->is_misplaced)
-        return refuse_keys(err);
+    if (p->is_misplaced && check_keys(p, answer, err))
+        return err->code;
     put_query(p, keys, n, n);
     return paging_run(p, "query", answer, err);
 }
@@ -418,4 +512,5 @@ void paging_close(struct paging *p)
     sql_answer_free(&p->table_shape);
     buf_free(&p->statement);
     buf_free(&p->narrowed);
+    key_list_free(&p->sample);
 }

@@ -50,9 +50,11 @@ struct paging {
     size_t key_columns[PAGING_KEY_COLUMNS_MAX];
     struct sql_answer table_shape; /* the key's columns in `table` */
     struct buf statement;
-    struct buf narrowed; /* the query with the `:keys` that the feed adds. Empty: it adds none */
-    bool is_misplaced;   /* the query's own `:keys` changes its rows */
-    char scan[320];      /* tells of a large table that each page scans, with the remedy; or "" */
+    struct buf narrowed;    /* the query with the `:keys` that the feed adds. Empty: it adds none */
+    bool is_misplaced;      /* the query's own `:keys` changes its rows */
+    char scan[480];         /* tells of large tables that are scanned, with the remedy; or "" */
+    struct key_list sample; /* of this pass's keys, in random order; `:keys` is checked with it */
+    uint64_t n_offered, n_passes; /* keys that `sample` was drawn from; first pages */
 };
 
 /* Sets those members from a file. Keeps all. `zone` is the cluster's. */
@@ -62,7 +64,8 @@ void paging_init(struct paging *p, struct paging_database *database,
  * after an error. ERR_SYNTAX: a key's column is missing, or cannot be one. */
 enum error_code paging_describe(struct paging *p, struct error *err);
 /* Replaces `keys` with the table's next ones after `last`, which it moves. `last` is empty at the
- * start. Only an empty page ends the table. The first page also sets `is_misplaced` and `scan`. */
+ * start. Only an empty page ends the table. The first page also sets `scan`.
+ * ERR_SYNTAX: pages would not give the query's rows. ERR_CONFLICT: the replica is behind. */
 enum error_code paging_next_keys(struct paging *p, struct buf *last, struct key_list *keys,
                                  struct error *err);
 /* Does the table have a row with NULL in a key's column? No page has such a row. */

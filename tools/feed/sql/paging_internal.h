@@ -13,6 +13,7 @@ static inline void paging_put(struct paging *p, const char *text)
 
 void paging_put_table(struct paging *p);
 void paging_put_limit(struct paging *p, int rows);
+void paging_put_changed(struct paging *p, msec_t since_ms); /* " FROM (changed) q" */
 /* Ends the user's statement, which follows "FROM (". */
 void paging_close_subquery(struct paging *p);
 /* Of a name with its table and quotes. */
@@ -21,6 +22,8 @@ bool paging_is_in_name(char c);
 const char *paging_skip(const char *at);
 /* Sets `narrowed`, from `query` and `shape`. */
 void paging_narrow(struct paging *p);
+/* May the query have a row whose key is not in `table`? */
+bool paging_may_stray(struct paging *p);
 /* The next placeholder, such as ":since", outside texts and comments. NULL: there is none. */
 const char *paging_find_name(const char *at, const char *name);
 /* Runs the statement that has been written. `what` is the file's key that it comes from. */

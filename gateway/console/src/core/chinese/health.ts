@@ -355,6 +355,10 @@ export const HEALTH = {
   sql_not_select: '数据流只读取数据；请写一条不修改、不加锁的 SELECT',
   sql_row_security: '行级安全策略会对该账号隐藏部分行；请用 ALTER ROLE 授予它 BYPASSRLS',
   sql_keys_misplaced: '`:keys` 改变了查询结果；请只把它与存放本行主键的列比较',
+  sql_strays:
+    '键不在 table 中的行永远不会被读取，而查询有这样的行，或者查找它们时出错或超时；' +
+    '请把包含所有行的视图用作 table 并紧跟在 FROM 之后，或另写一条查询',
+  sql_replica_behind: '数据库是从库，已暂停、断开或落后 5 分钟以上；请修复复制，或改读主库',
   sql_zone_unknown: '数据库不认识该时区；请加载其时区表，或把查询文件的 timezone 写成偏移量',
   sql_money_type: 'money 类型按服务器的区域设置书写；请给这一列加上 ::numeric',
   sql_bits_unclear: 'MySQL 未说明这个 BIT 表达式的写法；请给它加上 + 0',
