@@ -108,7 +108,7 @@ class MariaDBTest(unittest.TestCase):
         state = self.shop.feed.wait_verdict("differs")
         out = self.check()
         self.assertEqual((out.returncode, list(self.shop.feed.complaints())), (1, ["feed_differs"]))
-        self.assertNotIn(": equal", out.stdout)
+        self.assertNotRegex(out.stdout, ": equal|in doubt")
         found = {(q["name"], d["key"]): d["reason"] for q in state["queries"] for d in q["read_back"]["differences"]}
         for (_, key), reason in found.items():
             self.assertIn(f"  key {key}: {reason}\n", out.stdout)

@@ -351,12 +351,13 @@ class TotalsTest(unittest.TestCase):
         b.sign_in("admin")
         b.open("data", "feeds")
         b.see("12 orders have vanished from the database", "1 month differed at", "oneid has less: 1 order · 1,234.50",
-              "Refused rows of orders", "Not settled", "Not known to be equal: oneid differs",
+              "Refused rows of orders", "Not settled", "oneid differs from the database",
               "Differing rows of orders")
         self.look(b, "en")
         b.set_look("zh", "dark")
-        b.see("有 12 笔订单已从数据库中消失", "oneid 少：1 笔 · 1,234.50", "被拒绝的行", "尚不能确认一致：oneid 与数据库不一致",
+        b.see("有 12 笔订单已从数据库中消失", "oneid 少：1 笔 · 1,234.50", "被拒绝的行", "oneid 与数据库不一致",
               "其买家名下没有这笔订单")
+        self.assertNotIn("尚不能确认一致", b.script("return document.body.innerText"))
         self.look(b, "zh")
         b.click("确认…")
         b.check_access()

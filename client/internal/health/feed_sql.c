@@ -266,7 +266,7 @@ uint64_t feed_sql_differing(const Oneid__V1__FeedQuery *q)
     return q->read_back && q->read_back->has_repeated ? q->read_back->differing : 0;
 }
 
-static bool differs(const struct feed_sql_view *f)
+bool feed_sql_has_difference(const struct feed_sql_view *f)
 {
     bool has_difference = false;
     for (size_t i = 0; i < f->sql->n_queries; i++) {
@@ -299,7 +299,8 @@ static const char *doubt_query(const struct feed_sql_view *f, size_t i)
 
 const char *feed_sql_doubt(const struct feed_sql_view *f)
 {
-    const char *doubt = differs(f) ? CODED(doubt_differs, "oneid differs from the database") : NULL;
+    const char *doubt =
+        feed_sql_has_difference(f) ? CODED(doubt_differs, "oneid differs from the database") : NULL;
     for (size_t i = 0; !doubt && i < f->sql->n_queries; i++)
         doubt = doubt_query(f, i);
     return f->sql->n_queries > 0 ? doubt : CODED(doubt_unreported, "it has not reported yet");
@@ -463,12 +464,12 @@ static const char *state_of(const struct feed_sql_view *f)
         is_braked |= feed_sql_braked(f, q) > 0;
         is_overdue |= f->now_ms > q->due_ms;
     }
-    return !f->is_attended ? "unattended"
-           : fails         ? "fails"
-           : is_braked     ? "braked"
-           : differs(f)    ? "differs"
-           : is_overdue    ? "not_compared"
-                           : "runs";
+    return !f->is_attended              ? "unattended"
+           : fails                      ? "fails"
+           : is_braked                  ? "braked"
+           : feed_sql_has_difference(f) ? "differs"
+           : is_overdue                 ? "not_compared"
+                                        : "runs";
 }
 
 static void emit_verdict(struct emit *e, const struct feed_sql_view *f)
@@ -481,7 +482,10 @@ static void emit_verdict(struct emit *e, const struct feed_sql_view *f)
         oldest_ms = min_u64(oldest_ms, q->read_back ? q->read_back->compared_ms : q->passed_ms);
         oldest_ms = min_u64(oldest_ms, t ? t->compared_ms : oldest_ms);
     }
-    emit_string(e, "verdict", differs(f) ? "differs" : doubt ? "unsettled" : "equal");
+    emit_string(e, "verdict",
+                feed_sql_has_difference(f) ? "differs"
+                : doubt                    ? "unsettled"
+                                           : "equal");
     emit_unsigned(e, "compared_ms", oldest_ms);
     emit_coded(e, "doubt", bytes_of_str(doubt ? doubt : ""));
 }

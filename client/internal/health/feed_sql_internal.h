@@ -36,6 +36,7 @@ const char *feed_sql_phase(const Oneid__V1__FeedQuery *q);
 /* "orders", or "orders + old_orders". */
 struct feed_sql_words feed_sql_name_queries(const struct feed_sql_view *f,
                                             const Oneid__V1__FeedTotals *t);
+bool feed_sql_has_difference(const struct feed_sql_view *f);
 bool feed_sql_differs(const Oneid__V1__FeedMonth *m);
 /* By how much oneid has more than it should. */
 Oneid__V1__FeedSum feed_sql_difference(const Oneid__V1__FeedMonth *m);

@@ -239,7 +239,7 @@ static void tell_feed(void *ctx, const struct feed_sql_view *f)
         tell_totals(tell, f, f->sql->totals[i]);
     for (size_t i = 0; i < f->sql->n_queries; i++)
         tell_read_back(tell, f, f->sql->queries[i]);
-    if (f->is_attended && feed_sql_doubt(f))
+    if (f->is_attended && feed_sql_doubt(f) && !feed_sql_has_difference(f))
         put(tell->out, "feed %s is in doubt: %s\n", f->feed->name, feed_sql_doubt(f));
 }
 

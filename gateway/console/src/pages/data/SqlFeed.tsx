@@ -350,7 +350,9 @@ export function SqlFeed({ listed, onChanged }: { listed: Feed; onChanged: () => 
         <Queries {...feed} />
         <div class="feed-notes">
           {feed.doubt ? (
-            <Notice tone="warn">{`${t.inDoubt}${t.colon}${serverText(feed.doubt, feed.doubt_parts)}`}</Notice>
+            <Notice tone="warn">
+              {(feed.verdict === 'differs' ? '' : t.inDoubt + t.colon) + serverText(feed.doubt, feed.doubt_parts)}
+            </Notice>
           ) : (
             <Badge tone="good">{t.equalAt(timeOf(feed.compared_ms))}</Badge>
           )}
