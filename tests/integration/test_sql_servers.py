@@ -185,7 +185,8 @@ class Cases:
                      CREATE VIEW every AS SELECT id FROM t UNION SELECT id FROM past""")
         head, told = 'SELECT id, id AS "id member"', "rows whose key is not in `table`"
         self.assertIn("2 new", self.feed(self.db, query("every", f"{head} FROM every")).run("--preview").stdout)
-        for rest in "t RIGHT JOIN past USING (id)", "past", "every", f"t UNION {head} FROM past":
+        for rest in ("t RIGHT JOIN past USING (id)", "past LEFT JOIN t USING (id)", "past", "every",
+                     f"t UNION {head} FROM past"):
             feed = self.feed(self.db, query("t", f"{head} FROM {rest}"))
             self.assertIn(told, feed.run("--preview", check=False).stderr, rest)
         self.db.run("DELETE FROM t")

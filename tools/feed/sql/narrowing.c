@@ -156,13 +156,14 @@ bool paging_may_stray(struct paging *p)
 {
     const struct token table = {p->table, strlen(p->table)};
     struct narrowing n = {.p = p};
-    bool is_from_table = false;
+    bool is_from_table = false, is_outer = false;
     for (struct token before = {p->query, 0}, t; (t = next(&n, before)).len > 0; before = t) {
         const bool is_table = t.len <= table.len + 2 && has_name(t, table);
         if (is(t, "UNION ") || (is(before, "RIGHT FULL ") && is(t, "JOIN OUTER ")) ||
             (is_table && !is_from_table && is(before, "WITH RECURSIVE , ")))
             return true;
-        is_from_table |= is_table && is(before, "FROM ");
+        is_from_table |= is_table && (is(before, "FROM ") || (is(before, "JOIN ") && !is_outer));
+        is_outer = is(before, "LEFT OUTER ");
     }
     return !is_from_table || HIDES_SQL(p->query);
 }

@@ -149,12 +149,14 @@ static void make_plan(const struct column_map *map, const char *compare_where, s
             add_term(p, where, c);
         p->has_time |= c->role == COLUMN_TIME;
         p->has_lines |= c->role == COLUMN_LINE;
-        p->has_qty |= c->role == COLUMN_LINE && strcmp(c->target, "qty") == 0;
         p->has_walk_ins |= c->role == COLUMN_ID && c->ns->is_walk_in;
         p->may_refund |= c->role == COLUMN_REFUND || c->role == COLUMN_REFUND_OF ||
                          column_marks_exchanges(c) ||
                          (c->role == COLUMN_VOID && column_reads(c, READING_REFUND));
     }
+    /* A line without a column of pieces has one. */
+    p->has_qty = p->has_lines && schema_field_by_name(schema_event_by_id(map->schema, event->lines),
+                                                      bytes_of_str("qty"));
     buf_put_u8(where, 0);
 }
 
