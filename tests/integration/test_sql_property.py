@@ -201,11 +201,17 @@ class Market:
             shop.told.append(step.upper())
 
     def settle(self, by_full_passes=True):
-        def find_faults(shop, _):
-            if (differences := self.differences(shop)) and by_full_passes:
+        """A shop that differs is read again after the next full passes."""
+        def find_faults(shop, state):
+            if asked_ms[shop] > min((query.get("passed_ms", 0) for query in state.get("queries", ())), default=0):
+                return found[shop]
+            found[shop] = self.differences(shop)
+            if found[shop] and by_full_passes:
+                asked_ms[shop] = 1000 * time.time()
                 self.feeds[shop].run("--compare")
-            return differences
+            return found[shop]
 
+        asked_ms, found = dict.fromkeys(self.feeds, 0), {}
         self.wait_all(find_faults)
         self.tell("settled")
         for shop in self.feeds:
