@@ -329,6 +329,14 @@ class Sql:
         self.sell(3, "SO-1", None, 100)
         self.expect((2, 101), a=0)
 
+    def test_a_deleted_order_returns_without_its_buyer_before_its_removal(self):
+        self.sell(1, "SO-1", "a", 100)
+        feed = self.start(orders=self.orders(walk_ins="receipt"))
+        self.sell(2, "SO-1", None, 70)
+        feed.quick_pass()
+        self.db.run("DELETE FROM orders WHERE id = 1")
+        self.expect((1, 70), a=0)
+
     def test_moves_and_reuses_outlive_kills(self):
         """Each kill comes when the first of a page's orders has arrived."""
         for i in range(1, 31):

@@ -96,6 +96,48 @@ static enum error_code mark_twins(struct sync *s, const struct sync_task *t, sql
     return ERR_OK;
 }
 
+static uint64_t receipt_of_record(struct sync *s, const sql_record *order)
+{
+    struct buf text = {0};
+    for (size_t i = 0; i < order->n_values; i++) {
+        if (i > 0)
+            buf_put_u8(&text, '/');
+        buf_put(&text, order->values[i], strlen(order->values[i]));
+    }
+    const struct oneid_identity id = {s->file->map.walk_ins->name,
+                                      {(const char *)text.data, text.len}};
+    const uint64_t digest = difference_digest(s->schema, &id, &s->arena, &(struct bytes){0});
+    buf_free(&text);
+    return digest;
+}
+
+/* A walk-in's row may get the number of a member's order before that is removed. The receipt leads
+ * it to the member. So the removal must outrank it, and the row is sent again. */
+static enum error_code outrank_walk_ins(struct sync *s, const struct sync_task *t, sql_sent *part,
+                                        uint64_t person, struct error *err)
+{
+    struct entries all;
+    for (size_t k = 0; part && k < part->n_removals; k++) {
+        sql_record *order = part->removals[k];
+        const uint64_t receipt = difference_is_refund(order) ? 0 : receipt_of_record(s, order);
+        if (read_person(s, s->query, receipt == person ? 0 : receipt, &all, err) != ERR_OK)
+            return err->code;
+        for (size_t i = 0; i < all.n; i++) {
+            struct sent_write write = {all.names[i], SENT_ACTION(AMEND), .row = all.rows[i]};
+            if (sent_name_compare(all.names[i], t->out->name) == 0 ||
+                all.rows[i]->revision <= order->revision ||
+                !difference_has_record(all.sent[i], order))
+                continue;
+            order->revision = all.rows[i]->revision;
+            all.rows[i]->flags |= SENT_FLAG(UNFINISHED);
+            all.rows[i]->hash = 0;
+            if (sent_rows_write(s->client, s->query, &write, 1, err) != ERR_OK)
+                return err->code;
+        }
+    }
+    return ERR_OK;
+}
+
 /* A write conflicts if an earlier attempt has made it. */
 static enum error_code write_archived(struct sync *s, struct error *err)
 {
@@ -183,6 +225,11 @@ static uint64_t receipt_of(struct sync *s, const struct sync_task *t)
 enum error_code sync_mark_others(struct sync *s, const struct sync_options *o, struct error *err)
 {
     for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+        if (t->sends && s->file && s->file->map.walk_ins &&
+            sync_has_flag(t, SENT_FLAG(UNFINISHED)) &&
+            (outrank_walk_ins(s, t, t->d.own, t->d.person, err) != ERR_OK ||
+             outrank_walk_ins(s, t, t->d.former, t->d.former_person, err) != ERR_OK))
+            return err->code;
         if (t->sends && s->file && (!o->is_backfill || clears_traits(t, t->d.own)) &&
             (mark_twins(s, t, t->d.own, t->d.person, err) != ERR_OK ||
              mark_twins(s, t, t->d.former, t->d.former_person, err) != ERR_OK))
