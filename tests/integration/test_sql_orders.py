@@ -182,6 +182,17 @@ class Sql:
         self.assertEqual([r["key"] for q in feed.state()["queries"] for r in q.get("refusals", ())], ["5"])
         self.expect((4, 360), a=91, b=91)
 
+    def test_a_refund_with_its_own_number_outlives_the_row_that_gives_its_buyer(self):
+        self.sell(1, "SO-1", "a", 100)
+        self.add("refunds", 1, "a", 1, order_id=1, yuan=10)
+        refunds = self.refunds(keep_deleted=True)
+        number = self.db.run("SELECT no FROM orders")[0][0]
+        refunds["query"] = refunds["query"].replace("JOIN", "LEFT JOIN").replace("o.no AS", f"'{number}' AS")
+        feed = self.start(orders=self.orders(keep_deleted=True), refunds=refunds)
+        self.db.run("DELETE FROM orders")
+        feed.full_pass().wait_verdict()
+        self.expect((1, 90), a=90)
+
     # --- reused keys ---
 
     def test_an_archived_order_outlives_its_key(self):

@@ -566,10 +566,11 @@ static enum sql_fault mend_times(struct sql_connection *c, const char *statement
         if (!fault &&
             (other.n_rows != a->n_rows || llabs(time_of(sql_cell(&other, 0, i)) - t) > DAY_S))
             fault = FAULT_CONFLICT; /* the rows have changed meanwhile */
-        else if (!fault)
-            cells[i].data =
-                arena_must_copy(&a->arena, bytes_of(sql_cell(&other, 0, i).data, cells[i].len + 1))
-                    .data;
+        if (fault)
+            break;
+        const struct bytes cell = sql_cell(&other, 0, i);
+        cells[i] = arena_must_copy(&a->arena, bytes_of(cell.data, cell.len + 1)); /* with its NUL */
+        cells[i].len--;
     }
     sql_answer_free(&other);
     return fault;

@@ -152,20 +152,21 @@ static void narrow(struct narrowing *n, struct token t, const struct token *name
     buf_free(&list);
 }
 
-bool paging_may_stray(struct paging *p)
+enum paging_strays paging_judge_strays(struct paging *p)
 {
     const struct token table = {p->table, strlen(p->table)};
     struct narrowing n = {.p = p};
-    bool is_from_table = false, is_outer = false;
+    bool is_from_table = false, is_outer = false, is_hidden = HIDES_SQL(p->query);
     for (struct token before = {p->query, 0}, t; (t = next(&n, before)).len > 0; before = t) {
-        const bool is_table = t.len <= table.len + 2 && has_name(t, table);
-        if (is(t, "UNION ") || (is(before, "RIGHT FULL ") && is(t, "JOIN OUTER ")) ||
-            (is_table && !is_from_table && is(before, "WITH RECURSIVE , ")))
-            return true;
+        const bool is_table = has_name(t, table);
+        if (is(t, "UNION "))
+            return STRAYS_LIKELY;
+        is_hidden |= (is(before, "RIGHT FULL ") && is(t, "JOIN OUTER ")) ||
+                     (is_table && !is_from_table && is(before, "WITH RECURSIVE , "));
         is_from_table |= is_table && (is(before, "FROM ") || (is(before, "JOIN ") && !is_outer));
         is_outer = is(before, "LEFT OUTER ");
     }
-    return !is_from_table || HIDES_SQL(p->query);
+    return is_from_table && !is_hidden ? STRAYS_NONE : STRAYS_POSSIBLE;
 }
 
 void paging_narrow(struct paging *p)
@@ -197,9 +198,11 @@ enum error_code paging_read_unfiltered(const struct paging *p, const struct byte
     struct buf text = wide.narrowed;
     wide.query = (const char *)text.data;
     wide.narrowed = (struct buf){0};
-    if (p->narrowed.len > 0)
-        paging_narrow(&wide);
-    const enum error_code rc = paging_read(&wide, keys, n, answer, err);
+    paging_narrow(&wide); /* the user's own `:keys` may be among the conditions that are gone */
+    enum error_code rc = paging_read(&wide, keys, n, answer, err);
+    buf_reset(&wide.narrowed);
+    if (rc == ERR_SYNTAX)
+        rc = paging_read(&wide, keys, n, answer, err);
     buf_free(&wide.statement);
     buf_free(&wide.narrowed);
     buf_free(&text);

@@ -390,10 +390,12 @@ static enum error_code check_keys(struct paging *p, struct sql_answer *a, struct
                                                "with columns that hold the row's own key"));
 }
 
-/* No page has a row whose key is not in `table`. */
+/* No page has a row whose key is not in `table`. A search that fails stops only a UNION, whose
+ * other part is often an archive. */
 static enum error_code check_strays(struct paging *p, struct sql_answer *a, struct error *err)
 {
-    if (!paging_may_stray(p))
+    const enum paging_strays strays = paging_judge_strays(p);
+    if (strays == STRAYS_NONE)
         return ERR_OK;
     put_query(p, NULL, 0, 0);
     paging_put(p, " AND NOT EXISTS (SELECT 1 FROM ");
@@ -408,6 +410,8 @@ static enum error_code check_strays(struct paging *p, struct sql_answer *a, stru
     enum error_code rc = paging_run(p, "query", a, err);
     if (a->n_rows == 0 && rc != ERR_SYNTAX && !paging_may_halve(rc))
         return rc;
+    if (rc != ERR_OK && strays != STRAYS_LIKELY)
+        return ERR_OK;
     return error_set(
         err, ERR_SYNTAX,
         CODED(sql_strays, "no pass reads rows whose key is not in `table`, and the query has some, "

@@ -23,7 +23,8 @@ const char *paging_skip(const char *at);
 /* Sets `narrowed`, from `query` and `shape`. */
 void paging_narrow(struct paging *p);
 /* May the query have a row whose key is not in `table`? */
-bool paging_may_stray(struct paging *p);
+enum paging_strays { STRAYS_NONE, STRAYS_POSSIBLE, STRAYS_LIKELY };
+enum paging_strays paging_judge_strays(struct paging *p);
 /* The next placeholder, such as ":since", outside texts and comments. NULL: there is none. */
 const char *paging_find_name(const char *at, const char *name);
 /* Runs the statement that has been written. `what` is the file's key that it comes from. */

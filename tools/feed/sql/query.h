@@ -115,7 +115,8 @@ const struct csv_event *query_row_read(struct query_file *q, const struct query_
 bool query_row_is_closed(struct query_file *q, const struct query_row *row);
 /* Has the first column of its lines a value? That too is known if the row is refused. */
 bool query_row_has_lines(struct query_file *q, const struct query_row *row);
-/* Do its own cells say that it does not count: no `time`, unpaid, or void? */
+/* Do its own cells say that it does not count: unpaid, void, or without its `time`? A member
+ * needs no time. */
 bool query_row_is_undone(struct query_file *q, const struct query_row *row);
 /* As csv_events_read_strongest. */
 const struct oneid_identity *query_row_read_strongest(struct query_file *q,

@@ -345,8 +345,8 @@ bool query_row_is_undone(struct query_file *q, const struct query_row *row)
     size_t n;
     const struct csv_place *places = csv_events_places(q->events, &n);
     for (size_t i = 0; i < n; i++) {
-        if (places[i].column && places[i].column->role == COLUMN_TIME && make_cells(q, row) &&
-            csv_value(q->events, row->lines, i).len == 0)
+        if (!q->closes_deleted && places[i].column && places[i].column->role == COLUMN_TIME &&
+            make_cells(q, row) && csv_value(q->events, row->lines, i).len == 0)
             return true;
     }
     const struct csv_event *e = query_row_read(q, row, &(struct complaint){0});
