@@ -300,6 +300,25 @@ class Sql:
     def test_an_order_moves_with_a_refund_that_has_only_its_receipt(self):
         self.moves_with_its_refund(self.refunds('NULL AS "id member",', walk_ins="receipt"))
 
+    def test_refunds_that_are_read_before_their_order_follow_it(self):
+        self.db.run("CREATE TABLE news (id INT, kind VARCHAR(9))")
+        self.sell(1, "SO-1", "a", 400)
+        for n in (1, 2):
+            self.add("refunds", n, "a", n, order_id=1, yuan=40)
+        keys = {"walk_ins": "receipt", "keep_deleted": True}
+        queries = {"orders": self.orders(**keys), "refunds": self.refunds(**keys)}
+        feed = self.start(**{name: {**q, "changed": f"SELECT id FROM news WHERE kind = '{name}'"}
+                             for name, q in queries.items()})
+        for buyer, early in (None, [1, 2]), ("b", [1]), (None, [2]), ("a", [1, 2]):
+            self.db.run("DELETE FROM news")
+            feed.quick_pass().quick_pass()
+            self.move(1, buyer)
+            self.db.insert("news", *({"id": n, "kind": "refunds"} for n in early))
+            feed.quick_pass("refunds")
+            self.db.insert("news", {"id": 1, "kind": "orders"})
+            feed.quick_pass("orders")
+            self.expect((1, 320), **{card: 320 * (card == buyer) for card in "ab"})
+
     def test_a_refund_follows_a_corrected_number(self):
         self.sell(1, "SO-1", "a", 400)
         self.add("refunds", 1, "a", 1, order_id=1, yuan=40)

@@ -123,7 +123,7 @@ static enum error_code begin(struct tracker *t, struct error *err)
         .begun_ms = clock_mono_ms(),
         .sent = t->report->sent + t->report->removed,
         .hashes = {sizeof(struct row_hash), order_row_hashes,
-                   .run_bytes = SORT_BYTES / (size_t)max_u64(s->feed->n_queries, 4)},
+                   .run_bytes = SORT_BYTES / (size_t)max_u64(s->feed->n_queries, 8)},
         .scan = {.query = t->work.progress->number}};
     tracker_move(t, MOVE_BEGIN);
     tally_close(&t->file.birthdays.counts);

@@ -110,7 +110,8 @@ static bool has_lost_join(const struct sync *s, const struct sync_task *t)
     if (!s->file->keeps_deleted || !sent || !f)
         return false;
     if (sent->n_records > 0 && difference_is_refund(sent->records[0]))
-        return f->record == 0 || !query_row_read_strongest(s->file, t->out->row);
+        return f->record == 0 ||
+               (!s->file->map.walk_ins && !query_row_read_strongest(s->file, t->out->row));
     return sent->has_lines && f->kind == ONEID__V1__FEED_FIGURE__KIND__ORDER && f->n_lines == 0 &&
            !f->has_amount;
 }
