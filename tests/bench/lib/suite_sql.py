@@ -121,7 +121,7 @@ def report(ctx: Context, shop: Shop) -> Figures:
     rounds = [measure(ctx, shop, i % 2 == 0) for i in range(ctx.size.rounds)]
     f, add = Figures(*map(Sample, zip(*rounds, strict=True))), ctx.rows.add
     add(f"first load of {shop.n:,} orders from MariaDB", "orders/s", f.loaded, {"import of CSV": f.imported})
-    add("  to the import of CSV", "times", ratio(f.loaded, f.imported), at_least=0.6)
+    add("  to the import of CSV", "times", ratio(f.loaded, f.imported), at_least=0.7)
     add(f"full pass over {shop.n:,} unchanged orders, without rests", "orders/s", f.unrested,
         {"with rests": f.compared}, at_least=20000)
     add("  events that it sends", "events", max(f.resent.values), at_most=0)

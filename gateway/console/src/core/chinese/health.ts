@@ -264,7 +264,9 @@ export const HEALTH = {
   xa_rolled_back: '有 XA 事务已回滚，但其中的行仍被计入：',
   compare_xa_rows: '请将该消息之前的行与数据库核对；请用 --correct 导入来取消这些订单',
   feed_refunds_unmatched: '以下数据流有退款找不到订单，因此未从销售额中扣除：',
-  match_feed_refunds: '请为每笔退款选出订单号和买家，并排除数据流不读取的订单（如未付款订单）的退款；`oneidctl status` 会列出一个键。使用 Kafka 时请在映射中添加 `refunds`（docs/reference/holds.md#refunds）',
+  match_feed_refunds:
+    '请为每笔退款选出订单号和买家，并排除数据流不读取的订单（如未付款订单）的退款；`oneidctl status` 会列出一个键。' +
+    '使用 Kafka 时请在映射中添加 `refunds`（docs/reference/holds.md#refunds）',
   envelope_ids_shared:
     '“$1”与同一模式下的另一张表可能有相同的 ID；请为每张表单独写一个模式，若两张表没有相同的 ID，请添加 accept: {shared_ids: yes}',
   envelope_lacks_old_row:
