@@ -393,6 +393,16 @@ class WrongQueryTest(Shop):
 
 
 class NoesTest(Shop):
+    def test_a_no_reaches_each_holder_of_the_address_that_its_row_waits_for(self):
+        self.db.update("users", 3, mail=self.mail)
+        self.begin()
+        self.db.update("users", 2, mail=self.mail, news=0)
+        self.feed.full_pass("users").stop()
+        self.db.run("UPDATE users SET mail = CASE WHEN id = 3 THEN NULL ELSE %s END", self.mail)
+        self.feed.start().full_pass("users")
+        self.assertEqual(self.ids("email", self.a), [[self.mail]])
+        self.assertNotIn(self.mail, self.audience("email", "email"))
+
     def test_an_old_no_holds_for_the_address_that_its_row_gets(self):
         self.db.update("users", 1, mail=self.mail)
         self.db.update("users", 2, news=0)

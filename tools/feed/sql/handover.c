@@ -344,13 +344,14 @@ static struct oneid_consent find_no(const struct oneid_consents *all, const char
  * channel, and those that lie under it, which a free leaves with its holder. */
 static enum error_code copy_noes(struct handover *h, const struct handover_claim *c,
                                  const struct oneid_identity *from, const struct oneid_identity *to,
-                                 struct error *err)
+                                 uint64_t holder, struct error *err)
 {
     const struct schema *s = h->schema;
     struct oneid_result *r = oneid_wait(oneid_get_consents(h->client, from, 0, 0));
     struct oneid_consent *noes = difference_alloc(&h->arena, s->n_consents, sizeof *noes);
     struct oneid_event e = event_of(h, c);
-    uint64_t hash = digest_of(h, to); /* so each full pass sends only a duplicate */
+    /* Each full pass sends only a duplicate, until the address `to` has another `holder`. */
+    uint64_t hash = digest_of(h, to) + holder;
     for (const struct schema_consent *k = s->consents; k < s->consents + s->n_consents; k++) {
         const bool is_channel = address_has_channel(namespace_of(h, c->ids[1].ns), k);
         const struct oneid_consent no =
@@ -395,7 +396,7 @@ enum error_code handover_pass_noes(struct oneid_client *client, const struct sch
     struct oneid_result *shown = oneid_wait(oneid_preview_change(client, &change, 0));
     const bool fails = oneid_result_preview(shown) &&
                        !is_linked_after(oneid_result_graph(shown), until_ms) &&
-                       copy_noes(&h, &c, &c.ids[1], &c.ids[0], err);
+                       copy_noes(&h, &c, &c.ids[1], &c.ids[0], 0, err);
     arena_close(&h.arena);
     return handover_end(shown, err) != ERR_OK || fails ? err->code : ERR_OK;
 }
@@ -451,7 +452,7 @@ static enum error_code take_over(struct handover *h, struct handover_claim *c,
         return err->code;
     c->rival = f.open;
     if (!f.member || f.open)
-        return copy_noes(h, c, &c->ids[0], &c->ids[1], err);
+        return copy_noes(h, c, &c->ids[0], &c->ids[1], holder->one_id, err);
     if (carry_rows(h, c, f.member, &may_move, err) != ERR_OK)
         return err->code;
     *out = may_move ? HANDOVER_TAKEN : HANDOVER_IN_USE;
@@ -462,7 +463,7 @@ static enum error_code take_over(struct handover *h, struct handover_claim *c,
     }
     const bool fails =
         may_move &&
-        ((c->has_waited && copy_noes(h, c, &c->ids[1], &c->ids[0], err)) ||
+        ((c->has_waited && copy_noes(h, c, &c->ids[1], &c->ids[0], 0, err)) ||
          handover_free(h->client, &c->ids[1], holder->one_id, INT64_MAX, &is_free, err) ||
          (is_free && link_identity(h, c, false, out, err)));
     return fails ? err->code : ERR_OK;
