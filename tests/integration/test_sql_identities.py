@@ -349,7 +349,8 @@ class WrongQueryTest(Shop):
         return sorted(self.ids("openid", self.a)[0])
 
     def wait_braked(self):
-        self.cluster.wait(lambda: "12 rows" in self.feed.complaints().get("feed_braked", ""), "the brake holds")
+        self.cluster.wait(lambda: "holds 12 of the rows" in self.feed.complaints().get("feed_braked", ""),
+                          "the brake holds")
 
     def test_the_brake_holds_rows_that_lose_their_openids(self):
         self.begin_with_logins()

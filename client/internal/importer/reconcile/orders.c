@@ -481,8 +481,10 @@ static void compare_rows(struct reconcile *r, const struct order *o)
 {
     if (r->amount && !r->map->has_head_rows)
         compare_lines(r, o);
-    /* In a till's file, a single pair of equal rows is a purchase and its gift. */
-    if (!r->items && o->n_rows > 2 && csv_events_repeat_lines(r->events, o->rows, false))
+    /* In a till's file, a single pair of equal rows is a purchase and its gift. The changes of a
+     * database come from no join. */
+    if (!r->items && !o->rows->change && o->n_rows > 2 &&
+        csv_events_repeat_lines(r->events, o->rows, false))
         share_add(&r->multiplied, o->n_rows, o->account.money, o->rows->line);
     if (has_several_times(r, o))
         share_add(&r->reused, o->n_rows, o->account.money, o->rows->line);
