@@ -9,6 +9,9 @@
 
 #include <progress.pb-c.h>
 
+#include <stdbool.h>
+#include <stdint.h>
+
 enum query_stage {
     STAGE_NONE,     /* the query has no number yet, or this copy lacks the lease */
     STAGE_LOADS,    /* no full pass has ended, and no other file has sent rows */
