@@ -366,8 +366,10 @@ static void study_zone(struct session *s, int64_t now_s)
     char term[96];
     s->has_summer_time = false;
     text_put(&text, "SELECT 1 FROM DUAL WHERE TRUE");
-    for (int64_t t = 2 * DAY_S; t < now_s + 366 * DAY_S; t += 14 * DAY_S) {
-        s->has_summer_time |= t > now_s - 3660 * DAY_S && offset_s(s, t) != offset_s(s, now_s);
+    for (int64_t t = INT64_C(2) * DAY_S; t < now_s + INT64_C(366) * DAY_S;
+         t += INT64_C(14) * DAY_S) {
+        s->has_summer_time |=
+            t > now_s - INT64_C(3660) * DAY_S && offset_s(s, t) != offset_s(s, now_s);
         (void)snprintf(term, sizeof term,
                        " AND FROM_UNIXTIME(%lld) = '1970-01-01' + INTERVAL %lld SECOND",
                        (long long)t, (long long)t + offset_s(s, t));
@@ -538,10 +540,11 @@ static int64_t time_of(struct bytes cell)
 {
     int year, month, day, hour = 23;
     if (cell.len < 10 || cell.data[4] != '-' ||
+        /* NOLINTNEXTLINE(cert-err34-c): four digits cannot overflow */
         sscanf((const char *)cell.data, "%4d-%2d-%2d %2d", &year, &month, &day, &hour) < 3 ||
         year < 1970)
         return 0;
-    return (int64_t)clock_day_of_date(year, month, day) * DAY_S + hour * 3600;
+    return (int64_t)clock_day_of_date(year, month, day) * DAY_S + hour * INT64_C(3600);
 }
 
 /* China had summer time from 1986 to 1991. With today's offset, a birthday of those summers is a

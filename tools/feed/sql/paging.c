@@ -97,7 +97,7 @@ void paging_close_subquery(struct paging *p)
         at += cut && *at == '#' ? strcspn(at, "\n") : 0;
         if (*at == ';' && !cut)
             cut = at;
-        else if (!strchr("; \t\r\n", *at) && strncmp(at, "--", 2) && strncmp(at, "/*", 2))
+        else if (!strchr("; \t\r\n", *at) && strncmp(at, "--", 2) != 0 && strncmp(at, "/*", 2) != 0)
             cut = NULL;
     }
     s->len = cut ? (size_t)(cut - (const char *)s->data) : s->len;
@@ -117,7 +117,8 @@ const char *paging_skip(const char *at)
 
 const char *paging_find_name(const char *at, const char *name)
 {
-    while (*at && (strncasecmp(at, name, strlen(name)) || is_word_byte((uint8_t)at[strlen(name)])))
+    while (*at &&
+           (strncasecmp(at, name, strlen(name)) != 0 || is_word_byte((uint8_t)at[strlen(name)])))
         at = paging_skip(at);
     return *at ? at : NULL;
 }
@@ -196,7 +197,8 @@ static void put_query(struct paging *p, const struct bytes *keys, size_t n_inner
         while (from > rest && (is_row ? *from != '(' : paging_is_in_name(from[-1])))
             from--;
         buf_put(&p->statement, rest, (size_t)(from - rest));
-        put_among(p, bytes_of(from + is_row, (size_t)(at - from - 2 * is_row)), keys, n_inner);
+        put_among(p, bytes_of(from + is_row, (size_t)(at - from) - (is_row ? 2 : 0)), keys,
+                  n_inner);
         rest = at + strlen(KEYS);
     }
     paging_put(p, rest);
@@ -305,6 +307,7 @@ static bool is_scan(const struct sql_answer *a, size_t row, char table[64])
     double cost = 0, rows = 0;
     if (a->n_columns == 1)
         return strstr(line, " on ") && strstr(line, "(cost=") &&
+               /* NOLINTNEXTLINE(cert-err34-c): an estimate that overflows is large too */
                sscanf(strstr(line, " on "), " on %63s%*[^=]=%*[0-9].%*[0-9]..%lf rows=%lf", table,
                       &cost, &rows) == 3 &&
                (rows >= SCAN_ROWS || (strstr(line, "Seq Scan") && cost >= SCAN_COST));
