@@ -179,7 +179,7 @@ static const struct schema_namespace *namespace_of(const struct handover *h, con
     return ns ? ns : &UNKNOWN;
 }
 
-/* What the rows of one person say about one of her identities. */
+/* The state of one identity in its holder's rows. */
 struct finding {
     const struct oneid_identity *member; /* one with a row; with `open`, that row's */
     uint64_t open;                       /* the digest of a member whose open row has it; or 0 */
