@@ -10,9 +10,10 @@ from harness import PATIENT, Cluster
 from kafka_broker import Broker
 from test_sql_identities import SCHEMA
 
-MEMBERS = Table("members", dict.fromkeys(("id", "card", "openid", "unionid", "phone", "sms", "note"), TEXT))
+MEMBERS = Table("members", dict.fromkeys(("id", "card", "openid", "unionid", "phone", "sms", "note", "off"), TEXT))
+LOGINS = Table("logins", dict.fromkeys(("id", "card", "openid"), TEXT))
 MAPPING = """columns: {card: id member, openid: id openid, unionid: id unionid, phone: id phone,
-  sms: consent marketing.sms}
+  sms: consent marketing.sms, off: tag closed}
 current: [phone]
 """
 CASES = itertools.count(10)
@@ -25,7 +26,8 @@ class IdentitiesTest(unittest.TestCase):
         cls.addClassCleanup(cls.broker.close)
         cls.cluster = Cluster(nodes=1, shards=2, schema=SCHEMA).start()
         cls.addClassCleanup(cls.cluster.stop)
-        cls.feed = Feed(cls.cluster, cls.broker, "members", "debezium", {"members": MAPPING})
+        cls.feed = Feed(cls.cluster, cls.broker, "members", "debezium",
+                        {"members": MAPPING, "logins": "columns: {card: id member, openid: id openid}"})
         cls.addClassCleanup(cls.feed.stop)
         cls.feed.start()
 
@@ -43,9 +45,20 @@ class IdentitiesTest(unittest.TestCase):
         return self.db.update(MEMBERS, self.time, old, **cells) if old else self.db.insert(MEMBERS, self.time,
                                                                                            self.rows[key])
 
+    def delete(self, key):
+        self.time += timedelta(seconds=1)
+        return self.db.delete(MEMBERS, self.time, self.rows.pop(key))
+
     def deliver(self, *changes):
         self.feed.send(sum(changes, []))
         self.feed.settle()
+
+    def replay(self):
+        before = self.feed.metric("messages_total")
+        self.feed.rewind()
+        total = before + sum(self.broker.ends(self.feed.topic))
+        self.cluster.wait(lambda: self.feed.metric("messages_total") >= total, "the topic is read again")
+        self.deliver(self.put("last", card=self.x))
 
     def people(self):
         return [self.cluster.json("get", f"member:{card}", *PATIENT) for card in (self.a, self.b)]
@@ -116,6 +129,68 @@ class IdentitiesTest(unittest.TestCase):
         self.deliver(self.put("1", phone=None), self.put("2", phone=self.p))
         self.assertEqual(self.texted(), [self.p])
 
+    def closed(self):
+        return ["closed" in person.get("tags", []) for person in self.people()]
+
+    def hand_over_after(self, ending):
+        self.deliver(self.put("1", card=self.a, openid=self.x, phone=self.p, sms="1"), self.put("2", card=self.b))
+        self.assertEqual(self.texted(), [self.p])
+        self.deliver(ending())
+        self.assertEqual((self.closed(), self.texted()), ([True, False], []))
+        self.assertEqual(self.ids("openid") + self.ids("phone"), [[self.x], [], [self.p], []])
+        self.feed.stop()
+        self.feed.start()
+        self.deliver(self.put("2", openid=self.x, phone=self.p, sms="1"))
+        self.assertEqual((self.ids("openid"), self.current()), ([[], [self.x]], [None, self.p]))
+        self.assertEqual(self.texted(), [self.p])
+
+    def test_a_deleted_account_keeps_its_identities_until_an_open_row_has_them(self):
+        self.hand_over_after(lambda: self.delete("1"))
+
+    def test_a_closed_account_keeps_its_identities_until_an_open_row_has_them(self):
+        self.hand_over_after(lambda: self.put("1", off="1"))
+        self.deliver(self.put("2", phone=self.q), self.put("1", note="a closed row claims nothing"))
+        self.assertEqual(self.ids("phone"), [[], [self.p, self.q]])
+
+    def test_a_deleted_accounts_no_follows_a_shared_phone(self):
+        self.share_a_phone_and_say_no()
+        self.deliver(self.delete("1"))
+        self.assertEqual((self.current(), self.texted()), ([None, self.p], []))
+
+    def test_a_deleted_row_neither_waits_nor_takes_the_holders_phone(self):
+        self.deliver(self.put("1", card=self.a, openid=self.x, phone=self.p))
+        self.deliver(self.put("2", card=self.b, openid=self.x, phone=self.p), self.delete("2"))
+        self.assertEqual((self.closed(), self.current()), ([False, True], [self.p, None]))
+        self.deliver(self.delete("1"))
+        self.assertEqual((self.ids("openid"), self.current()), ([[self.x], []], [None, None]))
+
+    def test_an_account_that_returns_within_a_second_is_open(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p), self.put("2", card=self.b, phone=self.q))
+        self.time += timedelta(seconds=1)
+        one, two = self.rows["1"], self.rows["2"]
+        self.deliver(self.db.update(MEMBERS, self.time, one, id="3"), self.db.update(MEMBERS, self.time, two, off="1"),
+                     self.db.update(MEMBERS, self.time, {**two, "off": "1"}, off="0"))
+        self.assertEqual((self.closed(), self.current()), ([False, False], [self.p, self.q]))
+        self.replay()
+        self.assertEqual((self.closed(), self.current()), ([False, False], [self.p, self.q]))
+
+    def test_a_delete_closes_no_merged_person_and_creates_nobody(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p, sms="1"), self.put("2", card=self.b, phone=self.q))
+        self.cluster.ctl("link", f"member:{self.a}", f"member:{self.b}", "--force", "--yes", *PATIENT)
+        self.assertEqual(self.current(), [self.q, self.q])
+        self.deliver(self.delete("2"), self.db.delete(MEMBERS, self.time, {"id": "3", "card": self.x}))
+        self.assertEqual((self.closed(), self.texted()), ([False, False], []))
+        self.assertEqual(self.cluster.ctl("get", f"member:{self.x}", *PATIENT, check=False).stdout, "")
+
+    def test_a_deleted_login_frees_its_openid_and_closes_nobody(self):
+        login = {"id": "1", "card": self.a, "openid": self.x}
+        self.deliver(self.put("1", card=self.a, phone=self.p), self.put("2", card=self.b),
+                     self.db.insert(LOGINS, self.time, login))
+        self.assertEqual(self.ids("openid"), [[self.x], []])
+        self.deliver(self.db.delete(LOGINS, self.time + timedelta(seconds=1), login))
+        self.assertEqual((self.ids("openid"), self.closed()), ([[], []], [False, False]))
+        self.assertEqual(self.current(), [self.p, None])
+
     def test_a_copy_forgets_its_waiting_rows_in_a_rebalance(self):
         feed = Feed(self.cluster, self.broker, "shared", "debezium", {"members": MAPPING}, partitions=2)
         self.addCleanup(feed.stop)
@@ -140,11 +215,7 @@ class IdentitiesTest(unittest.TestCase):
         for x, y, p, q in ((self.y, self.x, self.q, self.p), (self.x, self.y, self.p, self.q)):
             self.deliver(self.put("1", openid=x, phone=p), self.put("2", openid=y, phone=q))
             self.assertEqual((self.ids("openid"), self.current()), ([[x], [y]], [p, q]))
-        before = self.feed.metric("messages_total")
-        self.feed.rewind()
-        total = before + sum(self.broker.ends(self.feed.topic))
-        self.cluster.wait(lambda: self.feed.metric("messages_total") >= total, "the topic is read again")
-        self.deliver(self.put("3", card=self.x))
+        self.replay()
         self.assertEqual((self.ids("openid"), self.current()), ([[self.x], [self.y]], [self.p, self.q]))
 
     def test_a_list_names_the_remedy_for_an_identity_with_two_owners(self):
@@ -153,7 +224,9 @@ class IdentitiesTest(unittest.TestCase):
         for card in (self.a, self.b):
             out = self.cluster.ctl("import", "-", "--map", str(mapping), *PATIENT,
                                    data=f"card,openid\n{card},{self.x}\n")
-        self.assertIn("oneidctl free IDENTITY --to OWNER", out.stdout)
-        self.assertIn(f"openid:{self.x} with member:{self.b}", self.cluster.ctl("refused", *PATIENT).stdout)
+        self.assertRegex(out.stdout, r"not linked: 1 .*another member has.*2\n.*oneidctl free IDENTITY --to OWNER")
+        refused = self.cluster.ctl("refused", *PATIENT)
+        self.assertIn(f"openid:{self.x} with member:{self.b}", refused.stdout)
+        self.assertIn("oneidctl free IDENTITY --to OWNER", refused.stderr)
         self.cluster.ctl("free", f"openid:{self.x}", "--to", f"member:{self.b}", "--yes", *PATIENT)
         self.assertEqual(self.ids("openid"), [[], [self.x]])

@@ -189,6 +189,8 @@ bool consumer_must_retry(const struct consumer *c);
 
 /* consumer_moves.c: the feeder's `on_answer`. */
 void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_result *r);
+/* For a row that has only former identities. Needs none in flight. */
+void consumer_delete_member(struct consumer *c);
 void consumer_forget_claims(struct consumer *c);
 
 /* consumer_status.c */

@@ -290,6 +290,11 @@ bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
         (c->row.event.n_spends + c->row.event.n_coupons > 0 && !c->row.event.is_paid);
     if (!feeder_may_send(&c->feeder, &c->row.event) || (must_follow && c->feeder.n_pending > 0))
         return false;
+    if (c->row.n_had > 0 && c->row.event.n_ids == 0) {
+        consumer_delete_member(c);
+        c->has_row = false;
+        return true;
+    }
     c->awaits_release = c->row.n_had > 0;
     c->is_update[c->row_line % OFFSETS_WINDOW] = c->row.is_update;
     const struct parcel had = {.event = {.ids = c->row.had, .n_ids = c->row.n_had}};

@@ -1,6 +1,7 @@
 #include "change.h"
 
 #include <base/hash.h>
+#include <formats/value.h>
 #include <proto/facts.h>
 #include <proto/request.h>
 #include <proto/sent_row.h>
@@ -201,4 +202,55 @@ void change_mark_cells(struct table *t, const struct csv_row *row, struct table_
     (void)snprintf(t->time, sizeof t->time, "%" PRId64, e->ts_ms);
     e->time = oneid_str_of(t->time);
     e->ts_ms = 0;
+}
+
+/* A closing has left no phone current. Of two phones in a row, only the mapping can choose one. */
+static void state_current(struct table *t, struct oneid_event *e)
+{
+    t->current.len = 0;
+    buf_put(&t->current, e->current, e->n_current * sizeof *e->current);
+    for (const struct oneid_identity *id = e->ids; id < e->ids + e->n_ids; id++) {
+        size_t n = 0;
+        for (size_t i = 0; i < e->n_ids; i++)
+            n += strcmp(e->ids[i].ns, id->ns) == 0;
+        if (n == 1 && !oneid_find_identity(e->current, e->n_current, id->ns) &&
+            schema_namespace_by_name(t->map.schema, bytes_of_str(id->ns))->keeps_newest)
+            buf_put(&t->current, id, sizeof *id);
+    }
+    e->current = (const void *)t->current.data;
+    e->n_current = t->current.len / sizeof *e->current;
+}
+
+void change_follow_account(struct table *t, const struct csv_row *row, struct table_event *out)
+{
+    static const struct oneid_str CLOSED = {ENVELOPE_CLOSED, sizeof ENVELOPE_CLOSED - 1};
+    const struct envelope_change *c = row->change;
+    struct oneid_event *e = &out->event;
+    if (c->op == ENVELOPE_DELETE && !column_map_counts(&t->map)) {
+        out->had = e->ids;
+        out->n_had = e->n_ids;
+        e->n_ids = 0;
+        e->tags_add = &CLOSED;
+        e->n_tags_add = c->is_of_account;
+        return;
+    }
+    if (!c->is_of_account || table_has_closed(e->tags_add, e->n_tags_add))
+        return;
+    const bool is_new = c->op == ENVELOPE_INSERT && c->time_ms > 0;
+    const bool says_open = table_has_closed(e->tags_remove, e->n_tags_remove);
+    if (is_new || (says_open && row->before))
+        state_current(t, e);
+    if (!is_new || says_open)
+        return;
+    t->tags.len = 0;
+    buf_put(&t->tags, e->tags_remove, e->n_tags_remove++ * sizeof CLOSED);
+    buf_put(&t->tags, &CLOSED, sizeof CLOSED);
+    e->tags_remove = (const void *)t->tags.data;
+}
+
+bool table_has_closed(const struct oneid_str *tags, size_t n)
+{
+    while (n > 0 && !bytes_equal(bytes_of_str_of(tags[n - 1]), bytes_of_str(ENVELOPE_CLOSED)))
+        n--;
+    return n > 0;
 }

@@ -20,5 +20,8 @@ enum error_code change_name_per_table(struct table *t, struct table_event *out, 
 /* Last, for a member's row: lets the shard compare its cells with those that the source has sent.
  */
 void change_mark_cells(struct table *t, const struct csv_row *row, struct table_event *out);
+/* For a member's row in a feed: closes or opens her account. A deleted row's identities all become
+ * former ones, so its event has none. */
+void change_follow_account(struct table *t, const struct csv_row *row, struct table_event *out);
 
 #endif

@@ -115,6 +115,14 @@ static void count_line(struct feeder *f, struct pending *p, const struct oneid_r
     f->duplicates += p->is_duplicate;
 }
 
+bool feeder_meets_limit(const struct oneid_outcome *out)
+{
+    bool meets = false;
+    for (size_t i = 0; i < out->n_refused; i++)
+        meets |= strcmp(out->refused[i]->reason, "limit") == 0;
+    return meets;
+}
+
 static void settle(struct feeder *f, struct pending *p, const struct oneid_result *r)
 {
     const struct oneid_outcome *out = oneid_result_outcome(r);
@@ -124,6 +132,8 @@ static void settle(struct feeder *f, struct pending *p, const struct oneid_resul
         f->ignored += p->is_duplicate ? 0 : out->ignored;
         f->refused_links +=
             out->duplicate ? 0 : out->n_refused; /* a duplicate of a refused event */
+        if (!out->duplicate && feeder_meets_limit(out))
+            effects_tally_line(&f->unlinked, p->line);
     } else if (out && code == ONEID_ERR_SHORT) {
         struct complaint c = {.counter = out->counter, .balance = out->balance};
         (void)snprintf(c.reason, sizeof c.reason, "%s = %" PRId64 ": %s", out->counter,

@@ -320,6 +320,7 @@ static enum csv_status finish_change(struct table *t, const struct csv_row *row,
     plan_words(t, out);
     out->sequel.restating = 0;
     change_mark_cells(t, row, out);
+    change_follow_account(t, row, out);
     return state_absences(t, row, e, out, why);
 }
 
@@ -648,6 +649,8 @@ void table_close(struct table *t)
     buf_free(&t->traits);
     buf_free(&t->sets);
     buf_free(&t->fields);
+    buf_free(&t->tags);
+    buf_free(&t->current);
     arena_close(&t->arena);
     reconcile_close(t->reconcile);
     tally_close(&t->tally);

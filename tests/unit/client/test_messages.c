@@ -347,6 +347,29 @@ static void test_an_update_sets_only_what_has_changed(void **state)
     canal(MEMBERS("c: trait city") "updates: changed", UPDATE(MEMBER, "{'c':'y'}"), "M1 city=x;");
 }
 
+static void test_an_account_closes_and_opens(void **state)
+{
+    (void)state;
+#define ACCOUNTS(more) MEMBERS("e: id mail" more) "keep_deleted: false\n"
+    canal(ACCOUNTS(""), CANAL("DELETE", MEMBER), "M1 #closed;");
+    canal(ACCOUNTS(""), CANAL("INSERT", MEMBER), "M1 -#closed current=e1;");
+    canal(ACCOUNTS(""), CANAL("INIT", MEMBER), "M1;");
+    canal(ACCOUNTS(", k: tag closed"), UPDATE(MEMBER, "{'k':'yes'}"), "M1 -#closed current=e1;");
+    canal(ACCOUNTS(", k: tag closed"), CANAL("INSERT", "{'m':'M1','e':'e1','k':'1'}"),
+          "M1 #closed;");
+}
+
+static void test_a_doubtful_delete_closes_nobody(void **state)
+{
+    (void)state;
+    canal(MEMBERS("e: id mail"), CANAL("DELETE", MEMBER), "delete"); /* the table is sharded */
+    canal(MEMBERS("e: id mail") "keep_deleted: true", CANAL("DELETE", MEMBER), "delete");
+    canal(MEMBERS("c: trait city") "keep_deleted: false", CANAL("DELETE", MEMBER), "delete");
+    canal(ACCOUNTS(""), "{'type':'DELETE','data':[" MEMBER "]}", "delete"); /* Flink's */
+    canal(ACCOUNTS(""), CANAL("DELETE", "{'m':null,'e':null}"), "delete");
+    canal(ACCOUNTS("") "values: {m: {M1: leave_out}}", CANAL("DELETE", MEMBER), "delete");
+}
+
 static void test_a_cell_acts_when_it_is_emptied(void **state)
 {
     (void)state;
@@ -636,6 +659,8 @@ int main(void)
         cmocka_unit_test(test_enums_and_sets_get_their_labels),
         cmocka_unit_test(test_an_unclear_number_of_an_enum_stops),
         cmocka_unit_test(test_an_update_sets_only_what_has_changed),
+        cmocka_unit_test(test_an_account_closes_and_opens),
+        cmocka_unit_test(test_a_doubtful_delete_closes_nobody),
         cmocka_unit_test(test_a_cell_acts_when_it_is_emptied),
         cmocka_unit_test(test_zero_dates_are_no_dates),
         cmocka_unit_test(test_a_feed_asks_what_a_files_check_would),

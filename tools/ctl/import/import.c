@@ -515,9 +515,8 @@ static void print_summary(const struct import *m, bool is_complete)
     if (!m->is_table && isatty(STDOUT_FILENO) != 1)
         return;
     if (s->refused_links + s->sequels.refused > 0)
-        (void)puts(
-            "refused links: oneidctl refused lists them with their reasons; if an identity has a "
-            "new owner, run oneidctl free IDENTITY --to OWNER");
+        (void)puts("refused links: oneidctl refused lists them with their reasons");
+    show_effects_unlinked(&s->unlinked, show_place, m);
     if (!s->failure)
         undo_hint(stdout, &s->import);
 }

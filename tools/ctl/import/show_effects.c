@@ -139,3 +139,12 @@ void show_effects_erased(const struct effects_tally *rows, show_effects_line_cb 
                "Remove them at the source. If they have joined again, add revive_erased: true to "
                "the mapping");
 }
+
+void show_effects_unlinked(const struct effects_tally *rows, show_effects_line_cb show_line,
+                           const void *ctx)
+{
+    show_doubt(&(struct showing){show_line, ctx}, "not linked", rows,
+               "with an identity that another member has, or that is one too many",
+               "Its holder keeps it, and gets the orders that name only it. If it has a new "
+               "owner, run oneidctl free IDENTITY --to OWNER");
+}

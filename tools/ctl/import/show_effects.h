@@ -17,6 +17,9 @@ void show_effects_unmatched(const struct effects_tally *rows, show_effects_line_
 /* The rows of a list that name erased people. */
 void show_effects_erased(const struct effects_tally *rows, show_effects_line_cb show_line,
                          const void *ctx);
+/* The rows with a link that a limit has refused. */
+void show_effects_unlinked(const struct effects_tally *rows, show_effects_line_cb show_line,
+                           const void *ctx);
 
 void show_effects_balances(const struct balances *all, show_effects_line_cb show_line,
                            const void *ctx);

@@ -49,12 +49,19 @@ static void print_refused(const struct options *o, const struct oneid_result *r,
         refused_emit_links(&e, r, page);
         return;
     }
-    for (size_t i = 0; i < page->n_links; i++)
+    bool has_limit = false;
+    for (size_t i = 0; i < page->n_links; i++) {
         show_line(page->links[i]);
-    if (oneid_result_cursor(r)[0]) {
-        (void)fflush(stdout);
-        (void)fprintf(stderr, "more with --cursor %s\n", oneid_result_cursor(r));
+        has_limit |= strcmp(page->links[i]->reason, "limit") == 0;
     }
+    (void)fflush(stdout);
+    if (has_limit)
+        (void)fputs(
+            "limit: mostly two members have given one identity, and the first keeps it. If it "
+            "has a new owner, run oneidctl free IDENTITY --to OWNER\n",
+            stderr);
+    if (oneid_result_cursor(r)[0])
+        (void)fprintf(stderr, "more with --cursor %s\n", oneid_result_cursor(r));
 }
 
 /* --- by identity --- */

@@ -539,7 +539,7 @@ static bool check_scopes(const struct csv_events *e, const struct csv_row *rows,
 bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why)
 {
     if (!e->behaviour)
-        return !e->is_void ||
+        return !e->is_void || envelope_is_gone(rows) ||
                refuse_role(e, COLUMN_VOID,
                            CODED(only_orders_cancel, "only an order can be cancelled; read the "
                                                      "value as leave_out under 'values'"),

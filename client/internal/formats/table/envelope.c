@@ -24,8 +24,9 @@ struct mapped_table {
     /* Of the first table that has fitted: hashes of its name without digits, and of its columns. */
     uint64_t stem, shape;
     struct shown name;
-    uint64_t home;   /* a hash of its whole name */
-    bool is_sharded; /* another one has fitted too */
+    uint64_t home;                /* a hash of its whole name */
+    bool is_sharded;              /* another one has fitted too */
+    bool has_accounts, has_links; /* in a feed: members' accounts; other rows with two identities */
     char primary[COLUMN_NAME_MAX + 1];
     /* With `hold`; else NULL. */
     struct envelope_items *items;
@@ -151,6 +152,19 @@ static enum error_code check_names(const struct column_map *map, struct error *e
                : ERR_OK;
 }
 
+/* A table of logins or addresses has no phone, and closes nobody. */
+static void classify_members(struct mapped_table *t, const struct column_map *map)
+{
+    size_t n_ids = 0;
+    for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
+        n_ids += c->role == COLUMN_ID;
+        t->has_accounts |= c->role == COLUMN_ID
+                               ? c->ns->keeps_newest
+                               : c->role == COLUMN_TAG && strcmp(c->target, ENVELOPE_CLOSED) == 0;
+    }
+    t->has_links = n_ids > 1;
+}
+
 enum error_code envelope_take_map(struct envelope *v, const struct column_map *map,
                                   struct error *err)
 {
@@ -159,6 +173,8 @@ enum error_code envelope_take_map(struct envelope *v, const struct column_map *m
         (map->items.match.n ? envelope_items_open(&t->head, map, &t->items, err)
                             : envelope_head_map(&t->head, map, err)) != ERR_OK)
         return err->code;
+    if (v->is_tagged && !map->into && !column_map_counts(map))
+        classify_members(t, map);
     if (v->is_tagged && check_names(map, err) != ERR_OK)
         return err->code;
     if (v->is_tagged && column_map_risks_whole_refunds(map))
@@ -621,6 +637,20 @@ static bool check_zone(struct envelope *v, const struct csv_row *row, struct com
     return csv_zone_check(e, row, ms, why);
 }
 
+/* Flink's delete, which has no time, may be half of an update. One in a sharded table may end a
+ * move. A row that cannot be read was refused in its time. */
+static bool deletes_member(struct envelope *v, const struct csv_row *row)
+{
+    const struct mapped_table *t = v->table;
+    const struct column_map *map = t->events->map;
+    if (v->change.op != ENVELOPE_DELETE || v->frame.time_ms == 0 ||
+        !(t->has_accounts || t->has_links) ||
+        (map->says_deleted ? map->keeps_deleted : may_be_sharded(v)))
+        return false;
+    const struct csv_event *was = csv_events_read(t->events, row, &(struct complaint){0});
+    return was && !was->is_unpaid;
+}
+
 /* CSV_END: this row is skipped. */
 static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct complaint *why)
 {
@@ -629,6 +659,7 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     v->change.op = v->frame.op;
     v->change.row = v->next_row++;
     v->change.has_counted = false;
+    v->change.is_of_account = v->table->has_accounts;
     if (v->is_of_items)
         return hold_item(v, why);
     if (!e)
@@ -636,6 +667,8 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     arena_reset(&e->made);
     enum csv_status status = read_image(v, false, row, why);
     const struct schema_event *event = status == CSV_ROW ? csv_event_of(e, row) : NULL;
+    if (status == CSV_ROW && deletes_member(v, row))
+        return CSV_ROW;
     if (v->change.op == ENVELOPE_DELETE && !e->map->deletes &&
         (!e->has_keys || e->map->keeps_deleted || (event && !event->key))) {
         v->skipped[ENVELOPE_SKIP_DELETE]++;

@@ -18,7 +18,7 @@ enum envelope_skip {
     ENVELOPE_SKIP_TOMBSTONE,
     ENVELOPE_SKIP_CONTROL,  /* heartbeats, and the marks of transactions */
     ENVELOPE_SKIP_TABLE,    /* it has no mapping */
-    ENVELOPE_SKIP_DELETE,   /* of no order and without `deletes`, or with `keep_deleted` */
+    ENVELOPE_SKIP_DELETE,   /* of a row that takes nothing back, or with `keep_deleted` */
     ENVELOPE_SKIP_UPDATE,   /* of an event without a key, which has counted */
     ENVELOPE_SKIP_ROLLBACK, /* of an XA transaction, whose rows have counted */
     ENVELOPE_SKIPS
@@ -62,7 +62,10 @@ struct envelope_change {
     uint64_t hash;      /* of the message */
     bool has_counted;   /* the update of a row whose event and counters cannot change */
     bool frees_receipt; /* a former row whose member is another: it goes first, as a removal */
+    bool is_of_account; /* a feed's row of a member, which closes her when it is deleted */
 };
+
+#define ENVELOPE_CLOSED "closed" /* the tag of a closed account */
 
 /* The time that ranks a change. A snapshot's row may be older than its stamp, by as long as the
  * snapshot takes. */

@@ -80,6 +80,7 @@ struct feeder {
     uint64_t short_spends;          /* among the rejected lines */
     struct effects_tally erased;    /* rows of a list that are left out, and not rejected */
     struct effects_tally unmatched; /* refunds that found no order that counts */
+    struct effects_tally unlinked;  /* rows with a link that a limit has refused */
     struct effects_tally doubts[DOUBTS];
     uint64_t opt_outs; /* rows that are refused or left out, and whose noes count */
     struct sequels sequels;
@@ -95,6 +96,9 @@ struct feeder {
     uint64_t open_line;      /* the first failed line */
     char why[320];           /* room for a code and an error's message */
 };
+
+/* Has a namespace's limit refused a link, as it does one between two members? */
+bool feeder_meets_limit(const struct oneid_outcome *out);
 
 /* False: out of memory. */
 bool feeder_open(struct feeder *f, const struct feeder_plan *plan);

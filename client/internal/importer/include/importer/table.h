@@ -84,6 +84,7 @@ struct table {
     bool was_read; /* it has reached csv_events_read */
     char message_id[MESSAGE_ID_MAX + 1], time[24];
     struct buf traits, sets, fields; /* struct oneid_value */
+    struct buf tags, current;        /* of an account that opens */
     struct arena arena;
 };
 
@@ -104,6 +105,9 @@ struct table_event {
     size_t n_lookups;
     bool is_lookup; /* the mapping has `into`, so `event` is empty */
 };
+
+/* Is ENVELOPE_CLOSED among the tags? */
+bool table_has_closed(const struct oneid_str *tags, size_t n);
 
 /* `input` stays the caller's. `is_converted`: its plan names an encoding. Keeps `schema`. Call
  * table_close in any case. */
