@@ -182,16 +182,24 @@ class Sql:
         self.assertEqual([r["key"] for q in feed.state()["queries"] for r in q.get("refusals", ())], ["5"])
         self.expect((4, 360), a=91, b=91)
 
-    def test_a_refund_with_its_own_number_outlives_the_row_that_gives_its_buyer(self):
+    def outlives_the_row_that_gives_its_buyer(self, **mapping):
+        """The order has no receipt, as one that was sent before the shop added `walk_ins`."""
         self.sell(1, "SO-1", "a", 100)
         self.add("refunds", 1, "a", 1, order_id=1, yuan=10)
-        refunds = self.refunds(keep_deleted=True)
+        refunds = self.refunds(keep_deleted=True, **mapping)
         number = self.db.run("SELECT no FROM orders")[0][0]
         refunds["query"] = refunds["query"].replace("JOIN", "LEFT JOIN").replace("o.no AS", f"'{number}' AS")
         feed = self.start(orders=self.orders(keep_deleted=True), refunds=refunds)
         self.db.run("DELETE FROM orders")
         feed.full_pass().wait_verdict()
         self.expect((1, 90), a=90)
+        self.assertEqual(feed.metric("query_sent_total"), {"orders": 1, "refunds": 1})
+
+    def test_a_refund_with_its_own_number_outlives_the_row_that_gives_its_buyer(self):
+        self.outlives_the_row_that_gives_its_buyer()
+
+    def test_a_refund_of_an_archived_order_does_not_become_a_walk_ins(self):
+        self.outlives_the_row_that_gives_its_buyer(walk_ins="receipt")
 
     # --- reused keys ---
 
@@ -300,24 +308,74 @@ class Sql:
     def test_an_order_moves_with_a_refund_that_has_only_its_receipt(self):
         self.moves_with_its_refund(self.refunds('NULL AS "id member",', walk_ins="receipt"))
 
-    def test_refunds_that_are_read_before_their_order_follow_it(self):
+    def start_told(self, **mapping):
+        """Quick passes read only the rows that `read` names."""
         self.db.run("CREATE TABLE news (id INT, kind VARCHAR(9))")
+        queries = {"orders": self.orders(**mapping), "refunds": self.refunds(**mapping)}
+        return self.start(**{name: {**q, "changed": f"SELECT id FROM news WHERE kind = '{name}'"}
+                             for name, q in queries.items()})
+
+    def read(self, name, *rows):
+        self.db.insert("news", *({"id": n, "kind": name} for n in rows))
+        self.feed.quick_pass(name)
+        self.db.run("DELETE FROM news")
+        self.feed.quick_pass().quick_pass()
+
+    def test_refunds_that_are_read_before_their_order_follow_it(self):
         self.sell(1, "SO-1", "a", 400)
         for n in (1, 2):
             self.add("refunds", n, "a", n, order_id=1, yuan=40)
-        keys = {"walk_ins": "receipt", "keep_deleted": True}
-        queries = {"orders": self.orders(**keys), "refunds": self.refunds(**keys)}
-        feed = self.start(**{name: {**q, "changed": f"SELECT id FROM news WHERE kind = '{name}'"}
-                             for name, q in queries.items()})
+        self.start_told(walk_ins="receipt", keep_deleted=True)
         for buyer, early in (None, [1, 2]), ("b", [1]), (None, [2]), ("a", [1, 2]):
-            self.db.run("DELETE FROM news")
-            feed.quick_pass().quick_pass()
             self.move(1, buyer)
-            self.db.insert("news", *({"id": n, "kind": "refunds"} for n in early))
-            feed.quick_pass("refunds")
-            self.db.insert("news", {"id": 1, "kind": "orders"})
-            feed.quick_pass("orders")
+            self.read("refunds", *early)
+            self.read("orders", 1)
             self.expect((1, 320), **{card: 320 * (card == buyer) for card in "ab"})
+
+    def test_an_archived_refund_stays_when_its_walk_in_becomes_a_member(self):
+        self.sell(1, "SO-1", None, 400)
+        self.add("refunds", 1, None, 1, order_id=1, yuan=40)
+        feed = self.start_told(walk_ins="receipt", keep_deleted=True)
+        self.db.run("DELETE FROM refunds")
+        self.move(1, "a")
+        self.read("orders", 1)
+        feed.full_pass().wait_equal()
+        self.expect((1, 360), a=360)
+
+    def test_a_refund_that_alone_has_seen_a_buyer_claims_no_order(self):
+        self.sell(1, "SO-1", None, 400)
+        self.add("refunds", 1, None, 1, order_id=1, yuan=40)
+        feed = self.start_told(walk_ins="receipt")
+        for buyer in "a", None:
+            self.move(1, buyer)
+            self.read("refunds", 1)
+            self.expect((1, 360), a=0)
+            self.assertEqual(self.holder("SO-1"), [])
+        feed.full_pass().wait_equal()
+
+    def test_a_refund_that_names_another_buyer_goes_to_its_order(self):
+        for n, buyer in enumerate((None, "b"), 1):
+            self.sell(n, f"SO-{n}", buyer, 400)
+            self.add("refunds", n, "a", 1, order_id=n, yuan=40)
+        feed = self.start(orders=self.orders(walk_ins="receipt"),
+                          refunds=self.refunds('r.buyer AS "id member",', walk_ins="receipt"))
+        self.expect((2, 720), a=0, b=360)
+        self.assertEqual(self.holder("SO-1"), [])
+        feed.wait_equal()
+        self.db.script("UPDATE refunds SET yuan = 50; DELETE FROM refunds WHERE id = 1")
+        feed.full_pass()
+        self.expect((2, 750), a=0, b=350)
+
+    def test_a_walk_in_outlives_a_members_order_that_had_its_number(self):
+        self.sell(1, "SO-1", None, 400)
+        self.sell(2, "SO-2", "a", 70)
+        self.add("refunds", 1, None, 1, order_id=1, yuan=40)
+        self.start_told(walk_ins="receipt")
+        for number in "SO-1", "SO-2":
+            self.db.update("orders", 2, no=self.named(number))
+            self.read("orders", 2)
+        self.expect((2, 430), a=70)
+        self.assertEqual(self.holder("SO-1"), [])
 
     def test_a_refund_follows_a_corrected_number(self):
         self.sell(1, "SO-1", "a", 400)

@@ -353,11 +353,11 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     buf_reset(&p->text);
     if (f->plan.keeps_texts)
         buf_put(&p->text, text.data, text.len);
-    e.want_effect = f->plan.wants_effects;
+    e.want_effect |= f->plan.wants_effects;
     e.import_id = f->import.id;
     e.n_ids -= parcel->sequel.frees_receipt && e.n_ids > 1; /* a late copy must not claim it */
     p->spares_erased = e.spares_erased;
-    p->is_refund = e.want_effect && oneid_find_value(e.fields, e.n_fields, "refund") &&
+    p->is_refund = f->plan.wants_effects && oneid_find_value(e.fields, e.n_fields, "refund") &&
                    !oneid_find_value(e.fields, e.n_fields, "void");
     e.is_backfill |= f->plan.is_backfill;
     /* The sequel needs to know whether the person is new. */

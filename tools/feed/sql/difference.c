@@ -324,6 +324,12 @@ bool difference_is_closed(const sql_sent *sent)
     return sent && difference_find_cell(sent, DIFFERENCE_CELL_CLOSED);
 }
 
+bool difference_is_walk_in(const struct schema *s, const sql_sent *sent)
+{
+    const struct schema_namespace *ns = schema_namespace_by_name(s, bytes_of_str(sent->ns));
+    return ns && ns->is_walk_in;
+}
+
 bool difference_needs_marker(const sql_sent *sent)
 {
     return sent && (sent->bookings_made > 0 || sent->reuses > 0 ||

@@ -73,6 +73,8 @@ void difference_drop_booking(sql_sent *sent, sql_points *booking);
 bool difference_needs_marker(const sql_sent *sent);
 bool difference_has_record(const sql_sent *sent, const sql_record *record);
 bool difference_is_closed(const sql_sent *sent);
+/* Its strongest identity is a receipt. */
+bool difference_is_walk_in(const struct schema *s, const sql_sent *sent);
 /* An exchange is one too. */
 bool difference_is_refund(const sql_record *r);
 /* Each is an order or a refund. */

@@ -106,6 +106,20 @@ static void make_version(const struct column_map *m, const struct csv_event *row
         plan_refund(m->event, row, &out->sequel);
 }
 
+/* Only an order's row says who has bought. With its receipt, a member's refund would claim it. */
+static void drop_receipt(const struct schema *s, struct arena *arena, struct oneid_event *e)
+{
+    struct oneid_identity *ids = difference_alloc(arena, e->n_ids, sizeof *ids);
+    size_t n = 0;
+    for (size_t i = 0; i < e->n_ids; i++) {
+        if (!schema_namespace_by_name(s, bytes_of_str(e->ids[i].ns))->is_walk_in)
+            ids[n++] = e->ids[i];
+    }
+    e->want_effect = n < e->n_ids;
+    e->ids = ids;
+    e->n_ids = n;
+}
+
 /* A row's first message has the row's time. A member's later ones have the revision's. An absence
  * ranks just above the last version, so that a row that has returned under another key wins. */
 void difference_make_row(const struct difference *d, const struct difference_base *base,
@@ -137,6 +151,8 @@ void difference_make_row(const struct difference *d, const struct difference_bas
         e->n_current = 0;
     }
     if (row && row->record) {
+        if (row->is_refund && !difference_is_walk_in(q->map.schema, own))
+            drop_receipt(q->map.schema, arena, e);
         make_version(&q->map, row, own, stamp, arena, out);
         if (!whole_state(&q->map, !own->has_lines, arena, e))
             abort(); /* out of memory, as in difference_alloc */

@@ -132,6 +132,15 @@ static enum error_code send_announced(struct sync *s, const struct sync_options 
     return ERR_OK;
 }
 
+/* A refund that was handed on to another person cannot be sent again once its row is archived. */
+static bool is_stranded(const struct sync *s, const struct sync_task *t)
+{
+    const sql_sent *sent = t->base.sent;
+    return s->file && s->file->keeps_deleted && !t->out->row && !t->is_filtered &&
+           t->entry->hash == 0 && sent && sent->n_records > 0 &&
+           difference_is_refund(sent->records[0]);
+}
+
 /* Removals and bookings that an entry has announced may not have arrived. They must, before the
  * next change builds on them. The row's own message is made anew from the row. */
 static enum error_code repeat_unfinished(struct sync *s, const struct sync_options *o,
@@ -142,6 +151,8 @@ static enum error_code repeat_unfinished(struct sync *s, const struct sync_optio
         if (t->sends && !(sync_unpack_base(s, t, err) &&
                           unpack_part(s, t->entry->former, t->entry->revision, &t->d.former, err)))
             return err->code;
+        if (t->d.former && is_stranded(s, t))
+            t->d.former->n_removals = 0;
         t->d.own = t->base.sent;
         t->d.person = t->base.person;
         t->d.former_person = t->entry->former ? t->entry->former->person : 0;
@@ -263,6 +274,8 @@ static enum error_code land(struct sync *s, struct error *err)
             return err->code;
         if (t->sends)
             finish(s, t);
+        if (t->lacks_order && sync_follow_receipt(s, t, err) != ERR_OK)
+            return err->code;
     }
     return sync_follow_merges(s, err);
 }

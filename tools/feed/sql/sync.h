@@ -83,7 +83,7 @@ struct sync_row {
     bool is_loss;             /* it has needed `may_remove` or `may_close` */
     bool begins_wait;         /* its entry gets the flag MISSING; also set if the call then fails */
     bool is_too_old;          /* the row no longer counts, but its order is retired, and stays */
-    bool moves_refunds;       /* it has left entries of `refund_queries` unfinished */
+    bool moves_refunds;       /* it has left entries unfinished, also of `refund_queries` */
     struct sent_name archive; /* of the entry that keeps the key's former row; zero: none */
     const Oneid__V1__FeedFigure *archived; /* of that row; may be NULL */
     const char *reason;                    /* with SYNC_REFUSED; it has no value of the row */

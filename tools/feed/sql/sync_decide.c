@@ -102,16 +102,26 @@ static void keep(struct sync_task *t, const struct sync_options *o)
               t->base.is_unsure && !sync_is_dry(o) ? 0 : t->entry->hash);
 }
 
+/* A refund's row that has always named only the receipt has not. */
+static bool has_lost_buyer(struct sync *s, const struct sync_task *t)
+{
+    const struct csv_event *e = query_row_read(s->file, t->out->row, &(struct complaint){0});
+    if (!e || !e->is_walk_in)
+        return !s->file->map.walk_ins && !query_row_read_strongest(s->file, t->out->row);
+    const uint64_t receipt = difference_digest(s->schema, &e->event.ids[e->event.n_ids - 1],
+                                               &s->arena, &(struct bytes){0});
+    return t->base.person != receipt && t->base.sent->overruled != receipt;
+}
+
 /* An archiver may delete an order before its refunds, or the items that give an order's amount. */
-static bool has_lost_join(const struct sync *s, const struct sync_task *t)
+static bool has_lost_join(struct sync *s, const struct sync_task *t)
 {
     const Oneid__V1__FeedFigure *f = t->out->row->figure;
     const sql_sent *sent = t->base.sent;
     if (!s->file->keeps_deleted || !sent || !f)
         return false;
     if (sent->n_records > 0 && difference_is_refund(sent->records[0]))
-        return f->record == 0 ||
-               (!s->file->map.walk_ins && !query_row_read_strongest(s->file, t->out->row));
+        return f->record == 0 || has_lost_buyer(s, t);
     return sent->has_lines && f->kind == ONEID__V1__FEED_FIGURE__KIND__ORDER && f->n_lines == 0 &&
            !f->has_amount;
 }
@@ -344,9 +354,14 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
         difference_repeat_closing(t->base.sent, &s->arena);
     if (!row)
         return decide_missing(s, t, o, err);
+    const bool is_cut_off = !t->is_blocked && !is_erased && has_lost_join(s, t);
+    bool is_walk_in = false; /* then its order has lost the buyer, and is not archived */
+    if (is_cut_off && row->figure->kind != ONEID__V1__FEED_FIGURE__KIND__ORDER &&
+        sync_finds_walk_in(s, t, &is_walk_in, err))
+        return err->code;
     if (t->is_blocked)
         refuse(t, o, t->out->reason);
-    else if (!is_erased && has_lost_join(s, t))
+    else if (is_cut_off && !is_walk_in)
         keep(t, o);
     else
         return decide_row(s, t, o, err);

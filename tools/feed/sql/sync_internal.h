@@ -13,6 +13,7 @@ struct sync_task {
     Oneid__V1__SentRow *entry; /* as it was read, and then as it is written */
     struct difference_base base;
     struct difference d;
+    uint64_t lacks_order; /* the One-ID that has taken its refund without the order; 0: none */
     const char *left_out; /* why the row is sent without one of its cells; may be NULL */
     Oneid__V1__SentAction action;
     bool writes;        /* the next write of the list has `action` for it */
@@ -88,6 +89,12 @@ void sync_open_feeder(struct sync *s);
 /* Before sync_send_first: makes later passes send the twins of these rows and the refunds of moved
  * orders, and writes the entries of archived rows. */
 enum error_code sync_mark_others(struct sync *s, const struct sync_options *o, struct error *err);
+/* After sync_send_rest: if another profile has the receipt of a refund that `lacks_order`, the next
+ * write of its entry hands it on to the receipt. */
+enum error_code sync_follow_receipt(struct sync *s, struct sync_task *t, struct error *err);
+/* Does the row's receipt lead to a walk-in? */
+enum error_code sync_finds_walk_in(struct sync *s, const struct sync_task *t, bool *out,
+                                   struct error *err);
 /* Send the messages of the tasks with `sends` or `sends_no`, and note the answers in them. The
  * first returns while the rows' own messages are in flight. */
 void sync_send_first(struct sync *s);

@@ -27,7 +27,7 @@ struct flight {
     enum round round;
     sql_sent *part; /* the task's own or former one; NULL for an opt-out */
     sql_points *booking;
-    bool is_too_old;
+    bool is_too_old, is_refund;
 };
 
 /* --- answers --- */
@@ -49,6 +49,8 @@ static void on_answer(void *sync, uint64_t line, const struct oneid_result *r)
         return;
     const struct oneid_outcome *out = oneid_result_outcome(r);
     t->has_counted = true;
+    if (f->is_refund && out->effect && !out->effect->stands)
+        t->lacks_order = oneid_result_one_id(r);
     for (size_t i = 0; i < out->n_refused; i++)
         t->is_contested |= strcmp(out->refused[i]->reason, "limit") == 0 ||
                            strcmp(out->refused[i]->reason, "erased") == 0 ||
@@ -168,7 +170,7 @@ static void send_noes_of_closed(struct sync *s, struct sync_task *t)
 
 static void send_row(struct sync *s, struct sync_task *t)
 {
-    const struct flight f = {.task = t, .round = ROUND_ROWS, .part = t->d.own};
+    struct flight f = {.task = t, .round = ROUND_ROWS, .part = t->d.own};
     const struct csv_event *e =
         t->reads_row ? query_row_read(s->file, t->out->row, &(struct complaint){0}) : NULL;
     struct parcel p;
@@ -180,6 +182,7 @@ static void send_row(struct sync *s, struct sync_task *t)
         difference_make_row(&t->d, &t->base, s->file, e, sync_stamp(s, t), &s->scratch, &p);
         p.event.spares_erased |=
             s->is_loading && s->file->closes_deleted && !s->file->map.revives_erased;
+        f.is_refund = e && e->is_refund;
         send_parcel(s, f, &p);
         t->has_names = e && e->n_lookups > 0;
         if (t->has_names)

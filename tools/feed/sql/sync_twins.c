@@ -3,6 +3,8 @@
  * set one trait. Refunds follow their order, and an archived row gets an entry of its own. */
 #include "sync_internal.h"
 
+#include <base/order.h>
+
 /* The search would be quadratic for a person such as a till's account. */
 enum { PERSON_ROWS_MAX = 512 };
 
@@ -111,27 +113,44 @@ static uint64_t receipt_of_record(struct sync *s, const sql_record *order)
     return digest;
 }
 
-/* A walk-in's row may get the number of a member's order before that is removed. The receipt leads
- * it to the member. So the removal must outrank it, and the row is sent again. */
-static enum error_code outrank_walk_ins(struct sync *s, const struct sync_task *t, sql_sent *part,
-                                        uint64_t person, struct error *err)
+/* Marks the query's rows of this order that name only its receipt. The removal must outrank them.
+ */
+static enum error_code mark_walk_ins(struct sync *s, struct sync_task *t, sql_record *order,
+                                     uint32_t query, uint64_t receipt, struct error *err)
 {
     struct entries all;
-    for (size_t k = 0; part && k < part->n_removals; k++) {
+    if (read_person(s, query, receipt, &all, err) != ERR_OK)
+        return err->code;
+    for (size_t i = 0; i < all.n; i++) {
+        struct sent_write write = {all.names[i], SENT_ACTION(AMEND), .row = all.rows[i]};
+        if ((query == s->query && sent_name_compare(all.names[i], t->out->name) == 0) ||
+            all.sent[i]->n_records == 0 ||
+            !difference_is_of_one_order(all.sent[i]->records[0], order))
+            continue;
+        if (difference_has_record(all.sent[i], order))
+            order->revision = max_u64(order->revision, all.rows[i]->revision);
+        all.rows[i]->flags |= SENT_FLAG(UNFINISHED);
+        all.rows[i]->hash = 0;
+        t->out->moves_refunds = true;
+        if (sent_rows_write(s->client, query, &write, 1, err) != ERR_OK)
+            return err->code;
+    }
+    return ERR_OK;
+}
+
+/* A member's order may have had a walk-in's number for a while. The receipt has then led that
+ * order and its refunds to her, so they are sent again after the removal. */
+static enum error_code release_walk_ins(struct sync *s, struct sync_task *t, sql_sent *part,
+                                        const uint32_t *refund_queries, struct error *err)
+{
+    const bool is_of_member = part && !difference_is_walk_in(s->schema, part);
+    for (size_t k = 0; is_of_member && k < part->n_removals; k++) {
         sql_record *order = part->removals[k];
         const uint64_t receipt = difference_is_refund(order) ? 0 : receipt_of_record(s, order);
-        if (read_person(s, s->query, receipt == person ? 0 : receipt, &all, err) != ERR_OK)
+        if (mark_walk_ins(s, t, order, s->query, receipt, err) != ERR_OK)
             return err->code;
-        for (size_t i = 0; i < all.n; i++) {
-            struct sent_write write = {all.names[i], SENT_ACTION(AMEND), .row = all.rows[i]};
-            if (sent_name_compare(all.names[i], t->out->name) == 0 ||
-                all.rows[i]->revision <= order->revision ||
-                !difference_has_record(all.sent[i], order))
-                continue;
-            order->revision = all.rows[i]->revision;
-            all.rows[i]->flags |= SENT_FLAG(UNFINISHED);
-            all.rows[i]->hash = 0;
-            if (sent_rows_write(s->client, s->query, &write, 1, err) != ERR_OK)
+        for (const uint32_t *q = refund_queries; q && *q; q++) {
+            if (*q != s->query && mark_walk_ins(s, t, order, *q, receipt, err) != ERR_OK)
                 return err->code;
         }
     }
@@ -159,22 +178,22 @@ static enum error_code write_archived(struct sync *s, struct error *err)
 
 /* Gives a refund's entry the order's buyer, and leaves it unfinished, so that its query reads and
  * sends it again. An entry without a hash has sent nothing since its last move. */
-static void hand_on(struct sync *s, const struct sync_task *t, Oneid__V1__SentRow *entry,
-                    sql_sent *refund)
+static void hand_on(struct sync *s, const sql_sent *buyer, uint64_t person,
+                    Oneid__V1__SentRow *entry, sql_sent *refund)
 {
     const struct difference_base base = {refund, .person = entry->own->person};
     struct difference d;
     if (refund->records[0]->revision == 0)
         refund->records[0]->revision = entry->revision;
-    if (base.person != t->d.person) {
+    if (base.person != person) {
         difference_of_absence(&d, &base, DIFFERENCE_TAKES_BACK, &s->scratch);
         if (entry->hash != 0 || !entry->former)
             entry->former = sync_pack_part(s, d.own, base.person);
-        refund->ns = t->d.own->ns;
-        refund->identity = t->d.own->identity;
+        refund->ns = buyer->ns;
+        refund->identity = buyer->identity;
         refund->overruled = refund->overruled ? refund->overruled : base.person;
     }
-    entry->own = sync_pack_part(s, refund, t->d.person);
+    entry->own = sync_pack_part(s, refund, person);
     entry->flags |= SENT_FLAG(UNFINISHED);
     entry->hash = 0;
 }
@@ -190,7 +209,7 @@ static enum error_code move_refunds(struct sync *s, struct sync_task *t, const s
         const sql_record *r = all.sent[i]->n_records > 0 ? all.sent[i]->records[0] : NULL;
         if (!r || !difference_is_refund(r) || !difference_is_of_one_order(r, order))
             continue;
-        hand_on(s, t, all.rows[i], all.sent[i]);
+        hand_on(s, t->d.own, t->d.person, all.rows[i], all.sent[i]);
         t->out->moves_refunds = true;
         struct sent_write write = {all.names[i], SENT_ACTION(WRITE), .row = all.rows[i]};
         if (sent_rows_write(s->client, query, &write, 1, err) != ERR_OK)
@@ -211,25 +230,54 @@ static const sql_record *former_order(const struct difference *d)
     return d->former ? d->own->records[0] : NULL;
 }
 
-/* 0: the row has none. */
-static uint64_t receipt_of(struct sync *s, const struct sync_task *t)
+/* NULL: the row has none. It lives until the next row is read. */
+static const struct oneid_identity *find_receipt(struct sync *s, const struct sync_task *t)
 {
     const struct csv_event *e = query_row_read(s->file, t->out->row, &(struct complaint){0});
     for (size_t i = 0; e && i < e->event.n_ids; i++) {
         if (schema_namespace_by_name(s->schema, bytes_of_str(e->event.ids[i].ns))->is_walk_in)
-            return difference_digest(s->schema, &e->event.ids[i], &s->arena, &(struct bytes){0});
+            return &e->event.ids[i];
     }
-    return 0;
+    return NULL;
+}
+
+/* 0: the row has none. */
+static uint64_t receipt_of(struct sync *s, const struct sync_task *t)
+{
+    const struct oneid_identity *id = find_receipt(s, t);
+    return id ? difference_digest(s->schema, id, &s->arena, &(struct bytes){0}) : 0;
+}
+
+enum error_code sync_finds_walk_in(struct sync *s, const struct sync_task *t, bool *out,
+                                   struct error *err)
+{
+    const struct oneid_identity *id = find_receipt(s, t);
+    if (!id)
+        return ERR_OK;
+    struct oneid_result *r = oneid_wait(oneid_get(s->client, id, 0, 0));
+    *out = oneid_result_profile(r) && oneid_result_profile(r)->is_walk_in;
+    return handover_end(r, err);
+}
+
+enum error_code sync_follow_receipt(struct sync *s, struct sync_task *t, struct error *err)
+{
+    const struct oneid_identity *id = find_receipt(s, t);
+    if (!id || !t->writes || t->action != SENT_ACTION(FINISH))
+        return ERR_OK;
+    struct oneid_result *r = oneid_wait(oneid_get(s->client, id, 0, 0));
+    if (oneid_result_profile(r) && oneid_result_profile(r)->one_id != t->lacks_order) {
+        const sql_sent receipt = {.ns = difference_text(&s->arena, oneid_str_of(id->ns)),
+                                  .identity = difference_text(&s->arena, id->value)};
+        hand_on(s, &receipt, receipt_of(s, t), t->entry, t->d.own);
+        sync_set_action(t, SENT_ACTION(WRITE));
+        t->out->moves_refunds = true;
+    }
+    return handover_end(r, err);
 }
 
 enum error_code sync_mark_others(struct sync *s, const struct sync_options *o, struct error *err)
 {
     for (struct sync_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
-        if (t->sends && s->file && s->file->map.walk_ins &&
-            sync_has_flag(t, SENT_FLAG(UNFINISHED)) &&
-            (outrank_walk_ins(s, t, t->d.own, t->d.person, err) != ERR_OK ||
-             outrank_walk_ins(s, t, t->d.former, t->d.former_person, err) != ERR_OK))
-            return err->code;
         if (t->sends && s->file && (!o->is_backfill || clears_traits(t, t->d.own)) &&
             (mark_twins(s, t, t->d.own, t->d.person, err) != ERR_OK ||
              mark_twins(s, t, t->d.former, t->d.former_person, err) != ERR_OK))
@@ -241,6 +289,11 @@ enum error_code sync_mark_others(struct sync *s, const struct sync_options *o, s
                 move_refunds(s, t, order, *q, buyer, err) != ERR_OK)
                 return err->code;
         }
+        if (t->sends && s->file && s->file->map.walk_ins &&
+            sync_has_flag(t, SENT_FLAG(UNFINISHED)) &&
+            (release_walk_ins(s, t, t->d.own, o->refund_queries, err) != ERR_OK ||
+             release_walk_ins(s, t, t->d.former, o->refund_queries, err) != ERR_OK))
+            return err->code;
     }
     return write_archived(s, err);
 }
