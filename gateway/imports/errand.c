@@ -142,7 +142,7 @@ static enum error_code open_input(struct errand *a, struct error *err)
 enum error_code errand_reopen(struct errand *a)
 {
     table_close(&a->table);
-    a->table.tally.memory_max = TALLY_MAX;
+    a->table.tally.memory_max = a->letter_case.seen.memory_max = TALLY_MAX;
     a->table.past = &a->past.found;
     if (grant_may_see(a->grant, DATUM_LEVEL, bytes_of_str(""))) /* a guess tells of their labels */
         a->table.labels = buf_bytes(&a->labels);
@@ -269,6 +269,7 @@ void errand_close(struct errand *a)
     if (a->kind->close)
         a->kind->close(a);
     past_close(&a->past);
+    letter_case_close(&a->letter_case);
     lookup_readers_close(&a->readers);
     lookup_load_close(&a->load);
     if (a->done_fd >= 0) {

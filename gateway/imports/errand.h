@@ -39,6 +39,7 @@ struct errand {
     bool outlasts_client; /* it is not cancelled when the client goes */
     struct lookup_readers readers;
     struct past past;
+    struct letter_case letter_case;
     void (*on_loaded)(struct errand *a);
 
     /* The step's. */

@@ -87,10 +87,25 @@ static bool ask_past(struct errand *a)
     return start_if_asked(a, call, on_past);
 }
 
+static void on_keys(void *errand, const struct oneid_result *r)
+{
+    struct errand *a = errand;
+    letter_case_take(&a->letter_case, r);
+    errand_learn(a, a->then);
+}
+
+static bool ask_keys(struct errand *a)
+{
+    const struct table *t = &a->table;
+    return t->letter_case && a->err.code == ERR_OK && !a->is_cancelled && errand_may_read(a) &&
+           start_if_asked(a, letter_case_ask(t->letter_case, &t->map, exchange_client(a->x)),
+                          on_keys);
+}
+
 void errand_learn(struct errand *a, void (*then)(struct errand *a))
 {
     a->then = then;
-    if (ask_past(a))
+    if (ask_past(a) || ask_keys(a))
         return;
     const char *by = a->wanted ? a->wanted->name : NULL;
     a->wanted = NULL;

@@ -437,6 +437,7 @@ static void on_looked_up(struct errand *a)
 
 static void begin(struct errand *a)
 {
+    a->table.letter_case = &a->letter_case;
     errand_look_up(a, false, on_looked_up);
 }
 

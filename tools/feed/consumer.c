@@ -328,6 +328,9 @@ static enum error_code resume(struct consumer *c, struct error *err)
         if (decoder_open(&c->decoder, p->feed, &p->config->mapping, c->contact.schema, err))
             return err->code;
         consumer_open_monitor(c);
+        letter_case_close(&c->letter_case);
+        if (c->decoder.tables)
+            messages_spell(c->decoder.tables, &c->letter_case);
         c->has_claimed = false;
     }
     if (needs_claim(c) && claim_keys(c, err))
@@ -337,6 +340,7 @@ static enum error_code resume(struct consumer *c, struct error *err)
     if (needs_survey(c) && survey(c, err))
         return err->code;
     recall_halts(c);
+    consumer_recall_birthdays(c);
     return topic_error(&c->topic, assign(c, true), err);
 }
 
@@ -461,6 +465,7 @@ static enum error_code start(struct process *p, void **state, struct error *err)
     c->contact.process = c->process = p;
     c->contact.report = consumer_report;
     c->contact.ctx = c;
+    c->letter_case.client = p->client;
     c->measure_due_ms = clock_mono_ms() + MEASURE_EVERY_MS;
     if (decoder_check_files(p->feed, err) || topic_open(&c->topic, p, plan, QUESTION_MS, err))
         return err->code;
@@ -496,6 +501,8 @@ static void close_consumer(void *state)
         rd_kafka_queue_destroy(c->queue);
     kafka_close(&c->topic.kafka);
     contact_close(&c->contact);
+    letter_case_close(&c->letter_case);
+    consumer_close_birthdays(c);
     buf_free(&c->notes.value);
     free(c);
 }

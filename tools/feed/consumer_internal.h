@@ -3,6 +3,7 @@
 #ifndef FEED_CONSUMER_INTERNAL_H
 #define FEED_CONSUMER_INTERNAL_H
 
+#include "birthdays.h"
 #include "contact.h"
 #include "decoder.h"
 #include "topic.h"
@@ -77,6 +78,19 @@ struct consumer_refunds {
     bool is_asking; /* about the first */
 };
 
+enum { CONSUMER_BIRTHDAYS = 4096 };
+
+struct consumer_birthdays {
+    struct birthdays dates;
+    struct consumer_birthday {
+        uint64_t day;           /* 0: none */
+        struct buf removal;     /* a parcel */
+    } sent[CONSUMER_BIRTHDAYS]; /* a ring, by `dates.all` */
+    size_t n_unchecked;         /* those before this place may have an unknown date */
+    struct buf traits;          /* of the current row */
+    struct arena unpacked;
+};
+
 /* Times are monotonic. */
 struct consumer {
     struct process *process;
@@ -101,6 +115,8 @@ struct consumer {
 
     struct offsets_window window;
     struct decoder decoder;
+    struct letter_case letter_case;
+    struct consumer_birthdays birthdays;
     struct feeder feeder;
     struct offsets_entry *current; /* the decoder has its message; NULL: none */
     struct table_event row;        /* of that message or else of a batch, if `has_row` */
@@ -191,7 +207,18 @@ bool consumer_must_retry(const struct consumer *c);
 void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_result *r);
 /* For a row that has only former identities. Needs none in flight. */
 void consumer_delete_member(struct consumer *c);
+/* Its strongest usable identity, or NULL. */
+const struct oneid_identity *consumer_member_of(struct consumer *c, const struct oneid_event *e);
 void consumer_forget_claims(struct consumer *c);
+
+/* consumer_birthdays.c */
+/* Takes the unknown dates out of the row that was just read. */
+void consumer_sift_birthdays(struct consumer *c, uint64_t line);
+/* True: the row is now the removal of an earlier birthday. */
+bool consumer_take_back_birthday(struct consumer *c);
+/* Takes the unknown dates from the notes. */
+void consumer_recall_birthdays(struct consumer *c);
+void consumer_close_birthdays(struct consumer *c);
 
 /* consumer_status.c */
 void consumer_stop_partition(struct consumer *c, int32_t id, int64_t offset, const char *reason);

@@ -26,8 +26,7 @@ static bool has(struct consumer *c, const struct oneid_identity *ids, size_t n, 
     return digest && n > 0;
 }
 
-/* NULL: it has no usable identity. */
-static const struct oneid_identity *member_of(struct consumer *c, const struct oneid_event *e)
+const struct oneid_identity *consumer_member_of(struct consumer *c, const struct oneid_event *e)
 {
     const struct oneid_identity *best = NULL;
     for (const struct oneid_identity *id = e->ids; id != e->ids + e->n_ids; id++) {
@@ -66,7 +65,8 @@ static enum error_code move(struct consumer *c, const struct oneid_result *row,
                             struct error *err)
 {
     const struct oneid_event *e = oneid_result_event(row);
-    const struct oneid_identity *member = member_of(c, e), ids[] = {member ? *member : *id, *id};
+    const struct oneid_identity *member = consumer_member_of(c, e),
+                                ids[] = {member ? *member : *id, *id};
     const uint64_t digest = digest_of(c, id);
     struct oneid_client *client = c->process->client;
     struct oneid_result *r = oneid_wait(oneid_get(client, id, 0, 0));
@@ -113,7 +113,7 @@ static enum error_code drop(struct consumer *c, const struct oneid_result *row,
     struct oneid_result **slot = &c->claims[digest % CONSUMER_CLAIMS], *claim = *slot;
     const struct oneid_event *other = claim ? oneid_result_event(claim) : NULL;
     const bool is_claimed = other && has(c, other->ids, other->n_ids, digest);
-    const bool waits = is_claimed && digest_of(c, member_of(c, other)) != giver;
+    const bool waits = is_claimed && digest_of(c, consumer_member_of(c, other)) != giver;
     const bool goes = digest && digest != giver && !has(c, e->ids, e->n_ids, digest) &&
                       (waits || !(stays || kind_of(c, id)->keeps_newest));
     claim = (waits ? goes : is_claimed) ? claim : NULL;
@@ -127,7 +127,7 @@ static enum error_code drop(struct consumer *c, const struct oneid_result *row,
 static bool may_close(struct consumer *c, const struct oneid_profile *p,
                       const struct oneid_event *e, bool is_deleted)
 {
-    bool may = e->n_tags_add > 0 && !is_merged(p, member_of(c, e));
+    bool may = e->n_tags_add > 0 && !is_merged(p, consumer_member_of(c, e));
     for (size_t i = 0; is_deleted && i < p->n_current; i++)
         may &= !oneid_find_identity(e->ids, e->n_ids, p->current[i].ns) ||
                has(c, e->ids, e->n_ids, digest_of(c, &p->current[i]));
@@ -140,7 +140,7 @@ static enum error_code end_row(struct consumer *c, const struct oneid_event *e, 
                                struct error *err)
 {
     const struct oneid_str closed = oneid_str_of(ENVELOPE_CLOSED);
-    const struct oneid_identity *member = member_of(c, e);
+    const struct oneid_identity *member = consumer_member_of(c, e);
     struct oneid_result *r =
         member ? oneid_wait(oneid_get(c->process->client, member, 0, 0)) : NULL;
     const struct oneid_profile *p = r ? oneid_result_profile(r) : NULL;
@@ -199,7 +199,8 @@ void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_
     bool is_refused = feeder_meets_limit(oneid_result_outcome(r));
     arena_reset(&c->moving);
     bool fails = c->had.len > 0 && !parcel_unpack(buf_bytes(&c->had), &c->moving, &old);
-    const struct oneid_identity *was = member_of(c, &old.event), *is = member_of(c, e);
+    const struct oneid_identity *was = consumer_member_of(c, &old.event),
+                                *is = consumer_member_of(c, e);
     const uint64_t giver = digest_of(c, was);
     const bool is_replaced =
         was && is && kind_of(c, was) == kind_of(c, is) && !has(c, e->ids, e->n_ids, giver);

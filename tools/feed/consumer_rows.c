@@ -214,6 +214,9 @@ static void halt(struct consumer *c, const struct complaint *why)
 static void read_row(struct consumer *c)
 {
     struct complaint why = {0};
+    c->row_line = line_of_row(c);
+    if (consumer_take_back_birthday(c))
+        return;
     enum csv_status status = decoder_next(&c->decoder, &c->row_number, &c->row, &why);
     if (status == CSV_END) {
         end_message(c, true);
@@ -257,6 +260,8 @@ void consumer_take_row(struct consumer *c, uint64_t line, enum csv_status status
         c->counts.unpaid++;
     else
         c->has_row = true;
+    if (status == CSV_ROW && c->decoder.tables && c->row.event.n_traits > 0)
+        consumer_sift_birthdays(c, line);
     if (status == CSV_ROW && !c->row.is_lookup && c->row.n_lookups > 0)
         fill_names(c);
     c->has_row |= status <= CSV_REFUSED && c->row.sequel.is_opt_out;

@@ -22,6 +22,7 @@ static const uint8_t STORED_AT[FEED_WARNINGS] = {
     [FEED_WARNING_SOURCE_LAGS] = 2,  [FEED_WARNING_LOST_DELETE] = 5,
     [FEED_WARNING_OUT_OF_ORDER] = 6, [FEED_WARNING_ROLLBACK] = 7,
     [FEED_WARNING_WAITS] = 8,        [FEED_WARNING_UNMATCHED_REFUNDS] = 12,
+    [FEED_WARNING_BIRTHDAYS] = 14,
 };
 
 static void load(const Oneid__V1__FeedIntake *stored, struct feed_intake_message *out)

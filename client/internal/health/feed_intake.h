@@ -5,7 +5,7 @@
 #include <health/feed_state.h>
 #include <oneid/v1/feeds.pb-c.h>
 
-enum { FEED_INTAKE_PLACES = 14 }; /* of the stored warnings */
+enum { FEED_INTAKE_PLACES = 15 }; /* of the stored warnings */
 
 /* A message with room for its parts. It must not move. */
 struct feed_intake_message {

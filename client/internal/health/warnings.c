@@ -227,6 +227,14 @@ static const struct warning_words WARNINGS[WARNING_KINDS] =
                 "select each refund with its order's number and buyer, and none of an order that "
                 "the feed leaves out, such as an unpaid one; `oneidctl status` shows a key. With "
                 "Kafka, add `refunds` to the mapping (docs/reference/holds.md#refunds)")},
+     [WARNING_OF_FEEDS + FEED_WARNING_BIRTHDAYS] =
+         {"feed_default_birthday",
+          CODED(feed_birthday_is_default,
+                "these feeds now leave out a form's default birthday, and earlier members may "
+                "still have it: "),
+          CODED(remove_default_birthday,
+                "find the date by `oneidctl report true --by TRAIT --sort count --limit 3`, and "
+                "remove it before gifts go out (docs/reference/envelopes.md#unknown-birthdays)")},
      [WARNING_TABLES_LAG] =
          {"tables_lag",
           CODED(shards_read_old_tables,

@@ -9,12 +9,13 @@ oneid_layer(importer
             include/importer/lookup_queue.h include/importer/lookup_readers.h include/importer/past.h
             include/importer/key_notes.h include/importer/stock_load.h
             include/importer/stock_search.h include/importer/twins.h include/importer/waves.h
-            include/importer/whole.h
+            include/importer/whole.h include/importer/letter_case.h
     PARTS reconcile
     SOURCES effects.c feeder.c groups.c export_holds.c joiner.c lanes.c parcel.c pause.c preview.c scratch.c
             sequel.c sorter.c table.c tally.c twins.c waves.c window.c
             lookup_batch.c lookup_load.c lookup_queue.c lookup_readers.c past.c stock_load.c stock_search.c
             balances.c opt_out.c owner.c preview_points.c change.c key_notes.c messages.c spellings.c whole.c
+            letter_case.c reuse.c
             reconcile/cells.c reconcile/lists_judge.c
             reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
             reconcile/expected.c reconcile/items.c reconcile/names.c

@@ -175,6 +175,10 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
     msec_t ms = envelope_time(c, t->stream->time_ms);
     if (event->time.len == 0 && ms > 0)
         stamp_values(t->stream, ms, offset, event);
+    out->sequel.is_insert = c->op == ENVELOPE_INSERT && c->time_ms > 0;
+    out->sequel.may_reuse_id = !e->record && event->n_counters + event->n_spends > 0 &&
+                               (event->message_id.len > 0 || t->map.n_key > 0) &&
+                               (event->time.len > 0 || out->sequel.is_insert);
     if (event->message_id.len > 0)
         return change_name_per_table(t, out, err);
     uint64_t hash = c->hash + (out->sequel.counts ? 0 : t->map_hash);
@@ -197,7 +201,7 @@ void change_mark_cells(struct table *t, const struct csv_row *row, struct table_
     if (out->sequel.counts || c->has_counted || e->time.len > 0)
         return;
     e->is_listed |= EVENT_IS_LIST_ROW;
-    if (e->ts_ms == 0 || !(row->before || (c->op == ENVELOPE_INSERT && c->time_ms > 0)))
+    if (e->ts_ms == 0 || !(row->before || out->sequel.is_insert))
         return;
     (void)snprintf(t->time, sizeof t->time, "%" PRId64, e->ts_ms);
     e->time = oneid_str_of(t->time);

@@ -4,6 +4,7 @@
 
 #include "opt_out.h"
 #include "owner.h"
+#include "reuse.h"
 
 #include <client/routes.h>
 #include <client/row_holds.h>
@@ -373,6 +374,8 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
         return send_opt_out(f, p, &e);
     enum oneid_code rc = f->plan.seeks_twins && owner_is_sought(&e)
                              ? owner_send(&f->sequels, &e, on_answer, p)
+                         : parcel->sequel.may_reuse_id
+                             ? reuse_send(&f->sequels, &e, parcel->sequel.is_insert, on_answer, p)
                              : oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         f->sent++;

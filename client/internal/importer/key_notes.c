@@ -325,6 +325,11 @@ static enum error_code merge(const struct key_notes_plan *plan, struct key_notes
         rc = note_reader(&n, plan, err);
     if (plan->halt)
         note_halt(&n, plan->halt);
+    if (plan->mark)
+        rc = note(&n, "",
+                  (Oneid__V1__FeedKey){GENERATED(feed_key), .owner = plan->list + plan->mark,
+                                       .hash = plan->mark},
+                  err);
     for (; n.notes.n_keys > 0 &&
            protobuf_c_message_get_packed_size(&n.notes.base) > BOOKMARK_VALUE_MAX;
          n.notes.n_keys--)
@@ -400,4 +405,18 @@ void key_notes_find_halt(const struct key_notes *notes, struct key_notes_halt *h
                        (const char *)key->columns.data);
     }
     arena_close(&arena);
+}
+
+size_t key_notes_find_marks(const struct key_notes *notes, uint64_t list, uint64_t *marks,
+                            size_t max)
+{
+    struct arena arena = {0};
+    size_t n = 0;
+    const Oneid__V1__FeedNotes all = unpack(buf_bytes(&notes->value), &arena);
+    for (size_t i = 0; i < all.n_keys && n < max; i++) {
+        if (all.keys[i]->owner == list + all.keys[i]->hash)
+            marks[n++] = all.keys[i]->hash;
+    }
+    arena_close(&arena);
+    return n;
 }

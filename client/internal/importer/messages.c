@@ -94,6 +94,12 @@ enum error_code messages_add_feed_table(struct messages *m, const struct cluster
         t->name);
 }
 
+void messages_spell(struct messages *m, struct letter_case *s)
+{
+    for (size_t i = 0; i < m->tables.len / sizeof(struct table *); i++)
+        csv_events_spell(table_at(m, i)->events, letter_case_spell, s);
+}
+
 struct column_map *messages_map(const struct messages *m, size_t i)
 {
     return &table_at(m, i)->map;

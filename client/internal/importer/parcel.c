@@ -60,6 +60,8 @@
     ONE(flag, sequel.frees_receipt)                                                                \
     ONE(flag, sequel.counts)                                                                       \
     ONE(flag, sequel.is_opt_out)                                                                   \
+    ONE(flag, sequel.may_reuse_id)                                                                 \
+    ONE(flag, sequel.is_insert)                                                                    \
     ONE(flag, sequel.has_seq)                                                                      \
     ONE(flag, sequel.has_words)                                                                    \
     ONE(flag, sequel.adds)                                                                         \

@@ -131,6 +131,7 @@ enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
 {
     struct complaint later;
     *event = NULL;
+    csv_events_spell(t->events, letter_case_spell, t->letter_case);
     enum csv_status status = read_event(t, may_wait, row, event, why);
     if (t->reconcile && status == CSV_ROW && table_foresees_refusal(t, *event, &later))
         reconcile_add(t->reconcile, row, NULL, &later);

@@ -151,7 +151,7 @@ static void test_each_finding_and_warning_is_shown_or_withheld(void **state)
         "automation_braked automation_budget_spent automation_refused campaign_paused "
         "campaigns_full "
         "feed_waits feed_rollback "
-        "feed_unmatched_refunds "
+        "feed_unmatched_refunds feed_default_birthday "
         "feed_differs feed_braked feed_not_compared feed_rows_refused feed_uncomparable "
         "feed_misses_changes feed_large_refunds "
         "feed_fails feed_lags feed_not_rewound feed_refuses feed_stopped "

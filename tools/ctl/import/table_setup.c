@@ -184,6 +184,14 @@ static enum error_code take_map(struct table_setup *s, size_t file, bool for_pre
         rc = balances_check_time(&t->map, o->as_of, err);
     if (rc == ERR_OK)
         rc = change_files_choose_ids(s->session, o, t, err);
+    t->letter_case = &s->letter_case;
+    for (struct oneid_call *call;
+         rc == ERR_OK && !o->preview &&
+         (call = letter_case_ask(t->letter_case, &t->map, s->session->client));) {
+        struct oneid_result *r = session_wait(call);
+        letter_case_take(t->letter_case, r);
+        oneid_result_free(r);
+    }
     return rc == ERR_OK ? begin_table(s, t, err) : rc;
 }
 
@@ -667,6 +675,7 @@ void table_setup_close(struct table_setup *s)
     input_close(&s->items);
     seal_close(&s->items_seal);
     past_close(&s->past);
+    letter_case_close(&s->letter_case);
     news_close(&s->news);
     buf_free(&s->map);
     buf_free(&s->labels);

@@ -31,6 +31,7 @@ struct table_setup {
     struct schema_version *schema;
     struct buf labels; /* the directory's entry */
     struct past past;
+    struct letter_case letter_case;
     bool has_new_guess; /* the check has added to it, and must run again */
     struct buf map;     /* the text of --map */
     bool awaits_end;    /* of a pipe, however slow it is */

@@ -46,7 +46,7 @@ struct preview {
     struct sync *sync;
     struct sql_totals *totals;
     struct previewed *queries;
-    struct spellings spellings;
+    struct letter_case spellings;
 };
 
 /* The pass of one query. */
@@ -578,7 +578,7 @@ enum error_code preview_run(const struct cluster_config *config, const struct cl
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     enum error_code rc = run(&p, err);
     sync_close(p.sync);
-    tally_close(&p.spellings.seen);
+    letter_case_close(&p.spellings);
     sql_totals_close(p.totals);
     for (size_t i = 0; i < feed->n_queries; i++) {
         paging_close(&p.queries[i].pages);

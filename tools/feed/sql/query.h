@@ -3,32 +3,16 @@
 #ifndef FEED_SQL_QUERY_H
 #define FEED_SQL_QUERY_H
 
+#include "birthdays.h"
 #include "driver.h"
 
 #include <cluster/schema_version.h>
 #include <formats/csv_event.h>
-#include <importer/tally.h>
+#include <importer/letter_case.h>
 #include <oneid/v1/feeds.pb-c.h>
 #include <proto/sent_row.h>
 
-enum { QUERY_KEY_BYTES_MAX = 200, BIRTHDAYS_MAX = 32 };
-
-/* The queries of a feed share it (docs/internals/sql-rows.md#the-case-of-letters). Zero it to
- * start. Each mask has a bit for a query's place. */
-struct spellings {
-    struct oneid_client *client; /* NULL: only the queries tell the tables' keys */
-    uint64_t readers, members;   /* those that have noted a name; a member's identity */
-    uint64_t outdated;           /* they have sent a name that has another spelling now */
-    struct tally seen;
-};
-
-/* docs/internals/sql-rows.md#unknown-birthdays. Zero it to start. */
-struct birthdays {
-    uint64_t unknown[BIRTHDAYS_MAX]; /* hashes of dates; the owner stores them */
-    size_t n;
-    struct tally counts; /* the owner clears these two for each full pass */
-    uint64_t all;
-};
+enum { QUERY_KEY_BYTES_MAX = 200 };
 
 /* The owner only reads it, and must not move it. */
 struct query_file {
@@ -38,10 +22,10 @@ struct query_file {
     struct column_query keys; /* the statements, the table, its key, and the limits */
 
     /* The owner may set these before each page. */
-    struct spellings *spellings; /* NULL: all cells keep their case */
-    size_t place;                /* in the feed */
-    uint64_t pass;               /* counts its full passes */
-    bool is_scanning;            /* the page is the next one of a full pass */
+    struct letter_case *spellings; /* of the feed; NULL: all cells keep their case */
+    size_t place;                  /* in the feed */
+    uint64_t pass;                 /* counts its full passes */
+    bool is_scanning;              /* the page is the next one of a full pass */
     struct birthdays birthdays;
 
     /* query_file_bind sets the rest. */
@@ -128,9 +112,5 @@ const struct oneid_event *query_row_read_opt_out(struct query_file *q, const str
 enum error_code spellings_take(const struct query_file *q, const struct column *c,
                                struct bytes *cell, bool *differs, struct arena *arena,
                                struct error *err);
-
-/* Counts a page of a full pass, and may add unknown dates. */
-void birthdays_count(struct birthdays *b, const struct sql_answer *a, size_t column);
-bool birthdays_is_unknown(const struct birthdays *b, struct bytes cell);
 
 #endif

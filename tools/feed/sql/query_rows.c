@@ -81,8 +81,19 @@ static const char *adapt(const struct column_map *m, const struct column *c, enu
 
 static bool is_birthday(const struct column *c)
 {
-    return c && c->role == COLUMN_TRAIT && c->trait->type == TRAIT_DATE &&
-           (c->trait->is_birthday || strstr(c->target, "birth"));
+    return c && c->role == COLUMN_TRAIT && birthdays_are_in(c->trait);
+}
+
+/* A page is counted whole before it is judged. */
+static void count_birthdays(struct birthdays *b, const struct sql_answer *a, size_t column)
+{
+    for (size_t r = 0; r < 2 * a->n_rows; r++) {
+        const struct bytes cell = sql_cell(a, r % a->n_rows, column);
+        if (cell.len > 0 && r < a->n_rows)
+            birthdays_count(b, birthdays_hash(cell.data));
+        else if (cell.len > 0)
+            (void)birthdays_judge(b, birthdays_hash(cell.data));
+    }
 }
 
 /* False: an error of spellings_take. */
@@ -100,7 +111,8 @@ static bool adapt_line(const struct query_file *q, const struct sql_answer *a, s
             line->column = c->name;
             line->problem = problem;
         }
-        if (is_birthday(c) && cells[i].len && birthdays_is_unknown(&q->birthdays, cells[i])) {
+        if (is_birthday(c) && cells[i].len &&
+            birthdays_is_unknown(&q->birthdays, birthdays_hash(cells[i].data))) {
             cells[i] = bytes_of("", 0);
             line->lacks_birthday = true;
         }
@@ -155,7 +167,7 @@ static struct query_line *sort_lines(struct arena *arena, struct query_file *q,
     for (size_t i = 0; ok && i < n; i++) {
         seeds[i] = is_hashed(&places[i]) ? hash64(places[i].name) | 1 : 0;
         if (counts && is_birthday(places[i].column))
-            birthdays_count(&q->birthdays, a, i);
+            count_birthdays(&q->birthdays, a, i);
     }
     for (size_t r = 0; ok && r < a->n_rows; r++, cells += n) {
         for (size_t i = 0; i < n; i++)

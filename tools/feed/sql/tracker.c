@@ -348,7 +348,6 @@ void tracker_rest(struct tracker *t)
     buf_free(&t->work.merges.stored);
     full_pass_close(&t->work.full);
     comparison_close(&t->work.comparison);
-    tally_close(&t->shared->spellings.seen);
-    t->shared->spellings = (struct spellings){.client = t->shared->client};
+    letter_case_close(&t->shared->spellings);
     t->work = (struct tracker_work){.page_keys = PAGING_KEYS};
 }

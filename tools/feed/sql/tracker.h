@@ -26,7 +26,7 @@ struct tracker_shared {
     struct sync *sync;
     struct sql_totals *totals;
     struct sql_report report;
-    struct spellings spellings;
+    struct letter_case spellings;
     /* Some progress must be stored before the next step that sends or marks a row. */
     bool must_store;
     /* These live for one step. */

@@ -41,6 +41,8 @@ struct csv_events {
     bool has_keys, has_lines; /* a column is the key of an event; a field of its lines */
     struct held_rows open, given;
     bool follows_bad_row;
+    csv_spell_cb spell;
+    void *speller;
     struct known_status { /* a file has few statuses, and reading one is slow */
         uint64_t hash;    /* of its text, its column, and whether it is a refund's */
         struct csv_reading said;
@@ -228,7 +230,7 @@ void csv_lookup_read_names(struct csv_events *e, const struct csv_row *rows);
 /* A table's key, from a cell of `c`. 690.0 is 690 in the table's own file. Elsewhere that needs
  * `formats: plain`, so that binding a field changes nothing that a saved mapping sends. A part of
  * an order's key always stays as written. */
-struct bytes csv_lookup_key(const struct csv_events *e, const struct column *c, struct bytes text);
+struct bytes csv_lookup_key(struct csv_events *e, const struct column *c, struct bytes text);
 /* 690 for 690.0. All other texts stay. */
 struct bytes csv_lookup_cut_zero(struct bytes text);
 

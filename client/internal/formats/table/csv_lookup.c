@@ -61,13 +61,21 @@ struct bytes csv_lookup_cut_zero(struct bytes text)
                : text;
 }
 
-struct bytes csv_lookup_key(const struct csv_events *e, const struct column *c, struct bytes text)
+void csv_events_spell(struct csv_events *e, csv_spell_cb spell, void *ctx)
+{
+    e->spell = spell;
+    e->speller = ctx;
+}
+
+struct bytes csv_lookup_key(struct csv_events *e, const struct column *c, struct bytes text)
 {
     const struct schema_event *event = c->role == COLUMN_FIELD ? e->behaviour : NULL;
     for (size_t k = 0; event && k < event->n_scopes; k++) {
         if (strcmp(event->scopes[k].field->name, c->target) == 0)
             return text;
     }
+    if (e->speller)
+        e->spell(e->speller, e->map, e->behaviour, c, &text, &e->arena);
     return !e->map->is_verbatim && (e->map->into || c->format == COLUMN_FORMAT_PLAIN)
                ? csv_lookup_cut_zero(text)
                : text;

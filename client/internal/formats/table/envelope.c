@@ -495,7 +495,7 @@ static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
 }
 
 /* As the table has it, so 690.0 is 690. */
-static struct bytes table_key_of(const struct csv_events *e, const struct csv_row *row)
+static struct bytes table_key_of(struct csv_events *e, const struct csv_row *row)
 {
     struct bytes key = csv_role_value(e, row, COLUMN_KEY);
     return key.len > 0 ? csv_lookup_key(e, e->places[e->first_of[COLUMN_KEY]].column, key) : key;
@@ -505,7 +505,7 @@ static struct bytes table_key_of(const struct csv_events *e, const struct csv_ro
 static enum csv_status compare_keys(struct envelope *v, const struct csv_row *now,
                                     struct complaint *why)
 {
-    const struct csv_events *e = v->table->events;
+    struct csv_events *e = v->table->events;
     struct csv_row old;
     enum csv_status status = v->frame.old ? read_image(v, true, &old, why) : CSV_END;
     struct bytes key = status == CSV_ROW ? table_key_of(e, &old) : bytes_of(NULL, 0);

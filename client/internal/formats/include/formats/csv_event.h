@@ -92,6 +92,13 @@ struct csv_place {
     bool is_part;                /* of a joined column */
 };
 
+/* May respell the key of a look-up table's row, from a cell of `c`. `event` may be NULL. */
+typedef void (*csv_spell_cb)(void *ctx, const struct column_map *map,
+                             const struct schema_event *event, const struct column *c,
+                             struct bytes *key, struct arena *arena);
+/* `ctx` NULL: all keys keep their spelling. So do the parts of an order's key. */
+void csv_events_spell(struct csv_events *e, csv_spell_cb spell, void *ctx);
+
 /* The columns of the file, then the made ones. A row has the latter's cells after its n_cells. */
 const struct csv_place *csv_events_places(const struct csv_events *e, size_t *n);
 /* The text of place `i`, translated by `values`; empty if it is missing. */

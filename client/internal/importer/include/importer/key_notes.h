@@ -29,6 +29,7 @@ struct key_notes_plan {
     const struct cluster_config *config; /* for the claims of feeds */
     const struct cluster_feed *reader;   /* NULL, or a feed that may name rows by their positions */
     const struct key_notes_halt *halt;   /* may be NULL */
+    uint64_t list, mark;                 /* `mark` joins that list, unless it is 0 */
     bool has_run;                        /* the feed has applied rows */
     bool replaces;                       /* --new-key */
     bool is_trial;                       /* nothing is stored */
@@ -48,6 +49,9 @@ enum error_code key_notes_claim(struct oneid_client *client, const struct key_no
                                 struct key_notes *out, struct error *err);
 /* Sets the offset and the reason from the rest. */
 void key_notes_find_halt(const struct key_notes *notes, struct key_notes_halt *halt);
+/* Writes up to `max` marks of the list, and returns their number. */
+size_t key_notes_find_marks(const struct key_notes *notes, uint64_t list, uint64_t *marks,
+                            size_t max);
 /* Do its rows bring message ids, while it leaves `message_ids` open? */
 bool key_notes_map_shares_ids(const struct column_map *map);
 

@@ -32,6 +32,8 @@ enum error_code messages_add_table(struct messages *m, const char *table, const 
 enum error_code messages_add_feed_table(struct messages *m, const struct cluster_feed *feed,
                                         const struct cluster_feed_table *t, struct bytes mapping,
                                         struct error *err);
+/* After the last table. Borrows `s`. */
+void messages_spell(struct messages *m, struct letter_case *s);
 /* Of the table that was added as number `i`, from 0. */
 struct column_map *messages_map(const struct messages *m, size_t i);
 

@@ -28,6 +28,8 @@ struct sequel_plan {
     bool has_seq;       /* its `seq` is the key of events, not a declared field */
     bool has_words;     /* it has consents, or is a list's row with tags */
     bool is_opt_out;    /* the row is refused or left out, and the event has only its noes */
+    bool may_reuse_id;  /* a ledger's change under the table's own id: see reuse.h */
+    bool is_insert;     /* and the database has inserted it */
     struct oneid_value refunded; /* these four are as in struct csv_event */
     struct oneid_str refunded_at;
     const decimal_t *returned;

@@ -10,6 +10,7 @@
 #include <formats/envelope.h>
 #include <formats/unpack.h>
 #include <importer/expected.h>
+#include <importer/letter_case.h>
 #include <importer/sequel.h>
 #include <importer/tally.h>
 
@@ -50,13 +51,14 @@ struct table {
     bool sorts;            /* an order's rows need not follow each other */
     struct csv_join *join; /* these two are NULL without `items` or `sorts` */
     struct joiner *joiner;
-    bool is_guessed;               /* the caller may set it if the mapping was just guessed */
-    struct schema_version *schema; /* of the running cluster */
-    struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
-    struct bytes labels;           /* likewise, and to a first pass; see csv_sample_tell */
-    const struct csv_past *past;   /* likewise, and to a look-up table's trial; may be NULL */
-    bool is_restricted;            /* the caller may set it; see csv_sample_tell */
-    bool earns_again;              /* equal orders get today's earning rules */
+    bool is_guessed;                 /* the caller may set it if the mapping was just guessed */
+    struct schema_version *schema;   /* of the running cluster */
+    struct bytes known;              /* the caller may lend it to a guess; see csv_guess */
+    struct bytes labels;             /* likewise, and to a first pass; see csv_sample_tell */
+    const struct csv_past *past;     /* likewise, and to a look-up table's trial; may be NULL */
+    struct letter_case *letter_case; /* the caller may lend it at any time */
+    bool is_restricted;              /* the caller may set it; see csv_sample_tell */
+    bool earns_again;                /* equal orders get today's earning rules */
     const char *as_of; /* the caller may lend it: the time of balances, and a record's `updated` */
     /* If the lines are messages, the caller lends both before table_open. */
     struct envelope *envelope;

@@ -73,6 +73,7 @@ export const kinds = texts({
   feed_source_lags: ['A feed’s source is behind', '数据流的上游有延迟'],
   feed_lost_delete: ['A feed has missed a delete', '数据流缺少删除消息'],
   feed_rollback: ['A feed counts rows that were rolled back', '数据流计入了已回滚的行'],
+  feed_default_birthday: ['A feed has found a form’s default birthday', '数据流发现了表单的默认生日'],
   feed_unmatched_refunds: ['A feed’s refunds have found no order', '数据流有退款找不到订单'],
   feed_out_of_order: ['A feed’s change has come too late', '数据流有变更迟到'],
   feed_refuses: ['A feed has refused rows', '数据流有被拒绝的行'],
