@@ -241,6 +241,52 @@ class MariaDBTest(Results, unittest.TestCase):
         self.cluster.wait(lambda: self.orders_of("Cy") == [1], "the order follows the member who came later")
         self.wait_listed("case of letters")
 
+    def sell_after_a_restart(self, buyer):
+        self.feed.stop()
+        self.sell(9, 1, ("A", 1), buyer=buyer)
+        self.db.insert("news", {"id": 9})
+        self.feed.start().quick_pass("orders")
+
+    def assert_only_amy(self):
+        self.sell_after_a_restart("amy")
+        self.assertEqual(self.orders_of("Amy"), [1])
+        self.assertNotIn("one_id", self.cluster.json("get", "-", data=f"member:{self.name}amy\n", check=False))
+
+    def test_a_quick_pass_after_a_restart_waits_for_the_members_spellings(self):
+        self.buyers(["Amy"], [])
+        self.assert_only_amy()
+
+    def test_it_also_waits_for_an_edited_query_of_members(self):
+        feed = self.buyers(["Amy"], [])
+        feed.declare(feed.queries | {"members": self.members('store AS "trait store"')})
+        self.assert_only_amy()
+
+    def test_it_also_waits_for_a_member_that_only_a_quick_pass_has_read(self):
+        self.load(members=self.members(), orders=self.orders())
+        self.db.insert("users", {"id": 1, "card": f"{self.name}Amy"})
+        self.feed.quick_pass()
+        self.assert_only_amy()
+
+    def test_it_waits_for_no_members_whose_case_counts_or_who_cannot_be_read(self):
+        self.db.run("ALTER TABLE users MODIFY card VARCHAR(40) COLLATE utf8mb4_bin")
+        feed = self.buyers(["Amy"], [])
+        self.sell_after_a_restart("Amy")
+        self.assertEqual((self.orders_of("Amy"), feed.metric("full_passes_total")["members"]), ([1], 0))
+        self.db.run("ALTER TABLE users MODIFY card VARCHAR(40) COLLATE utf8mb4_general_ci")
+        feed.stop().start().full_pass("members").stop()
+        self.db.script("DROP TABLE users; UPDATE orders SET amount = 5")
+        feed.start().quick_pass("orders")
+        self.assertEqual(self.measure("sum(order.amount, 100d)"), 5)
+
+    def test_a_page_that_is_read_again_counts_its_birthdays_once(self):
+        """A load gives up its second page at a key in another case. Forty of 700 would be a placeholder."""
+        self.db.run("ALTER TABLE users MODIFY id VARCHAR(9)")
+        self.enrol(1000, self.births(580) + ["2000-01-01"] * 20)
+        self.db.update("users", "1599", id="z")
+        members = self.members()
+        self.load(members=members | {"query": members["query"].replace("SELECT id", "SELECT UPPER(id) AS id")})
+        self.assertEqual((self.count("true"), self.count("birth = 2000-01-01")), (600, 20))
+
     def test_two_members_in_two_cases_keep_their_own_orders(self):
         self.buyers(["Amy", "amy"], ["Amy", "amy", "amy", "guest", "GUEST1", "guest1"]).full_pass()
         self.assertEqual(self.orders_of("Amy", "amy"), [1, 2])

@@ -78,11 +78,9 @@ static bool awaits_comparison(const struct tracker *t)
     return awaited != 0;
 }
 
-/* The spellings of the members' identities end with the process, and later queries need them. */
-static bool lacks_spellings(const struct tracker *t)
+bool full_pass_owes_spellings(const struct tracker *t)
 {
-    return t->work.progress && t->work.progress->has_spellings && tracker_is_judged(t) &&
-           t->work.ended_pass == 0;
+    return t->work.progress && t->work.progress->has_spellings && !t->work.has_read_all;
 }
 
 bool full_pass_is_due(const struct tracker *t)
@@ -92,11 +90,7 @@ bool full_pass_is_due(const struct tracker *t)
     if (state_is_passing(w->state))
         return w->state.pass != PASS_SETTLES || w->removal.n_ended >= w->full.settled ||
                !removal_pass_is_due(t);
-    for (const struct tracker *e = t - t->place; e < t; e++) {
-        if (lacks_spellings(e) && e->report->trouble.code == ERR_OK)
-            return false;
-    }
-    if (state_needs_pass(w->state) || lacks_spellings(t))
+    if (state_needs_pass(w->state) || full_pass_owes_spellings(t))
         return true;
     if (w->state.stage == STAGE_SURVEYED)
         return is_scheduled(t, w->dry_ms);
@@ -257,6 +251,7 @@ static enum error_code read_some(struct tracker *t, struct error *err)
     if (p->batch.list.n > 0)
         return ERR_OK;
     tracker_move(t, MOVE_READ);
+    t->work.has_read_all = true;
     t->work.progress->is_empty = p->rows == 0;
     return runs_sort(&p->hashes, err);
 }
@@ -373,8 +368,6 @@ static void finish(struct tracker *t, enum query_move move)
             w->progress->resend_from_ms = 0;
             w->progress->n_resend_months = 0;
         }
-        w->progress->has_spellings = t->shared->spellings.members >> t->place & 1;
-        w->ended_pass = w->pass;
         t->report->passed_ms = w->progress->passed_ms = clock_wall_ms();
         comparison_end(t);
         t->report->full_passes++;

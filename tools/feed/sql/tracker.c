@@ -102,6 +102,9 @@ static void take_findings(struct tracker *t)
         tracker_want_pass(t);
     p->n_unknown_birthdays = t->file.birthdays.n;
     t->file.is_scanning = false;
+    const bool has_spellings = t->shared->spellings.members >> t->place & 1;
+    t->shared->must_store |= has_spellings && !p->has_spellings;
+    p->has_spellings = has_spellings || (p->has_spellings && !t->work.has_read_all);
     uint64_t *outdated = &t->shared->spellings.outdated;
     for (struct tracker *e = t - t->place; *outdated; e++, *outdated >>= 1) {
         if (*outdated & 1)

@@ -107,13 +107,14 @@ struct tracker {
         struct query_state state;
         Oneid__Feed__QueryProgress *progress; /* NULL in STAGE_NONE */
         struct sent_counts counts;
-        uint64_t unlisted_erased;  /* `counts.erased` when the refused keys were last tested */
-        bool is_counted;           /* `counts` are up to date */
-        msec_t counted_ms;         /* monotonic */
-        msec_t dry_ms;             /* the end of the last dry pass, by the wall clock */
-        size_t page_keys;          /* PAGING_KEYS, or fewer after an error */
-        unsigned timeouts;         /* of single keys, in a row */
-        uint64_t pass, ended_pass; /* full passes that have begun; the last that ended */
+        uint64_t unlisted_erased; /* `counts.erased` when the refused keys were last tested */
+        bool is_counted;          /* `counts` are up to date */
+        msec_t counted_ms;        /* monotonic */
+        msec_t dry_ms;            /* the end of the last dry pass, by the wall clock */
+        size_t page_keys;         /* PAGING_KEYS, or fewer after an error */
+        unsigned timeouts;        /* of single keys, in a row */
+        uint64_t pass;            /* the full passes that have begun */
+        bool has_read_all;        /* one of them has */
         struct comparison comparison;
         struct tracker_quick quick;
         struct tracker_full full;
@@ -170,6 +171,8 @@ enum error_code quick_pass_step(struct tracker *t, struct error *err);
 void quick_pass_suspect(struct tracker *t, const struct sync_result *result);
 bool merge_pass_is_due(const struct tracker *t);
 enum error_code merge_pass_step(struct tracker *t, struct error *err);
+/* The spellings of the members' identities end with the process, and later queries need them. */
+bool full_pass_owes_spellings(const struct tracker *t);
 bool full_pass_is_due(const struct tracker *t);
 enum error_code full_pass_step(struct tracker *t, struct error *err);
 /* Has that minute of the day begun between these times? */

@@ -64,11 +64,15 @@ static msec_t round_ms(const struct worker *w)
 
 /* --- what others see --- */
 
-/* Queries load in the order written, so that an order finds its member, and a refund its order. */
+/* Queries load in the order written, so that an order finds its member, and a refund its order.
+ * After a start they also wait for the members' spellings, unless those cannot be read. */
 static const struct tracker *find_awaited(const struct worker *w, const struct tracker *t)
 {
-    for (const struct tracker *e = w->trackers; !t->work.progress->passed_file && e < t; e++) {
-        if (!e->work.progress || !e->work.progress->passed_file)
+    for (const struct tracker *e = w->trackers; e < t; e++) {
+        if (!t->work.progress->passed_file && (!e->work.progress || !e->work.progress->passed_file))
+            return e;
+        if (full_pass_owes_spellings(e) && !e->work.troubles[TASK_BIND].code &&
+            !e->work.troubles[TASK_FULL].code)
             return e;
     }
     return NULL;
