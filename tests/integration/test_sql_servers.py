@@ -183,12 +183,18 @@ class Cases:
         self.shop("""CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE past (id INT PRIMARY KEY);
                      INSERT INTO t VALUES (1); INSERT INTO past VALUES (1), (2);
                      CREATE VIEW every AS SELECT id FROM t UNION SELECT id FROM past""")
+        archive = f"{self.db.name}_archive"
+        self.db.script(f"CREATE SCHEMA {archive}; CREATE TABLE {archive}.t AS SELECT * FROM past")
+        right = f"USAGE ON SCHEMA {archive}" if self.db.is_postgresql else f"SELECT ON {archive}.t"
+        self.db.run(f"GRANT {right} TO {USER}")
         head, told = 'SELECT id, id AS "id member"', "rows whose key is not in `table`"
         self.assertIn("2 new", self.feed(self.db, query("every", f"{head} FROM every")).run("--preview").stdout)
-        for rest in ("t RIGHT JOIN past USING (id)", "past LEFT JOIN t USING (id)", "past", "every",
+        for rest in ("t RIGHT JOIN past USING (id)", "past LEFT JOIN t USING (id)", "past", "every", f"{archive}.t",
                      f"t UNION {head} FROM past"):
             feed = self.feed(self.db, query("t", f"{head} FROM {rest}"))
             self.assertIn(told, feed.run("--preview", check=False).stderr, rest)
+        child = self.feed(self.db, query("t", 'SELECT p.id, t.id AS "id member" FROM past p JOIN t ON t.id <= p.id'))
+        self.assertIn(told, child.run("--preview", check=False).stderr, "`table` names the joined parent")
         self.db.run("DELETE FROM t")
         feed.start()
         self.cluster.wait(lambda: told in feed.complaints().get("feed_fails", ""), "check names it")
@@ -292,6 +298,12 @@ class MySQLCases(Cases):
             self.assertIn("2 new, 0 changed, 0 unchanged, 0 refused", feed.run("--preview").stdout)
         feed.start().full_pass()
         self.assertEqual([self.traits(1), self.traits(2)], [{"n": 1}, {"n": 1, "birth": "1990-06-15"}])
+
+    def test_a_time_may_be_null_with_its_own_offset(self):
+        """Singapore was 7:30 ahead in 1970."""
+        self.shop("")
+        self.assertEqual(self.probe().read("SELECT NULLIF(FROM_UNIXTIME(0), TIMESTAMP '1970-01-01 07:30:00')",
+                                           zone="Asia/Singapore"), [None])
 
     def test_deprecated_syntax_stops_no_query(self):
         self.shop("CREATE TABLE t (d VARCHAR(10)); INSERT INTO t SELECT '2020/01/01' FROM large.digits")

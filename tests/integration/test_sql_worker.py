@@ -134,6 +134,17 @@ class PostgreSQLTest(Dialect, unittest.TestCase):
         self.wait_sales(5, 5)
         self.cluster.wait(lambda: not feed.complaints(), "no row stays refused")
 
+    def test_a_search_for_stray_keys_that_times_out_stops_only_a_union(self):
+        """The view is slow only in that search."""
+        self.sells([1, 2])
+        self.db.run("CREATE VIEW slow AS SELECT * FROM sales WHERE pg_sleep("
+                    "CASE WHEN current_query() LIKE '%NOT EXISTS%' THEN 600 ELSE 0 END) IS NOT NULL")
+        sql = f"SELECT id, {ROLES.format('yuan')} FROM slow"
+        feed = self.load(self.orders() | {"query": sql}, timeout="1s").stop()
+        self.assertEqual(self.sales(), (2, 20))
+        feed.declare({"orders": self.orders() | {"query": f"{sql} UNION {sql}"}})
+        self.assertIn("its search for them fails or exceeds `timeout`", feed.run("--preview", check=False).stderr)
+
     def test_the_search_for_null_keys_scans_no_table_that_cannot_have_them(self):
         """The view stands for a table that is too large for a scan. It is slow only in that statement."""
         self.sells([{"id": 1, "n": 1}], "id INT, n INT, PRIMARY KEY (id, n)")

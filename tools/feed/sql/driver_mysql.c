@@ -567,13 +567,14 @@ static enum sql_fault mend_times(struct sql_connection *c, const char *statement
                                                                     : FAULT_LOST;
         }
         if (!fault &&
-            (other.n_rows != a->n_rows || llabs(time_of(sql_cell(&other, 0, i)) - t) > DAY_S))
+            (other.cells.len != a->cells.len || llabs(time_of(sql_cell(&other, 0, i)) - t) > DAY_S))
             fault = FAULT_CONFLICT; /* the rows have changed meanwhile */
         if (fault)
             break;
         const struct bytes cell = sql_cell(&other, 0, i);
-        cells[i] = arena_must_copy(&a->arena, bytes_of(cell.data, cell.len + 1)); /* with its NUL */
-        cells[i].len--;
+        cells[i] = cell;
+        if (cell.data) /* with its NUL */
+            cells[i].data = arena_must_copy(&a->arena, bytes_of(cell.data, cell.len + 1)).data;
     }
     sql_answer_free(&other);
     return fault;

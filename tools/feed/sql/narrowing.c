@@ -156,15 +156,15 @@ enum paging_strays paging_judge_strays(struct paging *p)
 {
     const struct token table = {p->table, strlen(p->table)};
     struct narrowing n = {.p = p};
-    bool is_from_table = false, is_outer = false, is_hidden = HIDES_SQL(p->query);
+    bool is_from_table = false, is_hidden = HIDES_SQL(p->query);
     for (struct token before = {p->query, 0}, t; (t = next(&n, before)).len > 0; before = t) {
-        const bool is_table = has_name(t, table);
+        /* With more than quotes around its name, it may be another schema's table. */
+        const bool is_table = t.len <= table.len + 2 && has_name(t, table);
         if (is(t, "UNION "))
             return STRAYS_LIKELY;
         is_hidden |= (is(before, "RIGHT FULL ") && is(t, "JOIN OUTER ")) ||
                      (is_table && !is_from_table && is(before, "WITH RECURSIVE , "));
-        is_from_table |= is_table && (is(before, "FROM ") || (is(before, "JOIN ") && !is_outer));
-        is_outer = is(before, "LEFT OUTER ");
+        is_from_table |= is_table && is(before, "FROM ");
     }
     return is_from_table && !is_hidden ? STRAYS_NONE : STRAYS_POSSIBLE;
 }
