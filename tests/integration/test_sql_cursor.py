@@ -46,6 +46,17 @@ class Cursor(Shop):
         self.sell(*range(10, 1210))
         self.wait_sales(1205, 1232)
 
+    def test_a_mass_deletion_of_the_newest_keys_makes_no_old_key_new(self):
+        """The first row's silent change would show that the old rows are read again."""
+        self.sells(range(1, 1101))
+        feed = self.follow()
+        self.db.update("sales", 1, yuan=17)
+        self.db.run("DELETE FROM sales WHERE id > 600")
+        feed.quick_pass()
+        self.sell(2000)
+        feed.quick_pass()
+        self.assertEqual(self.sales(), (1101, 11001))
+
     def test_new_keys_of_a_stop_arrive_before_the_night(self):
         self.db.run("CREATE TABLE users (id INT PRIMARY KEY, card VARCHAR(20), updated_at DATETIME)")
         self.db.insert("users", {"id": 1, "card": f"{self.name}-1"})

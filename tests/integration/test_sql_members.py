@@ -57,6 +57,18 @@ class MembersTest(test_sql_rows.Rows):
     def reply_no(self, phone):
         self.cluster.events([{"message_id": "td", "ids": {"phone": phone}, "consent": {"marketing.sms": False}}])
 
+    def test_a_kept_member_stays_without_her_time(self):
+        self.db.run("ALTER TABLE users ADD made DATETIME")
+        self.db.insert("users", {"id": 1, "card": self.a, "made": ago(days=1)})
+        users = query("users", """SELECT id, card AS "id member", made AS "time", sms AS "consent marketing.sms"
+                                  FROM users WHERE deleted = 0""", keep_deleted=True)
+        self.feed = SqlFeed(self.cluster, self.db, {"users": users})
+        self.addCleanup(self.feed.close)
+        self.feed.start().full_pass()
+        self.db.update("users", 1, deleted=1, made=None)
+        self.feed.full_pass().full_pass()
+        self.assertEqual(self.state(self.a), ([], True))
+
     # --- erased people ---
 
     def test_a_new_member_arrives_with_an_erased_phone(self):
