@@ -55,7 +55,7 @@ class MariaDBTest(unittest.TestCase):
         feed = self.feed(orders=query("orders", """SELECT id, number AS "field order_no", buyer AS "id member",
             paid_at AS "time", amount AS "field amount" FROM orders""", event="order",
                                       constants={"field channel": s.name}))
-        named = r"keys (2 and 5|5 and 2) have one number and buyer, so oneid keeps only one of them \(1 such number\)"
+        named = r"keys (2 and 5|5 and 2) have one number, and one buyer or time, .* \(1 such number\)"
         self.assertRegex(feed.run("--preview").stdout, named)
         feed.start().wait_passes("full", (), {}, 1, 1).wait_verdict("differs")
         out = self.says("check", "--quick")
@@ -64,6 +64,30 @@ class MariaDBTest(unittest.TestCase):
         s.db.update("orders", 5, number=5)
         feed.wait_verdict()
         self.assertNotIn("one number", self.says("status"))
+
+    def test_two_buyers_rows_with_one_number_and_time_are_named(self):
+        s = self.shop
+        s.db.run("ALTER TABLE orders ADD number VARCHAR(30)")
+        for n, number in (1, 1), (2, 2), (3, 3), (4, 3):
+            s.db.update("orders", n, number=f"{s.name}-000{number}")
+        s.db.update("orders", 4, amount=51)  # so it is another sale
+        feed = self.feed(orders=query("orders", """SELECT id, number AS "field order_no", buyer AS "id member",
+            paid_at AS "time", amount AS "field amount" FROM orders""", event="order",
+                                      constants={"field channel": s.name}))
+        feed.start().wait_passes("full", (), {}, 1, 1)
+        s.db.update("orders", 2, number=f"{s.name}-0001")
+        feed.full_pass()
+        self.cluster.wait(lambda: not s.standing(1), "the older order is cancelled")
+        feed.full_pass().wait_verdict("differs")
+        out = self.says("check", "--quick")
+        self.assertRegex(out, r"keys (1 and 2|2 and 1) have one number, .*\(1 such number\)")
+        self.assertIn("give each its own number", out)
+        self.assertNotRegex(out, r"--resend \S+(?!\S| unless another row has its number)")
+        s.db.update("orders", 2, number=f"{s.name}-0002")
+        feed.full_pass().wait_verdict("differs")
+        self.assertIn(f"-f {s.name} --resend {s.paid:%Y-%m}", self.says("check", "--quick"))
+        feed.run("--resend", f"{s.paid:%Y-%m}")
+        feed.wait_verdict()
 
     def test_a_refund_without_its_order_is_named(self):
         s = self.shop.start()

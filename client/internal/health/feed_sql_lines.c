@@ -85,8 +85,8 @@ static void tell_twins(const Oneid__V1__FeedTotals *t, struct buf *out)
 {
     if (t->n_twin_keys == 2)
         put(out,
-            "  keys %.*s and %.*s have one number and buyer, so oneid keeps only one of them "
-            "(%" PRIu64 " such number%s); give each order its own number\n",
+            "  keys %.*s and %.*s have one number, and one buyer or time, so oneid may keep only "
+            "one (%" PRIu64 " such number%s); give each order its own number\n",
             FEED_SQL_TEXT(t->twin_keys[0]), FEED_SQL_TEXT(t->twin_keys[1]), t->twins,
             text_plural(t->twins));
 }

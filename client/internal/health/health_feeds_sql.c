@@ -91,8 +91,8 @@ static void check_totals(struct look *l, const struct feed_sql_view *f,
                  (uint64_t)t->n_equal + t->n_differing + t->n_unsettled);
     if (t->twins > 0) {
         finding_remedy(x, CODED(renumber_twins,
-                                "several rows have one order number and buyer; give each its "
-                                "own number. `oneidctl status` shows two keys"));
+                                "several rows have one order number, and one buyer or time; give "
+                                "each its own number. `oneidctl status` shows two keys"));
         return;
     }
     finding_remedy(x,

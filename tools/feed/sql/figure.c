@@ -108,6 +108,16 @@ static uint32_t hash_buyer(const struct schema *schema, const struct oneid_event
     return hash;
 }
 
+/* By docs/reference/orders.md#one-order-for-two-members. */
+static uint64_t hash_sale(const figure *f, const struct oneid_event *e, msec_t time_ms)
+{
+    const struct oneid_value *shop = oneid_find_value(e->fields, e->n_fields, "shop"),
+                             *channel = oneid_find_value(e->fields, e->n_fields, "channel");
+    const uint64_t hash = hash_u64(f->record + (uint64_t)time_ms) +
+                          (shop ? hash64(bytes_of_str_of(shop->text)) : (uint64_t)f->amount);
+    return channel ? hash64_seed(bytes_of_str_of(channel->text), hash) : hash;
+}
+
 /* A cell with Unix time arrives as its milliseconds, with a NUL after them. */
 bool sql_figure_read_time(struct oneid_str text, msec_t *out)
 {
@@ -133,7 +143,7 @@ figure *sql_figure_of(const struct column_map *map, struct csv_events *events,
         return NULL;
     figure *f = arena_must(arena, sizeof *f);
     const struct csv_account a = csv_events_account(events, rows);
-    msec_t time_ms;
+    msec_t time_ms = 0;
     *f = (figure){GENERATED(feed_figure), .kind = e ? kind_of(&a) : KIND(UNREAD),
                   .record = a.key.len > 0 ? hash64_seed(a.key, a.scope) | 1 : 0};
     if (f->kind == KIND(LEFT_OUT))
@@ -145,6 +155,8 @@ figure *sql_figure_of(const struct column_map *map, struct csv_events *events,
         f->day = clock_day_of_ms(time_ms);
     if (f->kind == KIND(ORDER) || f->kind == KIND(REFUND))
         read_money(f, map, &e->event, arena);
+    if (f->kind == KIND(ORDER) && f->day)
+        f->sale = hash_sale(f, &e->event, time_ms);
     f->refunded = a.refunded;
     f->is_exchange = e->is_exchange;
     return f;
@@ -182,6 +194,7 @@ bool sql_figure_has_lines(const figure *order, const struct oneid_line *lines, s
 
 void sql_figure_count_lines(figure *f)
 {
+    f->sale = 0;
     f->line_count = f->n_lines ? (uint32_t)f->n_lines : f->line_count;
     for (size_t i = 0; i < f->n_lines; i++) {
         f->pieces = int64_add_saturating(f->pieces, f->lines[i]->qty);

@@ -18,7 +18,7 @@ bool sql_figure_read_time(struct oneid_str text, msec_t *out);
 bool sql_figure_has_lines(const Oneid__V1__FeedFigure *order, const struct oneid_line *lines,
                           size_t n);
 /* Sets `pieces`, and `line_count`, which stays 0 if oneid may count otherwise. A figure without
- * lines keeps both. */
+ * lines keeps both. It clears `sale`, which no entry needs. */
 void sql_figure_count_lines(Oneid__V1__FeedFigure *f);
 
 struct figure_net {

@@ -85,7 +85,8 @@ static void judge_order(struct probe *p, const struct oneid_result *r)
             is_found ? CODED(row_lines_differ, "the order has other lines in oneid; use --resend "
                                                "%s, unless another row has its number")
                      : CODED(row_buyer_differs, "its buyer lacks this order in oneid; use --resend "
-                                                "%s, or oneidctl link if its receipt was unlinked"),
+                                                "%s unless another row has its number, or oneidctl "
+                                                "link if its receipt was unlinked"),
             p->row->figure->day ? feed_sql_month(sql_figure_month(p->row->figure)).text : "all");
 }
 

@@ -335,6 +335,7 @@ void sql_totals_put(struct sql_totals *t, size_t query, uint64_t key_hash,
     if (f) {
         Oneid__V1__FeedFigure own = *f;
         sql_figure_count_lines(&own);
+        own.sale = f->sale;
         own.n_lines = q->keeps_lines ? own.n_lines : 0;
         own.buyer |= 1; /* so that no figure is empty */
         generated_pack(&own.base, &t->item);

@@ -6,6 +6,7 @@
 #include <base/alloc.h>
 #include <base/arena_must.h>
 #include <base/order.h>
+#include <base/text.h>
 #include <importer/scratch.h>
 #include <proto/generated.h>
 
@@ -25,7 +26,7 @@ struct adding {
     struct totals_side *out;
     const struct totals_source *source;
     struct piles records;
-    struct piles numbers; /* the keys of the orders' rows, by number and buyer */
+    struct piles numbers; /* the keys of the orders' rows, by number and buyer, and by sale */
     uint8_t *bits;
     size_t n_bytes;
     struct arena arena;
@@ -183,12 +184,24 @@ static void on_record(void *ctx, const struct pile_item *items, size_t n)
     }
 }
 
+/* Two rows of a group are twins if their `side` differs. */
+static void note_number(struct adding *a, uint64_t group, uint32_t side, const struct row *r)
+{
+    buf_reset(&a->item);
+    buf_put_u32(&a->item, side);
+    buf_put(&a->item, r->f->key.data, r->f->key.len);
+    piles_put(&a->numbers, group, buf_bytes(&a->item));
+}
+
 static void on_number(void *ctx, const struct pile_item *items, size_t n)
 {
     struct totals_side *out = ((struct adding *)ctx)->out;
-    out->twins += n > 1;
-    for (size_t i = 0; n > 1 && i < 2; i++)
-        out->twin_keys[i] = sql_report_show_key(items[i].data);
+    size_t twin = 1;
+    while (twin < n && bytes_load_u32(items[twin].data.data) == bytes_load_u32(items->data.data))
+        twin++;
+    out->twins += twin < n;
+    for (size_t i = 0; twin < n && i < 2; i++)
+        out->twin_keys[i] = sql_report_show_key(text_after(items[i * twin].data, sizeof(uint32_t)));
 }
 
 /* --- what the passes have said of one row --- */
@@ -228,8 +241,11 @@ static void on_row(void *ctx, const struct pile_item *items, size_t n)
     a->out->unread += r.f->kind == KIND(UNREAD) && r.standing == SQL_STANDING_READ &&
                       (r.is_counted || a->source->may_refund);
     if ((r.f->kind == KIND(ORDER) || r.f->kind == KIND(VOID)) && r.f->record && r.is_counted &&
-        r.standing == SQL_STANDING_READ)
-        piles_put(&a->numbers, r.f->record + r.f->buyer, bytes_of_binary(r.f->key));
+        r.standing == SQL_STANDING_READ) {
+        note_number(a, r.f->record + r.f->buyer, (uint32_t)a->numbers.n, &r);
+        if (r.f->sale)
+            note_number(a, r.f->sale, r.f->buyer, &r);
+    }
     const bool is_shared = mark(a, r.f->record, is_refund(&r));
     /* In a query with refunds, an order may come before them. */
     if (!is_refund(&r) && (!r.f->record || (!a->source->may_refund && !is_shared))) {
