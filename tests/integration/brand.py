@@ -23,6 +23,7 @@ SCHEMA = """identities:
   - {name: email, limit: 1, over_limit: newest, normalize: email}
   - {name: unionid, limit: 1}
   - {name: wecom, limit: 5}
+  - {name: openid, limit: 5}
 traits:
   - {name: guide, type: enum, merge: latest}
   - {name: birth, type: date, merge: latest}

@@ -8,13 +8,15 @@ from datetime import date, datetime, time, timedelta
 
 from brand_stories import cells
 from databases import MariaDB
+from harness import PATIENT
 from model_brand import Message, Refund, Version
 from model_brand_programme import Sale
 from sql_feeding import ON_DEMAND, ShopDatabase, SqlFeed, query
 
 TABLES = """
 CREATE TABLE members (id INT PRIMARY KEY, card VARCHAR(20), mobile VARCHAR(20), birthday DATE, sms BOOLEAN);
-CREATE TABLE orders (id INT PRIMARY KEY, card VARCHAR(20), paid_at DATETIME, fen INT);
+CREATE TABLE logins (id INT PRIMARY KEY, card VARCHAR(20), openid VARCHAR(20));
+CREATE TABLE orders (id INT PRIMARY KEY, card VARCHAR(20), openid VARCHAR(20), paid_at DATETIME, fen INT);
 CREATE TABLE items (order_id INT, fen INT);
 CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, made_at DATETIME, fen INT)
 """
@@ -22,8 +24,9 @@ ORDERS = {"event": "order", "constants": {"field channel": "mall"}}
 QUERIES = {
     "members": query("members", """SELECT id, card AS "id member", mobile AS "id phone", birthday AS "trait birth",
         NULLIF(sms, 0) AS "consent marketing.sms" FROM members"""),
+    "logins": query("logins", 'SELECT id, card AS "id member", openid AS "id openid" FROM logins'),
     "orders": query("orders", """SELECT o.id, CONCAT('DB', o.id) AS "field order_no", o.card AS "id member",
-        o.paid_at AS "time", o.fen / 100 AS "field amount", i.fen / 100 AS "line amount"
+        o.openid AS "id openid", o.paid_at AS "time", o.fen / 100 AS "field amount", i.fen / 100 AS "line amount"
         FROM orders o JOIN items i ON i.order_id = o.id""", **ORDERS),
     "refunds": query("refunds", """SELECT r.id, r.id AS "refund", CONCAT('DB', o.id) AS "field order_no",
         o.card AS "id member", r.made_at AS "time", r.fen / 100 AS "field amount"
@@ -32,7 +35,7 @@ QUERIES = {
 NAMES = ("ou", "pan", "qin", "ren", "su", "tang", "wu")
 CARDS = {name: f"member:mall{name}00" for name in NAMES}
 PHONES = {name: f"phone:+861350000{i:04}" for i, name in enumerate(NAMES)}
-TMALL = "tmall:mallpan01"
+TMALL, OPENID = "tmall:mallpan01", "openid:omall01"
 
 
 class DatabaseShop:
@@ -40,7 +43,7 @@ class DatabaseShop:
         self.stories, self.end_year_round = stories, end_round
         self.test, self.cluster, self.model = stories.test, stories.cluster, stories.model
         self.server = self.db = self.feed = None
-        self.chapters = [self.newcomer, self.merge_and_undo, self.erasure, self.corrections]
+        self.chapters = [self.newcomer, self.merge_and_undo, self.handover, self.erasure, self.corrections]
         stories.guests.update([*CARDS.values(), TMALL])
         stories.reserved.update([*CARDS.values(), TMALL])
 
@@ -69,10 +72,11 @@ class DatabaseShop:
     def note(self, name, **part):
         self.model.journal.append(Message((CARDS[name],), **part))
 
-    def buy(self, name, order, *lines, days_ago=0):
+    def buy(self, name, order, *lines, days_ago=0, openid=None):
+        buyer = cells(openid) if openid else {"card": cells(CARDS[name])["member"]}
         self.model.sales[f"DB{order}"] = Sale(CARDS[name], self.afternoon(days_ago), None)
         self.db.insert("items", *({"order_id": order, "fen": 100 * amount} for amount in lines))
-        self.db.insert("orders", {"id": order, "card": cells(CARDS[name])["member"], "fen": 100 * sum(lines),
+        self.db.insert("orders", {"id": order, **buyer, "fen": 100 * sum(lines),
                                   "paid_at": self.afternoon(days_ago)})
         self.note(name, version=Version(f"DB{order}", sum(lines), None, lines))
 
@@ -102,6 +106,8 @@ class DatabaseShop:
         for order, name in enumerate(("ou", "pan", "qin", "ren", "su"), 1):
             self.join(name, agrees=name != "qin")
             self.buy(name, order, 500, 300 * order, days_ago=40)
+        self.db.insert("logins", {"id": 1, "card": cells(CARDS["qin"])["member"], **cells(OPENID)})
+        self.model.journal.append(Message((CARDS["qin"], OPENID)))
         self.model.leave_out()
         self.feed = SqlFeed(self.cluster, self.db, QUERIES, every="1s", **ON_DEMAND).start()
         self.end_round("first load")
@@ -126,6 +132,18 @@ class DatabaseShop:
         s.undo(batch)
         self.refund("pan", 2, 70)
         self.end_round("refund after an undo")
+
+    def handover(self):
+        """A WeChat login goes to another account, and its next order names only the openid."""
+        self.db.update("logins", 1, card=cells(CARDS["tang"])["member"])
+        self.model.unlink(CARDS["qin"], OPENID)
+        self.model.journal.append(Message((CARDS["tang"], OPENID)))
+        self.end_round("moved openid")
+        self.buy("tang", 8, 120, openid=OPENID)
+        self.end_round("order of a moved openid")
+        self.feed.wait_verdict()
+        self.test.assertIn(f"feed {self.feed.name}, logins: equal",
+                           self.cluster.ctl("check", "--quick", *PATIENT, check=False).stdout)
 
     def erasure(self):
         self.stories.erase([CARDS["ren"], PHONES["ren"]])

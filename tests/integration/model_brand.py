@@ -9,7 +9,7 @@ import datetime
 
 import model_brand_programme
 
-NAMESPACES = ("member", "tmall", "phone", "unionid", "wecom")  # the strongest first
+NAMESPACES = ("member", "tmall", "phone", "unionid", "wecom", "openid")  # the strongest first
 SMS = {"post": "sms", "consent": "marketing.sms"}
 TEXT = {"name": "text", "consent": "marketing.sms",
         "params": {"revenue": "coalesce(sum(order.amount, ever), 0)", "born": "year(birth)"}}
