@@ -55,7 +55,7 @@ const struct column *column_map_find(const struct column_map *m, enum column_rol
 
 static bool parse_role(const char *text, bool is_of_query, struct column *c)
 {
-    if (is_of_query && column_query_read_role(text, c))
+    if ((is_of_query || strcmp(text, "closed") == 0) && column_query_read_role(text, c))
         return true;
     size_t len = strcspn(text, " ");
     c->target = text + len + strspn(text + len, " ");

@@ -1,7 +1,9 @@
 """A member's identities follow the updates of her row in a Kafka feed (docs/reference/envelopes.md#members)."""
 import itertools
+import json
 import pathlib
 import unittest
+import uuid
 from datetime import timedelta
 
 from binlog import TEXT, Debezium, Table
@@ -12,10 +14,14 @@ from test_sql_identities import SCHEMA
 
 MEMBERS = Table("members", dict.fromkeys(("id", "card", "openid", "unionid", "phone", "sms", "note", "off"), TEXT))
 LOGINS = Table("logins", dict.fromkeys(("id", "card", "openid"), TEXT))
+ADDRESSES = Table("addresses", dict.fromkeys(("id", "card", "phone", "shut"), TEXT))
+OTHERS = {"logins": "columns: {card: id member, openid: id openid}",
+          "addresses": "columns: {card: id member, phone: id phone, shut: tag closed}"}
 MAPPING = """columns: {card: id member, openid: id openid, unionid: id unionid, phone: id phone,
-  sms: consent marketing.sms, off: tag closed}
+  sms: consent marketing.sms, off: closed}
 current: [phone]
 """
+WITHDRAWN = dict.fromkeys(("marketing", "marketing.sms", "marketing.email", "marketing.wechat"), False)
 CASES = itertools.count(10)
 
 
@@ -26,8 +32,7 @@ class IdentitiesTest(unittest.TestCase):
         cls.addClassCleanup(cls.broker.close)
         cls.cluster = Cluster(nodes=1, shards=2, schema=SCHEMA).start()
         cls.addClassCleanup(cls.cluster.stop)
-        cls.feed = Feed(cls.cluster, cls.broker, "members", "debezium",
-                        {"members": MAPPING, "logins": "columns: {card: id member, openid: id openid}"})
+        cls.feed = Feed(cls.cluster, cls.broker, "members", "debezium", {"members": MAPPING, **OTHERS})
         cls.addClassCleanup(cls.feed.stop)
         cls.feed.start()
 
@@ -35,7 +40,8 @@ class IdentitiesTest(unittest.TestCase):
         n = next(CASES)
         self.a, self.b, self.x, self.y = (f"{letter}{n}" for letter in "abxy")
         self.p, self.q = (f"+86139{n}00000{k}" for k in (1, 2))
-        self.db, self.rows, self.time = Debezium(), {}, now() - timedelta(hours=1)
+        # A change gets the time of an earlier one that is up to a minute ahead, so each test starts further back.
+        self.db, self.rows, self.time = Debezium(), {}, now() - timedelta(hours=1, minutes=2 * n)
 
     def put(self, key, **cells):
         """Returns the messages of an insert or an update, a second after the last one."""
@@ -154,8 +160,129 @@ class IdentitiesTest(unittest.TestCase):
 
     def test_a_deleted_accounts_no_follows_a_shared_phone(self):
         self.share_a_phone_and_say_no()
-        self.deliver(self.delete("1"))
+        self.deliver(self.delete("1"), self.put("2", note="moved"))
         self.assertEqual((self.current(), self.texted()), ([None, self.p], []))
+
+    def say(self, **event):
+        line = {"message_id": str(uuid.uuid4()), "source": "app", "ids": {"member": self.a}, **event}
+        self.cluster.ctl("import", "-", *PATIENT, data=json.dumps(line) + "\n")
+
+    def consents(self):
+        return self.people()[0].get("consents", {})
+
+    def join(self, shares_phone=True):
+        """Returns two members. The first has said yes in her row and elsewhere."""
+        self.deliver(self.put("1", card=self.a, openid=self.x, phone=self.p, sms="1"))
+        self.deliver(self.put("2", card=self.b, phone=self.p if shares_phone else None))
+        self.say(consent={"marketing.wechat": {"given": True}}, current={"email": f"{self.a}@example.com"})
+        return self.state()
+
+    def state(self):
+        return [{key: person.get(key) for key in ("identities", "current", "tags", "consents")}
+                for person in self.people()]
+
+    def replace(self):
+        """Returns the messages of a delete and of an insert under a new key."""
+        row = self.rows["1"]
+        deleted = self.delete("1")
+        self.rows["1"] = {**row, "id": row["id"] + "0"}
+        return deleted, self.db.insert(MEMBERS, self.time, self.rows["1"])
+
+    def test_a_delete_withdraws_all_consents_until_the_row_returns(self):
+        before, row = self.join(shares_phone=False), self.rows["1"]
+        self.deliver(self.delete("1"))
+        self.assertEqual(self.consents(), WITHDRAWN)
+        self.replay()
+        self.assertEqual((self.closed(), self.consents()), ([True, False], WITHDRAWN))
+        self.deliver(self.put("1", **row))
+        self.assertEqual(self.state(), before)
+        self.replay()
+        self.assertEqual(self.state(), before)
+
+    def test_a_replaced_row_leaves_the_member_as_she_was(self):
+        before = self.join()
+        self.deliver(*self.replace())
+        self.assertEqual(self.state(), before)
+
+    def test_the_insert_of_a_replaced_row_may_overtake_its_delete(self):
+        self.feed = Feed(self.cluster, self.broker, "moving", "debezium", {"members": MAPPING}, partitions=2).start()
+        self.addCleanup(self.feed.stop)
+        before = self.join()
+        deleted, inserted = self.replace()
+        self.feed.send(inserted, 1)
+        self.feed.settle()
+        self.deliver(deleted)
+        self.assertEqual(self.state(), before)
+
+    def test_a_row_may_be_replaced_very_often(self):
+        before = self.join()
+        self.deliver(*(change for _ in range(600) for change in self.replace()))
+        self.assertEqual(self.state(), before)
+
+    def test_a_row_returns_although_the_databases_clock_is_ahead(self):
+        before = self.join()
+        self.time = now() + timedelta(seconds=30)
+        self.deliver(*self.replace())
+        self.assertEqual(self.consents(), before[0]["consents"])
+
+    def test_a_new_insert_opens_a_closed_account_that_is_merged_with_it(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p, sms="1"), self.put("2", card=self.b, phone=self.q))
+        self.deliver(self.delete("2"))
+        self.cluster.ctl("link", f"member:{self.a}", f"member:{self.b}", "--force", "--yes", *PATIENT)
+        self.deliver(*self.replace())
+        self.assertEqual((self.closed(), self.current()), ([False, False], [self.p, self.p]))
+        self.assertTrue(self.consents()["marketing.sms"])
+
+    def test_a_returning_row_lifts_no_real_no(self):
+        self.join()
+        self.say(consent={"marketing.wechat": {"given": False}})
+        deleted, inserted = self.replace()
+        self.deliver(deleted)
+        self.say(consent={"marketing.sms": {"given": False}})
+        self.deliver(inserted)
+        self.assertEqual(self.consents(), {name: False for name in WITHDRAWN if name != "marketing.email"})
+
+    def test_a_reopened_account_gets_no_consent_back(self):
+        self.join()
+        self.deliver(self.put("1", off="1"), self.put("1", off="0"), *self.replace())
+        self.assertEqual((self.closed(), self.consents()), ([False, False], WITHDRAWN))
+
+    def test_a_delete_spares_who_has_joined_after_an_erase(self):
+        self.join()
+        self.cluster.ctl("erase", f"member:{self.a}", "--yes", *PATIENT)
+        self.deliver(self.delete("1"))
+        self.assertEqual(self.cluster.ctl("get", f"member:{self.a}", *PATIENT, check=False).stdout, "")
+        self.say(consent={"marketing.wechat": {"given": True}})
+        self.replay()
+        self.assertEqual((self.closed(), self.consents()), ([False, False], {"marketing.wechat": True}))
+
+    def test_addresses_neither_state_a_phone_nor_close(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p, sms="1"), self.put("2", card=self.b))
+        later = self.time + timedelta(seconds=1)
+        for key, phone in (("1", self.p), ("2", self.q)):
+            address = {"id": key, "card": self.a, "phone": phone}
+            self.deliver(self.db.insert(ADDRESSES, later, address))
+            self.assertEqual(self.current(), [self.p, None])
+            self.deliver(self.db.delete(ADDRESSES, later + timedelta(seconds=1), address))
+            self.assertEqual((self.closed(), self.current()), ([False, False], [self.p, None]))
+            self.assertTrue(self.consents()["marketing.sms"])
+
+    def test_a_shops_own_tag_closes_nobody(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p, sms="1"))
+        self.deliver(self.db.insert(ADDRESSES, self.time + timedelta(seconds=1),
+                                    {"id": "1", "card": self.a, "phone": self.p, "shut": "1"}))
+        self.time += timedelta(seconds=2)
+        self.deliver(self.put("2", card=self.b, phone=self.p))
+        self.assertEqual((self.closed(), self.current(), self.texted()), ([True, False], [self.p, None], [self.p]))
+
+    def test_a_replaced_login_keeps_its_openid(self):
+        login = {"id": "1", "card": self.a, "openid": self.x}
+        self.deliver(self.put("2", card=self.b), self.db.insert(LOGINS, self.time, login))
+        self.time += timedelta(seconds=1)
+        self.deliver(self.db.delete(LOGINS, self.time, login), self.db.insert(LOGINS, self.time, {**login, "id": "2"}))
+        self.assertEqual(self.ids("openid"), [[self.x], []])
+        self.replay()
+        self.assertEqual(self.ids("openid"), [[self.x], []])
 
     def test_a_deleted_row_neither_waits_nor_takes_the_holders_phone(self):
         self.deliver(self.put("1", card=self.a, openid=self.x, phone=self.p))

@@ -111,7 +111,8 @@ bool consumer_take_back_birthday(struct consumer *c)
             !parcel_unpack(buf_bytes(&sent->removal), &b->unpacked, &removal))
             continue;
         sent->day = 0;
-        c->row = (struct table_event){.event = removal.event, .is_update = c->row.is_update};
+        c->row = (struct table_event){
+            .event = removal.event, .is_update = c->row.is_update, .account = c->row.account};
         return c->has_row = true;
     }
     return false;

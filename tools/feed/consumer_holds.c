@@ -183,6 +183,7 @@ void consumer_defer_row(struct consumer *c)
     struct buf packed = {0};
     parcel_pack(&(struct parcel){.event = c->row.event, .sequel = c->row.sequel}, &packed);
     buf_put_varint(&all->following, c->row_line);
+    buf_put_u8(&all->following, c->row.account);
     buf_put_bytes(&all->following, buf_bytes(&packed));
     buf_reset(&packed);
     parcel_pack(&(struct parcel){.event = {.ids = c->row.had, .n_ids = c->row.n_had}}, &packed);
@@ -201,12 +202,14 @@ static bool read_deferred(struct consumer *c)
     if (reader_left(&r) == 0 || c->feeder.failure)
         return false;
     c->row_line = reader_varint(&r);
+    const uint8_t account = reader_u8(&r);
     arena_reset(&all->unpacked);
     c->has_row = parcel_unpack(reader_bytes(&r), &all->unpacked, &parcel) &&
                  parcel_unpack(reader_bytes(&r), &all->unpacked, &had);
     if (!c->has_row)
         feeder_fail(&c->feeder, c->row_line, ONEID_ERR_NOMEM, "");
-    c->row = (struct table_event){.event = parcel.event, .sequel = parcel.sequel};
+    c->row =
+        (struct table_event){.event = parcel.event, .sequel = parcel.sequel, .account = account};
     c->row.had = had.event.ids;
     c->row.n_had = had.event.n_ids;
     all->followed_bytes = all->following.len - reader_left(&r);

@@ -127,6 +127,7 @@ struct consumer {
     struct buf reject;
     bool has_reject[OFFSETS_WINDOW]; /* by entry */
     bool is_update[OFFSETS_WINDOW];  /* likewise, as in struct table_event */
+    uint8_t account[OFFSETS_WINDOW]; /* the same */
     struct consumer_holds holds;
     struct consumer_refunds refunds;
     struct oneid_result

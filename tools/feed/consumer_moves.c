@@ -3,10 +3,18 @@
 
 #include "figure.h"
 #include "handover.h"
+#include "sync.h"
 
 #include <base/hash.h>
 #include <formats/value.h>
+#include <base/order.h>
 #include <proto/facts.h>
+
+/* A shop may delete and insert a row each night. The statements of that must leave room for the
+ * yeses that follow them, and for the member's own. */
+enum { STATEMENTS_MAX = 300 };
+
+enum leaving { LEAVES_NEVER, LEAVES_IF_CLAIMED, LEAVES_ALWAYS };
 
 static const struct schema_namespace *kind_of(struct consumer *c, const struct oneid_identity *id)
 {
@@ -52,9 +60,15 @@ static bool is_merged(const struct oneid_profile *p, const struct oneid_identity
     return n > 1;
 }
 
+/* The tag alone may be the shop's own. */
+static bool has_ended(const struct oneid_profile *p)
+{
+    return p && table_has_closed(p->tags, p->n_tags) && (p->n_current == 0 || p->n_given_up > 0);
+}
+
 static bool is_closed(const struct oneid_profile *p, const struct oneid_identity *member)
 {
-    return p && table_has_closed(p->tags, p->n_tags) && !is_merged(p, member);
+    return has_ended(p) && !is_merged(p, member);
 }
 
 /* Frees the identity if the member `giver` has it, or if its holder is closed or has a newer one.
@@ -102,10 +116,9 @@ static enum error_code move(struct consumer *c, const struct oneid_result *row,
     return is_free ? handover_end(oneid_wait(oneid_ingest(client, &link, 0)), err) : ERR_OK;
 }
 
-/* An identity that the row has had goes to the row that waits for it. Else it is freed, unless it
- * `stays`. */
+/* An identity that the row has had goes to the row that waits for it, or else is freed. */
 static enum error_code drop(struct consumer *c, const struct oneid_result *row,
-                            const struct oneid_identity *id, uint64_t giver, bool stays,
+                            const struct oneid_identity *id, uint64_t giver, enum leaving how,
                             struct error *err)
 {
     const struct oneid_event *e = oneid_result_event(row);
@@ -114,8 +127,9 @@ static enum error_code drop(struct consumer *c, const struct oneid_result *row,
     const struct oneid_event *other = claim ? oneid_result_event(claim) : NULL;
     const bool is_claimed = other && has(c, other->ids, other->n_ids, digest);
     const bool waits = is_claimed && digest_of(c, consumer_member_of(c, other)) != giver;
-    const bool goes = digest && digest != giver && !has(c, e->ids, e->n_ids, digest) &&
-                      (waits || !(stays || kind_of(c, id)->keeps_newest));
+    const bool goes =
+        digest && digest != giver && !has(c, e->ids, e->n_ids, digest) &&
+        (waits ? how != LEAVES_NEVER : how == LEAVES_ALWAYS && !kind_of(c, id)->keeps_newest);
     claim = (waits ? goes : is_claimed) ? claim : NULL;
     *slot = claim ? NULL : *slot;
     const enum error_code rc = goes ? move(c, waits ? claim : row, id, giver, waits, err) : ERR_OK;
@@ -134,43 +148,105 @@ static bool may_close(struct consumer *c, const struct oneid_profile *p,
     return may;
 }
 
-/* The row of `e` is deleted, or has closed its account. Its phone is no longer current, and no
- * address of a person who closes. An account's identities stay, unless a row waits for them. */
+/* An empty event of the row's member, with the row's rank. */
+static struct oneid_event follow(struct consumer *c, const struct oneid_event *e, const char *name)
+{
+    return (struct oneid_event){
+        .size = sizeof *e,
+        .message_id = difference_message_id((struct difference_stamp){0}, name,
+                                            hash64(bytes_of_str_of(e->message_id)), &c->moving),
+        .ids = consumer_member_of(c, e),
+        .n_ids = 1,
+        .source = e->source,
+        .ts_ms = time_of(e),
+        .order = e->order,
+        .is_backfill = e->is_backfill,
+        .spares_erased = true};
+}
+
+static enum error_code send_consents(struct consumer *c, const struct oneid_event *e,
+                                     struct error *err)
+{
+    return e->n_consents ? handover_end(oneid_wait(oneid_ingest(c->process->client, e, 0)), err)
+                         : ERR_OK;
+}
+
+/* Gives back the consents that a delete has withdrawn, if the account is open. `has_own_tag`: the
+ * row itself has a tag `closed` that closes nobody. */
+static enum error_code give_back(struct consumer *c, const struct oneid_event *e, bool has_own_tag,
+                                 struct error *err)
+{
+    struct oneid_event back = follow(c, e, "back");
+    struct oneid_result *r = oneid_wait(oneid_get(c->process->client, back.ids, 0, 0));
+    const struct oneid_profile *p = oneid_result_profile(r);
+    const bool is_open = p && !(has_own_tag ? has_ended(p) : table_has_closed(p->tags, p->n_tags));
+    bool has_no = false;
+    for (size_t i = 0; is_open && i < p->n_consents; i++)
+        has_no |= p->consents[i]->is_withdrawn;
+    if (!has_no)
+        return handover_end(r, err);
+    oneid_result_free(r);
+    r = oneid_wait(oneid_get_consents(c->process->client, back.ids, 0, 0));
+    sync_lift_missing(schema_version_schema(c->contact.schema), oneid_result_consents(r),
+                      &c->moving, &back);
+    return handover_end(r, err) != ERR_OK ? err->code : send_consents(c, &back, err);
+}
+
+/* The noes lie in the past, because a yes from the future could not lift them. Another copy may
+ * have inserted the row meanwhile. */
+static enum error_code withdraw(struct consumer *c, const struct oneid_event *e, msec_t ms,
+                                bool is_deleted, struct error *err)
+{
+    struct oneid_event no = follow(c, e, "no");
+    struct oneid_result *r = oneid_wait(oneid_get_consents(c->process->client, no.ids, 0, 0));
+    const struct oneid_consents *all = oneid_result_consents(r);
+    if (all && (!is_deleted || all->n_statements < STATEMENTS_MAX))
+        difference_withdraw_all(schema_version_schema(c->contact.schema),
+                                min_i64(ms, clock_wall_ms() - 1000), is_deleted, &c->moving, &no);
+    if (handover_end(r, err) != ERR_OK || send_consents(c, &no, err) != ERR_OK)
+        return err->code;
+    return give_back(c, e, false, err);
+}
+
+/* The row of `e` is deleted, or has closed its account. A deleted account may be inserted again at
+ * once, so it hands nothing over. That insert may lie in another partition, whose offsets do not
+ * compare, so the delete then ranks before its whole second. */
 static enum error_code end_row(struct consumer *c, const struct oneid_event *e, bool is_deleted,
                                struct error *err)
 {
     const struct oneid_str closed = oneid_str_of(ENVELOPE_CLOSED);
-    const struct oneid_identity *member = consumer_member_of(c, e);
+    struct oneid_event end = follow(c, e, "end");
     struct oneid_result *r =
-        member ? oneid_wait(oneid_get(c->process->client, member, 0, 0)) : NULL;
+        end.ids ? oneid_wait(oneid_get(c->process->client, end.ids, 0, 0)) : NULL;
     const struct oneid_profile *p = r ? oneid_result_profile(r) : NULL;
     if (!p)
         return r ? handover_end(r, err) : ERR_OK;
     const bool closes = may_close(c, p, e, is_deleted);
-    const uint32_t moment = (e->order ? e->order - 1 : 0) + !is_deleted; /* after the row's own */
+    const enum leaving how = !is_deleted     ? LEAVES_IF_CLAIMED
+                             : e->n_tags_add ? LEAVES_NEVER
+                                             : LEAVES_ALWAYS;
+    if (how == LEAVES_NEVER && c->topic.n_partitions > 1) {
+        end.ts_ms -= end.ts_ms % 1000 + 1;
+        end.order = MOMENTS_A_MS;
+    } else if (!is_deleted) { /* after the row's own */
+        const uint32_t moment = e->order ? e->order : 1;
+        end.ts_ms += moment / MOMENTS_A_MS;
+        end.order = 1 + moment % MOMENTS_A_MS;
+    }
     struct oneid_identity *none = difference_alloc(&c->moving, p->n_current + 1, sizeof *none);
-    struct oneid_event end = {.size = sizeof end,
-                              .ids = member,
-                              .n_ids = 1,
-                              .source = e->source,
-                              .ts_ms = time_of(e) + moment / MOMENTS_A_MS,
-                              .order = 1 + moment % MOMENTS_A_MS,
-                              .tags_add = &closed,
-                              .n_tags_add = closes && is_deleted,
-                              .current = none,
-                              .is_backfill = e->is_backfill,
-                              .spares_erased = true};
+    end.tags_add = &closed;
+    end.n_tags_add = closes && is_deleted;
+    end.current = none;
     for (const struct oneid_identity *id = p->current; id != p->current + p->n_current; id++) {
-        if (kind_of(c, id) && (closes || has(c, e->ids, e->n_ids, digest_of(c, id))))
+        if (has(c, e->ids, e->n_ids, digest_of(c, id)))
             none[end.n_current++] = (struct oneid_identity){.ns = kind_of(c, id)->name};
     }
     oneid_result_free(r);
-    end.message_id = difference_message_id((struct difference_stamp){0}, "end",
-                                           hash64(bytes_of_str_of(e->message_id)), &c->moving);
     r = oneid_wait(oneid_ingest(c->process->client, &end, 0));
-    bool fails = false;
-    for (size_t i = 0; oneid_result_code(r) == ONEID_OK && i < e->n_ids && !fails; i++)
-        fails = drop(c, r, &e->ids[i], digest_of(c, member), e->n_tags_add > 0, err);
+    const bool counts = oneid_result_code(r) == ONEID_OK;
+    bool fails = counts && closes && withdraw(c, e, end.ts_ms, is_deleted, err);
+    for (size_t i = 0; counts && i < e->n_ids && !fails; i++)
+        fails = drop(c, r, &e->ids[i], digest_of(c, end.ids), how, err);
     return handover_end(r, err) != ERR_OK || fails ? err->code : ERR_OK;
 }
 
@@ -205,9 +281,13 @@ void consumer_move_identities(void *consumer, uint64_t line, const struct oneid_
     const bool is_replaced =
         was && is && kind_of(c, was) == kind_of(c, is) && !has(c, e->ids, e->n_ids, giver);
     for (size_t i = 0; i < old.event.n_ids && !fails; i++)
-        fails = drop(c, r, &old.event.ids[i], giver, false, &err);
-    if (!fails && table_has_closed(e->tags_add, e->n_tags_add))
+        fails = drop(c, r, &old.event.ids[i], giver, LEAVES_ALWAYS, &err);
+    const uint8_t account = is ? c->account[line % OFFSETS_WINDOW] : 0;
+    const bool has_tag = table_has_closed(e->tags_add, e->n_tags_add);
+    if (!fails && (account & TABLE_ACCOUNT_MAY_CLOSE) && has_tag)
         fails = end_row(c, e, false, &err);
+    else if (!fails && (account & TABLE_ACCOUNT_IS_NEW))
+        fails = give_back(c, e, has_tag, &err);
     if (!fails && is_refused && is) { /* a closed account claims nothing */
         struct oneid_result *own = oneid_wait(oneid_get(c->process->client, is, 0, 0));
         is_refused = !is_closed(oneid_result_profile(own), is);

@@ -302,6 +302,7 @@ bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
     }
     c->awaits_release = c->row.n_had > 0;
     c->is_update[c->row_line % OFFSETS_WINDOW] = c->row.is_update;
+    c->account[c->row_line % OFFSETS_WINDOW] = c->row.account;
     const struct parcel had = {.event = {.ids = c->row.had, .n_ids = c->row.n_had}};
     buf_reset(&c->had);
     if (c->awaits_release)

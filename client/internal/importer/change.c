@@ -182,6 +182,8 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
     if (event->message_id.len > 0)
         return change_name_per_table(t, out, err);
     uint64_t hash = c->hash + (out->sequel.counts ? 0 : t->map_hash);
+    /* Release 0.6 skipped deletes, so its inserts opened nobody. A rewind must apply both. */
+    hash += c->is_of_account && c->op == ENVELOPE_INSERT;
     if (out->sequel.counts && t->map.n_key > 0) /* as in a file of the table */
         (void)snprintf(t->message_id, sizeof t->message_id, "csv-%016" PRIx64 "-1", e->hash);
     else if (t->stream->name)
@@ -198,7 +200,7 @@ void change_mark_cells(struct table *t, const struct csv_row *row, struct table_
 {
     const struct envelope_change *c = row->change;
     struct oneid_event *e = &out->event;
-    if (out->sequel.counts || c->has_counted || e->time.len > 0)
+    if (out->sequel.counts || c->has_counted || c->is_of_address || e->time.len > 0)
         return;
     e->is_listed |= EVENT_IS_LIST_ROW;
     if (e->ts_ms == 0 || !(row->before || out->sequel.is_insert))
@@ -238,9 +240,12 @@ void change_follow_account(struct table *t, const struct csv_row *row, struct ta
         e->n_tags_add = c->is_of_account;
         return;
     }
-    if (!c->is_of_account || table_has_closed(e->tags_add, e->n_tags_add))
+    const bool is_new = c->is_of_account && c->op == ENVELOPE_INSERT && c->time_ms > 0;
+    out->account = is_new ? TABLE_ACCOUNT_IS_NEW : 0;
+    for (size_t i = 0; c->is_of_account && i < t->map.n_columns; i++)
+        out->account |= t->map.columns[i].is_closed ? TABLE_ACCOUNT_MAY_CLOSE : 0;
+    if (!out->account || table_has_closed(e->tags_add, e->n_tags_add))
         return;
-    const bool is_new = c->op == ENVELOPE_INSERT && c->time_ms > 0;
     const bool says_open = table_has_closed(e->tags_remove, e->n_tags_remove);
     if (is_new || (says_open && row->before))
         state_current(t, e);

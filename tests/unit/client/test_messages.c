@@ -350,20 +350,24 @@ static void test_an_update_sets_only_what_has_changed(void **state)
 static void test_an_account_closes_and_opens(void **state)
 {
     (void)state;
-#define ACCOUNTS(more) MEMBERS("e: id mail" more) "keep_deleted: false\n"
+#define ACCOUNTS(more) MEMBERS("e: id mail" more) "current: [mail]\nkeep_deleted: false\n"
     canal(ACCOUNTS(""), CANAL("DELETE", MEMBER), "M1 #closed;");
     canal(ACCOUNTS(""), CANAL("INSERT", MEMBER), "M1 -#closed current=e1;");
-    canal(ACCOUNTS(""), CANAL("INIT", MEMBER), "M1;");
-    canal(ACCOUNTS(", k: tag closed"), UPDATE(MEMBER, "{'k':'yes'}"), "M1 -#closed current=e1;");
-    canal(ACCOUNTS(", k: tag closed"), CANAL("INSERT", "{'m':'M1','e':'e1','k':'1'}"),
+    canal(ACCOUNTS(""), CANAL("INIT", MEMBER), "M1 current=e1;");
+    canal(ACCOUNTS(", k: tag closed"), UPDATE(MEMBER, "{'k':'yes'}"), "M1 -#closed;");
+    canal(ACCOUNTS(", k: closed"), UPDATE(MEMBER, "{'k':'yes'}"), "M1 -#closed current=e1;");
+    canal(MEMBERS("e: id mail, k: closed"), CANAL("INSERT", "{'m':'M1','e':'e1','k':'1'}"),
           "M1 #closed;");
 }
 
 static void test_a_doubtful_delete_closes_nobody(void **state)
 {
     (void)state;
-    canal(MEMBERS("e: id mail"), CANAL("DELETE", MEMBER), "delete"); /* the table is sharded */
-    canal(MEMBERS("e: id mail") "keep_deleted: true", CANAL("DELETE", MEMBER), "delete");
+    canal(MEMBERS("e: id mail") "current: [mail]", CANAL("DELETE", MEMBER), "delete"); /* sharded */
+    canal(MEMBERS("e: id mail") "keep_deleted: false", CANAL("DELETE", MEMBER), "delete");
+    canal(MEMBERS("k: tag closed") "keep_deleted: false", CANAL("DELETE", MEMBER), "delete");
+    canal(MEMBERS("e: id mail") "current: [mail]\nkeep_deleted: true", CANAL("DELETE", MEMBER),
+          "delete");
     canal(MEMBERS("c: trait city") "keep_deleted: false", CANAL("DELETE", MEMBER), "delete");
     canal(ACCOUNTS(""), "{'type':'DELETE','data':[" MEMBER "]}", "delete"); /* Flink's */
     canal(ACCOUNTS(""), CANAL("DELETE", "{'m':null,'e':null}"), "delete");

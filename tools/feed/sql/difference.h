@@ -118,6 +118,9 @@ struct difference_cell difference_consent_cell(const struct oneid_consent *c);
  * the version `arrived`, which may be NULL. */
 void difference_select_noes(const sql_sent *sent, const sql_sent *arrived, struct arena *arena,
                             struct oneid_event *e);
+/* Adds a closing's no to each purpose. `is_absent`: the row is gone, and may return. */
+void difference_withdraw_all(const struct schema *s, msec_t now_ms, bool is_absent,
+                             struct arena *arena, struct oneid_event *e);
 /* Reduces a row's event, or an empty one, to the cells that `sent` lists as changed. */
 void difference_select_cells(const struct query_file *q, const sql_sent *sent, msec_t now_ms,
                              bool is_absent, struct arena *arena, struct oneid_event *e);

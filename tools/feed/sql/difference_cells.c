@@ -247,14 +247,15 @@ void difference_select_noes(const sql_sent *sent, const sql_sent *arrived, struc
 }
 
 /* The noes are dated, so that a late copy of them cannot beat a later yes. */
-static void withdraw_all(const struct schema *s, msec_t now_ms, bool is_absent, struct arena *arena,
-                         struct oneid_event *e)
+void difference_withdraw_all(const struct schema *s, msec_t now_ms, bool is_absent,
+                             struct arena *arena, struct oneid_event *e)
 {
     struct oneid_consent *noes =
         difference_alloc(arena, e->n_consents + s->n_consents, sizeof *noes);
     char *at = difference_alloc(arena, DECIMAL_TEXT_MAX, 1);
     (void)snprintf(at, DECIMAL_TEXT_MAX, "%" PRId64, now_ms);
-    memcpy(noes, e->consents, e->n_consents * sizeof *noes);
+    if (e->n_consents > 0)
+        memcpy(noes, e->consents, e->n_consents * sizeof *noes);
     for (size_t i = 0; i < s->n_consents; i++) {
         if (s->consents[i].purpose == 0)
             noes[e->n_consents++] = (struct oneid_consent){
@@ -287,7 +288,7 @@ void difference_select_cells(const struct query_file *q, const sql_sent *sent, m
         e->n_current = 0;
         difference_select_noes(sent, NULL, arena, e);
         if (turns)
-            withdraw_all(q->map.schema, now_ms, is_absent, arena, e);
+            difference_withdraw_all(q->map.schema, now_ms, is_absent, arena, e);
         return;
     }
     select_consents(sent, opens, arena, e);

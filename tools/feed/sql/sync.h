@@ -12,6 +12,7 @@
 #include "query.h"
 
 #include <importer/feeder.h>
+#include <oneid/consent.h>
 
 /* Flags of an entry. */
 enum {
@@ -142,5 +143,9 @@ enum error_code sync_refuse(struct sync *s, uint32_t query, struct bytes key, st
 enum error_code sync_remove(struct sync *s, uint32_t query, const struct schema *schema,
                             const struct sent_name *names, size_t n, struct sync_result *out,
                             struct error *err);
+
+/* Gives `e` the yeses that lift its source's noes for a missing row. `all` may be NULL. */
+void sync_lift_missing(const struct schema *s, const struct oneid_consents *all,
+                       struct arena *arena, struct oneid_event *e);
 
 #endif

@@ -53,6 +53,19 @@ static struct oneid_consent lift(const char *name, msec_t withdrawn_ms, struct a
                                   oneid_str_of(at), oneid_str_of(SENT_PROOF_RETURNED)};
 }
 
+void sync_lift_missing(const struct schema *s, const struct oneid_consents *all,
+                       struct arena *arena, struct oneid_event *e)
+{
+    struct oneid_consent *yeses = difference_alloc(arena, s->n_consents + 1, sizeof *yeses);
+    e->consents = yeses;
+    for (const struct schema_consent *k = s->consents; all && k != s->consents + s->n_consents;
+         k++) {
+        const msec_t ms = k->n_channels ? 0 : find_withdrawal(all, k->name, e->source, NULL);
+        if (ms)
+            yeses[e->n_consents++] = lift(k->name, ms, arena);
+    }
+}
+
 enum error_code sync_return_consents(struct sync *s, const struct sync_task *t, struct error *err)
 {
     const sql_sent *own = t->d.own;

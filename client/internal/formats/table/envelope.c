@@ -27,6 +27,7 @@ struct mapped_table {
     uint64_t home;                /* a hash of its whole name */
     bool is_sharded;              /* another one has fitted too */
     bool has_accounts, has_links; /* in a feed: members' accounts; other rows with two identities */
+    bool has_phone;               /* or another identity with `over_limit: newest` */
     char primary[COLUMN_NAME_MAX + 1];
     /* With `hold`; else NULL. */
     struct envelope_items *items;
@@ -57,7 +58,7 @@ struct envelope {
 
     struct holding holding;
     struct holding_file file;
-    bool is_tagged;
+    bool is_tagged, has_accounts;
     uint64_t tag;
 };
 
@@ -152,17 +153,18 @@ static enum error_code check_names(const struct column_map *map, struct error *e
                : ERR_OK;
 }
 
-/* A table of logins or addresses has no phone, and closes nobody. */
-static void classify_members(struct mapped_table *t, const struct column_map *map)
+/* A table with a phone, but without `current`, may hold addresses. Its deletes are skipped. */
+static void classify_members(struct envelope *v, struct mapped_table *t,
+                             const struct column_map *map)
 {
     size_t n_ids = 0;
     for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
         n_ids += c->role == COLUMN_ID;
-        t->has_accounts |= c->role == COLUMN_ID
-                               ? c->ns->keeps_newest
-                               : c->role == COLUMN_TAG && strcmp(c->target, ENVELOPE_CLOSED) == 0;
+        t->has_phone |= c->role == COLUMN_ID && c->ns->keeps_newest;
+        t->has_accounts |= c->is_current || c->is_closed;
     }
-    t->has_links = n_ids > 1;
+    t->has_links = n_ids > 1 && !t->has_phone;
+    v->has_accounts |= t->has_accounts;
 }
 
 enum error_code envelope_take_map(struct envelope *v, const struct column_map *map,
@@ -174,7 +176,7 @@ enum error_code envelope_take_map(struct envelope *v, const struct column_map *m
                             : envelope_head_map(&t->head, map, err)) != ERR_OK)
         return err->code;
     if (v->is_tagged && !map->into && !column_map_counts(map))
-        classify_members(t, map);
+        classify_members(v, t, map);
     if (v->is_tagged && check_names(map, err) != ERR_OK)
         return err->code;
     if (v->is_tagged && column_map_risks_whole_refunds(map))
@@ -660,6 +662,7 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     v->change.row = v->next_row++;
     v->change.has_counted = false;
     v->change.is_of_account = v->table->has_accounts;
+    v->change.is_of_address = v->has_accounts && v->table->has_phone && !v->table->has_accounts;
     if (v->is_of_items)
         return hold_item(v, why);
     if (!e)

@@ -112,7 +112,7 @@ struct column {
     const struct schema_column *cell; /* COLUMN_NAME_OF, COLUMN_CELL, COLUMN_NAME */
     bool is_total;                    /* a query's `total`, which is COLUMN_ADD */
     bool is_flag;               /* `is_refund` and `is_exchange`: yes or no in place of an id */
-    bool is_closed;             /* a query's `closed`, which is COLUMN_TAG */
+    bool is_closed;             /* the role `closed`, which is COLUMN_TAG */
     const struct column *named; /* COLUMN_NAME_OF: the column with the keys */
 };
 

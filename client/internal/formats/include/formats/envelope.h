@@ -63,6 +63,7 @@ struct envelope_change {
     bool has_counted;   /* the update of a row whose event and counters cannot change */
     bool frees_receipt; /* a former row whose member is another: it goes first, as a removal */
     bool is_of_account; /* a feed's row of a member, which closes her when it is deleted */
+    bool is_of_address; /* its feed has her account too, so its phone may be a receiver's */
 };
 
 #define ENVELOPE_CLOSED "closed" /* the tag of a closed account */

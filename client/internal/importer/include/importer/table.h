@@ -91,6 +91,11 @@ struct table {
 };
 
 /* A row, as it is sent. */
+enum table_account {
+    TABLE_ACCOUNT_IS_NEW = 1,   /* a feed's insert of an account */
+    TABLE_ACCOUNT_MAY_CLOSE = 2 /* its tag `closed` comes from that role, and is not the shop's */
+};
+
 struct table_event {
     struct oneid_event event; /* with a message id */
     struct sequel_plan sequel;
@@ -99,7 +104,8 @@ struct table_event {
     bool is_record, is_refund, is_left_out, has_unsplit; /* as in struct csv_event */
     const struct oneid_identity *had;                    /* as in struct csv_row */
     size_t n_had;
-    bool is_update; /* of a member, with its old row */
+    bool is_update;  /* of a member, with its old row */
+    uint8_t account; /* of enum table_account; the same for all rows of a message */
     /* Only after a pause. An early order is to be sent, not noted: it comes again when it is whole.
      * It then `was_begun`, also with CSV_REFUSED; if it `was_sent`, it is only to be noted. */
     bool is_early, was_begun, was_sent;
