@@ -137,7 +137,8 @@
     FIELD(X, 59, BOOL, earns_again, ANY)                                                           \
     FIELD(X, 60, S64, day, ANY)                                                                    \
     FIELD(X, 61, S64, now, ANY)                                                                    \
-    FIELD(X, 62, BYTES, activity, ANY)
+    FIELD(X, 62, BYTES, activity, ANY)                                                             \
+    FIELD(X, 63, BOOL, is_shared_no, ANY)
 
 #define FIELDS_missing(X)                                                                          \
     FIELD(X, 1, U32, index, EVENT_IDENTITIES_MAX - 1)                                              \

@@ -14,6 +14,7 @@
 #include "grants.h"
 #include "inside.h"
 #include "layers.h"
+#include "newest.h"
 #include "openings.h"
 #include "past.h"
 #include "records.h"
@@ -738,6 +739,10 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         return;
     if (apply_enrols_known_person(&a)) {
         apply_keep_enrolment(&a);
+        reply_duplicate(&a);
+        return;
+    }
+    if (c->is_shared_no && !a.fresh && newest_is_given_up(m, &a.p, c->ids[0])) {
         reply_duplicate(&a);
         return;
     }

@@ -135,6 +135,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         return error_set(err, ERR_UNDONE, "its import was undone: begin a new import");
     in->schema = schemas_number(s->schemas);
     in->keeps_by_hash = in->is_enrolment && s->schemas->catalogue->rules >= RULES_ONE_MODEL;
+    in->marks_shared_noes = s->schemas->catalogue->rules >= RULES_ONE_MODEL;
     w->place->is_by_one_id = in->profile != 0;
     w->hints = prepare_keep(in, saga_arena(w->place->saga));
     bool is_confined = grant_is_scoped(w->task->caller->terms.grant) && !in->is_enrolment;

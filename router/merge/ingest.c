@@ -101,6 +101,7 @@ void ingest_send_apply(struct saga *s)
     c->is_backfill = g->in.is_backfill;
     c->is_undated = g->in.is_undated && !ingest_is_update(g);
     c->earns_again = g->in.earns_again && !ingest_is_update(g);
+    c->is_shared_no = g->in.is_shared_no;
     c->is_relink = g->in.is_relink;
     c->is_enrolment = g->in.is_enrolment;
     c->spares_erased = g->in.spares_erased && !ingest_is_update(g);

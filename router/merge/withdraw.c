@@ -117,6 +117,7 @@ void withdraw_share(struct saga *s)
         .schema = event->schema,
         .import = event->import,
         .is_backfill = event->is_backfill,
+        .is_shared_no = event->marks_shared_noes,
         .spares_erased = true};
     event->shared_ids &= event->shared_ids - 1;
     name_address(s, event, at, &alone);

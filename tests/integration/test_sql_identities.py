@@ -415,6 +415,32 @@ class NoesTest(Shop):
         self.feed.full_pass("users")
         self.assertEqual(self.cluster.json("consent", f"member:{self.a}", *PATIENT), said)
 
+    def test_a_no_spares_who_has_given_the_phone_up(self):
+        self.db.update("users", 1, mobile=self.p)
+        self.begin()
+        self.db.update("users", 1, mobile=self.q)
+        self.feed.full_pass("users")
+        self.db.update("users", 2, mobile=self.p, sms=0)
+        self.becomes(lambda: self.current("phone", self.b), [self.p])
+        self.assertEqual(self.measure("consent(marketing.sms)", self.a, self.b), [True, False])
+
+    def test_a_no_spares_a_former_holder_from_another_source(self):
+        for phone in self.p, self.q:
+            self.cluster.events([{"ids": {"member": self.x}, "current": {"phone": phone},
+                                  "consent": {"marketing": True}}])
+        self.db.update("users", 2, mobile=self.p, sms=0)
+        self.begin()
+        self.assertEqual(self.measure("consent(marketing.sms)", self.x, self.b), [True, False])
+
+    def test_an_events_no_spares_who_has_stated_another_phone(self):
+        for is_stated, a, b in (False, self.a, self.b), (True, self.x, self.y):
+            p, q = (f"{self.p[:-2]}{is_stated:d}{n}" for n in (1, 2))
+            for event in ({"ids": {"member": a, "phone": p}, "consent": {"marketing": True}},
+                          {"ids": {"member": a, "phone": q}, **({"current": {"phone": q}} if is_stated else {})},
+                          {"ids": {"member": b, "phone": p}, "consent": {"marketing": False}}):
+                self.cluster.events([event])
+            self.assertEqual(self.measure("consent(marketing.sms)", a, b), [is_stated, False])
+
     def test_the_holders_no_stays_with_the_address(self):
         self.db.update("users", 1, mail=self.mail, news=0)
         self.begin()

@@ -87,9 +87,9 @@ bool schema_is_same(const struct machine *m, const struct command *c, struct rep
         machine_rules(m) < RULES_PROGRAMME && (c->spares_erased || facts_has_listed(c->facts));
     bool is_early_correction =
         machine_rules(m) < RULES_ACCOUNT && (c->is_undated || c->earns_again);
-    bool has_early_cells =
-        machine_rules(m) < RULES_ONE_MODEL && facts_has_kind(c->facts, FACT_SAID);
-    if (m->takes_events && !is_early_list && !is_early_correction && !has_early_cells &&
+    bool is_early_event = machine_rules(m) < RULES_ONE_MODEL &&
+                          (c->is_shared_no || facts_has_kind(c->facts, FACT_SAID));
+    if (m->takes_events && !is_early_list && !is_early_correction && !is_early_event &&
         c->version == schema_number(m) && (!needs_imports || machine_rules(m) >= RULES_IMPORTS) &&
         !records_is_early(m, c))
         return true;

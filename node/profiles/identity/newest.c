@@ -224,6 +224,19 @@ ptrdiff_t newest_mobile(struct machine *m, const struct record *r, struct bytes 
     return choose(r, view, list, mobiles, machine_rules(m));
 }
 
+bool newest_is_given_up(struct machine *m, struct profile *p, struct identity id)
+{
+    const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, id.ns);
+    struct aged *list;
+    if (!ns || !ns->keeps_newest)
+        return false;
+    const struct record all = overflow_whole(m, &p->rec);
+    const ptrdiff_t at = record_find(&all, id), current = newest_current(m, &all, p->view, id.ns);
+    const size_t n = sort_by_age(m, &all, p->view, id.ns, NULL, &list);
+    return current < 0 || (current != at && newest_mobile(m, &all, p->view, id.ns) != at &&
+                           find_stated(&all, p->view, list, n, facts_cleared(p->view, id.ns)));
+}
+
 struct bytes newest_without_current(struct machine *m, const struct profile *p, size_t at)
 {
     const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, p->rec.ids[at].id.ns);

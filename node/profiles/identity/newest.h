@@ -10,6 +10,9 @@ ptrdiff_t newest_mobile(struct machine *m, const struct record *r, struct bytes 
 ptrdiff_t newest_under(struct machine *m, const struct record *r, struct bytes view, name_id ns,
                        uint32_t rules);
 
+/* Has the person called another identity current in its place, or none? Needs her view. */
+bool newest_is_given_up(struct machine *m, struct profile *p, struct identity id);
+
 /* Both are for a fully fetched profile with its view, before a free. */
 
 /* The fact by which no identity is current, if that at `at` is the current one of several. */

@@ -358,6 +358,7 @@ struct command {
     bool is_backfill, adds_balance; /* from rules 20, as in client.proto */
     struct bytes gifts; /* from rules 25: the coupon and the grant of an event (cluster/gift.h) */
     bool is_undated, earns_again; /* from rules 25, as in cluster.proto */
+    bool is_shared_no;            /* from rules 26, likewise */
     bool is_adjustment, is_trial; /* of an UPDATE, as in cluster.proto */
     bool convert;
     bool explain;

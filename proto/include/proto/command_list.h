@@ -30,7 +30,7 @@ enum command_flag {
       F(message_id), F(profile) F(version) F(scope) F(ts) F(day) F(source) F(mandate) F(facts)     \
       F(behaviour) F(bookings) F(record) F(barred) F(spend_step) F(skips) F(origins)               \
       F(want_effect) F(import) F(is_opening) F(is_relink) F(spares_erased) F(is_enrolment)         \
-      F(is_backfill) F(adds_balance) F(is_undated) F(earns_again) F(gifts))                        \
+      F(is_backfill) F(adds_balance) F(is_undated) F(earns_again) F(gifts) F(is_shared_no))        \
     X(CLAIM, 2, WRITE, merge_claim, IS(AT_IDENTITY) IS(LINKING), 2, 2,                             \
       F(profile), F(gate) F(held) F(message_id) F(scope) F(ts) F(source) F(mandate) F(record)      \
       F(origins) F(import) F(is_relink) F(spares_erased) F(is_backfill))                           \

@@ -6,6 +6,7 @@
 #include <base/order.h>
 #include <client/sent_rows.h>
 #include <cluster/address.h>
+#include <cluster/landline.h>
 #include <formats/value.h>
 #include <oneid/consent.h>
 
@@ -440,6 +441,16 @@ static enum error_code link_identity(struct handover *h, const struct handover_c
     return repeats ? link_identity(h, c, true, out, err) : ERR_OK;
 }
 
+/* Beside a current landline, a mobile still gets the texts. */
+static bool has_given_up(struct handover *h, const struct oneid_profile *p,
+                         const struct oneid_identity *id)
+{
+    const struct oneid_identity *current = oneid_find_identity(p->current, p->n_current, id->ns);
+    return namespace_of(h, id->ns)->keeps_newest &&
+           (!current || (!is_same_identity(current, id) &&
+                         !landline_is_mainland(bytes_of_str_of(current->value))));
+}
+
 /* A holder without any member's row has the identity from another source, and keeps it. While it
  * stays, the holder gets the member's noes. The member gets the holder's before the free. */
 static enum error_code take_over(struct handover *h, struct handover_claim *c,
@@ -451,6 +462,8 @@ static enum error_code take_over(struct handover *h, struct handover_claim *c,
     if (find(h, holder, &c->ids[1], NULL, &f, err) != ERR_OK)
         return err->code;
     c->rival = f.open;
+    if (!f.member && has_given_up(h, holder, &c->ids[1]))
+        return ERR_OK;
     if (!f.member || f.open)
         return copy_noes(h, c, &c->ids[0], &c->ids[1], holder->one_id, err);
     if (carry_rows(h, c, f.member, &may_move, err) != ERR_OK)

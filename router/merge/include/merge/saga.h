@@ -87,6 +87,8 @@ struct saga_ingest {
     /* Each of these ids, as bits, gets its `shared_noes` alone if its link is refused. */
     uint64_t shared_ids;
     const struct bytes *shared_noes; /* facts, for each of `ids` */
+    bool marks_shared_noes;          /* the shards know `is_shared_no` */
+    bool is_shared_no;               /* as in a command */
 };
 
 /* True for an event with several identities, and without a spend or a mandate. */
