@@ -11,6 +11,7 @@ from clocked import ZONE
 
 CANCELLED = 4
 CHANNELS = {"phone": "sms", "email": "email"}
+LIMITS = {"phone": 3, "email": 5, "openid": 20}  # as in the schema
 WALLETS = [f"wallet{n}" for n in range(10)]  # each shop of a cluster owns one
 MILK = "sum(order.line.qty where sku.category = 奶粉, 1100d)"
 VOIDS = "count(order.void, 1100d)"
@@ -170,7 +171,9 @@ class Model:
         has taken it meanwhile. An openid leaves when its row drops it, and an address stays as a former one."""
         claims, cards = self.claims(), set(person)
         least = {identity for identity, claimants in claims.items() if claimants <= cards}
-        least |= {identity for _, identity in self.seen if self.named_by[identity] <= cards}
+        had = [identity for identity, namers in self.named_by.items() if identity[0] == ns and namers & cards]
+        if len(had) <= LIMITS[ns]:  # beyond its limit, a person's oldest address makes room
+            least |= {identity for _, identity in self.seen if self.named_by[identity] <= cards}
         most = {identity for identity, claimants in claims.items() if claimants & cards}
         kept = {identity for card, identity in self.lately if card in cards and not self.accounts[card].is_open}
         former = {identity for identity, namers in self.named_by.items() if ns in CHANNELS and namers & cards}
