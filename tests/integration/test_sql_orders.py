@@ -366,6 +366,44 @@ class Sql:
         feed.full_pass()
         self.expect((2, 750), a=0, b=350)
 
+    def test_a_later_refund_that_names_the_former_buyer_goes_to_its_order(self):
+        self.sell(1, "SO-1", "a", 400)
+        feed = self.start(orders=self.orders(walk_ins="receipt"),
+                          refunds=self.refunds('r.buyer AS "id member",', walk_ins="receipt"))
+        self.move(1, "b")
+        self.expect((1, 400), a=0, b=400)
+        self.add("refunds", 1, "a", 1, order_id=1, yuan=40)
+        feed.full_pass()
+        self.expect((1, 360), a=0, b=360)
+
+    def test_a_whole_refund_stays_with_its_order_although_another_member_has_the_receipt(self):
+        self.sell(1, "SO-1", "a", 400, minute=-3000)
+        feed = self.start(orders=self.orders(walk_ins="receipt"), refunds=self.refunds(walk_ins="receipt"))
+        self.sell(2, "SO-1", "b", 70)
+        self.expect((2, 470), a=400, b=70)
+        self.add("refunds", 1, "b", 1, order_id=2, yuan=70)
+        feed.full_pass().run("--resend", "all")
+        feed.full_pass().full_pass()
+        self.expect((1, 400), a=400, b=0)
+
+    def swap_numbers(self, buyer):
+        self.sell(1, "SO-1", buyer, 400)
+        self.sell(2, "SO-2", None, 70)
+        self.add("refunds", 1, None, 1, order_id=1, yuan=40)
+        feed = self.start_told(walk_ins="receipt")
+        for row in 1, 2:
+            self.db.update("orders", row, no=self.named(f"SO-{3 - row}"))
+        self.read("refunds", 1)
+        self.read("orders", 1, 2)
+        self.expect((2, 430), a=360 * bool(buyer))
+        feed.full_pass().wait_equal()
+
+    def test_a_refund_is_read_before_two_walk_ins_swap_their_numbers(self):
+        self.swap_numbers(None)
+
+    def test_a_refund_is_read_before_its_order_swaps_numbers_with_a_walk_ins(self):
+        self.swap_numbers("a")
+
     def test_a_walk_in_outlives_a_members_order_that_had_its_number(self):
         self.sell(1, "SO-1", None, 400)
         self.sell(2, "SO-2", "a", 70)
@@ -426,7 +464,8 @@ class Sql:
         self.expect((1, 70), a=0)
 
     def test_moves_and_reuses_outlive_kills(self):
-        """Each kill comes when the first of a page's orders has arrived."""
+        """Each kill comes when the first of a page's orders has arrived. A price rises by more than a refund, or the
+        sales after a move could equal those from the middle of the one before."""
         for i in range(1, 31):
             self.sell(i, f"SO-{i}", "a", 10)
             self.add("refunds", i, "a", 1, order_id=i, yuan=1)
@@ -434,15 +473,15 @@ class Sql:
         feed = self.start(orders=self.orders(**kept), refunds=self.refunds('r.buyer AS "id member",', **kept))
         for buyer in ("b", None, "c"):
             before = self.sales()
-            self.db.run("UPDATE orders SET buyer = %s, yuan = yuan + 1", self.named(buyer))
+            self.db.run("UPDATE orders SET buyer = %s, yuan = yuan + 2", self.named(buyer))
             self.cluster.wait(lambda before=before: self.sales() != before, "the feed sends")
             feed.kill().start()
-        self.expect((30, 360), a=0, b=0, c=360)
+        self.expect((30, 450), a=0, b=0, c=450)
         self.db.run("DELETE FROM refunds")
         self.db.run("UPDATE orders SET no = CONCAT(no, 'x'), at = %s", self.began + timedelta(hours=1))
-        self.cluster.wait(lambda: self.sales() != (30, 360), "the feed sends")
+        self.cluster.wait(lambda: self.sales() != (30, 450), "the feed sends")
         feed.kill().start()
-        self.expect((60, 750), c=750)
+        self.expect((60, 930), c=930)
         feed.wait_equal()
 
 

@@ -115,7 +115,6 @@ static void drop_receipt(const struct schema *s, struct arena *arena, struct one
         if (!schema_namespace_by_name(s, bytes_of_str(e->ids[i].ns))->is_walk_in)
             ids[n++] = e->ids[i];
     }
-    e->want_effect = n < e->n_ids;
     e->ids = ids;
     e->n_ids = n;
 }
@@ -151,6 +150,7 @@ void difference_make_row(const struct difference *d, const struct difference_bas
         e->n_current = 0;
     }
     if (row && row->record) {
+        e->want_effect = row->is_refund && q->map.schema->has_walk_ins; /* has it met its order? */
         if (row->is_refund && !difference_is_walk_in(q->map.schema, own))
             drop_receipt(q->map.schema, arena, e);
         make_version(&q->map, row, own, stamp, arena, out);

@@ -49,7 +49,7 @@ static void on_answer(void *sync, uint64_t line, const struct oneid_result *r)
         return;
     const struct oneid_outcome *out = oneid_result_outcome(r);
     t->has_counted = true;
-    if (f->is_refund && out->effect && !out->effect->stands)
+    if (f->is_refund && out->effect && !out->effect->stood && !out->effect->stands)
         t->lacks_order = oneid_result_one_id(r);
     for (size_t i = 0; i < out->n_refused; i++)
         t->is_contested |= strcmp(out->refused[i]->reason, "limit") == 0 ||

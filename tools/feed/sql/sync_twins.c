@@ -4,6 +4,8 @@
 #include "sync_internal.h"
 
 #include <base/order.h>
+#include <formats/value.h>
+#include <oneid/history.h>
 
 /* The search would be quadratic for a person such as a till's account. */
 enum { PERSON_ROWS_MAX = 512 };
@@ -198,7 +200,8 @@ static void hand_on(struct sync *s, const sql_sent *buyer, uint64_t person,
     entry->hash = 0;
 }
 
-/* If a write conflicts, the refund has just been read again, or erased. */
+/* If the order has a new number, its refunds are only read again: another order may take the old
+ * one. If a write conflicts, the refund has just been read again, or erased. */
 static enum error_code move_refunds(struct sync *s, struct sync_task *t, const sql_record *order,
                                     uint32_t query, uint64_t person, struct error *err)
 {
@@ -209,7 +212,8 @@ static enum error_code move_refunds(struct sync *s, struct sync_task *t, const s
         const sql_record *r = all.sent[i]->n_records > 0 ? all.sent[i]->records[0] : NULL;
         if (!r || !difference_is_refund(r) || !difference_is_of_one_order(r, order))
             continue;
-        hand_on(s, t->d.own, t->d.person, all.rows[i], all.sent[i]);
+        const bool keeps_number = difference_has_record(t->d.own, order);
+        hand_on(s, t->d.own, keeps_number ? t->d.person : person, all.rows[i], all.sent[i]);
         t->out->moves_refunds = true;
         struct sent_write write = {all.names[i], SENT_ACTION(WRITE), .row = all.rows[i]};
         if (sent_rows_write(s->client, query, &write, 1, err) != ERR_OK)
@@ -259,20 +263,44 @@ enum error_code sync_finds_walk_in(struct sync *s, const struct sync_task *t, bo
     return handover_end(r, err);
 }
 
+/* Her order may be void or wholly refunded. A removed one is not in her history. */
+static enum error_code find_order(struct sync *s, const struct sync_task *t, bool *has_it,
+                                  struct error *err)
+{
+    const sql_record *refund = t->d.own->records[0];
+    const char *event = refund->name;
+    const struct oneid_history_query query = {
+        .size = sizeof query, .events = &event, .n_events = 1, .limit = 1000};
+    struct oneid_result *r = oneid_wait(oneid_history(s->client, NULL, t->lacks_order, &query, 0));
+    const struct oneid_history_page *page = oneid_result_history(r);
+    *has_it = page && oneid_result_cursor(r)[0]; /* it may be on a later page */
+    for (size_t i = 0; page && i < page->n_items; i++)
+        *has_it |=
+            page->items[i]->state != ONEID_HISTORY_AWAITED &&
+            is_same_str(page->items[i]->key, oneid_str_of(refund->values[refund->n_values - 2]));
+    return handover_end(r, err);
+}
+
 enum error_code sync_follow_receipt(struct sync *s, struct sync_task *t, struct error *err)
 {
     const struct oneid_identity *id = find_receipt(s, t);
-    if (!id || !t->writes || t->action != SENT_ACTION(FINISH))
+    bool has_order = false;
+    if (!id || !t->writes || t->action != SENT_ACTION(FINISH) ||
+        !difference_is_refund(t->d.own->records[0]))
         return ERR_OK;
     struct oneid_result *r = oneid_wait(oneid_get(s->client, id, 0, 0));
-    if (oneid_result_profile(r) && oneid_result_profile(r)->one_id != t->lacks_order) {
+    const struct oneid_profile *holder = oneid_result_profile(r);
+    const bool is_elsewhere = holder && holder->one_id != t->lacks_order;
+    if (handover_end(r, err) || (is_elsewhere && find_order(s, t, &has_order, err)))
+        return err->code;
+    if (is_elsewhere && !has_order) {
         const sql_sent receipt = {.ns = difference_text(&s->arena, oneid_str_of(id->ns)),
                                   .identity = difference_text(&s->arena, id->value)};
         hand_on(s, &receipt, receipt_of(s, t), t->entry, t->d.own);
         sync_set_action(t, SENT_ACTION(WRITE));
         t->out->moves_refunds = true;
     }
-    return handover_end(r, err);
+    return ERR_OK;
 }
 
 enum error_code sync_mark_others(struct sync *s, const struct sync_options *o, struct error *err)
