@@ -199,6 +199,20 @@ class IdentitiesTest(unittest.TestCase):
         self.replay()
         self.assertEqual(self.state(), before)
 
+    def test_a_row_may_be_deleted_twice_in_one_second(self):
+        self.join(shares_phone=False)
+        deleted, inserted = self.replace()
+        self.deliver(deleted, inserted, self.db.delete(MEMBERS, self.time, self.rows["1"]))
+        self.assertEqual((self.closed(), self.consents()), ([True, False], WITHDRAWN))
+
+    def test_an_account_closes_although_the_shop_has_spoilt_its_phone(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p, sms="1"), self.put("2", card=self.b, phone=self.q))
+        self.deliver(self.put("1", phone="139****0028"), self.delete("1"),
+                     self.put("2", phone=f"{self.q}_del", off="1"))
+        self.assertEqual((self.closed(), self.consents()), ([True, True], WITHDRAWN))
+        self.deliver(self.put("3", card=self.x, phone=self.p), self.put("4", card=self.y, phone=self.q))
+        self.assertEqual(self.ids("phone"), [[], []])
+
     def test_a_replaced_row_leaves_the_member_as_she_was(self):
         before = self.join()
         self.deliver(*self.replace())
@@ -266,6 +280,14 @@ class IdentitiesTest(unittest.TestCase):
             self.deliver(self.db.delete(ADDRESSES, later + timedelta(seconds=1), address))
             self.assertEqual((self.closed(), self.current()), ([False, False], [self.p, None]))
             self.assertTrue(self.consents()["marketing.sms"])
+        self.deliver(self.db.snapshot(ADDRESSES, later + timedelta(seconds=2), address))
+        self.assertEqual(self.current(), [self.p, None])
+
+    def test_a_delete_that_names_only_the_member_gives_her_phone_up(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p, sms="1"))
+        self.rows["1"] = {"id": "1", "card": self.a}
+        self.deliver(self.delete("1"), self.put("2", card=self.b, phone=self.p))
+        self.assertEqual((self.closed(), self.ids("phone")), ([True, False], [[], [self.p]]))
 
     def test_a_shops_own_tag_closes_nobody(self):
         self.deliver(self.put("1", card=self.a, phone=self.p, sms="1"))

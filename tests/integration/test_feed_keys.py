@@ -6,6 +6,7 @@ import unittest
 from datetime import date, timedelta
 
 from binlog import MONEY, TEXT, Canal, Debezium, Table
+from clocked import ZONE
 from feeding import Feed, now
 from harness import ALL_RIGHTS, KEY, PATIENT, Cluster
 from kafka_broker import Broker
@@ -29,12 +30,14 @@ tables:
 """
 LEDGER = Table("ledger", {"id": "bigint", "card": TEXT, "points": "bigint", "at": "datetime"})
 UNDATED = Table("undated", {"id": "bigint", "card": TEXT, "points": "bigint"})
+UNIX = Table("unix", {"id": "bigint", "card": TEXT, "points": "bigint", "at": "bigint"})
 MEMBERS = Table("members", {"card": TEXT, "phone": TEXT, "born": "date", "store": TEXT})
 GOODS = Table("goods", {"sku": TEXT, "category": TEXT})
 ORDERS = Table("orders", {"no": TEXT, "card": TEXT, "shop": TEXT, "amount": MONEY, "items": "json"})
 TABLES = {
     "ledger": "columns: {id: message_id, card: id member, points: add points, at: time}\nmessage_ids: shared\n",
     "undated": "columns: {id: message_id, card: id member, points: add points}\nmessage_ids: per_table\n",
+    "unix": "columns: {id: message_id, card: id member, points: add points, at: time}\nmessage_ids: shared\n",
     "members": "columns: {phone: id phone, card: id member, born: trait birth, store: trait store}\nsource: shop\n",
     "goods": "into: products\ncolumns: {sku: key, category: column category}\n",
     "orders": "event: order\ncolumns: {no: field order_no, card: id member, shop: field shop, amount: field amount,"
@@ -86,6 +89,7 @@ class KeysTest(unittest.TestCase):
             self.deliver(self.insert(row), self.db.delete(LEDGER, row["at"], row))
             self.assertEqual(self.points("reuse"), total)
         self.deliver(*map(self.insert, rows), self.db.snapshot(LEDGER, T, *rows))
+        self.deliver(self.insert({**rows[-1], "at": T + timedelta(minutes=3)}))  # a REPLACE
         self.assertEqual(self.points("reuse"), 270)
 
     def test_only_a_new_row_counts_after_a_row_that_came_under_its_plain_id(self):
@@ -99,13 +103,19 @@ class KeysTest(unittest.TestCase):
         self.deliver(self.db.snapshot(LEDGER, T, new, new), self.insert(new))
         self.assertEqual(self.points("plain"), 15)
 
-    def test_a_row_without_a_time_is_new_if_it_is_inserted_days_later(self):
-        row = {"id": 1, "card": "undated", "points": 10}
-        first, second = (self.db.insert(UNDATED, when, row) for when in (T - timedelta(days=3), T))
+    def test_a_reused_id_is_found_by_a_unix_time(self):
+        seconds = int(T.replace(tzinfo=ZONE).timestamp())
+        rows = [{"id": 1, "card": "unix", "points": 10, "at": at} for at in (seconds - 3 * 86400, seconds)]
+        self.deliver(*(self.db.insert(UNIX, T, row) for row in rows * 2))
+        self.assertEqual(self.points("unix"), 20)
+
+    def test_a_row_without_a_time_is_new_if_it_has_other_points_days_later(self):
+        old, row = ({"id": 1, "card": "undated", "points": points} for points in (10, 7))
+        first, second = self.db.insert(UNDATED, T - timedelta(days=3), old), self.db.insert(UNDATED, T, row)
         self.import_file("undated.jsonl", "".join(json.dumps(m) + "\n" for m in first), TABLES["undated"],
                          "--envelope", "debezium", "--table", "undated")
-        self.deliver(second, second, first, self.db.snapshot(UNDATED, T, row))
-        self.assertEqual(self.points("undated"), 20)
+        self.deliver(second, second, first, self.db.snapshot(UNDATED, T, row), self.db.insert(UNDATED, T, old))
+        self.assertEqual(self.points("undated"), 17)
 
     def test_an_undo_takes_a_reused_id_of_a_file_of_changes_back(self):
         old, new = ({"id": 1, "card": "undo", "points": 10, "at": at} for at in (T - timedelta(days=3), T))

@@ -63,7 +63,11 @@ static bool is_merged(const struct oneid_profile *p, const struct oneid_identity
 /* The tag alone may be the shop's own. */
 static bool has_ended(const struct oneid_profile *p)
 {
-    return p && table_has_closed(p->tags, p->n_tags) && (p->n_current == 0 || p->n_given_up > 0);
+    bool is_silent = p && p->n_consents > 0; /* PostgreSQL's delete may name no phone */
+    for (size_t i = 0; is_silent && i < p->n_consents; i++)
+        is_silent = p->consents[i]->is_withdrawn;
+    return p && table_has_closed(p->tags, p->n_tags) &&
+           (p->n_current == 0 || p->n_given_up > 0 || is_silent);
 }
 
 static bool is_closed(const struct oneid_profile *p, const struct oneid_identity *member)
@@ -137,6 +141,14 @@ static enum error_code drop(struct consumer *c, const struct oneid_result *row,
     return rc;
 }
 
+/* Does the row have this identity, or a value that the shop has spoilt in its place? */
+static bool stands_for(struct consumer *c, const struct oneid_event *e,
+                       const struct oneid_identity *id)
+{
+    const struct oneid_identity *own = oneid_find_identity(e->ids, e->n_ids, id->ns);
+    return own && (!digest_of(c, own) || has(c, e->ids, e->n_ids, digest_of(c, id)));
+}
+
 /* A deleted row with another phone than the current one may be from a table of her phones. */
 static bool may_close(struct consumer *c, const struct oneid_profile *p,
                       const struct oneid_event *e, bool is_deleted)
@@ -144,7 +156,7 @@ static bool may_close(struct consumer *c, const struct oneid_profile *p,
     bool may = e->n_tags_add > 0 && !is_merged(p, consumer_member_of(c, e));
     for (size_t i = 0; is_deleted && i < p->n_current; i++)
         may &= !oneid_find_identity(e->ids, e->n_ids, p->current[i].ns) ||
-               has(c, e->ids, e->n_ids, digest_of(c, &p->current[i]));
+               stands_for(c, e, &p->current[i]);
     return may;
 }
 
@@ -200,9 +212,14 @@ static enum error_code withdraw(struct consumer *c, const struct oneid_event *e,
     struct oneid_event no = follow(c, e, "no");
     struct oneid_result *r = oneid_wait(oneid_get_consents(c->process->client, no.ids, 0, 0));
     const struct oneid_consents *all = oneid_result_consents(r);
+    ms = min_i64(ms, clock_wall_ms() - 1000);
+    for (size_t i = 0; all && i < all->n_statements; i++) { /* an insert of the same second */
+        if (is_same_str(all->statements[i]->proof, oneid_str_of(SENT_PROOF_RETURNED)))
+            ms = max_i64(ms, all->statements[i]->at_ms + 1);
+    }
     if (all && (!is_deleted || all->n_statements < STATEMENTS_MAX))
-        difference_withdraw_all(schema_version_schema(c->contact.schema),
-                                min_i64(ms, clock_wall_ms() - 1000), is_deleted, &c->moving, &no);
+        difference_withdraw_all(schema_version_schema(c->contact.schema), ms, is_deleted,
+                                &c->moving, &no);
     if (handover_end(r, err) != ERR_OK || send_consents(c, &no, err) != ERR_OK)
         return err->code;
     return give_back(c, e, false, err);
@@ -238,7 +255,7 @@ static enum error_code end_row(struct consumer *c, const struct oneid_event *e, 
     end.n_tags_add = closes && is_deleted;
     end.current = none;
     for (const struct oneid_identity *id = p->current; id != p->current + p->n_current; id++) {
-        if (has(c, e->ids, e->n_ids, digest_of(c, id)))
+        if (stands_for(c, e, id))
             none[end.n_current++] = (struct oneid_identity){.ns = kind_of(c, id)->name};
     }
     oneid_result_free(r);

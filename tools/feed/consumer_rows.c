@@ -302,7 +302,8 @@ bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
     }
     c->awaits_release = c->row.n_had > 0;
     c->is_update[c->row_line % OFFSETS_WINDOW] = c->row.is_update;
-    c->account[c->row_line % OFFSETS_WINDOW] = c->row.account;
+    if (!c->row.sequel.is_opt_out) /* the message's other rows may still be in flight */
+        c->account[c->row_line % OFFSETS_WINDOW] = c->row.account;
     const struct parcel had = {.event = {.ids = c->row.had, .n_ids = c->row.n_had}};
     buf_reset(&c->had);
     if (c->awaits_release)

@@ -200,10 +200,11 @@ void change_mark_cells(struct table *t, const struct csv_row *row, struct table_
 {
     const struct envelope_change *c = row->change;
     struct oneid_event *e = &out->event;
-    if (out->sequel.counts || c->has_counted || c->is_of_address || e->time.len > 0)
+    const bool is_news = row->before || out->sequel.is_insert;
+    if (out->sequel.counts || c->has_counted || (c->is_of_address && is_news) || e->time.len > 0)
         return;
     e->is_listed |= EVENT_IS_LIST_ROW;
-    if (e->ts_ms == 0 || !(row->before || out->sequel.is_insert))
+    if (e->ts_ms == 0 || !is_news)
         return;
     (void)snprintf(t->time, sizeof t->time, "%" PRId64, e->ts_ms);
     e->time = oneid_str_of(t->time);

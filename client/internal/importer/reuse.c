@@ -22,7 +22,8 @@ struct sending {
     struct oneid_result *duplicate;
 };
 
-/* An entry's row may have come in another zone, or from an export without seconds or hours. */
+/* An entry's row may have come in another zone, or from an export without seconds or hours.
+ * A REPLACE gives a row a later time. */
 static bool is_other_row(const struct sending *s, const struct oneid_entry *was, msec_t ms,
                          int64_t points)
 {
@@ -30,10 +31,10 @@ static bool is_other_row(const struct sending *s, const struct oneid_entry *was,
     const bool is_far = llabs(gap) > ZONES_APART_S;
     const bool differs = llabs(points) != llabs(was->amount);
     if (!s->is_insert || oneid_result_event(s->duplicate)->time.len == 0)
-        return is_far && (s->is_insert ? gap > 0 : differs);
+        return is_far && differs;
     const bool has_moved = is_far || (llabs(gap) >= MINUTE_S && gap % QUARTER_S != 0 &&
                                       was->ts_ms / 1000 % QUARTER_S != 0);
-    return has_moved && (gap > 0 || differs);
+    return has_moved && (differs || (is_far && gap > 0));
 }
 
 /* False: it is a duplicate, or no entry tells. Otherwise `id` is its own. */
@@ -47,7 +48,7 @@ static bool name_new_row(const struct sending *s, const struct oneid_statement *
     msec_t ms = e->ts_ms;
     bool has_entry = false;
     if (e->time.len > 0 && !iso_time_parse(bytes_of_str_of(e->time), &ms))
-        return false;
+        ms = strtoll(e->time.data, NULL, 10); /* a Unix time, which the mapping has put in ms */
     for (size_t i = 0; all && i < all->n_accounts; i++) {
         const struct oneid_account *a = all->accounts[i];
         const struct oneid_value *v = oneid_find_value(e->counters, e->n_counters, a->counter);

@@ -646,7 +646,7 @@ static bool deletes_member(struct envelope *v, const struct csv_row *row)
     const struct mapped_table *t = v->table;
     const struct column_map *map = t->events->map;
     if (v->change.op != ENVELOPE_DELETE || v->frame.time_ms == 0 ||
-        !(t->has_accounts || t->has_links) ||
+        !(t->has_accounts || (t->has_links && (v->has_accounts || map->says_deleted))) ||
         (map->says_deleted ? map->keeps_deleted : may_be_sharded(v)))
         return false;
     const struct csv_event *was = csv_events_read(t->events, row, &(struct complaint){0});
