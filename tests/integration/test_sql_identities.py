@@ -1,6 +1,7 @@
 """Each identity that a member's row names follows that row (docs/reference/sql-feeds.md#identities)."""
 import itertools
 import pathlib
+import signal
 import unittest
 
 import released
@@ -263,6 +264,27 @@ class MovesTest(Shop):
             self.feed.full_pass("users")
             self.assertEqual(self.current("email", self.a), [mail])
         self.assertEqual(len(self.ids("email", self.a)[0]), 2)
+
+    def test_a_paused_copy_brings_no_dropped_openid_back(self):
+        """The first copy is paused while it moves openids, so it is most likely in the middle of one."""
+        def openids():
+            return self.ids("openid", self.b)[0]
+
+        self.db.update("users", 1, deleted=1)
+        for n in range(1, 20):
+            self.login(n, self.a, f"{self.x}-{n}")
+        self.begin()
+        first = self.cluster.processes[self.feed.key()]
+        self.db.insert("logins", *({"id": 20 + n, "card": self.b, "openid": f"{self.x}-{n}"} for n in range(1, 20)))
+        self.cluster.wait(openids, "the first one moves")
+        first.send_signal(signal.SIGSTOP)
+        try:
+            self.db.run("UPDATE logins SET openid = NULL, unionid = %s WHERE id > 20", self.u)
+            self.feed.start(2).full_pass(copy=2)
+        finally:
+            first.send_signal(signal.SIGCONT)
+        self.cluster.wait(lambda: "works=0" in self.feed.log().partition("works=1")[2], "it has lost its lease")
+        self.becomes(openids, [])
 
     def test_identities_follow_through_kills(self):
         self.login(1, self.a, self.x, unionid=self.u)

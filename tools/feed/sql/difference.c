@@ -310,13 +310,13 @@ static void set_cell(sql_sent *next, struct difference_cell cell, struct arena *
     buf_free(&cells);
 }
 
-void difference_repeat_closing(sql_sent *sent, struct arena *arena)
+void difference_repeat_cell(sql_sent *sent, uint32_t name, struct arena *arena)
 {
     uint32_t *changed = difference_alloc(arena, sent->n_changed_cells + 1, sizeof *changed);
     for (size_t i = 0; i < sent->n_changed_cells; i++)
         changed[i] = sent->changed_cells[i];
     sent->changed_cells = changed;
-    note_change(sent, DIFFERENCE_CELL_CLOSED);
+    note_change(sent, name);
 }
 
 bool difference_is_closed(const sql_sent *sent)

@@ -59,8 +59,8 @@ void difference_of_absence(struct difference *d, const struct difference_base *b
  * `noes` has its opt-outs, and may be NULL. */
 void difference_of_closing(struct difference *d, const struct difference_base *base,
                            const struct oneid_event *noes, struct arena *arena);
-/* Lists the closing of a spared row among its last changes, so that it is tried again. */
-void difference_repeat_closing(sql_sent *sent, struct arena *arena);
+/* Lists a cell among the last changes, so that it is tried again. */
+void difference_repeat_cell(sql_sent *sent, uint32_t name, struct arena *arena);
 
 /* The cluster has refused the row's own message, after its removals. `d->own` then describes the
  * version that stays. */

@@ -420,6 +420,24 @@ enum error_code handover_free(struct oneid_client *client, const struct oneid_id
     return handover_end(done, err);
 }
 
+/* A paused copy links late, perhaps after another has sent the row without the identity. The row
+ * must then drop it again. */
+static enum error_code check_link(struct handover *h, const struct handover_claim *c,
+                                  struct error *err)
+{
+    struct held *row = NULL;
+    if (read_entry(h, c->stamp.query, c->stamp.name, digest_of(h, &c->ids[0]), &row, err))
+        return err->code;
+    if (!row->sent || has_cell(row, c->digest))
+        return ERR_OK;
+    difference_repeat_cell(row->sent, difference_identity_cell(c->digest), &h->arena);
+    row->entry->own->content = sync_pack(row->sent, &h->arena);
+    row->entry->flags |= SENT_FLAG(UNFINISHED);
+    row->entry->hash = 0;
+    bool is_done = true;
+    return amend(h, row, &is_done, err) ? err->code : is_done ? ERR_OK : check_link(h, c, err);
+}
+
 /* The link with an erased person's identity has the time of the row's revision. So it is made only
  * if the row has changed since that erase, and the member has not been erased since. */
 static enum error_code link_identity(struct handover *h, const struct handover_claim *c,
@@ -438,7 +456,7 @@ static enum error_code link_identity(struct handover *h, const struct handover_c
         *out == HANDOVER_BARRED && !was_erased && strcmp(answer->refused[0]->reason, "erased") == 0;
     if (handover_end(r, err) != ERR_OK)
         return err->code;
-    return repeats ? link_identity(h, c, true, out, err) : ERR_OK;
+    return repeats ? link_identity(h, c, true, out, err) : check_link(h, c, err);
 }
 
 /* Beside a current landline, a mobile still gets the texts. */

@@ -186,7 +186,7 @@ enum error_code sync_reach_returned(struct sync *s, struct sync_task *t, struct 
     own.cells = &(uint32_t){DIFFERENCE_CELL_CLOSED};
     own.cell_hashes = &(uint64_t){1};
     own.n_cells = own.n_cell_hashes = is_closed;
-    difference_repeat_closing(&own, &s->arena);
+    difference_repeat_cell(&own, DIFFERENCE_CELL_CLOSED, &s->arena);
     if (turns && !is_spared)
         difference_select_cells(s->file, &own, clock_wall_ms(), false, &s->arena, &e);
     return has_returned ? handover_end(oneid_wait(oneid_ingest(s->client, &e, 0)), err) : ERR_OK;

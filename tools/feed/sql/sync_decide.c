@@ -351,7 +351,7 @@ enum error_code sync_decide(struct sync *s, struct sync_task *t, const struct sy
     if (!sync_unpack_base(s, t, err))
         return err->code;
     if (sync_has_flag(t, SYNC_FLAG_SPARED) && difference_is_closed(t->base.sent))
-        difference_repeat_closing(t->base.sent, &s->arena);
+        difference_repeat_cell(t->base.sent, DIFFERENCE_CELL_CLOSED, &s->arena);
     if (!row)
         return decide_missing(s, t, o, err);
     const bool is_cut_off = !t->is_blocked && !is_erased && has_lost_join(s, t);
