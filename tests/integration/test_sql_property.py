@@ -17,7 +17,7 @@ from decimal import Decimal
 
 from databases import MariaDB, PostgreSQL
 from harness import BIN, PATIENT, WAIT_S, Cluster
-from marks import heavy, long_form
+from marks import heavy, long_form, unsanitized
 from model_shop import FIELDS
 from sql_feeding import SqlFeed, ago
 from sql_shop import SCHEMA, Shop
@@ -301,18 +301,36 @@ class PropertyTest(unittest.TestCase):
     def test_postgresql(self):
         play(self, PostgreSQL, SEED + 102, 2)
 
-    @long_form
-    def test_first_50_seeds_on_mariadb(self):
-        play(self, MariaDB, SEED, 50)
 
-    @long_form
-    def test_second_50_seeds_on_mariadb(self):
-        play(self, MariaDB, SEED + 50, 50)
+class HundredSeeds:
+    """Ten seeds take several minutes, and a case may take twenty."""
+    maxDiff = None
 
-    @long_form
-    def test_first_50_seeds_on_postgresql(self):
-        play(self, PostgreSQL, SEED + 100, 50)
+    def test_seeds_from_0(self):
+        play(self, self.server_class, self.first, 20)
 
-    @long_form
-    def test_second_50_seeds_on_postgresql(self):
-        play(self, PostgreSQL, SEED + 150, 50)
+    def test_seeds_from_20(self):
+        play(self, self.server_class, self.first + 20, 20)
+
+    def test_seeds_from_40(self):
+        play(self, self.server_class, self.first + 40, 20)
+
+    def test_seeds_from_60(self):
+        play(self, self.server_class, self.first + 60, 20)
+
+    def test_seeds_from_80(self):
+        play(self, self.server_class, self.first + 80, 20)
+
+
+@heavy
+@long_form
+@unsanitized
+class MariaDBSeedsTest(HundredSeeds, unittest.TestCase):
+    server_class, first = MariaDB, SEED
+
+
+@heavy
+@long_form
+@unsanitized
+class PostgreSQLSeedsTest(HundredSeeds, unittest.TestCase):
+    server_class, first = PostgreSQL, SEED + 100
