@@ -36,7 +36,9 @@ QUESTIONS = {
     "revenue": f"COUNT(*), SUM(pay_amount) FROM oms_order WHERE {STANDS}",
     "days": f"DATE({{paid}}), COUNT(*), COUNT(DISTINCT member_id), SUM(pay_amount) FROM oms_order WHERE {STANDS} "
             "GROUP BY 1",
-    "products": f"product_sn, SUM(product_quantity), SUM({WORTH}), SUM({WORTH} * rate) FROM {SOLD} GROUP BY 1",
+    "products": f"product_sn, SUM(product_quantity), SUM({WORTH}), SUM({WORTH} * rate) FROM {SOLD} GROUP BY 1 "
+                f"UNION ALL SELECT '', 0, 0, SUM(freight_fen) * 0.01 FROM oms_order WHERE {STANDS} "
+                "HAVING SUM(freight_fen) > 0",
 }
 
 
