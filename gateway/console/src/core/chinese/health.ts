@@ -290,7 +290,8 @@ export const HEALTH = {
   snapshot_both_tables: '请对两张表重新做全量快照，见 docs/reference/holds.md',
   feed_birthday_is_default: '以下数据流已开始忽略表单的默认生日，此前的会员可能仍带有该日期：',
   remove_default_birthday:
-    '请用 `oneidctl report true --by TRAIT --sort count --limit 3` 找出该日期，并在发放生日礼之前将其清除（docs/reference/envelopes.md#unknown-birthdays）',
+    '请用 `oneidctl report true --by TRAIT --sort count --limit 3` 找出该日期，并在发放生日礼之前将其清除' +
+    '（docs/reference/envelopes.md#unknown-birthdays）',
   shards_large: '以下分片已大到需要拆分：',
   replicas_share_zone: '以下分片有多个副本位于同一可用区，而另有可用区没有副本：',
   rehearsal_cluster: '此集群是恢复演练',
