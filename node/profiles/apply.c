@@ -742,7 +742,9 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         reply_duplicate(&a);
         return;
     }
-    if (c->is_shared_no && !a.fresh && newest_is_given_up(m, &a.p, c->ids[0])) {
+    /* The undo of an open import could give her the address back. */
+    if (c->is_shared_no && !a.fresh && a.p.rec.imports.len == 0 &&
+        newest_is_given_up(m, &a.p, c->ids[0])) {
         reply_duplicate(&a);
         return;
     }

@@ -297,6 +297,12 @@ class IdentitiesTest(unittest.TestCase):
         self.deliver(self.put("2", card=self.b, phone=self.p))
         self.assertEqual((self.closed(), self.current(), self.texted()), ([True, False], [self.p, None], [self.p]))
 
+    def test_a_no_stays_with_the_current_phone_of_a_member_with_the_shops_own_tag(self):
+        self.deliver(self.put("1", card=self.a, phone=self.p))
+        self.say(consent={"marketing": False}, tags={"add": ["closed"]})
+        self.deliver(self.put("2", card=self.b, phone=self.p, sms="1"))
+        self.assertEqual(self.texted(), [])
+
     def test_a_replaced_login_keeps_its_openid(self):
         login = {"id": "1", "card": self.a, "openid": self.x}
         self.deliver(self.put("2", card=self.b), self.db.insert(LOGINS, self.time, login))

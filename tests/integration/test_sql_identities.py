@@ -1,5 +1,6 @@
 """Each identity that a member's row names follows that row (docs/reference/sql-feeds.md#identities)."""
 import itertools
+import json
 import pathlib
 import signal
 import unittest
@@ -416,6 +417,10 @@ class WrongQueryTest(Shop):
 
 
 class NoesTest(Shop):
+    def tell(self, event):
+        """As a program does, outside any import that could be undone."""
+        self.cluster.ctl("import", "-", "--no-undo", *PATIENT, data=json.dumps(event) + "\n")
+
     def test_a_no_reaches_each_holder_of_the_address_that_its_row_waits_for(self):
         self.db.update("users", 3, mail=self.mail)
         self.begin()
@@ -448,8 +453,7 @@ class NoesTest(Shop):
 
     def test_a_no_spares_a_former_holder_from_another_source(self):
         for phone in self.p, self.q:
-            self.cluster.events([{"ids": {"member": self.x}, "current": {"phone": phone},
-                                  "consent": {"marketing": True}}])
+            self.tell({"ids": {"member": self.x}, "current": {"phone": phone}, "consent": {"marketing": True}})
         self.db.update("users", 2, mobile=self.p, sms=0)
         self.begin()
         self.assertEqual(self.measure("consent(marketing.sms)", self.x, self.b), [True, False])
@@ -460,8 +464,19 @@ class NoesTest(Shop):
             for event in ({"ids": {"member": a, "phone": p}, "consent": {"marketing": True}},
                           {"ids": {"member": a, "phone": q}, **({"current": {"phone": q}} if is_stated else {})},
                           {"ids": {"member": b, "phone": p}, "consent": {"marketing": False}}):
-                self.cluster.events([event])
+                self.tell(event)
             self.assertEqual(self.measure("consent(marketing.sms)", a, b), [is_stated, False])
+
+    def test_a_no_holds_for_a_phone_that_an_undo_gives_back(self):
+        self.cluster.events([{"ids": {"member": self.a, "phone": self.p}, "consent": {"marketing": True}}])
+        mapping = pathlib.Path(self.cluster.folder, "phones.yml")
+        mapping.write_text("columns: {m: id member, p: id phone}\ncurrent: [phone]")
+        done = self.cluster.json("import", "-", "--map", str(mapping), *PATIENT, data=f"m,p\n{self.a},{self.q}\n")
+        self.assertEqual(self.current("phone", self.a), [self.q])
+        self.cluster.events([{"ids": {"member": self.b, "phone": self.p}, "consent": {"marketing": False}}])
+        self.cluster.ctl("import", "undo", done["import"]["id"], "--yes", *PATIENT)
+        self.assertEqual(self.current("phone", self.a), [self.p])
+        self.assertEqual(self.measure("consent(marketing.sms)", self.a), [False])
 
     def test_the_holders_no_stays_with_the_address(self):
         self.db.update("users", 1, mail=self.mail, news=0)

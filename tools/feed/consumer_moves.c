@@ -76,8 +76,8 @@ static bool is_closed(const struct oneid_profile *p, const struct oneid_identity
 }
 
 /* Frees the identity if the member `giver` has it, or if its holder is closed or has a newer one.
- * Then links it if the row names it. A row that names it in vain waits. If it `was_shared`, the
- * holder's noes go along. */
+ * Then links it if the row names it. A row that names it in vain waits. If it `was_shared`, or is
+ * still current, the holder's noes go along. */
 static enum error_code move(struct consumer *c, const struct oneid_result *row,
                             const struct oneid_identity *id, uint64_t giver, bool was_shared,
                             struct error *err)
@@ -101,6 +101,7 @@ static enum error_code move(struct consumer *c, const struct oneid_result *row,
     struct oneid_event link = {.size = sizeof link, .ids = ids, .n_ids = 2, .spares_erased = true};
     link.source = e->source;
     const struct schema *s = schema_version_schema(c->contact.schema);
+    was_shared |= leaves && has(c, p->current, p->n_current, digest);
     const bool fails =
         leaves && ((claims && was_shared && handover_pass_noes(client, s, &link, until_ms, err)) ||
                    handover_free(client, id, p->one_id, until_ms, &is_free, err));
