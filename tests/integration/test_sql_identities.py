@@ -4,6 +4,7 @@ import json
 import pathlib
 import signal
 import unittest
+import uuid
 
 import released
 from databases import MariaDB, PostgreSQL
@@ -419,7 +420,8 @@ class WrongQueryTest(Shop):
 class NoesTest(Shop):
     def tell(self, event):
         """As a program does, outside any import that could be undone."""
-        self.cluster.ctl("import", "-", "--no-undo", *PATIENT, data=json.dumps(event) + "\n")
+        line = json.dumps({"message_id": str(uuid.uuid4()), **event})
+        self.cluster.ctl("import", "-", "--no-undo", *PATIENT, data=f"{line}\n")
 
     def test_a_no_reaches_each_holder_of_the_address_that_its_row_waits_for(self):
         self.db.update("users", 3, mail=self.mail)
