@@ -1,4 +1,5 @@
 """Real Chromium on the console of a real cluster. It finds things as a person does: by their visible words."""
+import contextlib
 import os
 import pathlib
 import shutil
@@ -69,6 +70,19 @@ document.adoptedStyleSheets = [...document.adoptedStyleSheets, still];
 axe.run(document, {runOnly, preload: false, resultTypes: ['violations']}).then(
     ({violations}) => violations.flatMap(({id, nodes}) => nodes.map((n) => `${id}: ${n.html} ${n.failureSummary}`)),
     (error) => [String(error)]).then(done);
+"""
+# The gateway gets the next such request and carries it out, but the page sees a cut network. Dry runs pass.
+LOSE_ANSWER = """
+const [method, path] = arguments;
+const real = window.fetch;
+window.oneidLost = false;
+window.fetch = async (url, init) => {
+    if (init?.method !== method || !new RegExp(path).test(url) || url.includes('dry_run')) return real(url, init);
+    window.fetch = real;
+    await (await real(url, init)).arrayBuffer();
+    window.oneidLost = true;
+    throw new TypeError('Failed to fetch');
+};
 """
 COMPLETION = ".editor [role=option]"
 CLICKABLE = "button, a, summary, [role=option], [role=button], [type=checkbox], [type=radio]"
@@ -170,6 +184,14 @@ class Browser:
 
     def choose(self, name, option, within=None):
         self.act("select", name, within, lambda e: Select(e).select_by_visible_text(option))
+
+    @contextlib.contextmanager
+    def losing(self, method, path):
+        """The body of the block sends this request, whose answer is lost. `path` is a pattern."""
+        self.script(LOSE_ANSWER, method, path)
+        yield
+        self.wait(lambda: self.script("return window.oneidLost"), f"{method} {path} is sent")
+        self.settle()
 
     def date_balances(self):
         """Says in an import's form that the file was exported just now, in China."""

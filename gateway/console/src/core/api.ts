@@ -56,6 +56,15 @@ export const get = <T>(path: string, signal?: AbortSignal): Promise<T> => call('
 export const post = <T>(path: string, body: object, signal?: AbortSignal): Promise<T> =>
   call('POST', path, body, signal);
 
+export async function unlessMissing<T>(read: Promise<T>): Promise<T | null> {
+  try {
+    return await read;
+  } catch (error) {
+    if (error instanceof ApiError && (error.status === 404 || error.status === 410)) return null;
+    throw error;
+  }
+}
+
 /** The lines of a streamed answer, as they arrive. Throws if the stream is cut. */
 export async function* linesOf(response: Response): AsyncGenerator<string> {
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();

@@ -1,9 +1,10 @@
 /** Buttons, fields, tabs and dialogs. */
 import { LoaderCircle, type LucideIcon } from 'lucide-preact';
 import type { ComponentChildren, JSX, TargetedKeyboardEvent } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
+import { FieldError } from '../core/saving';
 import { common } from '../core/texts';
-import { Failure } from './states';
+import { FormError, Refusal } from './Refusal';
 
 interface ButtonProps {
   kind?: 'primary' | 'danger' | 'quiet';
@@ -35,13 +36,24 @@ export function Button({ icon: Icon, ...props }: ButtonProps): JSX.Element {
   );
 }
 
-export function Field(props: { label: string; hint?: string; children: ComponentChildren }): JSX.Element {
+interface FieldProps {
+  label: string;
+  hint?: string;
+  fault?: string;
+  children: ComponentChildren;
+}
+
+/** `fault` is known before a save. The form's `FieldError` of this label stands in the same place. */
+export function Field(props: FieldProps): JSX.Element {
+  const error = useContext(FormError);
+  const fault = props.fault ?? (error instanceof FieldError && error.label === props.label && error.message);
   return (
     <div class="field">
       <label class="field">
         <span class="field-label">{props.label}</span>
         {props.children}
       </label>
+      {fault && <span class="field-fault small" role="alert">{fault}</span>}
       {props.hint && <span class="muted small">{props.hint}</span>}
     </div>
   );
@@ -110,8 +122,8 @@ export function Dialog({ title, wide, confirm, staysOpen, onClose, children }: D
     <dialog ref={ref} class={wide ? 'dialog wide' : 'dialog'} aria-label={title} onClose={onClosed}>
       <form class="stack" onSubmit={onSubmit}>
         <h2>{title}</h2>
-        {children}
-        {confirm?.error && <Failure error={confirm.error} />}
+        <FormError.Provider value={confirm?.error}>{children}</FormError.Provider>
+        {confirm && <Refusal error={confirm.error} run={confirm.run} />}
         <footer class="row">
           <Button disabled={staysOpen} onClick={onClose}>
             {confirm ? common.cancel : common.close}

@@ -7,6 +7,7 @@ export type Choices = [value: string, text: string][];
 interface Bound<T> {
   label: string;
   hint?: string;
+  fault?: string;
   value: T;
   onChange: (value: T) => void;
 }
@@ -21,11 +22,11 @@ interface EntryProps extends Bound<string> {
   required?: boolean;
 }
 
-export function Entry({ label, hint, type, onChange, ...rest }: EntryProps): JSX.Element {
+export function Entry({ label, hint, fault, type, onChange, ...rest }: EntryProps): JSX.Element {
   // Preact's types take no union as an input's type.
   const typed: object = { type, min: type === 'number' ? 0 : undefined };
   return (
-    <Field label={label} hint={hint}>
+    <Field {...{ label, hint, fault }}>
       <input
         autocomplete="off"
         autocapitalize="none"
@@ -39,9 +40,9 @@ export function Entry({ label, hint, type, onChange, ...rest }: EntryProps): JSX
 }
 
 export function Choice<T extends string>(props: Bound<T> & { choices: [T, string][] }): JSX.Element {
-  const { label, hint, value, choices, onChange } = props;
+  const { label, hint, fault, value, choices, onChange } = props;
   return (
-    <Field label={label} hint={hint}>
+    <Field {...{ label, hint, fault }}>
       <select value={value} onChange={(event) => onChange(event.currentTarget.value as T)}>
         {choices.map(([choice, text]) => (
           <option key={choice} value={choice}>

@@ -2,7 +2,7 @@
 import type { ScannedCoupon } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ApiError, get } from '../../core/api';
+import { ApiError, get, unlessMissing } from '../../core/api';
 import { useLoad } from '../../core/load';
 import { texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
@@ -11,7 +11,6 @@ import { Card } from '../../ui/layout';
 import { Loaded, Notice } from '../../ui/states';
 import { Brief } from '../person/Brief';
 import { Issued } from '../person/Coupons';
-import { unlessMissing } from '../person/reads';
 
 const t = texts({
   number: ['Coupon number', '券码'],

@@ -1,19 +1,10 @@
 /** The reads that several parts of the page share. */
-import { ApiError, post } from '../../core/api';
+import { post, unlessMissing } from '../../core/api';
 import type { Graph, Profile, Receipt } from './answers';
 
 export const PAGE_FIELDS = ['traits', 'tags', 'counters', 'channels', 'metrics', 'level', 'current', 'segments()'];
 
 export const isOneId = (text: string): boolean => /^[0-9a-f]{16}$/i.test(text);
-
-export async function unlessMissing<T>(read: Promise<T>): Promise<T | null> {
-  try {
-    return await read;
-  } catch (error) {
-    if (error instanceof ApiError && (error.status === 404 || error.status === 410)) return null;
-    throw error;
-  }
-}
 
 /** null: there is no such person. */
 export const readProfile = (key: string, fields: string[], signal?: AbortSignal): Promise<Profile | null> =>
