@@ -37,6 +37,7 @@ static bool is_valid(const Oneid__V1__AuditJob *j, enum request_type type)
 {
     return j && j->id && j->n_ids <= AUDIT_JOB_NAMES && j->n_changes <= AUDIT_JOB_NAMES &&
            !(j->is_report && (j->is_update || j->n_ids > 0)) &&
+           (!j->is_person || (type == REQUEST_EXPORT_MORE && j->n_more == 1)) &&
            (type == REQUEST_JOB_END || (j->is_update != 0) == (type == REQUEST_LIST));
 }
 
@@ -256,12 +257,29 @@ static int note_people(const struct noting *n)
     return sys;
 }
 
+/* The only line of its job. */
+static int note_person(const struct noting *n)
+{
+    char id[17];
+    uint8_t person[sizeof(one_id)];
+    struct audit_line l;
+    one_id_format(n->job->told->more[0], id);
+    bytes_store_u64(person, n->job->told->more[0]);
+    audit_line_begin(&l, n->turn, n->who, "export_person");
+    emit_string(&l.json, "person", id);
+    emit_unsigned(&l.json, "people", 1);
+    int sys = end_line_and_copy(&l, n, error_name(ERR_OK));
+    return sys ? sys : append(n, JOB_FILE_PEOPLE, bytes_of(person, sizeof person));
+}
+
 static int note(const struct noting *n, enum request_type type)
 {
     if (!n->job)
         return note_rows(n, n->answer->n_rows);
     if (!n->turn->o.ports->job_append)
         return ENOSYS;
+    if (n->job->told->is_person)
+        return note_person(n);
     return type == REQUEST_JOB_END ? note_end(n) : note_people(n);
 }
 
@@ -277,7 +295,7 @@ enum error_code audit_job_note(const struct schemas *schemas, const struct route
     if (sys == 0)
         return ERR_OK;
     audit_describe(n.turn, sys, why, sizeof why);
-    if (type == REQUEST_JOB_END)
+    if (type == REQUEST_JOB_END || (job && job->told->is_person))
         return error_set(err, ERR_IO, "%s", why);
     return error_set(err, ERR_IO, "the page was not %s: %s",
                      type == REQUEST_LIST ? "updated" : "exported", why);

@@ -116,11 +116,18 @@ struct oneid_call *audited_export_more(struct oneid_client *c, const struct audi
                                        const char *expr, uint64_t *people, size_t n)
 {
     struct input in = {0};
-    Oneid__V1__AuditJob m = {GENERATED(audit_job), .n_more = n, .more = people};
+    Oneid__V1__AuditJob m = {GENERATED(audit_job), .n_more = n, .more = people,
+                             .is_person = job->is_person};
     struct step s = {.request = {.type = REQUEST_EXPORT_MORE,
                                  .expr = bytes_of_str(expr),
                                  .change = pack_job(&in, job, m)}};
     return client_start(c, &in, &s, 0);
+}
+
+struct oneid_call *audited_export_person(struct oneid_client *c, uint64_t person)
+{
+    const struct audited_job job = {.id = new_id(), .is_person = true};
+    return audited_export_more(c, &job, "true", &person, 1);
 }
 
 struct oneid_call *audited_end(struct oneid_client *c, const struct audited_job *job,

@@ -13,6 +13,7 @@ struct audited_job {
     size_t n_ids;
     const struct oneid_event *event; /* of an update; NULL: it is an export */
     bool is_report; /* an export of which only sums are shown: its people are not noted */
+    bool is_person; /* see audited_export_person */
     bool has_begun; /* set it with the first page; only then the job needs an end */
 };
 
@@ -28,6 +29,8 @@ struct oneid_call *audited_list(struct oneid_client *c, const struct audited_job
 /* Adds up to 4,000 people whom no page of the export had. */
 struct oneid_call *audited_export_more(struct oneid_client *c, const struct audited_job *job,
                                        const char *expr, uint64_t *people, size_t n);
+/* A whole job: the export of all data of one person. */
+struct oneid_call *audited_export_person(struct oneid_client *c, uint64_t person);
 struct oneid_call *audited_end(struct oneid_client *c, const struct audited_job *job,
                                uint64_t people, bool is_complete);
 
