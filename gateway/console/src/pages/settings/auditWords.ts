@@ -36,6 +36,7 @@ export const actions = texts({
   model_finish: ['End a training', '结束训练'],
   feed_confirm: ['Let a feed remove rows', '确认数据流删除'],
   export: ['Export', '导出'],
+  export_person: ['Export a person’s data', '导出个人信息'],
   points_report: ['Report of points', '积分报表'],
   update: ['Tag, update or hand over', '打标签、批量修改或交接'],
   import_begin: ['Begin an import', '开始导入'],
