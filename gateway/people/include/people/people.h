@@ -12,6 +12,7 @@ void people_graph(struct exchange *x);
 void people_why(struct exchange *x);
 void people_statement(struct exchange *x);
 void people_reveal(struct exchange *x);
+void people_export(struct exchange *x);
 void people_receipt(struct exchange *x);
 /* Of the prediction {name}. */
 void people_explain_chance(struct exchange *x);

@@ -9,6 +9,7 @@ import { Button } from '../../ui/controls';
 import { Stat } from '../../ui/layout';
 import { toast } from '../../ui/states';
 import type { Graph, Profile } from './answers';
+import { ExportButton } from './ExportData';
 import { IdentityName, namespaceOf, Reveal, valueOf } from './identity';
 import { Avatar, Friend, Level } from './parts';
 import { money, nameOf, ordersOf } from './words';
@@ -99,7 +100,10 @@ export function Head({ person, graph, schema, children }: HeadProps): JSX.Elemen
             )}
           </div>
         </div>
-        <div class="row person-actions">{children}</div>
+        <div class="row person-actions">
+          {children}
+          <ExportButton oneId={person.one_id} />
+        </div>
       </header>
       <Figures person={person} schema={schema} />
     </>
