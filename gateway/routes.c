@@ -85,6 +85,7 @@ static const struct route ROUTES[] = {
     {"POST", "/v1/people/why", SOURCE_WHY, people_why, 0, NULL, NULL},
     {"POST", "/v1/people/statement", SOURCE_STATEMENT, people_statement, 0, NULL, NULL},
     {"POST", "/v1/people/reveal", SOURCE_REVEAL, people_reveal, 0, NULL, NULL},
+    {"POST", "/v1/people/export", SOURCE_EXPORT, people_export, 0, NULL, NULL},
     {"POST", "/v1/people/adjust", SOURCE_ADJUST, people_adjust, 0, NULL, NULL},
     {"POST", "/v1/people/redeem", SOURCE_REDEEM, people_redeem, 0, NULL, NULL},
     {"GET", "/v1/me", SOURCE_WRITE, people_me, ROUTE_CORS | ROUTE_MEMBER, NULL, NULL},

@@ -110,6 +110,7 @@ ROUTES = {
     "GET /v1/coupon-kinds": alike(),
     "GET /v1/coupon-kinds/{name}": alike(status=404),
     "POST /v1/people/statement": alike(PERSON),
+    "POST /v1/people/export": alike(PERSON),
     "POST /v1/people/reveal": alike({"ref": "$REF"}),
     **{f"POST /v1/people/{verb}": DENIED for verb in ("preview", "unlink", "link", "free", "erase", "receipt")},
     "POST /v1/segments/count": alike(SEGMENT),

@@ -27,7 +27,7 @@ add_library(oneid_ctl STATIC
     ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     models/model_show.c models/predict.c models/recommend.c models/recommend_get.c models/verbs.c
     people/audit.c people/change.c people/consent.c people/erased.c people/get_many.c people/grant.c people/graph.c people/person.c
-    people/hash.c people/hash_link.c people/sidebar.c
+    people/export_person.c people/hash.c people/hash_link.c people/sidebar.c
     people/history.c people/history_table.c people/points.c people/preview.c
     resume/audited.c resume/catalogue.c resume/decide.c resume/erases.c resume/note.c resume/old_folders.c resume/outward.c
     resume/hold.c resume/posts.c resume/resume.c resume/start.c resume/withdrawals.c

@@ -166,6 +166,7 @@ export const GATEWAY = {
   too_many_streams: '网关最多为每个来源提供 $1 个订阅，共 $2 个，请先关闭一个',
   watch_ids_need_read: '订阅识别号需要读取权限',
   watch_fields_need_read: '订阅字段需要读取权限',
+  person_keeps_changing: '客户资料一直在变化，未能导出；请重试',
   export_cancelled: '导出已取消',
   shards_too_late: '有分片超时未响应',
   export_too_many_namespaces: '最多可导出 16 种身份类型',
