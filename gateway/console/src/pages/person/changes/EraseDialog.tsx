@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { texts } from '../../../core/texts';
 import { Check } from '../../../ui/fields';
 import type { Preview } from '../answers';
+import { ExportData } from '../ExportData';
 import { ChangeDialog, type DialogProps, usePlan } from './ChangeDialog';
 import { SideCard } from './SideCard';
 
@@ -35,6 +36,7 @@ export function EraseDialog(props: DialogProps & { oneId: string }): JSX.Element
   );
   return (
     <ChangeDialog {...props} plan={plan} title={t.title} confirm={t.confirm} isHeld={!isSure} show={show}>
+      <ExportData oneId={props.oneId} />
       <p class="muted">{t.hint}</p>
     </ChangeDialog>
   );
