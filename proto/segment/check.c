@@ -98,7 +98,8 @@ enum error_code check_trait(struct parser *p, const struct token *name,
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          CODED(identity_as_trait,
                                "column %u: expected a trait, found an identity; write "
-                               "has(%s), or get one person by the key %s:VALUE"),
+                               "has(%s) for all who have one; no condition takes a value of %s, "
+                               "so search for that person instead"),
                          name->column, ns->name, ns->name);
     const struct schema_consent *consent = schema_consent_by_name(p->schema, name->text);
     if (consent)
