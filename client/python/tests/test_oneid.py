@@ -1,4 +1,5 @@
 """tests/integration/test_library.py runs this with a fresh cluster at $ONEID_ROUTER."""
+import datetime
 import os
 import pathlib
 import pickle
@@ -9,6 +10,7 @@ import time
 import traceback
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
 
 import oneid
 from oneid._ffi import DECLARATIONS, ffi
@@ -209,6 +211,18 @@ class ClientTest(unittest.TestCase):
         sent = self.client.ingest("a", ids, traits={"city": float("nan")}, counters={"points": 1, "qty": float("nan")})
         self.assertEqual((sent["duplicate"], sent["ignored"]), (False, 2))
         self.assertEqual(self.client.get("member", "dirty")["counters"], {"points": 1})
+
+    def test_values_of_a_database_driver(self):
+        for member, birth in (("day", datetime.date(1993, 5, 1)), ("time", datetime.datetime(1993, 5, 1))):
+            sent = self.client.ingest(None, {"member": member}, traits={"birth": birth}, name="sale",
+                                      counters={"points": Decimal("120.00")},
+                                      fields={"order_no": member, "amount": Decimal("99.10")})
+            person = self.client.get("member", member)
+            self.assertEqual((sent["ignored"], person["traits"], person["counters"]),
+                             (0, {"birth": "1993-05-01"}, {"points": 120}))
+        self.assertEqual(self.client.count("birth = 1993-05-01 and sum(sale.amount, 2d) = 99.1"), 2)
+        self.fails("INVALID", self.client.ingest, "a", {"member": "day"}, name="sale",
+                   fields={"amount": Decimal("NaN")})
 
     def test_a_retry_with_its_stamp_loses_to_a_later_event(self):
         ids = {"member": "cy"}

@@ -4,6 +4,7 @@ import datetime
 import logging
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from decimal import Decimal
 from typing import Any
 
 from ._automations import Automation, AutomationCalls
@@ -55,7 +56,7 @@ def _field(name: str, value: object) -> object:
         return None
     if isinstance(value, bool):
         return int(value) if name in ("void", "original", "refund") else value
-    return "1" if name == "refund" and isinstance(value, int) and value == 1 else value
+    return "1" if name == "refund" and isinstance(value, (int, Decimal)) and value == 1 else value
 
 
 class _Arguments:
@@ -120,6 +121,10 @@ class _Arguments:
         return self.counted(field, "value", [{"name": self.name(k), **self.value(v)} for k, v in dict(values).items()])
 
     def value(self, value):
+        if isinstance(value, Decimal):
+            value = int(value) if value.is_finite() and value == int(value) else float(value)
+        if isinstance(value, datetime.date):
+            value = value.isoformat()
         if value is None:
             return {"type": lib.ONEID_NULL}
         if isinstance(value, int) and not isinstance(value, bool):
