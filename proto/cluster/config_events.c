@@ -17,7 +17,8 @@ enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN
  * @key history_days (`keep_days` with a `key`, else none): Each event is kept whole for 1 to
  * {HISTORY_DAYS_MAX} days. With a `key`, it is at least `keep_days`.
  * @key lines: The fields of a line, written like `fields`.
- * @key charges: Money fields within `amount` that are not goods, such as `[shipping, tax]`.
+ * @key charges: Fields within `amount` that are not goods, such as `[shipping, tax]`. They are
+ * money, also if their type is `number`.
  * @key earn: Up to {EARN_RULES_MAX} rules that give points.
  * @key search (true for `order`, else false): If true, people can be found by the `key`.
  * @key passive: Sent by One-ID, the event does not keep a person whom the undo of an import would
@@ -225,6 +226,10 @@ static void read_charges(struct events_reading *r, struct config_node n, struct 
         struct config_node item = config_item(n, i);
         const char *name = config_name(item);
         const struct schema_field *f = schema_field_by_name(e, bytes_of_str(name));
+        if (f && f->type == FIELD_NUMBER && !f->is_money) { /* as a part of `amount`, it is money */
+            schema_needs(r->schema, RULES_ONE_MODEL);
+            e->fields[f - e->fields].is_money = true;
+        }
         if (!f || !f->is_money)
             config_fail(item,
                         CODED(schema_needs_money_field,

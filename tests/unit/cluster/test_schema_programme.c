@@ -128,6 +128,20 @@ static void test_each_new_key_needs_the_rules(void **state)
     }
 }
 
+static void test_a_number_among_the_charges_is_money(void **state)
+{
+    (void)state;
+    struct schema_version *v =
+        stored("events: {order: {fields: {amount: number, shipping: number, weight: number}, "
+               "charges: [shipping], metrics: [count], keep_days: 9}}\n");
+    const struct schema_event *e = schema_event_by_name(&v->config->schema, bytes_of_str("order"));
+    const struct schema_field *f = schema_field_by_name(e, bytes_of_str("shipping"));
+    assert_true(f->is_money && f->is_charge);
+    assert_false(schema_field_by_name(e, bytes_of_str("weight"))->is_money);
+    assert_int_equal(v->config->schema.least_rules, RULES_ONE_MODEL);
+    schema_version_drop(v);
+}
+
 /* An old log may hold such a schema, which its shard refused. The numbers are release 0.6's. */
 static void test_later_keys_need_later_rules(void **state)
 {
@@ -334,6 +348,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_mistakes_are_named),
         cmocka_unit_test(test_each_new_key_needs_the_rules),
+        cmocka_unit_test(test_a_number_among_the_charges_is_money),
         cmocka_unit_test(test_later_keys_need_later_rules),
         cmocka_unit_test(test_conditions_hold_as_written),
         cmocka_unit_test(test_a_damaged_schema_is_refused_or_can_be_stored),
