@@ -42,6 +42,12 @@ static enum error_code parse_membership(struct parser *p, enum keyword k, uint32
         return rc;
     if (k == KEYWORD_HAS) {
         rc = check_namespace(p, &name, &e->ns);
+        const struct schema_trait *t = rc ? schema_trait_by_name(p->schema, name.text) : NULL;
+        if (t)
+            rc = error_set(p->err, ERR_UNKNOWN_NAME,
+                           CODED(trait_as_identity, "column %u: expected an identity namespace, "
+                                                    "found a trait; write exists(%s)"),
+                           name.column, t->name);
     } else if (k == KEYWORD_EXISTS) {
         rc = check_trait(p, &name, &e->trait);
     } else {

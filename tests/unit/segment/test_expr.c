@@ -307,6 +307,8 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
         {"order > 1", ERR_UNKNOWN_NAME, "column 1: expected a trait, found an event"},
         {"exists(pionts)", ERR_UNKNOWN_NAME,
          "column 8: unknown trait 'pionts'; did you mean 'points'?"},
+        {"has(city)", ERR_UNKNOWN_NAME,
+         "column 5: expected an identity namespace, found a trait; write exists(city)"},
         {"has(fone)", ERR_UNKNOWN_NAME,
          "column 5: unknown identity namespace 'fone'; did you mean 'phone'?"},
         {"tags(vip)", ERR_UNKNOWN_NAME, "column 1: unknown function 'tags'; did you mean 'tag'?"},
