@@ -4,6 +4,8 @@
  *   a receipt    the phone's person ─> that person's last records ─> a new version of the record
  *   an opt-out   the identity's person ─> an adjustment
  *
+ * A receipt that says "unsubscribed" ends with the adjustment too.
+ *
  * Every write names a One-ID, so none can make a person, link an identity, or undo an erase. */
 #include "collector_internal.h"
 
@@ -226,6 +228,14 @@ static void bill(struct version *v, unsigned billed)
     v->fields[parts - v->fields].real = billed;
 }
 
+static void withdraw(struct entry *e);
+
+/* Aliyun's code for a recipient who has unsubscribed, or cannot get such messages. */
+static bool withdraws(const struct entry *e)
+{
+    return e->f.kind == FEEDBACK_FAILED && *e->consent && strcmp(e->f.text, "USER_REJECT") == 0;
+}
+
 static void on_written(void *ctx, const struct oneid_result *r)
 {
     struct entry *e = ctx;
@@ -234,6 +244,8 @@ static void on_written(void *ctx, const struct oneid_result *r)
     if (e->sent) {
         close_call(e);
         drop(e, true);
+    } else if (withdraws(e)) {
+        withdraw(e);
     } else {
         finish(e, e->f.kind == FEEDBACK_FAILED ? RESULT_FAILED : RESULT_DELIVERED);
     }
@@ -305,11 +317,15 @@ static void apply_receipt(struct entry *e, const struct oneid_history_item *item
 {
     const enum state state = e->f.kind == FEEDBACK_FAILED ? STATE_FAILED : STATE_DELIVERED;
     struct version v = {0};
+    e->f.at_ms = item->ts_ms; /* a yes since the message beats a late or repeated receipt */
     for (enum state known = state; known <= STATE_DELIVERED; known++) {
-        if (strcmp(text_of(item, "state"), STATES[known]) == 0) {
+        if (strcmp(text_of(item, "state"), STATES[known]) != 0)
+            continue;
+        if (known == state && withdraws(e)) /* an earlier attempt may have stopped before that */
+            withdraw(e);
+        else
             finish(e, RESULT_REPEATED);
-            return;
-        }
+        return;
     }
     for (const struct oneid_value *f = item->fields; f < item->fields + item->n_fields; f++) {
         if (strcmp(f->name, "state") != 0 && strcmp(f->name, "code") != 0 && v.n < FIELDS_MAX - 5)
@@ -321,8 +337,6 @@ static void apply_receipt(struct entry *e, const struct oneid_history_item *item
     add_text(&v, "code", e->f.text);
     write_version(e, &v, item->ts_ms, state);
 }
-
-static void withdraw(struct entry *e);
 
 static bool is_fresh_claim(const struct oneid_history_item *item)
 {
@@ -403,7 +417,7 @@ static void withdraw(struct entry *e)
         .size = sizeof RELAY, .source = "receipts", .reason = "customer_request"};
     const struct iso_text at = iso_time_stamp(e->f.at_ms, ISO_MILLISECONDS);
     char proof[PROOF_SIZE], id[40];
-    if (e->sent)
+    if (e->f.kind != FEEDBACK_OPT_OUT)
         (void)snprintf(proof, sizeof proof, "%s: refused with %s", e->channel->name, e->f.text);
     else
         (void)snprintf(proof, sizeof proof, "%s: reply \"%s\"%s%s", e->channel->name, e->f.text,

@@ -163,6 +163,19 @@ class ReceiptTest(unittest.TestCase):
         self.assertEqual(self.statements(phone)[0]["proof"], "ten: refused with FailedOperation.PhoneNumberInBlacklist")
         self.assertEqual(self.cluster.total("count(message where automation = stopped, 30d)"), 0)
 
+    def test_a_receipt_that_means_unsubscribed_withdraws(self):
+        (left, one), (busy, two), (stranger, _) = self.sent("left", "abroad", 3)
+        body = [{"phone_number": phone, "success": False, "err_code": code, "biz_id": its_id} for phone, code, its_id in
+                ((left, "USER_REJECT", one["id"]), (busy, "MK:0001", two["id"]), (stranger, "USER_REJECT", "a^other"))]
+        self.api.post(callback("abroad"), body[:2])
+        self.api.post(callback("ali"), body[2:])
+        self.assertEqual([self.is_withdrawn(phone) for phone in (left, busy, stranger)], [True, False, False])
+        self.assertEqual(self.message(left), one | {"state": "failed", "code": "USER_REJECT"})
+        self.assertEqual(self.statements(left)[0]["proof"], "abroad: refused with USER_REJECT")
+        self.cluster.events([{"ids": {"phone": left}, **yes_at(time.time())}])
+        self.api.post(callback("abroad"), body[:1])
+        self.assertFalse(self.is_withdrawn(left))
+
     def test_the_provider_has_the_last_word_on_parts(self):
         ((_, long),) = self.sent("long", "ten", 1, "LONG")
         ((phone, short),) = self.sent("short", "abroad", 1)
