@@ -1,7 +1,10 @@
 #include "definitions.h"
 
 #include <automation/automation.h>
+#include <base/clock.h>
 #include <base/file.h>
+#include <cluster/schema_version.h>
+#include <oneid/admin.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -64,6 +67,23 @@ int definitions_change(const struct options *o, const char *done,
     return rc;
 }
 
+/* Days and times are the cluster's, such as a coupon's last day in a preview. Without a cluster
+ * file, the schema in force names the zone. */
+static void take_zone(const struct session *s)
+{
+    struct oneid_result *r = s->config ? NULL : session_wait(oneid_schema_get(s->client, 0));
+    const struct oneid_schema *live = r ? oneid_result_schema(r) : NULL;
+    struct schema_version *v = NULL;
+    struct error err;
+    if (live)
+        (void)schema_version_open(live->version, bytes_of_str(live->text), &v, &err);
+    const struct cluster_config *c = v ? v->config : s->config;
+    if (c && clock_set_timezone(c->timezone) != 0)
+        complain("note: this system lacks the time zone %s; install tzdata", c->timezone);
+    schema_version_drop(v);
+    oneid_result_free(r);
+}
+
 int definitions_run(const struct options *o, const struct definitions_verb *verbs,
                     const char *expected)
 {
@@ -83,8 +103,10 @@ int definitions_run(const struct options *o, const struct definitions_verb *verb
     }
     struct session s;
     int rc = session_open_interruptible(&s, o);
-    if (rc == EXIT_OK)
+    if (rc == EXIT_OK) {
+        take_zone(&s);
         rc = v->run(&s, o);
+    }
     session_close(&s);
     return rc;
 }
