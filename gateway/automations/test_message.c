@@ -5,11 +5,13 @@
 #include <automations/runner.h>
 #include <base/alloc.h>
 #include <base/coded.h>
+#include <base/hash.h>
 #include <client/campaigns.h>
 #include <formats/codes.h>
 #include <push/stored.h>
 #include <push/templates.h>
 #include <health/messages.h>
+#include <oneid/admin.h>
 #include <review/letters.h>
 #include <review/review.h>
 
@@ -33,7 +35,8 @@ struct test_message {
     struct automation definition;
     const struct automation_step *step;
     struct receiver receiver; /* its own, since the runner's are fresh only with the lease */
-    const struct oneid_sidebar_coupon *example; /* stands for that of a run; NULL: none */
+    struct wording_gifts gifts;
+    uint64_t request; /* the hash of its `request_id`; 0: it has none */
     struct recommend_fields lists;
     struct letter *letter;
     bool has_ended;
@@ -124,55 +127,82 @@ static bool is_welcome(const struct oneid_profile *p, const struct cluster_webho
            (!s->consent || oneid_profile_has_consent(p, s->consent));
 }
 
-/* The key is new, so that a receiver drops neither a second test nor the real post. */
-static void send_letter(struct test_message *t, const struct oneid_result *r)
+static void send_letter(struct test_message *t, const struct oneid_result *reserved)
+{
+    if (reserved && oneid_result_allowances(reserved)->exceeded)
+        answer(t, "skipped", "already_sent");
+    else
+        letter_send(t->letter, &t->receiver, on_posted, on_verdict, t);
+}
+
+/* A request holds an allowance of one message. The cluster keeps that until the day ends, so a
+ * retry sends nothing at any gateway. */
+static void reserve(struct test_message *t)
+{
+    static const struct oneid_allowance_charge ONE = {"test_message", 1, 1};
+    uint8_t id[ONEID_RESERVATION_ID_SIZE];
+    char holder[32];
+    randombytes_buf(id, sizeof id);
+    (void)snprintf(holder, sizeof holder, "test-%016" PRIx64, t->request ^ t->person);
+    await(t, oneid_allowance_reserve(t->runner->g->client, holder, id, &ONE, 1, 0), send_letter);
+}
+
+/* The key is new, so that a receiver drops neither a second test nor the real post. A test ignores
+ * conditions, so a person whose way gives no coupon reads of the last one. */
+static void write_letter(struct test_message *t, const struct oneid_result *r)
 {
     const struct oneid_sidebar *s = oneid_result_sidebar(r);
     const struct cluster_webhook *w = t->receiver.config;
     char key[2 * AUTOMATION_KEY_SIZE];
     (void)snprintf(key, sizeof key, "%s/%s/test-%" PRId64, t->definition.name, t->step->name,
                    clock_wall_ms());
-    const struct wording_case c = {w, s, t->runner->labels, .example = t->example,
-                                   .lists = &t->lists};
+    const struct oneid_sidebar_coupon *own = wording_gifts_choose(&t->gifts, s);
+    const struct wording_case c = {
+        w, s, t->runner->labels, .example = own->issued ? own : t->gifts.last, .lists = &t->lists};
     t->letter = letter_new(&t->definition, t->step, key, &c);
     if (!is_welcome(s->profile, w, t->step))
         answer(t, "skipped", "no_consent");
     else if (t->letter->obstacle)
         answer(t, "skipped", t->letter->obstacle);
+    else if (t->request)
+        reserve(t);
     else
-        letter_send(t->letter, &t->receiver, on_posted, on_verdict, t);
+        send_letter(t, NULL);
 }
 
 static void read_sidebar(void *ctx)
 {
     struct test_message *t = ctx;
     const struct recommend_answer *refused = recommend_fields_error(&t->lists);
-    const char *fields[1 + WORDING_FIELDS_MAX] = {"one_id"};
+    const char *fields[1 + WORDING_FIELDS_MAX] = {t->gifts.field ? t->gifts.field : "one_id"};
     const size_t n = letter_add_fields(NULL, t->step, &t->arena, fields, 1);
     if (refused)
         refuse(t, refused->code, refused->text);
     else
-        await(t, oneid_get_sidebar(client_of(t), NULL, t->person, fields, n, 0), send_letter);
+        await(t, oneid_get_sidebar(client_of(t), NULL, t->person, fields, n, 0), write_letter);
 }
 
-/* `r` may have the kind of the run's coupon. */
-static void read_person(struct test_message *t, const struct oneid_result *r)
+/* `r` has the kind that was asked for; NULL: none was. */
+static void read_kinds(struct test_message *t, const struct oneid_result *r)
 {
-    const struct oneid_coupon_kinds *all = oneid_result_coupon_kinds(r);
-    t->example = all && all->n_kinds > 0 ? wording_example(all->kinds[0], &t->arena) : NULL;
+    if (r)
+        wording_gifts_take(&t->gifts, oneid_result_coupon_kinds(r), &t->arena);
+    const char *kind = wording_gifts_next(&t->gifts);
+    if (kind) {
+        await(t, oneid_coupon_kinds(client_of(t), kind, NULL, 0), read_kinds);
+        return;
+    }
     letter_lists_prepare(&t->runner->lists, t->step, t->person, &t->arena, &t->lists);
     recommend_fields_read(&t->lists, read_sidebar, t);
 }
 
-static void read_kind(struct test_message *t, const struct oneid_result *r)
+static void refuse_rehearsal(struct test_message *t, const struct oneid_result *r)
 {
-    const char *kind = t->step->send ? wording_kind_before(&t->definition, t->step) : NULL;
+    t->gifts = (struct wording_gifts){.automation = &t->definition, .step = t->step};
     if (t->is_campaign ? campaigns_of(r)->rehearsal : oneid_result_automations(r)->rehearsal)
         refuse(t, ONEID_ERR_CONFLICT, CODED(cluster_is_rehearsal, "the cluster is a rehearsal"));
-    else if (kind)
-        await(t, oneid_coupon_kinds(client_of(t), kind, NULL, 0), read_person);
     else
-        read_person(t, r);
+        read_kinds(t, NULL);
 }
 
 /* A saved definition keeps its copies of templates. */
@@ -214,7 +244,7 @@ static void check(struct test_message *t, const struct oneid_result *listed)
     await(t,
           oneid_automation_check(oneid_relay(t->runner->g->client, &relay), t->name,
                                  (const char *)t->definition.text.data, 0),
-          read_kind);
+          refuse_rehearsal);
 }
 
 static void read_automation(struct test_message *t)
@@ -232,7 +262,7 @@ static void take_campaign(struct test_message *t, const struct oneid_result *r)
     else if (prepare(t, row->text, &err) != ERR_OK)
         refuse(t, ONEID_ERR_INVALID, err.msg);
     else
-        read_kind(t, r);
+        refuse_rehearsal(t, r);
 }
 
 /* An automation and a campaign never share a name, so oneidctl need not say which it means. */
@@ -280,16 +310,16 @@ void automations_test(struct exchange *x)
                        ? json_loadb((const char *)text.data, text.len, JSON_REJECT_DUPLICATES, NULL)
                        : NULL,
            *definition = NULL;
-    const char *step, *key;
+    const char *step, *key, *request = NULL;
     uint64_t person = 0;
     if (*exchange_raw_query(x) ||
-        json_unpack(body, "{s:s, s:s, s?o !}", "step", &step, "key", &key, "definition",
-                    &definition) != 0 ||
+        json_unpack(body, "{s:s, s:s, s?o, s?s !}", "step", &step, "key", &key, "definition",
+                    &definition, "request_id", &request) != 0 ||
         (!strchr(key, ':') && (!oneid_parse(key, &person) || person == 0))) {
         exchange_fail(x, 400, "invalid",
                       CODED(test_body_form,
                             "expected only a body with 'step', 'key' (namespace:value, or a "
-                            "One-ID), and perhaps 'definition'"));
+                            "One-ID), and perhaps 'definition' and 'request_id'"));
     } else {
         struct test_message *t =
             begin(exchange_module(x, &AUTOMATIONS_MODULE), exchange_param(x, "name"), step);
@@ -297,6 +327,7 @@ void automations_test(struct exchange *x)
         const struct oneid_identity id = {exchange_keep(x, bytes_of(key, len)),
                                           oneid_str_of(key + len + !person)};
         t->x = x;
+        t->request = request && *request ? hash64(bytes_of_str(request)) | 1 : 0;
         t->text = definition ? json_dumps(definition, JSON_COMPACT | JSON_ENCODE_ANY) : NULL;
         await(t, oneid_get(client_of(t), person ? NULL : &id, person, 0), find_definition);
     }
@@ -325,7 +356,8 @@ void test_message_sweep(struct runner *r)
 {
     for (struct test_message *t = LIST_FIRST(&r->tests), *next; t; t = next) {
         next = LIST_NEXT(t, link);
-        const bool cuts = r->is_stopped && t->letter && !t->has_ended;
+        const bool cuts =
+            r->is_stopped && t->letter && !t->has_ended && (t->letter->post || t->letter->sending);
         if (cuts)
             answer(t, "unknown", "");
         if (!t->has_ended)

@@ -173,7 +173,8 @@ static enum error_code check_step(const struct automation *a, const struct autom
         return error_set(err, ERR_INVALID,
                          CODED(run_lacks_order, "the template names run.order, which only an "
                                                 "automation with 'once: order' has"));
-    if (wording_uses(s->send, TEMPLATE_COUPON) && !wording_kind_before(a, s))
+    if (wording_uses(s->send, TEMPLATE_COUPON) &&
+        !wording_gifts_next(&(struct wording_gifts){.automation = a, .step = s}))
         return error_set(
             err, ERR_INVALID,
             CODED(run_lacks_coupon,

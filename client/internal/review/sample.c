@@ -5,15 +5,19 @@
 
 #include <base/arena_must.h>
 #include <cluster/provider.h>
+#include <formats/value.h>
+#include <oneid/directory.h>
 #include <review/wording.h>
 
+#include <jansson.h>
 #include <math.h>
 
 enum { SAMPLE_MAX = 1000, OBSTACLES = 4 };
 
 struct review_sample {
-    enum { SAMPLE_KIND, SAMPLE_PEOPLE, SAMPLE_READS } stage;
-    const struct oneid_sidebar_coupon *example;
+    enum { SAMPLE_LABELS, SAMPLE_KINDS, SAMPLE_PEOPLE, SAMPLE_READS } stage;
+    struct bytes labels; /* the directory's entry; empty for a caller who may not read it */
+    struct wording_gifts gifts;
     uint64_t people[SAMPLE_MAX];
     size_t n_people, n_asked;
     uint64_t n_read, n_sent, parts, skipped[OBSTACLES], cut[AUTOMATION_PARAMS_MAX];
@@ -44,17 +48,18 @@ struct oneid_call *sample_ask(struct review *r, struct oneid_client *client)
     const struct automation_step *step = &r->definition.steps[r->sampled_step];
     const struct oneid_top_query q = {
         .size = sizeof q, .limit = SAMPLE_MAX, .sort = "bucket(\"sample\")"};
-    const char *fields[1 + WORDING_FIELDS_MAX] = {"one_id"};
     if (!r->sample) {
         r->sample = arena_must_zero(r->arena, sizeof *r->sample);
-        r->sample->stage =
-            step->send && wording_uses(step->send, TEMPLATE_COUPON) ? SAMPLE_KIND : SAMPLE_PEOPLE;
+        r->sample->gifts = (struct wording_gifts){.automation = &r->definition, .step = step};
     }
     struct review_sample *s = r->sample;
-    if (s->stage == SAMPLE_KIND)
-        return oneid_coupon_kinds(client, wording_kind_before(&r->definition, step), NULL, 0);
+    if (s->stage == SAMPLE_LABELS)
+        return oneid_directory_get(client, ONEID_ENTRY_LABELS, "labels", 0);
+    if (s->stage == SAMPLE_KINDS)
+        return oneid_coupon_kinds(client, wording_gifts_next(&s->gifts), NULL, 0);
     if (s->stage == SAMPLE_PEOPLE)
         return oneid_top(client, r->steps[r->sampled_step].audience, &q, 0);
+    const char *fields[1 + WORDING_FIELDS_MAX] = {s->gifts.field ? s->gifts.field : "one_id"};
     const size_t n = step->send ? wording_add_fields(step->send, NULL, r->arena, fields, 1) : 1;
     return oneid_get_sidebar(client, NULL, s->people[s->n_asked++], fields, n, 0);
 }
@@ -64,7 +69,10 @@ static void word(const struct review *r, const struct oneid_sidebar *person)
 {
     const struct automation_step *step = &r->definition.steps[r->sampled_step];
     struct review_sample *s = r->sample;
-    const struct wording_case c = {risks_webhook_of(r, step), person, .example = s->example};
+    json_t *labels =
+        s->labels.len ? json_loadb((const char *)s->labels.data, s->labels.len, 0, NULL) : NULL;
+    const struct wording_case c = {risks_webhook_of(r, step), person, labels,
+                                   .example = wording_gifts_choose(&s->gifts, person)};
     struct arena arena = {0};
     struct wording w = {0};
     if (step->send)
@@ -80,6 +88,7 @@ static void word(const struct review *r, const struct oneid_sidebar *person)
         for (size_t i = 0; i < step->send->n_values; i++)
             s->cut[i] += w.values[i].state == WORDING_CUT;
     }
+    json_decref(labels);
     arena_close(&arena);
 }
 
@@ -119,10 +128,13 @@ static void finish(struct review *r)
 void sample_take(struct review *r, const struct oneid_result *result)
 {
     struct review_sample *s = r->sample;
-    if (s->stage == SAMPLE_KIND) {
-        const struct oneid_coupon_kinds *all = oneid_result_coupon_kinds(result);
-        s->example = all && all->n_kinds > 0 ? wording_example(all->kinds[0], r->arena) : NULL;
-        s->stage = SAMPLE_PEOPLE;
+    const struct oneid_entries *entries = oneid_result_entries(result);
+    if (entries && entries->n_entries > 0)
+        s->labels = arena_must_copy(r->arena, bytes_of_str_of(entries->entries[0]->value));
+    if (s->stage == SAMPLE_KINDS)
+        wording_gifts_take(&s->gifts, oneid_result_coupon_kinds(result), r->arena);
+    if (s->stage < SAMPLE_PEOPLE) {
+        s->stage = wording_gifts_next(&s->gifts) ? SAMPLE_KINDS : SAMPLE_PEOPLE;
         return;
     }
     const struct oneid_table *t = oneid_result_table(result);
@@ -141,7 +153,8 @@ bool sample_excuse(struct review *r, const struct oneid_result *result)
     const enum oneid_code code = oneid_result_code(result);
     if (code == ONEID_ERR_DENIED)
         r->sample->n_people = r->sample->n_asked;
-    else if (code != ONEID_ERR_NOT_FOUND && code != ONEID_ERR_ERASED)
+    else if (code != ONEID_ERR_NOT_FOUND && code != ONEID_ERR_ERASED &&
+             r->sample->stage != SAMPLE_LABELS)
         return false;
     sample_take(r, result);
     return true;

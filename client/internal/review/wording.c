@@ -144,6 +144,11 @@ static const struct oneid_sidebar_value *find_field(const struct oneid_sidebar *
     return NULL;
 }
 
+static int64_t whole_number(const struct oneid_sidebar_value *v)
+{
+    return v->value.type == ONEID_REAL ? (int64_t)v->value.real : v->value.integer;
+}
+
 static struct found from_list(const struct maker *m, const struct automation_param *p, bool is_long)
 {
     if (!m->c->person || !m->c->lists)
@@ -292,8 +297,7 @@ static const struct oneid_sidebar_coupon *find_coupon(const struct maker *m)
     const struct oneid_sidebar_coupon *best = NULL;
     if (c->example || !c->person)
         return c->example;
-    if (gifts && (!run || (run->value.type == ONEID_REAL ? (int64_t)run->value.real
-                                                         : run->value.integer) != c->run))
+    if (gifts && (!run || whole_number(run) != c->run))
         return NULL;
     for (size_t i = 0; i < c->person->n_coupons; i++) {
         const struct oneid_sidebar_coupon *k = c->person->coupons[i];
@@ -310,7 +314,7 @@ static const struct oneid_sidebar_coupon *find_coupon(const struct maker *m)
 static struct found from_coupon(const struct maker *m, const char *field, bool is_long)
 {
     const struct oneid_sidebar_coupon *k = find_coupon(m);
-    if (!k)
+    if (!k || !k->issued)
         return (struct found){0};
     const struct oneid_issued_coupon *issued = k->issued;
     if (strcmp(field, "number") == 0)
@@ -423,7 +427,23 @@ static bool is_blank(uint32_t code)
     return code == ' ' || (meant && (!*meant || *meant == ' '));
 }
 
-/* Without control characters, and without blanks at its ends. NULL: nothing is left. */
+/* Aliyun refuses a whole SMS for an emoji, or for a symbol such as ★, ① or 【. */
+static bool is_refused(const struct cluster_provider *p, uint32_t code)
+{
+    static const uint32_t RANGES[][2] = {
+        {0xA9, 0xA9},     {0xAE, 0xAE},     {0xB2, 0xB3},       {0x200D, 0x200D},  {0x2022, 0x2022},
+        {0x203C, 0x203C}, {0x2049, 0x2049}, {0x20E3, 0x20E3},   {0x2122, 0x2139},  {0x2190, 0x21FF},
+        {0x2300, 0x2BFF}, {0x3010, 0x3011}, {0x3016, 0x3017},   {0x3030, 0x303D},  {0x3200, 0x33FF},
+        {0xE000, 0xF8FF}, {0xFE00, 0xFE0F}, {0x1F000, 0x1FAFF}, {0xE0000, 0xE01EF}};
+    for (size_t i = 0; p->kind == PROVIDER_ALIYUN_SMS && i < sizeof RANGES / sizeof *RANGES; i++) {
+        if (code >= RANGES[i][0] && code <= RANGES[i][1])
+            return true;
+    }
+    return false;
+}
+
+/* Without control characters and refused ones, and without blanks at its ends. After a digit, a
+ * blank stays in a symbol's place, or 满100★20 would read 满10020. NULL: nothing is left. */
 static const char *clean(const struct maker *m, const char *text)
 {
     const struct bytes all = bytes_of_str(text);
@@ -432,7 +452,10 @@ static const char *clean(const struct maker *m, const char *text)
     struct character c;
     for (size_t at = 0; at < all.len; at += c.len) {
         c = character_at(all, at);
-        if (character_is_control(c.code) || (len == 0 && is_blank(c.code)))
+        const bool is_dropped = is_refused(m->c->channel->provider, c.code);
+        if (is_dropped && len > 0 && isdigit((uint8_t)out[len - 1]))
+            out[len++] = ' ';
+        if (is_dropped || character_is_control(c.code) || (len == 0 && is_blank(c.code)))
             continue;
         memcpy(out + len, text + at, c.len);
         len += c.len;
@@ -591,15 +614,6 @@ void wording_make(const struct message_template *t, const struct wording_case *c
 
 /* --- a coupon that is not given yet --- */
 
-const char *wording_kind_before(const struct automation *a, const struct automation_step *s)
-{
-    for (const struct automation_step *earlier = s; earlier > a->steps;) {
-        if (template_may_name(s, --earlier))
-            return earlier->coupon;
-    }
-    return NULL;
-}
-
 static const char *text_at(const json_t *object, const char *key, const char *absent,
                            struct arena *arena)
 {
@@ -613,11 +627,13 @@ const struct oneid_sidebar_coupon *wording_example(const struct oneid_coupon_kin
     json_t *terms = json_loads(kind->definition, 0, NULL), *valid = json_object_get(terms, "valid");
     const int32_t today = clock_day_of_ms(clock_wall_ms());
     const int32_t last = today + (int32_t)json_integer_value(json_object_get(valid, "days"));
+    const char *day = format(arena, "%s", iso_time_date(today).text);
+    const char *first = text_at(valid, "from", day, arena);
     struct oneid_issued_coupon *issued = arena_must(arena, sizeof *issued);
     struct oneid_sidebar_coupon *k = arena_must(arena, sizeof *k);
     *issued = (struct oneid_issued_coupon){
         .number = "00000000000000000000",
-        .first_day = text_at(valid, "from", iso_time_date(today).text, arena),
+        .first_day = strcmp(first, day) > 0 ? first : day,
         .title = text_at(terms, "title", NULL, arena),
         .gift = text_at(terms, "gift", NULL, arena),
         .percent = json_number_value(json_object_get(terms, "percent")),
@@ -628,4 +644,41 @@ const struct oneid_sidebar_coupon *wording_example(const struct oneid_coupon_kin
                                        .issued = issued};
     json_decref(terms);
     return k;
+}
+
+const char *wording_gifts_next(struct wording_gifts *g)
+{
+    const struct automation_step *steps = g->automation->steps, *s = g->step;
+    for (; s->send && wording_uses(s->send, TEMPLATE_COUPON) && steps + g->at < s; g->at++) {
+        if (template_may_name(s, &steps[g->at]))
+            return steps[g->at].coupon;
+    }
+    return NULL;
+}
+
+/* The arm of a later step goes first, because a message names the run's last coupon. */
+void wording_gifts_take(struct wording_gifts *g, const struct oneid_coupon_kinds *all,
+                        struct arena *arena)
+{
+    const struct automation_step *s = &g->automation->steps[g->at];
+    struct buf way = {0};
+    if (all && all->n_kinds > 0)
+        g->last = g->examples[g->at] = wording_example(all->kinds[0], arena);
+    automation_compile_way(g->automation, s->within, &way);
+    g->arms = format(arena, "%.*s and (%s)%s: %zu, %s", (int)way.len, (const char *)way.data,
+                     s->condition ? s->condition : "true",
+                     s->consent ? format(arena, " and consent(%s)", s->consent) : "", g->at++,
+                     g->arms ? g->arms : "");
+    g->field = format(arena, "(case %selse %d)", g->arms, AUTOMATION_STEPS_MAX);
+    buf_free(&way);
+}
+
+const struct oneid_sidebar_coupon *wording_gifts_choose(const struct wording_gifts *g,
+                                                        const struct oneid_sidebar *person)
+{
+    static const struct oneid_sidebar_coupon NONE;
+    const struct oneid_sidebar_value *v = g->field ? find_field(person, g->field) : NULL;
+    const uint64_t at = v ? (uint64_t)whole_number(v) : 0;
+    const struct oneid_sidebar_coupon *k = !v ? g->last : at < g->at ? g->examples[at] : NULL;
+    return k ? k : &NONE;
 }

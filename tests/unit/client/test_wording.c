@@ -55,7 +55,7 @@ static void parts_follow_the_length(void **state)
         assert_int_equal(w.parts, CASES[i][1]);
         assert_int_equal(w.cost, 45000 * CASES[i][1]);
     }
-    assert_int_equal(word(PROVIDER_ALIYUN_SMS, ONE("a", ""), MOBILE, "好🍓").characters, 3);
+    assert_int_equal(word(PROVIDER_TENCENT_SMS, ONE("a", ""), MOBILE, "好🍓").characters, 3);
 }
 
 static void values_are_fitted(void **state)
@@ -87,6 +87,12 @@ static void values_are_fitted(void **state)
         {PROVIDER_WECHAT_SUBSCRIBE, WORDING_DEFAULT, ONE("name1", ", default: 会员"), "用户8812",
          "会员"},
         {PROVIDER_WECHAT_SUBSCRIBE, WORDING_NO_VALUE, ONE("phrase1", ""), "VIP", "${phrase1}"},
+        {PROVIDER_ALIYUN_SMS, WORDING_WHOLE, ONE("a", ""), "★ 小兔🐰❤️", "小兔"},
+        {PROVIDER_ALIYUN_SMS, WORDING_WHOLE, ONE("a", ""), "【新人】满100★20★", "新人满100 20"},
+        {PROVIDER_ALIYUN_SMS, WORDING_WHOLE, ONE("a", ""), "阿依·𠮷 (Zoë)", "阿依·𠮷 (Zoë)"},
+        {PROVIDER_ALIYUN_SMS, WORDING_DEFAULT, ONE("a", ", default: 会员"), "👩\u200D💻①", "会员"},
+        {PROVIDER_ALIYUN_SMS, WORDING_NO_VALUE, ONE("a", ""), "🐰", "${a}"},
+        {PROVIDER_TENCENT_SMS, WORDING_WHOLE, ONE("a", ""), "小兔🐰★", "小兔🐰★"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {

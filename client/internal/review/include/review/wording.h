@@ -77,10 +77,32 @@ const char *wording_address(const struct cluster_webhook *w, const struct oneid_
                             struct arena *arena);
 
 bool wording_uses(const struct message_template *t, enum template_source source);
-/* The kind of the last coupon that a run can have given before this step; NULL: none. */
-const char *wording_kind_before(const struct automation *a, const struct automation_step *s);
 /* A coupon of this kind as it would be given today, with a number of zeros. */
 const struct oneid_sidebar_coupon *wording_example(const struct oneid_coupon_kind *kind,
                                                    struct arena *arena);
+
+/* The coupons that a message may name, for a run that has not taken place. Set the first two
+ * members. Pass each kind of wording_gifts_next to wording_gifts_take, then read `field`. */
+struct wording_gifts {
+    const struct automation *automation;
+    const struct automation_step *step;
+    const char *field;                       /* of a sidebar; NULL: it names no coupon */
+    const struct oneid_sidebar_coupon *last; /* in the order of the definition */
+
+    /* Private. */
+    size_t at;
+    const char *arms;
+    const struct oneid_sidebar_coupon *examples[AUTOMATION_STEPS_MAX];
+};
+
+/* The name of the kind to read; NULL: none is left. */
+const char *wording_gifts_next(struct wording_gifts *g);
+/* `all` may be NULL or empty. */
+void wording_gifts_take(struct wording_gifts *g, const struct oneid_coupon_kinds *all,
+                        struct arena *arena);
+/* The `example` for the person's variants and branches, by today's data. It lacks `issued` if her
+ * way gives no coupon. `person` may be NULL. */
+const struct oneid_sidebar_coupon *wording_gifts_choose(const struct wording_gifts *g,
+                                                        const struct oneid_sidebar *person);
 
 #endif
