@@ -18,7 +18,7 @@ import { DateInput, NumberInput, Select } from '../audiences/inputs';
 import { Picker } from '../audiences/Picker';
 import { mayDefineForAll, type Messaging, type Template } from '../messages/answers';
 import { ChannelDialog, channelWords, Risks } from '../messages/ChannelDialog';
-import { Phone } from '../messages/Phone';
+import { namedGifts, Phone } from '../messages/Phone';
 import { TemplateDialog, templateWords } from '../messages/TemplateDialog';
 import type { Webhook } from './answers';
 import { amountFor, type Change, CHANGES, type StepDraft, withName } from './draft';
@@ -26,6 +26,7 @@ import { Guards, webhookOf } from './Guards';
 import { quantityText } from './parts';
 import { countersOf, pointsOf, postingOf } from './templates';
 import { TestDialog } from './TestMessage';
+import type { Gift } from './tree';
 
 const t = texts({
   change: ['Change', '操作'],
@@ -71,8 +72,8 @@ export interface StepProps extends Messaging {
   step: StepDraft;
   names: Names;
   webhooks: Webhook[];
-  /** The kind that the last coupon before this step has. */
-  coupon?: string;
+  /** Of `giftsBefore`. */
+  gifts: (Gift | undefined)[];
   /** Only `order` matters here. */
   once?: string;
   /** The schema, a channel or a template has changed. */
@@ -173,9 +174,9 @@ const menu = (label: string, value: string | undefined, options: Choices, set: (
   </Field>
 );
 
-type HintsProps = Pick<StepProps, 'step' | 'coupon' | 'once'> & { webhook: Webhook; first: string };
+type HintsProps = Pick<StepProps, 'step' | 'once'> & { webhook: Webhook; first: string; named?: Gift[] };
 
-function Hints({ step, coupon, once, webhook: { consent, cap, provider }, first }: HintsProps): JSX.Element {
+function Hints({ step, named = [], once, webhook: { consent, cap, provider }, first }: HintsProps): JSX.Element {
   const [isTesting, setTesting] = useState(false);
   const hints = [first, consent && t.always(consentName(consent)), cap && t.cap(cap.posts, quantityText(cap.per))];
   return (
@@ -184,7 +185,7 @@ function Hints({ step, coupon, once, webhook: { consent, cap, provider }, first 
       {mayDefineForAll() && provider !== 'trial' && (
         <div><Button little icon={Send} onClick={() => setTesting(true)}>{t.test}</Button></div>
       )}
-      {isTesting && <TestDialog {...{ step, coupon, once }} onClose={() => setTesting(false)} />}
+      {isTesting && <TestDialog {...{ step, once }} gifts={named} onClose={() => setTesting(false)} />}
     </>
   );
 }
@@ -208,12 +209,13 @@ function Post({ step, names: { schema }, webhooks, onSchema, onChange }: StepPro
 
 /** A channel and a template can be made here, so that the draft need not be left. */
 function Templated(props: StepProps): JSX.Element {
-  const { step, names: { schema }, channels, templates, coupon, onSchema, onChange } = props;
+  const { step, names: { schema }, channels, templates, gifts, onSchema, onChange } = props;
   const [open, setOpen] = useState<{ entry?: Template } | 'trial' | 'real'>();
   const entry = templates.find(({ name }) => name === step.send);
   const channel = channels.find(({ name }) => name === entry?.definition.channel);
   const hours = t.hours(channel?.hours.replace('..', '–') ?? '');
   const about = channel?.provider === 'trial' ? sentences(channelWords.trial, hours) : hours;
+  const named = entry && namedGifts(entry.definition, gifts);
   const choose = (send: string): void => onChange({ send });
   const close = (): void => {
     setOpen(undefined);
@@ -246,9 +248,9 @@ function Templated(props: StepProps): JSX.Element {
       ) : (
         templates.length === 0 && <p class="muted">{t.noTemplate}</p>
       )}
-      {entry && <Phone definition={entry.definition} {...{ channels, coupon }} />}
+      {entry && <Phone definition={entry.definition} {...{ channels, gifts }} />}
       {channel && !entry?.definition.service && <Risks channels={[channel]} {...{ schema, onSchema }} />}
-      {channel && <Hints {...props} webhook={channel} first={about} />}
+      {channel && <Hints {...props} webhook={channel} first={about} named={named} />}
       {typeof open === 'object' && <TemplateDialog {...props} entry={open.entry} onSaved={choose} onClose={close} />}
     </>
   );

@@ -36,6 +36,28 @@ export function wayTo(steps: StepDraft[], id: string): StepDraft[] {
   return [];
 }
 
+/** A step that gives a coupon, and the lanes that lead to it. */
+export interface Gift {
+  kind: string;
+  step: StepDraft;
+  lanes: Lane[];
+}
+
+/** The coupons that can be a member's last one at this step. `undefined` is among them if she may have none. */
+export function giftsBefore(steps: StepDraft[], id: string): (Gift | undefined)[] {
+  type Held = (Gift | undefined)[];
+  let found: Held = [];
+  const walk = (list: StepDraft[], lanes: Lane[], start: Held): Held =>
+    list.reduce((held, step) => {
+      const kind = step.changes.find((change) => change.kind === 'coupon')?.name;
+      if (step.id === id) found = held;
+      if (step.lanes) return [...new Set(step.lanes.flatMap((lane) => walk(lane.steps, [...lanes, lane], held)))];
+      return kind ? [...(step.if?.trim() || step.consent ? held : []), { kind, step, lanes }] : held;
+    }, start);
+  walk(steps, [], [undefined]);
+  return found;
+}
+
 /** The most that a member gets, on average over the variants. */
 export function mostOf(steps: Step[] | undefined, amountOf: (step: Step) => number): number {
   return (steps ?? []).reduce((sum, step) => {

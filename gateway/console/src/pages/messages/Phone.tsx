@@ -8,10 +8,13 @@ import { useLoad, useSettled } from '../../core/load';
 import { ANY_ORDER, readTop } from '../../core/sample';
 import { session } from '../../core/session';
 import { Store, useStore } from '../../core/store';
-import { texts } from '../../core/texts';
+import { sentences, texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
 import { Failure, Notice } from '../../ui/states';
+import { laneName } from '../automations/Journey';
+import { stepName } from '../automations/parts';
 import { reasonName } from '../automations/reasons';
+import type { Gift } from '../automations/tree';
 import { Brief } from '../person/Brief';
 import { Search } from '../person/Search';
 import { type Channel, type TemplateDefinition, templatePath } from './answers';
@@ -31,10 +34,16 @@ const t = texts({
     (value: string, most: number) => `“${value}”已截短为 ${most} 个字。`,
   ],
   page: [(page: string) => `Opens ${page}`, (page: string) => `点击后打开 ${page}`],
+  anyCoupon: ['The coupon is only an example.', '优惠券仅为示例。'],
+  days: ['The coupon’s dates are as if it were given today.', '优惠券的日期按今天发放计算。'],
+  number: ['The coupon’s number is only an example.', '券码仅为示例。'],
+  order: ['This member’s last order stands as an example.', '订单以这位会员最近的一笔为例。'],
+  noCoupon: ['Members who get no coupon before this step do not get the message.', '在此步骤之前没有得到优惠券的会员，不会收到这条消息。'],
   nobody: ['No member can be reached yet, so these values are examples.', '还没有可触达的会员，以上为示例内容。'],
 });
 
 const PAUSE_MS = 350;
+const COUPON = /^run\.coupon\./;
 
 /** All previews show the One-ID that was chosen last. */
 const chosen = new Store<string | undefined>(undefined);
@@ -43,21 +52,26 @@ session.subscribe(() => chosen.set(undefined));
 interface Props {
   definition: TemplateDefinition;
   channels: Channel[];
-  /** The kind that an earlier step gives. Otherwise the newest kind stands for it. */
-  coupon?: string;
+  /** Of `giftsBefore`. Without a gift, the newest kind stands for one. */
+  gifts?: (Gift | undefined)[];
 }
 
-export function Phone({ definition, channels, coupon }: Props): JSX.Element {
-  const { ids = [], sign_name } = channels.find(({ name }) => name === definition.channel) ?? {};
-  const expr = ids[0] ? `has(${quoted(ids[0])})` : 'true';
-  const sample = useLoad((signal) => readTop({ expr, sort: ANY_ORDER, limit: 1 }, signal), [expr]);
-  const key = useStore(chosen) ?? sample.data?.oneIds[0];
+export const giftName = ({ lanes, step }: Gift): string => [...lanes.map(laneName), stepName(step.name)].join(' › ');
+const valuesOf = ({ values = {} }: TemplateDefinition, source: RegExp) =>
+  Object.values(values).filter(({ of }) => source.test(of));
+export const namedGifts = (definition: TemplateDefinition, gifts: Props['gifts'] = []): Gift[] =>
+  gifts.flatMap((gift) => (gift && valuesOf(definition, COUPON).length > 0 ? [gift] : []));
+
+type BubbleProps = Omit<Props, 'gifts'> & { member?: string; waits: boolean; coupon?: string; title?: string };
+
+function Bubble({ definition, channels, member: key, waits, coupon, title }: BubbleProps): JSX.Element {
+  const { sign_name } = channels.find(({ name }) => name === definition.channel) ?? {};
   const values = Object.values(definition.values ?? {});
   const text = JSON.stringify(definition);
   const isSettled = useSettled(text, PAUSE_MS) === text;
-  const isWhole = !sample.isLoading && definition.text.trim() && values.every(({ of }) => of);
+  const isWhole = !waits && definition.text.trim() && values.every(({ of }) => of);
   const read = async (signal: AbortSignal): Promise<TemplatePreview> => {
-    const needsKind = !coupon && values.some(({ of }) => of.startsWith('run.coupon.'));
+    const needsKind = !coupon && valuesOf(definition, COUPON).length > 0;
     const kind = needsKind ? (await readKinds(signal)).find(canBeGiven)?.name : coupon;
     // The provider's id does not change the text, and is often typed last.
     const body = { key, coupon: kind, definition: { ...definition, code: definition.code || '0' } };
@@ -66,9 +80,9 @@ export function Phone({ definition, channels, coupon }: Props): JSX.Element {
   const load = useLoad(isWhole && isSettled ? read : null, [text, key, coupon], { keep: true });
   const preview = isWhole && !load.error ? load.data : undefined;
   const plain = definition.text && (sign_name ? `【${sign_name}】` : '') + definition.text;
-  const isBusy = sample.isLoading || load.isLoading || !isSettled;
   return (
-    <div class="stack tight" role="group" aria-label={t.title} aria-busy={isBusy}>
+    <div class="stack tight" aria-busy={waits || load.isLoading || !isSettled}>
+      {title && <span class="field-label">{title}</span>}
       <div class="messages-phone">
         <p class={plain ? '' : 'muted'}>{preview?.text || plain || t.blank}</p>
         {preview?.page && <span class="muted small">{t.page(preview.page)}</span>}
@@ -82,6 +96,30 @@ export function Phone({ definition, channels, coupon }: Props): JSX.Element {
       {preview?.values.map(({ name, value, state, max = 0 }) =>
         state === 'cut' && <p key={name} class="muted small">{t.cut(value, max)}</p>)}
       {load.error && <Failure error={load.error} />}
+    </div>
+  );
+}
+
+/** It shows one message for each coupon that a variant or a branch gives. */
+export function Phone({ definition, channels, gifts = [] }: Props): JSX.Element {
+  const { ids = [] } = channels.find(({ name }) => name === definition.channel) ?? {};
+  const expr = ids[0] ? `has(${quoted(ids[0])})` : 'true';
+  const sample = useLoad((signal) => readTop({ expr, sort: ANY_ORDER, limit: 1 }, signal), [expr]);
+  const key = useStore(chosen) ?? sample.data?.oneIds[0];
+  const named = namedGifts(definition, gifts);
+  const bubble = { definition, channels, member: key, waits: sample.isLoading };
+  const has = (source: RegExp): boolean => valuesOf(definition, source).length > 0;
+  const examples = sentences(has(COUPON) && named.length === 0 && t.anyCoupon, has(/^run\.coupon\.\w+_day/) && t.days,
+    has(/^run\.coupon\.number/) && t.number, has(/^run\.order\./) && t.order);
+  const skips = gifts.includes(undefined) && valuesOf(definition, COUPON).some((value) => !value.default);
+  return (
+    <div class="stack tight" role="group" aria-label={t.title}>
+      {named.length === 0 && <Bubble {...bubble} />}
+      {named.map((gift) => (
+        <Bubble key={gift.step.id} {...bubble} coupon={gift.kind} title={gifts.length > 1 ? giftName(gift) : ''} />
+      ))}
+      {examples && <p class="muted small">{examples}</p>}
+      {skips && <Notice tone="warn">{t.noCoupon}</Notice>}
       <span class="field-label">{t.member}</span>
       <Search label={t.member} onPick={({ one_id }) => chosen.set(one_id)} />
       {key ? <Brief oneId={key} /> : !sample.isLoading && <p class="muted small">{t.nobody}</p>}
