@@ -18,13 +18,13 @@ import type { Messaging } from '../messages/answers';
 import { pathOf, type Webhook } from './answers';
 import { Condition } from './Condition';
 import { CouponNotes } from './CouponNotes';
-import { couponOf, definitionOf, type Draft, faultsOf, faultsOfStep, nameOf, type StepDraft } from './draft';
+import { definitionOf, type Draft, faultsOf, faultsOfStep, nameOf, type StepDraft } from './draft';
 import { DryRunDialog } from './DryRun';
 import { EntryPanel, ownLimit } from './Entry';
 import { ENTRY, EXIT, Journey } from './Journey';
 import { Back, titleOf, words } from './parts';
 import { type Action, Gap, newStep, StepPanel } from './Steps';
-import { allSteps, laneKey, listOf, mapLists, mapSteps, wayTo } from './tree';
+import { allSteps, giftsBefore, laneKey, listOf, mapLists, mapSteps } from './tree';
 
 const t = texts({
   start: ['Check and start…', '检查并启动…'],
@@ -110,7 +110,7 @@ export function Form({ start, hasBegun, takenNames, children, ...setting }: Rend
     const [onUp, onDown] = [-1, 1].map((by) => swap(list[list.indexOf(step) + by]));
     return (
       <StepPanel {...setting} {...{ step, onUp, onDown }} isSaved={isSaved(step)} onChange={change} onRemove={remove}
-        coupon={couponOf(wayTo(steps, step.id)) || undefined} once={draft.once}>
+        gifts={giftsBefore(steps, step.id)} once={draft.once}>
         <CouponNotes plan={draft} id={step.id} />
       </StepPanel>
     );

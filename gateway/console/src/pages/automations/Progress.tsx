@@ -12,12 +12,12 @@ import { Card } from '../../ui/layout';
 import { Sentence, useSentence } from '../../ui/Sentence';
 import { Phone } from '../messages/Phone';
 import { type Report, waitingIn } from './answers';
-import { budgetedCounter, budgetedCoupon, couponOf, type Draft, type Lane, type StepDraft } from './draft';
+import { budgetedCounter, budgetedCoupon, type Draft, type Lane, type StepDraft } from './draft';
 import type { Setting } from './Form';
 import { ENTRY, EXIT, Journey, startText } from './Journey';
 import { froms, isGift, onces, quantityText, stepName, stepText, words } from './parts';
 import { outcomes, reasonName } from './reasons';
-import { allSteps, wayTo } from './tree';
+import { allSteps, giftsBefore } from './tree';
 
 const t = texts({
   people: ['Members by step', '各步骤人数'],
@@ -157,7 +157,7 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
 
   const details = (step: StepDraft): JSX.Element => (
     <Card title={stepName(step.name)} hint={stepText(step, say)}>
-      {step.copy && <Phone definition={step.copy} channels={channels} coupon={couponOf(wayTo(draft.steps, step.id))} />}
+      {step.copy && <Phone definition={step.copy} channels={channels} gifts={giftsBefore(draft.steps, step.id)} />}
     </Card>
   );
   const opened = all.find(({ id }) => id === open);

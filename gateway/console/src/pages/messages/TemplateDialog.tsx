@@ -84,12 +84,12 @@ interface Props extends Messaging {
   /** Absent: a new one. */
   entry?: Template;
   names: Names;
-  coupon?: string;
+  gifts?: Parameters<typeof Phone>[0]['gifts'];
   onSaved: (name: string) => void;
   onClose: () => void;
 }
 
-export function TemplateDialog({ entry, names, channels, templates, coupon, onSaved, onClose }: Props): JSX.Element {
+export function TemplateDialog({ entry, names, channels, templates, gifts, onSaved, onClose }: Props): JSX.Element {
   const first = channels.find(({ provider }) => provider !== 'trial') ?? channels[0];
   const [draft, setDraft] = useState(entry?.definition ?? { channel: first?.name ?? '', text: '' });
   const [typedName, setName] = useState('');
@@ -171,7 +171,7 @@ export function TemplateDialog({ entry, names, channels, templates, coupon, onSa
           </details>
           {entry && <p class="muted small">{t.copies}</p>}
         </div>
-        <Phone definition={whole} channels={channels} coupon={coupon} />
+        <Phone definition={whole} channels={channels} gifts={gifts} />
       </div>
     </Dialog>
   );
