@@ -232,6 +232,7 @@ export const EXPRESSIONS = {
   event_as_trait: '第 $1 个字符：应为属性，实际为事件；事件请用 count()、sum()、first() 或 last() 查询',
   identity_as_trait:
     '第 $1 个字符：应为属性，实际为识别号；写 has($2) 可筛选有此识别号的客户。条件不能按 $3 的值筛选，请到“客户”页搜索这位客户',
+  trait_as_identity: '第 $1 个字符：应为识别号类型，实际为属性；请写 exists($2)',
   consent_as_trait: '第 $1 个字符：应为属性，实际为授权；请写 consent($2)',
   needs_enum_field: '第 $1 个字符：应为枚举字段，实际为数值字段“$2”',
   event_not_counted: '第 $1 个字符：事件“$2”未启用 count 指标',

@@ -215,7 +215,7 @@ export const GATEWAY = {
   guide_not_aligned: '企业微信拒绝查询导购“$1”（错误码 $2），该导购的新好友未能同步',
   provider_pause: '：$1 返回 $2；请处理后恢复',
   test_step_unknown: 'step 应为一个发送消息的步骤的名称',
-  test_body_form: '请求体应包含 step 和 key（命名空间:值，或 One-ID），可选 definition，不能有其他参数',
+  test_body_form: '请求体应包含 step 和 key（命名空间:值，或 One-ID），可选 definition 和 request_id，不能有其他参数',
   step_needs_template: '步骤 $1：“$2”的服务商需要模板；请先定义模板，并用 send 代替 post',
   provider_post_closed: '步骤“$1”：用 post 直接调用服务商是 0.5 版的写法，不能再新增；请先定义模板，再用 send 发送',
   automations_refused: '服务商拒绝发送，以下自动化已暂停：',
