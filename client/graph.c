@@ -3,6 +3,7 @@
 #include "client.h"
 #include "profile.h"
 
+#include <client/refused.h>
 #include <proto/graph.h>
 
 static const struct oneid_graph *graph_of(struct builder *b, const Oneid__V1__Graph *g)
@@ -191,6 +192,18 @@ struct oneid_call *oneid_refused(struct oneid_client *c, const char *cursor, uin
         .request = {.type = REQUEST_REFUSED, .cursor = bytes_of_str(cursor), .limit = limit},
         .type = &REFUSED_LINKS};
     return client_start(c, NULL, &s, deadline_ms);
+}
+
+struct oneid_call *client_refused_of(struct oneid_client *c, const struct oneid_identity *ids,
+                                     size_t n, uint32_t limit, uint32_t deadline_ms)
+{
+    struct input in = {0};
+    struct step s = {.request = {.type = REQUEST_REFUSED,
+                                 .ids = input_identities(&in, ids, n),
+                                 .n_ids = n,
+                                 .limit = limit},
+                     .type = &REFUSED_LINKS};
+    return client_start(c, &in, &s, deadline_ms);
 }
 
 const struct oneid_refused_links *oneid_result_refused_links(const struct oneid_result *r)

@@ -398,6 +398,11 @@ static bool check_link(struct checker *c, const struct request *r)
     return check_id_count(c, r->n_ids, 2, 2) && check_reason(c, r);
 }
 
+static bool check_refused(struct checker *c, const struct request *r)
+{
+    return check_id_count(c, r->n_ids, 0, EVENT_IDENTITIES_MAX);
+}
+
 static bool check_job(struct checker *c, const struct request *r)
 {
     return r->change.len <= AUDIT_JOB_BYTES || fail(c, ERR_TOO_LARGE, "change: more than 64 KiB");

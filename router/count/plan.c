@@ -254,6 +254,23 @@ static enum error_code plan_entry(struct gather *g, const struct gather_start *s
     return set_content(g, &c->base);
 }
 
+/* The values are normalised already, as in a graph. */
+static enum error_code plan_refused(struct gather *g, const struct request *r)
+{
+    struct command *c = &g->command;
+    c->ids = arena_alloc(&g->arena, (r->n_ids + 1) * sizeof *c->ids);
+    for (const struct named_identity *id = r->ids; c->n_ids < r->n_ids; id++) {
+        const struct schema_namespace *ns = schema_namespace_by_name(g->schema, id->ns);
+        if (!ns || id->value.len == 0 || id->value.len > IDENTITY_VALUE_MAX)
+            return error_set(&g->err, ERR_INVALID, "ids: expected identities of the schema");
+        const struct bytes value = arena_copy(&g->arena, id->value);
+        if (!c->ids || !value.data)
+            return error_set(&g->err, ERR_NOMEM, "question");
+        c->ids[c->n_ids++] = (struct identity){ns->id, value};
+    }
+    return ERR_OK;
+}
+
 enum error_code plan_command(struct gather *g, const struct gather_start *s)
 {
     const struct request *r = s->request;
@@ -292,6 +309,8 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
         return models_open(g, s);
     if (g->type == REQUEST_SEARCH)
         return search_open(g);
+    if (g->type == REQUEST_REFUSED)
+        return plan_refused(g, r);
     if (g->type == REQUEST_UNDO)
         return plan_undo(g, s);
     return g->type == REQUEST_SCHEMA_APPLY ? plan_schema(g, s) : ERR_OK;

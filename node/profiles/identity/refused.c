@@ -1,9 +1,10 @@
 /* Refused pairs: one row for each, by number ('X'), found by the hash of the pair ('x'). The rows
- * that name an identity are a chain from its newest ('y'), so that an erase finds them at once. An
- * emptied row keeps its two links. */
+ * that name an identity are a chain from its newest ('y'), so that an erase or a look-up finds them
+ * at once. An emptied row keeps its two links. */
 #include "marks.h"
 
 #include <base/hash.h>
+#include <base/order.h>
 #include <cluster/rules.h>
 
 /* Beside a reason: only an undo reads the row. Such a pair has a row for each import. */
@@ -291,6 +292,69 @@ void refused_copy(struct arena *arena, struct refused_row *row)
     row->with.value = arena_copy(arena, row->with.value);
     row->message_id = arena_copy(arena, row->message_id);
     row->source = arena_copy(arena, row->source);
+}
+
+/* Emptied and hidden rows fill no page, and a million of them may lie in a row. */
+enum { REFUSED_SKIPPED_MAX = 4096 };
+
+static void list_row(const struct machine *m, struct refused_row row, struct arena *arena,
+                     struct reply *out)
+{
+    if (!refused_is_shown(m, &row))
+        return;
+    row.ts = row.import = 0;
+    refused_copy(arena, &row);
+    out->refusals[out->n_refusals++] = row;
+}
+
+/* Follows the chains of the command's identities in step, so the newest `n` rows come, each once.
+ */
+static void list_named(struct machine *m, const struct command *c, size_t n, struct arena *arena,
+                       struct reply *out)
+{
+    uint64_t next[EVENT_IDENTITIES_MAX];
+    struct stored_pair pair;
+    for (size_t i = 0; i < c->n_ids; i++)
+        next[i] = pointer_get(m, KIND_REFUSED_BY_IDENTITY, identity_digest(c->ids[i]));
+    for (size_t steps = 0; out->n_refusals < n && steps < n + REFUSED_SKIPPED_MAX; steps++) {
+        uint64_t number = 0;
+        for (size_t i = 0; i < c->n_ids; i++)
+            number = max_u64(number, next[i]);
+        if (!get_pair(m, number, &pair))
+            return;
+        for (size_t i = 0; i < c->n_ids; i++) {
+            if (next[i] == number)
+                next[i] = pair.links[pair.links[0].digest != identity_digest(c->ids[i])].older;
+        }
+        if (!pair.is_empty)
+            list_row(m, pair.row, arena, out);
+    }
+}
+
+void read_refused(struct machine *m, const struct command *c, struct arena *arena,
+                  struct reply *out)
+{
+    uint64_t number = refused_first(m, c->cursor);
+    uint64_t left = number < m->next_refused ? m->next_refused - number : 0;
+    size_t n = (size_t)(left < c->limit ? left : c->limit);
+    *out = (struct reply){.status = REPLY_OK};
+    if (n == 0)
+        return;
+    out->refusals = arena_zalloc(arena, n * sizeof *out->refusals);
+    if (!out->refusals) {
+        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+        return;
+    }
+    if (c->n_ids > 0) {
+        list_named(m, c, n, arena, out);
+        return;
+    }
+    const uint64_t end = number + (left < n + REFUSED_SKIPPED_MAX ? left : n + REFUSED_SKIPPED_MAX);
+    for (struct refused_row row; out->n_refusals < n && number < end; number++) {
+        if (refused_get(m, number, &row))
+            list_row(m, row, arena, out);
+    }
+    out->cursor = number < m->next_refused ? number - 1 : 0;
 }
 
 /* --- RELINKS: first the displaced identities, the newest first, since a limit would have kept

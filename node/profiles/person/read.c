@@ -396,34 +396,3 @@ void read_sweep(struct machine *m, msec_t now_ms, const struct command *c, struc
             sweep_row_of(&s, s.due[i], &out->sweeps[i]);
     }
 }
-
-/* --- REFUSED --- */
-
-/* Emptied and hidden rows fill no page, and a million of them may lie in a row. */
-enum { REFUSED_SKIPPED_MAX = 4096 };
-
-void read_refused(struct machine *m, const struct command *c, struct arena *arena,
-                  struct reply *out)
-{
-    uint64_t number = refused_first(m, c->cursor);
-    uint64_t left = number < m->next_refused ? m->next_refused - number : 0;
-    size_t n = (size_t)(left < c->limit ? left : c->limit);
-    *out = (struct reply){.status = REPLY_OK};
-    if (n == 0)
-        return;
-    out->refusals = arena_zalloc(arena, n * sizeof *out->refusals);
-    if (!out->refusals) {
-        reply_fail(out, ERR_NOMEM, "no memory for the reply");
-        return;
-    }
-    const uint64_t end = number + (left < n + REFUSED_SKIPPED_MAX ? left : n + REFUSED_SKIPPED_MAX);
-    for (; out->n_refusals < n && number < end; number++) {
-        struct refused_row *row = &out->refusals[out->n_refusals];
-        if (!refused_get(m, number, row) || !refused_is_shown(m, row))
-            continue;
-        row->ts = row->import = 0;
-        refused_copy(arena, row);
-        out->n_refusals++;
-    }
-    out->cursor = number < m->next_refused ? number - 1 : 0;
-}

@@ -79,7 +79,7 @@ enum command_flag {
       F(within))                                                                                   \
     X(SWEEP, 34, READ, on_sweep, IS(WHOLE), 0, 0, , F(limit) F(age_ms))                            \
     X(STATS, 35, READ, on_stats, IS(WHOLE), 0, 0, , )                                              \
-    X(REFUSED, 36, READ, on_refused, IS(WHOLE), 0, 0, , F(cursor) F(limit))                        \
+    X(REFUSED, 36, READ, on_refused, IS(WHOLE), 0, EVENT_IDENTITIES_MAX, , F(cursor) F(limit))     \
     X(CHECK, 37, SHELL, on_check, , 0, 0, , F(age_ms) F(want_content))                             \
     X(SEGMENTS, 38, READ, on_segments, , 0, 0, , F(catalogue))                                     \
     X(LEAD, 39, SHELL, on_lead, , 0, 0, F(other), )                                                \

@@ -94,8 +94,8 @@ enum request_flag {
       GROUPS, NO_LINE, IS(OPEN) IS(SCOPED) IS(QUERY), F(expr) F(by) F(by2) F(limit) F(stale_ok))   \
     X(STATS, 7, "stats", READER, GATHERS, COMMAND_STATS, check_nothing,                            \
       OTHER, NO_LINE, IS(ABOUT_CLUSTER), )                                                         \
-    X(REFUSED, 8, "refused", READER, GATHERS, COMMAND_REFUSED, check_nothing,                      \
-      REFUSALS, NO_LINE, , F(cursor) F(limit))                                                     \
+    X(REFUSED, 8, "refused", READER, GATHERS, COMMAND_REFUSED, check_refused,                      \
+      REFUSALS, NO_LINE, , F(cursor) F(limit) F(ids))                                              \
     X(STATUS, 9, "status", READER, STATUS_POLLS, 0, check_nothing,                                 \
       OTHER, NO_LINE, IS(ABOUT_CLUSTER) IS(WITHOUT_MAP), )                                         \
     X(CHECK, 10, "check", READER, GATHERS, COMMAND_CHECK, check_nothing,                           \

@@ -1,6 +1,8 @@
 #include <formats/refused.h>
 
 #include <base/alloc.h>
+#include <client/refused.h>
+#include <cluster/schema.h>
 #include <formats/value.h>
 #include <formats/codes.h>
 
@@ -61,6 +63,104 @@ void refused_emit_keys(struct emit *e, const struct shared_keys *keys, size_t n,
     emit_unsigned(e, "all", keys->n);
     emit_bool(e, "partial", is_partial);
     emit_end(e);
+}
+
+/* --- the other people of refused links --- */
+
+static bool is_same(const struct oneid_identity *a, const struct oneid_identity *b)
+{
+    return strcmp(a->ns, b->ns) == 0 &&
+           bytes_equal(bytes_of_str_of(a->value), bytes_of_str_of(b->value));
+}
+
+static bool is_named(const struct others *o, const struct oneid_identity *id)
+{
+    for (size_t i = 0; i < o->n_ids; i++) {
+        if (is_same(&o->ids[i], id))
+            return true;
+    }
+    return false;
+}
+
+void others_name(struct others *o, const struct oneid_graph *g)
+{
+    enum { OF_A_NAMESPACE = 6 };
+    for (size_t i = 0; i < g->n_nodes && o->n_ids < OTHERS_IDS_MAX; i++) {
+        const struct oneid_identity *id = &g->nodes[i]->id;
+        size_t alike = 0;
+        for (size_t k = 0; k < o->n_ids; k++)
+            alike += strcmp(o->ids[k].ns, id->ns) == 0;
+        if (alike < OF_A_NAMESPACE && strcmp(id->ns, NAMESPACE_FORMER_NAME) != 0)
+            o->ids[o->n_ids++] = *id;
+    }
+}
+
+struct oneid_call *others_ask(struct oneid_client *c, const struct others *o)
+{
+    enum { LINKS_MAX = 500 };
+    return client_refused_of(c, o->ids, o->n_ids, LINKS_MAX, OTHERS_DEADLINE_MS);
+}
+
+static bool keeps_people_apart(const struct oneid_refused_link *l)
+{
+    return l->with.ns && (strcmp(l->reason, "limit") == 0 || strcmp(l->reason, "too_large") == 0);
+}
+
+void others_take(struct others *o, const struct oneid_result *r)
+{
+    const struct oneid_refused_links *page = oneid_result_refused_links(r);
+    o->is_partial = !page || oneid_result_is_partial(r) || oneid_result_cursor(r)[0];
+    for (size_t i = 0; page && i < page->n_links; i++) {
+        const struct oneid_refused_link *l = page->links[i];
+        if (!keeps_people_apart(l) || is_named(o, &l->id) == is_named(o, &l->with))
+            continue;
+        const bool is_holder = is_named(o, &l->with);
+        if (o->n == OTHERS_MAX)
+            o->is_partial = true;
+        else
+            o->list[o->n++] = (struct other){.id = l->id,
+                                             .key = is_holder ? l->id : l->with,
+                                             .is_holder = is_holder,
+                                             .reason = l->reason,
+                                             .at_ms = l->at_ms};
+    }
+}
+
+void others_settle(struct others *o, struct other *other, const struct oneid_result *r,
+                   uint64_t self)
+{
+    const enum oneid_code code = oneid_result_code(r);
+    uint64_t person = code == ONEID_OK ? oneid_result_one_id(r) : 0;
+    o->is_partial |= code != ONEID_OK && code != ONEID_ERR_NOT_FOUND && code != ONEID_ERR_INVALID;
+    for (size_t i = 0; i < o->n; i++) {
+        if (o->list[i].one_id == person)
+            person = 0;
+    }
+    other->one_id = person == self ? 0 : person;
+}
+
+void others_emit(struct emit *e, const struct others *o)
+{
+    bool is_open = false;
+    for (const struct other *at = o->list; at < o->list + o->n; at++) {
+        if (!at->one_id)
+            continue;
+        if (!is_open)
+            emit_array(e, "refused");
+        is_open = true;
+        emit_object(e, NULL);
+        emit_one_id(e, "one_id", at->one_id);
+        if (at->id.ns)
+            emit_identity(e, "id", &at->id);
+        emit_bool(e, "holds", at->is_holder);
+        emit_string(e, "reason", at->reason);
+        emit_integer(e, "ts", at->at_ms);
+        emit_end(e);
+    }
+    if (is_open)
+        emit_end(e);
+    if (o->is_partial)
+        emit_bool(e, "refused_partial", true);
 }
 
 /* --- refused events, and ignored parts --- */
