@@ -14,6 +14,7 @@ static const struct {
     [ACTION_LINK] = {"link", "key, other, force" REASONED, 0},
     [ACTION_FREE] = {"free", "key, to" REASONED, ONEID_FREE},
     [ACTION_ERASE] = {"erase", "key, forever" REASONED, ONEID_ERASE},
+    [ACTION_CURRENT] = {"current", "key, to" REASONED, 0},
 };
 
 static struct oneid_change change_of(const struct job *j, const struct change *c)
@@ -29,7 +30,7 @@ static struct oneid_change change_of(const struct job *j, const struct change *c
 
 /* --- making the change --- */
 
-static void answer_done(struct job *j, uint64_t person)
+void change_answer_done(struct job *j, uint64_t person)
 {
     const struct change *c = j->ctx;
     struct emit *e = job_answer(j);
@@ -42,7 +43,7 @@ static void answer_done(struct job *j, uint64_t person)
     job_send(j);
 }
 
-static void fail_changed(struct job *j)
+void change_fail_changed(struct job *j)
 {
     job_fail(j, 409, "changed",
              CODED(person_changed, "the person has changed since the preview; look again"));
@@ -60,7 +61,7 @@ static void on_made(struct job *j, const struct oneid_result *r)
 {
     const struct oneid_outcome *outcome = oneid_result_outcome(r);
     if (oneid_result_code(r) == ONEID_ERR_CONFLICT && !(outcome && outcome->n_refused > 0)) {
-        fail_changed(j);
+        change_fail_changed(j);
         return;
     }
     if (!job_check(j, r))
@@ -69,7 +70,7 @@ static void on_made(struct job *j, const struct oneid_result *r)
         people_emit_receipt(job_answer(j), oneid_result_one_id(r), oneid_result_receipt(r));
         job_send(j);
     } else {
-        answer_done(j, oneid_result_one_id(r));
+        change_answer_done(j, oneid_result_one_id(r));
     }
 }
 
@@ -78,9 +79,13 @@ static void make_link(struct job *j, const struct change *c)
 {
     struct oneid_identity pair[2];
     if (link_is_same_person(c))
-        answer_done(j, oneid_result_one_id(c->first));
+        change_answer_done(j, oneid_result_one_id(c->first));
     else if (link_digest(j, c) != c->shown.second)
-        fail_changed(j);
+        change_fail_changed(j);
+    else if (j->query.force && !(exchange_source(j->x)->rights & SOURCE_ERASE) &&
+             !link_is_for_desk(j, c))
+        job_fail(j, 403, "forbidden",
+                 CODED(force_needs_erase, "force needs a source that may also erase"));
     else if (!c->second && !j->query.force)
         job_fail(j, 409, "conflict",
                  CODED(second_identity_unknown,
@@ -100,18 +105,22 @@ static void make_change(struct job *j, const struct change *c)
                                   .fingerprint = c->shown.fingerprint,
                                   .epoch = (uint32_t)c->shown.epoch};
     if (c->second && oneid_result_one_id(c->second) != c->shown.second)
-        fail_changed(j);
+        change_fail_changed(j);
     else
         job_call(j, oneid_make_change(job_client(j), &change, &shown, 0), on_made);
 }
 
 static void finish(struct job *j)
 {
-    const struct change *c = j->ctx;
+    struct change *c = j->ctx;
+    if (c->is_preview && c->action == ACTION_ERASE)
+        others_name(&c->others, oneid_result_graph(c->first));
     if (c->is_preview)
-        preview_answer(j, c);
+        others_find(j, &c->others, oneid_result_one_id(c->first), preview_answer);
     else if (!preview_is_permitted(j, c))
         fail_forbidden(j);
+    else if (c->action == ACTION_CURRENT)
+        current_make(j, c);
     else
         (c->action == ACTION_LINK ? make_link : make_change)(j, c);
 }
@@ -134,8 +143,8 @@ static void on_first(struct job *j, const struct oneid_result *r)
     struct change *c = j->ctx;
     enum oneid_code code = oneid_result_code(r);
     bool is_over = !c->is_preview && (code == ONEID_ERR_NOT_FOUND || code == ONEID_ERR_CONFLICT);
-    if (is_over && c->action == ACTION_LINK) {
-        fail_changed(j);
+    if (is_over && change_links(c)) {
+        change_fail_changed(j);
     } else if (is_over || job_check(j, r)) {
         c->first = is_over ? NULL : job_keep(j, r);
         finish(j);
@@ -148,7 +157,7 @@ static void ask_first(struct job *j)
 {
     const struct change *c = j->ctx;
     struct oneid_change change = change_of(j, c);
-    if (c->action == ACTION_LINK)
+    if (change_links(c))
         job_call(j, ask_person(j, &c->key), on_first);
     else if (!c->is_preview && !sight_is_restricted(j) && c->action != ACTION_UNLINK)
         finish(j);
@@ -162,10 +171,10 @@ static void on_second(struct job *j, const struct oneid_result *r)
 {
     struct change *c = j->ctx;
     bool is_unknown = oneid_result_code(r) == ONEID_ERR_NOT_FOUND;
-    if (is_unknown && c->action == ACTION_LINK && key_id(&c->other)) {
+    if (is_unknown && change_links(c) && key_id(&c->other)) {
         ask_first(j);
     } else if (is_unknown && !c->is_preview) {
-        fail_changed(j);
+        change_fail_changed(j);
     } else if (is_unknown) {
         job_fail(j, 404, "not_found", CODED(other_person_unknown, "%s: nobody has this key"),
                  c->action == ACTION_LINK ? "other" : "to");
@@ -214,7 +223,7 @@ static bool take_leaves(struct job *j, struct change *c)
 static bool take_keys(struct job *j, struct change *c)
 {
     const struct query *q = &j->query;
-    bool takes_one_id = c->action == ACTION_LINK || c->action == ACTION_ERASE;
+    bool takes_one_id = change_links(c) || c->action == ACTION_ERASE;
     if (!(takes_one_id ? job_key : job_identity)(j, "key", q->key, &c->key))
         return false;
     if (key_id(&c->key))
@@ -223,6 +232,8 @@ static bool take_keys(struct job *j, struct change *c)
         return take_leaves(j, c);
     if (c->action == ACTION_LINK)
         return job_key(j, "other", q->other, &c->other);
+    if (c->action == ACTION_CURRENT)
+        return current_take(j, c);
     return !q->to || job_identity(j, "to", q->to, &c->other);
 }
 
@@ -257,20 +268,20 @@ static enum action action_of(const char *name)
 static bool has_foreign_parameter(const struct query *q, enum action a)
 {
     return (q->leaves.n > 0 && a != ACTION_UNLINK) ||
-           ((q->other || q->force) && a != ACTION_LINK) || (q->to && a != ACTION_FREE) ||
-           (q->forever && a != ACTION_ERASE);
+           ((q->other || q->force) && a != ACTION_LINK) ||
+           (q->to && a != ACTION_FREE && a != ACTION_CURRENT) || (q->forever && a != ACTION_ERASE);
 }
 
 static void start_preview(struct job *j)
 {
     enum action action = action_of(j->query.action);
     if (action == ACTIONS)
-        job_fail(j, 400, "invalid", "action: expected unlink, link, free or erase");
+        job_fail(j, 400, "invalid", "action: expected unlink, link, free, erase or current");
     else if (has_foreign_parameter(&j->query, action))
         job_fail(j, 400, "invalid", "a parameter belongs to another action");
     else if (!open_change(j, action, true))
         return;
-    else if (sight_hides(j) && action != ACTION_LINK)
+    else if (sight_hides(j) && !change_links(j->ctx))
         job_call(j, oneid_segments(exchange_client(j->x), NULL, 0), on_segments);
     else
         ask_second(j);
@@ -283,10 +294,7 @@ static void start_change(struct job *j)
     struct change *c = open_change(j, action, false);
     if (!c || !check_reason(j) || !preview_open_token(j, c))
         return;
-    if (j->query.force && !(exchange_source(j->x)->rights & SOURCE_ERASE))
-        job_fail(j, 403, "forbidden",
-                 CODED(force_needs_erase, "force needs a source that may also erase"));
-    else if (c->shown.is_forbidden)
+    if (c->shown.is_forbidden)
         fail_forbidden(j);
     else
         ask_second(j);
@@ -310,6 +318,11 @@ void people_link(struct exchange *x)
 void people_free(struct exchange *x)
 {
     job_begin(x, KINDS[ACTION_FREE].allowed, start_change);
+}
+
+void people_current(struct exchange *x)
+{
+    job_begin(x, KINDS[ACTION_CURRENT].allowed, start_change);
 }
 
 void people_erase(struct exchange *x)

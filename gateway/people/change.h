@@ -3,13 +3,15 @@
  *   keys ──> [visible segments] ──> [second person] ──> [the change's preview] ──> answer or change
  *
  * change.c has that way, preview.c the answer of a preview and its token, and link.c the rules of a
- * link. The cluster has no preview of a link, so that of an erase gives each of its two people. */
+ * link. current.c links a new phone, and calls it the current one. The cluster has no preview of a
+ * link, so that of an erase gives each of its two people. */
 #ifndef PEOPLE_CHANGE_H
 #define PEOPLE_CHANGE_H
 
+#include "others.h"
 #include "sight.h"
 
-enum action { ACTION_UNLINK, ACTION_LINK, ACTION_FREE, ACTION_ERASE, ACTIONS };
+enum action { ACTION_UNLINK, ACTION_LINK, ACTION_FREE, ACTION_ERASE, ACTION_CURRENT, ACTIONS };
 
 /* The content of a token: the state that a preview has shown. */
 struct shown {
@@ -28,7 +30,25 @@ struct change {
     struct shown shown; /* of the request's token */
     /* NULL: it was not asked for, or found nobody. */
     const struct oneid_result *segments, *second, *first;
+    struct others others; /* of an erase's preview */
 };
+
+static inline bool change_links(const struct change *c)
+{
+    return c->action == ACTION_LINK || c->action == ACTION_CURRENT;
+}
+
+/* --- change.c; all END --- */
+
+void change_answer_done(struct job *j, uint64_t person);
+void change_fail_changed(struct job *j);
+
+/* --- current.c --- */
+
+/* Reads `to` into `other`. False: ENDS the exchange. */
+bool current_take(struct job *j, struct change *c);
+/* ENDS. */
+void current_make(struct job *j, const struct change *c);
 
 /* --- preview.c --- */
 
@@ -37,7 +57,7 @@ bool preview_is_permitted(const struct job *j, const struct change *c);
 /* False: ENDS the exchange. */
 bool preview_open_token(struct job *j, struct change *c);
 /* ENDS. */
-void preview_answer(struct job *j, const struct change *c);
+void preview_answer(struct job *j);
 
 /* --- link.c; all need `first` --- */
 
@@ -46,6 +66,11 @@ bool link_is_same_person(const struct change *c);
 bool link_pair(const struct job *j, const struct change *c, struct oneid_identity pair[2]);
 /* Changes with the identities and separations of either person. */
 uint64_t link_digest(const struct job *j, const struct change *c);
+/* A desk may join two cards of one customer. True if the caller is one, both people exist, and
+ * `force` would override a limit and nothing else. */
+bool link_is_for_desk(const struct job *j, const struct change *c);
+/* A free keeps the two people apart. */
+bool link_is_freed(const struct change *c);
 /* These two write obstacles into an array that is open: those of a link, and of the link with which
  * a free ends if it has a new owner. */
 void link_emit_obstacles(struct emit *e, const struct job *j, const struct change *c);

@@ -1,4 +1,5 @@
-/* The routes that one call answers: graph, why, statement, reveal and receipt. */
+/* The routes that only read: graph, why, statement, reveal and receipt. */
+#include "others.h"
 #include "seal.h"
 #include "sight.h"
 
@@ -9,13 +10,29 @@
 
 /* --- graph and why --- */
 
+struct graphing {
+    const struct oneid_result *person;
+    struct others others;
+};
+
+static void answer_graph(struct job *j)
+{
+    const struct graphing *g = j->ctx;
+    struct graph_view view = sight_graph(j, oneid_result_graph(g->person));
+    struct emit *e = job_answer(j);
+    people_emit_graph(e, oneid_result_one_id(g->person), &view);
+    others_emit(e, &g->others);
+    job_send(j);
+}
+
 static void on_graph(struct job *j, const struct oneid_result *r)
 {
     if (!job_check(j, r))
         return;
-    struct graph_view view = sight_graph(j, oneid_result_graph(r));
-    people_emit_graph(job_answer(j), oneid_result_one_id(r), &view);
-    job_send(j);
+    struct graphing *g = j->ctx = exchange_alloc(j->x, sizeof *g);
+    g->person = job_keep(j, r);
+    others_name(&g->others, oneid_result_graph(g->person));
+    others_find(j, &g->others, oneid_result_one_id(r), answer_graph);
 }
 
 static void ask_graph(struct job *j)

@@ -23,10 +23,17 @@ static bool is_better(const struct schema_namespace *ns, const struct schema_nam
     return !than || (ns->bridges != than->bridges ? ns->bridges : ns->priority < than->priority);
 }
 
+static bool is_other(const struct change *c, const struct oneid_identity *id)
+{
+    return key_id(&c->other) && strcmp(c->other.id.ns, id->ns) == 0 &&
+           bytes_equal(bytes_of_str_of(c->other.id.value), bytes_of_str_of(id->value));
+}
+
 /* For a One-ID, the person's strongest identity that the source may change. */
 static bool choose(const struct job *j, const struct key *k, const struct oneid_result *person,
                    struct oneid_identity *out)
 {
+    const struct change *c = j->ctx;
     const struct schema_namespace *best = NULL;
     *out = k->id;
     if (key_id(k))
@@ -37,6 +44,7 @@ static bool choose(const struct job *j, const struct key *k, const struct oneid_
         const struct schema_namespace *ns = namespace_of(j, id);
         struct bytes value;
         if (ns && is_better(ns, best) && sight_changes(j, id->ns) &&
+            !(c->action == ACTION_CURRENT && is_other(c, id)) &&
             schema_normalize(ns, bytes_of_str_of(id->value), exchange_arena(j->x), &value) ==
                 IDENTITY_OK) {
             best = ns;
@@ -104,7 +112,7 @@ void link_emit_lifts(struct emit *e, const struct job *j, const struct change *c
     emit_end(e);
 }
 
-static bool is_freed(const struct change *c)
+bool link_is_freed(const struct change *c)
 {
     const struct oneid_graph *g = oneid_result_graph(c->first);
     for (size_t i = 0; i < g->n_separations; i++) {
@@ -142,6 +150,16 @@ static bool breaks_limit(const struct change *c, const struct schema_namespace *
            !(ns->keeps_newest && (is_single(a) || is_single(b)));
 }
 
+static bool breaks_limits(const struct job *j, const struct change *c)
+{
+    const struct schema *schema = job_schema(j);
+    for (size_t i = 0; i < schema->n_namespaces; i++) {
+        if (breaks_limit(c, &schema->namespaces[i]))
+            return true;
+    }
+    return false;
+}
+
 /* `ns` may be NULL. */
 static void emit_obstacle(struct emit *e, const struct job *j, const char *reason,
                           const struct schema_namespace *ns, bool with_limit)
@@ -174,7 +192,7 @@ static void emit_limits(struct emit *e, const struct job *j, const struct change
 void link_emit_obstacles(struct emit *e, const struct job *j, const struct change *c)
 {
     struct oneid_identity second;
-    if (!c->second)
+    if (!c->second && c->action == ACTION_LINK)
         emit_obstacle(e, j, "unknown", NULL, false);
     if (!c->second || link_is_same_person(c))
         return;
@@ -182,9 +200,27 @@ void link_emit_obstacles(struct emit *e, const struct job *j, const struct chang
         choose(j, &c->other, c->second, &second) ? namespace_of(j, &second) : NULL;
     if (ns && !ns->bridges)
         emit_obstacle(e, j, "bridges", ns, false);
-    if (is_freed(c))
+    if (link_is_freed(c))
         emit_obstacle(e, j, "freed", NULL, false);
-    emit_limits(e, j, c);
+    if (c->action == ACTION_LINK)
+        emit_limits(e, j, c);
+}
+
+static bool is_walk_in(const struct oneid_result *person)
+{
+    return oneid_result_preview(person)->leaves->is_walk_in;
+}
+
+bool link_is_for_desk(const struct job *j, const struct change *c)
+{
+    const struct cluster_source *caller = exchange_source(j->x);
+    struct oneid_identity pair[2];
+    if (!caller->is_account || !(caller->rights & SOURCE_ADJUST) || !c->second ||
+        !link_pair(j, c, pair))
+        return false;
+    const struct schema_namespace *ns = namespace_of(j, &pair[1]);
+    return breaks_limits(j, c) && ns && ns->bridges && !link_is_freed(c) && !is_walk_in(c->first) &&
+           !is_walk_in(c->second);
 }
 
 void link_emit_lack_of_room(struct emit *e, const struct job *j, const struct change *c)

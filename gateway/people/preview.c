@@ -18,7 +18,7 @@ bool preview_is_permitted(const struct job *j, const struct change *c)
     struct oneid_identity pair[2];
     if (!sight_is_restricted(j))
         return true;
-    if (c->action == ACTION_LINK)
+    if (change_links(c))
         return link_pair(j, c, pair);
     if (c->action == ACTION_FREE && !(may_name(j, &c->key) && may_name(j, &c->other)))
         return false;
@@ -51,7 +51,7 @@ static struct shown state_of(const struct job *j, const struct change *c)
     uint64_t request = digest_of_request(c);
     if (!preview_is_permitted(j, c))
         return (struct shown){.request = request, .is_forbidden = true};
-    if (c->action == ACTION_LINK)
+    if (change_links(c))
         return (struct shown){.request = request, .second = link_digest(j, c)};
     return (struct shown){.request = request,
                           .one_id = p->one_id,
@@ -115,21 +115,22 @@ static void emit_obstacles(struct emit *e, const struct job *j, const struct cha
         emit_bool(e, "forceable", false);
         emit_end(e);
     }
-    if (c->action == ACTION_LINK)
+    if (change_links(c))
         link_emit_obstacles(e, j, c);
     else if (c->second && oneid_result_preview(c->first)->one_id)
         link_emit_lack_of_room(e, j, c);
     emit_end(e);
 }
 
-void preview_answer(struct job *j, const struct change *c)
+void preview_answer(struct job *j)
 {
+    const struct change *c = j->ctx;
     struct shown shown = state_of(j, c);
     struct emit *e = job_answer(j);
     emit_bool(e, "done", false);
     emit_string(e, "token", make_token(j, &shown));
     emit_obstacles(e, j, c, shown.is_forbidden);
-    if (c->action == ACTION_LINK) {
+    if (change_links(c)) {
         emit_person(e, "first", j, c->first);
         emit_bool(e, "same_person", link_is_same_person(c));
         link_emit_lifts(e, j, c);
@@ -141,5 +142,6 @@ void preview_answer(struct job *j, const struct change *c)
         people_emit_preview(e, &p, &view);
     }
     emit_person(e, "second", j, c->second);
+    others_emit(e, &c->others);
     job_send(j);
 }

@@ -1,5 +1,6 @@
 /* Looks up the likely spellings of a text all at once, and the others only if nobody has those.
- * Then it searches the fields that the schema marks. */
+ * Then it searches the fields that the schema marks, and the refused links. */
+#include "others.h"
 #include "sight.h"
 #include "spellings.h"
 
@@ -29,6 +30,8 @@ struct search {
     size_t n_forms;
     enum oneid_code failure; /* the first one */
     const char *failure_text;
+    const struct oneid_result *marked; /* NULL: no fields were searched */
+    struct others others;
 };
 
 /* --- the answer --- */
@@ -119,15 +122,20 @@ static void emit_matches(struct emit *e, const struct search *s, const struct on
     emit_end(e);
 }
 
-/* `marked` is NULL if no fields were searched. */
-static void answer(const struct search *s, const struct oneid_matches *marked)
+static void answer(struct job *j)
 {
+    struct search *s = j->ctx;
     if (s->n_failed > 0 && s->n_failed == s->n_sent + (s->n_forms > 0)) {
         exchange_fail_call(s->job->x, s->failure, s->failure_text);
         return;
     }
     struct emit *e = job_answer(s->job);
-    emit_matches(e, s, marked);
+    emit_matches(e, s, s->marked ? oneid_result_matches(s->marked) : NULL);
+    for (struct other *o = s->others.list; o < s->others.list + s->others.n; o++) {
+        if (was_looked_up(s, o->one_id))
+            o->one_id = 0;
+    }
+    others_emit(e, &s->others);
     emit_array(e, "tried");
     for (const struct probe *p = s->probes; p < s->probes + s->n_sent; p++) {
         if (p->id.ns && !is_repeat(s, p, false))
@@ -167,12 +175,25 @@ static void send_until(struct search *s, size_t end)
     }
 }
 
+/* A partial answer does not wait for its shard again. */
+static void find_others(struct search *s)
+{
+    struct others *o = &s->others;
+    for (size_t i = 0; i < s->n_sent && s->n_failed == 0 && !s->is_cut; i++) {
+        if (s->probes[i].id.ns)
+            o->ids[o->n_ids++] = s->probes[i].id;
+    }
+    others_find(s->job, o, 0, answer);
+}
+_Static_assert((int)SPELLINGS_MAX <= (int)OTHERS_IDS_MAX, "one request names all spellings");
+
 static void on_marked(void *ctx, const struct oneid_result *r)
 {
     struct search *s = ctx;
     note_code(s, oneid_result_code(r), oneid_result_text(r));
     s->is_cut = s->is_cut || oneid_result_is_partial(r);
-    answer(s, oneid_result_matches(r));
+    s->marked = oneid_result_code(r) == ONEID_OK ? job_keep(s->job, r) : NULL;
+    find_others(s);
 }
 
 /* False: no call has started. */
@@ -194,7 +215,7 @@ static void go_on(struct search *s)
     if (s->n_open == 0 && s->n_found == 0 && s->n_failed == 0)
         send_until(s, s->n);
     if (s->n_open == 0 && !send_forms(s))
-        answer(s, NULL);
+        find_others(s);
 }
 
 static void on_result(void *ctx, const struct oneid_result *r)
@@ -221,7 +242,7 @@ static void start(struct job *j)
         return;
     }
     spellings_of(text, job_schema(j), exchange_arena(j->x), &spellings);
-    struct search *s = exchange_alloc(j->x, sizeof *s);
+    struct search *s = j->ctx = exchange_alloc(j->x, sizeof *s);
     s->job = j;
     s->one_id = spellings.one_id;
     s->is_cut = spellings.is_cut;

@@ -87,7 +87,8 @@ class PeopleTest(unittest.TestCase):
 
 class RoutesTest(PeopleTest):
     def test_from_a_search_to_an_erase(self):
-        for step in (self.search, self.explain, self.refuse_mistakes, self.unlink, self.link, self.free, self.erase):
+        for step in (self.search, self.explain, self.refuse_mistakes, self.unlink, self.link, self.free,
+                     self.change_phone, self.erase):
             step()
         self.assertLessEqual(self.api.operations_of("people"), self.api.succeeded)
 
@@ -182,6 +183,10 @@ class RoutesTest(PeopleTest):
         self.assertEqual(self.audit("link")[-1]["reason"], "number_changed_hands")
         back = self.preview("link", {"key": "tmall:anna", "other": PHONE})
         self.assertEqual([o["reason"] for o in back["obstacles"]], ["freed"])
+
+    def change_phone(self):
+        self.ask("current", self.agreed("current", {"key": "member:M9", "to": "phone:13900030003"}))
+        self.assertEqual(self.cluster.json("get", "member:M9")["current"]["phone"], "+8613900030003")
 
     def erase(self):
         person = self.person("tmall:anna")

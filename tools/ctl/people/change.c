@@ -13,7 +13,7 @@ static FILE *stream_for_people(const struct options *o)
 
 /* Each may be NULL. */
 static void emit_outcome(const struct oneid_preview *p, const struct oneid_graph *g,
-                         const struct oneid_result *done)
+                         const struct oneid_result *done, const struct others *others)
 {
     struct emit e = emit_begin(stdout);
     emit_bool(&e, "done", done != NULL);
@@ -21,6 +21,8 @@ static void emit_outcome(const struct oneid_preview *p, const struct oneid_graph
         emit_one_id(&e, "one_id", oneid_result_one_id(done));
     if (p && g)
         people_emit_preview(&e, p, &(struct graph_view){.graph = g});
+    if (others)
+        others_emit(&e, others);
     emit_end(&e);
 }
 
@@ -48,7 +50,7 @@ static void tell_done(const struct options *o, const struct oneid_change *change
     if (receipt)
         receipt_print(o, person, receipt);
     else if (o->json)
-        emit_outcome(p, g, done);
+        emit_outcome(p, g, done, NULL);
     else if (change->kind == ONEID_UNLINK)
         (void)printf("\nUnlinked. The person who left is %016" PRIx64 ".\n", person);
     else if (change->to)
@@ -66,7 +68,8 @@ static bool is_shown(const struct options *o, const struct oneid_change *change)
 }
 
 static int offer(struct session *s, const struct options *o, const struct oneid_change *change,
-                 const struct oneid_preview *p, const struct oneid_graph *g)
+                 const struct oneid_preview *p, const struct oneid_graph *g,
+                 const struct others *others)
 {
     static const char *const QUESTIONS[] = {[ONEID_UNLINK] = "Make them two people?",
                                             [ONEID_FREE] = "Hand the identity over?",
@@ -81,8 +84,12 @@ static int offer(struct session *s, const struct options *o, const struct oneid_
         (void)fprintf(stream_for_people(o), "\nThe person of %s gets it.\n", o->to);
     if (is_shown(o, change) && change->forever)
         (void)fprintf(stream_for_people(o), "\nThese identities will be refused for ever.\n");
+    if (is_shown(o, change))
+        others_show(stream_for_people(o), others, false);
+    else if (!o->preview)
+        others_show(stderr, others, true);
     if (o->preview && o->json)
-        emit_outcome(p, g, NULL);
+        emit_outcome(p, g, NULL, others);
     if (o->preview)
         return EXIT_OK;
     if (!is_agreed(o, QUESTIONS[change->kind]))
@@ -139,13 +146,17 @@ static int run_change(const struct options *o, const struct oneid_change *change
     if (rc == EXIT_OK) {
         struct oneid_result *seen = session_wait(oneid_preview_change(s.client, change, 0));
         const struct oneid_preview *p = oneid_result_preview(seen);
+        struct others others = {0};
+        struct oneid_result *links =
+            p && change->kind == ONEID_ERASE ? others_of_graph(s.client, seen, &others) : NULL;
         if (p)
-            rc = offer(&s, o, change, p, oneid_result_graph(seen));
+            rc = offer(&s, o, change, p, oneid_result_graph(seen), &others);
         else if (oneid_result_code(seen) == ONEID_ERR_NOT_FOUND && change->kind == ONEID_ERASE)
             rc = tells_holder_of_hash(&s, change) ? EXIT_PROBLEM
                                                   : repeat_receipt(&s, o, change, seen);
         else
             rc = result_check(seen);
+        oneid_result_free(links);
         oneid_result_free(seen);
     }
     session_close(&s);
@@ -218,7 +229,7 @@ static int link_pair(struct session *s, const struct options *o, const struct on
         show_party(s, o, b, "second", o->force) != EXIT_OK)
         return EXIT_PROBLEM;
     if (o->preview && o->json)
-        emit_outcome(NULL, NULL, NULL);
+        emit_outcome(NULL, NULL, NULL, NULL);
     if (o->preview)
         return EXIT_OK;
     if (!is_agreed(o, "Make them one person?"))
@@ -226,7 +237,7 @@ static int link_pair(struct session *s, const struct options *o, const struct on
     struct oneid_result *r = session_wait(oneid_link(s->client, a, b, o->force, 0));
     int rc = check_change(o, r);
     if (rc == EXIT_OK && o->json)
-        emit_outcome(NULL, NULL, r);
+        emit_outcome(NULL, NULL, r, NULL);
     else if (rc == EXIT_OK)
         (void)printf("Linked. The person is %016" PRIx64 ".\n", oneid_result_one_id(r));
     oneid_result_free(r);

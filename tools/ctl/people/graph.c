@@ -91,6 +91,41 @@ static int run_why(const struct options *o)
     return rc;
 }
 
+/* --- refused links --- */
+
+struct oneid_result *others_of_graph(struct oneid_client *c, const struct oneid_result *graph,
+                                     struct others *out)
+{
+    others_name(out, oneid_result_graph(graph));
+    if (out->n_ids == 0)
+        return NULL;
+    struct oneid_result *links = session_wait(others_ask(c, out));
+    others_take(out, links);
+    for (struct other *o = out->list; o < out->list + out->n; o++) {
+        struct oneid_result *r = session_wait(oneid_resolve(c, &o->key, OTHERS_DEADLINE_MS));
+        others_settle(out, o, r, oneid_result_one_id(graph));
+        oneid_result_free(r);
+    }
+    return links;
+}
+
+void others_show(FILE *out, const struct others *o, bool only_one_ids)
+{
+    const char *title = "other people, whose link to this one was refused\n";
+    for (const struct other *at = o->list; at < o->list + o->n; at++) {
+        if (!at->one_id)
+            continue;
+        (void)fprintf(out, "%s  %016" PRIx64 " %s ", title, at->one_id,
+                      at->is_holder ? "holds" : "also gave");
+        show_identity(out, &(struct oneid_identity){at->id.ns, only_one_ids ? oneid_str_of("****")
+                                                                            : at->id.value});
+        (void)fprintf(out, " (%s)\n", at->reason);
+        title = "";
+    }
+    if (o->is_partial)
+        complain("note: refused links may be missing here; 'oneidctl refused' lists all");
+}
+
 /* --- graph --- */
 
 static void graph_show(uint64_t person, const struct oneid_graph *g)
@@ -109,10 +144,11 @@ static void graph_show(uint64_t person, const struct oneid_graph *g)
         separation_show(g, g->separations[i]);
 }
 
-static void graph_emit(uint64_t person, const struct oneid_graph *g)
+static void graph_emit(uint64_t person, const struct oneid_graph *g, const struct others *others)
 {
     struct emit e = emit_begin(stdout);
     people_emit_graph(&e, person, &(struct graph_view){.graph = g});
+    others_emit(&e, others);
     emit_end(&e);
 }
 
@@ -165,8 +201,15 @@ static int run_graph(const struct options *o)
         struct oneid_result *r = session_wait(oneid_graph_of(s.client, key.id, key.one_id, 0));
         rc = result_check(r);
         const struct oneid_graph *g = oneid_result_graph(r);
-        if (g)
-            (o->json ? graph_emit : o->dot ? graph_dot : graph_show)(oneid_result_one_id(r), g);
+        struct others others = {0};
+        struct oneid_result *links = g && !o->dot ? others_of_graph(s.client, r, &others) : NULL;
+        if (g && o->json) {
+            graph_emit(oneid_result_one_id(r), g, &others);
+        } else if (g) {
+            (o->dot ? graph_dot : graph_show)(oneid_result_one_id(r), g);
+            others_show(stdout, &others, false);
+        }
+        oneid_result_free(links);
         oneid_result_free(r);
     }
     session_close(&s);

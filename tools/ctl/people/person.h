@@ -9,6 +9,7 @@
 #include <cluster/schema.h>
 #include <formats/people.h>
 #include <formats/profile.h>
+#include <formats/refused.h>
 
 /* Points into itself and borrows the text. */
 struct person_key {
@@ -32,6 +33,13 @@ void person_show(FILE *out, const struct oneid_profile *p);
 void edge_show(FILE *out, const struct oneid_graph *g, const struct oneid_edge *e, size_t from);
 /* " by NAME"; nothing in a cluster without keys. */
 void operator_show(FILE *out, struct oneid_str name);
+
+/* Finds the other people of the graph's refused links. `out` borrows from the graph, and from the
+ * returned result, which the caller frees. */
+struct oneid_result *others_of_graph(struct oneid_client *c, const struct oneid_result *graph,
+                                     struct others *out);
+/* With `only_one_ids` the lines have no personal data. */
+void others_show(FILE *out, const struct others *o, bool only_one_ids);
 
 /* --- preview.c --- */
 void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_graph *g);

@@ -40,6 +40,7 @@ void people_preview(struct exchange *x);
 void people_unlink(struct exchange *x);
 void people_link(struct exchange *x);
 void people_free(struct exchange *x);
+void people_current(struct exchange *x);
 void people_erase(struct exchange *x);
 
 #endif
