@@ -108,6 +108,7 @@ static const struct route ROUTES[] = {
     {"POST", "/v1/people/unlink", SOURCE_UNLINK, people_unlink, 0, NULL, NULL},
     {"POST", "/v1/people/link", SOURCE_LINK, people_link, 0, NULL, NULL},
     {"POST", "/v1/people/free", SOURCE_FREE, people_free, 0, NULL, NULL},
+    {"POST", "/v1/people/current", SOURCE_LINK, people_current, 0, NULL, NULL},
     {"POST", "/v1/people/erase", SOURCE_ERASE, people_erase, 0, NULL, NULL},
     {"POST", "/v1/people/receipt", SOURCE_ERASE, people_receipt, 0, NULL, NULL},
     {"POST", "/v1/segments/count", SOURCE_READ, reads_count, 0, NULL, NULL},

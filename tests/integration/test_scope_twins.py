@@ -112,6 +112,7 @@ ROUTES = {
     "POST /v1/people/statement": alike(PERSON),
     "POST /v1/people/export": alike(PERSON),
     "POST /v1/people/reveal": alike({"ref": "$REF"}),
+    "POST /v1/people/current": DENIED,
     **{f"POST /v1/people/{verb}": DENIED for verb in ("preview", "unlink", "link", "free", "erase", "receipt")},
     "POST /v1/segments/count": alike(SEGMENT),
     "POST /v1/segments/list": alike({**SEGMENT, "limit": 2}),
