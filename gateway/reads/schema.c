@@ -72,6 +72,8 @@ static void emit_traits(struct emit *e, const struct schema *s, const struct gra
             coupons_emit_terms(e, "coupon", t, g);
         if (t->is_birthday)
             emit_bool(e, "birthday", true);
+        if (t->has_min)
+            emit_unsigned(e, "min", 0);
         if (t->pending_days)
             emit_unsigned(e, "pending_days", t->pending_days);
         if (t->waits_from_earned)
