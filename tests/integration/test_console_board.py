@@ -44,20 +44,22 @@ class BoardTest(ConsoleTest):
         self.assertIsNone(b.peek("[role=alert]"), b.text())
 
     def test_a_guides_day(self):
-        def contact(title, names):
-            b.wait(lambda: b.script(NAMES) == names, f"the lists have {names}")
-            row = b.find("section", title).find_element("css selector", ".guide-customer")
-            b.click("标记已联系", row)
+        def contact(title, place, name):
+            b.wait(lambda: b.script(NAMES) == ["张伟", "王芳", "陈静", "张伟", "李娜"], "the lists keep their rows")
+            b.click("标记已联系", b.find("section", title).find_elements("css selector", ".guide-customer")[place])
+            b.see(f"{name}的任务已完成")
 
         self.cluster.events(events())
         b = self.browser("wang", language="zh", size=NARROW)
         b.see(f"{day(2).month}月{day(2).day}日 · 2 天后生日", "生日已过", "5 天后生日")
         self.assertEqual(b.find(".stats").text.split(), ["销售额", "¥200.00", "订单数", "2"])
         self.look(b, "today")
-        contact("待办：沉睡唤醒", ["张伟", "王芳", "陈静", "张伟", "李娜"])
-        contact("一周内过生日", ["张伟", "王芳", "张伟", "李娜"])
-        contact("待办：生日关怀", ["王芳", "张伟", "李娜"])
-        b.see("没有待办任务")
+        contact("待办：沉睡唤醒", 0, "陈静")
+        contact("一周内过生日", 0, "张伟")
+        contact("待办：生日关怀", 1, "王芳")
+        self.assertIsNone(b.peek("button", "标记已联系", b.find("section", "待办：生日关怀")))
+        b.driver.refresh()
+        b.see("没有待办任务", "李娜")
         self.assertEqual(self.cluster.count("count(task where guide = g1, 2d) = 1 and count(note, 2d) = 0"), 3)
         self.assertEqual(self.cluster.count('tag("task:birthday") or tag("task:win_back")'), 1)
         b.click("标记已联系")

@@ -208,7 +208,7 @@ class GuidesDayTest(ConsoleTest):
         first = b.script("return document.querySelector('.person-brief').hash")
         b.script("document.querySelector('.guide-customer > button').click()")
         self.shows(b, "全部 21")
-        b.wait(lambda: not b.peek(f"[href='{first}']"), "the customer leaves the list")
+        b.find(f"[href='{first}']:has(+ :disabled)")
 
     def check_claiming(self, b):
         b.click("录入会员")

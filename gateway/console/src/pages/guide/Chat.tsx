@@ -85,8 +85,12 @@ function Customer({ contact }: { contact: string }): JSX.Element {
 export default function Chat(): JSX.Element {
   const { data, error, isLoading, reload } = useLoad(isInWecom ? readContact : null, [], { every: ASK_MS });
   useEffect(() => {
-    document.addEventListener('visibilitychange', reload);
-    return () => document.removeEventListener('visibilitychange', reload);
+    const askAgain = (): void => {
+      toast(''); // it may name the customer of the last chat
+      reload();
+    };
+    document.addEventListener('visibilitychange', askAgain);
+    return () => document.removeEventListener('visibilitychange', askAgain);
   }, []);
   const checkChat = async (): Promise<void> => {
     if ((await readContact()).id === data?.id) return;

@@ -2,7 +2,7 @@
 import { ChevronLeft, ChevronRight, UserPlus, Users } from 'lucide-preact';
 import type { Count, Tasks } from 'openapi';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { get, post } from '../../core/api';
 import * as format from '../../core/format';
 import { countedOrderOf, isBirthday, moneyOf } from '../../core/guesses';
@@ -22,7 +22,7 @@ import { Allowances } from '../person/Allowances';
 import type { Parts } from '../person/answers';
 import { Brief } from '../person/Brief';
 import { useRequestId } from '../person/changes/repeats';
-import { finishTask, mayFinish } from '../person/Tasks';
+import { finishTask, mayFinish, taskTexts } from '../person/Tasks';
 import { isNote, NOTE } from '../person/Timeline';
 import { money, ordersOf, TASK, taskName } from '../person/words';
 import { dateAfter } from '../reports/dates';
@@ -50,9 +50,10 @@ const t = texts({
     (days: number, date: string) => `${date} · ${['今天', '明天'][days] ?? `${days} 天后`}生日`,
   ],
   past: ['The birthday is over', '生日已过'],
-  finished: ['The task is done.', '任务已完成。'],
+  noted: [(name: string) => `${name} is marked as contacted.`, (name: string) => `已将${name}标记为已联系。`],
   contacted: [(day: string) => `Contacted ${day}`, (day: string) => `已联系 ${day}`],
   mark: ['Mark as contacted', '标记已联系'],
+  marked: ['Contacted', '已联系'],
   note: ['Contacted.', '已联系。'],
   previous: ['Previous page', '上一页'],
   next: ['Next page', '下一页'],
@@ -87,12 +88,12 @@ function lastOrderOf(schema: Schema): string {
   return order ? `last(${quoted(order.name)})` : ANY_ORDER;
 }
 
-export function birthdaysOf(schema: Schema, open?: Tasks): View | undefined {
+export function birthdaysOf(schema: Schema, tasks: string[] = []): View | undefined {
   const birth = schema.traits.find((trait) => trait.type === 'date' && isBirthday(trait));
   if (!birth) return undefined;
   const sort = `anniversary(${quoted(birth.name)})`;
   const top = { expr: `${sort} < 7`, sort, ascending: true };
-  const task = open?.tasks.find(({ name }) => name === BIRTHDAY)?.name;
+  const task = tasks.find((name) => name === BIRTHDAY);
   return { name: 'birthdays', title: t.birthdays, hint: hints.birthdays, top, isByBirthday: true, task };
 }
 
@@ -104,7 +105,8 @@ export function taskViewOf(schema: Schema, task: string): View {
 }
 
 function viewsOf(schema: Schema, open?: Tasks): [View, ...View[]] {
-  const [order, last, birthdays] = [countedOrderOf(schema), lastOrderOf(schema), birthdaysOf(schema, open)];
+  const tasks = open?.tasks.map(({ name }) => name) ?? [];
+  const [order, last, birthdays] = [countedOrderOf(schema), lastOrderOf(schema), birthdaysOf(schema, tasks)];
   const views: [View, ...View[]] = [
     { name: 'all', title: t.all, hint: order && hints.all, top: { expr: 'true', sort: last } },
   ];
@@ -115,7 +117,7 @@ function viewsOf(schema: Schema, open?: Tasks): [View, ...View[]] {
     const top = { expr: `${last} <= 90d ago`, sort };
     views.push({ name: 'sleepers', title: t.sleepers, hint: hints.sleepers, top });
   }
-  for (const { name } of open?.tasks ?? []) views.push(taskViewOf(schema, name));
+  for (const name of tasks) views.push(taskViewOf(schema, name));
   return views;
 }
 
@@ -138,37 +140,52 @@ function dueOf(days: unknown, today: string): string | undefined {
   return days > 300 ? t.past : t.birthday(days, format.dayOf(dateAfter(today, days)));
 }
 
+export interface Mark {
+  oneId: string;
+  list: string;
+}
+
+/** Lists that finish the same task share their marks. */
+const listOf = (view: View): string => view.task ?? view.name;
+
 interface Marking {
   schema: Schema;
   view: View;
-  /** The One-IDs that were marked in any list of the page. */
-  marked: string[];
-  onMarked: (oneId: string) => void;
+  /** The marks in all lists of the page. */
+  marked: Mark[];
+  onMarked: (mark: Mark) => void;
 }
 
 /** The mark finishes the list's task. Where none is open it is a note, whose id is the day, so a second writes none. */
 function Customer(props: Marking & { oneId: string; due?: string }): JSX.Element {
   const { oneId, schema, view, due, marked, onMarked } = props;
-  const [isMarked, setMarked] = useState(false);
+  const list = listOf(view);
+  const [round, setRound] = useState(0);
   const requestId = useRequestId(view.name);
   const keepsTasks = schema.events.some(({ name }) => name === 'task');
   const task = keepsTasks && view.task && mayFinish(view.task) ? view.task : undefined;
   const mayNote = schema.events.some(isNote) && mayAdjust('event', NOTE);
-  const mark = useAction(async () => {
-    if (task && (await finishTask(oneId, task, requestId))) toast(t.finished);
-    else if (mayNote)
+  const mark = useAction(async (name: string) => {
+    const isFinished = task !== undefined && (await finishTask(oneId, task, requestId));
+    if (!isFinished && mayNote)
       await post('/v1/people/adjust', { key: oneId, request_id: `contact-${format.today()}`, note: t.note });
-    setMarked(true);
-    onMarked(oneId);
+    toast((isFinished || !mayNote ? taskTexts.finished : t.noted)(name));
+    setRound(round + 1); // only this row may grow, so none above it moves the list
+    onMarked({ oneId, list });
   });
   const factsOf = (person: Parts): string[] => [...purchasesOf(person, schema), ...contactOf(person)];
   const mayMark = mayNote || (task !== undefined && view.name !== 'birthdays');
+  const isMarked = marked.some((one) => one.oneId === oneId && one.list === list);
+  const button = (name: string): JSX.Element => (
+    <Button disabled={isMarked} busy={mark.isBusy} onClick={() => mark.run(name)}>
+      {isMarked ? t.marked : t.mark}
+    </Button>
+  );
   return (
-    <div class="guide-customer">
-      <Brief key={marked.includes(oneId)} oneId={oneId} facts={factsOf}>
-        {(due || mayMark) && <span class="guide-due small">{due}</span>}
+    <div class="guide-customer person-row">
+      <Brief oneId={oneId} version={round} facts={factsOf} after={mayMark ? button : undefined}>
+        {due && <span class="guide-due small">{due}</span>}
       </Brief>
-      {mayMark && <Button little disabled={isMarked} busy={mark.isBusy} onClick={mark.run}>{t.mark}</Button>}
       {mark.error && <Failure error={mark.error} />}
     </div>
   );
@@ -180,21 +197,31 @@ interface ListProps extends Marking {
   empty?: JSX.Element;
 }
 
+type Row = [oneId: string, value: unknown];
+
+/** A marked customer keeps her place, or a double tap would mark the next one. */
 export function List({ view, expr, schema, marked, onMarked, size = PAGE, empty }: ListProps): JSX.Element {
   const [wanted, setWanted] = useKept(`customers.${size}.${expr}`, 1);
   const top = useLoad((signal) => readTop({ ...view.top, expr, limit: wanted * size }, signal), [wanted], REFRESH);
-  useEffect(() => void (marked.length > 0 && top.reload()), [marked]);
-  const pages = Math.ceil(Math.min(top.data?.count ?? 0, TOP_MAX) / size);
+  const shown = useRef<Row[]>([]);
+  const isDone = ([oneId]: Row, i: number): boolean =>
+    i < wanted * size && marked.some((one) => one.oneId === oneId && one.list === listOf(view));
+  const held = shown.current.filter(isDone).map(([oneId]) => oneId);
+  const fresh = top.data?.oneIds.map((oneId, i): Row => [oneId, top.data?.values[i]]) ?? [];
+  const rows = fresh.filter(([oneId]) => !held.includes(oneId));
+  shown.current.forEach((row, i) => isDone(row, i) && rows.splice(i, 0, row));
+  if (top.data) shown.current = rows;
+  const pages = Math.ceil(Math.min((top.data?.count ?? 0) + rows.length - fresh.length, TOP_MAX) / size);
   const page = Math.min(wanted, pages);
   const from = (page - 1) * size;
   return (
     <Loaded load={top}>
-      {({ oneIds, values, partial }) => (
+      {({ partial }) => (
         <>
           {pages === 0 && !partial && (empty ?? <Empty icon={Users} title={t.nobody} />)}
           <div class="person-briefs">
-            {oneIds.slice(from).map((oneId, i) => {
-              const due = view.isByBirthday ? dueOf(values[from + i], schema.today) : undefined;
+            {rows.slice(from, from + size).map(([oneId, value]) => {
+              const due = view.isByBirthday ? dueOf(value, schema.today) : undefined;
               return <Customer key={oneId} {...{ oneId, schema, view, due, marked, onMarked }} />;
             })}
           </div>
@@ -215,7 +242,7 @@ function Views({ schema }: { schema: Schema }): JSX.Element {
   const [filter, setFilter] = useKept<Filter>('customers-filter', {});
   const exprOf = ({ top }: View): string => [top.expr, ...Object.values(filter)].filter(Boolean).join(' and ');
   const tasks = useTasks();
-  const [marked, setMarked] = useState<string[]>([]);
+  const [marked, setMarked] = useState<Mark[]>([]);
   const views = viewsOf(schema, tasks.data);
   const [chosen, setChosen] = useKept('customers', 'all');
   const view = views.find(({ name }) => name === chosen) ?? (tasks.isLoading ? undefined : views[0]);
@@ -228,8 +255,8 @@ function Views({ schema }: { schema: Schema }): JSX.Element {
     const answer = counts.data?.[i];
     return [name, answer && !answer.partial ? `${title} ${format.number(answer.count)}` : title];
   });
-  const onMarked = (oneId: string): void => {
-    setMarked((old) => [...old, oneId]);
+  const onMarked = (mark: Mark): void => {
+    setMarked((old) => [...old, mark]);
     counts.reload();
   };
   if (!view) return <Loading />;

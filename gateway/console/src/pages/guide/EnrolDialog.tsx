@@ -16,6 +16,7 @@ import { TraitInput } from '../person/adjust/TraitInput';
 import { Allowances } from '../person/Allowances';
 import { Brief } from '../person/Brief';
 import { isUnsure, Unsure, useRequestId } from '../person/changes/repeats';
+import { isMistypedMobile, phoneTexts } from '../person/identity';
 import { readProfile } from '../person/reads';
 
 const t = texts({
@@ -31,10 +32,6 @@ const t = texts({
   claimed: ['Claimed. The member’s details and consents are unchanged.', '认领成功，会员的资料和授权保持不变。'],
   tryClaim: ['This is probably a member already. Try to claim them.', '未能加入您的客户，对方可能已经是会员，可尝试认领。'],
   costs: ['A failed attempt counts too.', '录入或认领未成功，同样占用额度。'],
-  mistyped: [
-    'A mainland mobile has 11 digits. Check the number, or begin a foreign one with + and its country code.',
-    '中国大陆手机号应为 11 位，请核对。其他国家或地区的号码请以“+”和区号开头。',
-  ],
   taken: [
     'This customer was not added to yours, and is probably a member already. Ask an admin for a handover.',
     '未能加入您的客户，对方可能已经是会员。如需转到您名下，请联系管理员。',
@@ -45,13 +42,6 @@ const t = texts({
 function namespaceOf({ identities }: Schema): Schema['identities'][number] | undefined {
   const writable = identities.filter(({ name }) => mayWrite('id', name));
   return writable.find(({ normalize }) => normalize === 'phone') ?? writable[0];
-}
-
-/** The cluster takes any ten digits, because landlines have ten. No area code begins with 13 to 19. */
-function isMistypedMobile(phone: string): boolean {
-  const plain = phone.normalize('NFKC').replace(/[\s\p{Cf}().-]/gu, '');
-  const mobile = /^(?:\+?86|0086)?(1[3-9]\d*)$/.exec(plain)?.[1];
-  return mobile !== undefined && mobile.length !== 11;
 }
 
 /** The usual questions at a counter, and the other traits. */
@@ -124,7 +114,7 @@ export function EnrolDialog({ schema, onOpen, onClose }: EnrolProps): JSX.Elemen
             onInput={(event) => setId(event.currentTarget.value.trim())}
           />
         </Field>
-        {mistyped === id && <Notice tone="warn">{t.mistyped}</Notice>}
+        {mistyped === id && <Notice tone="warn">{phoneTexts.mistyped}</Notice>}
         {usual.map(inputOf)}
         {options.length > 0 && <Checks title={t.consent} options={options} values={agreed} onChange={setAgreed} />}
         {others.length > 0 && (

@@ -1,7 +1,7 @@
 /** The page on which a guide lands: today's sales, her open tasks, and the coming birthdays. */
 import { CircleCheck } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
@@ -11,7 +11,7 @@ import { Badge } from '../../ui/data';
 import { Page } from '../../ui/layout';
 import { Loaded } from '../../ui/states';
 import { taskName } from '../person/words';
-import { birthdaysOf, List, taskViewOf, useTasks, type View } from './Customers';
+import { birthdaysOf, List, type Mark, taskViewOf, useTasks, type View } from './Customers';
 import { SalesToday } from './MySales';
 
 /** So few that a phone shows the next list soon. */
@@ -28,32 +28,36 @@ const t = texts({
 
 function Day({ schema }: { schema: Schema }): JSX.Element {
   const tasks = useTasks();
-  const [marked, setMarked] = useState<string[]>([]);
-  const onMarked = (oneId: string): void => {
-    setMarked((old) => [...old, oneId]);
+  const [marked, setMarked] = useState<Mark[]>([]);
+  const onMarked = (mark: Mark): void => {
+    setMarked((old) => [...old, mark]);
     tasks.reload();
   };
   const section = (view: View, title: string, count?: number): JSX.Element => (
     <section key={view.name} class="stack tight" aria-label={title}>
       <h2 class="row">
-        {title} {count && <Badge tone="accent">{format.number(count)}</Badge>}
+        {title} {count !== undefined && <Badge tone="accent">{format.number(count)}</Badge>}
       </h2>
       <List
         {...{ view, schema, marked, onMarked }}
         expr={view.top.expr}
         size={PAGE}
-        empty={<p class="muted">{count ? t.done : t.nobody}</p>}
+        empty={<p class="muted">{count === undefined ? t.nobody : t.done}</p>}
       />
     </section>
   );
-  const birthdays = birthdaysOf(schema, tasks.data);
+  // A list keeps its place after its last task, or the next list would move under the finger.
+  const counts = useRef(new Map<string, number>()).current;
+  for (const name of counts.keys()) counts.set(name, 0);
+  for (const { name, count } of tasks.data?.tasks ?? []) counts.set(name, count);
+  const birthdays = birthdaysOf(schema, [...counts.keys()]);
   return (
     <>
       <SalesToday schema={schema} />
       <Loaded load={tasks}>
-        {({ tasks: open, partial }) =>
-          open.length > 0 || partial ? (
-            open.map(({ name, count }) => section(taskViewOf(schema, name), t.task(taskName(name)), count))
+        {({ partial }) =>
+          counts.size > 0 || partial ? (
+            [...counts].map(([name, count]) => section(taskViewOf(schema, name), t.task(taskName(name)), count))
           ) : (
             <p class="row muted"><CircleCheck size={16} />{t.done}</p>
           )

@@ -29,20 +29,26 @@ interface BriefProps {
   /** In place of the usual ones. */
   facts?: (person: Parts) => string[];
   onPick?: () => void;
+  /** A new value reads the person again. */
+  version?: unknown;
+  /** Stands behind the line, and gets the name that it shows. */
+  after?: (name: string) => ComponentChildren;
   children?: ComponentChildren;
 }
 
 /** A link to the person, or with `onPick` a button. If the read fails, the One-ID stands for the name. */
 export function Brief(props: BriefProps): JSX.Element {
   const { oneId, onPick } = props;
-  const { data, isLoading } = useLoad((signal) => readProfile(oneId, FIELDS, signal), [oneId]);
+  const read = (signal: AbortSignal) => readProfile(oneId, FIELDS, signal);
+  const { data, isLoading } = useLoad(read, [oneId, props.version], { keep: props.version !== undefined });
+  const name = data ? nameOf(data) : isLoading ? '…' : oneId;
   const facts = data && props.facts ? props.facts(data) : [...factsOf(data ?? {}), oneId];
   const content = (
     <>
       <Avatar person={data ?? {}} />
       <span class="grow">
         <span class="row">
-          <strong>{data ? nameOf(data) : isLoading ? '…' : oneId}</strong>
+          <strong>{name}</strong>
           {data && <Level person={data} />}
           {data && <Friend person={data} />}
           <span class="muted small">{data?.current?.phone?.replace(/^\+86/, '')}</span>
@@ -58,8 +64,11 @@ export function Brief(props: BriefProps): JSX.Element {
       {content}
     </button>
   ) : (
-    <a class="person-brief" aria-busy={isLoading} href={href('person', oneId)}>
-      {content}
-    </a>
+    <>
+      <a class="person-brief" aria-busy={isLoading} href={href('person', oneId)}>
+        {content}
+      </a>
+      {props.after?.(name)}
+    </>
   );
 }

@@ -1,5 +1,5 @@
 /** A person's cards. At a phone's width, tabs show one part at a time. */
-import { Link2, type LucideIcon, Split, Trash2 } from 'lucide-preact';
+import { Link2, type LucideIcon, Phone, Split, Trash2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useLoad } from '../../core/load';
@@ -11,21 +11,24 @@ import { Loaded } from '../../ui/states';
 import { About, Tags, Traits } from './About';
 import { Actions } from './adjust/Actions';
 import type { CardProps } from './adjust/AdjustDialog';
+import { Holders } from './adjust/found';
 import { grantChoices } from './adjust/GiftDialogs';
-import { hasAllowance } from './adjust/rights';
+import { hasAllowance, mayChange, mayWrite } from './adjust/rights';
 import { Chances } from './Chances';
 import type { DialogProps } from './changes/ChangeDialog';
 import { EraseDialog } from './changes/EraseDialog';
 import { FreeDialog } from './changes/FreeDialog';
 import { LinkDialog } from './changes/LinkDialog';
+import { PhoneDialog } from './changes/PhoneDialog';
 import { UnlinkDialog } from './changes/UnlinkDialog';
 import { Consent } from './Consent';
 import { Coupons } from './Coupons';
 import { Grants } from './Grants';
 import { Head } from './Head';
 import { type Change, Identities } from './identities/Identities';
-import { Revealed } from './identity';
+import { namespaceOf, Revealed, strengthOf } from './identity';
 import { Notes } from './Notes';
+import { Others } from './Others';
 import { Points } from './Points';
 import { Products } from './Products';
 import { readGraph } from './reads';
@@ -44,6 +47,11 @@ const t = texts({
     'Choose an identity to see its links, or two to see why they are one person.',
     '选择一个号码查看其关联，选择两个查看它们为何属于同一个人。',
   ],
+  others: [
+    'These other profiles share an identity with this one, but were not linked. Ask whether they are hers.',
+    '以下档案与当前客户使用同一号码，但未被合并，请确认是否为同一人。',
+  ],
+  phone: ['Change the phone', '更换手机号'],
   link: ['Link…', '合并…'],
   unlink: ['Unlink…', '拆分…'],
   erase: ['Erase…', '删除…'],
@@ -57,14 +65,25 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
   const oneId = person.one_id;
   const graph = useLoad(may('graph') ? (signal) => readGraph(oneId, signal) : null, []);
   const [part, setPart] = useState<Part>('about');
-  const [change, setChange] = useState<Change | { action: 'link' | 'erase' }>();
+  const [change, setChange] = useState<Change | { action: 'link' | 'erase' | 'current'; other?: string }>();
   const [ids, setIds] = useState<Record<string, string | undefined>>({});
   const classOf = (name: Part): string => `stack person-part person-${name} ${name === part ? 'open' : ''}`;
   const isMember = !person.walk_in;
   const parts: Part[] = ['about', 'orders', ...(isMember ? (['points'] as const) : []), 'identities'];
   const titleOf = (name: Part): string => (name === 'points' && schema?.coupon_event ? t.gifts : t[name]);
-  const canUnlink = may('unlink') && (graph.data?.identities.filter(({ hidden }) => !hidden).length ?? 0) > 1;
-  const dialog = { schema, onDone, onClose: () => setChange(undefined) };
+  const visible = graph.data?.identities.filter(({ hidden }) => !hidden) ?? [];
+  const canLink = mayChange('link', schema);
+  const canUnlink = mayChange('unlink', schema) && visible.length > 1;
+  const phone = schema?.identities.find(({ name, normalize }) => normalize === 'phone' && mayWrite('id', name))?.name;
+  const holders = visible.filter(({ id, has_data }) => has_data && namespaceOf(id) !== 'former');
+  holders.sort((a, b) => strengthOf(namespaceOf(a.id), schema) - strengthOf(namespaceOf(b.id), schema));
+  const onClose = (isUnsure?: boolean): void => {
+    setChange(undefined);
+    if (!isUnsure) return;
+    graph.reload();
+    onAdjusted();
+  };
+  const dialog = { schema, onDone, onClose };
   const card = { oneId, person, schema, onAdjusted };
   const rare = (action: 'link' | 'unlink' | 'erase', icon: LucideIcon): JSX.Element => (
     <Button kind={may('adjust') ? 'quiet' : undefined} icon={icon} onClick={() => setChange({ action })}>
@@ -81,12 +100,20 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
   return (
     <Revealed.Provider value={{ ids, set: (ref, id) => setIds((old) => ({ ...old, [ref]: id })) }}>
       <Head person={person} graph={graph.data} schema={schema}>
-        {isMember && <Actions {...card} />}
-        {may('link') && rare('link', Link2)}
+        <Holders.Provider value={holders}>{isMember && <Actions {...card} />}</Holders.Provider>
+        {isMember && phone && canLink && may('adjust') && (
+          <Button icon={Phone} onClick={() => setChange({ action: 'current' })}>{t.phone}</Button>
+        )}
+        {canLink && rare('link', Link2)}
         {canUnlink && rare('unlink', Split)}
-        {may('erase') && rare('erase', Trash2)}
+        {mayChange('erase', schema) && rare('erase', Trash2)}
       </Head>
       <Tasks {...card} />
+      <Others
+        of={graph.data}
+        text={t.others}
+        action={(other) => canLink && <Button onClick={() => setChange({ action: 'link', other })}>{t.link}</Button>}
+      />
       <div class="person-tabs">
         <Tabs label={t.parts} tabs={parts.map((name) => [name, titleOf(name)])} value={part} onChange={setPart} />
       </div>
@@ -115,7 +142,8 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
           </Card>
         </div>
       </div>
-      {change?.action === 'link' && <LinkDialog {...dialog} oneId={oneId} />}
+      {change?.action === 'link' && <LinkDialog {...dialog} oneId={oneId} other={change.other} />}
+      {change?.action === 'current' && phone && <PhoneDialog {...dialog} oneId={oneId} namespace={phone} />}
       {change?.action === 'erase' && <EraseDialog {...dialog} oneId={oneId} />}
       {change?.action === 'free' && graph.data && (
         <FreeDialog {...dialog} graph={graph.data} identity={change.identity} />

@@ -11,7 +11,7 @@ import { readCampaignTitles } from '../campaigns/titles';
 import { Customers } from '../guide/Customers';
 import { Found } from './adjust/found';
 import type { Match } from './answers';
-import type { DialogProps, Done } from './changes/ChangeDialog';
+import { type DialogProps, type Done, mayMerge } from './changes/ChangeDialog';
 import { Result } from './changes/Result';
 import { Gone } from './Gone';
 import { Known } from './Known';
@@ -54,8 +54,8 @@ export default function Person({ parts }: PageProps): JSX.Element {
   const [round, setRound] = useState(0);
   const [found, setFound] = useState<Match>();
   const [result, setResult] = useState<{ done: Done; on?: string }>();
-  // After a link, the result follows the person to the One-ID that has survived.
-  const hasResult = result && (result.on === oneId || (result.done.action === 'link' && result.done.oneId === oneId));
+  // After a merge, the result follows the person to the One-ID that has survived.
+  const hasResult = result && (result.on === oneId || (mayMerge(result.done) && result.done.oneId === oneId));
   useEffect(() => {
     scrollTo(0, 0);
     if (!hasResult) setResult(undefined);

@@ -1,8 +1,6 @@
 /** The balance of a counter, its lots by their last day, and its statement. */
-import type { Statement } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { post } from '../../core/api';
 import * as format from '../../core/format';
 import { type Kind, readKinds } from '../../core/kinds';
 import { useLoad } from '../../core/load';
@@ -18,6 +16,7 @@ import type { CardProps } from './adjust/AdjustDialog';
 import type { Account, Entry } from './answers';
 import { reasons } from './changes/reason';
 import { Some } from './parts';
+import { readStatement } from './reads';
 import { byText, signed } from './words';
 
 const SOON_DAYS = 31;
@@ -164,11 +163,7 @@ function Statement({ account, kinds }: { account: Account; kinds?: Kind[] }): JS
 }
 
 export function Points({ person, ...props }: CardProps): JSX.Element {
-  const statement = useLoad(
-    (signal) => post<Statement>('/v1/people/statement', { key: props.oneId }, signal),
-    [person],
-    { keep: true },
-  );
+  const statement = useLoad((signal) => readStatement(props.oneId, signal), [person], { keep: true });
   const hasClaims = Object.values(statement.data?.counters ?? {}).some((a) => a.entries.some(isClaim));
   const kinds = useLoad(hasClaims && props.schema?.coupon_event ? readKinds : null, []);
   const [chosen, setChosen] = useState<string>();

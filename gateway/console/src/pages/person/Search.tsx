@@ -9,9 +9,10 @@ import { texts } from '../../core/texts';
 import { fieldName, namespaceName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Empty, Failure, Notice } from '../../ui/states';
-import type { Match, Matches } from './answers';
+import type { Match, Matches, OtherPerson } from './answers';
 import { Brief } from './Brief';
 import { IdentityName } from './identity';
+import { Shared } from './Others';
 import { isOneId, readReceipt } from './reads';
 import { listed } from './words';
 
@@ -34,6 +35,11 @@ const t = texts({
   partial: ['Part of the cluster did not answer, so somebody may be missing.', '集群有部分未响应，结果可能不全。'],
   erased: ['Was this person erased?', '查询是否已被删除'],
   notErased: ['No erased person had this key.', '没有与之对应的删除记录。'],
+  untold: [
+    'It is no card or account of an erased person. A name, last digits or an order number cannot tell, because ' +
+      'an erase keeps none of them: search by the whole phone number, the card or the One-ID.',
+    '它不是已删除客户的卡号或账号。删除后不保留姓名、尾号和订单号，无法据此判断，请改用完整手机号、卡号或 One-ID 查询。',
+  ],
 });
 
 /** Of a namespace, a trait or an event. */
@@ -48,6 +54,12 @@ async function findErased(text: string, namespaces: string[], signal: AbortSigna
   return null;
 }
 
+/** Any other text may be a name or an order number as well. */
+const isKey = (text: string, namespaces: string[]): boolean =>
+  isOneId(text) ||
+  namespaces.some((namespace) => text.startsWith(`${namespace}:`)) ||
+  /^(\+\d{7,15}|1[3-9]\d{9}|.+@.+\..+)$/.test(text.replace(/[\s-]/g, ''));
+
 function Erased(props: { text: string; tried: string[]; onPick: (match: Match) => void }): JSX.Element {
   const [isAsked, setAsked] = useState(false);
   const found = useLoad(isAsked ? (signal) => findErased(props.text, props.tried, signal) : null, []);
@@ -55,7 +67,7 @@ function Erased(props: { text: string; tried: string[]; onPick: (match: Match) =
     if (found.data) props.onPick({ one_id: found.data, namespace: null });
   }, [found.data]);
   if (found.error) return <Failure error={found.error} onRetry={found.reload} />;
-  if (found.data === null) return <p role="status">{t.notErased}</p>;
+  if (found.data === null) return <p role="status">{isKey(props.text, props.tried) ? t.notErased : t.untold}</p>;
   return (
     <Button little busy={found.isLoading} onClick={() => setAsked(true)}>
       {t.erased}
@@ -77,10 +89,12 @@ export function Search({ label, takesFocus, withErased, onPick }: SearchProps): 
   const [text, setText] = useState('');
   const [asked, setAsked] = useState<{ text: string }>();
   const found = useLoad(asked ? (signal) => post<Matches>('/v1/people/search', asked, signal) : null, [asked]);
-  const { matches = [], tried = [], searched = [], more, partial } = found.data ?? {};
+  const { refused = [], tried = [], searched = [], more, partial } = found.data ?? {};
+  const others = refused.map((other) => ({ one_id: other.one_id, namespace: null, other }));
+  const matches: (Match & { other?: OtherPerson })[] = [...(found.data?.matches ?? []), ...others];
   const kinds = [...new Set([...searched, ...tried].map(kindName))];
   const people = matches.filter((match, i) => matches.findIndex((m) => m.one_id === match.one_id) === i);
-  const only = people.length === 1 && !partial && !more ? people[0] : undefined;
+  const only = people.length === 1 && others.length === 0 && !partial && !more ? people[0] : undefined;
   const type = (typed: string): void => {
     setText(typed);
     setAsked(undefined);
@@ -131,6 +145,7 @@ export function Search({ label, takesFocus, withErased, onPick }: SearchProps): 
           {people.map((match) => (
             <Brief key={match.one_id} oneId={match.one_id} onPick={() => pick(match)}>
               {match.id && <IdentityName identity={{ id: match.id }} />}
+              {match.other && <Shared other={match.other} />}
             </Brief>
           ))}
         </div>

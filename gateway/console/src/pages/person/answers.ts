@@ -2,7 +2,7 @@
 import type { Account, Graph, Matches, Preview, Profile, Side } from 'openapi';
 
 export type {
-  Account, Graph, History, HistoryItem, Link, Matches, Preview, Profile, Receipt, Separation, Side, Why,
+  Account, Graph, History, HistoryItem, Link, Matches, OtherPerson, Preview, Profile, Receipt, Separation, Side, Why,
 } from 'openapi';
 
 export type Value = NonNullable<Profile['traits'] | Profile['measures']>[string];

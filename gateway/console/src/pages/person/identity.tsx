@@ -69,6 +69,20 @@ export const namespaceOf = (id: string): string => id.slice(0, Math.max(0, id.in
 export const valueOf = (id: string): string => id.slice(id.indexOf(':') + 1);
 export const labelOf = (id: string): string => `${namespaceName(namespaceOf(id))} ${valueOf(id)}`.trim();
 
+export const phoneTexts = texts({
+  mistyped: [
+    'A mainland mobile has 11 digits. Check the number, or begin a foreign one with + and its country code.',
+    '中国大陆手机号应为 11 位，请核对。其他国家或地区的号码请以“+”和区号开头。',
+  ],
+});
+
+/** The cluster takes any ten digits, because landlines have ten. No area code begins with 13 to 19. */
+export function isMistypedMobile(phone: string): boolean {
+  const plain = phone.normalize('NFKC').replace(/[\s\p{Cf}().-]/gu, '');
+  const mobile = /^(?:\+?86|0086)?(1[3-9]\d*)$/.exec(plain)?.[1];
+  return mobile !== undefined && mobile.length !== 11;
+}
+
 /** Whole values by their refs. They last only while the person is open. */
 export const Revealed = createContext<{
   ids: Record<string, string | undefined>;

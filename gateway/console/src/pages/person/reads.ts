@@ -1,4 +1,5 @@
 /** The reads that several parts of the page share. */
+import type { Statement } from 'openapi';
 import { post, unlessMissing } from '../../core/api';
 import type { Graph, Profile, Receipt } from './answers';
 
@@ -14,9 +15,12 @@ export const readProfile = (key: string, fields: string[], signal?: AbortSignal)
 export const readReceipt = (key: string, signal?: AbortSignal): Promise<Receipt | null> =>
   unlessMissing(post<Receipt>('/v1/people/receipt', { key }, signal));
 
+export const readStatement = (key: string, signal?: AbortSignal): Promise<Statement> =>
+  post<Statement>('/v1/people/statement', { key }, signal);
+
 /** The One-ID of the person who has the identity now, if anybody has. /v1/profiles takes no ref. */
 export const readHolder = async (ref: string): Promise<string | undefined> =>
-  (await unlessMissing(post<{ one_id: string }>('/v1/people/statement', { key: ref })))?.one_id;
+  (await unlessMissing(readStatement(ref)))?.one_id;
 
 export const readGraph = (oneId: string, signal: AbortSignal): Promise<Graph> =>
   post<Graph>('/v1/people/graph', { key: oneId }, signal);

@@ -15,7 +15,7 @@ export function CouponDialog({ names, ...props }: AdjustProps & { names: string[
   const allowance = allowances.data?.find(({ name }) => name === coupon);
   const change = allowance?.left === 0 ? null : { reason: 'goodwill', counters: { [coupon]: 1 } };
   return (
-    <AdjustDialog {...props} title={t.title} confirm={t.confirm} reasons={[]} change={change}>
+    <AdjustDialog {...props} title={t.title} confirm={t.confirm} reasons={[]} change={change} isGift>
       <Tabs label={t.title} tabs={names.map((name) => [name, fieldName(name)])} value={coupon} onChange={setCoupon} />
       {allowance && <Left of={[allowance]} />}
     </AdjustDialog>

@@ -92,7 +92,7 @@ export function GiveDialog({ counters, ...props }: AdjustProps & { counters: str
   const gift = kind ? { coupon: name } : { counters: { [name.slice(1)]: 1 } };
   return (
     <AdjustDialog {...props} title={t.give} confirm={t.giveOne} reasons={isGuide() ? [] : REASONS}
-      onRefused={rest.reload}
+      isGift onRefused={rest.reload}
       change={name && !rest.isSpent ? { ...gift, ...(isGuide() && { reason: 'goodwill' }) } : null}>
       <Loaded load={load}>
         {() => (name ? <Choice label={t.coupon} choices={choices} value={name} onChange={setChosen} /> : t.noKind)}
@@ -123,7 +123,7 @@ export function ClaimDialog({ balances, ...props }: AdjustProps & { balances?: R
   };
   return (
     <AdjustDialog {...props} title={t.claim} confirm={t.claimOne} reasons={[]} path="/v1/people/redeem" round={round}
-      change={kind && !rest.isSpent ? { coupon: kind.name } : null} onRefused={onRefused}>
+      change={kind && !rest.isSpent ? { coupon: kind.name } : null} isGift onRefused={onRefused}>
       <Loaded load={load}>
         {() => (kind ? <Choice label={t.coupon} choices={choices} value={kind.name} onChange={setChosen} /> : t.noKind)}
       </Loaded>
@@ -159,7 +159,7 @@ export function GrantDialog({ choices, ...props }: AdjustProps & { choices: Choi
     setTyped(other === 'days' ? '30' : other === 'months' ? '12' : '');
   };
   return (
-    <AdjustDialog {...props} title={t.grant} confirm={t.grantIt} reasons={REASONS} onRefused={rest.reload}
+    <AdjustDialog {...props} title={t.grant} confirm={t.grantIt} reasons={REASONS} isGift onRefused={rest.reload}
       change={isReady ? { grant: { [of]: name, ...length } } : null}>
       <Choice label={t.what} hint={t.grantHint} choices={choices} value={what} onChange={setWhat} />
       <div class="person-pair">

@@ -2,13 +2,15 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import * as format from '../../../core/format';
+import { useLoad } from '../../../core/load';
 import type { Schema } from '../../../core/schema';
-import { session } from '../../../core/session';
+import { may, session } from '../../../core/session';
 import { texts } from '../../../core/texts';
 import { fieldName } from '../../../core/words';
 import { Field, Tabs } from '../../../ui/controls';
 import { Notice } from '../../../ui/states';
 import { Left, useAllowances } from '../Allowances';
+import { readStatement } from '../reads';
 import { AdjustDialog, type AdjustProps } from './AdjustDialog';
 
 const t = texts({
@@ -22,6 +24,7 @@ const t = texts({
   balance: ['Balance', '余额'],
   pending: [(days: number) => ` (in ${days} days)`, (days: number) => `（${days} 天后生效）`],
   beyond: [' (pending points are taken first)', '（先扣减待生效的部分）'],
+  short: [(most: string) => `At most ${most} can be taken.`, (most: string) => `余额不足，最多可扣减 ${most}。`],
   over: [
     (left: string) => `You have only ${left} left today. Ask an admin to raise your allowance.`,
     (left: string) => `超出今日额度：今天还可调整 ${left}。如需更多，请联系管理员调高额度。`,
@@ -47,7 +50,10 @@ export function PointsDialog(props: PointsProps): JSX.Element {
   const amount = Math.max(0, Number(typed));
   const delta = way === 'give' ? amount : -amount;
   const balance = balances?.[counter] ?? 0;
-  const days = props.schema?.traits.find(({ name }) => name === counter)?.pending_days;
+  const { pending_days: days, min } = props.schema?.traits.find(({ name }) => name === counter) ?? {};
+  const statement = useLoad(days && may('statement') ? (signal) => readStatement(props.oneId, signal) : null, []);
+  const most = Math.max(0, balance + (statement.data?.counters[counter]?.pending ?? 0));
+  const isShort = min !== undefined && -delta > most && (!days || statement.data !== undefined);
   const waits = delta > 0 && days;
   const takesPending = Boolean(days) && delta < 0 && balance + delta < 0;
   const allowance = allowances.data?.find(({ name }) => name === counter);
@@ -58,7 +64,8 @@ export function PointsDialog(props: PointsProps): JSX.Element {
       title={t.title(fieldName(counter))}
       confirm={`${t[way]} ${format.number(amount)} ${fieldName(counter)}`}
       reasons={['goodwill', 'missing_order', 'correction', 'customer_request', 'other']}
-      change={amount > 0 && !isOver ? { counters: { [counter]: delta } } : null}
+      change={amount > 0 && !isOver && !isShort ? { counters: { [counter]: delta } } : null}
+      isGift
       onRefused={allowances.reload}
     >
       <div class="row">
@@ -68,13 +75,13 @@ export function PointsDialog(props: PointsProps): JSX.Element {
         )}
       </div>
       <div class="stack tight">
-        <Field label={t.amount} hint={t.both}>
+        <Field label={t.amount} hint={t.both} fault={isShort ? t.short(format.number(most)) : undefined}>
           <input autofocus type="number" min={0} onInput={(event) => setTyped(event.currentTarget.value)} />
         </Field>
         <p>
           {t.balance} {format.number(balance)}
-          {takesPending && t.beyond}
-          {amount > 0 && !takesPending && <strong> → {format.number(balance + delta)}</strong>}
+          {takesPending && !isShort && t.beyond}
+          {amount > 0 && !takesPending && !isShort && <strong> → {format.number(balance + delta)}</strong>}
           {waits && t.pending(waits)}
         </p>
         {allowance && <Left of={[allowance]} />}

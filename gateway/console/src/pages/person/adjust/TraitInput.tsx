@@ -1,6 +1,8 @@
 /** The input for a trait's value. An enum has a menu, so that 女 does not become a value beside female. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import * as format from '../../../core/format';
+import { isBirthday } from '../../../core/guesses';
 import { useLoad } from '../../../core/load';
 import { texts } from '../../../core/texts';
 import { distinctName, knownCodes, meaningOf } from '../../../editor/values';
@@ -13,6 +15,7 @@ const GENDERS = ['female', 'male'];
 
 const t = texts({
   other: ['Another value…', '其他（手动输入）…'],
+  future: ['A birthday cannot be in the future.', '生日不能晚于今天。'],
   birthday: [
     '1990-08-15, --08-15 without a year, or lunar:1990-08-15',
     '例如 1990-08-15；不知年份填 --08-15；农历填 农历1990-08-15',
@@ -86,16 +89,24 @@ function kindOf({ type, birthday }: Trait): { type: 'number'; step: string } | {
   return type === 'date' && !birthday ? { type } : { type: 'text' };
 }
 
+function isFuture(text: string): boolean {
+  const [, year, month = '', day = ''] = /(\d{4})\D?(\d\d?)\D?(\d\d?)/.exec(text.normalize('NFKC')) ?? [];
+  return year !== undefined && `${year}-${month.padStart(2, '0')}-${day.padStart(2, '0')}` > format.today();
+}
+
 export function TraitInput(props: InputProps): JSX.Element {
   const { label, trait, onChange } = props;
+  const [fault, setFault] = useState<string>();
+  const type = (input: HTMLInputElement): void => {
+    const wrong = isBirthday(trait) && isFuture(input.value) ? t.future : undefined;
+    input.setCustomValidity(wrong ?? '');
+    setFault(wrong);
+    onChange(wrong ? undefined : valueOf(trait, input.value.trim()));
+  };
   if (trait.type === 'enum') return trait.table ? <KeyInput {...props} /> : <EnumInput {...props} />;
   return (
-    <Field label={label} hint={trait.birthday ? t.birthday : undefined}>
-      <input
-        {...kindOf(trait)}
-        autocomplete="off"
-        onInput={(event) => onChange(valueOf(trait, event.currentTarget.value.trim()))}
-      />
+    <Field label={label} hint={trait.birthday ? t.birthday : undefined} fault={fault}>
+      <input {...kindOf(trait)} autocomplete="off" onInput={(event) => type(event.currentTarget)} />
     </Field>
   );
 }

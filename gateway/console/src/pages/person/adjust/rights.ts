@@ -1,6 +1,6 @@
 /** The changes that an account is offered. The gateway decides again. */
 import type { Schema } from '../../../core/schema';
-import { isGuide, may, session } from '../../../core/session';
+import { isGuide, may, type Right, session } from '../../../core/session';
 import { is, tokensOf } from '../../../editor/tokens';
 
 export type Trait = Schema['traits'][number];
@@ -21,6 +21,10 @@ export function mayAdjust(kind: Kind, name?: string): boolean {
   const isUsual = kind === 'tag' || kind === 'event' || Object.hasOwn(session.value?.daily ?? {}, name ?? '');
   return may('adjust') && (isDefaultGuide ? isUsual : mayWrite(kind, name));
 }
+
+/** A change of identities needs one that the account may write. */
+export const mayChange = (right: Right, schema?: Schema): boolean =>
+  may(right) && (!session.value?.write || (schema?.identities.some(({ name }) => mayWrite('id', name)) ?? false));
 
 export const hasAllowance = (name: string): boolean => may('adjust') && session.value?.daily?.[name] !== undefined;
 

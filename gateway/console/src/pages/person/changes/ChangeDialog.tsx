@@ -12,18 +12,23 @@ import type { Obstacle, Preview } from '../answers';
 import { type Reason, useReason } from './reason';
 import { isUnsure, Unsure } from './repeats';
 
-export type Action = 'unlink' | 'link' | 'free' | 'erase';
+export type Action = 'unlink' | 'link' | 'free' | 'erase' | 'current';
 
 export interface Done {
   action: Action;
   /** The person who left, the merged or erased one, or the owner of a freed identity. */
   oneId: string;
+  /** The people whom an erase has left. */
+  refused?: Preview['refused'];
 }
+
+export const mayMerge = ({ action }: Done): boolean => action === 'link' || action === 'current';
 
 export interface DialogProps {
   schema?: Schema;
   onDone: (done: Done) => void;
-  onClose: () => void;
+  /** `isUnsure`: a change has got no answer. */
+  onClose: (isUnsure?: boolean) => void;
 }
 
 const t = texts({
@@ -50,6 +55,7 @@ const REASONS: Record<Action, Reason[]> = {
   link: ['same_person', 'customer_request', 'test_data', 'other'],
   free: ['number_changed_hands', 'customer_request', 'test_data', 'other'],
   erase: ['customer_request', 'legal', 'test_data', 'other'],
+  current: ['customer_request', 'other'],
 };
 
 function obstacleText({ reason, namespace, limit }: Obstacle): string {
@@ -75,22 +81,26 @@ interface ChangeDialogProps extends DialogProps {
   confirm: string;
   /** Keeps the change from being confirmed. */
   isHeld?: boolean;
+  /** In place of the action's usual ones. */
+  reasons?: Reason[];
+  /** Puts a refusal into the dialog's own words. */
+  reword?: (error: unknown) => Error | undefined;
   /** The choices above the preview. */
   children: ComponentChildren;
   show: (preview: Preview) => ComponentChildren;
 }
 
 export function ChangeDialog({ plan: { action, body, preview }, ...props }: ChangeDialogProps): JSX.Element {
-  const reason = useReason(REASONS[action]);
+  const reason = useReason(props.reasons ?? REASONS[action]);
   const isChanged = (error: unknown): boolean => error instanceof ApiError && error.code === 'changed';
   const change = useAction(async () => {
     try {
       const request = { ...body, token: preview.data?.token, ...reason.values };
       const done = await post<Changed | Receipt>(`/v1/people/${action}`, request);
-      props.onDone({ action, oneId: done.one_id });
+      props.onDone({ action, oneId: done.one_id, refused: preview.data?.refused });
     } catch (error) {
       if (isChanged(error)) preview.reload();
-      throw error;
+      throw props.reword?.(error) ?? error;
     }
   });
   const blocks = (obstacle: Obstacle): boolean => !(obstacle.forceable && body?.force);
@@ -103,8 +113,9 @@ export function ChangeDialog({ plan: { action, body, preview }, ...props }: Chan
     disabled: !isReady,
     error: isChanged(change.error) ? undefined : change.error,
   };
+  const onClose = (): void => props.onClose(isUnsure(change.error));
   return (
-    <Dialog wide={action !== 'erase'} title={props.title} confirm={confirm} onClose={props.onClose}>
+    <Dialog wide={action !== 'erase'} title={props.title} confirm={confirm} onClose={onClose}>
       {props.children}
       {body && (
         <div class="stack person-preview" aria-busy={preview.isLoading}>

@@ -5,6 +5,7 @@ import { texts } from '../../../core/texts';
 import { Check } from '../../../ui/fields';
 import type { Preview } from '../answers';
 import { ExportData } from '../ExportData';
+import { Others } from '../Others';
 import { ChangeDialog, type DialogProps, usePlan } from './ChangeDialog';
 import { SideCard } from './SideCard';
 
@@ -16,6 +17,10 @@ const t = texts({
       'files that were exported are not changed.',
     '全部识别号、属性、积分和订单将立即删除。备份中的数据保留至备份过期，已导出的文件不受影响。',
   ],
+  others: [
+    'These profiles share an identity with her, and are not erased. If one is hers, link it first, or erase it too.',
+    '以下档案与其使用同一号码，不会随之删除。如属同一人，请先合并，或另行删除。',
+  ],
   erased: ['To be erased', '将被删除'],
   forever: ['Also refuse all future events of these identities', '同时永久拒收这些识别号的新事件'],
   sure: ['I understand that this cannot be undone', '我已知晓此操作无法撤销'],
@@ -25,9 +30,10 @@ export function EraseDialog(props: DialogProps & { oneId: string }): JSX.Element
   const [forever, setForever] = useState(false);
   const [isSure, setSure] = useState(false);
   const plan = usePlan('erase', { key: props.oneId, forever });
-  const show = ({ leaves }: Preview): JSX.Element => (
+  const show = ({ leaves, ...rest }: Preview): JSX.Element => (
     <>
       {leaves && <SideCard title={t.erased} tone="bad" side={leaves} schema={props.schema} />}
+      <Others of={rest} text={t.others} />
       <div class="stack tight">
         <Check label={t.forever} checked={forever} onChange={setForever} />
         <Check label={t.sure} checked={isSure} onChange={setSure} />

@@ -24,21 +24,26 @@ const t = texts({
   same: ['That key belongs to this person already.', '该标识已经属于这位客户。'],
   lifts: ['They were unlinked before. Linking ends that separation.', '两人曾被拆分，合并将撤销该次拆分。'],
   force: ['Link them in spite of these rules', '忽略上述规则，强制合并'],
+  oneCustomer: ['Both are hers: link them, and keep both cards', '确认属于同一人：合并并保留两张卡'],
   adminMay: ['An admin can link them all the same.', '管理员可以强制合并。'],
 });
 
-export function LinkDialog(props: DialogProps & { oneId: string }): JSX.Element {
-  const [other, setOther] = useState<string>();
+export function LinkDialog(props: DialogProps & { oneId: string; other?: string }): JSX.Element {
+  const [other, setOther] = useState(props.other);
   const [force, setForce] = useState(false);
   const isSame = other === props.oneId;
   const plan = usePlan('link', other && !isSame ? { key: props.oneId, other, force } : null);
   const show = ({ first, second, same_person, lifts = [], obstacles }: Preview): JSX.Element => {
     const isForceable = force || (obstacles.length > 0 && obstacles.every(({ forceable }) => forceable));
+    const isOfLimits = obstacles.every(({ reason }) => reason === 'limit');
+    const mayForce = may('erase') || (may('adjust') && isOfLimits);
     if (same_person) return <Notice tone="plain">{t.same}</Notice>;
     return (
       <>
-        {isForceable && may('erase') && <Check label={t.force} checked={force} onChange={setForce} />}
-        {isForceable && !may('erase') && <p class="muted">{t.adminMay}</p>}
+        {isForceable && mayForce && (
+          <Check label={may('erase') ? t.force : t.oneCustomer} checked={force} onChange={setForce} />
+        )}
+        {isForceable && !mayForce && <p class="muted">{t.adminMay}</p>}
         <div class="person-pair">
           {first && <SideCard title={t.first} tone="accent" side={first} schema={props.schema} />}
           {second && <SideCard title={t.second} tone="good" side={second} schema={props.schema} />}

@@ -47,7 +47,8 @@ interface Asked {
 
 /** Without reasons to offer, nothing is asked. */
 export function useReason(offered: Reason[]): Asked {
-  const [reason, setReason] = useState('');
+  const [chosen, setReason] = useState('');
+  const reason: string = offered.find((word) => word === chosen) ?? '';
   const [typed, setTyped] = useState('');
   const text = typed.normalize('NFKC').trim().replace(/^#/, '');
   const ticket = PLAIN_NUMBER.test(text) ? `T-${text.slice(-10)}` : text || undefined;

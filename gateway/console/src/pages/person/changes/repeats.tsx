@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { ApiError } from '../../../core/api';
+import { FieldError } from '../../../core/saving';
 import { texts } from '../../../core/texts';
 import { Notice } from '../../../ui/states';
 
@@ -13,7 +14,9 @@ const t = texts({
 });
 
 export const isUnsure = (error: unknown): boolean =>
-  error !== undefined && !(error instanceof ApiError && error.status >= 400 && error.status < 500);
+  error !== undefined &&
+  !(error instanceof FieldError) &&
+  !(error instanceof ApiError && error.status >= 400 && error.status < 500);
 
 export const Unsure = (): JSX.Element => <Notice tone="warn">{t.unsure}</Notice>;
 

@@ -6,11 +6,11 @@ import { post } from '../../../core/api';
 import * as format from '../../../core/format';
 import { useLoad } from '../../../core/load';
 import type { Schema } from '../../../core/schema';
-import { may } from '../../../core/session';
 import { texts } from '../../../core/texts';
 import { Button } from '../../../ui/controls';
 import { Badge } from '../../../ui/data';
 import { Loaded, Notice } from '../../../ui/states';
+import { mayChange } from '../adjust/rights';
 import type { Graph, Identity, Link, Why } from '../answers';
 import type { Parting } from '../changes/UnlinkDialog';
 import { labelOf, namespaceOf, Reveal, useShown, valueOf } from '../identity';
@@ -94,7 +94,7 @@ export function Identities({ graph, current, schema, onChange }: IdentitiesProps
 
   const unlink = (parting: Parting): void => onChange({ action: 'unlink', parting });
   const cut = (link: Link): JSX.Element | false =>
-    may('unlink') &&
+    mayChange('unlink', schema) &&
     !link.hash &&
     link.from !== '' &&
     link.to !== '' && (
@@ -136,7 +136,7 @@ export function Identities({ graph, current, schema, onChange }: IdentitiesProps
       <section class="person-evidence" aria-label={heading}>
         <div class="row">
           <h3 aria-live="polite">{heading}</h3>
-          {a && may('unlink') && graph.identities.length - hidden.size > 1 && (
+          {a && mayChange('unlink', schema) && graph.identities.length - hidden.size > 1 && (
             <Button
               little
               icon={Split}
@@ -145,7 +145,7 @@ export function Identities({ graph, current, schema, onChange }: IdentitiesProps
               {b ? t.unlinkTwo : t.unlinkOne}
             </Button>
           )}
-          {a && !b && may('free') && namespaceOf(a.id) !== 'former' && (
+          {a && !b && mayChange('free', schema) && namespaceOf(a.id) !== 'former' && (
             <Button little icon={Unplug} onClick={() => onChange({ action: 'free', identity: a })}>
               {t.free}
             </Button>
