@@ -15,6 +15,17 @@ export class Store<T> {
     for (const listener of [...this.listeners]) listener();
   }
 
+  /** Runs `read` as if the value were another one. No listener learns of that. */
+  supposing<R>(value: T, read: () => R): R {
+    const real = this.current;
+    this.current = value;
+    try {
+      return read();
+    } finally {
+      this.current = real;
+    }
+  }
+
   /** Returns the function that ends the subscription. */
   subscribe(listener: () => void): () => void {
     this.listeners.add(listener);

@@ -36,7 +36,7 @@ const t = texts({
 
 const NAME = '[a-z0-9_][a-z0-9_\\-]*';
 
-const rights: Record<Exclude<Right, 'manage' | 'design'>, string> = texts({
+export const rights: Record<Exclude<Right, 'manage' | 'design'>, string> = texts({
   write: ['Send events', '发送事件'],
   read: ['Read', '查询客户和报表'],
   schema: ['Read the schema', '读取数据模型'],

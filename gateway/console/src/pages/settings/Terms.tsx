@@ -100,17 +100,22 @@ export const termsOf = async (draft: Draft, schema: Schema, role?: string): Prom
   monthly: role === 'marketer' ? unlessEmpty(mapped(draft.monthly, Number)) : undefined,
 });
 
-export function TermsSummary({ terms }: { terms: Terms }): JSX.Element {
+/** The lists and the allowances, in words. */
+export function limitsOf(terms: Terms): string[] {
   const namesIn = (list: List): string => terms[list]?.map(permissionName).join(', ') || t.none;
   const lists = LISTS.filter((list) => terms[list]).map((list) => `${t[list]}: ${namesIn(list)}`);
   for (const key of ['daily', 'budget', 'monthly'] as const) {
     const limits = Object.entries(terms[key] ?? {}).map(([name, n]) => `${allowanceName(name)} ${n}`);
     if (limits.length) lists.push(`${t[key]}: ${limits.join(', ')}`);
   }
+  return lists;
+}
+
+export function TermsSummary({ terms }: { terms: Terms }): JSX.Element {
   return (
     <div class="settings-text">
       {terms.scope && <Sentence text={terms.scope} />}
-      <div class="muted small">{lists.join(' · ')}</div>
+      <div class="muted small">{limitsOf(terms).join(' · ')}</div>
     </div>
   );
 }
