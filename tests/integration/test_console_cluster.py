@@ -19,7 +19,8 @@ class ClusterPageTest(browser.ConsoleTest):
     def test_an_admin_watches_a_node_die_and_return(self):
         c, b = self.cluster, self.browser("admin")
         b.click("Cluster")
-        b.see("All is well", "3 of 3 up", "3 of 3 serving", "oneid-backup run URL --follow", "No requests")
+        b.see("The cluster runs, with 1 warning", "3 of 3 up", "3 of 3 serving", "oneid-backup run URL --follow",
+              "No requests")
         events = [{"ids": {"member": f"m{i}"}} for i in range(50)]
         b.wait(lambda: c.events(events) and "p99" in b.find("[role=group]", "Events").text, "events have a latency")
         b.wait(lambda: "\n50\n" in b.find("[role=group]", "Members").text, "the members are counted")
@@ -29,14 +30,16 @@ class ClusterPageTest(browser.ConsoleTest):
         b.find("code", "oneid-node -c FILE -n 3")
         b.find("code", "oneidctl node remove 3")
         b.find("[role=img]", "Node 3: Away")
-        self.assertNotIn("All is well", b.text())
+        self.assertNotRegex(b.text(), "All is well|The cluster runs")
         b.check_access()
 
         c.start_node(3)
-        b.see("All is well", "3 of 3 up")
+        b.see("The cluster runs, with 1 warning", "3 of 3 up")
         b.wait(lambda: "Degraded" not in b.text(), "all shards are whole")
         c.wait(lambda: c.json("check", "--quick", check=False)["ok"], "oneidctl agrees")
         b.see("There is no backup")
+        self.assertNotIn("All is well", b.text())
+        self.assertIsNone(b.peek(".cluster-health > .good"))
         self.assertEqual(b.text().count("Warning"), 1)
 
         b.resize(browser.PHONE)

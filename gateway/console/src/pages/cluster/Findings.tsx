@@ -1,5 +1,5 @@
 /** The verdict, and each kind of finding or warning with its remedies. */
-import { CircleAlert, CircleCheck } from 'lucide-preact';
+import { CircleAlert, CircleCheck, TriangleAlert } from 'lucide-preact';
 import type { JSX } from 'preact';
 import * as format from '../../core/format';
 import { serverText } from '../../core/refusals';
@@ -13,6 +13,10 @@ import { kinds } from './kinds';
 const t = texts({
   health: ['Health', '运行状况'],
   well: ['All is well', '一切正常'],
+  warnings: [
+    (n: number) => `The cluster runs, with ${n === 1 ? '1 warning' : `${n} warnings`}`,
+    (n: number) => `集群运行中，有 ${n} 条提醒`,
+  ],
   problems: [
     (n: number) => (n === 1 ? '1 problem needs attention' : `${format.number(n)} problems need attention`),
     (n: number) => `有 ${format.number(n)} 个问题需要处理`,
@@ -66,14 +70,18 @@ function Group({ kind, remarks, isWarning }: { kind: string; remarks: Remark[]; 
 }
 
 export function Findings({ check: { ok, cluster, warnings } }: { check: Check }): JSX.Element {
-  const Icon = ok ? CircleCheck : CircleAlert;
+  const [tone, Icon, verdict] = !ok
+    ? (['bad', CircleAlert, t.problems(cluster.length)] as const)
+    : warnings.length
+      ? (['warn', TriangleAlert, t.warnings(warnings.length)] as const)
+      : (['good', CircleCheck, t.well] as const);
   const found = [...new Set(cluster.map((f) => f.finding))];
   return (
     <section class="card cluster-health" aria-label={t.health}>
-      <header class={ok ? 'good' : 'bad'}>
+      <header class={tone}>
         <Icon size={26} />
         <div class="grow">
-          <h2 aria-live="polite">{ok ? t.well : t.problems(cluster.length)}</h2>
+          <h2 aria-live="polite">{verdict}</h2>
           <p class="muted small">
             <Commands text={t.scope} />
           </p>
