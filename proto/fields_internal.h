@@ -254,6 +254,7 @@
     FIELD(X, 33, U32, merges, ANY)                                                                 \
     FIELD(X, 34, FIXED64, within, ANY)                                                             \
     FIELD(X, 35, BOOL, is_outside, ANY)                                                            \
+    FIELD(X, 36, FIXED64, merged, ANY)                                                             \
     FIELD(X, 41, U32, doubts, ANY)                                                                 \
     FIELD(X, 50, U32, counter, ANY)                                                                \
     FIELD(X, 51, S64, balance, ANY)                                                                \

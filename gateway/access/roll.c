@@ -145,19 +145,6 @@ static bool matches(const struct roll_row *r, const char *sought)
 
 /* --- answers --- */
 
-static void emit_source(struct emit *e, const struct cluster_source *s)
-{
-    emit_array(e, "rights");
-    for (unsigned left = s->rights; left; left &= left - 1)
-        emit_string(e, NULL, SOURCE_RIGHT_NAMES[__builtin_ctz(left)]);
-    emit_end(e);
-    emit_unsigned(e, "rate", s->rate);
-    emit_bool(e, "public", s->is_public);
-    if (s->anonymous)
-        emit_string(e, "anonymous", s->anonymous);
-    terms_emit(s, e);
-}
-
 static void emit_row(struct emit *e, const struct roll_row *r)
 {
     emit_object(e, NULL);
@@ -166,7 +153,7 @@ static void emit_row(struct emit *e, const struct roll_row *r)
     emit_unsigned(e, "version", r->entry ? r->entry->version : 0);
     emit_bool(e, "usable", !r->entry || mirror_is_usable(r->entry));
     if (r->source)
-        emit_source(e, r->source);
+        source_emit(r->source, e);
     if (r->account) {
         const struct cluster_source terms = account_terms(r->account);
         emit_string(e, "role", ACCOUNT_ROLE_NAMES[r->account->role]);

@@ -148,8 +148,10 @@ enum error_code server_set_sources(struct server *s, const struct cluster_source
                                    struct error *err)
 {
     enum error_code rc = sources_set(&s->sources, sources, n, err);
-    if (rc == ERR_OK)
+    if (rc == ERR_OK) {
+        audit_follow_sources(&s->audit, sources, n);
         server_follow_directory(s, 1U << ONEID_ENTRY_SOURCE);
+    }
     return rc;
 }
 
@@ -164,6 +166,7 @@ enum error_code server_set_accounts(struct server *s, struct accounts *accounts,
     accounts_close(rc == ERR_OK ? s->accounts : accounts);
     if (rc == ERR_OK) {
         s->accounts = accounts;
+        audit_follow_accounts(&s->audit, accounts);
         server_follow_directory(s, 1U << ONEID_ENTRY_ACCOUNT);
     }
     return rc;

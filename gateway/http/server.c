@@ -108,6 +108,7 @@ enum error_code http_open(const struct gateway *g, const struct service *service
     s->daemon_fd = s->claim_fd = -1;
     s->has_work = true;
     s->tallies = zalloc_or_abort((service->n_routes + 1) * sizeof *s->tallies);
+    audit_outbox_start(&s->audit, g);
     enum error_code rc = listing_start(&s->listing, g, err);
     if (rc == ERR_OK && getrandom(&s->seed, sizeof s->seed, 0) < 0)
         rc = error_set_sys(err, ERR_IO, errno, "random numbers");
@@ -188,6 +189,7 @@ void http_close(struct server *s)
         MHD_stop_daemon(s->daemon);
     release_claim(s);
     listing_stop(&s->listing);
+    audit_outbox_stop(&s->audit);
     purses_close(&s->purses);
     sources_close(&s->sources);
     sources_close(&s->people);

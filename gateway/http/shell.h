@@ -6,6 +6,7 @@
 #ifndef HTTP_SHELL_H
 #define HTTP_SHELL_H
 
+#include "audit.h"
 #include "purse.h"
 #include "sources.h"
 #include "target.h"
@@ -86,6 +87,7 @@ struct server {
     struct accounts of_directory; /* only the secret; the mirror has the accounts */
     struct sources people;        /* of the accounts of both */
     struct listing listing;
+    struct audit_outbox audit;
     struct purses purses;
     uint64_t seed;
     size_t n_connections, n_cut; /* open; cut, but not closed yet */

@@ -51,12 +51,7 @@ static void send_session(struct exchange *x, const struct account *a, bool is_by
     struct emit e = emit_begin(exchange_out(x));
     emit_string(&e, "name", a->name);
     emit_string(&e, "role", ACCOUNT_ROLE_NAMES[a->role]);
-    emit_array(&e, "rights");
-    for (unsigned i = 0; i < SOURCE_RIGHTS; i++) {
-        if (account_rights(a) & 1U << i)
-            emit_string(&e, NULL, SOURCE_RIGHT_NAMES[i]);
-    }
-    emit_end(&e);
+    rights_emit(account_rights(a), &e);
     emit_bool(&e, "restricted", a->permissions != NULL);
     terms_emit(&terms, &e);
     emit_bool(&e, "by_proxy", is_by_proxy);
@@ -98,6 +93,7 @@ static void on_checked(void *ctx)
     if (!t->check.is_right || !a || !a->password || strcmp(a->password, t->check.hash) != 0) {
         s->outcomes[WRONG]++;
         log_event(log, LOG_LEVEL_WARN, "sign_in_failed", "account=%s", a ? a->name : "-");
+        exchange_audit_sign_in(x, a, SIGN_IN_FAILED | (t->has_session ? SIGN_IN_CONFIRMS : 0U));
         refuse_wrong(t);
         return;
     }
@@ -173,6 +169,7 @@ static bool read_texts(struct exchange *x, const char *first, const char *second
 static void sign_in(struct attempt *t, const struct account *a)
 {
     log_event(exchange_gateway(t->x)->log, LOG_LEVEL_INFO, "signed_in", "account=%s", a->name);
+    exchange_audit_sign_in(t->x, a, 0);
     exchange_begin_session(t->x, a);
     send_session(t->x, a, false);
 }

@@ -107,6 +107,8 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
         a->fresh = false;
     } else {
         merge_local(m, winner, loser, a->c->is_backfill);
+        if (mandate_for(a, j) != MANDATE_EVENT)
+            m->merged = loser->id;
         if (m->o.schema->level_rules) /* level_merged_view may have written it */
             a->fragment = (struct fragment){0};
     }

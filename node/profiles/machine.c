@@ -421,7 +421,9 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
     if (m->imports.n_undone > 0)
         undo_first(m, c);
     uint64_t profiles = m->counters.profiles, merges = m->counters.merges;
+    m->merged = 0;
     dispatch(m, c, arena, out);
+    out->merged = m->merged;
     inbox_desk_clear(m);
     tell_changes(m, c, profiles, merges, out);
     m->table_memo = (struct table_memo){0};

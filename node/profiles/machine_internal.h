@@ -49,7 +49,8 @@ struct machine {
     struct buf key, row, join;
     struct book_pads pads;
     struct inbox_desk desk;
-    msec_t clock; /* never goes back */
+    one_id merged; /* for the reply of this command */
+    msec_t clock;  /* never goes back */
     uint64_t last_lamport;
     uint32_t last_seq;
     one_id fence; /* no proposed One-ID up to this one is opened (peek.h) */

@@ -180,3 +180,21 @@ void terms_emit(const struct cluster_source *s, struct emit *e)
     emit_lines(e, "budget", s->budget, emit_digits);
     emit_lines(e, "monthly", s->monthly, emit_digits);
 }
+
+void rights_emit(unsigned rights, struct emit *e)
+{
+    emit_array(e, "rights");
+    for (unsigned left = rights; left; left &= left - 1)
+        emit_string(e, NULL, SOURCE_RIGHT_NAMES[__builtin_ctz(left)]);
+    emit_end(e);
+}
+
+void source_emit(const struct cluster_source *s, struct emit *e)
+{
+    rights_emit(s->rights, e);
+    emit_unsigned(e, "rate", s->rate);
+    emit_bool(e, "public", s->is_public);
+    if (s->anonymous)
+        emit_string(e, "anonymous", s->anonymous);
+    terms_emit(s, e);
+}

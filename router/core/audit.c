@@ -1,8 +1,11 @@
 #include "audit.h"
 
+#include "audit_access.h"
+
 #include <base/iso_time.h>
 #include <cluster/schema_change.h>
 #include <cluster/schema_version.h>
+#include <proto/directory.h>
 
 #include <errno.h>
 #include <stdio.h>
@@ -123,6 +126,12 @@ static void emit_subject(struct emit *json, enum request_type type, const char *
 {
     const char *const names[] = {subject_name(type), "reason", "ticket"};
     bool has_lines = request_is(type, REQUEST_IS_PERSON_CHANGE | REQUEST_IS_ADJUSTMENT);
+    const char *terms = type == REQUEST_DIRECTORY_SET ? strchr(subject, '\n') : NULL;
+    if (terms) {
+        emit_text(json, names[0], bytes_of(subject, (size_t)(terms - subject)));
+        audit_access_emit(json, terms[1] == DIRECTORY_SOURCE, bytes_of_str(terms + 2));
+        return;
+    }
     for (size_t i = 0; i < sizeof names / sizeof *names && *subject; i++) {
         size_t len = strcspn(subject, has_lines ? "\n" : "");
         if (len > 0)
@@ -142,17 +151,23 @@ bool audit_begin(const struct turn *t, const struct router_client *who, enum req
     return end_line(t, &l, "BEGUN", AUDIT_BEFORE_SENDING);
 }
 
-bool audit_note(const struct turn *t, const struct router_client *who, enum request_type type,
-                const char *subject, enum error_code outcome, one_id result)
+static void emit_person(struct emit *json, const char *key, one_id person)
 {
     char id[17];
+    one_id_format(person, id);
+    if (person)
+        emit_string(json, key, id);
+}
+
+bool audit_note(const struct turn *t, const struct router_client *who, enum request_type type,
+                const char *subject, const struct response *answer)
+{
     struct audit_line l;
     audit_line_begin(&l, t, who, request_name(type));
     emit_subject(&l.json, type, subject);
-    one_id_format(result, id);
-    if (result)
-        emit_string(&l.json, "result", id);
-    return end_line(t, &l, error_name(outcome), AUDIT_SOON);
+    emit_person(&l.json, "result", answer->profile);
+    emit_person(&l.json, "merged", answer->merged);
+    return end_line(t, &l, error_name(answer->code), AUDIT_SOON);
 }
 
 /* A schema_change_cb. The lines of the schema stay out: they have blocked values. */
@@ -192,13 +207,10 @@ bool audit_import(const struct turn *t, const struct router_client *who, enum re
 bool audit_enrolment(const struct turn *t, const struct router_client *who, const char *subject,
                      const struct response *answer)
 {
-    char id[17];
     struct audit_line l;
     audit_line_begin(&l, t, who, request_name(REQUEST_ENROL));
     emit_subject(&l.json, REQUEST_ENROL, subject);
-    one_id_format(answer->profile, id);
-    if (answer->profile)
-        emit_string(&l.json, "result", id);
+    emit_person(&l.json, "result", answer->profile);
     if (answer->code == ERR_OK)
         emit_bool(&l.json, "is_new", !answer->duplicate);
     return end_line(t, &l, error_name(answer->code), AUDIT_SOON);
@@ -221,6 +233,8 @@ bool audit_summary(const struct turn *t, const struct router_client *who, const 
     audit_line_begin(&l, t, who, "reads");
     emit_string(&l.json, "since", iso_time_stamp(tally->since_ms, ISO_MILLISECONDS).text);
     emit_unsigned(&l.json, "people", tally->people);
+    if (tally->in_graphs)
+        emit_unsigned(&l.json, "in_graphs", tally->in_graphs);
     emit_unsigned(&l.json, "not_found", tally->not_found);
     emit_unsigned(&l.json, "denied", tally->denied);
     emit_object(&l.json, "requests");
@@ -230,7 +244,7 @@ bool audit_summary(const struct turn *t, const struct router_client *who, const 
     }
     emit_end(&l.json);
     emit_array(&l.json, "fields");
-    if (tally->people > 0)
+    if (tally->people > tally->in_graphs)
         grant_list_visible(grant, schema, emit_visible, &l.json);
     emit_end(&l.json);
     return end_line(t, &l, "SUMMARY", AUDIT_SOON);

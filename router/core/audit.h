@@ -14,16 +14,18 @@ struct tally {
     msec_t since_ms;                     /* wall clock of the first; 0: there are none */
     uint64_t requests[REQUEST_TYPE_END]; /* answered reads */
     uint64_t people;                     /* in these answers, repeats included */
+    uint64_t in_graphs;                  /* of these, in answers that a gateway filters */
     uint64_t not_found;                  /* look-ups that found nobody */
     uint64_t denied;
 };
 
 /* Notes a change of a person, or an undo, beforehand, since the router may not live to see its end.
- * The `subject` of such a change may go on with its reason and its ticket, each on a line. */
+ * The `subject` of such a change may go on with its reason and its ticket, each on a line. That of
+ * an account or a source may go on with a line feed, a byte for its kind, and its entry's text. */
 bool audit_begin(const struct turn *t, const struct router_client *who, enum request_type type,
                  const char *subject);
 bool audit_note(const struct turn *t, const struct router_client *who, enum request_type type,
-                const char *subject, enum error_code outcome, one_id result);
+                const char *subject, const struct response *answer);
 /* Notes a SCHEMA_APPLY that has succeeded, with the version and its difference. */
 bool audit_schema(const struct turn *t, const struct router_client *who,
                   const struct response *answer);

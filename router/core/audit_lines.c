@@ -1,5 +1,7 @@
 #include "audit_lines.h"
 
+#include "audit_access.h"
+
 #include <proto/audit_job.h>
 
 #include <errno.h>
@@ -79,10 +81,21 @@ static void answer_people(struct tasks *ts, struct task *t, const struct request
     arena_close(&arena);
 }
 
+static void note_access(struct tasks *ts, struct task *t, const struct request *q)
+{
+    struct error err;
+    if (audit_access_note(ts->turn, t->caller->who, q->change, &err) == ERR_OK)
+        tasks_end(ts, t, &(struct response){0});
+    else
+        tasks_fail(ts, t, err.code, err.msg);
+}
+
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     if (t->job) /* the gate notes it */
         tasks_end(owner, t, &(struct response){0});
+    else if (q->type == REQUEST_AUDIT_ACCESS)
+        note_access(owner, t, q);
     else if (q->type == REQUEST_AUDIT_PEOPLE)
         answer_people(owner, t, q);
     else

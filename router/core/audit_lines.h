@@ -1,4 +1,4 @@
-/* The requests that concern only the router's own audit log: its lines, and its jobs. */
+/* The requests that concern only the router's own audit log: its lines, its jobs, and sign-ins. */
 #ifndef ROUTE_AUDIT_LINES_H
 #define ROUTE_AUDIT_LINES_H
 

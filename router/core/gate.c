@@ -87,7 +87,7 @@ static char *subject_of_change(const char *what, const struct request *q)
     return strdup(text);
 }
 
-/* Such as "add account li". */
+/* Such as "add account li", perhaps with its terms (audit.h). */
 static char *subject_of_entry(const struct request *q)
 {
     char text[DIRECTORY_NAME_MAX + 32] = "";
@@ -105,8 +105,16 @@ static char *subject_of_entry(const struct request *q)
         (void)snprintf(text, sizeof text, "%s %s %.*s", verb, directory_kind(c->kind)->name,
                        (int)c->name.len, (const char *)c->name.data);
     }
+    struct buf all = {0};
+    text_put(&all, text);
+    if (c && c->kind <= DIRECTORY_SOURCE && !c->remove && q->type == REQUEST_DIRECTORY_SET) {
+        buf_put(&all, (uint8_t[]){'\n', (uint8_t)c->kind}, 2);
+        buf_put(&all, c->value.data, c->value.len);
+    }
+    char *subject = strndup(all.len ? (const char *)all.data : "", all.len);
+    buf_free(&all);
     arena_close(&arena);
-    return strdup(text);
+    return subject;
 }
 
 /* A copy of the segment's name, perhaps empty, a One-ID, a namespace, or what happens to which
@@ -163,7 +171,7 @@ static void note_denial(struct gate *g, struct caller *c, enum request_type type
 {
     g->turn->o.ports->note_denied(g->turn->o.ctx, &c->who, role);
     if (callers_count_denial(&g->callers, c, type) && subject)
-        (void)audit_note(g->turn, &c->who, type, subject, ERR_DENIED, 0);
+        (void)audit_note(g->turn, &c->who, type, subject, &(struct response){.code = ERR_DENIED});
 }
 
 static enum error_code check_grant(const struct gate *g, const struct caller *c,
@@ -490,7 +498,7 @@ static void write_line(struct gate *g, const struct caller *c, enum request_type
         (void)audit_schema(g->turn, &c->who, resp);
     } else if (resp->import) {
         (void)audit_import(g->turn, &c->who, type, resp);
-    } else if (!audit_note(g->turn, &c->who, type, subject, resp->code, resp->profile) &&
+    } else if (!audit_note(g->turn, &c->who, type, subject, resp) &&
                request_answer(type) == REQUEST_ANSWER_CLEAR_VALUE) {
         withhold(resp, audit_refuse(g->turn, "nothing was revealed", &g->unaudited),
                  g->unaudited.msg);
@@ -507,6 +515,14 @@ static uint32_t people_in(enum request_type type, const struct response *resp)
     return n;
 }
 
+/* A gateway asks for these without its source's lists, and filters the answers itself. So the
+ * caller's grant does not say which fields the source has seen. */
+static bool is_graph(enum request_type type, enum aspect aspect)
+{
+    return type == REQUEST_REFUSED ||
+           (type == REQUEST_PROFILE && aspect >= ASPECT_GRAPH && aspect <= ASPECT_RECEIPT);
+}
+
 static uint32_t count_read(struct gate *g, struct caller *c, enum request_type type,
                            const struct response *resp)
 {
@@ -516,6 +532,7 @@ static uint32_t count_read(struct gate *g, struct caller *c, enum request_type t
     if (resp->code != ERR_OK || request_is(type, REQUEST_IS_ABOUT_CLUSTER))
         return 0;
     uint32_t people = is_look_up ? 1 : people_in(type, resp);
+    c->tally.in_graphs += c->who.source && is_graph(type, resp->aspect) ? people : 0;
     callers_count_read(&g->callers, c, type, people, false);
     return people;
 }

@@ -184,6 +184,7 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     struct response resp = {.code = a->code,
                             .text = a->text.len ? a->text : bytes_of_str(answer_text(a->code)),
                             .profile = a->profile,
+                            .merged = p->merged,
                             .duplicate = a->duplicate,
                             .coupon = a->coupon,
                             .cursor = p->record_key,
@@ -475,6 +476,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     p->time_ms = t->deadline_ms - t->began_us / 1000;
     p->has_lost_copy = p->has_written = false;
     p->is_claim = false;
+    p->merged = 0;
     p->sidebar = NULL;
     p->record_key = p->record = bytes_of(NULL, 0);
     p->outcome = NULL;
@@ -563,6 +565,8 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
         share_note_read_time(t->share, (usec_t)(reply->nanos / 1000), s->turn->now);
     s->places[t->number].activity.figures.new_members += reply->opened;
     s->places[t->number].activity.figures.merges += reply->merges;
+    if (reply->merged)
+        s->places[t->number].merged = reply->merged;
     call = note_copies(&s->places[t->number], call, reply);
     step_saga(s, t, &(struct saga_event){.kind = SAGA_REPLY, .call = call, .reply = reply});
 }

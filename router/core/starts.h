@@ -42,6 +42,7 @@ struct saga_place {
     uint32_t open_call; /* the APPLY or UPDATE whose first copy has no reply; 0: none */
     bool has_lost_copy; /* of such a call, which may have counted */
     bool is_claim;
+    one_id merged;                  /* of a LINK, as in its response */
     bool is_by_one_id, is_backfill; /* of an event */
 };
 

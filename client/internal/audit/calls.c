@@ -164,6 +164,12 @@ struct bytes audited_result_people(const struct oneid_result *r)
     return kept ? bytes_of(kept->text.data, kept->text.len) : bytes_of(NULL, 0);
 }
 
+struct oneid_call *audited_access(struct oneid_client *c, struct bytes note)
+{
+    struct step s = {.request = {.type = REQUEST_AUDIT_ACCESS, .change = note}};
+    return client_start(c, NULL, &s, 0);
+}
+
 struct oneid_call *audited_enrol_trial(struct oneid_client *c, const struct oneid_event *e)
 {
     return event_send(c, REQUEST_ENROL_TRIAL, e, NULL, NULL, 0);

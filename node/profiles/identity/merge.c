@@ -394,6 +394,8 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
     /* A claim's One-ID was never given out, so this does not count as a merge. */
     if (!content->born_merging) {
         m->counters.merges += is_of_members;
+        if (content->evidence.mandate != MANDATE_EVENT)
+            m->merged = c->other;
         crossings_arrive(&m->counters.crossings, c->other);
         emit_crossings(m);
     }

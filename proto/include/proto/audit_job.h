@@ -12,4 +12,6 @@ enum {
     AUDIT_QUERY_JOBS = 256
 };
 
+#define ACCESS_KIND(name) ONEID__V1__AUDIT_ACCESS_KIND__AUDIT_ACCESS_##name
+
 #endif

@@ -508,6 +508,7 @@ struct reply {
     bool opened;        /* from rules 12, with any status: this command has added a person ... */
     bool is_outside;    /* of the scope: HERE and MERGING have no content, UPDATE is ABSENT */
     uint32_t merges;    /* ... and has committed so many merges of two people */
+    one_id merged;      /* of an operator's link: the One-ID that this command has merged away */
     uint64_t catalogue; /* its version here; 0: not set */
     uint64_t *combos;   /* OVERLAP */
     size_t n_combos;

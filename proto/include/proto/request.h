@@ -395,6 +395,7 @@ struct response {
     const struct schema_version *replaced, *applied;
     /* IMPORT_BEGIN, IMPORT_END, likewise. 0: there is none. */
     uint32_t import;
+    one_id merged; /* LINK, likewise: the One-ID that has ended; 0: none */
 };
 
 /* The type whose role and audit apply: EXPORT for all rows with fields, else the request's own. */

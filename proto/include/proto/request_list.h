@@ -314,7 +314,9 @@ enum request_flag {
     X(MODEL_FINISH, 131, "model_finish", ADMIN, GATHERS, COMMAND_MODEL_SET, check_model,           \
       OTHER, MODEL, IS(OF_MODELS), F(name) F(change))                                              \
     X(LOOK_UP_ORDERS, 132, "look_up_orders", WRITER, MOVES, 0, check_look_up,                      \
-      OTHER, NO_LINE, IS(POINT), F(change))
+      OTHER, NO_LINE, IS(POINT), F(change))                                                        \
+    X(AUDIT_ACCESS, 133, "audit_access", READER, AUDIT_LINES, 0, check_job, OTHER, NO_LINE,        \
+      IS(OPEN) IS(SCOPED) IS(ABOUT_CLUSTER) IS(WITHOUT_MAP) IS(OF_DIRECTORY), F(change))
 /* clang-format on */
 
 #endif

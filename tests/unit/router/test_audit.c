@@ -1,8 +1,10 @@
 /* The exact bytes of the audit log's lines, which programs of operators read. */
 #include "audit.h"
+#include "audit_access.h"
 #include "audit_jobs.h"
 #include "proto/grant_rig.h"
 
+#include <proto/audit_job.h>
 #include <segment/redacted.h>
 
 #define HEAD "{\"time\":\"2026-12-15T12:00:01.007Z\",\"fingerprint\":\"00ff\",\"name\":\"shop\","
@@ -26,27 +28,54 @@ static int audit(void *ctx, struct bytes text, enum audit_sync sync)
 static const struct router_ports PORTS = {.name_key = name_key, .audit = audit};
 static const struct turn TURN = {.o = {.ports = &PORTS}, .wall_ms = INT64_C(1797336001007)};
 
+static const struct response DENIAL = {.code = ERR_DENIED};
+
 static void test_lines_of_changes(void **state)
 {
     (void)state;
     assert_true(audit_begin(&TURN, &WHO, REQUEST_LINK, "link-01 forced"));
     assert_string_equal(line, HEAD "\"action\":\"link\",\"message\":\"link-01 forced\","
                                    "\"outcome\":\"BEGUN\"}\n");
-    assert_true(audit_note(&TURN, &WHO, REQUEST_UNLINK, "00000000000000aa", ERR_OK, 0xbb));
+    assert_true(audit_note(&TURN, &WHO, REQUEST_UNLINK, "00000000000000aa",
+                           &(struct response){.profile = 0xbb}));
     assert_string_equal(line, HEAD "\"action\":\"unlink\",\"person\":\"00000000000000aa\","
                                    "\"result\":\"00000000000000bb\",\"outcome\":\"OK\"}\n");
     assert_true(audit_begin(&TURN, &WHO, REQUEST_ERASE, "00000000000000aa\nlegal\nCS-1"));
     assert_string_equal(line,
                         HEAD "\"action\":\"erase\",\"person\":\"00000000000000aa\","
                              "\"reason\":\"legal\",\"ticket\":\"CS-1\",\"outcome\":\"BEGUN\"}\n");
-    assert_true(audit_note(&TURN, &WHO, REQUEST_NODE_TASK, "", ERR_DENIED, 0));
+    assert_true(audit_note(&TURN, &WHO, REQUEST_NODE_TASK, "", &DENIAL));
     assert_string_equal(line, HEAD "\"action\":\"node_task\",\"outcome\":\"DENIED\"}\n");
+}
+
+static enum error_code note_access(Oneid__V1__AuditAccess note, const char *name)
+{
+    struct buf packed = {0};
+    note.name = binary_of_bytes(bytes_of_str(name));
+    generated_pack(&note.base, &packed);
+    enum error_code rc = audit_access_note(&TURN, WHO, buf_bytes(&packed), &err);
+    buf_free(&packed);
+    return rc;
+}
+
+static void test_a_late_sign_in_and_wrong_notes(void **state)
+{
+    Oneid__V1__AuditAccess note = {GENERATED(audit_access), .kind = ACCESS_KIND(SIGN_IN),
+                                   .at_ms = 1000};
+    (void)state;
+    assert_int_equal(note_access(note, "li"), ERR_OK);
+    assert_string_equal(line,
+                        HEAD "\"source\":\"account:li\",\"action\":\"sign_in\",\"by\":\"password\","
+                             "\"at\":\"1970-01-01T00:00:01.000Z\",\"outcome\":\"OK\"}\n");
+    assert_int_equal(note_access(note, "no name"), ERR_INVALID);
+    note.kind = ACCESS_KIND(UNSPECIFIED);
+    assert_int_equal(note_access(note, "li"), ERR_INVALID);
 }
 
 static void test_escapes_in_a_name(void **state)
 {
     (void)state;
-    assert_true(audit_note(&TURN, &WHO, REQUEST_UNWATCH, "会员\"\\/\x01\t\n\r\x7f", ERR_DENIED, 0));
+    assert_true(audit_note(&TURN, &WHO, REQUEST_UNWATCH, "会员\"\\/\x01\t\n\r\x7f", &DENIAL));
     assert_string_equal(line, HEAD "\"action\":\"unwatch\","
                                    "\"segment\":\"会员\\\"\\\\/\\u0001\\u0009\\u000a\\u000d\x7f\","
                                    "\"outcome\":\"DENIED\"}\n");
@@ -138,6 +167,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_lines_of_changes),
+        cmocka_unit_test(test_a_late_sign_in_and_wrong_notes),
         cmocka_unit_test(test_escapes_in_a_name),
         cmocka_unit_test(test_line_of_a_page),
         cmocka_unit_test(test_a_condition_loses_its_personal_data),

@@ -20,10 +20,11 @@
 #include <sys/stat.h>
 
 static const char LINE_START[] = "{\"time\":\"";
-static const char *const DETAILS[] = {"segment", "trait",   "automation", "campaign", "import",
-                                      "entry",   "job",     "condition",  "person",   "namespace",
-                                      "result",  "changes", "people",     "is_new",   "name",
-                                      "source",  "ticket",  "model"};
+static const char *const DETAILS[] = {
+    "segment", "trait",     "automation", "campaign", "import", "entry",  "job",    "condition",
+    "person",  "namespace", "result",     "changes",  "people", "is_new", "name",   "source",
+    "ticket",  "model",     "merged",     "role",     "rights", "scope",  "fields", "mask",
+    "write",   "watch",     "assign",     "daily",    "budget", "monthly"};
 static const char OPT_OUT[] = "opt_out ";
 
 /* An erase may outlive its answer, and its line has a router's time instead of the shards'. */
@@ -223,6 +224,10 @@ static void show_detail(FILE *out, const json_t *value)
         (void)fputs(i > 0 ? ", " : "", out);
         show_detail(out, json_array_get(value, i));
     }
+    char *pairs = json_is_object(value) ? json_dumps(value, 0) : NULL;
+    if (pairs)
+        show_text(out, oneid_str_of(pairs));
+    free(pairs);
 }
 
 void audited_show(const struct audited *a, FILE *out)
@@ -242,37 +247,30 @@ void audited_show(const struct audited *a, FILE *out)
     free((void *)all);
 }
 
-static void emit_scalar(struct emit *e, const char *key, const json_t *value)
+static void emit_json(struct emit *e, const char *key, json_t *value)
 {
-    if (json_is_string(value))
+    if (json_is_string(value)) {
         emit_string(e, key, json_string_value(value));
-    else if (json_is_integer(value))
+    } else if (json_is_integer(value)) {
         emit_integer(e, key, json_integer_value(value));
-    else if (json_is_boolean(value))
+    } else if (json_is_boolean(value)) {
         emit_bool(e, key, json_is_true(value));
-}
-
-static void emit_scalars(struct emit *e, const char *key, const json_t *list)
-{
-    emit_array(e, key);
-    for (size_t i = 0; i < json_array_size(list); i++)
-        emit_scalar(e, NULL, json_array_get(list, i));
-    emit_end(e);
+    } else if ((json_is_array(value) || json_is_object(value)) && e->depth < EMIT_DEPTH_MAX) {
+        (json_is_array(value) ? emit_array : emit_object)(e, key);
+        for (size_t i = 0; i < json_array_size(value); i++)
+            emit_json(e, NULL, json_array_get(value, i));
+        for (void *at = json_object_iter(value); at; at = json_object_iter_next(value, at))
+            emit_json(e, json_object_iter_key(at), json_object_iter_value(at));
+        emit_end(e);
+    }
 }
 
 void audited_emit(const struct audited *a, struct emit *e, const char *key)
 {
-    json_t **all = sorted(a), *value;
-    const char *name;
+    json_t **all = sorted(a);
     emit_array(e, key);
-    for (json_t **line = all; *line; line++) {
-        emit_object(e, NULL);
-        json_object_foreach(*line, name, value)
-        {
-            (json_is_array(value) ? emit_scalars : emit_scalar)(e, name, value);
-        }
-        emit_end(e);
-    }
+    for (json_t **line = all; *line; line++)
+        emit_json(e, NULL, *line);
     emit_end(e);
     free((void *)all);
 }

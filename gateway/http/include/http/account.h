@@ -24,6 +24,10 @@ uint64_t exchange_known_browser(const struct exchange *x, const struct account *
 /* A number for the client's address, also behind a trusted proxy. Call it in the handler's turn. */
 uint64_t exchange_address(const struct exchange *x);
 
+enum { SIGN_IN_FAILED = 1, SIGN_IN_BY_WECOM = 2, SIGN_IN_CONFIRMS = 4 /* it has a session */ };
+/* Queues a line for the audit log. `a` NULL: it has failed, because no account has that name. */
+void exchange_audit_sign_in(const struct exchange *x, const struct account *a, unsigned how);
+
 /* The header from the cookie's value on. `name` ends with "=". NULL: the request lacks it. */
 const char *exchange_cookie(const struct exchange *x, const char *name);
 /* Sets the cookies of a new session. */

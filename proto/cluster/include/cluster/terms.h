@@ -26,5 +26,9 @@ bool terms_have_scope(const char *permissions);
 void terms_write(const struct cluster_source *s, struct buf *out);
 /* The same keys, into an open object. */
 void terms_emit(const struct cluster_source *s, struct emit *e);
+/* The array `rights`, of a set of enum source_right. */
+void rights_emit(unsigned rights, struct emit *e);
+/* Its rights, limits and terms, but not its name or key. */
+void source_emit(const struct cluster_source *s, struct emit *e);
 
 #endif

@@ -40,6 +40,9 @@ struct oneid_call *audited_people(struct oneid_client *c, uint64_t *jobs, size_t
 /* The packed AuditPeople of its result. */
 struct bytes audited_result_people(const struct oneid_result *r);
 
+/* Sends a packed AuditAccess to a router. */
+struct oneid_call *audited_access(struct oneid_client *c, struct bytes note);
+
 /* Is refused if oneid_enrol would be, and the audit log says so. It changes nothing. */
 struct oneid_call *audited_enrol_trial(struct oneid_client *c, const struct oneid_event *e);
 
