@@ -2,20 +2,20 @@
 import { RefreshCw } from 'lucide-preact';
 import type { AuditPage } from 'openapi';
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { get } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad, useSettled } from '../../core/load';
 import { serverText } from '../../core/refusals';
-import { textOf, texts } from '../../core/texts';
+import { common, textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Check } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { useSentence } from '../../ui/Sentence';
 import { Empty, Loaded, Notice, type Tone } from '../../ui/states';
-import { type Jobs, noJobs, rowsOf, searchOf } from './auditJobs';
-import { actions, detailsOf, type Line, outcomes, type Say } from './auditWords';
+import { rowsOf } from './auditJobs';
+import { actions, detailsOf, isFound, type Line, outcomeOf, type Say } from './auditWords';
 import { Pager, Search, TYPING_MS, useTrail } from './inputs';
 import { actorOf, words } from './words';
 
@@ -30,9 +30,12 @@ const t = texts({
   damaged: [(n: number) => `Damaged lines left out: ${n}.`, (n: number) => `有 ${n} 条记录已损坏，未显示。`],
 });
 
+const PAGE_ROWS = 50;
+/** The search knows the page's words, so it runs here, on as many lines as one answer has. */
+const SEARCHED_LINES = 10_000;
+
 const TONES: Record<string, Tone> = {
   OK: 'good',
-  BEGUN: 'plain',
   SUMMARY: 'plain',
   TIMEOUT: 'warn',
   UNFINISHED: 'warn',
@@ -47,14 +50,18 @@ const timeCell = ({ time }: Line): JSX.Element => (
 
 const actionCell = (line: Line, say: Say): JSX.Element => (
   <div class="settings-text">
-    {textOf(actions, line.action)} <Badge tone={TONES[line.outcome] ?? 'bad'}>{textOf(outcomes, line.outcome)}</Badge>
+    {textOf(actions, line.action)} <Badge tone={TONES[line.outcome] ?? 'bad'}>{outcomeOf(line)}</Badge>
     <div class="muted small">{detailsOf(line, say)}</div>
   </div>
 );
 
-function Lines({ lines, cursor, missing, damaged, jobs }: AuditPage & { jobs: Jobs }): JSX.Element {
+const linesOf = ({ lines }: AuditPage): Line[] => lines.map(({ line, changes_parts }) => ({ ...line, changes_parts }));
+
+function Lines({ page, newer, search }: { page: AuditPage; newer: Line[]; search: string }): JSX.Element {
+  const { cursor, missing, damaged } = page;
   const say = useSentence();
-  const rows = rowsOf(lines.map(({ line, changes_parts }) => ({ ...line, changes_parts })), jobs);
+  const [most, setMost] = useState(PAGE_ROWS);
+  const rows = rowsOf(linesOf(page), newer).filter((line) => !search || isFound(line, search, say));
   const columns: Column<Line>[] = [
     { title: words.time, cell: timeCell },
     { title: words.author, cell: ({ source, name }) => actorOf(source, name) },
@@ -69,36 +76,50 @@ function Lines({ lines, cursor, missing, damaged, jobs }: AuditPage & { jobs: Jo
       ))}
       {damaged > 0 && <Notice tone="warn">{t.damaged(damaged)}</Notice>}
       {rows.length ? (
-        <Table label={words.audit} columns={columns} rows={rows} />
+        <Table label={words.audit} columns={columns} rows={rows.slice(0, most)} />
       ) : (
         <Empty title={cursor ? t.further : words.nothing} />
+      )}
+      {rows.length > most && (
+        <div class="row settings-foot">
+          <Button little onClick={() => setMost(most + PAGE_ROWS)}>
+            {common.more}
+          </Button>
+        </div>
       )}
     </>
   );
 }
 
-export function Audit(): JSX.Element {
+/** It keeps the typed text, so that a keystroke does not search. */
+function Finder({ onSearch }: { onSearch: (text: string) => void }): JSX.Element {
   const [typed, setTyped] = useState('');
-  const [reads, setReads] = useState(false);
   const text = useSettled(typed.trim(), TYPING_MS);
-  const action = Object.entries(actions).find(([, shown]) => shown === text)?.[0];
-  const contains = action ? searchOf(action) : text;
-  const question = String(new URLSearchParams({ limit: '50', reads: String(reads), ...(contains && { contains }) }));
-  const trail = useTrail(question);
-  const jobs = useMemo(noJobs, [question]);
+  useEffect(() => onSearch(text), [text]);
+  return <Search label={t.search} value={typed} onChange={setTyped} />;
+}
+
+export function Audit(): JSX.Element {
+  const [search, setSearch] = useState('');
+  const [reads, setReads] = useState(false);
+  const question = `limit=${search ? SEARCHED_LINES : PAGE_ROWS}&reads=${String(reads)}`;
+  const trail = useTrail(`${question} ${search}`);
+  const seen = useMemo((): Line[][] => [], [question]);
   const cursor = trail.cursors.at(-1);
   const path = `/v1/audit?by_job=true&${question}${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ''}`;
   const page = useLoad((signal) => get<AuditPage>(path, signal), [path]);
+  if (page.data) seen[trail.cursors.length] = linesOf(page.data);
+  const newer = seen.slice(0, trail.cursors.length).flat();
   const controls = (
     <>
       <Check label={t.reads} checked={reads} onChange={setReads} />
-      <Search label={t.search} value={typed} onChange={setTyped} />
+      <Finder onSearch={setSearch} />
       <Button icon={RefreshCw} label={t.refresh} onClick={cursor ? () => trail.set([]) : page.reload} />
     </>
   );
   return (
     <Card flush title={words.audit} hint={t.hint} actions={controls}>
-      <Loaded load={page}>{(data) => <Lines {...data} jobs={jobs} />}</Loaded>
+      <Loaded load={page}>{(data) => <Lines page={data} newer={newer} search={search} />}</Loaded>
       <Pager trail={trail} next={page.data?.cursor} />
     </Card>
   );

@@ -1,30 +1,36 @@
-/** One row for each export or update. Pages come newest first, so a job's end is met before its beginning. */
+/** One row for each job, and for each change that has begun and ended. The newest line comes first. */
 import type { Line } from './auditWords';
 
-/** By job, from all pages of one search. */
-export interface Jobs {
-  ends: Map<unknown, Line>;
-  /** The time of the line that stands for it. Each router that has served a job has such a line. */
-  times: Map<unknown, string>;
-}
+const OF_ENDS = ['time', 'outcome', 'result', 'merged'];
+const changeOf = (line: Line): string => JSON.stringify(Object.entries(line).filter(([key]) => !OF_ENDS.includes(key)));
 
-export const noJobs = (): Jobs => ({ ends: new Map(), times: new Map() });
+/** `newer` has the lines of the pages before this one. */
+export function rowsOf(lines: Line[], newer: Line[]): Line[] {
+  const jobEnds = new Map<unknown, Line>();
+  const jobsShown = new Set<unknown>();
+  const ended = new Map<string, number>();
 
-export function rowsOf(lines: Line[], { ends, times }: Jobs): Line[] {
-  for (const line of lines.filter((one) => 'job' in one)) {
-    if (line.action.endsWith('_end')) ends.set(line['job'], line);
-    else if (!times.has(line['job'])) times.set(line['job'], line.time);
-  }
-  return lines.flatMap((line): Line[] => {
-    const { job, ...rest } = line;
-    if (job === undefined) return [line];
-    if (!line.action.endsWith('_begin') || times.get(job) !== line.time) return [];
-    const end = ends.get(job);
+  function rowOfJob({ job, ...rest }: Line): Line[] {
+    if (rest.action.endsWith('_end') && !jobEnds.has(job)) jobEnds.set(job, rest);
+    // Each router that has served a job has its first line.
+    if (!rest.action.endsWith('_begin') || jobsShown.has(job)) return [];
+    jobsShown.add(job);
+    const end = jobEnds.get(job);
     const result = end ? { outcome: end.outcome, people: end['people'] } : { outcome: 'UNFINISHED' };
-    return [{ ...rest, ...result, action: line.action.replace('_begin', ''), job }];
-  });
-}
+    return [{ ...rest, ...result, action: rest.action.replace('_begin', ''), job }];
+  }
 
-/** The text by which the log is searched for an action. */
-export const searchOf = (action: string): string =>
-  `"action":"${action}${['export', 'update', 'points_report'].includes(action) ? '' : '"'}`;
+  function rowOfChange(line: Line): Line[] {
+    const change = changeOf(line);
+    const ends = ended.get(change) ?? 0;
+    if (line.outcome !== 'BEGUN') {
+      if (line.outcome !== 'DENIED') ended.set(change, ends + 1);
+      return [line];
+    }
+    ended.set(change, Math.max(0, ends - 1));
+    return ends ? [] : [{ ...line, outcome: 'UNFINISHED' }];
+  }
+
+  const rows = [...newer, ...lines].map((line) => ('job' in line ? rowOfJob(line) : rowOfChange(line)));
+  return rows.slice(newer.length).flat();
+}

@@ -3,15 +3,22 @@ import type { AuditPage } from 'openapi';
 import * as format from '../../core/format';
 import type { Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
+import { roleNames } from '../../core/roles';
+import { language } from '../../core/settings';
 import { textOf, texts } from '../../core/texts';
 import { consentName, fieldName, namespaceName, tableName, valueName } from '../../core/words';
 import { reasons } from '../person/changes/reason';
-import { permissionName } from './words';
+import { rights } from './Sources';
+import { limitsOf } from './Terms';
+import { actorOf, permissionName } from './words';
 
 export type Line = AuditPage['lines'][number]['line'] & { changes_parts?: Parts[] };
 export type Say = (expression: string) => string;
 
 export const actions = texts({
+  sign_in: ['Sign in', '登录'],
+  confirm: ['Confirm with the password', '验证登录密码'],
+  file_change: ['Change a gateway’s file', '修改网关配置文件'],
   directory_set: ['Change settings', '修改设置'],
   directory_password: ['Change a password', '修改密码'],
   directory_resume: ['Resume restored access', '恢复账号和数据源'],
@@ -26,8 +33,16 @@ export const actions = texts({
   automation_begin: ['Start an automation', '启动自动化'],
   automation_pause: ['Pause an automation', '暂停自动化'],
   automation_resume: ['Resume an automation', '恢复自动化'],
+  automation_end: ['End an automation', '结束自动化'],
   automation_drop: ['Delete an automation', '删除自动化'],
   automation_test: ['Send a test message', '发送测试消息'],
+  campaign_define: ['Save a campaign', '保存活动'],
+  campaign_start: ['Start a campaign', '启动活动'],
+  campaign_pause: ['Pause a campaign', '暂停活动'],
+  campaign_resume: ['Resume a campaign', '恢复活动'],
+  campaign_end: ['End a campaign', '结束活动'],
+  campaign_finish: ['Finish a campaign', '活动执行完毕'],
+  campaign_drop: ['Delete a campaign', '删除活动'],
   model_define: ['Save a model', '保存预测或推荐模型'],
   model_delete: ['Delete a model', '删除预测或推荐模型'],
   model_accept: ['Accept a prediction’s version', '采用新版预测'],
@@ -46,6 +61,7 @@ export const actions = texts({
   undo: ['Undo an import', '撤销导入'],
   adjust: ['Adjust', '调整积分或资料'],
   enrol: ['Enrol', '录入会员'],
+  enrol_trial: ['Try an enrolment', '预检录入会员'],
   reveal: ['Reveal', '查看完整号码'],
   link: ['Link', '合并客户'],
   unlink: ['Unlink', '拆分客户'],
@@ -56,11 +72,18 @@ export const actions = texts({
   audit_people: ['Read the people of jobs', '查看任务涉及的客户'],
   upgrade: ['Upgrade', '升级'],
   node_task: ['Change nodes', '调整节点'],
+  lead: ['Move a shard’s leader', '切换分片主节点'],
+  resync: ['Rebuild a replica', '重建副本'],
+  mend: ['Repair data', '修复数据'],
+  unwatch: ['End the watch of an audience', '取消人群订阅'],
+  unwatch_fields: ['End the watch of fields', '取消字段订阅'],
+  ignored_clear: ['Clear the list of ignored input', '清空被忽略数据列表'],
+  export_more: ['Add people to an export', '补充导出客户'],
+  job_end: ['End an export or update', '结束导出或批量修改'],
 });
 
-export const outcomes = texts({
+const outcomes = texts({
   OK: ['Done', '成功'],
-  BEGUN: ['Begun', '已开始'],
   UNFINISHED: ['Unfinished', '未结束'],
   INCOMPLETE: ['Stopped early', '已中断'],
   SUMMARY: ['Summary', '汇总'],
@@ -69,12 +92,18 @@ export const outcomes = texts({
   INVALID: ['Invalid', '无效'],
   NOT_FOUND: ['Not found', '未找到'],
   TIMEOUT: ['Timed out', '超时'],
+  FAILED: ['Failed', '失败'],
 });
 
 const parts = texts({
   add: ['add', '新建'],
   change: ['change', '修改'],
   remove: ['remove', '删除'],
+  define: ['save', '保存'],
+  end: ['end', '停发'],
+  coupon: ['coupon', '优惠券'],
+  template: ['template', '模板'],
+  campaign: ['campaign', '活动'],
   account: ['account', '账号'],
   source: ['source', '数据源'],
   webhook: ['webhook', '推送'],
@@ -111,6 +140,28 @@ const parts = texts({
   rows: ['rows', '行数'],
   person: ['person', '客户'],
   result: ['person', '客户'],
+  left: ['split off as', '拆分为'],
+  now: ['now', '现为'],
+  merged: ['merged with', '并入的客户'],
+  forever: ['for ever', '永久'],
+  forced: ['forced', '强制'],
+  in_graphs: ['of these only in identity graphs and previews', '其中仅查看身份图谱或预览'],
+  visible: ['may see', '有权查看'],
+  role: ['role', '角色'],
+  rights: ['rights', '权限'],
+  manage: ['Settings', '管理设置'],
+  design: ['Design the programme', '设计会员体系'],
+  scope: ['scope', '数据范围'],
+  assign: ['enrols with', '新客归属'],
+  rate: ['requests a second', '每秒请求上限'],
+  public: ['public', '公开'],
+  anonymous: ['identity of visitors', '访客的识别号'],
+  password: ['by password', '密码登录'],
+  wecom: ['by WeCom', '企业微信登录'],
+  wrong_password: ['wrong password', '密码错误'],
+  no_account: ['no such account', '账号不存在'],
+  attempts: ['further failed attempts in one minute', '一分钟内的其他失败次数'],
+  at: ['happened at', '实际发生于'],
   people: ['people', '人数'],
   ticket: ['ticket', '工单号'],
   since: ['since', '起始时间'],
@@ -120,6 +171,7 @@ const parts = texts({
 });
 
 const IN_COLUMNS = ['time', 'name', 'fingerprint', 'source', 'action', 'outcome'];
+const LIMITS = ['fields', 'mask', 'write', 'watch', 'daily', 'budget', 'monthly'];
 
 /** Such as "points +100", "trait birth" or "opt_out marketing.sms". */
 const adjustmentOf = (text: string): string =>
@@ -137,11 +189,43 @@ function plainOf(key: string, value: unknown): string {
   if (Array.isArray(value)) return value.map(String).map(permissionName).join(', ');
   if (typeof value === 'object') return String(Object.values<number>({ ...value }).reduce((all, n) => all + n, 0));
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  return key === 'since' ? format.time(Date.parse(text)) : valueName(key, text);
+  return key === 'since' || key === 'at' ? format.time(Date.parse(text)) : valueName(key, text);
+}
+
+/** Of an account or a source. Undefined: the key is not about those. */
+function accessOf(line: Line, key: string, say: Say): string | undefined {
+  const value = line[key];
+  const named = (text: string): string => `${textOf(parts, key)} ${text}`;
+  if (LIMITS.includes(key)) return limitsOf({ [key]: value }).join();
+  if (key === 'role') return named(textOf(roleNames, String(value)));
+  if (key === 'scope') return named(say(String(value)));
+  if (key === 'anonymous') return named(namespaceName(String(value)));
+  if (key === 'assign') return named(Object.entries(value ?? {}).map((pair) => updateOf(pair.join(' = '))).join(', '));
+  if (key === 'public') return value ? parts.public : '';
+  if (key === 'rate' && !value) return '';
+  if (key !== 'rights' || !Array.isArray(value)) return undefined;
+  // They would make each sign-in long, and follow from its role.
+  if (line.action === 'sign_in') return '';
+  return named(value.map(String).map((right) => textOf(right in rights ? rights : parts, right)).join(', '));
+}
+
+function signInOf({ action, source, outcome }: Line, by: string): string {
+  const failure = outcome !== 'OK' && (source ? parts.wrong_password : parts.no_account);
+  return [action === 'sign_in' && textOf(parts, by), failure].filter(Boolean).join(' · ');
+}
+
+/** The `result` of a line that names a person. */
+function resultOf(line: Line, result: string): string {
+  if (String(line['person']).startsWith(result)) return '';
+  return `${line.action === 'unlink' ? parts.left : parts.now} ${result}`;
 }
 
 function detailOf(line: Line, key: string, say: Say): string {
   const value = line[key];
+  const access = 'rights' in line ? accessOf(line, key, say) : undefined;
+  if (access !== undefined) return access;
+  if (key === 'by') return signInOf(line, String(value));
+  if (key === 'result' && 'person' in line) return resultOf(line, String(value));
   if (key === 'is_new') return value ? parts.new_person : parts.known_person;
   if ('job' in line && Array.isArray(value)) {
     const items = value.map(String);
@@ -158,7 +242,9 @@ function detailOf(line: Line, key: string, say: Say): string {
   if (key === 'reason') return textOf({ ...parts, ...reasons }, text);
   if (key === 'table') return tableName(text);
   if (key === 'namespace') return namespaceName(text);
-  if (key !== 'entry') return text && `${textOf(parts, key)} ${text}`;
+  const label = textOf(parts, key === 'fields' && line.action === 'reads' ? 'visible' : key);
+  const worded = text.replace(/ (forever|forced)$/, (_, word: string) => ` ${textOf(parts, word)}`);
+  if (key !== 'entry') return text && `${label} ${worded}`;
   const [verb = '', kind = '', ...name] = text.split(' ');
   return [textOf(parts, verb), textOf(parts, kind), ...(kind === 'labels' ? [] : name)].join(' ');
 }
@@ -169,3 +255,16 @@ export const detailsOf = (line: Line, say: Say): string =>
     .map((key) => detailOf(line, key, say))
     .filter(Boolean)
     .join(' · ');
+
+export const outcomeOf = ({ outcome }: Line): string => textOf(outcomes, outcome in outcomes ? outcome : 'FAILED');
+
+const shownOf = (line: Line, say: Say): string =>
+  [actorOf(line.source, line.name), textOf(actions, line.action), outcomeOf(line), detailsOf(line, say)].join(' ');
+
+/** Is each word of the search in the row, in either language, or among the line's own values? Case is ignored. */
+export function isFound(line: Line, search: string, say: Say): boolean {
+  const shown = (['en', 'zh'] as const).map((tongue) => language.supposing(tongue, () => shownOf(line, say)));
+  const own = Object.values({ ...line, name: '' }).filter((value) => typeof value === 'string');
+  const text = [...shown, ...own].join(' ').toLowerCase();
+  return search.toLowerCase().split(/\s+/).every((word) => text.includes(word));
+}
