@@ -4,7 +4,7 @@ oneid_layer(router_core
     SOURCES answers.c audit.c callers.c cancellation.c catalogue_sync.c firsts.c gate.c gathers.c idcache.c listing.c
             intake.c known.c map_cache.c map_requests.c nodes.c router.c sagas.c schemas.c shards.c share.c starts.c
             cross_checks.c cross_run.c day_count.c disks.c
-            adjustments.c asks.c audit_jobs.c audit_lines.c backlog.c imports.c relinks.c undo_job.c undo_preview.c
+            adjustments.c asks.c audit_access.c audit_jobs.c audit_lines.c backlog.c imports.c relinks.c undo_job.c undo_preview.c
             gateways.c hash_keys.c hints.c kind_requests.c kind_sync.c table_sync.c waiters.c
             moves.c rejudge_job.c
             outgoing.c peeks.c row_holds.c sent_rows.c

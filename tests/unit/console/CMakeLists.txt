@@ -12,6 +12,7 @@ if(ONEID_NODE AND EXISTS ${PROJECT_SOURCE_DIR}/gateway/console/node_modules/esbu
     add_test(NAME test_console_values COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_values.mjs)
     add_test(NAME test_console_table_names COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_tables.mjs)
     add_test(NAME test_console_csv COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_csv.mjs)
+    add_test(NAME test_console_audit COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_audit.mjs)
     add_test(NAME test_console_ago COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_ago.mjs)
     add_test(NAME test_console_format COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_format.mjs)
     add_test(NAME test_console_reasons COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_reasons.mjs)
