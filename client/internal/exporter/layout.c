@@ -9,6 +9,9 @@
 
 enum { AT_TIME, AT_DAY, AT_SOURCE, AT_FIELDS };
 
+/* A history gives the `post` of a skipped step under this name. */
+static const struct schema_field REASON = {.name = "reason"};
+
 /* --- columns --- */
 
 static void add_column(struct export_layout *l, const char *prefix, const char *name,
@@ -61,6 +64,8 @@ static void add_columns(struct export_layout *l)
     if (l->event->key)
         add_own(l, schema_any_field_by_id(l->event, l->event->key));
     add_fields(l, l->event);
+    if (l->is_of_steps)
+        add_column(l, "", REASON.name, &REASON);
     l->n_own = l->plan.fields.n;
     if (!l->line)
         return;
@@ -94,6 +99,7 @@ enum error_code export_layout_init(struct export_layout *l, const struct exporte
         return error_set(err, ERR_USAGE, "lines: '%s' has none; leave the option out", e->name);
     l->plan = *o->plan;
     l->event = e;
+    l->is_of_steps = e == o->schema->steps || e == o->schema->campaign_steps;
     l->line = o->has_lines ? schema_event_by_id(o->schema, e->lines) : NULL;
     add_columns(l);
     return ERR_OK;
@@ -111,9 +117,10 @@ static struct oneid_value find_value(const struct schema_field *f, const struct 
     return (struct oneid_value){.name = f->name, .type = ONEID_NULL};
 }
 
-static bool are_declared(const struct schema_event *e, const struct oneid_value *values, size_t n)
+static bool are_declared(const struct schema_event *e, bool is_of_steps,
+                         const struct oneid_value *values, size_t n)
 {
-    size_t found = 0;
+    size_t found = is_of_steps && find_value(&REASON, values, n).type != ONEID_NULL;
     for (size_t i = 0; i < schema_n_indexed(e); i++)
         found += find_value(&e->fields[i], values, n).type != ONEID_NULL;
     for (size_t i = 0; i < e->n_texts; i++)
@@ -124,10 +131,10 @@ static bool are_declared(const struct schema_event *e, const struct oneid_value 
 bool export_layout_fits(const struct export_layout *l, const struct oneid_history_item *item)
 {
     for (size_t i = 0; l->line && i < item->n_lines; i++) {
-        if (!are_declared(l->line, item->lines[i].fields, item->lines[i].n_fields))
+        if (!are_declared(l->line, false, item->lines[i].fields, item->lines[i].n_fields))
             return false;
     }
-    return are_declared(l->event, item->fields, item->n_fields);
+    return are_declared(l->event, l->is_of_steps, item->fields, item->n_fields);
 }
 
 static uint64_t hash_values(const struct oneid_value *values, size_t n, uint64_t hash)

@@ -10,6 +10,7 @@ struct export_layout {
     const struct schema_event *event, *line;      /* `line` NULL: a row for each event */
     const struct schema_field *fields[NAMES_MAX]; /* by column; NULL: the column is no field */
     size_t n_own;                                 /* the columns before the line's number */
+    bool is_of_steps;                             /* of automations or of campaigns */
     char names[NAMES_MAX][2 * NAME_MAX_LEN + 2];
 };
 
