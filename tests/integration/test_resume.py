@@ -117,8 +117,7 @@ class ResumeTest(ArchiveCase):
         self.assertEqual(declined["steps"], {"schema": "declined", "definitions": "declined", "webhooks": "done",
                                              "backup": "done", "check": "declined", "old_folders": "declined"})
         self.assertEqual([left["kind"] for left in declined["left"]],
-                         ["cluster_file", "resend", "audited", "receivers", "watches", "backup", "old_folders",
-                          "note"])
+                         ["cluster_file", "resend", "audited", "receivers", "backup", "old_folders", "note"])
         c.wait(lambda: len(self.receiver.posts) >= posts + 3, "all members enter again")
         self.assertEqual(len(json.loads(self.backup(c, "list", "--json").stdout)["generations"]), 2)
 

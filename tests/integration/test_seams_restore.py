@@ -74,7 +74,8 @@ class HoldTest(RestoreCase):
         c = self.lose([*resent, *(message(f"member:m{i}", consent=NO) for i in (1, 4))])
         held = self.resume(c, "--yes")
         self.assertEqual((held["automations"], held["steps"]["withdrawals"]), ("held", "done"))
-        self.assertEqual(kinds(held)[-3:], ["posts", "withdrawals_wait", "release"])
+        self.assertEqual(kinds(held),
+                         ["resend", "backup", "old_folders", "note", "posts", "withdrawals_wait", "release"])
         self.assertIn("import --paid", str(held["left"]))
         self.assertEqual((c.count("true"), c.count("consent(marketing.sms)")), (3, 2))
         self.assertEqual(self.resume(c, "--yes")["automations"], "held")
@@ -183,6 +184,7 @@ class ChangesTest(RestoreCase):
         self.assertIn(f"not repeated: the opt-out of {stranger}", self.said)
         self.assertIn("withdrawals", kinds(told))
         self.assertIn(["points +400"], [line.get("changes") for line in told["audited"]])
+        self.assertNotIn("opt_out", str(told["audited"]))
         text = c.ctl("resume", "--yes", "--skip", "backup,check").stdout
         self.assertRegex(text, r"adjust .*points \+400.*account:li")
         self.assertRegex(text, r"adjust .*trait guide.*account:g1")

@@ -191,11 +191,31 @@ static void test_erases_come_before_the_events_and_unlinks_after_them(void **sta
     n.affected = "list";
     f.note_path = "note";
     resume_left(&n, &f, note_kind, kinds);
-    assert_string_equal(kinds, "erases resend audited watches backup old_folders note ");
+    assert_string_equal(kinds, "erases resend audited backup old_folders note ");
     n.is_rehearsal = true;
     kinds[0] = '\0';
     resume_left(&n, &f, note_kind, kinds);
     assert_string_equal(kinds, "rehearsal ");
+}
+
+static void test_repeated_opt_outs_are_not_left_to_the_operator(void **state)
+{
+    (void)state;
+    static const char *const CHANGES[] = {"\"opt_out ads\"", "\"opt_out ads\",\"points +1\"", ""};
+    struct audited a = {0};
+    char line[200];
+    for (size_t i = 0; i < 3; i++) {
+        (void)snprintf(line, sizeof line,
+                       "{\"time\":\"1970-01-01T00:00:15.000Z\",\"action\":\"adjust\","
+                       "\"changes\":[%s],\"outcome\":\"OK\"}",
+                       CHANGES[i]);
+        audited_take(&a, &note, bytes_of_str(line));
+    }
+    audited_forget_opt_outs(&a);
+    assert_int_equal(audited_count(&a), 2);
+    json_t *mixed = json_object_iter_value(json_object_iter(a.lines));
+    assert_int_equal(json_array_size(json_object_get(mixed, "changes")), 1);
+    audited_close(&a);
 }
 
 static void test_only_opt_outs_after_the_archive_s_end_are_taken(void **state)
@@ -247,6 +267,7 @@ int main(void)
         cmocka_unit_test(test_an_erase_counts_unless_it_was_refused),
         cmocka_unit_test(test_a_conflict_ends_only_one_of_two_erases),
         cmocka_unit_test(test_erases_come_before_the_events_and_unlinks_after_them),
+        cmocka_unit_test(test_repeated_opt_outs_are_not_left_to_the_operator),
         cmocka_unit_test(test_only_opt_outs_after_the_archive_s_end_are_taken),
         cmocka_unit_test(test_a_hold_ends_only_after_the_withdrawals),
     };

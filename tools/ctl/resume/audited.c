@@ -64,6 +64,11 @@ static bool was_taken_back(const struct resume_note *note, const json_t *line, m
            is_among(" schema_apply segment_define segment_drop trait_define trait_drop ", action);
 }
 
+static bool is_opt_out(const char *change)
+{
+    return change && strncmp(change, OPT_OUT, strlen(OPT_OUT)) == 0;
+}
+
 /* The proof is the one that a gateway gives an adjustment. */
 static void take_opt_outs(struct audited *a, const json_t *line)
 {
@@ -71,7 +76,7 @@ static void take_opt_outs(struct audited *a, const json_t *line)
     const char *time = text_of(line, "time"), *ticket = text_of(line, "ticket");
     for (size_t i = 0; i < json_array_size(changes); i++) {
         const char *change = json_string_value(json_array_get(changes, i));
-        if (!change || strncmp(change, OPT_OUT, strlen(OPT_OUT)) != 0)
+        if (!is_opt_out(change))
             continue;
         json_t *no = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s++}", "one_id",
                                text_of(line, "person"), "consent", change + strlen(OPT_OUT), "at",
@@ -189,6 +194,22 @@ bool audited_read(struct audited *a, const struct resume_note *note, const char 
     }
     free((void *)logs);
     return ok;
+}
+
+void audited_forget_opt_outs(struct audited *a)
+{
+    for (void *at = json_object_iter(a->lines), *next; at; at = next) {
+        json_t *line = json_object_iter_value(at), *changes = json_object_get(line, "changes");
+        const size_t n = strcmp(text_of(line, "action"), "adjust") ? 0 : json_array_size(changes);
+        next = json_object_iter_next(a->lines, at);
+        for (size_t i = n; i-- > 0;) {
+            if (is_opt_out(json_string_value(json_array_get(changes, i))))
+                (void)json_array_remove(changes, i);
+        }
+        if (n > 0 && json_array_size(changes) == 0)
+            (void)json_object_deln(a->lines, json_object_iter_key(at),
+                                   json_object_iter_key_len(at));
+    }
 }
 
 size_t audited_count(const struct audited *a)

@@ -23,6 +23,8 @@ struct audited {
 void audited_take(struct audited *a, const struct resume_note *note, struct bytes line);
 /* `path`: one audit log, or a folder with some. False: a problem was reported. */
 bool audited_read(struct audited *a, const struct resume_note *note, const char *path);
+/* Takes them out of `lines`, once they have been repeated. */
+void audited_forget_opt_outs(struct audited *a);
 size_t audited_count(const struct audited *a);
 /* Both give the oldest first. */
 void audited_show(const struct audited *a, FILE *out);

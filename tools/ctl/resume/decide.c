@@ -181,7 +181,7 @@ struct listing {
 __attribute__((format(printf, 3, 4))) static void add(const struct listing *l, const char *kind,
                                                       const char *fmt, ...)
 {
-    char text[2 * PATH_MAX];
+    char text[4 * PATH_MAX];
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof text, fmt, args);
@@ -281,8 +281,15 @@ static bool has_automations(const struct resume_facts *f)
 
 static void add_resend(const struct listing *l)
 {
-    static const char OPTIONS[] = " Give imports their former --backfill or --news, and --as-of.";
-    const char *options = has_automations(l->f) ? OPTIONS : "";
+    char options[256];
+    (void)snprintf(
+        options, sizeof options, "%s%s",
+        has_automations(l->f)
+            ? " A file needs its former --backfill or --news, and --as-of, if it had them."
+            : "",
+        l->f->has_spends
+            ? " If spends were paid meanwhile, send these with 'oneidctl import --paid'."
+            : "");
     bool may_be_done = l->f->is_clearing_up && !has_automations(l->f);
     const char *send = may_be_done ? "Unless you have done so, send" : "Send";
     if (l->note->resend_from_ms)
@@ -328,10 +335,6 @@ static void add_people(const struct listing *l)
     add_withdrawals(l);
     add_directory(l);
     add_resend(l);
-    if (l->f->has_spends)
-        add(l, "spends",
-            "Send the spends that were paid with 'oneidctl import --paid'. "
-            "Otherwise one that comes before its points is refused.");
     if (l->f->has_coupons)
         add(l, "coupons",
             "Repeat the coupons that were given or used by 'oneidctl coupon' or a library. These "
@@ -364,7 +367,6 @@ static void add_outward(const struct listing *l)
             (int)now->len, (const char *)now->data);
     if (l->f->states[RESUME_WEBHOOKS] == RESUME_DECLINED)
         add(l, "webhooks", "Restart the webhooks: 'oneidctl webhook restart NAME start|now'.");
-    add(l, "watches", "Restart your programs' watches: their cursors are too old.");
     if (l->f->is_followed)
         return;
     if (l->f->has_units)
@@ -388,16 +390,13 @@ static void add_remains(const struct listing *l)
             "check' on each.");
     if (l->f->has_plan)
         add(l, "plan", "Delete %s on each machine. It may name erased people.", l->note->plan);
+    const bool has_withdrawals = l->note->n_withdrawals > 0, has_posts = l->note->n_posts > 0;
     add(l, "note",
-        "After %sthe last run of resume, delete %s on each machine. Its saved segments and "
-        "blocked values may name people.",
-        l->f->hold != HOLD_NONE ? "the release and " : "", l->f->note_path);
-    if (l->note->n_withdrawals > 0)
-        add(l, "withdrawals_list", "Delete %s together with it. It has identities.",
-            l->f->withdrawals_path);
-    if (l->note->n_posts > 0)
-        add(l, "posts_list", "Delete %s together with it. It may have identities.",
-            l->f->posts_path);
+        "After %sthe last run of resume, delete the files that may name people, on each machine: "
+        "%s%s%s%s%s",
+        l->f->hold != HOLD_NONE ? "the release and " : "", l->f->note_path,
+        has_withdrawals ? " " : "", has_withdrawals ? l->f->withdrawals_path : "",
+        has_posts ? " " : "", has_posts ? l->f->posts_path : "");
     if (l->f->has_affected)
         add(l, "affected", "When you have dealt with %s, delete it. It has personal data.",
             l->note->affected);

@@ -103,7 +103,7 @@ struct resume_facts {
     size_t n_unplaced;       /* withdrawals that the cluster cannot take */
     bool has_spends;         /* a counter has a `min` */
     bool has_coupons;        /* the cluster has kinds of coupon */
-    bool has_campaigns;      /* it has had a campaign */
+    bool has_campaigns;      /* that are paused */
     bool is_followed;        /* a following backup runs */
     bool has_plan;           /* the plan's file still exists */
     bool has_affected;       /* and the list of affected people */

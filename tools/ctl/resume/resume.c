@@ -8,6 +8,7 @@
 #include <base/alloc.h>
 #include <base/file.h>
 #include <base/iso_time.h>
+#include <client/campaigns.h>
 #include <cluster/generation.h>
 #include <oneid/automations.h>
 #include <oneid/coupon_kinds.h>
@@ -172,6 +173,17 @@ static enum resume_state withdraw(struct resuming *r)
     return save_record(r) == EXIT_OK ? state : RESUME_FAILED;
 }
 
+static bool may_have_paused_campaigns(struct resuming *r)
+{
+    const Oneid__V1__CampaignQuery query = {GENERATED(campaign_query), .state = CAMPAIGN_PAUSED,
+                                            .limit = 1};
+    struct oneid_result *listed = session_wait(campaigns_list(r->session.client, &query, 0));
+    const Oneid__V1__CampaignPage *page = campaigns_of(listed);
+    const bool may_have = !page || page->n_campaigns > 0 || page->more;
+    oneid_result_free(listed);
+    return may_have;
+}
+
 static int look_at_features(struct resuming *r)
 {
     struct schema_version *version = NULL;
@@ -187,7 +199,7 @@ static int look_at_features(struct resuming *r)
     oneid_result_free(kinds);
     struct oneid_result *listed = session_wait(oneid_automations(r->session.client, NULL, 0));
     const struct oneid_automations *all = oneid_result_automations(listed);
-    r->facts.has_campaigns = all && *all->campaign_event;
+    r->facts.has_campaigns = all && *all->campaign_event && may_have_paused_campaigns(r);
     oneid_result_free(listed);
     return rc;
 }
@@ -222,6 +234,9 @@ static int run_steps(struct resuming *r)
     }
     if (interrupted())
         complain("interrupted; run this again to go on");
+    if (states[RESUME_WITHDRAWALS] == RESUME_DONE && !r->note.withdrawals_error)
+        audited_forget_opt_outs(&r->audited);
+    r->facts.n_audited = audited_count(&r->audited);
     interrupt_watch(r->session.client);
     return rc;
 }
@@ -240,7 +255,6 @@ static int read_audit_logs(struct resuming *r)
         complain("%s has no audit log: no file is named *audit*.jsonl*", given);
         ok = false;
     }
-    r->facts.n_audited = audited_count(&r->audited);
     r->facts.has_audit_logs =
         r->audited.n_files > n_own || (r->audited.has_old_lines && !r->facts.has_other_machines);
     return ok ? resume_look_at_erases(r) : EXIT_PROBLEM;
