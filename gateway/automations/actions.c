@@ -1,6 +1,7 @@
 /* The reads, posts and records of the agenda's tasks. */
 #include "runner_internal.h"
 
+#include <automation/template.h>
 #include <base/alloc.h>
 #include <base/arena_must.h>
 #include <automations/runner.h>
@@ -17,7 +18,7 @@
 
 enum { FIELD_SIZE = 1024, ASK_AGAIN_MS = 60000 };
 /* The first fields of a read. A change has only one. The tag of an order follows them. */
-enum { FIELD_DUE, FIELD_SENT, FIELD_CAP, FIELD_LAST_TAG, FIELDS_BEFORE_PARAMS };
+enum { FIELD_DUE, FIELD_SENT, FIELD_COUPON, FIELD_CAP, FIELD_LAST_TAG, FIELDS_BEFORE_PARAMS };
 
 static struct follower *follower_of(const struct agenda_task *t)
 {
@@ -180,7 +181,7 @@ static void claim(struct agenda_task *t)
 static size_t count_fields(const struct agenda_task *t)
 {
     const struct cluster_webhook *w = t->lane->webhook;
-    const size_t last = !w ? FIELD_DUE : w->cap_posts ? FIELD_CAP : FIELD_SENT;
+    const size_t last = !w ? FIELD_DUE : w->cap_posts ? FIELD_CAP : FIELD_COUPON;
     return 1 + last + (follower_of(t)->definition.once == AUTOMATION_ORDER);
 }
 
@@ -209,7 +210,9 @@ static void take_sidebar(struct agenda_task *t, const struct oneid_sidebar *s,
         reading.lacks_consent |= t->repeats > 0 && t->due.step->consent &&
                                  !oneid_profile_has_consent(s->profile, t->due.step->consent);
         reading.posts = w->cap_posts ? s->values[FIELD_CAP]->value.integer : 0;
-        reading.obstacle = s->values[FIELD_SENT]->value.integer ? "already_sent" : l->obstacle;
+        reading.obstacle = s->values[FIELD_SENT]->value.integer     ? "already_sent"
+                           : s->values[FIELD_COUPON]->value.integer ? l->obstacle_with_coupon
+                                                                    : l->obstacle;
         reading.fault = l->fault;
     }
     if (!agenda_on_read(t, &reading)) {
@@ -277,6 +280,25 @@ static void write_sent(const struct agenda_task *t, char out[FIELD_SIZE])
                    a->event, where[0], t->due.run, a->event, where[0], a->event, where[1], rest);
 }
 
+/* Has the control group alone kept this person from the coupon that her message names? */
+static const char *write_coupon(const struct agenda_task *t, struct arena *arena)
+{
+    const struct automation *a = &follower_of(t)->definition;
+    const struct automation_step *step = t->due.step;
+    char text[FIELD_SIZE + AUTOMATION_STEPS_MAX * (AUTOMATION_NAME_MAX + sizeof ", \"\"")];
+    if (!t->due.is_control || !step->send || !wording_uses(step->send, TEMPLATE_COUPON))
+        return "1 = 0";
+    int len = snprintf(text, sizeof text, "max(%s.run where %s = \"%s\" and step in (\"%s\"",
+                       a->event, a->field, a->name, step->name);
+    for (const struct automation_step *s = a->steps; s < step; s++) {
+        if (template_may_name(step, s))
+            len += snprintf(text + len, sizeof text - (size_t)len, ", \"%s\"", s->name);
+    }
+    len += snprintf(text + len, sizeof text - (size_t)len, ") and outcome = control) >= %u",
+                    t->due.run);
+    return (const char *)arena_must_copy(arena, bytes_of(text, (size_t)len + 1)).data;
+}
+
 /* A cap counts the posts of automations and of campaigns. */
 static void write_cap(const struct runner *r, const struct cluster_webhook *w, char out[FIELD_SIZE])
 {
@@ -307,9 +329,11 @@ static enum oneid_code ask_sidebar(struct task_read *read)
     const struct follower *f = follower_of(t);
     const struct cluster_webhook *w = t->lane->webhook;
     char sent[FIELD_SIZE], cap[FIELD_SIZE];
-    const char *fields[FIELDS_BEFORE_PARAMS + WORDING_FIELDS_MAX] = {f->due, sent, cap};
-    if (w)
+    const char *fields[FIELDS_BEFORE_PARAMS + WORDING_FIELDS_MAX] = {f->due, sent, NULL, cap};
+    if (w) {
         write_sent(t, sent);
+        fields[FIELD_COUPON] = write_coupon(t, &read->arena);
+    }
     if (w && w->cap_posts)
         write_cap(f->runner, w, cap);
     if (f->definition.once == AUTOMATION_ORDER)

@@ -538,6 +538,9 @@ void agenda_on_record(struct agenda_task *t)
         task_put_off(t, task_void_wait_ms(t), false); /* the watch may have seen neither version */
         return;
     }
+    /* The task counts under the outcome of its record. */
+    assert((t->result == AGENDA_DONE || t->result == AGENDA_CONTROL) == !t->due.is_skipped);
+    assert(t->due.is_skipped || (t->result == AGENDA_CONTROL) == t->due.is_control);
     t->lane->flow->results[t->result] += t->due.kind == AUTOMATION_STEP;
     task_finish(t);
 }

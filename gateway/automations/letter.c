@@ -1,5 +1,6 @@
 #include "letter.h"
 
+#include <automation/template.h>
 #include <base/alloc.h>
 #include <base/coded.h>
 #include <base/hash.h>
@@ -37,12 +38,17 @@ static void write_template(struct letter *l, const struct message_template *t,
 {
     struct wording w;
     wording_make(t, c, &l->arena, &w);
+    if (w.obstacle != WORDING_STATES[WORDING_NO_VALUE])
+        l->obstacle_with_coupon = w.obstacle;
     for (size_t i = 0; i < t->n_values; i++) {
         if (t->values[i].is_shown)
             l->params[l->message.n_params++] =
                 (struct provider_param){t->values[i].name, w.values[i].text};
         if (template_is_offer(&t->values[i]) && w.values[i].state == WORDING_TOO_LONG)
             l->fault = "coupon_too_long"; /* its kind has been edited since `define` */
+        if (!l->obstacle_with_coupon && t->values[i].source != TEMPLATE_COUPON &&
+            w.values[i].state >= WORDING_NO_VALUE)
+            l->obstacle_with_coupon = WORDING_STATES[w.values[i].state];
     }
     l->obstacle = w.obstacle;
     l->parts = w.parts;

@@ -9,9 +9,11 @@
 
 struct letter {
     const char *obstacle; /* why it cannot be sent, such as "no_id"; else NULL */
-    const char *fault;    /* a code, if the obstacle is no fault of this person's; else NULL */
-    uint32_t parts;       /* as the provider bills them; 1 if the text is unknown */
-    int64_t cost;         /* of all parts, in millionths of the currency */
+    /* The same, if the coupon that the template names had been given. */
+    const char *obstacle_with_coupon;
+    const char *fault; /* a code, if the obstacle is no fault of this person's; else NULL */
+    uint32_t parts;    /* as the provider bills them; 1 if the text is unknown */
+    int64_t cost;      /* of all parts, in millionths of the currency */
     char id[RECEIVER_ID_SIZE];
     const char *to;
     struct arena arena; /* has the texts */
