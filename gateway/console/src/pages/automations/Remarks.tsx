@@ -13,7 +13,8 @@ const ENGLISH: Record<string, string> = {
   budget_nearly_spent: 'The budget has only $1 left, so it may pause before all are served.',
   present_matches_left_out:
     'Members who match already are left out. You can change that in the entry, but only before the start.',
-  name_was_used: 'Members who were in a deleted automation of this name do not enter again. Choose another name.',
+  name_was_used: 'This continues a deleted automation of the same name, so nobody gets a step twice.',
+  gift_was_given: 'Members who have had this from a deleted or ended automation in this period: $1.',
   runs_keep_steps: 'Members under way keep their finished steps, and go on by the new rules.',
   steps_lack_hours: 'These steps also send SMS at night: $1. Set their hours, or use a template.',
   steps_page_is_no_link: 'For an official account, “page” is no link: $1. Use a template with a link.',
