@@ -147,7 +147,7 @@ static void on_checked(void *ctx, const struct oneid_result *r)
 {
     struct baseline *b = ctx;
     b->n_sent = 0;
-    if (find_unmarked(b, r))
+    if (b->unstored || find_unmarked(b, r))
         mark_more(b);
     end_call(b);
 }
@@ -201,12 +201,14 @@ static void on_definition(void *ctx, const struct oneid_result *r)
         .size = sizeof TODAY, .limit = 1, .sort = "0d ago"};
     struct baseline *b = ctx;
     struct error err;
-    const struct oneid_automation *stored = find_unmarked(b, r);
+    const struct oneid_automation *stored = b->unstored ? NULL : find_unmarked(b, r);
     if (stored && step_event_parse_definition(oneid_result_automations(r), stored, &b->arena,
                                               &b->definition, &err) != ERR_OK)
         fail(b, ONEID_ERR_INVALID, err.msg);
-    if (stored && b->code == ONEID_OK) {
-        b->created = stored->created;
+    if (b->unstored)
+        b->definition = *b->unstored;
+    if ((stored || b->unstored) && b->code == ONEID_OK) {
+        b->created = stored ? stored->created : 0;
         automation_compile(&b->definition, AUTOMATION_BEGINS, &b->expr);
         buf_put_u8(&b->expr, 0);
         automation_compile(&b->definition, AUTOMATION_RUN, &b->run);

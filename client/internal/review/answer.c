@@ -78,6 +78,7 @@ static void emit_show(struct emit *e, const struct review *r)
     emit_state(e, r->definition.name, r->state, r->reason);
     automation_emit(e, "definition", &r->definition);
     emit_unsigned(e, "entered", r->entered);
+    emit_unsigned(e, "entering", r->entering);
     emit_unsigned(e, "exited", r->exited);
     emit_unsigned(e, "days", r->days);
     emit_string(e, "of", r->of);
@@ -91,7 +92,10 @@ static void emit_show(struct emit *e, const struct review *r)
         emit_unsigned(e, "done", s->done);
         emit_unsigned(e, "skipped", s->skipped);
         emit_unsigned(e, "control", s->control);
-        if (r->definition.steps[i].is_message)
+        emit_unsigned(e, "stopped", s->stopped);
+        emit_unsigned(e, "off_path", s->off_path);
+        emit_unsigned(e, "not_reached", s->not_reached);
+        if (r->definition.steps[i].is_message || s->unknown > 0)
             emit_unsigned(e, "unknown", s->unknown);
         if (s->sending > 0)
             emit_unsigned(e, "sending", s->sending);

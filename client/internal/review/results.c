@@ -572,6 +572,7 @@ static void take_messages(struct review *r, const struct oneid_result *result)
         m->delivered += review_is(&v[STATE], "delivered") ? n : 0;
         m->failed += review_is(&v[STATE], "failed") ? n : 0;
         m->cost += review_number(&v[COST]);
+        f->unknown += review_is(&v[STATE], "unknown") ? n : 0;
         f->is_trial |= review_is(&v[CODE_OF_PROVIDER], "trial");
     }
     results_add_messages(f, totals && totals->in_flight_merges == 0);

@@ -73,6 +73,8 @@ static void emit_totals(struct emit *e, const struct results_figures *f)
     emit_unsigned(e, "entered", f->treated.entered + f->control.entered);
     emit_unsigned(e, "control", f->control.entered - f->crossed.entered);
     emit_unsigned(e, "sent", f->sent);
+    if (f->unknown > 0)
+        emit_unsigned(e, "unknown", f->unknown);
     if (f->delivered + f->failed > 0) {
         emit_unsigned(e, "delivered", f->delivered);
         emit_unsigned(e, "failed", f->failed);

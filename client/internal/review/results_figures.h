@@ -31,6 +31,7 @@ struct results_figures {
     struct results_group crossed;          /* those of `control` who were treated after all */
     struct results_group variants[AUTOMATION_STEPS_MAX]; /* as the definition's choices */
     uint64_t sent, delivered, failed, coupons_used;
+    uint64_t unknown; /* those of `sent` that no answer and no receipt has confirmed */
     double cost, coupon_amount;
     struct results_step steps[AUTOMATION_STEPS_MAX]; /* that have sent messages */
     size_t n_steps;

@@ -58,6 +58,7 @@ static void add_unrecorded(struct results_figures *f, const struct results_step 
     const uint64_t lacking = greater(s->taken, m->sent) - m->sent;
     const uint64_t n = (lacking < s->unknown ? lacking : s->unknown) + s->restored;
     f->sent += n;
+    f->unknown += n - s->restored;
     f->cost += (double)n * (m->sent ? m->cost / (double)m->sent : mean);
 }
 

@@ -51,6 +51,8 @@ static void put_totals(struct buf *out, const json_t *all)
     put_number(out, "entered ", all, "entered", 0);
     put_number(out, " (control ", all, "control", 0);
     put_number(out, "), sent ", all, "sent", 0);
+    if (json_object_get(all, "unknown"))
+        put_number(out, ", of them unknown ", all, "unknown", 0);
     if (json_object_get(all, "delivered"))
         put_number(out, ", delivered ", all, "delivered", 0);
     if (json_number_value(json_object_get(all, "failed")) > 0)

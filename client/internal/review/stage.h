@@ -85,6 +85,8 @@ bool missed_has_more(const struct review *r);
 
 /* The stages of redefine.c. `stored` is the automation that the definition replaces. */
 void redefine_prepare(struct review *r, const struct oneid_automation *stored, const char *event);
+/* For a name that is not among `all`, after steps_take_events. */
+void redefine_prepare_new(struct review *r, const struct oneid_automations *all);
 struct oneid_call *redefine_ask_count(struct review *r, struct oneid_client *client);
 void redefine_take_count(struct review *r, const struct oneid_result *result);
 bool redefine_excuse_count(struct review *r, const struct oneid_result *result);

@@ -3,13 +3,14 @@
 
 #include <base/coded.h>
 #include <base/iso_time.h>
+#include <base/order.h>
 #include <cluster/hold.h>
 #include <cluster/schema.h>
 #include <health/health.h>
 #include <oneid/admin.h>
 #include <proto/ignored.h>
 
-#include <inttypes.h>
+#include <assert.h>
 
 struct oneid_call *steps_ask_definition(struct review *r, struct oneid_client *client)
 {
@@ -107,30 +108,33 @@ struct review_step *steps_find(struct review *r, const struct oneid_value *name)
 /* Places are read before records, so the records are complete whenever nobody waits. */
 static struct oneid_call *ask_places(struct review *r, struct oneid_client *client)
 {
-    return review_report(client, "true", review_text(r, "(%s)", review_expr(r, AUTOMATION_NEXT)),
-                         review_text(r, "count, count((%s)), count(%s), count(%s)",
-                                     review_expr(r, AUTOMATION_DUE_STEP),
-                                     review_expr(r, AUTOMATION_ENTERED),
-                                     review_expr(r, AUTOMATION_EXITED)));
+    return review_report(
+        client, "true", review_text(r, "(%s)", review_expr(r, AUTOMATION_NEXT)),
+        review_text(r, "count, count((%s)), count(%s), count(%s), count(%s)",
+                    review_expr(r, AUTOMATION_DUE_STEP), review_expr(r, AUTOMATION_ENTERED),
+                    review_expr(r, AUTOMATION_EXITED), review_expr(r, AUTOMATION_UNDER_WAY)));
 }
 
 static void take_places(struct review *r, const struct oneid_result *result)
 {
-    enum { STEP, WAITING, DUE, ENTERED, EXITED };
+    enum { STEP, WAITING, DUE, ENTERED, EXITED, UNDER_WAY };
     const struct oneid_table *t = oneid_result_table(result);
     for (size_t i = 0; i < t->n_rows; i++) {
         const struct oneid_value *v = t->rows[i]->values;
         struct review_step *s = steps_find(r, &v[STEP]);
         r->entered += review_count(&v[ENTERED]);
         r->exited += review_count(&v[EXITED]);
-        if (s && strcmp(r->state, "ended") != 0) { /* nobody waits for an ended campaign */
+        if (s && strcmp(r->state, "ended") == 0) {
+            s->stopped = review_count(&v[UNDER_WAY]);
+        } else if (s) {
             s->waiting = review_count(&v[WAITING]);
             s->due = review_count(&v[DUE]);
+            r->entering += s->waiting - min_u64(s->waiting, review_count(&v[ENTERED]));
         }
     }
 }
 
-static struct oneid_call *ask_records(struct review *r, struct oneid_client *client)
+static struct oneid_call *ask_points(struct review *r, struct oneid_client *client)
 {
     const struct automation *a = &r->definition;
     const struct oneid_report_query query = {
@@ -139,125 +143,155 @@ static struct oneid_call *ask_records(struct review *r, struct oneid_client *cli
         .during =
             a->first_day ? review_text(r, "%s..today", iso_time_date(a->first_day - 1).text) : NULL,
         .where = review_text(r, "%s = \"%s\"", a->field, a->name),
-        .by = review_text(r, "%s.step, %s.outcome, (case %s.outcome = skipped: %s.post)", a->event,
-                          a->event, a->event, a->event),
-        .measures = review_text(r, "people, sum(%s.points)", a->event),
+        .measures = review_text(r, "sum(%s.points)", a->event),
     };
     return oneid_report(client, "true", &query, 0);
 }
 
-static void take_records(struct review *r, const struct oneid_result *result)
+static void take_points(struct review *r, const struct oneid_result *result)
 {
-    enum { STEP, OUTCOME, REASON, PEOPLE, POINTS };
-    const size_t prefix = strlen(AUTOMATION_SKIPPED_PREFIX);
     const struct oneid_table *t = oneid_result_table(result);
-    for (size_t i = 0; i < t->n_rows; i++) {
-        const struct oneid_value *v = t->rows[i]->values;
-        struct review_step *s = steps_find(r, &v[STEP]);
-        r->points += review_count(&v[POINTS]);
-        if (s && review_is(&v[OUTCOME], "done"))
-            s->done = review_count(&v[PEOPLE]);
-        else if (s && review_is(&v[OUTCOME], "control"))
-            s->control = review_count(&v[PEOPLE]);
-        else if (s && review_is(&v[OUTCOME], "skipped"))
-            s->skipped += review_count(&v[PEOPLE]);
-        else if (s && review_is(&v[OUTCOME], "unknown"))
-            s->unknown = review_count(&v[PEOPLE]);
-        else if (s && review_is(&v[OUTCOME], AUTOMATION_TAKEN_BACK))
-            s->taken_back = review_count(&v[PEOPLE]);
-        if (s && v[REASON].type == ONEID_TEXT && v[REASON].text.len > prefix)
-            steps_add_reason(r, s, v[REASON].text.data + prefix, review_count(&v[PEOPLE]));
-    }
+    r->points = t->n_rows > 0 ? review_count(t->rows[0]->values) : 0;
 }
 
-static size_t next_fork(const struct review *r)
+/* --- the people of one step --- */
+
+/* A function of a person's records that pass `test`. `field` is empty, or such as ".run". */
+static const char *fold(struct review *r, const char *function, const char *field, const char *test)
 {
-    size_t i = r->fork;
-    while (i < r->definition.n_steps && !r->definition.steps[i].fork)
-        i++;
-    return i;
+    const struct automation *a = &r->definition;
+    return review_text(
+        r, "%s(%s%s where %s = \"%s\"%s%s%s)", function, a->event, field, a->field, a->name,
+        *test ? " and " : "", test,
+        a->first_day ? review_text(r, ", %s..today", iso_time_date(a->first_day - 1).text) : "");
 }
 
-static bool has_choices(const struct review *r)
+static const char *has_record(struct review *r, const char *test)
 {
-    return next_fork(r) < r->definition.n_steps;
+    return review_text(r, "%s >= 1", fold(r, "count", "", test));
+}
+
+/* Selects the people with such a record, unless a new run has them on the way to the step again. */
+static const char *have_passed(struct review *r, const char *test)
+{
+    const char *newest = fold(r, "max", ".run", "");
+    if (r->definition.once == AUTOMATION_EVER)
+        return has_record(r, test);
+    return review_text(r, "%s and (%s = %s or %s = %s)%s", has_record(r, test),
+                       fold(r, "max", ".run", test), newest,
+                       fold(r, "max", ".run", "state = \"ended\""), newest,
+                       r->counted == 0 && r->steps->waiting > r->entering
+                           ? review_text(r, " and not (%s)", review_expr(r, AUTOMATION_BEGINS))
+                           : "");
 }
 
 /* A merged person may have two choices and both groups. As in the results, she counts once: as
  * treated, and with her earlier variant. A branch shows all who have taken it. */
-static struct oneid_call *ask_choices(struct review *r, struct oneid_client *client)
+static struct oneid_call *ask_choices(struct review *r, struct oneid_client *client,
+                                      const struct automation_step *s)
 {
-    const struct automation *a = &r->definition;
-    r->fork = next_fork(r);
-    const struct automation_step *s = &a->steps[r->fork];
-    const char *own = review_text(r, "where %s = \"%s\"", a->field, a->name), *marks = "";
-    const char *days =
-        a->first_day ? review_text(r, ", %s..today", iso_time_date(a->first_day - 1).text) : "";
+    const char *marks = "", *columns = "count";
     for (size_t i = 0; i < s->n_choices; i++)
         marks = review_text(r, "%s%s\"%s\"", marks, i ? ", " : "", s->choices[i].mark);
-    const char *chosen = review_text(r, "%s and step in (%s)%s", own, marks, days);
-    const char *columns = "count";
+    const char *chosen = review_text(r, "step in (%s)", marks);
     for (const struct automation_choice *c = s->choices; c < s->choices + s->n_choices; c++)
-        columns = s->fork == AUTOMATION_VARIANTS && a->once == AUTOMATION_EVER
-                      ? review_text(r, "%s, count(first(%s.step %s) = \"%s\")", columns, a->event,
-                                    chosen, c->mark)
-                      : review_text(r, "%s, count(count(%s %s and step = \"%s\"%s) >= 1)", columns,
-                                    a->event, own, c->mark, days);
-    return review_report(
-        client, review_text(r, "count(%s %s) >= 1", a->event, chosen),
-        review_text(r, "count(%s %s and group = treated%s) >= 1", a->event, own, days), columns);
+        columns = review_text(
+            r, "%s, count(%s)", columns,
+            s->fork == AUTOMATION_VARIANTS && r->definition.once == AUTOMATION_EVER
+                ? review_text(r, "%s = \"%s\"", fold(r, "first", ".step", chosen), c->mark)
+                : has_record(r, review_text(r, "step = \"%s\"", c->mark)));
+    return review_report(client, have_passed(r, chosen), has_record(r, "group = treated"), columns);
 }
 
-static void take_choices(struct review *r, const struct oneid_result *result)
+static void take_choices(struct review *r, const struct oneid_value *v,
+                         const struct automation_step *s)
 {
     enum { IS_TREATED, PEOPLE, CHOICES };
-    const struct oneid_table *t = oneid_result_table(result);
-    const struct automation_step *s = &r->definition.steps[r->fork];
-    struct review_step *fork = &r->steps[r->fork++];
-    for (size_t i = 0; i < t->n_rows; i++) {
-        const struct oneid_value *v = t->rows[i]->values;
-        *(review_count(&v[IS_TREATED]) ? &fork->done : &fork->control) += review_count(&v[PEOPLE]);
-        for (size_t k = 0; k < s->n_choices; k++)
-            r->choices[&s->choices[k] - r->definition.choices].people +=
-                review_count(&v[CHOICES + k]);
-    }
+    struct review_step *fork = &r->steps[r->counted];
+    *(review_count(&v[IS_TREATED]) ? &fork->done : &fork->control) += review_count(&v[PEOPLE]);
+    for (size_t k = 0; k < s->n_choices; k++)
+        r->choices[&s->choices[k] - r->definition.choices].people += review_count(&v[CHOICES + k]);
 }
 
-static size_t next_unknown(const struct review *r)
+/* A person with several records, of several runs or after a merge, counts under the first. */
+static const char *const OUTCOMES[] = {"done", "unknown", AUTOMATION_TAKEN_BACK, "control",
+                                       "skipped"};
+enum { N_OUTCOMES = sizeof OUTCOMES / sizeof *OUTCOMES };
+
+static uint64_t *figure_of(struct review_step *s, size_t outcome)
 {
-    size_t i = r->claimed;
-    while (i < r->definition.n_steps && r->steps[i].unknown == 0)
-        i++;
-    return i;
+    return (uint64_t *[N_OUTCOMES]){&s->done, &s->unknown, &s->taken_back, &s->control,
+                                    &s->skipped}[outcome];
 }
 
-static bool has_more_claims(const struct review *r)
-{
-    return next_unknown(r) < r->definition.n_steps;
-}
-
-/*
- * A claim's record is `unknown` until the provider has answered. This counts the old claims,
- * because new ones may have been answered since the records were counted.
- */
-static struct oneid_call *ask_claims(struct review *r, struct oneid_client *client)
+/* A claim's record is `unknown` until the provider has answered, so a new one counts as sending. */
+static struct oneid_call *ask_step(struct review *r, struct oneid_client *client)
 {
     const struct automation *a = &r->definition;
-    r->claimed = next_unknown(r);
-    const char *claims =
-        review_text(r, "%s where %s = \"%s\" and step = \"%s\" and outcome = unknown", a->event,
-                    a->field, a->name, a->steps[r->claimed].name);
-    return review_report(client,
-                         review_text(r, "count(%s) >= 1 and count(%s, 2min) = 0", claims, claims),
-                         NULL, "count");
+    const struct automation_step *s = &a->steps[r->counted];
+    const char *own = review_text(r, "step = \"%s\"", s->name), *arms = "", *columns = "count";
+    if (s->fork)
+        return ask_choices(r, client, s);
+    for (size_t i = 0; i + 1 < N_OUTCOMES; i++)
+        arms = review_text(r, "%s%s: \"%s\", ", arms,
+                           has_record(r, review_text(r, "%s and outcome = %s", own, OUTCOMES[i])),
+                           OUTCOMES[i]);
+    if (s->is_message)
+        columns = review_text(
+            r, "count, count(count(%s where %s = \"%s\" and %s and outcome = unknown, 2min) >= 1)",
+            a->event, a->field, a->name, own);
+    return review_report(
+        client, have_passed(r, own),
+        review_text(r, "(case %selse \"skipped\"), %s", arms, fold(r, "last", ".post", own)),
+        columns);
 }
 
-static void take_claims(struct review *r, const struct oneid_result *result)
+static void take_outcome(struct review *r, const struct oneid_value *v, bool is_message)
+{
+    enum { OUTCOME, POST, PEOPLE, SENDING };
+    const size_t prefix = strlen(AUTOMATION_SKIPPED_PREFIX);
+    struct review_step *s = &r->steps[r->counted];
+    for (size_t i = 0; i < N_OUTCOMES; i++)
+        *figure_of(s, i) += review_is(&v[OUTCOME], OUTCOMES[i]) ? review_count(&v[PEOPLE]) : 0;
+    if (is_message && review_is(&v[OUTCOME], "unknown"))
+        s->sending += review_count(&v[SENDING]);
+    if (review_is(&v[OUTCOME], "skipped") && v[POST].type == ONEID_TEXT &&
+        v[POST].text.len > prefix)
+        steps_add_reason(r, s, v[POST].text.data + prefix, review_count(&v[PEOPLE]));
+}
+
+/* People who have got the step since the places were read are still counted as waiting. */
+static void add_up(struct review *r, struct review_step *s, const struct automation_choice *within)
+{
+    const uint64_t all = r->entered + r->entering;
+    uint64_t left = all - min_u64(all, s->waiting + s->stopped);
+    for (size_t i = N_OUTCOMES; i-- > 0;)
+        left -= *figure_of(s, i) = min_u64(*figure_of(s, i), left);
+    s->sending = min_u64(s->sending, s->unknown);
+    const uint64_t on_path = within ? r->choices[within - r->definition.choices].people : all;
+    s->off_path = min_u64(left, all - min_u64(all, on_path));
+    s->not_reached = left - s->off_path;
+    assert(s->waiting + s->stopped > all || all == s->waiting + s->stopped + s->done + s->unknown +
+                                                       s->taken_back + s->control + s->skipped +
+                                                       s->off_path + s->not_reached);
+}
+
+static void take_step(struct review *r, const struct oneid_result *result)
 {
     const struct oneid_table *t = oneid_result_table(result);
-    struct review_step *s = &r->steps[r->claimed++];
-    const uint64_t old = t->n_rows > 0 ? review_count(t->rows[0]->values) : 0;
-    s->sending = old < s->unknown ? s->unknown - old : 0;
+    const struct automation_step *s = &r->definition.steps[r->counted];
+    for (size_t i = 0; i < t->n_rows; i++) {
+        if (s->fork)
+            take_choices(r, t->rows[i]->values, s);
+        else
+            take_outcome(r, t->rows[i]->values, s->is_message);
+    }
+    add_up(r, &r->steps[r->counted++], s->within);
+}
+
+static bool has_uncounted_steps(const struct review *r)
+{
+    return r->counted < r->definition.n_steps;
 }
 
 void steps_add_reason(struct review *r, struct review_step *s, const char *name, uint64_t people)
@@ -280,9 +314,8 @@ void review_start_show(struct review *r, struct arena *arena, const char *name, 
         {.ask = ask_lease, .take = take_lease},
         {.ask = risks_ask_schema, .take = risks_take_schema, .has_more = risks_needs_schema},
         {.ask = ask_places, .take = take_places},
-        {.ask = ask_records, .take = take_records},
-        {.ask = ask_choices, .take = take_choices, .has_more = has_choices},
-        {.ask = ask_claims, .take = take_claims, .has_more = has_more_claims},
+        {.ask = ask_step, .take = take_step, .has_more = has_uncounted_steps},
+        {.ask = ask_points, .take = take_points},
         {missed_ask, missed_take, missed_excuse, missed_has_more},
         {effect_ask, effect_take, effect_excuse, effect_has_more},
         {.ask = NULL},
@@ -311,9 +344,8 @@ void review_start_campaign(struct review *r, struct arena *arena, const struct a
         {.ask = steps_ask_all, .take = steps_take_events, .excuse = steps_excuse_denial},
         {.ask = ask_lease, .take = take_lease, .excuse = steps_excuse_denial},
         {.ask = ask_places, .take = take_places},
-        {.ask = ask_records, .take = take_records},
-        {.ask = ask_choices, .take = take_choices, .has_more = has_choices},
-        {.ask = ask_claims, .take = take_claims, .has_more = has_more_claims},
+        {.ask = ask_step, .take = take_step, .has_more = has_uncounted_steps},
+        {.ask = ask_points, .take = take_points},
         {.ask = NULL},
     };
     *r = (struct review){.definition = *a, .arena = arena, .stage = STAGES};

@@ -137,7 +137,10 @@ static void show_summary(const struct review *r)
     show_condition(rows, "exit", a->exit);
     if (a->take_back_days)
         (void)fprintf(rows, "take_back\t%ud\n", a->take_back_days);
-    (void)fprintf(rows, "people\t%" PRIu64 " entered, %" PRIu64 " exited\n", r->entered, r->exited);
+    (void)fprintf(rows, "people\t%" PRIu64 " entered, %" PRIu64 " exited", r->entered, r->exited);
+    if (r->entering > 0)
+        (void)fprintf(rows, ", %" PRIu64 " wait to enter", r->entering);
+    (void)fputc('\n', rows);
     if (a->counter) {
         (void)fprintf(rows, "%s\t%" PRIu64 " given", a->counter, r->points);
         if (a->budget > 0)
@@ -156,18 +159,42 @@ static void show_way(FILE *rows, const struct automation_choice *c)
     (void)fprintf(rows, "%s > ", c->name);
 }
 
+enum { COLUMNS_ALWAYS = 5, COLUMNS = 10 };
+
+static uint64_t figure_of(const struct review_step *s, size_t column)
+{
+    return (uint64_t[COLUMNS]){
+        s->waiting, s->due,        s->done,    s->skipped,  s->control,
+        s->unknown, s->taken_back, s->stopped, s->off_path, s->not_reached}[column];
+}
+
 static void show_steps(const struct review *r)
 {
+    static const char *const NAMES[COLUMNS] = {"waiting",  "due",        "done",       "skipped",
+                                               "control",  "unknown",    "taken_back", "stopped",
+                                               "off_path", "not_reached"};
+    bool is_shown[COLUMNS];
     struct grid g = {0};
     FILE *rows = grid_begin(&g, stdout, "<  >  ");
-    (void)fputs("\nstep\twaiting\tdue\tdone\tskipped\tcontrol\t\n", rows);
+    (void)fputs("\nstep\t", rows);
+    for (size_t k = 0; k < COLUMNS; k++) {
+        is_shown[k] = k < COLUMNS_ALWAYS;
+        for (size_t i = 0; i < r->definition.n_steps; i++)
+            is_shown[k] |= figure_of(&r->steps[i], k) > 0;
+        if (is_shown[k])
+            (void)fprintf(rows, "%s\t", NAMES[k]);
+    }
     for (size_t i = 0; i < r->definition.n_steps; i++) {
-        const struct review_step *s = &r->steps[i];
+        (void)fputc('\n', rows);
         show_way(rows, r->definition.steps[i].within);
         show_text(rows, oneid_str_of(r->definition.steps[i].name));
-        (void)fprintf(rows, "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t\n",
-                      s->waiting, s->due, s->done, s->skipped, s->control);
+        (void)fputc('\t', rows);
+        for (size_t k = 0; k < COLUMNS; k++) {
+            if (is_shown[k])
+                (void)fprintf(rows, "%" PRIu64 "\t", figure_of(&r->steps[i], k));
+        }
     }
+    (void)fputc('\n', rows);
     grid_end(&g);
 }
 
@@ -250,7 +277,7 @@ void automation_show_review(const struct review *r)
         show_change(r);
     } else if (r->is_dry_run) {
         show_dry_run(r);
-        if (r->entrants[0].people > 0)
+        if (r->replaces && r->entrants[0].people > 0)
             (void)printf("%" PRIu64 " would enter only because of this edit\n",
                          r->entrants[0].people);
         show_choices(r);

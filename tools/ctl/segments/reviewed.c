@@ -10,7 +10,10 @@ static bool leave_out(struct session *s, const struct review *r)
 {
     size_t at = 0;
     for (const struct review_entrants *e; (e = review_next_left_out(r, &at));) {
-        struct baseline b = {.client = s->client, .name = e->automation, .left_out = e->expr};
+        struct baseline b = {.client = s->client,
+                             .name = e->automation,
+                             .left_out = e->expr,
+                             .unstored = e->unstored};
         baseline_wait(&b);
         if (b.code != ONEID_OK) {
             complain_code(b.code, b.reason);

@@ -2,7 +2,7 @@
  * A program that defines one does this before it says "done", so all later events count. It needs
  * no lease, and several programs may do it at once.
  *
- * With `left_out`, it marks people of an automation that has begun, and changes nothing else. */
+ * With `left_out`, it only marks people. */
 #ifndef BASELINE_BASELINE_H
 #define BASELINE_BASELINE_H
 
@@ -12,8 +12,9 @@
 /* The owner zeroes it and sets the first group of fields. */
 struct baseline {
     struct oneid_client *client;
-    const char *name;     /* of the automation */
-    const char *left_out; /* a condition that a mark turns false; may be NULL */
+    const char *name;                  /* of the automation */
+    const char *left_out;              /* a condition that a mark turns false; may be NULL */
+    const struct automation *unstored; /* with `left_out`: it is about to be defined; or NULL */
     void (*done)(void *ctx);
     void *ctx;
 

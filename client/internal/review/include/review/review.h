@@ -25,11 +25,14 @@ struct review_reason {
     struct review_reason *next;
 };
 
-/* Counts of people. For a message, a dry run foresees `done`, `control` and `reasons`. */
+/* Counts of people. In a show, each of the review's `entered` and `entering` is in exactly one of
+ * `waiting` and the next two lines. For a message, a dry run foresees `done`, `control` and
+ * `reasons`. */
 struct review_step {
     uint64_t waiting, due; /* it is their next step; its wait is also over */
-    uint64_t late;         /* of the due, those whom `skip_after` skips */
     uint64_t done, skipped, control, unknown, taken_back;
+    uint64_t stopped, off_path, not_reached; /* see docs/reference/automation-commands.md */
+    uint64_t late;                           /* of the due, those whom `skip_after` skips */
     uint64_t sending; /* those of `unknown` that were claimed in the last two minutes */
     struct review_reason *reasons; /* of a message's skips */
     const char *guards, *cap; /* private: its webhook's arms of a case; `cap` lacks the event */
@@ -78,6 +81,7 @@ struct review_entrants {
     const char *automation;
     const char *expr; /* selects them before the change */
     uint64_t people;
+    const struct automation *unstored; /* the automation, if the change itself defines it */
     /* Only for REVIEW_LEVELS. If the new levels are kept, `expr` selects more people than enter. */
     struct automation definition;
     const char *at_level[SCHEMA_LEVELS_MAX + 1]; /* by new rank: would a person match with it? */
@@ -103,6 +107,7 @@ struct review {
     uint64_t coupons, grants; /* the most that `begin` can get */
 
     uint64_t entered, exited;
+    uint64_t entering;      /* they wait for the first step, and have never entered */
     uint32_t days;          /* of the effect */
     const char *of, *event; /* "order.amount" and "order" */
     bool has_revenue;       /* `of` names a field */
@@ -120,7 +125,7 @@ struct review {
     int64_t created_ms;
     const char *step_events[2]; /* of automations and of campaigns; NULL: the cluster lacks it */
     size_t fork;                /* the step from which choices are counted next */
-    size_t claimed;             /* the same for claims */
+    size_t counted;             /* the steps whose people a show has counted */
     const char *missed;      /* selects those whose only day has passed; NULL: nothing to count */
     const char *stored_text; /* of the automation that an edit replaces */
     unsigned n_trials;       /* of that edit */
