@@ -30,6 +30,7 @@ static void change(void *ctx)
         v->baseline = (struct baseline){.client = exchange_gateway(x)->client,
                                         .name = e->automation,
                                         .left_out = e->expr,
+                                        .unstored = e->unstored,
                                         .done = change,
                                         .ctx = v};
         baseline_then(&v->baseline);

@@ -298,15 +298,15 @@ class MessageTest(unittest.TestCase):
         c.automation("drop", "weekly")
         other = self.dry_run("tag(weekly)", step)
         self.assertEqual(other["messages"][0]["reasons"], {"cap": 2})
-        self.assertNotIn("another name", str(other["notes"]))
+        self.assertNotIn("get none twice", str(other["notes"]))
         same = self.api.call("PUT", "/v1/automations/weekly?dry_run=true",
                              {"when": "tag(weekly)", "from": "start", "steps": [step]}).body
         self.assertEqual(same["begin"], 0)
-        self.assertIn("another name", str(same["notes"]))
+        self.assertIn("get none twice", str(same["notes"]))
         text = json.dumps({"when": "tag(weekly)", "from": "start", "steps": [step]})
         start, edit = (c.automation("define", "weekly", "-", data=text) for _ in range(2))
-        self.assertIn("another name", str(start))
-        self.assertNotIn("another name", str(edit))
+        self.assertIn("get none twice", str(start))
+        self.assertNotIn("get none twice", str(edit))
 
     def test_mistakes_are_named_and_a_used_field_stays(self):
         c = self.cluster

@@ -35,6 +35,8 @@ static void take_stored(struct review *r, const struct oneid_result *result)
         redefine_prepare(r, all->automations[i], all->step_event);
     }
     steps_take_events(r, result);
+    if (!r->replaces && !r->definition.is_campaign)
+        redefine_prepare_new(r, all);
 }
 
 static bool excuse_stored(struct review *r, const struct oneid_result *result)
@@ -97,7 +99,7 @@ static void note_used_name(struct review *r, const struct oneid_value *counts)
 {
     if (may_reuse_name(r) && review_count(&counts[BEGIN]) < review_count(&counts[MATCHING]))
         review_note(r, CODED(name_was_used, "those who were in a dropped automation of this name "
-                                            "do not enter again; choose another name for them"));
+                                            "keep their steps, and get none twice"));
 }
 
 static void take_counts(struct review *r, const struct oneid_result *result)
