@@ -97,7 +97,7 @@ export function DryRunDialog(props: Props): JSX.Element {
   // The input that was just left may still turn a display name into its code.
   const inputs = [JSON.stringify(definition), props.known.schema.version];
   const run = useLoad((signal) => call<DryRun>('PUT', `${path}?dry_run=true`, definition, signal), inputs);
-  const [leavesOut, setLeavesOut] = useState(false);
+  const [leavesOut, setLeavesOut] = useState(!hasBegun); // a new one lists those who have had its gift
   const entrants = run.data?.automations;
   const save = useAction(async () => {
     await call('PUT', entrants ? `${path}?leave_out=${leavesOut}` : path, definition);
