@@ -2,13 +2,17 @@
 import type { ChangeDryRun, Entrants } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { seesAutomations } from '../../app/pages';
 import { call } from '../../core/api';
 import * as format from '../../core/format';
+import { useLoad } from '../../core/load';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { Check } from '../../ui/fields';
 import { Notice } from '../../ui/states';
+import { readAutomations } from './answers';
+import { withoutSuffix } from './naming';
 
 const t = texts({
   enter: [
@@ -30,15 +34,20 @@ interface Props {
   onChange: (leavesOut: boolean) => void;
 }
 
-export const EntrantsNotice = ({ entrants, leavesOut, onChange }: Props): JSX.Element => (
-  <Notice tone="warn">
-    {entrants.map(({ name, people, approximate }) => (
-      <p key={name}>{t.enter(valueName('automation', name), (approximate ? t.about : '') + format.number(people))}</p>
-    ))}
-    {may('automate') ? <Check label={t.leaveOut} checked={leavesOut} onChange={onChange} /> : <p>{t.forced}</p>}
-    {(leavesOut || !may('automate')) && <p>{t.final}</p>}
-  </Notice>
-);
+export function EntrantsNotice({ entrants, leavesOut, onChange }: Props): JSX.Element {
+  const all = useLoad(seesAutomations() ? readAutomations : null, []).data?.automations;
+  const titleOf = (name: string): string =>
+    all?.find((one) => one.name === name)?.definition.title ?? withoutSuffix(valueName('automation', name));
+  return (
+    <Notice tone="warn">
+      {entrants.map(({ name, people, approximate }) => (
+        <p key={name}>{t.enter(titleOf(name), (approximate ? t.about : '') + format.number(people))}</p>
+      ))}
+      {may('automate') ? <Check label={t.leaveOut} checked={leavesOut} onChange={onChange} /> : <p>{t.forced}</p>}
+      {(leavesOut || !may('automate')) && <p>{t.final}</p>}
+    </Notice>
+  );
+}
 
 interface Edit {
   notice: JSX.Element | undefined;
