@@ -76,7 +76,7 @@ function columnsOf(): Column<Campaign>[] {
       ),
     },
     { title: t.state, cell: ({ state }) => <span class="unbroken"><State state={state} /></span> },
-    figure(figures.sent, ({ sent }) => format.number(sent)),
+    figure(figures.sent, ({ sent, unknown = 0 }) => format.number(sent - unknown)),
     figure(figures.bought, ({ bought }) => format.number(bought)),
     figure(figures.sales, ({ sales, currency }) => format.price(sales, currency, 0), false),
     figure(figures.extra, extra),
