@@ -2,7 +2,7 @@
 import { CircleStop, Trash2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { call, get } from '../../core/api';
+import { get } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { common, texts } from '../../core/texts';
@@ -10,14 +10,15 @@ import { Button, Dialog } from '../../ui/controls';
 import { Notice, toast } from '../../ui/states';
 import { type Kind, pathOf, type Report, type Saved, waitingIn } from './answers';
 import { isClosed, titleOf } from './parts';
+import { type Shown, useTurn } from './turns';
 
 const AUTOMATIONS_MAX = 128;
 
 const t = texts({
   delete: [(name: string) => `Delete “${name}”?`, (name: string) => `删除“${name}”？`],
   automations: [
-    'Members under way get no further step. Gifts and frequency caps stay. A new one of this name goes on from here.',
-    '进行中的会员不再执行后续步骤。已发放的积分、标签和发送频次记录会保留；再建同名自动化会接着现有记录继续。',
+    'Members under way get no further step. Gifts and frequency caps stay. Setting it up again repeats no gift.',
+    '进行中的会员不再执行后续步骤。已发放的积分、标签和发送频次记录会保留；重新创建不会重复发放。',
   ],
   campaigns: ['Its results are lost. Gifts and frequency caps stay.', '活动的效果数据将无法再查看。已发放的优惠券、积分和发送频次记录会保留。'],
   deleted: [(name: string) => `Deleted “${name}”`, (name: string) => `已删除“${name}”`],
@@ -34,31 +35,34 @@ const t = texts({
 
 interface Props {
   kind: Kind;
-  name: string;
+  shown: Shown;
   title: string;
   onDone: () => void;
+  /** Somebody else has changed it. */
+  onStale: () => void;
 }
 
-function Stop({ kind, name, title, deletes, text, onDone }: Props & { deletes?: boolean; text?: string }): JSX.Element {
-  const path = pathOf(name, kind);
-  const [isOpen, setOpen] = useState(false);
-  const waiting = useLoad(isOpen ? (signal) => get<Report>(path, signal).then(waitingIn) : null, []).data;
+function Stop(props: Props & { deletes?: boolean; text?: string }): JSX.Element {
+  const { kind, shown, title, deletes, text, onDone } = props;
+  const path = pathOf(shown.name, kind);
+  const [opened, setOpened] = useState<Shown>();
+  const waiting = useLoad(opened ? (signal) => get<Report>(path, signal).then(waitingIn) : null, []).data;
+  const turn = useTurn(kind, props.onStale);
   const stop = useAction(async () => {
-    await (deletes ? call('DELETE', path) : call('POST', `${path}/end`));
+    await turn(deletes ? 'delete' : 'end', opened ?? shown);
     toast(t[deletes ? 'deleted' : 'ended'](title));
-    setOpen(false);
+    setOpened(undefined);
     onDone();
   });
   const verb = deletes ? common.delete : t.stop;
   return (
     <>
-      <Button kind={text ? undefined : 'quiet'} icon={deletes ? Trash2 : CircleStop}
-        label={`${verb} ${text ?? ''}`.trim()} onClick={() => setOpen(true)}>
-        {text}
+      <Button icon={deletes ? Trash2 : CircleStop} label={text && `${verb} ${text}`} onClick={() => setOpened(shown)}>
+        {text ?? verb}
       </Button>
-      {isOpen && (
+      {opened && (
         <Dialog title={t[deletes ? 'delete' : 'end'](title)} confirm={{ ...stop, text: verb, danger: true }}
-          onClose={() => setOpen(false)}>
+          onClose={() => setOpened(undefined)}>
           <p>{deletes ? t[kind] : t.final}</p>
           {waiting ? <Notice tone="warn">{t.waiting(format.number(waiting))}</Notice> : null}
         </Dialog>
@@ -76,9 +80,10 @@ export function Full({ automations, onDone }: { automations: Saved[]; onDone: ()
     <div class="stack tight">
       <Notice tone="warn">{t.full}</Notice>
       <div class="row">
-        {automations.filter(isClosed).map(({ name, definition }) => {
-          const title = titleOf(name, definition.title);
-          return <Stop key={name} kind="automations" {...{ name, title, onDone }} text={title} />;
+        {automations.filter(isClosed).map((shown) => {
+          const title = titleOf(shown.name, shown.definition.title);
+          return <Stop key={shown.name} kind="automations" {...{ shown, title, onDone }} onStale={onDone}
+            text={title} />;
         })}
       </div>
     </div>

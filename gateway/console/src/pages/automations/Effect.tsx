@@ -11,7 +11,7 @@ import { stepName } from './parts';
 export const figures = texts({
   sales: ['Sales', '销售额'],
   extra: ['Extra sales', '多卖了'],
-  entered: ['Took part', '参与人数'],
+  entered: ['Entered', '进入人数'],
   sent: ['Messages sent', '发送条数'],
   delivered: ['Delivered', '送达条数'],
   bought: ['Buyers', '下单人数'],
@@ -37,8 +37,15 @@ const t = texts({
   ],
   rough: ['only a first figure', '初步数字，仅供参考'],
   net: [(sum: string) => `after ${sum} of coupons`, (sum: string) => `已扣除优惠 ${sum}`],
-  rate: [(share: string) => `${share} of those who took part`, (share: string) => `下单率 ${share}`],
+  rate: [(share: string) => `${share} of those who entered`, (share: string) => `下单率 ${share}`],
   messages: [(n: string) => `for ${n} messages`, (n: string) => `共 ${n} 条`],
+  perhaps: [(n: string) => `at most, if the ${n} unknown were sent`, (n: string) => `上限，含 ${n} 条结果未知的消息`],
+  unknown: ['Perhaps sent', '结果未知条数'],
+  treated: ['Target group', '目标组人数'],
+  stopped: [
+    (n: string) => `The early end stopped ${n} members. They still count, so that the groups stay comparable.`,
+    (n: string) => `有 ${n} 位会员因提前结束而未走完流程。为了与对照组可比，他们仍计入统计。`,
+  ],
   return: [(n: string) => `${n} times its coupons and messages`, (n: string) => `是优惠和消息费用的 ${n} 倍`],
   funnel: ['From the audience to the order', '从参与到下单'],
   test: [(step: string) => `A/B test “${step}”`, (step: string) => `A/B 测试：${step}`],
@@ -102,8 +109,15 @@ function Test({ step, variants, currency }: CampaignResults['variants'][number] 
   );
 }
 
-export function Effect({ results, children }: { results: CampaignResults; children: ComponentChildren }): JSX.Element {
-  const { extra_sales: extra, sent, bought, cost, coupon_amount, currency, control } = results;
+interface Props {
+  results: CampaignResults;
+  /** Members who were under way at its end. */
+  stopped?: number;
+  children: ComponentChildren;
+}
+
+export function Effect({ results, stopped, children }: Props): JSX.Element {
+  const { extra_sales: extra, sent, unknown = 0, bought, cost, coupon_amount, currency, control } = results;
   const money = (n: number): string => format.price(n, currency, Math.abs(n) < 1000 ? 2 : 0);
   const treated = results.entered - control;
   const { value = null, low = null, high = null, verdict } = extra ?? {};
@@ -112,12 +126,20 @@ export function Effect({ results, children }: { results: CampaignResults; childr
   const range = low === null || high === null ? value !== null && t.rough : t.range(money(low), money(high));
   const spent = cost + coupon_amount;
   const gain = verdict === 'more' && value && spent > 0 && <div>{t.return(format.number(value / spent, 1))}</div>;
-  const funnel = Object.entries({ entered: treated, sent: sent || undefined, delivered: results.delivered, bought,
-    coupons: results.coupons_used || undefined });
-  const rows = funnel.flatMap(([key, n]) => (n === undefined ? [] : { label: figures[key as 'sent'], value: n }));
+  const funnel: [string, number | undefined][] = [
+    [control > 0 ? t.treated : figures.entered, treated],
+    [figures.sent, sent > 0 ? sent - unknown : undefined],
+    [t.unknown, results.unknown],
+    [figures.delivered, results.delivered],
+    [figures.bought, bought],
+    [figures.coupons, results.coupons_used || undefined],
+  ];
+  const rows = funnel.flatMap(([label, n]) => (n === undefined ? [] : { label, value: n }));
+  const paidFor = unknown > 0 ? t.perhaps(format.number(unknown)) : t.messages(format.number(sent));
   const caveats = [
     results.trial && t.trial,
     !!results.failed && t.failed(format.number(results.failed)),
+    !!stopped && t.stopped(format.number(stopped)),
     t.window(results.days),
     results.so_far && t.running,
     extra ? t.control(format.number(control)) : t.noControl,
@@ -136,7 +158,7 @@ export function Effect({ results, children }: { results: CampaignResults; childr
         </Stat>
         <Stat label={figures.extra} hint={extra ? [range, gain] : t.none}>{value === null ? '–' : money(value)}</Stat>
         <Stat label={figures.bought} hint={t.rate(format.percent(bought, treated))}>{format.number(bought)}</Stat>
-        {sent > 0 && <Stat label={figures.cost} hint={t.messages(format.number(sent))}>{money(cost)}</Stat>}
+        {sent > 0 && <Stat label={figures.cost} hint={paidFor}>{money(cost)}</Stat>}
       </div>
       <div class="columns">
         {results.variants.map((test) => <Test key={test.step} {...test} currency={currency} />)}

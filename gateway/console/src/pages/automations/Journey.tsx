@@ -81,13 +81,15 @@ export function Journey({ draft, title, hint, open, onOpen, panel, messageOf, no
           {step.wait && <span class="journey-pill"><Clock size={13} />{t.wait(quantityText(step.wait))}</span>}
           {card(step.id, iconOf(step), stepName(step.name), [stepText(step, say)], messageOf(step))}
           {step.lanes && (
-            <div class="journey-lanes">
-              {step.lanes.map((lane) => (
-                <div key={lane.name} class="journey-list" role="group" aria-label={laneName(lane)}>
-                  <span class="journey-pill lane">{laneName(lane)}{noteOf(step.id, lane)}</span>
-                  {list(lane.steps, laneKey(step, lane), depth + 1)}
-                </div>
-              ))}
+            <div class="journey-fork">
+              <div class="journey-lanes">
+                {step.lanes.map((lane) => (
+                  <div key={lane.name} class="journey-list" role="group" aria-label={laneName(lane)}>
+                    <span class="journey-pill lane">{laneName(lane)}{noteOf(step.id, lane)}</span>
+                    {list(lane.steps, laneKey(step, lane), depth + 1)}
+                  </div>
+                ))}
+              </div>
             </div>
           )}
         </Fragment>

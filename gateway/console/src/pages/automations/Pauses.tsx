@@ -3,7 +3,7 @@ import type { Campaigns } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { seesAutomations, seesCampaigns } from '../../app/pages';
-import { get, post } from '../../core/api';
+import { get } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { argsOf, hasCode } from '../../core/parts';
@@ -13,9 +13,10 @@ import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Button, Dialog } from '../../ui/controls';
 import { Notice } from '../../ui/states';
-import { type Campaign, type Kind, pathOf, readAutomations, type Saved } from './answers';
+import { type Campaign, type Kind, readAutomations, type Saved } from './answers';
 import { titleOf } from './parts';
 import { reasonName } from './reasons';
+import { useTurn } from './turns';
 
 const t = texts({
   stopped: [(title: string) => `“${title}” has paused itself.`, (title: string) => `“${title}”已自动暂停。`],
@@ -62,9 +63,10 @@ export function SkipButton(
   { kind, row, onChange }: { kind: Kind; row: Row; onChange: () => void },
 ): JSX.Element | null {
   const [isOpen, setOpen] = useState(false);
-  const [, code] = argsOf(row.reason_parts, 'provider_pause') ?? [];
+  const [, code = ''] = argsOf(row.reason_parts, 'provider_pause') ?? [];
+  const turn = useTurn(kind, onChange);
   const skip = useAction(async () => {
-    await post(`${pathOf(row.name, kind)}/resume`, { skip: [code] });
+    await turn('resume', row, { skip: [code] });
     setOpen(false);
     onChange();
   });

@@ -31,8 +31,9 @@ const t = texts({
     (hours: string) => `现在不在发送时段，消息会等到 ${hours} 再发送。`,
   ],
   skipped: ['Skipped also counts the control group.', '“已跳过”含对照组中同样不符合条件的会员。'],
-  again: ['Who enters again may be in several figures.', '多次进入的会员可能计入多个数字。'],
+  again: ['A member who has entered several times counts once.', '多次进入的会员只计一次。'],
   entered: ['Entered', '已进入'],
+  entering: ['Waiting to enter', '等待进入'],
   underWay: ['Under way', '进行中'],
   exited: ['Exited', '已退出'],
   members: [(n: string) => ` · ${n}`, (n: string) => ` · ${n} 人`],
@@ -77,6 +78,9 @@ function useWindow(records: string, report?: Report): string | undefined {
   return useLoad(report?.entered ? read : null, [records]).data;
 }
 
+/** A member with several records of a step counts under the first of these, as the gateway counts her. */
+const RANKED = ['done', 'unknown', 'taken_back', 'control', 'skipped'];
+
 interface Props extends Setting {
   draft: Draft;
   /** Absent while it is read. */
@@ -89,16 +93,18 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
   const [open, setOpen] = useState(ENTRY);
   const [say, window] = [useSentence(), useWindow(records, report)];
   const all = allSteps(draft.steps);
-  const count = (label: string, n: number): JSX.Element => <Figure label={label}>{format.number(n)}</Figure>;
+  const count = (label: string, n: number): JSX.Element =>
+    <Figure key={label} label={label}>{format.number(n)}</Figure>;
 
-  const entryNote = ({ entered, points }: Report): JSX.Element => {
+  const entryNote = ({ entered, entering, points }: Report): JSX.Element => {
     const counter = budgetedCoupon(draft, names.schema) ? 'coupons' : budgetedCounter(draft);
     // Without a budget, `points` counts only what steps add to a counter.
     const gives = draft.budget || all.some(({ changes }) => changes.some(({ kind }) => kind === 'add'));
     return (
       <div class="journey-figures">
         {count(t.entered, entered)}
-        {report && count(t.underWay, waitingIn(report))}
+        {entering > 0 && count(t.entering, entering)}
+        {report && count(t.underWay, waitingIn(report) - entering)}
         {gives && (
           <Figure label={t[isGift(counter) ? counter : 'points']}>
             {format.number(points)}
@@ -116,6 +122,21 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
     return (send ?? webhook) && [hours, channel?.hours].find((one) => one && !format.isNowWithin(one));
   };
 
+  /** Absent if no condition of the records selects exactly the members of the figure. */
+  const membersOf = (row: Report['steps'][number], outcome: string): string | undefined => {
+    const repeats = draft.at === undefined && draft.once !== 'ever';
+    if (!window || (outcome === 'unknown' && row.sending)) return undefined;
+    if (repeats && row === report?.steps[0] && row.waiting > report.entering) return undefined;
+    const step = `step = ${quoted(row.name)}`;
+    const newest = (test: string): string => `max(${records.replace(' ', '.run ')}${test})`;
+    const before = RANKED.slice(0, RANKED.indexOf(outcome)).join(', ');
+    return [
+      `count(${records} and outcome = ${outcome} and ${step}, ${window}) >= 1`,
+      before && `count(${records} and outcome in (${before}) and ${step}, ${window}) = 0`,
+      repeats && `(${newest(` and ${step}`)} = ${newest('')} or ${newest(' and state = ended')} = ${newest('')})`,
+    ].filter(Boolean).join(' and ');
+  };
+
   const noteOf = (id: string, lane?: Lane): ComponentChildren => {
     if (!report) return null;
     if (id === ENTRY) return entryNote(report);
@@ -123,8 +144,11 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
     const row = report.steps.find(({ name }) => name === id);
     if (!row) return null;
     if (lane) return t.members(format.number(row.choices?.find(({ name }) => name === lane.name)?.people ?? 0));
+    const others = (keys: ('waiting' | 'stopped' | 'not_reached')[]): JSX.Element[] =>
+      keys.filter((key) => row[key] > 0).map((key) => count(outcomes[key], row[key]));
     if (row.choices) {
-      return row.waiting > 0 && <div class="journey-figures">{count(outcomes.waiting, row.waiting)}</div>;
+      const before = others(['waiting', 'stopped', 'not_reached']);
+      return before.length > 0 && <div class="journey-figures">{before}</div>;
     }
     const figures = { ...row, unknown: (row.unknown ?? 0) - (row.sending ?? 0) };
     const shown =
@@ -139,13 +163,12 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
           {!!row.sending && count(outcomes.sending, row.sending)}
           {shown.map((outcome) => (
             <Figure key={outcome} label={outcomes[outcome]}>
-              <Drill names={[draft.title, stepName(id), outcomes[outcome]]}
-                expr={outcome === 'unknown' && row.sending ? undefined :
-                  window && `count(${records} and outcome = ${outcome} and step = ${quoted(id)}, ${window}) >= 1`}>
+              <Drill names={[draft.title, stepName(id), outcomes[outcome]]} expr={membersOf(row, outcome)}>
                 {format.number(figures[outcome] ?? 0)}
               </Drill>
             </Figure>
           ))}
+          {others(['stopped', 'not_reached'])}
         </div>
         {closed && <p class="muted small">{t.closed(closed.replace('..', '–'))}</p>}
         {reasons.length > 0 && <Facts facts={reasons} />}

@@ -25,6 +25,7 @@ import { Progress } from './Progress';
 import { Remarks } from './Remarks';
 import { ResumeDialog } from './Resume';
 import { allSteps } from './tree';
+import { type Shown, useTurn } from './turns';
 
 const t = texts({
   refresh: ['Refresh', '刷新'],
@@ -68,7 +69,7 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
   const { names: { schema }, webhooks, onSchema } = setting;
   const path = pathOf(name, kind);
   const [days, setDays] = useState(7);
-  const [resuming, setResuming] = useState<ChangeDryRun>();
+  const [resuming, setResuming] = useState<{ shown: Shown; run: ChangeDryRun }>();
   const report =
     useLoad((signal) => get<Report>(path, signal), [setting.names], { keep: true, againAfter: pauseAfter });
   const isLive = report.data !== undefined && isBusy(report.data);
@@ -78,11 +79,12 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
   const results = useLoad(hasEntries ? readResults : null, [setting.names, days, isLive], { keep: true, every });
   const saved = (report.isLoading || report.error ? listed : undefined) ?? report.data;
   const turn = saved?.state === 'paused' ? 'resume' : 'pause';
-  const toggle = useAction(async () => {
+  const makeTurn = useTurn(kind, onSchema);
+  const toggle = useAction(async (shown: Shown) => {
     const asks = turn === 'resume' && kind === 'automations';
     const run = asks ? await call<ChangeDryRun>('POST', `${path}/resume?dry_run=true`) : undefined;
-    if (run?.automations ?? run?.overdue) setResuming(run);
-    else await call('POST', `${path}/${turn}`).then(onSchema);
+    if (run?.automations ?? run?.overdue) setResuming({ shown, run });
+    else await makeTurn(turn, shown).then(onSchema);
   });
   const back = <Back kind={kind} />;
   if (!saved) return <Page title={titleOf(name)} hint={back}><Loaded load={report}>{() => null}</Loaded></Page>;
@@ -94,16 +96,19 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
     ? `${schema.step_event} where automation = ${quoted(name)}`
     : `${schema.campaign_step_event} where campaign = ${quoted(name)}`;
   const isOn = state !== 'draft' && state !== 'ended';
+  const stop = { kind, title, shown: saved, onStale: onSchema };
   const actions = (
     <>
       <State {...saved} />
       <Button kind="quiet" icon={RefreshCw} label={t.refresh} busy={report.isLoading} onClick={onSchema} />
       {may('automate') && (
         <>
-          {(kind === 'automations' || !isOn) && <Delete {...{ kind, name, title }} onDone={() => go(kind)} />}
-          {isOn && <End {...{ kind, name, title }} onDone={kind === 'campaigns' ? onSchema : () => go('campaigns')} />}
+          {(kind === 'automations' || !isOn) && <Delete {...stop} onDone={() => go(kind)} />}
+          {isOn && <End {...stop} onDone={kind === 'campaigns' ? onSchema : () => go('campaigns')} />}
           {isOn && (
-            <Button icon={turn === 'pause' ? Pause : Play} busy={toggle.isBusy} onClick={toggle.run}>{t[turn]}</Button>
+            <Button icon={turn === 'pause' ? Pause : Play} busy={toggle.isBusy} onClick={() => toggle.run(saved)}>
+              {t[turn]}
+            </Button>
           )}
           {draft.at && <Button icon={Copy} onClick={() => go(kind, 'copy', name)}>{t.copy}</Button>}
           {state !== 'ended' && <Button icon={Pencil} onClick={() => go(kind, 'edit', name)}>{t.edit}</Button>}
@@ -130,7 +135,11 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
             <Tabs label={t.window} tabs={DAYS.map((n) => [n, t.days(n)])} value={days} onChange={setDays} />
           </div>
           <Loaded load={results}>
-            {(data) => <Effect results={data}><CouponEffect plan={draft} days={data.days} records={records} /></Effect>}
+            {(data) => (
+              <Effect results={data} stopped={report.data?.steps.reduce((sum, step) => sum + step.stopped, 0)}>
+                <CouponEffect plan={draft} days={data.days} records={records} />
+              </Effect>
+            )}
           </Loaded>
         </section>
       )}
@@ -142,7 +151,7 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
       <Progress {...setting} records={records} report={state === 'draft' ? undefined : report.data}
         draft={{ ...draft, title, at: draft.at && startOf(report.data, draft.at) }} />
       {resuming && (
-        <ResumeDialog {...{ name, title }} run={resuming} onResumed={onSchema} onClose={() => setResuming(undefined)} />
+        <ResumeDialog {...resuming} title={title} onChange={onSchema} onClose={() => setResuming(undefined)} />
       )}
     </Page>
   );

@@ -2,14 +2,13 @@
 import type { ChangeDryRun } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
-import { pathOf } from './answers';
 import { EntrantsNotice } from './Entrants';
 import { stepName } from './parts';
+import { type Shown, useTurn } from './turns';
 
 const t = texts({
   title: [(name: string) => `Resume “${name}”?`, (name: string) => `恢复“${name}”？`],
@@ -22,19 +21,20 @@ const t = texts({
 });
 
 interface Props {
-  name: string;
+  shown: Shown;
   title: string;
   run: ChangeDryRun;
-  onResumed: () => void;
+  onChange: () => void;
   onClose: () => void;
 }
 
-export function ResumeDialog({ name, title, run, onResumed, onClose }: Props): JSX.Element {
+export function ResumeDialog({ shown, title, run, onChange, onClose }: Props): JSX.Element {
   const [leavesOut, setLeavesOut] = useState(false);
+  const turn = useTurn('automations', onChange);
   const resume = useAction(async () => {
-    await call('POST', `${pathOf(name)}/resume?leave_out=${leavesOut}`);
+    await turn('resume', shown, { leave_out: leavesOut });
     onClose();
-    onResumed();
+    onChange();
   });
   return (
     <Dialog title={t.title(title)} onClose={onClose} confirm={{ ...resume, text: t.resume }}>

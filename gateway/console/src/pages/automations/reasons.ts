@@ -9,6 +9,8 @@ export const outcomes = texts({
   unknown: ['Unknown', '结果未知'],
   sending: ['Sending', '发送中'],
   waiting: ['Waiting', '等待中'],
+  stopped: ['Stopped by the end', '因提前结束未执行'],
+  not_reached: ['Not reached', '未到此步骤'],
 });
 
 const own = texts({
