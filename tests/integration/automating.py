@@ -28,6 +28,7 @@ WEBHOOKS = {"sms": {}, "mail": {"consent": "marketing.email"}, "capped": {"cap":
 ORDER = {"name": "order", "amount": 50}
 GIFT = {"name": "gift", "add": {"points": 100}}
 NUMBERS = itertools.count()
+COLUMNS = ("waiting", "done", "skipped", "control", "unknown", "taken_back", "stopped", "off_path", "not_reached")
 
 Post = collections.namedtuple("Post", "id one_id key identities seconds")
 
@@ -40,6 +41,13 @@ def outcomes(history):
     """The sorted keys and outcomes of a page of steps."""
     assert not history["cursor"], "the history has another page"
     return sorted((item["key"], item["fields"]["outcome"]) for item in history["items"])
+
+
+def columns_of(shown):
+    """The figures of each step that are not 0. They must add up, even while steps are taken."""
+    steps = {step["name"]: {key: step[key] for key in COLUMNS if step.get(key)} for step in shown["steps"]}
+    assert all(sum(step.values()) == shown["entered"] + shown["entering"] for step in steps.values()), shown
+    return steps
 
 
 class StepHandler(Handler):

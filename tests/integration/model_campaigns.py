@@ -183,10 +183,33 @@ def enter(flow, people, today):
             person.runs[flow.name] = Run(is_control, today, today, flow.definition["steps"])
 
 
-def progress(flow, people):
+def steps_within(steps, mark=None):
+    """Each step, and the mark of the choice whose list has it."""
+    for step in steps:
+        yield step, mark
+        for way, inner in lists_of(step).items():
+            yield from steps_within(inner, f"{step['name']}.{way}")
+
+
+def column(run, step, mark, is_ended):
+    """The one figure of the step that counts this run."""
+    name = step["name"]
+    if run.ahead and run.ahead[0]["name"] == name:
+        return "stopped" if is_ended else "waiting"
+    if any(f"{name}.{way}" in run.records for way in lists_of(step)):
+        return "control" if run.is_control else "done"
+    if name in run.records:
+        return run.records[name][0]
+    return "off_path" if mark and mark not in run.records else "not_reached"
+
+
+def progress(flow, people, is_ended=False):
     runs = [person.runs[flow.name] for person in people if flow.name in person.runs]
+    is_running = not is_ended and (flow.kind == "automation" or any(run.ahead for run in runs))
     return {"entered": len(runs), "exited": sum("exit" in run.records for run in runs),
-            "waiting": dict(collections.Counter(run.ahead[0]["name"] for run in runs if run.ahead))}
+            "state": "running" if is_running else "ended",
+            "steps": {step["name"]: dict(collections.Counter(column(run, step, mark, is_ended) for run in runs))
+                      for step, mark in steps_within(flow.definition["steps"])}}
 
 
 def cost(messages):
@@ -222,7 +245,7 @@ def results(flow, people, today):
     has_receipts, extra = states["delivered"] + states["failed"] > 0, difference(treated, control)
     return {"entered": len(entered), "control": len(control), "sent": len(messages),
             **{state: states[state] if has_receipts else None for state in ("delivered", "failed")},
-            "cost": cost(messages),
+            "unknown": states["unknown"] + states[None] or None, "cost": cost(messages),
             "bought": sales(treated)["bought"], "sales": sales(treated)["sales"],
             "coupons_used": len(used), "coupon_amount": sum(COUPONS[kind] for kind in used),
             "so_far": any((today - p.runs[flow.name].entered).days <= WINDOW_DAYS for p in entered),

@@ -107,7 +107,8 @@ class CommandsTest(unittest.TestCase):
         self.assertEqual(pick(shown, "state reason entered points"), ("paused", "盘点", 6, 400))
         self.assertEqual([pick(s, "name waiting due done skipped control effect") for s in shown["steps"]],
                          [("礼物", 1, 1, 4, 2, 0, None), ("last", 5, 0, 0, 0, 0, None)])
-        self.assertRegex(self.ctl("show", "欢迎").stdout, r"(?s)400 given, of a budget of 550.*礼物 +1 +1 +4 +2 +0\n")
+        self.assertRegex(self.ctl("show", "欢迎").stdout,
+                         r"(?s)1 wait to enter.*400 given, of a budget of 550.*礼物 +1 +1 +4 +2 +0 +0\n")
         self.assertEqual(self.ctl("list").stdout, "欢迎  paused: 盘点\n")
         self.assertEqual(pick(self.dry_run("欢迎", WELCOME), "matching begin under_way replaces"), (6, 1, 5, True))
         api.call("PUT", url, shown["definition"])

@@ -10,7 +10,7 @@ import random
 import unittest
 from datetime import datetime, timedelta
 
-from automating import GIFT, NUMBERS, ORDER, TravellingCluster, message, outcomes
+from automating import GIFT, NUMBERS, ORDER, TravellingCluster, columns_of, message, outcomes
 from harness import PATIENT, faketime_library
 from marks import long_form, unsanitized
 from model_automations import CONDITIONS, Account, Person, key_of, next_record
@@ -124,6 +124,20 @@ class Run:
                 self.test.assertEqual(view, wanted[who], f"{who}, {moment}, {self.now}: {self.definitions}")
         self.test.assertEqual({post.id for post in list(c.receiver.posts)}, self.posts, moment)
 
+    def compare_figures(self):
+        """A person counts once, under her best outcome, unless a new run has her on the way to the step again."""
+        ranked = ("done", "control", "skipped")
+        for name in self.definitions.keys() - self.paused:
+            for step, found in columns_of(self.cluster.automation("show", name)).items():
+                wanted = collections.Counter()
+                for person in self.people():
+                    own = [r for r in person.records() if r.automation == name]
+                    newest = [r for r in own if r.period == max(r.period for r in own)]
+                    had = [r.outcome for r in own if r.step == step]
+                    if had and any(r.step == step or r.ends for r in newest):
+                        wanted[min(had, key=ranked.index)] += 1
+                self.test.assertEqual({key: found[key] for key in ranked if key in found}, wanted, f"{name}/{step}")
+
     def play(self, cycles):
         c = self.cluster.start()
         self.events()
@@ -143,6 +157,8 @@ class Run:
                 c.wait_serving()
             self.advance_model()
             self.compare(f"round {i} ({act.__name__})")
+            if i % len(cycle) == len(cycle) - 1:
+                self.compare_figures()
         c.wait_gateway(1)
         c.terminate("gateway-1")
         self.compare("at last")

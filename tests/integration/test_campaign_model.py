@@ -16,7 +16,7 @@ import unittest
 from datetime import date, datetime, time, timedelta
 
 import model_campaigns as model
-from automating import TravellingCluster, message
+from automating import TravellingCluster, columns_of, message
 from clocked import ZONE
 from harness import ALL_RIGHTS, KEY, PATIENT, faketime_library, with_clock
 from marks import long_form, unsanitized
@@ -116,10 +116,9 @@ class ModelCluster(TravellingCluster):
         answer = self.http("POST", callback(channel), entries, key=None)
         assert answer.status == 200, answer.body
 
-    def progress(self, flow):
-        shown = self.json(flow.kind, "show", flow.name, *PATIENT)
-        return {"entered": shown["entered"], "exited": shown["exited"], "state": shown["state"],
-                "waiting": {step["name"]: step["waiting"] for step in shown["steps"] if step["waiting"]}}
+    def progress(self, kind, name):
+        shown = self.json(kind, "show", name, *PATIENT)
+        return {key: shown[key] for key in ("entered", "exited", "state")} | {"steps": columns_of(shown)}
 
     def results(self, flow, keys):
         found = self.json(flow.kind, "results", flow.name, "--days", str(model.WINDOW_DAYS), *PATIENT)
@@ -296,9 +295,7 @@ class Play:
             for person in people:
                 yield person, view_of(self.answers[person.member]), person.view()
             for flow in self.flows:
-                wanted = model.progress(flow, people)
-                wanted["state"] = "running" if wanted["waiting"] or flow.kind == "automation" else "ended"
-                yield flow, self.cluster.progress(flow), wanted
+                yield flow, self.cluster.progress(flow.kind, flow.name), model.progress(flow, people)
                 wanted = model.results(flow, people, self.today)
                 yield flow, to_cents(self.cluster.results(flow, wanted), wanted), wanted
 
@@ -408,6 +405,9 @@ class Play:
             self.change()
             self.report()
         self.compare()
+        for flow in self.flows:
+            c.ctl(flow.kind, "end", flow.name, *PATIENT)
+            self.test.assertEqual(c.progress("campaign", flow.name), model.progress(flow, self.people, True), flow)
         requests = [(r["template"], r["to"]) for r in c.mock.requests() if r["code"] in (None, *LOST)]
         self.test.assertEqual(len(set(requests)), len(requests), "a phone has got a step twice")
         self.test.assertGreater(len(requests), 0)
