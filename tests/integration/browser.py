@@ -283,12 +283,13 @@ def confirmed(cluster, headers, password=PASSWORD, gateway=1):
 class ConsoleTest(unittest.TestCase):
     """A cluster with the console, and an account named after each role."""
 
+    USUAL = {"nodes": 1, "shards": 2, "gateways": 1, "gateway_options": "console: true",
+             "sections": "accounts: ./accounts.yml"}
     options = {}
     accounts = [(role, role) for role in ("agent", "analyst", "admin")]
 
     def setUp(self):
-        self.cluster = Cluster(**{"nodes": 1, "shards": 2, "gateways": 1, "gateway_options": "console: true",
-                                  "sections": "accounts: ./accounts.yml", **self.options})
+        self.cluster = Cluster(**{**self.USUAL, **self.options})
         self.addCleanup(self.cluster.stop)
         for account in self.accounts:
             add_account(self.cluster, *account)
