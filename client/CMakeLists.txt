@@ -8,7 +8,8 @@ oneid_layer(client
         include/oneid/sidebar.h include/oneid/imports.h include/oneid/consent.h include/oneid/automations.h
         include/oneid/coupons.h include/client/campaigns.h include/client/sent_rows.h include/client/models.h include/client/undo.h
         include/oneid/coupon_kinds.h include/client/coupon_kinds.h include/oneid/tables.h include/client/tables.h
-        include/client/checkout.h include/client/coupons.h include/client/refused.h include/client/routes.h include/client/statement_rows.h
+        include/client/checkout.h include/client/coupons.h include/client/refused.h include/client/routes.h
+        include/client/versions.h include/client/statement_rows.h
     SOURCES wakeup.c bookmark.c builder.c call.c catalogue.c change.c client.c code.c transport.c driver.c event.c
         figures.c flight.c graph.c history.c ignored.c input.c mend.c nodes.c options.c points.c profile.c query.c receipt.c
         allowances.c audit_lines.c schema_history.c imports.c consent.c automations.c directory.c coupon_kinds.c

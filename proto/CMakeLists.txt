@@ -32,7 +32,7 @@ oneid_layer(proto
             include/proto/ignored.h include/proto/imports.h include/proto/link_sums.h include/proto/nearest.h
             include/proto/points.h include/proto/reason.h include/proto/records.h include/proto/request.h
             include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/sidebar.h
-            include/proto/source_check.h include/proto/status.h include/proto/watch.h include/proto/directory.h
+            include/proto/source_check.h include/proto/status.h include/proto/versions.h include/proto/watch.h include/proto/directory.h
             include/proto/coupon_kind.h include/proto/coupon_kinds.h include/proto/campaign.h include/proto/model.h
             include/proto/search.h include/proto/audit_job.h include/proto/doubt.h include/proto/row_hold.h
             include/proto/issued.h include/proto/judged_rows.h include/proto/rejudging.h include/proto/moves.h include/proto/table_rows.h include/proto/sent_row.h
