@@ -4,6 +4,7 @@
 #include "options.h"
 
 #include <client/routes.h>
+#include <client/versions.h>
 #include <oneid/admin.h>
 
 #include <errno.h>
@@ -23,6 +24,7 @@ static _Thread_local struct error last_error;
 static _Thread_local bool is_logging; /* then this thread holds a client's lock */
 static _Thread_local const struct oneid_relay *next_relay;
 static _Thread_local struct routing next_routing;
+static _Thread_local uint64_t next_expected;
 
 /* Stands for every call that was refused for lack of memory. Never written. */
 static struct oneid_call no_memory;
@@ -78,6 +80,12 @@ struct oneid_client *oneid_relay(struct oneid_client *c, const struct oneid_rela
     return c;
 }
 
+struct oneid_client *client_expect(struct oneid_client *c, uint64_t expected)
+{
+    next_expected = expected;
+    return c;
+}
+
 struct oneid_client *client_route(struct oneid_client *c, uint8_t route)
 {
     next_routing = (struct routing){.is_on = true, .route = route};
@@ -125,6 +133,7 @@ static void take_relay(struct input *in, struct request *q)
 struct oneid_call *client_refuse_with(struct input *in, enum oneid_code code, const char *text)
 {
     next_relay = NULL;
+    next_expected = 0;
     builder_close(&in->memory);
     return refusal(code, text);
 }
@@ -133,6 +142,7 @@ struct oneid_call *client_refuse(struct input *in)
 {
     char text[sizeof last_error.msg];
     next_relay = NULL;
+    next_expected = 0;
     builder_close(&in->memory);
     if (!in->mistake)
         return &no_memory;
@@ -167,11 +177,15 @@ struct oneid_call *client_start_with(struct oneid_client *c, struct input *in,
 {
     struct error err;
     struct step relayed;
-    if (next_relay) {
+    if (next_relay || next_expected) {
         relayed = *first;
-        take_relay(in, &relayed.request);
         first = &relayed;
     }
+    if (next_relay)
+        take_relay(in, &relayed.request);
+    if (next_expected)
+        relayed.request.fingerprint = next_expected;
+    next_expected = 0;
     if (in->mistake || in->memory.failed)
         return client_refuse(in);
     const char *misuse = request_check(&first->request, &err) == ERR_OK ? enter(c) : err.msg;

@@ -3,6 +3,7 @@
 
 #include <base/arena_must.h>
 #include <base/coded.h>
+#include <proto/versions.h>
 #include <segment/catalogue.h>
 #include <segment/row_filter.h>
 
@@ -163,6 +164,19 @@ enum error_code model_check(const Oneid__V1__Model *m, const struct catalogue *c
         m->prediction ? check_prediction(&k, m->prediction) : check_recommender(&k, m->recommender);
     arena_close(&k.arena);
     return rc;
+}
+
+uint64_t model_version(const Oneid__V1__Model *m)
+{
+    if (!m)
+        return 0;
+    const Oneid__V1__Model definition = {GENERATED(model), .prediction = m->prediction,
+                                         .recommender = m->recommender};
+    struct buf packed = {0};
+    generated_pack(&definition.base, &packed);
+    const uint64_t version = version_of(buf_bytes(&packed));
+    buf_free(&packed);
+    return version;
 }
 
 bool model_has_same_meaning(const Oneid__V1__Model *a, const Oneid__V1__Model *b)

@@ -80,20 +80,32 @@ void design_labels_get(struct exchange *x)
         mirror_sync(x, await_schema, x);
 }
 
-static void on_written(void *x, uint64_t version)
+struct editor {
+    struct exchange *x;
+    unsigned n_tries;
+};
+
+static void on_written(void *editor, uint64_t version)
 {
     (void)version;
-    await_schema(x);
+    await_schema(((struct editor *)editor)->x);
 }
 
-static void write_labels(void *x)
+/* All labels are one entry, so a write of other labels may come between. */
+static void write_labels(void *editor)
 {
+    enum { TRIES_MAX = 32 };
+    struct editor *d = editor;
+    struct exchange *x = d->x;
     struct labels old = labels_of(x);
     struct bytes json;
     struct error err;
     if (design_change_labels(old.json, exchange_body(x), exchange_arena(x), &json, &err) !=
         ERR_OK) {
-        exchange_fail_input(x, &err);
+        if (err.code == ERR_CONFLICT)
+            exchange_fail(x, 409, "conflict", "%s", err.msg);
+        else
+            exchange_fail_input(x, &err);
         return;
     }
     struct oneid_entry_change change = {.size = sizeof change,
@@ -101,10 +113,12 @@ static void write_labels(void *x)
                                         .name = ENTRY_NAME,
                                         .value = {(const char *)json.data, json.len},
                                         .replaces = old.version};
-    mirror_write(x, &change, on_written, x);
+    mirror_update(x, &change, on_written, ++d->n_tries < TRIES_MAX ? write_labels : NULL, d);
 }
 
 void design_labels_put(struct exchange *x)
 {
-    mirror_sync(x, write_labels, x);
+    struct editor *d = exchange_alloc(x, sizeof *d);
+    d->x = x;
+    mirror_sync(x, write_labels, d);
 }

@@ -8,11 +8,14 @@
 #include <proto/grant.h>
 #include <base/coded.h>
 
+#include <inttypes.h>
+
 enum { PINNED_MAX = 12 };
 
 struct saved {
     struct exchange *x;
     struct design_report report;
+    uint64_t version; /* of one that is read */
     void (*checked)(struct saved *s);
 };
 
@@ -78,6 +81,7 @@ static void list(void *x)
         const struct oneid_directory_entry *report = mirror_at(m, ONEID_ENTRY_REPORT, i);
         emit_object(&e, NULL);
         emit_string(&e, "name", report->name);
+        emit_unsigned(&e, "version", report->version);
         if (is_pinned(report))
             emit_bool(&e, "pinned", true);
         emit_end(&e);
@@ -94,7 +98,10 @@ void design_reports_list(struct exchange *x)
 
 static void answer(struct saved *s)
 {
-    exchange_write(s->x, s->report.json);
+    char version[48];
+    (void)snprintf(version, sizeof version, ",\"version\":%" PRIu64 "}", s->version);
+    exchange_write(s->x, bytes_of(s->report.json.data, s->report.json.len - 1));
+    exchange_write(s->x, bytes_of_str(version));
     exchange_send(s->x, 200, EXCHANGE_JSON);
 }
 
@@ -104,9 +111,12 @@ static void show(void *x)
 {
     const struct oneid_directory_entry *e = require(x);
     struct saved *s = e ? parse(x, bytes_of(e->value.data, e->value.len)) : NULL;
-    if (s && grant_hides(exchange_limits(x)->grant))
+    if (!s)
+        return;
+    s->version = e->version;
+    if (grant_hides(exchange_limits(x)->grant))
         check_audience(s, answer);
-    else if (s)
+    else
         answer(s);
 }
 

@@ -4,7 +4,9 @@
 
 #include <base/alloc.h>
 #include <cluster/password.h>
+#include <formats/query.h>
 #include <metrics/metrics.h>
+#include <proto/versions.h>
 #include <base/coded.h>
 
 #include <stdlib.h>
@@ -12,7 +14,8 @@
 enum { KINDS = ONEID_ENTRY_TEMPLATE + 1, ALL_KINDS = (1 << KINDS) - 2 };
 enum { EVERY_MS = 1000, RETRY_MS = 200, DENIED_EVERY_MS = 60000, DEADLINE_MS = 5000 };
 
-/* Lives as long as its exchange. It has one of the two callbacks. */
+/* Lives as long as its exchange. It has one of the two callbacks, or both while a write
+ * may be tried again. */
 struct waiter {
     struct waiter *next;
     struct exchange *x;
@@ -294,7 +297,9 @@ static void on_written(void *ctx, const struct oneid_result *r)
 {
     struct waiter *w = ctx;
     const struct oneid_entries *page = oneid_result_entries(r);
-    if (oneid_result_code(r) != ONEID_OK) {
+    if (oneid_result_code(r) == ONEID_ERR_CONFLICT && w->synced) {
+        w->written = NULL;
+    } else if (oneid_result_code(r) != ONEID_OK) {
         exchange_fail_call(w->x, oneid_result_code(r), oneid_result_text(r));
         return;
     }
@@ -302,24 +307,42 @@ static void on_written(void *ctx, const struct oneid_result *r)
     enqueue(w);
 }
 
+static void await_write(struct oneid_call *call, struct waiter w)
+{
+    enum oneid_code code =
+        oneid_then(call, on_written, memcpy(exchange_alloc(w.x, sizeof w), &w, sizeof w));
+    if (code != ONEID_OK)
+        exchange_fail_call(w.x, code, oneid_error_text());
+}
+
 void mirror_await(struct exchange *x, struct oneid_call *call, mirror_written_cb done, void *ctx)
 {
-    struct waiter *w = exchange_alloc(x, sizeof *w);
-    *w = (struct waiter){.x = x, .written = done, .ctx = ctx};
-    enum oneid_code code = oneid_then(call, on_written, w);
-    if (code != ONEID_OK)
-        exchange_fail_call(x, code, oneid_error_text());
+    await_write(call, (struct waiter){.x = x, .written = done, .ctx = ctx});
 }
 
 /* The caller may have lost its right while the handler waited. */
-void mirror_write(struct exchange *x, const struct oneid_entry_change *change,
-                  mirror_written_cb done, void *ctx)
+void mirror_update(struct exchange *x, const struct oneid_entry_change *change,
+                   mirror_written_cb done, void (*again)(void *ctx), void *ctx)
 {
+    const char *version = exchange_query(x, "version");
+    struct query q = {.allowed = "version"};
+    struct error err;
     if (exchange_route(x)->needs & ~exchange_source(x)->rights)
         exchange_fail(x, 403, "forbidden",
                       CODED(right_revoked, "the right for this path has been revoked"));
+    else if (version && query_take_text(&q, "version", version, &err) != ERR_OK)
+        exchange_fail_input(x, &err);
+    else if (version_compare(q.version, change->replaces, &err) != ERR_OK)
+        exchange_fail(x, 409, "conflict", "%s", err.msg);
     else
-        mirror_await(x, oneid_directory_set(exchange_client(x), change, 0), done, ctx);
+        await_write(oneid_directory_set(exchange_client(x), change, 0),
+                    (struct waiter){.x = x, .synced = again, .written = done, .ctx = ctx});
+}
+
+void mirror_write(struct exchange *x, const struct oneid_entry_change *change,
+                  mirror_written_cb done, void *ctx)
+{
+    mirror_update(x, change, done, NULL, ctx);
 }
 
 /* --- the process --- */

@@ -7,7 +7,6 @@
 #include <push/stored.h>
 #include <base/coded.h>
 
-#include <inttypes.h>
 #include <sodium.h>
 
 #define SECRET_PREFIX "whsec_"
@@ -240,8 +239,6 @@ static void on_removed(void *x, uint64_t version)
 static void remove_entry(void *x)
 {
     const struct oneid_directory_entry *e = entry_of(x);
-    const char *asked = exchange_query(x, "version");
-    char version[24];
     if (!e || is_foreign(x, e)) {
         if (!refuse_if_in_file(x))
             exchange_fail(x, 404, "not_found",
@@ -250,11 +247,7 @@ static void remove_entry(void *x)
     }
     const struct oneid_entry_change c = {
         .size = sizeof c, .kind = e->kind, .remove = true, .name = e->name, .replaces = e->version};
-    (void)snprintf(version, sizeof version, "%" PRIu64, e->version);
-    if (asked && strcmp(asked, version) != 0)
-        refuse_version(x);
-    else
-        mirror_write(x, &c, on_removed, x);
+    mirror_write(x, &c, on_removed, x);
 }
 
 void push_delete_webhook(struct exchange *x)

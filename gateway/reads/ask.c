@@ -1,11 +1,13 @@
 #include "ask.h"
 
 #include <begin/begin.h>
+#include <client/versions.h>
 #include <cluster/terms.h>
 #include <formats/segments.h>
 #include <push/stored.h>
 #include <http/allowance.h>
 #include <oneid/report.h>
+#include <proto/versions.h>
 #include <segment/report_cells.h>
 
 enum { ANSWER_GUESS = 2048 }; /* bytes; most answers need no second allocation */
@@ -50,6 +52,20 @@ bool ask_require(const struct ask *a, const char *name, const char *value)
     if (value && *value)
         return true;
     exchange_fail(a->x, 400, "invalid", "%s: missing", name);
+    return false;
+}
+
+struct oneid_client *ask_versioned(const struct ask *a)
+{
+    return client_expect(exchange_client(a->x), a->query.version);
+}
+
+bool ask_has_version(const struct ask *a, uint64_t stored)
+{
+    struct error err;
+    if (version_compare(a->query.version, stored, &err) == ERR_OK)
+        return true;
+    exchange_fail(a->x, 409, "conflict", "%s", err.msg);
     return false;
 }
 

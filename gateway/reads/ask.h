@@ -38,6 +38,10 @@ struct ask *ask_begin(struct exchange *x, const char *allowed);
 struct ask *ask_begin_with_url(struct exchange *x, const char *allowed);
 /* False: the parameter is absent or empty, which ENDS the exchange. */
 bool ask_require(const struct ask *a, const char *name, const char *value);
+/* The exchange's client, for a change of the version that the parameter `version` names. */
+struct oneid_client *ask_versioned(const struct ask *a);
+/* False: that parameter names another version than `stored`, which ENDS the exchange. */
+bool ask_has_version(const struct ask *a, uint64_t stored);
 /* Takes the call, and ENDS the exchange with its result. A client that leaves cancels it. */
 void ask_call(struct ask *a, struct oneid_call *call, ask_write_cb write);
 /* ENDS the exchange with a successful result. */

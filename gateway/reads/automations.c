@@ -75,7 +75,7 @@ static void await_schema(void *ctx)
 
 void reads_automation_define(struct exchange *x)
 {
-    struct ask *a = ask_begin_with_url(x, "dry_run, leave_out");
+    struct ask *a = ask_begin_with_url(x, "dry_run, leave_out, version");
     struct error err;
     if (!a)
         return;
@@ -103,7 +103,7 @@ void reads_automation_pause(struct exchange *x)
 
 void reads_automation_resume(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "dry_run, leave_out, skip");
+    struct ask *a = ask_begin(x, "dry_run, leave_out, skip, version");
     struct buf codes = {0};
     if (!a)
         return;
@@ -119,13 +119,13 @@ void reads_automation_resume(struct exchange *x)
 static void drop(void *ctx)
 {
     struct ask *a = ctx;
-    ask_call(a, oneid_automation_drop(exchange_client(a->x), exchange_param(a->x, "name"), 0),
+    ask_call(a, oneid_automation_drop(ask_versioned(a), exchange_param(a->x, "name"), 0),
              ask_write_change);
 }
 
 void reads_automation_drop(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "");
+    struct ask *a = ask_begin(x, "version");
     if (a)
         budget_guard(x, NULL, drop, a);
 }

@@ -20,7 +20,7 @@ void reads_computed(struct exchange *x)
 
 void reads_computed_define(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "measure, dry_run, leave_out");
+    struct ask *a = ask_begin(x, "measure, dry_run, leave_out, version");
     if (!a)
         return;
     a->delay = ask_begin_webhooks;
@@ -33,8 +33,8 @@ void reads_computed_define(struct exchange *x)
 
 void reads_computed_drop(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "");
+    struct ask *a = ask_begin(x, "version");
     if (a)
-        ask_call(a, oneid_trait_drop(exchange_client(x), exchange_param(x, "name"), 0),
+        ask_call(a, oneid_trait_drop(ask_versioned(a), exchange_param(x, "name"), 0),
                  ask_write_change);
 }

@@ -9,8 +9,6 @@
 #include <reads/reads.h>
 #include <review/campaigns.h>
 
-#include <stdlib.h>
-
 enum { PAGE_DEFAULT = 100 };
 
 static void emit_kind(struct emit *e, const struct ask *a, const Oneid__V1__CouponKind *k,
@@ -64,19 +62,12 @@ void reads_coupon_kind(struct exchange *x)
 
 void reads_coupon_kind_define(struct exchange *x)
 {
-    const char *version = exchange_query(x, "version");
-    uint64_t replaces = version ? strtoull(version, NULL, 10) : 0;
-    if (exchange_query_name(x, version != NULL) ||
-        (version && (!version[0] || version[strspn(version, "0123456789")]))) {
-        exchange_fail(x, 400, "invalid", "expected no parameter but version, which is a number");
+    struct ask *a = ask_begin_with_url(x, "version");
+    if (!a || !budget_admits_kind(x))
         return;
-    }
-    if (!budget_admits_kind(x))
-        return;
-    struct ask *a = exchange_alloc(x, sizeof *a);
-    a->x = x;
+    const uint64_t replaces = a->query.version - 1;
     call_for_one(a, coupon_kinds_define(exchange_client(x), exchange_param(x, "name"), "definition",
-                                        exchange_body(x), version ? &replaces : NULL, 0));
+                                        exchange_body(x), a->query.version ? &replaces : NULL, 0));
 }
 
 struct ending {
@@ -118,11 +109,11 @@ static void on_ended(struct ask *a, const struct oneid_result *r)
 
 void reads_coupon_kind_end(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "");
+    struct ask *a = ask_begin(x, "version");
     if (!a)
         return;
     a->delay = on_ended;
-    ask_call(a, oneid_coupon_end(exchange_client(x), exchange_param(x, "name"), 0), write_one);
+    ask_call(a, oneid_coupon_end(ask_versioned(a), exchange_param(x, "name"), 0), write_one);
 }
 
 static void write_page(struct emit *e, const struct oneid_result *r, const struct ask *a)

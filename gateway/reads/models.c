@@ -56,12 +56,15 @@ static void on_changed(struct ask *a, const struct oneid_result *r)
 }
 
 /* `d` NULL: a deletion. False ENDS the exchange. */
-static bool keeps_shown_lists(struct exchange *x, const Oneid__V1__Model *old,
-                              const struct models_definition *d)
+static bool may_replace(const struct ask *a, const Oneid__V1__Model *old,
+                        const struct models_definition *d)
 {
     struct shown_change change;
     struct error err;
+    struct exchange *x = a->x;
     size_t at = 0;
+    if (!ask_has_version(a, model_version(old)))
+        return false;
     if (!shown_removes_lists(&change, old, d, exchange_arena(x)))
         return true;
     for (const struct cluster_source *s; (s = exchange_next_file_source(x, &at));) {
@@ -78,12 +81,12 @@ struct change {
     uint64_t ended_ms; /* of the waiting version that the caller has seen; 0: not given */
 };
 
-static struct oneid_call *start(struct exchange *x, const struct change *c)
+static struct oneid_call *start(const struct ask *a, const struct change *c)
 {
-    const char *name = exchange_param(x, "name");
+    const char *name = exchange_param(a->x, "name");
     if (c->kind == CHANGE_ACCEPT)
-        return models_accept(exchange_client(x), name, (int64_t)c->ended_ms);
-    return (c->kind == CHANGE_DELETE ? models_delete : models_make_due)(exchange_client(x), name);
+        return models_accept(exchange_client(a->x), name, (int64_t)c->ended_ms);
+    return (c->kind == CHANGE_DELETE ? models_delete : models_make_due)(ask_versioned(a), name);
 }
 
 static void on_found(struct ask *a, const struct oneid_result *r)
@@ -94,16 +97,17 @@ static void on_found(struct ask *a, const struct oneid_result *r)
                       CODED(model_of_other_kind, "this name belongs to a model of the other kind"));
     } else if (c->kind == CHANGE_NONE) {
         ask_answer(a, r);
-    } else if (c->kind != CHANGE_DELETE || keeps_shown_lists(a->x, models_first(r), NULL)) {
+    } else if (c->kind != CHANGE_DELETE || may_replace(a, models_first(r), NULL)) {
         a->delay = on_changed;
-        ask_call(a, start(a->x, c), write_model);
+        ask_call(a, start(a, c), write_model);
     }
 }
 
 /* Both kinds share their names, so a change reads the model first. */
 static void find(struct exchange *x, struct change c)
 {
-    struct ask *a = c.ended_ms ? exchange_alloc(x, sizeof *a) : ask_begin(x, "");
+    struct ask *a = c.ended_ms ? exchange_alloc(x, sizeof *a)
+                               : ask_begin(x, c.kind == CHANGE_DELETE ? "version" : "");
     if (!a)
         return;
     a->x = x;
@@ -144,8 +148,8 @@ static void define(struct ask *a, const struct oneid_result *old)
 {
     a->delay = on_changed;
     a->recover = NULL;
-    if (keeps_shown_lists(a->x, old ? models_first(old) : NULL, a->ctx))
-        ask_call(a, models_define(exchange_client(a->x), exchange_param(a->x, "name"), a->ctx),
+    if (may_replace(a, old ? models_first(old) : NULL, a->ctx))
+        ask_call(a, models_define(ask_versioned(a), exchange_param(a->x, "name"), a->ctx),
                  write_model);
 }
 
@@ -158,17 +162,14 @@ static bool on_missing(struct ask *a, enum oneid_code code)
 
 void reads_model_define(struct exchange *x)
 {
-    const char *only_new = exchange_query(x, "only_new");
+    struct ask *a = ask_begin_with_url(x, "only_new, version");
+    if (!a)
+        return;
     const struct models_definition d = {.text = exchange_body(x),
                                         .is_recommender = is_of_recommenders(x),
-                                        .only_new = only_new && strcmp(only_new, "true") == 0};
-    if (exchange_query_name(x, only_new != NULL) ||
-        (only_new && !d.only_new && strcmp(only_new, "false") != 0)) {
-        exchange_fail(x, 400, "invalid", "expected no parameter but only_new, as true or false");
-        return;
-    }
-    struct ask *a = exchange_alloc(x, sizeof *a);
-    *a = (struct ask){.x = x, .delay = define, .recover = on_missing};
+                                        .only_new = a->query.only_new};
+    a->delay = define;
+    a->recover = on_missing;
     a->ctx = memcpy(exchange_alloc(x, sizeof d), &d, sizeof d);
     ask_call(a, models_get(exchange_client(x), exchange_param(x, "name")), NULL);
 }

@@ -3,6 +3,8 @@
 #include "budget.h"
 
 #include <baseline/baseline.h>
+#include <formats/value.h>
+#include <proto/versions.h>
 #include <push/stored.h>
 
 struct reviewer {
@@ -36,7 +38,8 @@ static void change(void *ctx)
         baseline_then(&v->baseline);
     } else {
         v->ask->ctx = v->review;
-        ask_call(v->ask, review_ask_change(&v->review->change, exchange_client(x)), write_change);
+        ask_call(v->ask, review_ask_change(&v->review->change, ask_versioned(v->ask)),
+                 write_change);
     }
 }
 
@@ -114,10 +117,45 @@ void reviewer_gather(struct ask *a, struct review *started, void (*then)(void *a
     advance(v);
 }
 
+/* `r` has the one definition that was asked for, or is ONEID_ERR_NOT_FOUND. */
+static uint64_t version_in(const struct oneid_result *r)
+{
+    const struct oneid_automations *automations = oneid_result_automations(r);
+    const struct oneid_computed_traits *traits = oneid_result_computed_traits(r);
+    const struct oneid_catalogue *saved = oneid_result_catalogue(r);
+    return automations ? automations->automations[0]->edited
+           : traits    ? version_of(bytes_of_str_of(traits->traits[0]->measure))
+           : saved     ? version_of(bytes_of_str_of(saved->segments[0]->expr))
+                       : 0;
+}
+
+static void on_stored(void *ctx, const struct oneid_result *r)
+{
+    struct reviewer *v = ctx;
+    if (oneid_result_code(r) != ONEID_OK && oneid_result_code(r) != ONEID_ERR_NOT_FOUND)
+        exchange_fail_call(v->ask->x, oneid_result_code(r), oneid_result_text(r));
+    else if (ask_has_version(v->ask, version_in(r)))
+        advance(v);
+}
+
+/* People are left out before the router compares the version, and that cannot be taken back. So a
+ * change with a version reads its definition first. */
 void reviewer_run(struct ask *a, const struct review *started)
 {
-    reviewer_gather(a, memcpy(exchange_alloc(a->x, sizeof *started), started, sizeof *started),
-                    NULL);
+    struct review *r = memcpy(exchange_alloc(a->x, sizeof *r), started, sizeof *r);
+    if (!a->query.version) {
+        reviewer_gather(a, r, NULL);
+        return;
+    }
+    struct reviewer *v = exchange_alloc(a->x, sizeof *v);
+    *v = (struct reviewer){.ask = a, .review = r};
+    struct oneid_call *stored = (r->change.kind == REVIEW_SEGMENT ? oneid_segments
+                                 : r->change.kind == REVIEW_TRAIT ? oneid_computed_traits
+                                                                  : oneid_automations)(
+        exchange_client(a->x), exchange_param(a->x, "name"), 0);
+    const enum oneid_code code = oneid_then(stored, on_stored, v);
+    if (code != ONEID_OK)
+        exchange_fail_call(a->x, code, oneid_error_text());
 }
 
 /* An account without the right has no choice (docs/reference/automation-commands.md). */

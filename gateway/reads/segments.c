@@ -130,7 +130,7 @@ void reads_saved(struct exchange *x)
 
 void reads_define(struct exchange *x)
 {
-    struct ask *a = begin_with_expr(x, "expr, dry_run, leave_out");
+    struct ask *a = begin_with_expr(x, "expr, dry_run, leave_out, version");
     if (!a)
         return;
     a->delay = ask_begin_webhooks;
@@ -139,8 +139,8 @@ void reads_define(struct exchange *x)
 
 void reads_drop(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "");
+    struct ask *a = ask_begin(x, "version");
     if (a)
-        ask_call(a, oneid_segment_drop(exchange_client(a->x), exchange_param(x, "name"), 0),
+        ask_call(a, oneid_segment_drop(ask_versioned(a), exchange_param(x, "name"), 0),
                  ask_write_change);
 }

@@ -227,6 +227,8 @@ static enum error_code start_change(struct kind_request *r, const struct request
     memcpy(r->name, q->name.data, q->name.len);
     if (q->type == REQUEST_COUPON_END) {
         c.end = r->name;
+        c.compares = q->fingerprint != 0;
+        c.replaces = c.compares ? q->fingerprint - 1 : 0;
         ask(r, COMMAND_COUPON_KIND_SET, &c.base);
         return ERR_OK;
     }

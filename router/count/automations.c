@@ -485,7 +485,7 @@ static enum error_code set_paused(struct gather *g, Oneid__V1__Automation *store
 
 static enum error_code begin(struct gather *g, Oneid__V1__Automation *stored)
 {
-    if (stored->created != g->created)
+    if (stored->created != g->expected)
         return error_set(&g->err, ERR_CONFLICT,
                          CODED(automation_redefined,
                                "the automation was dropped and defined anew: read it again"));
@@ -498,6 +498,14 @@ static enum error_code not_found(struct gather *g)
     return error_set(
         &g->err, ERR_NOT_FOUND,
         CODED(automation_not_listed, "no such automation: see `oneidctl automation list`"));
+}
+
+uint64_t automations_version(struct gather *g)
+{
+    const Oneid__V1__Automation *stored =
+        unpack(g, catalogue_automation(g->catalogue,
+                                       between(g, CATALOGUE_AUTOMATION_PREFIX, g->name, "")));
+    return stored ? stored->edited : 0;
 }
 
 enum error_code automations_plan(struct gather *g)

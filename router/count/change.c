@@ -4,6 +4,7 @@
 
 #include <cluster/rules.h>
 #include <cluster/schema_defaults.h>
+#include <proto/versions.h>
 
 void change_carry(struct gather *g, msec_t now, struct gather_effects *fx)
 {
@@ -29,6 +30,24 @@ static bool is_drop(const struct gather *g)
     return g->type == REQUEST_SEGMENT_DROP || g->type == REQUEST_TRAIT_DROP;
 }
 
+static const struct catalogue_entry *find_definition(const struct gather *g)
+{
+    return (gather_is_of_traits(g) ? catalogue_find_trait : catalogue_find)(g->catalogue, g->name);
+}
+
+enum error_code change_check_version(struct gather *g)
+{
+    if (g->expected == 0 || g->type == REQUEST_AUTOMATION_BEGIN)
+        return ERR_OK;
+    if (g->type == REQUEST_AUTOMATION_END || g->command.type == COMMAND_AUTOMATION) {
+        const uint64_t stored = automations_version(g);
+        const bool is_not_found = stored == 0 && g->type != REQUEST_AUTOMATION_DEFINE;
+        return is_not_found ? ERR_OK : version_compare(g->expected, stored, &g->err);
+    }
+    const struct catalogue_entry *e = find_definition(g);
+    return version_compare(g->expected, e ? version_of(segment_text(e->segment)) : 0, &g->err);
+}
+
 /* Does the catalogue already have the requested change? */
 static bool is_reached(const struct gather *g)
 {
@@ -41,9 +60,7 @@ static bool is_reached(const struct gather *g)
     if (g->type == REQUEST_SCHEMA_APPLY)
         return g->catalogue->schema &&
                bytes_equal(schema_version_text(g->catalogue->schema), g->command.content);
-    const struct catalogue_entry *e = gather_is_of_traits(g)
-                                          ? catalogue_find_trait(g->catalogue, g->name)
-                                          : catalogue_find(g->catalogue, g->name);
+    const struct catalogue_entry *e = find_definition(g);
     if (is_drop(g))
         return !e;
     return e && e->code == ERR_OK && bytes_equal(segment_text(e->segment), g->command.expr);
@@ -71,8 +88,12 @@ void change_advance(struct gather *g, msec_t now, struct gather_effects *fx)
     }
     g->answer.catalogue = g->catalogue->version;
     g->change = g->command;
-    if ((g->command.type == COMMAND_AUTOMATION && automations_plan(g) != ERR_OK) ||
-        automations_check_change(g) != ERR_OK) {
+    const bool is_planned =
+        (g->command.type != COMMAND_AUTOMATION || automations_plan(g) == ERR_OK) &&
+        automations_check_change(g) == ERR_OK;
+    /* Shard 0 takes the change only onto this catalogue, so the comparison is atomic. A change that
+     * is there already passes, because a client repeats a late request. */
+    if ((!(is_planned && is_reached(g)) && change_check_version(g) != ERR_OK) || !is_planned) {
         sending_fail(g, g->err.code, fx);
         return;
     }

@@ -210,6 +210,10 @@ static void take_held(struct gather *g, const struct reply *r, msec_t now,
 static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     enum error_code rc;
+    if (g->type == REQUEST_AUTOMATION_END && change_check_version(g) != ERR_OK) {
+        sending_fail(g, g->err.code, fx);
+        return;
+    }
     if (g->campaign) {
         campaigns_advance(g, now, fx);
         return;

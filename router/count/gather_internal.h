@@ -60,7 +60,7 @@ struct gather {
     msec_t began_ms;
     msec_t resend_ms;  /* no part is due before */
     uint32_t asked_ms; /* CHECK: as the request says */
-    uint64_t created;  /* AUTOMATION_BEGIN: likewise */
+    uint64_t expected; /* as in proto/versions.h. AUTOMATION_BEGIN: the automation's `created` */
     msec_t deadline_ms, carry_until_ms, settle_until_ms, pin_until_ms;
     struct crossings crossings; /* of all shards, as they were read */
     int64_t now;                /* for the commands */
@@ -143,10 +143,14 @@ enum error_code fold_segments(struct gather *g);
 /* --- change.c: definitions, the schema, the rules and undos --- */
 /* Asks shard 0 for the change, or carries the catalogue on if it has the change already. */
 void change_advance(struct gather *g, msec_t now, struct gather_effects *fx);
+/* ERR_CONFLICT: `g->catalogue` has another version of the definition than the request names. */
+enum error_code change_check_version(struct gather *g);
 /* Sends the catalogue to the shards that may lack it. */
 void change_carry(struct gather *g, msec_t now, struct gather_effects *fx);
 
 /* --- automations.c --- */
+/* The version of the request's automation. A pause does not change it. */
+uint64_t automations_version(struct gather *g);
 /* Makes `change` from the request and the catalogue. */
 enum error_code automations_plan(struct gather *g);
 /* Checks a campaign against the catalogue and its rules, and sets `a->event`. Errors in `g->err`.

@@ -118,6 +118,7 @@ enum error_code models_open(struct gather *g, const struct gather_start *s)
     c->text = c->path = NULL;
     c->request = g->type;
     c->nonce = s->listing;
+    c->expected = g->expected;
     c->next_due_ms = c->result ? next_due_ms(s->today, c->result) : 0;
     g->command.content = pack(g, &c->base);
     if ((g->type == REQUEST_MODEL_DEFINE && !c->only_new) || g->type == REQUEST_MODEL_DELETE)

@@ -290,7 +290,7 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     if (gather_is_of_replica(g))
         g->at = (shard_id)r->shard;
     g->asked_ms = r->asked_ms;
-    g->created = r->fingerprint;
+    g->expected = r->fingerprint;
     c->limit = g->wanted;
     c->today = s->today;
     g->now = s->now;

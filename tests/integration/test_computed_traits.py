@@ -1,6 +1,7 @@
 """Computed traits: through oneidctl and the gateway, two routers, a restricted key, and a restart."""
 import json
 import unittest
+from unittest.mock import ANY
 
 from described import Described
 from harness import KEY, ClusterTest
@@ -96,7 +97,7 @@ class ComputedTraitsTest(ClusterTest):
         measure = "case points > 9: 1, else 0"
         api.call("PUT", "/v1/traits/best", {"measure": measure})
         self.assertEqual(api.get("/v1/traits/best")["traits"],
-                         [{"name": "best", "measure": measure, "type": "integer"}])
+                         [{"name": "best", "measure": measure, "version": ANY, "type": "integer"}])
         self.assertEqual(api.post("/v1/segments/count", {"expr": "best = 1"})["count"], 1)
         answer = api.post("/v1/profiles", {"key": "member:m1", "fields": "city，best"})
         self.assertIn("found '，' (U+FF0C); write ','", answer["failed_fields"][0]["reason"])

@@ -1,5 +1,6 @@
 """Changing the schema over HTTP, labels and saved reports."""
 import unittest
+from unittest.mock import ANY
 from urllib.parse import quote
 
 from browser import add_account, session_headers
@@ -132,7 +133,7 @@ class DesignTest(unittest.TestCase):
         url = "/v1/reports/" + quote("华东/月报", safe="")
         report = {"kind": "report", "expr": "size > 1", "options": {"by": "city"}}
         self.call("PUT", url, report, 204, "analyst")
-        self.assertEqual(self.call("GET", url, who="masked"), report)
+        self.assertEqual(self.call("GET", url, who="masked"), {**report, "version": ANY})
         self.call("DELETE", url, status=403, who="masked")
         for bad, status in [({"expr": "size >"}, 400), ({"options": []}, 400), ({"rows": []}, 400),
                             ({"options": {"by": "x" * 17000}}, 413)]:
@@ -140,7 +141,7 @@ class DesignTest(unittest.TestCase):
         self.call("PUT", "/v1/reports/" + "x" * 129, report, 400)
         self.call("PUT", url, {**report, "expr": "illness = flu"}, 204)
         self.assertNotIn("flu", self.call("GET", url, status=403, who="masked"))
-        self.assertEqual(self.call("GET", "/v1/reports"), {"reports": [{"name": "华东/月报"}]})
+        self.assertEqual(self.call("GET", "/v1/reports"), {"reports": [{"name": "华东/月报", "version": ANY}]})
         self.call("DELETE", url, status=204, who="analyst")
         for method in ("GET", "DELETE"):
             self.call(method, url, status=404)

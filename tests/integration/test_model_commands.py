@@ -180,7 +180,7 @@ class CommandsTest(unittest.TestCase):
         self.refusal("predict", "define", "p", "-", data="")
         self.refusal("predict", "explain", "p", "M1", status=2)
         self.refusal("recommend", "accept", "p", status=2)
-        for query in ("only_new=1", "version=1", "dry_run=true"):
+        for query in ("only_new=1", "version=x", "dry_run=true"):
             self.api.call("PUT", f"/v1/predictions/p?{query}", AGAIN, status=400)
         self.api.call("PUT", "/v1/predictions/p", GOODS, status=400)
         self.api.call("POST", "/v1/predictions/p/explain", {}, status=400)

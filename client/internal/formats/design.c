@@ -1,5 +1,6 @@
 #include <formats/design.h>
 
+#include <base/coded.h>
 #include <base/decimal.h>
 
 #include <jansson.h>
@@ -156,6 +157,7 @@ static enum error_code read_report(json_t *root, struct arena *arena, struct des
                                    struct error *err)
 {
     struct bytes expr = {0};
+    (void)json_object_del(root, "version"); /* a program may send back what it has read */
     if (json_unpack_ex(root, NULL, JSON_VALIDATE_ONLY, "{s:s s:s s:{} s?b !}", "kind", "expr",
                        "options", "pinned") != 0)
         return error_set(err, ERR_INVALID,
@@ -208,10 +210,19 @@ static bool is_label(json_t *v)
 static enum error_code change_labels(json_t *all, json_t *body, struct error *err)
 {
     json_t *changes = json_object_get(body, "labels"), *label;
+    json_t *replaces = json_object_get(body, "replaces");
     const char *key;
     size_t n = 0;
-    if (!json_is_object(changes) || json_object_size(body) != 1)
-        return error_set(err, ERR_INVALID, "expected the object labels, and no more");
+    if (!json_is_object(changes) || json_object_size(body) != 1U + json_is_object(replaces))
+        return error_set(err, ERR_INVALID,
+                         "expected the object labels, perhaps the object replaces, and no more");
+    json_object_foreach(replaces, key, label)
+    {
+        const json_t *stored = json_object_get(all, key);
+        if (!json_equal(label, stored ? stored : json_null()))
+            return error_set(err, ERR_CONFLICT,
+                             CODED(label_changed, "a label has changed meanwhile: read it again"));
+    }
     json_object_foreach(changes, key, label)
     {
         n++;

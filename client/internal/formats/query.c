@@ -1,6 +1,7 @@
 #include <formats/query.h>
 
 #include <base/arena_must.h>
+#include <base/arguments.h>
 #include <base/coded.h>
 #include <base/text.h>
 #include <formats/table_rows.h>
@@ -10,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum kind { TEXT, LIST, LIMIT, FLAG, NESTED, TAGS, ARRAY, KEYS };
+enum kind { TEXT, LIST, LIMIT, FLAG, NESTED, TAGS, ARRAY, KEYS, VERSION };
 
 static const char *const EXPECTED[] = {
     [TEXT] = "a text",
@@ -21,6 +22,7 @@ static const char *const EXPECTED[] = {
     [TAGS] = "a list of tags, or an object with the lists add and remove",
     [ARRAY] = "a list in a JSON body",
     [KEYS] = "a list of keys",
+    [VERSION] = "the whole number that was read, or 0 for a new name",
 };
 
 #define ROW(name, kind) {#name, kind, offsetof(struct query, name)},
@@ -49,6 +51,7 @@ static const struct parameter {
     ROW(keys, ARRAY) ROW(q, TEXT) ROW(field, TEXT) ROW(columns, LIST) ROW(names, FLAG)
     ROW(from, TEXT) ROW(owner, TEXT) ROW(state, TEXT) ROW(skip, LIST)
     ROW(list, TEXT) ROW(product, TEXT) ROW(among, KEYS) ROW(except, KEYS)
+    ROW(version, VERSION) ROW(only_new, FLAG)
     /* clang-format on */
 };
 _Static_assert(sizeof PARAMETERS / sizeof *PARAMETERS <= 128, "`given` has a bit for each");
@@ -132,6 +135,8 @@ static bool set_text(struct query *q, const struct parameter *p, const char *tex
         return set_list(q, place, text);
     case LIMIT:
         return set_limit(place, text);
+    case VERSION:
+        return argument_parse_number(text, INT64_MAX, place) && ++*(uint64_t *)place;
     case NESTED:
     case TAGS:
     case ARRAY:
@@ -166,7 +171,7 @@ static bool set_json(struct query *q, const struct parameter *p, const json_t *v
         return set_text(q, p, json_string_value(v));
     if (json_is_boolean(v) && p->kind == FLAG)
         return set_text(q, p, json_is_true(v) ? "true" : "false");
-    if (json_is_integer(v) && p->kind == LIMIT) {
+    if (json_is_integer(v) && (p->kind == LIMIT || p->kind == VERSION)) {
         (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, json_integer_value(v));
         return set_text(q, p, number);
     }

@@ -76,6 +76,8 @@ static void emit_choices(struct emit *e, const struct review *r, const struct au
 static void emit_show(struct emit *e, const struct review *r)
 {
     emit_state(e, r->definition.name, r->state, r->reason);
+    if (r->version)
+        emit_unsigned(e, "version", r->version);
     automation_emit(e, "definition", &r->definition);
     emit_unsigned(e, "entered", r->entered);
     emit_unsigned(e, "entering", r->entering);
@@ -282,6 +284,7 @@ void review_emit_list(struct emit *e, const struct oneid_automations *all,
         const struct oneid_automation *a = all->automations[i];
         emit_object(e, NULL);
         emit_state(e, a->name, review_state_of(a), a->reason);
+        emit_unsigned(e, "version", a->edited);
         emit_digits(e, "definition", bytes_of_str(a->text)); /* the canonical text is JSON */
         emit_end(e);
     }

@@ -144,6 +144,7 @@ const struct oneid_automation *review_take_state(struct review *r,
     }
     r->is_paused = all->automations[0]->paused;
     r->created_ms = all->automations[0]->created_ms;
+    r->version = all->automations[0]->edited;
     r->state = review_state_of(all->automations[0]);
     r->reason = review_text(r, "%s", all->automations[0]->reason);
     if (all->rehearsal)

@@ -11,6 +11,7 @@
 #include <cluster/generation.h>
 #include <cluster/rules.h>
 #include <proto/coupon_kind.h>
+#include <proto/versions.h>
 
 #include <assert.h>
 
@@ -395,6 +396,9 @@ static enum error_code end(struct machine *m, const Oneid__V1__CouponKindChange 
                          CODED(no_such_coupon_kind, "there is no kind of coupon '%s'"), c->end);
     if (m->today <= 0)
         return error_set(err, ERR_BUSY, "shard 0 has not logged its first day yet");
+    if (c->compares && is_open(old) && machine_rules(m) >= RULES_ONE_MODEL &&
+        version_compare(c->replaces + 1, old->version, err) != ERR_OK)
+        return err->code;
     Oneid__V1__CouponKind k = *old;
     k.ended_day = m->today;
     sign(m, c, &k);

@@ -13,6 +13,7 @@
 #include <base/order.h>
 #include <proto/model.h>
 #include <proto/request.h>
+#include <proto/versions.h>
 
 #include <assert.h>
 
@@ -238,6 +239,15 @@ static enum error_code clear_trait(struct changing *x)
     return set_trait(x, MODEL_UNTRAINED_TRAIT, false);
 }
 
+/* A client repeats a late request, so a definition that is stored already passes. */
+static enum error_code check_version(struct changing *x, const model *next)
+{
+    const uint64_t stored = model_version(x->model);
+    return machine_rules(x->m) < RULES_ONE_MODEL || stored == model_version(next)
+               ? ERR_OK
+               : version_compare(x->change->expected, stored, &x->err);
+}
+
 static enum error_code define(struct changing *x)
 {
     const Oneid__V1__ModelChange *c = x->change;
@@ -248,8 +258,8 @@ static enum error_code define(struct changing *x)
     if (x->model && (c->only_new || !x->model->prediction != !d.prediction))
         return refuse_name(&x->err);
     const bool is_new = !x->model || !model_has_same_meaning(x->model, &d);
-    if (model_check_name(x->name, &x->err) != ERR_OK || check_room(x, &d) != ERR_OK ||
-        model_check(&d, x->m->catalogue, &x->err) != ERR_OK ||
+    if (check_version(x, &d) != ERR_OK || model_check_name(x->name, &x->err) != ERR_OK ||
+        check_room(x, &d) != ERR_OK || model_check(&d, x->m->catalogue, &x->err) != ERR_OK ||
         (is_new && d.prediction && clear_trait(x) != ERR_OK))
         return x->err.code;
     if (!x->model) {
@@ -275,7 +285,8 @@ static enum error_code define(struct changing *x)
 static enum error_code delete_model(struct changing *x)
 {
     size_t n = 0;
-    if (x->model->prediction && set_trait(x, NULL, false) != ERR_OK)
+    if (check_version(x, NULL) != ERR_OK ||
+        (x->model->prediction && set_trait(x, NULL, false) != ERR_OK))
         return x->err.code;
     discard_weights(x);
     for (size_t i = 0; i < x->head->n_names; i++) {

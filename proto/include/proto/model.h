@@ -42,6 +42,8 @@ enum error_code model_check(const Oneid__V1__Model *m, const struct catalogue *c
                             struct error *err);
 /* Do the weights of one definition answer the question of the other? Both are of one kind. */
 bool model_has_same_meaning(const Oneid__V1__Model *a, const Oneid__V1__Model *b);
+/* The version of its definition, as in proto/versions.h. `m` may be NULL. */
+uint64_t model_version(const Oneid__V1__Model *m);
 /* NULL: the model is no recommender, or has no such list. */
 const Oneid__V1__RecommenderList *model_find_list(const Oneid__V1__Model *m, const char *name);
 

@@ -101,9 +101,9 @@ enum request_flag {
     X(CHECK, 10, "check", READER, GATHERS, COMMAND_CHECK, check_nothing,                           \
       OTHER, NO_LINE, , F(asked_ms))                                                               \
     X(SEGMENT_DEFINE, 11, "segment_define", ADMIN, GATHERS, COMMAND_SEGMENT_DEFINE, check_define,  \
-      OTHER, SEGMENT, IS(ON_CATALOGUE), F(name) F(expr))                                           \
+      OTHER, SEGMENT, IS(ON_CATALOGUE), F(name) F(expr) F(fingerprint))                            \
     X(SEGMENT_DROP, 12, "segment_drop", ADMIN, GATHERS, COMMAND_SEGMENT_DROP, check_name,          \
-      OTHER, SEGMENT, IS(ON_CATALOGUE), F(name))                                                   \
+      OTHER, SEGMENT, IS(ON_CATALOGUE), F(name) F(fingerprint))                                    \
     X(SEGMENTS, 13, "segments", READER, GATHERS, COMMAND_SEGMENTS, check_segments,                 \
       OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(ON_CATALOGUE), F(name))                               \
     X(REFRESH, 14, "refresh", READER, GATHERS, COMMAND_REFRESH, check_nothing,                     \
@@ -165,9 +165,9 @@ enum request_flag {
     X(MEND, 38, "mend", ADMIN, CROSS_CHECKS, 0, check_nothing,                                     \
       OTHER, ACTION, , F(cursor))                                                                  \
     X(TRAIT_DEFINE, 39, "trait_define", ADMIN, GATHERS, COMMAND_TRAIT_DEFINE, check_trait_define,  \
-      OTHER, TRAIT, IS(ON_CATALOGUE) IS(OF_TRAITS), F(name) F(expr))                               \
+      OTHER, TRAIT, IS(ON_CATALOGUE) IS(OF_TRAITS), F(name) F(expr) F(fingerprint))                \
     X(TRAIT_DROP, 40, "trait_drop", ADMIN, GATHERS, COMMAND_TRAIT_DROP, check_trait_name,          \
-      OTHER, TRAIT, IS(ON_CATALOGUE) IS(OF_TRAITS), F(name))                                       \
+      OTHER, TRAIT, IS(ON_CATALOGUE) IS(OF_TRAITS), F(name) F(fingerprint))                        \
     X(TRAITS, 41, "traits", READER, GATHERS, COMMAND_SEGMENTS, check_traits,                       \
       OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(ON_CATALOGUE) IS(OF_TRAITS), F(name))                 \
     X(REPORT, 42, "report", READER, GATHERS, COMMAND_REPORT, check_figures,                        \
@@ -209,13 +209,15 @@ enum request_flag {
       REPORT, NO_LINE, IS(OPEN) IS(SCOPED) IS(QUERY) IS(UNCUT),                                    \
       F(expr) F(change) F(limit) F(stale_ok))                                                      \
     X(AUTOMATION_DEFINE, 63, "automation_define", ADMIN, GATHERS, COMMAND_AUTOMATION,              \
-      check_automation_text, OTHER, AUTOMATION, IS(ON_CATALOGUE), F(name) F(change))               \
+      check_automation_text, OTHER, AUTOMATION, IS(ON_CATALOGUE),                                  \
+      F(name) F(change) F(fingerprint))                                                            \
     X(AUTOMATION_DROP, 64, "automation_drop", ADMIN, GATHERS, COMMAND_AUTOMATION,                  \
-      check_automation, OTHER, AUTOMATION, IS(ON_CATALOGUE), F(name))                              \
+      check_automation, OTHER, AUTOMATION, IS(ON_CATALOGUE), F(name) F(fingerprint))               \
     X(AUTOMATION_PAUSE, 65, "automation_pause", WRITER, GATHERS, COMMAND_AUTOMATION,               \
       check_automation_pause, OTHER, AUTOMATION, IS(ON_CATALOGUE), F(name) F(change))              \
     X(AUTOMATION_RESUME, 66, "automation_resume", ADMIN, GATHERS, COMMAND_AUTOMATION,              \
-      check_automation_resume, OTHER, AUTOMATION, IS(ON_CATALOGUE), F(name) F(change))             \
+      check_automation_resume, OTHER, AUTOMATION, IS(ON_CATALOGUE),                                \
+      F(name) F(change) F(fingerprint))                                                            \
     X(AUTOMATION_CHECK, 67, "automation_check", WRITER, GATHERS, COMMAND_SEGMENTS,                 \
       check_automation_text, OTHER, NO_LINE, IS(ON_CATALOGUE), F(name) F(change) F(reason))        \
     X(AUTOMATIONS, 68, "automations", READER, GATHERS, COMMAND_SEGMENTS,                           \
@@ -264,7 +266,7 @@ enum request_flag {
     X(COUPON_DEFINE, 106, "coupon_define", ADMIN, KIND_REQUESTS, 0, check_coupon_define,           \
       OTHER, ENTRY, , F(name) F(change))                                                           \
     X(COUPON_END, 107, "coupon_end", ADMIN, KIND_REQUESTS, 0, check_coupon_name,                   \
-      OTHER, ENTRY, , F(name))                                                                     \
+      OTHER, ENTRY, , F(name) F(fingerprint))                                                      \
     X(BOOKED_ROWS, 108, "booked_rows", READER, SAGAS, 0, check_statement_rows,                     \
       PERSON, NO_LINE, IS(OPEN) IS(SCOPED) IS(POINT), F(profile) F(name))                          \
     X(TABLE_WRITE, 109, "table_write", WRITER, TABLE_REQUESTS, 0, check_table_write,               \
@@ -294,15 +296,15 @@ enum request_flag {
     X(CAMPAIGN_NOTE, 121, "campaign_note", WRITER, GATHERS, COMMAND_CAMPAIGN_SET,                  \
       check_campaign, OTHER, NO_LINE, IS(OF_HOLDER) IS(OF_CAMPAIGNS), F(name) F(change))           \
     X(AUTOMATION_END, 122, "automation_end", ADMIN, GATHERS, COMMAND_CAMPAIGN_SET,                 \
-      check_campaign, OTHER, AUTOMATION, IS(OF_CAMPAIGNS), F(name) F(change))                      \
+      check_campaign, OTHER, AUTOMATION, IS(OF_CAMPAIGNS), F(name) F(change) F(fingerprint))       \
     X(SENT_ROWS, 123, "sent_rows", WRITER, SENT_ROWS, 0, check_sent_rows,                          \
       OTHER, NO_LINE, IS(POINT), F(change))                                                        \
     X(MODELS, 124, "models", READER, GATHERS, COMMAND_MODELS, check_models,                        \
       OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(ABOUT_CLUSTER) IS(OF_MODELS), F(name))                \
     X(MODEL_DEFINE, 125, "model_define", ADMIN, GATHERS, COMMAND_MODEL_SET, check_model,           \
-      OTHER, MODEL, IS(OF_MODELS), F(name) F(change))                                              \
+      OTHER, MODEL, IS(OF_MODELS), F(name) F(change) F(fingerprint))                               \
     X(MODEL_DELETE, 126, "model_delete", ADMIN, GATHERS, COMMAND_MODEL_SET, check_model,           \
-      OTHER, MODEL, IS(OF_MODELS), F(name))                                                        \
+      OTHER, MODEL, IS(OF_MODELS), F(name) F(fingerprint))                                         \
     X(MODEL_ACCEPT, 127, "model_accept", ADMIN, GATHERS, COMMAND_MODEL_SET, check_model,           \
       OTHER, MODEL, IS(OF_MODELS), F(name) F(change))                                              \
     X(MODEL_DUE, 128, "model_due", ADMIN, GATHERS, COMMAND_MODEL_SET, check_model,                 \

@@ -155,6 +155,7 @@ static void emit_model(struct emit *e, const Oneid__V1__Model *m, bool with_weig
     emit_object(e, "definition");
     models_emit_definition(e, m);
     emit_end(e);
+    emit_unsigned(e, "version", model_version(m));
     emit_string(e, "state", models_state(m));
     emit_integer(e, "defined_ms", m->defined_ms);
     emit_integer(e, "due_ms", m->due_ms);

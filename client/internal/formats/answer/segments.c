@@ -4,6 +4,7 @@
 
 #include <cluster/webhooks.h>
 #include <formats/codes.h>
+#include <proto/versions.h>
 
 struct oneid_totals result_totals(const struct oneid_result *r)
 {
@@ -130,6 +131,7 @@ void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c,
         emit_object(e, NULL);
         emit_text(e, "name", bytes_of_str_of(c->segments[i]->name));
         emit_text(e, "expr", bytes_of_str_of(c->segments[i]->expr));
+        emit_unsigned(e, "version", version_of(bytes_of_str_of(c->segments[i]->expr)));
         if (!c->segments[i]->usable)
             emit_bool(e, "usable", false);
         if (counts)
@@ -154,6 +156,7 @@ void segments_emit_traits(struct emit *e, const struct oneid_computed_traits *al
         emit_object(e, NULL);
         emit_text(e, "name", bytes_of_str_of(t->name));
         emit_text(e, "measure", bytes_of_str_of(t->measure));
+        emit_unsigned(e, "version", version_of(bytes_of_str_of(t->measure)));
         if (t->type[0])
             emit_string(e, "type", t->type);
         else

@@ -32,10 +32,14 @@ const struct gateways_secret *mirror_need_secret(struct exchange *x);
 void mirror_sync(struct exchange *x, void (*done)(void *ctx), void *ctx);
 /* Runs after a write, once the copy has it or a fetch has failed. `version` is the entry's. */
 typedef void (*mirror_written_cb)(void *ctx, uint64_t version);
-/* Writes an entry in the name of the exchange's source. Borrows the change for the call. */
+/* Writes an entry in the name of the exchange's source. Borrows the change for the call.
+ * If the URL has a `version`, it must be the one that the change replaces. */
 void mirror_write(struct exchange *x, const struct oneid_entry_change *change,
                   mirror_written_cb done, void *ctx);
-/* The same for any call that writes an entry. Takes the call. */
+/* The same. If another write has come between, it syncs and calls `again`, unless that is NULL. */
+void mirror_update(struct exchange *x, const struct oneid_entry_change *change,
+                   mirror_written_cb done, void (*again)(void *ctx), void *ctx);
+/* As mirror_write, for any call that writes an entry. Takes the call. */
 void mirror_await(struct exchange *x, struct oneid_call *call, mirror_written_cb done, void *ctx);
 
 /* --- for the code that runs the process --- */

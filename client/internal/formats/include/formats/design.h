@@ -29,7 +29,7 @@ enum error_code design_read_report(struct bytes body, struct arena *arena,
 bool design_report_is_pinned(struct bytes json);
 
 /* `labels` is one object, such as {"gender.female":{"zh":"女"}}; empty: there are none. `body` is
- * that of PUT /v1/labels. */
+ * that of PUT /v1/labels. ERR_CONFLICT: a label is not as its `replaces` says. */
 enum error_code design_change_labels(struct bytes labels, struct bytes body, struct arena *arena,
                                      struct bytes *out, struct error *err);
 typedef bool (*design_label_cb)(void *ctx, const char *key);

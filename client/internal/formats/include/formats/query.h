@@ -20,7 +20,7 @@ struct query {
     bool raw, counts, excel, bom, ascending, lines, progress, booked, walk_ins;
     const char *text, *action, *other, *to, *ref, *token, *reason, *ticket;
     struct names leaves; /* not split at commas */
-    bool force, forever, dry_run, leave_out;
+    bool force, forever, dry_run, leave_out, only_new;
     const char *request_id, *note, *coupon, *task;
     const char *traits, *counters, *tags; /* objects or arrays, as compact JSON with sorted keys */
     const char *grant;                    /* likewise */
@@ -37,6 +37,7 @@ struct query {
     struct names skip;
     const char *list, *product;
     const char *among, *except; /* for query_keys */
+    uint64_t version;           /* plus one: an `expected` of proto/versions.h */
     uint64_t given[2];          /* private */
 };
 

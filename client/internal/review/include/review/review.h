@@ -96,6 +96,7 @@ struct review {
     bool is_paused;
     const char *state;
     const char *reason; /* of the pause */
+    uint64_t version;   /* of a stored automation */
     const char *notes[REVIEW_NOTES_MAX];
     size_t n_notes;
     uint64_t points; /* given so far; in a dry run, the most that `begin` can get */
