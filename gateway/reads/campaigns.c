@@ -284,12 +284,12 @@ void reads_campaign_drop(struct exchange *x)
 static void end_automation(void *ctx)
 {
     struct ask *a = ctx;
-    ask_call(a, campaigns_end_automation(exchange_client(a->x), name_of(a), 0), write_change);
+    ask_call(a, campaigns_end_automation(ask_versioned(a), name_of(a), 0), write_change);
 }
 
 void reads_automation_end(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "");
+    struct ask *a = ask_begin(x, "version");
     if (a)
         budget_guard(x, NULL, end_automation, a);
 }
