@@ -10,7 +10,6 @@
 #include <review/letters.h>
 #include <review/specimen.h>
 
-#include <inttypes.h>
 #include <jansson.h>
 #include <stdlib.h>
 
@@ -240,21 +239,13 @@ void templates_preview(struct exchange *x)
 static void write_entry(struct exchange *x, struct bytes json, mirror_written_cb done, void *ctx)
 {
     const struct oneid_directory_entry *old = entry_of(x, exchange_param(x, "name"));
-    const char *asked = exchange_query(x, "version");
     const struct oneid_entry_change change = {.size = sizeof change,
                                               .kind = ONEID_ENTRY_TEMPLATE,
                                               .remove = json.len == 0,
                                               .name = exchange_param(x, "name"),
                                               .value = {(const char *)json.data, json.len},
                                               .replaces = old ? old->version : 0};
-    char version[24];
-    (void)snprintf(version, sizeof version, "%" PRIu64, change.replaces);
-    if (asked && strcmp(asked, version) != 0)
-        exchange_fail(x, 409, "conflict",
-                      CODED(template_changed, "the template exists, has changed or is gone: read "
-                                              "it again, and send its version"));
-    else
-        mirror_write(x, &change, done, ctx);
+    mirror_write(x, &change, done, ctx);
 }
 
 static void on_saved(void *ctx, uint64_t version)
