@@ -78,3 +78,37 @@ export function useSave({ version, read, taken, rewrites }: Versioned): Save {
   };
   return save;
 }
+
+interface Part<W> extends Pick<Versioned, 'taken'> {
+  /** The whole thing, as the editor has opened it. */
+  opened: W;
+  read: () => Promise<W>;
+  /** Null: the thing lacks the part. */
+  linesOf: (whole: W) => Lines | null;
+  /** What is compared, if the lines do not show all of it. */
+  partOf?: (whole: W) => unknown;
+}
+
+/** `write` gets the thing as it is now, and must name its version. */
+export type SavePart<W> = (mine: Lines | null, write: (now: W) => Promise<unknown>) => Promise<unknown>;
+
+/** For one part of a stored thing, such as a label. A colleague's edit of another part is no conflict, and stays. */
+export function useSavePart<W>({ opened, read, linesOf, partOf = linesOf, taken }: Part<W>): SavePart<W> {
+  const seen = useRef([opened]).current;
+  const versionOf = (whole: W): number => {
+    const part = JSON.stringify(partOf(whole));
+    return linesOf(whole) ? seen.findIndex((old) => JSON.stringify(partOf(old)) === part) + 1 || seen.push(whole) : 0;
+  };
+  const readPart: Versioned['read'] = async () => {
+    const now = await read();
+    const lines = linesOf(now);
+    return lines && { version: versionOf(now), lines };
+  };
+  const save = useSave({ version: versionOf(opened), read: readPart, taken });
+  return (mine, write) =>
+    save(mine, async (version) => {
+      const now = await read();
+      if (versionOf(now) !== version) throw new ApiError(409, 'conflict', '');
+      return write(now);
+    });
+}

@@ -40,6 +40,8 @@ export const common = texts({
   none: ['(none)', '（无）'],
   members: ['Members', '会员'],
   name: ['Name', '名称'],
+  taken: ['This name is taken. Choose another.', '该名称已被使用，请换一个。'],
+  yes: ['Yes', '是'],
   actions: ['Actions', '操作'],
   more: ['Show more', '显示更多'],
 });
