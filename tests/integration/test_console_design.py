@@ -53,11 +53,10 @@ class DesignPagesTest(FileTest):
         labels = self.cluster.http("GET", "/v1/labels", None, None, session_headers(self.cluster, "agent"))
         self.assertEqual(labels.json["labels"], {"skin": {"zh": "肤质"}})
 
-    def save(self, b, name, *confirmations):
+    def save(self, b, name, button="保存"):
         b.click("保存报表")
-        b.fill("名称", name + "\n")
-        for button in confirmations:
-            b.click(button)
+        b.fill("名称", name)
+        b.click(button)
         b.find("button", "保存报表")
 
     def see_rows(self, b, rows):

@@ -6,6 +6,7 @@ import { seesAutomations } from '../../app/pages';
 import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
+import { isLost } from '../../core/saving';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { valueName } from '../../core/words';
@@ -53,7 +54,7 @@ interface Edit {
   notice: JSX.Element | undefined;
   /** True: `notice` is new, and the user must confirm again. */
   ask: () => Promise<boolean>;
-  save: () => Promise<unknown>;
+  save: (version?: number) => Promise<unknown>;
 }
 
 /** For the PUT of a saved segment or a computed trait. */
@@ -70,6 +71,10 @@ export function useEdit(path: string, body: object): Edit {
       setFound({ key, entrants: automations });
       return automations !== undefined;
     },
-    save: () => call('PUT', entrants ? `${path}?leave_out=${leavesOut}` : path, body),
+    save: (version) =>
+      call('PUT', entrants ? `${path}?leave_out=${leavesOut}` : path, { ...body, version }).catch((error: unknown) => {
+        if (!isLost(error)) setFound(undefined); // another version may let other members in
+        throw error;
+      }),
   };
 }

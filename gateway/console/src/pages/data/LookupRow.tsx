@@ -6,13 +6,14 @@ import { useState } from 'preact/hooks';
 import { ApiError, post } from '../../core/api';
 import { useAction } from '../../core/load';
 import { argsOf, hasCode } from '../../core/parts';
+import { FieldError, type Lines, useSavePart } from '../../core/saving';
 import type { Lookup, LookupColumn } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { columnName, tableName } from '../../core/words';
 import { quotedPath } from '../../editor/tokens';
 import { Button, Dialog } from '../../ui/controls';
 import { Entry } from '../../ui/fields';
-import { Notice, toast } from '../../ui/states';
+import { toast } from '../../ui/states';
 import { Picker } from '../audiences/Picker';
 
 export const words = texts({
@@ -33,11 +34,7 @@ const t = texts({
     'Old orders and members keep this code, but lose its name and all its values.',
     '历史订单和会员仍保留该编码，但不再有它的名称和各项资料。',
   ],
-  exists: ['A row with this code exists already, so nothing was saved.', '该编码已存在，本次未保存。'],
-  overtaken: [
-    'Somebody else has written this row meanwhile, so nothing was saved. Here it is, with your changes. Check it.',
-    '这条资料已被他人写入，本次未保存。现显示最新内容和您的修改，请核对后再试。',
-  ],
+  exists: ['A row with this code exists already.', '该编码已存在。'],
 });
 
 export const columnsOf = ({ columns }: Lookup): LookupColumn[] => [
@@ -54,40 +51,44 @@ export interface LookupProps {
   onClose: () => void;
 }
 
-/** A new row has the version 0. Only the edited cells are sent, and only onto the version that the user has seen. */
-export function RowDialog({ table, onWritten, onClose, ...props }: LookupProps & { row: LookupRow }): JSX.Element {
-  const [row, setRow] = useState(props.row);
+/** A new row has the version 0. Only the edited cells are sent, so a colleague's edit of other cells stays. */
+export function RowDialog({ table, row, onWritten, onClose }: LookupProps & { row: LookupRow }): JSX.Element {
   const [edits, setEdits] = useState<Record<string, string>>({});
   const [isDeleting, setDeleting] = useState(false);
   const path = `/v1/tables/${table.name}`;
   const key = (edits.key ?? row.key).trim();
+  const fault = (name: string, words: (label: string) => string): Error =>
+    new FieldError(columnName(table.name, name), words(columnName(table.name, name)));
   const cellOf = (name: string, text: string): unknown => {
     if (!text.trim()) return null;
     try {
       return table.columns.some((one) => one.name === name && one.type === 'list') ? JSON.parse(text) : text;
     } catch {
-      throw new ApiError(400, 'invalid', t.badList(columnName(table.name, name)));
+      throw fault(name, t.badList);
     }
   };
+  const linesOf = (cells: Record<string, unknown>): Lines =>
+    columnsOf(table).filter(({ name }) => isDeleting || name in edits).map(({ name, type }) => {
+      const text = textOfCell(cells[name] ?? '').trim();
+      return [columnName(table.name, name), type === 'number' && text ? String(Number(text)) : text];
+    });
+  const save = useSavePart({
+    opened: row,
+    read: async () => (await post<LookupPage>(`${path}/read`, { keys: [key] })).rows[0] ?? { key, version: 0 },
+    linesOf: (stored) => (stored.version ? linesOf(stored) : null),
+    taken: () => fault('key', () => t.exists),
+  });
   const write = useAction(async () => {
-    const cells = (): object => Object.fromEntries(Object.entries(edits).map(([name, to]) => [name, cellOf(name, to)]));
-    const change = { ...(isDeleting ? { delete: true } : cells()), key, if_version: row.version };
-    try {
-      await post(`${path}/rows`, { rows: [change] });
-    } catch (error) {
-      if (error instanceof ApiError && hasCode(error.parts, 'table_needs_number')) {
-        const [column = ''] = argsOf(error.parts, 'in_table_column') ?? [];
-        throw new ApiError(400, 'invalid', t.badNumber(columnName(table.name, column)));
-      }
-      if (!(error instanceof ApiError && error.status === 409)) throw error;
-      const [now = { key, version: 0 }] = (await post<LookupPage>(`${path}/read`, { keys: [key] })).rows;
-      if (now.version === row.version) throw error;
-      if (!row.key) throw new ApiError(400, 'invalid', t.exists);
-      setRow(now);
-      setDeleting(false);
-      onWritten();
-      return;
-    }
+    const cells = isDeleting ? null : Object.fromEntries(Object.entries(edits).map(([at, to]) => [at, cellOf(at, to)]));
+    await save(cells && linesOf(cells), ({ version }) => {
+      // A row that a colleague has deleted returns with all its cells.
+      const whole = !version && { ...row, version: undefined, updated: undefined };
+      const change = cells ? { ...whole, ...cells } : { delete: true };
+      return post(`${path}/rows`, { rows: [{ ...change, key, if_version: version }] });
+    }).catch((error: unknown) => {
+      if (!(error instanceof ApiError && hasCode(error.parts, 'table_needs_number'))) throw error;
+      throw fault(argsOf(error.parts, 'in_table_column')?.[0] ?? '', t.badNumber);
+    });
     toast(words.saved);
     onWritten();
     onClose();
@@ -112,7 +113,6 @@ export function RowDialog({ table, onWritten, onClose, ...props }: LookupProps &
   const confirm = { ...write, text: isDeleting ? common.delete : common.save, danger: isDeleting };
   return (
     <Dialog title={title} confirm={confirm} onClose={onClose}>
-      {row !== props.row && <Notice tone="warn">{t.overtaken}</Notice>}
       {isDeleting ? <p>{t.deleting}</p> : <div class="settings-grid data-row">{inputs}</div>}
       {table.copied && <p class="muted small">{words.effect}</p>}
       {row.version > 0 && !isDeleting && (

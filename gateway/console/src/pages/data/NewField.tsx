@@ -2,7 +2,7 @@
 import type { SchemaEdit, SchemaPreview } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { post, send } from '../../core/api';
+import { post } from '../../core/api';
 import { useAction, useLoad, useSettled } from '../../core/load';
 import { serverText } from '../../core/refusals';
 import type { SchemaEvent } from '../../core/schema';
@@ -10,7 +10,8 @@ import { common, textOf, texts } from '../../core/texts';
 import { Dialog, Field } from '../../ui/controls';
 import { Choice } from '../../ui/fields';
 import { Loaded, Notes, Notice, toast } from '../../ui/states';
-import { saveLabel, types } from '../settings/declared';
+import { applyEdit } from '../settings/applying';
+import { saveLabels, types } from '../settings/declared';
 import { JOINING } from './mapping';
 import { roles } from './meanings';
 import type { Column } from './routes';
@@ -72,12 +73,9 @@ export function NewField({ column, event, onAdded, onClose }: Props): JSX.Elemen
   const ask = (signal: AbortSignal): Promise<SchemaPreview> => post('/v1/schema/preview', { add }, signal);
   const preview = useLoad(NAME.test(name) ? ask : null, [name, kind]);
   const save = useAction(async () => {
-    await send('PUT', '/v1/schema', { add, replaces: preview.data?.from }).catch((error: unknown) => {
-      preview.reload();
-      throw error;
-    });
+    await applyEdit({ add }, preview.data, preview.reload);
     const label = { [/\p{Script=Han}/u.test(head) ? 'zh' : 'en']: head };
-    toast(await saveLabel(key, label).then(() => t.added, () => t.unlabelled));
+    toast(await saveLabels({ [key]: label }).then(() => t.added, () => t.unlabelled));
     onAdded(meaning);
     onClose();
   });

@@ -1,10 +1,8 @@
 /** Defines a prediction from a template. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { call } from '../../core/api';
 import { moneyOf, purchaseOf } from '../../core/guesses';
 import { useAction } from '../../core/load';
-import { modelPath } from '../../core/models';
 import { common, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { behavioursOf, joinedFields, type Names } from '../../editor/names';
@@ -14,7 +12,7 @@ import { Choice, Entry } from '../../ui/fields';
 import { Sentence } from '../../ui/Sentence';
 import { Picker } from '../audiences/Picker';
 import { nameFrom } from '../automations/naming';
-import { ConsentInput, usualConsent } from './parts';
+import { ConsentInput, useNewModel, usualConsent } from './parts';
 
 export const templates = texts({
   again: ['Will buy again', '会再次购买'],
@@ -106,11 +104,10 @@ export function PredictionDialog({ names, template, onSaved, onClose }: Props): 
   const title = typed ?? titles[template](days, template === 'spend' ? value : valueName(pathOfKey(by), value));
   const will = willOf(template, names, days, value);
   const draft = { title, within, consent, will, for: buyersOf(template, names, days) };
-  const save = useAction(async () => {
-    const name = nameFrom(template, within, [...names.computed, ...names.schema.traits].map((trait) => trait.name));
-    await call('PUT', `${modelPath('predictions', name)}?only_new=true`, draft);
-    onSaved(name);
-  });
+  const [taken] = useState([...names.computed, ...names.schema.traits].map((trait) => trait.name));
+  const name = nameFrom(template, within, taken);
+  const store = useNewModel('predictions', name, draft);
+  const save = useAction(() => store().then(() => onSaved(name)));
   const confirm = { ...save, text: common.save, disabled: !consent || !draft.will };
   const picker = <Picker label={terms.category} choices={{ by }} value={value} onInput={setValue} />;
   return (

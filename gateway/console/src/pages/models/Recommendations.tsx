@@ -1,5 +1,5 @@
 /** The page: #/recommendations[/NAME] has a recommender's lists, their preview, and its test. */
-import { Pencil, Plus, X } from 'lucide-preact';
+import { Pencil, Plus, Trash2, X } from 'lucide-preact';
 import type { operations, Recommender } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -23,8 +23,8 @@ import { Brief } from '../person/Brief';
 import { ProductList } from '../person/Products';
 import { Search } from '../person/Search';
 import { testWords } from '../programme/sentences';
-import { Actions, Delete, pauseFor, titleOf, Training } from './parts';
-import { columnsOf, ListDialog, onlyNames, RecommenderDialog, saveList, terms } from './RecommenderDialogs';
+import { Actions, pauseFor, titleOf, Training, words } from './parts';
+import { columnsOf, ListDialog, ListRemoval, onlyNames, RecommenderDialog, terms } from './RecommenderDialogs';
 import { RecommenderTest } from './Tests';
 
 type Stock = operations['getStock']['responses'][200]['content']['application/json'];
@@ -96,7 +96,7 @@ function Preview({ model, schema }: { model: Recommender; schema: Schema }): JSX
 }
 
 function Lists({ model, stock, onChanged }: { model: Recommender; stock: Stock; onChanged: () => void }): JSX.Element {
-  const [open, setOpen] = useState<{ old?: List }>();
+  const [open, setOpen] = useState<{ old?: List; doomed?: List }>();
   const lists = listsOf(model);
   const filtersOf = ({ only, in_stock, where, of }: List): unknown[] => [
     onlyNames[only ?? 'any'],
@@ -106,7 +106,8 @@ function Lists({ model, stock, onChanged }: { model: Recommender; stock: Stock; 
   const actionsOf = (old: List): JSX.Element | false => may('define') && (
     <div key={old.name} class="models-actions">
       <Button kind="quiet" icon={Pencil} label={t.edit(old.title)} onClick={() => setOpen({ old })} />
-      <Delete title={old.title} disabled={!lists[1]} remove={() => saveList(model, old.name).then(onChanged)} />
+      <Button kind="quiet" icon={Trash2} label={words.delete(old.title)} disabled={!lists[1]}
+        onClick={() => setOpen({ doomed: old })} />
     </div>
   );
   const columns: Column<List>[] = [
@@ -125,7 +126,8 @@ function Lists({ model, stock, onChanged }: { model: Recommender; stock: Stock; 
   return (
     <Card flush title={t.lists} hint={hint} actions={add}>
       <Table label={t.lists} columns={columns} rows={lists} />
-      {open && <ListDialog model={model} old={open.old} hasStock={shops > 0} onClose={onClose} />}
+      {open?.doomed && <ListRemoval model={model} old={open.doomed} onClose={onClose} />}
+      {open && !open.doomed && <ListDialog model={model} old={open.old} hasStock={shops > 0} onClose={onClose} />}
     </Card>
   );
 }

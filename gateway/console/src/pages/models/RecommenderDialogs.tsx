@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import { call, get } from '../../core/api';
 import { useAction } from '../../core/load';
 import { type List, modelPath } from '../../core/models';
+import { FieldError, type Lines, useSavePart } from '../../core/saving';
 import { declaredEvents, type Schema } from '../../core/schema';
 import { columnsAfter } from '../../core/tables';
 import { common, texts } from '../../core/texts';
@@ -14,8 +15,9 @@ import { Dialog } from '../../ui/controls';
 import { Check, Choice, Entry } from '../../ui/fields';
 import { Notice } from '../../ui/states';
 import { Tests } from '../programme/inputs';
+import { testWords } from '../programme/sentences';
 import { isUnfinished, type Subjects } from '../programme/where';
-import { ConsentInput, usualConsent } from './parts';
+import { ConsentInput, useNewModel, usualConsent, words } from './parts';
 
 export const onlyNames = texts({
   any: ['All products', '全部商品'],
@@ -57,11 +59,34 @@ export const columnsOf = (of: string): Subjects =>
 const requoted = (text?: string): string | undefined =>
   text?.replace(/"[^"]*"|'([^']*)'/g, (all, inner?: string) => (inner === undefined ? all : inQuotes(inner)));
 
-/** It changes the definition as it is now, so that a colleague's edit of another list stays. No `list` deletes. */
-export async function saveList(model: Recommender, name: string, list?: RecommenderList): Promise<void> {
+/** Gives the function that stores one list of the model. Without a list, that deletes it. */
+function useListSave(model: Recommender, name: string): (list?: RecommenderList) => Promise<unknown> {
   const path = modelPath('recommenders', model.name);
-  const { definition } = await get<Recommender>(path);
-  await call('PUT', path, { ...definition, lists: { ...definition.lists, [name]: list } });
+  const linesOf = (list?: RecommenderList): Lines | null => list ? [
+    [common.name, list.title ?? ''],
+    [terms.only, onlyNames[list.only ?? 'any']],
+    [terms.inStock, list.in_stock ? common.yes : ''],
+    [t.filter, testWords(list.where, columnsOf(model.definition.of)).join(' · ')],
+  ] : null;
+  const save = useSavePart({
+    opened: model,
+    read: () => get<Recommender>(path),
+    linesOf: ({ definition }) => linesOf(definition.lists[name]),
+    taken: () => new FieldError(terms.code, t.taken),
+  });
+  return (list) => save(linesOf(list), ({ version, definition }) =>
+    call('PUT', `${path}?version=${version}`, { ...definition, lists: { ...definition.lists, [name]: list } }));
+}
+
+interface Listed {
+  model: Recommender;
+  old: List;
+}
+
+export function ListRemoval({ model, old, onClose }: Pick<Props, 'onClose'> & Listed): JSX.Element {
+  const save = useListSave(model, old.name);
+  const confirm = { ...useAction(() => save().then(onClose)), text: common.delete, danger: true };
+  return <Dialog title={words.delete(old.title)} confirm={confirm} onClose={onClose}><p>{words.lost}</p></Dialog>;
 }
 
 /** The fields that can name products. A recommender needs their event's history. */
@@ -84,13 +109,14 @@ export function RecommenderDialog({ schema, hasStock, onClose }: Props & { schem
   const each = { in_stock: hasStock, where: requoted(where) }; // only a list's filter can be edited later
   const lists = {
     for_you: { title: t.forYou, ...each },
-    discover: { title: t.discover, ...each, only: 'new' },
-    buy_again: { title: t.buyAgain, ...each, only: 'bought' },
+    discover: { title: t.discover, ...each, only: 'new' as const },
+    buy_again: { title: t.buyAgain, ...each, only: 'bought' as const },
     // Guides get this one as soon as stock is imported.
-    at_hand: hasStock ? undefined : { title: t.atHand, ...each, in_stock: true },
+    ...(!hasStock && { at_hand: { title: t.atHand, ...each, in_stock: true } }),
   };
   const draft = { title: t.title, of, consent, lists };
-  const save = useAction(() => call('PUT', '/v1/recommenders/goods?only_new=true', draft).then(onClose));
+  const store = useNewModel('recommenders', 'goods', draft);
+  const save = useAction(() => store().then(onClose));
   const confirm = { ...save, text: common.save, disabled: !of || !consent || isUnfinished(where) };
   const choose = (field: string): void => {
     setOf(field);
@@ -113,15 +139,15 @@ export function ListDialog({ model, old, hasStock, onClose }: Props & { model: R
   const [name, setName] = useState(old?.name ?? '');
   const [draft, setDraft] = useState<RecommenderList>(lists[name] ?? {});
   const set = (part: RecommenderList): void => setDraft({ ...draft, ...part });
-  const isTaken = !old && Object.hasOwn(lists, name);
-  const save = useAction(() => saveList(model, name, draft).then(onClose));
-  const confirm = { ...save, text: common.save, disabled: !name || isTaken || isUnfinished(draft.where) };
+  const store = useListSave(model, name);
+  const save = useAction(() => store(draft).then(onClose));
+  const confirm = { ...save, text: common.save, disabled: !name || isUnfinished(draft.where) };
   const subjects = columnsOf(of);
   const where = { value: draft.where, onChange: (to?: string) => set({ where: requoted(to) }) };
   return (
     <Dialog wide title={old?.title ?? terms.add} confirm={confirm} onClose={onClose}>
       <Entry label={common.name} value={draft.title ?? ''} onChange={(title) => set({ title: title || undefined })} />
-      {!old && <Entry label={terms.code} hint={isTaken ? t.taken : t.codeHint} value={name} onChange={setName} />}
+      {!old && <Entry label={terms.code} hint={t.codeHint} value={name} onChange={setName} />}
       <Choice label={terms.only} choices={(['any', 'new', 'bought'] as const).map((only) => [only, onlyNames[only]])}
         value={draft.only ?? 'any'} onChange={(to) => set({ only: to === 'any' ? undefined : to })} />
       <Check label={terms.inStock} checked={draft.in_stock ?? false} onChange={(in_stock) => set({ in_stock })} />

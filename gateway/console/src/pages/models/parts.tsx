@@ -3,20 +3,27 @@ import { RefreshCw, Trash2 } from 'lucide-preact';
 import type { Prediction, Recommender } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { send } from '../../core/api';
+import { get, send } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { type Kind, modelPath } from '../../core/models';
 import { serverText } from '../../core/refusals';
+import { type Lines, useSave } from '../../core/saving';
 import type { Schema } from '../../core/schema';
 import { common, texts } from '../../core/texts';
 import { consentName } from '../../core/words';
-import { Button, Dialog } from '../../ui/controls';
+import { Button } from '../../ui/controls';
 import { Progress } from '../../ui/data';
+import { Deletion } from '../../ui/Deletion';
 import { Choice, type Choices } from '../../ui/fields';
 import { Failure, Notice } from '../../ui/states';
 
 export type Model = Prediction | Recommender;
+
+export const words = texts({
+  delete: [(title: string) => `Delete ${title}`, (title: string) => `删除 ${title}`],
+  lost: ['Programs that ask for it will get an error. Members’ data stays.', '删除后，其他系统将无法再读取。会员数据不受影响。'],
+});
 
 const t = texts({
   train: ['Train again', '重新训练'],
@@ -26,8 +33,7 @@ const t = texts({
   byHand: ['Training is due, but no gateway trains. Ask your admin to set or run: ', '等待训练，但没有网关负责训练。请管理员设置或运行：'],
   next: [(day: string) => `The next training is due on ${day}.`, (day: string) => `下次训练：${day}。`],
   failed: [(ms: number) => `Training failed at ${format.time(ms)}:`, (ms: number) => `${format.time(ms)} 训练失败：`],
-  delete: [(title: string) => `Delete ${title}`, (title: string) => `删除 ${title}`],
-  lost: ['Programs that ask for it will get an error. Members’ data stays.', '删除后，其他系统将无法再读取。会员数据不受影响。'],
+  lists: ['Lists', '推荐列表'],
   consent: ['Needs consent to', '所需授权'],
   everybody: ['No consent: all members', '无需授权，适用于全部会员'],
   choose: ['Choose…', '请选择…'],
@@ -37,6 +43,24 @@ const t = texts({
 export const titleOf = ({ name, definition }: Model): string => definition.title ?? name;
 const consentText = (consent: string): string => (consent === 'none' ? t.everybody : consentName(consent));
 export const consentFact = ({ definition }: Model): [string, string] => [t.consent, consentText(definition.consent)];
+
+type Definition = Pick<Model['definition'], 'title' | 'consent'> & { lists?: Recommender['definition']['lists'] };
+
+const linesOf = ({ title = '', consent, lists = {} }: Definition): Lines => [
+  [common.name, title],
+  [t.consent, consentText(consent)],
+  [t.lists, Object.entries(lists).map(([name, list]) => list.title ?? name).sort().join(', ')],
+];
+
+const readModel = (path: string): Promise<{ version: number; lines: Lines }> =>
+  get<Model>(path).then(({ version, definition }) => ({ version, lines: linesOf(definition) }));
+
+/** Gives the function that stores a new model. */
+export function useNewModel(kind: Kind, name: string, definition: Definition): () => Promise<unknown> {
+  const path = modelPath(kind, name);
+  const save = useSave({ version: 0, read: () => readModel(path) });
+  return () => save(linesOf(definition), (version) => send('PUT', `${path}?version=${version}`, definition));
+}
 
 /** A page follows a training closely, and also notices one that a command begins. */
 export const pauseFor = (models: Model[]): number => (models.some(({ run, is_due }) => run ?? is_due) ? 1500 : 30_000);
@@ -71,26 +95,26 @@ export function Training({ kind, model, page: { is_held, has_trainer } }: Props)
   );
 }
 
-export function Delete(props: { title: string; remove: () => Promise<void>; disabled?: boolean }): JSX.Element {
-  const [isOpen, setOpen] = useState(false);
-  const drop = useAction(() => props.remove().then(() => setOpen(false)));
-  const [title, confirm] = [t.delete(props.title), { ...drop, text: common.delete, danger: true }];
-  return (
-    <>
-      <Button kind="quiet" icon={Trash2} label={title} disabled={props.disabled} onClick={() => setOpen(true)} />
-      {isOpen && <Dialog title={title} confirm={confirm} onClose={() => setOpen(false)}><p>{t.lost}</p></Dialog>}
-    </>
-  );
-}
-
 export function Actions({ kind, model, onChanged }: Omit<Props, 'page'> & { onChanged: () => void }): JSX.Element {
   const path = modelPath(kind, model.name);
   const train = useAction(() => send('POST', `${path}/train`).then(onChanged));
   const isUnderWay = model.run !== undefined || model.is_due;
+  const [isDeleting, setDeleting] = useState(false);
+  const title = words.delete(titleOf(model));
+  const onClose = (): void => {
+    setDeleting(false);
+    onChanged();
+  };
   return (
     <>
       {train.error && <Failure error={train.error} />}
-      <Delete title={titleOf(model)} remove={() => send('DELETE', path).then(onChanged)} />
+      <Button kind="quiet" icon={Trash2} label={title} onClick={() => setDeleting(true)} />
+      {isDeleting && (
+        <Deletion {...{ title, path, onClose }} version={model.version} read={() => readModel(path)}
+          onDeleted={onChanged}>
+          <p>{words.lost}</p>
+        </Deletion>
+      )}
       <Button icon={RefreshCw} busy={train.isBusy} disabled={isUnderWay} onClick={train.run}>{t.train}</Button>
     </>
   );

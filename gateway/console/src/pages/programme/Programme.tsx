@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
 import { get, post } from '../../core/api';
 import { canBeGiven, readKinds } from '../../core/kinds';
-import { refreshLabels } from '../../core/labels';
+import { labels, refreshLabels } from '../../core/labels';
 import { useLoad } from '../../core/load';
 import { go, type PageProps } from '../../core/route';
 import { readSchema } from '../../core/schema';
@@ -18,7 +18,7 @@ import { Button, Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Loaded, Loading } from '../../ui/states';
 import { Coupons } from './Coupons';
-import { draftOf, isSame, levelsOf, rulesOf, type Work } from './draft';
+import { type Draft, draftOf, isSame, levelsOf, rulesOf, type Work } from './draft';
 import { Levels } from './Levels';
 import { Points } from './Points';
 import './programme.css';
@@ -39,7 +39,7 @@ const t = texts({
 
 const TABS = [['points', Points], ['rules', Rules], ['levels', Levels], ['coupons', Coupons]] as const;
 
-type Versioned = Work & { version: number; kinds: string[] };
+type Versioned = Work & { labels: Draft['labels']; kinds: string[] };
 
 /** It outlasts a visit to another page. */
 const unsaved = new Store<Versioned | null>(null);
@@ -47,7 +47,7 @@ session.subscribe(() => unsaved.set(null));
 addEventListener('beforeunload', (event) => unsaved.value && event.preventDefault());
 
 async function read(signal: AbortSignal): Promise<Versioned> {
-  const { version, programme } = await get<Answer>('/v1/schema/programme', signal);
+  const { programme } = await get<Answer>('/v1/schema/programme', signal);
   const schema = await readSchema(signal);
   const { today } = schema;
   await noteUnsent(schema, signal);
@@ -62,7 +62,7 @@ async function read(signal: AbortSignal): Promise<Versioned> {
   for (const event of new Set(rulesOf(saved).map(([name]) => name))) {
     if (isEmpty || (await isNobody(`count(${quoted(event)}, ever) >= 1`))) unused.push(event);
   }
-  return { version, today, kinds, isEmpty, unused, saved, draft: draftOf(programme) };
+  return { labels: labels.value, today, kinds, isEmpty, unused, saved, draft: draftOf(programme) };
 }
 
 export default function Programme({ parts }: PageProps): JSX.Element {

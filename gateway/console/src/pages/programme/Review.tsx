@@ -1,5 +1,5 @@
 /** The changes in words, and the members who rise and fall. An admin then saves them. */
-import type { LevelMoves, SchemaPreview } from 'openapi';
+import type { LevelMoves, Programme, SchemaPreview } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { get, post, send } from '../../core/api';
@@ -8,22 +8,23 @@ import { refreshLabels } from '../../core/labels';
 import { useAction, useLoad } from '../../core/load';
 import { allParts, argsOf, type Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
+import { isLost, type Lines, useSavePart } from '../../core/saving';
 import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { common, sentences, texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
 import { Notes, Notice, toast } from '../../ui/states';
 import { EntrantsNotice } from '../automations/Entrants';
-import { altersRules, eventOf, isSame, rulesOf, setOf, type Work } from './draft';
+import { useLabelsSave } from '../settings/declared';
+import { altersRules, type Draft, draftOf, eventOf, isSame, rulesOf, setOf, traitOf, type Work } from './draft';
 import { Previewed } from './inputs';
 import { NewRanking, StoredOrders } from './Levels';
-import { labelled, linesOf, say } from './sentences';
+import { labelled, linesOf, say, w } from './sentences';
 
 const t = texts({
   title: ['Preview', '变更预览'],
   saved: ['Saved.', '已保存。'],
   admin: ['Only an admin can save these changes.', '这些修改须由管理员保存。'],
-  stale: ['Somebody has changed the schema. Discard your changes, and begin again.', '设置刚被其他人修改，请放弃修改后重新填写。'],
   late: [
     'Nothing was saved, because the rules were edited before midnight. Discard your changes, and begin again.',
     '规则是在今天之前修改的，生效日期已过，因此没有保存。请放弃修改后重新填写。',
@@ -57,8 +58,23 @@ function refusalOf(text: string, parts?: Parts): string {
   return sentences(serverText(change, own as Parts), t.held(holders));
 }
 
-export function Review(props: Work & { version: number; onSaved: () => void; onClose: () => void }): JSX.Element {
-  const { saved, draft, version, isEmpty } = props;
+/** Of a programme, only the declarations that saving `work` replaces. */
+const partIn = ({ traits, events, levels }: Draft, { saved, draft }: Work): Draft => ({
+  traits: traits.filter(({ name }) => !isSame(traitOf(saved, name), traitOf(draft, name))),
+  events: Object.fromEntries(Object.entries(events).filter(([key]) => !isSame(saved.events[key], draft.events[key]))),
+  levels: isSame(saved.levels, draft.levels) ? null : levels,
+  labels: draft.labels,
+});
+
+const NOTHING = draftOf({});
+const sidesOf = ({ traits, events, levels, labels }: Draft): Lines =>
+  ([[w.points, { traits }], [w.rules, { events }], [w.levels, { levels }]] as const)
+    .map(([label, part]) => [label, linesOf({ ...NOTHING, labels, ...part }).join(say('; ', '；'))]);
+
+type Props = Work & { labels: Draft['labels']; onSaved: () => void; onClose: () => void };
+
+export function Review(props: Props): JSX.Element {
+  const { saved, draft, isEmpty } = props;
   const body = { set: setOf(props), moves: !isEmpty && !isSame(saved.levels, draft.levels) };
   const load = useLoad((signal) => post<SchemaPreview>('/v1/schema/preview', body, signal), []);
   // If only the labels fail, the next click sends only them.
@@ -66,26 +82,36 @@ export function Review(props: Work & { version: number; onSaved: () => void; onC
   const [isLate, setLate] = useState(false);
   const [leavesOut, setLeavesOut] = useState(false);
   const entrants = load.data?.automations;
+  const partOf = (whole: Draft): Draft => partIn(whole, props);
+  const read = async (): Promise<Draft> => draftOf((await get<Programme>('/v1/schema/programme')).programme);
+  const savePart = useSavePart({ opened: saved, read, partOf, linesOf: (whole) => sidesOf(partOf(whole)) });
+  const saveLabels = useLabelsSave(props.labels, draft.labels);
+  const store = (): Promise<unknown> =>
+    send('PUT', '/v1/schema', { ...body, replaces: load.data?.from, leave_out: entrants && leavesOut });
   const save = useAction(async () => {
     if (!isStored && altersRules(props) && (await get<Schema>('/v1/schema')).today !== props.today) {
       setLate(true);
       return;
     }
-    if (!isStored) await send('PUT', '/v1/schema', { ...body, replaces: version, leave_out: entrants && leavesOut });
+    try {
+      if (!isStored) await savePart(sidesOf(partOf(draft)), store);
+    } catch (error) {
+      if (!isLost(error)) load.reload(); // the effects of another version differ
+      throw error;
+    }
     setStored(true);
-    if (!isSame(draft.labels, {})) await send('PUT', '/v1/labels', { labels: draft.labels });
+    if (!isSame(draft.labels, {})) await saveLabels();
     await refreshLabels();
     toast(t.saved);
     props.onSaved();
   });
   const [before, after] = [linesOf(saved), linesOf(draft)];
-  const disabled = isLate || load.data?.from !== version || load.data.refused.length > 0;
+  const disabled = isLate || load.isLoading || load.data?.refused.length !== 0;
   const confirm = may('design') ? { ...save, text: common.save, disabled } : undefined;
   const moves = load.data?.moves;
   const worded = (text: string, parts?: Parts): string => labelled(draft, saved, serverText(text, parts));
-  const effects = ({ from, refused, refused_parts, ...preview }: SchemaPreview): JSX.Element => (
+  const effects = ({ refused, refused_parts, ...preview }: SchemaPreview): JSX.Element => (
     <>
-      {from !== version && <Notice tone="bad">{t.stale}</Notice>}
       {refused.map((text, i) => (
         <Notice key={i} tone="bad">{labelled(draft, saved, refusalOf(text, refused_parts?.[i]))}</Notice>
       ))}

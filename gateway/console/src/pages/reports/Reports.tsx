@@ -20,19 +20,10 @@ import { UNSORTED } from './Report';
 import './reports.css';
 import { Saved } from './Saved';
 import { Traits } from './Traits';
+import { tabNames } from './words';
 
 const t = texts({
   hint: ['Exact figures from live data.', '基于实时数据的精确统计。'],
-  dashboard: ['Dashboard', '看板'],
-  sales: ['Sales', '销售'],
-  cohorts: ['Cohorts', '同期群'],
-  funnel: ['Funnel', '漏斗'],
-  rfm: ['RFM', 'RFM'],
-  report: ['Report', '分组报表'],
-  trend: ['Trend', '趋势'],
-  flows: ['Flows', '阶段流转'],
-  points: ['Points', '积分'],
-  traits: ['Computed traits', '标签工厂'],
 });
 
 const TABS = [
@@ -78,7 +69,7 @@ export default function Reports({ parts }: PageProps): JSX.Element {
   };
   return (
     <Page title={titles.reports} hint={hint} actions={<Saved report={question} onOpen={open} />}>
-      <Tabs label={titles.reports} tabs={worded(TABS, t)} value={tab} onChange={(name) => go('reports', name)} />
+      <Tabs label={titles.reports} tabs={worded(TABS, tabNames)} value={tab} onChange={(name) => go('reports', name)} />
       <Loaded load={load}>{show}</Loaded>
     </Page>
   );

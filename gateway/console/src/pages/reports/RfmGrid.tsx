@@ -207,7 +207,7 @@ export function RfmGrid(props: OrderProps<{ range: string }> & { onDefined: () =
     <Button
       little
       icon={Sigma}
-      onClick={() => setTrait({ name: 'rfm', measure: rfmMeasure(rfm, rfmNames), isNew: true })}
+      onClick={() => setTrait({ name: 'rfm', measure: rfmMeasure(rfm, rfmNames), version: 0 })}
     >
       {t.define}
     </Button>

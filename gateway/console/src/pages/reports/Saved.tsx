@@ -5,12 +5,16 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { get, send } from '../../core/api';
 import { type Load, useAction, useLoad } from '../../core/load';
+import { type Lines, useSave } from '../../core/saving';
 import { may } from '../../core/session';
 import { Store, useStore } from '../../core/store';
-import { common, texts } from '../../core/texts';
+import { common, textOf, texts } from '../../core/texts';
+import { fieldName } from '../../core/words';
 import { Button, Dialog, Field } from '../../ui/controls';
+import { Deletion } from '../../ui/Deletion';
 import { Check } from '../../ui/fields';
 import { Empty, Failure, Loaded, Notice, toast } from '../../ui/states';
+import { tabNames } from './words';
 
 const t = texts({
   list: ['Saved reports', '已保存的报表'],
@@ -20,6 +24,8 @@ const t = texts({
     'All accounts can open it. Each sees the present figures, within their own permissions.',
     '所有账号都可以打开，并按各自的权限查看最新数据。',
   ],
+  kind: ['Report', '报表'],
+  options: ['Settings', '设置'],
   replace: ['Replace', '覆盖'],
   exists: ['A report of this name exists.', '已有同名报表。'],
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
@@ -49,27 +55,48 @@ async function readList(signal?: AbortSignal): Promise<Entry[]> {
 const changes = new Store(0);
 export const useSavedList = (): Load<Entry[]> => useLoad(readList, [useStore(changes)], { keep: true });
 
-async function change(name: string, report?: SavedReport): Promise<void> {
-  await send(report ? 'PUT' : 'DELETE', pathOf(name), report);
-  changes.set(changes.value + 1);
+const noteChange = (): void => changes.set(changes.value + 1);
+const put = (name: string, report: SavedReport, version = 0): Promise<unknown> =>
+  send('PUT', `${pathOf(name)}?version=${version}`, report);
+
+export async function setPinned(name: string, pinned: boolean): Promise<void> {
+  const { version, ...report } = await readSaved(name);
+  await put(name, { ...report, pinned }, version).finally(noteChange);
 }
 
-export const setPinned = async (name: string, isOn: boolean): Promise<void> =>
-  change(name, { ...(await readSaved(name)), pinned: isOn });
+/** The values of a tab's inputs, in the order of their keys. */
+const valuesIn = (options: unknown): string[] =>
+  typeof options === 'object'
+    ? Object.entries(options ?? {}).sort(([a], [b]) => a.localeCompare(b)).flatMap(([, inner]) => valuesIn(inner))
+    : typeof options === 'string' ? [fieldName(options)] : [JSON.stringify(options)];
+
+const linesOf = ({ kind, expr, options, pinned }: SavedReport): Lines => [
+  [t.kind, textOf(tabNames, kind)],
+  [common.members, expr === 'true' ? '' : expr],
+  [t.options, valuesIn(options).filter(Boolean).join(' · ')],
+  [t.pinned, pinned ? common.yes : ''],
+];
+
+const readLines = (name: string): Promise<{ version: number; lines: Lines }> =>
+  readSaved(name).then((report) => ({ version: report.version ?? 0, lines: linesOf(report) }));
+
+/** Until a conflict is accepted, a save replaces the version that the dialog's list has. */
+const AS_LISTED = -1;
 
 function SaveDialog({ report, onClose }: { report: SavedReport; onClose: () => void }): JSX.Element {
   const [typed, setTyped] = useState('');
-  const [taken, setTaken] = useState<string>();
-  const [isPinned, setIsPinned] = useState(false);
+  const [isPinned, setIsPinned] = useState<boolean>();
   const name = typed.trim();
-  const replaces = taken === name;
+  const list = useLoad(readList, []);
+  const old = list.data?.find((entry) => entry.name === name);
+  const replaces = old !== undefined;
+  const mine = { ...report, pinned: isPinned ?? old?.pinned ?? false };
+  const store = useSave({ version: AS_LISTED, read: () => readLines(name) });
   const save = useAction(async () => {
-    const old = replaces ? undefined : (await readList()).find((entry) => entry.name === name);
-    if (old?.pinned) setIsPinned(true);
-    if (old) return setTaken(name);
-    await change(name, { ...report, pinned: isPinned });
+    await store(linesOf(mine), (version) => put(name, mine, version === AS_LISTED ? old?.version : version));
+    noteChange();
     toast(t.saved(name));
-    return onClose();
+    onClose();
   });
   // A browser takes "." and ".." in a path for folders.
   const disabled = /^\.{0,2}$/.test(name);
@@ -79,7 +106,7 @@ function SaveDialog({ report, onClose }: { report: SavedReport; onClose: () => v
       <Field label={common.name} hint={t.shared}>
         <input value={typed} maxLength={40} onInput={(event) => setTyped(event.currentTarget.value)} />
       </Field>
-      <Check label={t.pinned} checked={isPinned} onChange={setIsPinned} />
+      <Check label={t.pinned} checked={mine.pinned} onChange={setIsPinned} />
       {replaces && <Notice tone="warn">{t.exists}</Notice>}
     </Dialog>
   );
@@ -93,7 +120,7 @@ interface Props {
 }
 
 function ListDialog({ onOpen, onClose }: Props & { onClose: () => void }): JSX.Element {
-  const [doomed, setDoomed] = useState('');
+  const [doomed, setDoomed] = useState<Entry>();
   const list = useSavedList();
   const pin = useAction(setPinned);
   const open = useAction(async (name: string) => {
@@ -101,11 +128,11 @@ function ListDialog({ onOpen, onClose }: Props & { onClose: () => void }): JSX.E
     toast(t.opened(name));
     onClose();
   });
-  const drop = useAction(async () => {
-    await change(doomed);
-    setDoomed('');
-  });
-  const row = ({ name, pinned }: Entry): JSX.Element => (
+  const onDeleted = (): void => {
+    noteChange();
+    setDoomed(undefined);
+  };
+  const row = ({ name, pinned, version }: Entry): JSX.Element => (
     <div key={name} class="row">
       <div class="grow">
         <Button kind="quiet" onClick={() => open.run(name)}>
@@ -120,13 +147,16 @@ function ListDialog({ onOpen, onClose }: Props & { onClose: () => void }): JSX.E
           onClick={() => pin.run(name, !pinned)}
         />
       )}
-      {may('define') && <Button kind="quiet" icon={Trash2} label={t.delete(name)} onClick={() => setDoomed(name)} />}
+      {may('define') && (
+        <Button kind="quiet" icon={Trash2} label={t.delete(name)} onClick={() => setDoomed({ name, version })} />
+      )}
     </div>
   );
   return doomed ? (
-    <Dialog title={t.delete(doomed)} onClose={onClose} confirm={{ ...drop, text: common.delete, danger: true }}>
+    <Deletion title={t.delete(doomed.name)} path={pathOf(doomed.name)} read={() => readLines(doomed.name)}
+      version={doomed.version} onDeleted={onDeleted} onClose={onClose}>
       <p>{t.lost}</p>
-    </Dialog>
+    </Deletion>
   ) : (
     <Dialog title={t.list} onClose={onClose}>
       {open.error && <Failure error={open.error} />}

@@ -1,14 +1,17 @@
 /** Defines or edits a computed trait, and shows its distribution before it is saved. */
+import type { ComputedTraits } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { type Catalogue, readTraits } from '../../core/catalogue';
+import { get } from '../../core/api';
+import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
+import { FieldError, type Lines, useSave } from '../../core/saving';
 import { common, texts } from '../../core/texts';
 import { Editor } from '../../editor/Editor';
 import { Dialog, Field } from '../../ui/controls';
 import { Bars } from '../../ui/data';
-import { Loaded, Notice, toast } from '../../ui/states';
+import { Loaded, toast } from '../../ui/states';
 import { useEdit } from '../automations/Entrants';
 import { groupNamer } from './cells';
 import { readDistribution } from './distribution';
@@ -40,10 +43,16 @@ const t = texts({
 export interface TraitDraft {
   name: string;
   measure: string;
-  isNew: boolean;
+  /** 0: it is new. */
+  version: number;
 }
 
 export const traitPath = (name: string): string => `/v1/traits/${encodeURIComponent(name)}`;
+
+export async function readTrait(name: string): Promise<{ version: number; lines: Lines } | null> {
+  const [trait] = (await get<ComputedTraits>(traitPath(name))).traits;
+  return trait ? { version: trait.version, lines: [[t.definition, trait.measure]] } : null;
+}
 
 function Distribution({ catalogue, figures }: { catalogue: Catalogue; figures: Figures }): JSX.Element {
   const { rows, groups, count } = figures;
@@ -71,29 +80,29 @@ export function TraitDialog({ catalogue, draft, onSaved, onClose }: TraitDialogP
   const isBlank = !measure.trim();
   const preview = useAnswer(isBlank ? null : (signal) => readDistribution(measure, signal), [measure]);
   const mistake = errorIn(preview, 'by');
-  const isTaken = draft.isNew && catalogue.traits.some((trait) => trait.name === name);
+  const isNew = draft.version === 0;
+  const isTaken = isNew && catalogue.traits.some((trait) => trait.name === name);
   const edit = useEdit(traitPath(name), { measure });
+  const taken = (): Error => new FieldError(common.name, t.taken);
+  const store = useSave({ version: draft.version, read: () => readTrait(name), taken });
   const save = useAction(async () => {
-    // The page's list may be minutes old, and a PUT would replace a colleague's trait.
-    if (draft.isNew && (await readTraits()).traits.some((trait) => trait.name === name)) throw new Error(t.taken);
-    if (!draft.isNew && (await edit.ask())) return;
-    await edit.save();
+    if (!isNew && (await edit.ask())) return;
+    await store([[t.definition, measure]], edit.save);
     toast(t.saved(name));
     onSaved();
   });
   const confirm = { ...save, text: common.save, disabled: !name || isBlank || isTaken || mistake !== undefined };
   return (
-    <Dialog wide title={draft.isNew ? t.define : t.edit(name)} confirm={confirm} onClose={onClose}>
-      {draft.isNew && (
-        <Field label={common.name} hint={isTaken ? undefined : t.nameHint}>
+    <Dialog wide title={isNew ? t.define : t.edit(name)} confirm={confirm} onClose={onClose}>
+      {isNew && (
+        <Field label={common.name} hint={t.nameHint} fault={isTaken ? t.taken : undefined}>
           <input value={typedName} aria-invalid={isTaken} onInput={(event) => setName(event.currentTarget.value)} />
         </Field>
       )}
-      {isTaken && <Notice tone="warn">{t.taken}</Notice>}
       <div class="field">
         <span class="field-label">{t.definition}</span>
         <Editor label={t.definition} kind="measure" value={measure} onChange={setMeasure} error={mistake} />
-        {!draft.isNew && <span class="muted small">{t.effect}</span>}
+        {!isNew && <span class="muted small">{t.effect}</span>}
       </div>
       {edit.notice}
       <section

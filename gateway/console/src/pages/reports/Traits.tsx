@@ -3,23 +3,22 @@ import { ChartBar, Pencil, Plus, Sigma, Trash2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { seesAutomations } from '../../app/pages';
-import { send } from '../../core/api';
 import type { Catalogue, ComputedTrait } from '../../core/catalogue';
-import { useAction } from '../../core/load';
 import { isChance } from '../../core/models';
 import { href } from '../../core/route';
 import { may } from '../../core/session';
 import { common, textOf, texts } from '../../core/texts';
 import { menuName } from '../../core/words';
 import { forgetValues } from '../../editor/vocabulary';
-import { Button, Dialog } from '../../ui/controls';
+import { Button } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
+import { Deletion } from '../../ui/Deletion';
 import { Card } from '../../ui/layout';
 import { useSentence } from '../../ui/Sentence';
 import { Empty, toast } from '../../ui/states';
 import { keyOf } from './choices';
 import { type Starter, startersOf } from './starters';
-import { TraitDialog, type TraitDraft, traitPath } from './TraitDialog';
+import { readTrait, TraitDialog, type TraitDraft, traitPath } from './TraitDialog';
 
 const t = texts({
   title: ['Computed traits', '计算标签'],
@@ -58,17 +57,16 @@ const types = texts({
 
 const SEARCH_FROM = 10;
 
-function DeleteDialog(props: { name: string; onDeleted: () => void; onClose: () => void }): JSX.Element {
-  const drop = useAction(async () => {
-    await send('DELETE', traitPath(props.name));
-    toast(t.deleted(props.name));
-    props.onDeleted();
-  });
-  const confirm = { ...drop, text: common.delete, danger: true };
+function DeleteDialog({ name, version, onClose }: TraitDraft & { onClose: () => void }): JSX.Element {
+  const onDeleted = (): void => {
+    toast(t.deleted(name));
+    onClose();
+  };
   return (
-    <Dialog title={t.delete(props.name)} confirm={confirm} onClose={props.onClose}>
+    <Deletion title={t.delete(name)} path={traitPath(name)} read={() => readTrait(name)}
+      {...{ version, onDeleted, onClose }}>
       <p>{t.deleteWhy}</p>
-    </Dialog>
+    </Deletion>
   );
 }
 
@@ -97,7 +95,7 @@ interface TraitsProps {
 
 export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Element {
   const [draft, setDraft] = useState<TraitDraft>();
-  const [doomed, setDoomed] = useState<string>();
+  const [doomed, setDoomed] = useState<TraitDraft>();
   const [search, setSearch] = useState('');
   const starters = may('define') ? startersOf(catalogue) : [];
   const wanted = search.trim().toLowerCase();
@@ -109,23 +107,19 @@ export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Elem
   const close = (): void => {
     setDraft(undefined);
     setDoomed(undefined);
-  };
-  const changed = (): void => {
-    close();
     forgetValues();
     onChange();
   };
 
   const actionsOf = (trait: ComputedTrait): JSX.Element => {
-    const { name, measure, type } = trait;
-    const edit = (): void => setDraft({ name, measure, isNew: false });
+    const { name, type } = trait;
     const isOwn = may('define') && !isChance(name);
     return (
       <>
         {isChance(name) && seesAutomations() && <a href={href('predictions', name)}>{t.prediction}</a>}
         {type && <Button kind="quiet" icon={ChartBar} label={t.report(name)} onClick={() => onReport(keyOf(trait))} />}
-        {isOwn && <Button kind="quiet" icon={Pencil} label={t.edit(name)} onClick={edit} />}
-        {isOwn && <Button kind="quiet" icon={Trash2} label={t.delete(name)} onClick={() => setDoomed(name)} />}
+        {isOwn && <Button kind="quiet" icon={Pencil} label={t.edit(name)} onClick={() => setDraft(trait)} />}
+        {isOwn && <Button kind="quiet" icon={Trash2} label={t.delete(name)} onClick={() => setDoomed(trait)} />}
       </>
     );
   };
@@ -150,7 +144,7 @@ export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Elem
         />
       )}
       {may('define') && (
-        <Button kind="primary" icon={Plus} onClick={() => setDraft({ name: '', measure: '', isNew: true })}>
+        <Button kind="primary" icon={Plus} onClick={() => setDraft({ name: '', measure: '', version: 0 })}>
           {t.define}
         </Button>
       )}
@@ -159,7 +153,7 @@ export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Elem
   return (
     <div class="stack reports-traits">
       {starters.length > 0 && (
-        <Starters starters={starters} onChoose={({ name, measure }) => setDraft({ name, measure, isNew: true })} />
+        <Starters starters={starters} onChoose={({ name, measure }) => setDraft({ name, measure, version: 0 })} />
       )}
       <Card flush title={t.title} hint={t.hint} actions={actions}>
         {found.length > 0 ? (
@@ -168,8 +162,8 @@ export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Elem
           <Empty icon={Sigma} title={wanted ? t.noMatch : t.empty} />
         )}
       </Card>
-      {draft && <TraitDialog catalogue={catalogue} draft={draft} onSaved={changed} onClose={close} />}
-      {doomed !== undefined && <DeleteDialog name={doomed} onDeleted={changed} onClose={close} />}
+      {draft && <TraitDialog catalogue={catalogue} draft={draft} onSaved={close} onClose={close} />}
+      {doomed && <DeleteDialog {...doomed} onClose={close} />}
     </div>
   );
 }

@@ -1,6 +1,19 @@
 /** The words that several reports share. */
 import { texts } from '../../core/texts';
 
+export const tabNames = texts({
+  dashboard: ['Dashboard', '看板'],
+  sales: ['Sales', '销售'],
+  cohorts: ['Cohorts', '同期群'],
+  funnel: ['Funnel', '漏斗'],
+  rfm: ['RFM', 'RFM'],
+  report: ['Report', '分组报表'],
+  trend: ['Trend', '趋势'],
+  flows: ['Flows', '阶段流转'],
+  points: ['Points', '积分'],
+  traits: ['Computed traits', '标签工厂'],
+});
+
 export const words = texts({
   hidden: ['It uses fields that are hidden from your account.', '该报表用到了您无权查看的字段。'],
   shares: [

@@ -1,13 +1,14 @@
-import type { AccessChange, AccountEntry } from 'openapi';
+import type { AccessChange, AccountEntry, AccountForm } from 'openapi';
 import type { JSX } from 'preact';
 import { call } from '../../core/api';
 import { roleNames } from '../../core/roles';
-import { common, textOf, texts } from '../../core/texts';
+import type { Lines } from '../../core/saving';
+import { common, sentences, textOf, texts } from '../../core/texts';
 import { Choice, Entry } from '../../ui/fields';
 import { type CallerProps, Callers } from './Callers';
-import { ChangeDialog, pathOf, SecretDialog, useSecret } from './changes';
+import { ChangeDialog, pathOf, SecretDialog, useEntrySave, useSecret } from './changes';
 import { useDraft } from './inputs';
-import { draftOf, TermsInputs, termsOf } from './Terms';
+import { draftOf, TermsInputs, termsLines, termsOf } from './Terms';
 import { words } from './words';
 
 const t = texts({
@@ -18,6 +19,10 @@ const t = texts({
   role: ['Role', '角色'],
   password: ['Password', '密码'],
   passwordOf: [(name: string) => `The password of ${name}`, (name: string) => `${name} 的密码`],
+  sees: [
+    'It sees the revenue and all reports, and can list members by their spend. A scope or hidden fields limit that.',
+    '该角色还能查看销售额和全部报表，并可按消费金额列出会员。如需限制，请设置数据范围或字段权限。',
+  ],
   own: ['Its owner can change it after signing in.', '本人登录后可自行修改。'],
 });
 
@@ -36,6 +41,9 @@ const duties = texts({
   admin: ['Does everything. With restrictions, has no Settings.', '拥有全部权限；设有范围或字段权限时不能进入设置。'],
 });
 
+const linesOf = (account: Omit<AccountForm, 'role'> & { name: string; role?: string }): Lines =>
+  [[common.name, account.name], [t.role, textOf(roleNames, account.role ?? '')], ...termsLines(account)];
+
 function Form({ entry, schema, onClose }: CallerProps<AccountEntry>): JSX.Element {
   const [draft, bind] = useDraft<Record<'name' | 'role' | 'password', string>>({
     name: entry?.name ?? '',
@@ -45,13 +53,15 @@ function Form({ entry, schema, onClose }: CallerProps<AccountEntry>): JSX.Elemen
   const [terms, bindTerms] = useDraft(draftOf(entry));
   const [secret, finish] = useSecret(onClose);
   const name = draft.name.toLowerCase();
+  const password = draft.password === 'keep' ? undefined : draft.password === 'make';
+  const save = useEntrySave('accounts', { entry, name, linesOf, rewrites: password });
   const change = async (): Promise<void> => {
-    const password = draft.password === 'keep' ? undefined : draft.password === 'make';
-    const body = { ...(await termsOf(terms, schema, draft.role)), version: entry?.version, role: draft.role, password };
-    finish((await call<AccessChange>('PUT', pathOf('accounts', name), body)).password);
+    const body = { ...(await termsOf(terms, schema, draft.role)), role: draft.role, password };
+    const put = (version: number): Promise<AccessChange> => call('PUT', pathOf('accounts', name), { ...body, version });
+    finish((await save(linesOf({ ...body, name }), put))?.password);
   };
   if (secret) return <SecretDialog title={t.passwordOf(name)} text={secret} hint={t.own} onClose={onClose} />;
-  const duty = textOf(duties, draft.role);
+  const duty = sentences(textOf(duties, draft.role), !/guide|admin/.test(draft.role) && t.sees);
   return (
     <ChangeDialog title={entry ? words.edit(name) : t.add} change={change} onClose={onClose}>
       <div class="settings-grid">
@@ -70,5 +80,6 @@ export const Accounts = (): JSX.Element => (
     wording={t}
     column={{ title: t.role, cell: ({ role }) => role && <span class="unbroken">{roleNames[role]}</span> }}
     Form={Form}
+    linesOf={linesOf}
   />
 );

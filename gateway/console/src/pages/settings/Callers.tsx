@@ -7,6 +7,7 @@ import { get } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad, useSettled } from '../../core/load';
 import { roleNames } from '../../core/roles';
+import type { Lines } from '../../core/saving';
 import { type Schema, useSchema } from '../../core/schema';
 import { common, texts } from '../../core/texts';
 import { labelledValues } from '../../core/words';
@@ -41,6 +42,7 @@ interface Props<E> {
   wording: Record<'hint' | 'add' | 'search', string>;
   column: Column<E>;
   Form: ComponentType<CallerProps<E>>;
+  linesOf: (entry: E) => Lines;
 }
 
 type Listed<E> = Omit<AccountPage, 'accounts'> & Record<Props<E>['kind'], E[]>;
@@ -51,7 +53,8 @@ const nameCell = ({ name, usable }: AccountEntry | SourceEntry): JSX.Element => 
   </div>
 );
 
-export function Callers<E extends AccountEntry | SourceEntry>({ kind, wording, column, Form }: Props<E>): JSX.Element {
+export function Callers<E extends AccountEntry | SourceEntry>(props: Props<E>): JSX.Element {
+  const { kind, wording, column, Form, linesOf } = props;
   const [typed, setTyped] = useState('');
   const text = useSettled(typed.trim(), TYPING_MS);
   const schema = useSchema();
@@ -62,9 +65,9 @@ export function Callers<E extends AccountEntry | SourceEntry>({ kind, wording, c
   const after = trail.cursors.at(-1);
   const path = `/v1/${kind}?${new URLSearchParams({ ...(q && { q }), ...(after && { after }) })}`;
   const list = useLoad((signal) => get<Listed<E>>(path, signal), [path]);
-  const changes = useChanges<E>(kind, list.reload, (props) => (
-    <Loaded load={schema}>{(data) => <Form {...props} schema={data} />}</Loaded>
-  ));
+  const changes = useChanges<E>(kind, list.reload, (form) => (
+    <Loaded load={schema}>{(data) => <Form {...form} schema={data} />}</Loaded>
+  ), linesOf);
   const columns: Column<E>[] = [
     { title: common.name, cell: nameCell },
     column,

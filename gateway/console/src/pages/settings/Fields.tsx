@@ -11,7 +11,7 @@ import { type Column, Table } from '../../ui/data';
 import { Choice, type Choices, Entry } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Loaded, toast } from '../../ui/states';
-import { type Declared, declaredBy, eventsOf, kinds, saveLabel, types } from './declared';
+import { type Declared, declaredBy, eventsOf, kinds, saveLabels, types } from './declared';
 import { choicesOf, Search, useDraft } from './inputs';
 import { SchemaDialog } from './SchemaDialog';
 import { words } from './words';
@@ -75,7 +75,7 @@ function AddDialog({ schema, of, onClose }: { schema: Schema; of: string; onClos
     bind('type').onChange(TYPES[chosen]?.[0] ?? '');
   };
   const label = async (): Promise<void> => {
-    if (zh || en) await saveLabel(prefix + name, { zh, en }).catch(() => toast(t.unlabelled));
+    if (zh || en) await saveLabels({ [prefix + name]: { zh, en } }).catch(() => toast(t.unlabelled));
   };
   return (
     <SchemaDialog title={kind === 'consent' ? t.addConsent : t.add}

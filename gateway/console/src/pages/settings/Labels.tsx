@@ -13,7 +13,7 @@ import { type Column, Table } from '../../ui/data';
 import { Choice, type Choices, Entry } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Loaded, toast } from '../../ui/states';
-import { declaredBy, readDeclared, saveLabel } from './declared';
+import { declaredBy, readDeclared, useLabelsSave } from './declared';
 import { Pager, Search, useDraft, useTrail } from './inputs';
 import { words } from './words';
 
@@ -48,8 +48,9 @@ function LabelDialog({ schema, labels, name, onClose }: Known & { name: string; 
     ['channel', words.channels],
   ];
   const [draft, bind] = useDraft({ field: fields[0]?.[0] ?? '', value: '', zh: '', en: '', ...labels.get(name) });
+  const store = useLabelsSave(Object.fromEntries(labels), { [name || `${draft.field}.${draft.value.trim()}`]: draft });
   const save = useAction(async () => {
-    await saveLabel(name || `${draft.field}.${draft.value.trim()}`, draft);
+    await store();
     toast(words.saved);
     onClose();
   });

@@ -1,7 +1,7 @@
 /** What a schema needs for safe messages: a consent purpose, and its answers. */
 import type { SchemaEdit, SchemaPreview } from 'openapi';
 import type { JSX, RenderableProps } from 'preact';
-import { post, send } from '../../core/api';
+import { post } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { serverText } from '../../core/refusals';
@@ -13,6 +13,7 @@ import { consentName } from '../../core/words';
 import { quotedPath } from '../../editor/tokens';
 import { Button } from '../../ui/controls';
 import { Failure, Loaded, Notice, toast } from '../../ui/states';
+import { applyEdit } from './applying';
 
 const t = texts({
   applied: ['The schema is changed.', '数据模型已更新。'],
@@ -69,10 +70,7 @@ export function Offer({ schema, label, ask, readEdit, effects, onApplied }: Offe
   const load = useLoad(read, [ask, schema.version]);
   const apply = useAction(async () => {
     const { edit, preview } = load.data ?? {};
-    await send('PUT', '/v1/schema', { replaces: preview?.from, ...edit }).catch((error: unknown) => {
-      load.reload();
-      throw error;
-    });
+    await applyEdit({ ...edit }, preview, load.reload);
     toast(t.applied);
     onApplied();
   });

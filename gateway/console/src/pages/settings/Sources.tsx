@@ -1,6 +1,7 @@
 import type { AccessChange, SourceEntry, SourceForm } from 'openapi';
 import type { JSX } from 'preact';
 import { call } from '../../core/api';
+import type { Lines } from '../../core/saving';
 import type { Right } from '../../core/session';
 import { common, textOf, texts } from '../../core/texts';
 import { menuNamespace } from '../../core/words';
@@ -8,9 +9,9 @@ import { Dialog } from '../../ui/controls';
 import { Badge } from '../../ui/data';
 import { Check, Checks, Choice, Entry } from '../../ui/fields';
 import { type CallerProps, Callers } from './Callers';
-import { ChangeDialog, pathOf, Secret, useSecret } from './changes';
+import { ChangeDialog, pathOf, Secret, useEntrySave, useSecret } from './changes';
 import { choicesOf, including, useDraft } from './inputs';
-import { draftOf, TermsInputs, termsOf } from './Terms';
+import { draftOf, TermsInputs, termsLines, termsOf } from './Terms';
 import { TestEvent } from './TestEvent';
 import { words } from './words';
 
@@ -65,6 +66,15 @@ export const rights: Record<Exclude<Right, 'manage' | 'design'>, string> = texts
   status: ['Cluster status', '查看集群状态'],
 });
 
+const linesOf = (source: Partial<SourceForm> & { name: string }): Lines => [
+  [common.name, source.name],
+  [t.rights, (source.rights ?? []).map((right) => textOf(rights, right)).sort().join(' · ')],
+  [t.rate, source.rate ? String(source.rate) : t.unlimited],
+  [t.public, source.public ? common.yes : ''],
+  [t.anonymous, source.anonymous ? menuNamespace(source.anonymous) : ''],
+  ...termsLines(source),
+];
+
 function Form({ entry, schema, onClose }: CallerProps<SourceEntry>): JSX.Element {
   const [draft, bind] = useDraft({
     name: entry?.name ?? '',
@@ -72,20 +82,22 @@ function Form({ entry, schema, onClose }: CallerProps<SourceEntry>): JSX.Element
     rate: entry?.rate ? String(entry.rate) : '',
     isPublic: entry?.public ?? false,
     anonymous: entry?.anonymous ?? '',
-    newKey: false,
+    newKey: !entry,
   });
   const [terms, bindTerms] = useDraft(draftOf(entry));
   const [key, finish] = useSecret(onClose);
+  const { name } = draft;
+  const save = useEntrySave('sources', { entry, name, linesOf, rewrites: draft.newKey });
   const change = async (): Promise<void> => {
     const body: SourceForm = {
       ...(await termsOf(terms, schema)),
-      version: entry?.version,
       rights: draft.rights,
       rate: Number(draft.rate) || undefined,
       ...(draft.isPublic && { public: true, anonymous: draft.anonymous || undefined }),
       new_key: draft.newKey,
     };
-    finish((await call<AccessChange>('PUT', pathOf('sources', draft.name), body)).key);
+    const put = (version: number): Promise<AccessChange> => call('PUT', pathOf('sources', name), { ...body, version });
+    finish((await save(linesOf({ ...body, name }), put))?.key);
   };
   if (key) {
     const shown = { title: t.keyOf(draft.name), onClose, children: <Secret text={key} /> };
@@ -124,5 +136,6 @@ const rightsCell = (source: SourceEntry): JSX.Element => (
 );
 
 export const Sources = (): JSX.Element => (
-  <Callers<SourceEntry> kind="sources" wording={t} column={{ title: t.rights, cell: rightsCell }} Form={Form} />
+  <Callers<SourceEntry> kind="sources" wording={t} column={{ title: t.rights, cell: rightsCell }} Form={Form}
+    linesOf={linesOf} />
 );

@@ -4,9 +4,10 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useKinds } from '../../core/kinds';
 import { kindTitles } from '../../core/labels';
+import type { Lines } from '../../core/saving';
 import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
-import { consentName, menuName, menuNamespace } from '../../core/words';
+import { consentName, menuName, menuNamespace, valueName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
 import { Button } from '../../ui/controls';
 import { Check, type Choices } from '../../ui/fields';
@@ -18,6 +19,7 @@ import { Matches, Scope, scopeOf } from './Scope';
 import { permissionName, words } from './words';
 
 const t = texts({
+  scope: ['Scope', '数据范围'],
   assign: ['Traits of enrolled customers', '新客归属'],
   assignHint: ['They must put the customer into the scope.', '录入会员时自动写入，须符合数据范围。'],
   daily: ['Daily allowances', '每日额度'],
@@ -100,16 +102,22 @@ export const termsOf = async (draft: Draft, schema: Schema, role?: string): Prom
   monthly: role === 'marketer' ? unlessEmpty(mapped(draft.monthly, Number)) : undefined,
 });
 
+/** The text of an absent one is empty. */
+const limitLines = (terms: Terms): Lines => [
+  ...LISTS.map((list): Lines[0] => [t[list], terms[list] ? terms[list].map(permissionName).join(', ') || t.none : '']),
+  ...(['daily', 'budget', 'monthly'] as const).map((key): Lines[0] =>
+    [t[key], Object.entries(terms[key] ?? {}).sort().map(([name, n]) => `${allowanceName(name)} ${n}`).join(', ')]),
+];
+
+export const termsLines = (terms: Terms): Lines => [
+  [t.scope, terms.scope ?? ''],
+  [t.assign, Object.entries(terms.assign ?? {}).sort().map(([trait, value]) => valueName(trait, value)).join(', ')],
+  ...limitLines(terms),
+];
+
 /** The lists and the allowances, in words. */
-export function limitsOf(terms: Terms): string[] {
-  const namesIn = (list: List): string => terms[list]?.map(permissionName).join(', ') || t.none;
-  const lists = LISTS.filter((list) => terms[list]).map((list) => `${t[list]}: ${namesIn(list)}`);
-  for (const key of ['daily', 'budget', 'monthly'] as const) {
-    const limits = Object.entries(terms[key] ?? {}).map(([name, n]) => `${allowanceName(name)} ${n}`);
-    if (limits.length) lists.push(`${t[key]}: ${limits.join(', ')}`);
-  }
-  return lists;
-}
+export const limitsOf = (terms: Terms): string[] =>
+  limitLines(terms).filter(([, text]) => text).map((line) => line.join(': '));
 
 export function TermsSummary({ terms }: { terms: Terms }): JSX.Element {
   return (

@@ -101,7 +101,7 @@ export function Versions(): JSX.Element {
       )}
       {open.text && <TextDialog first={open.text} onClose={onClose} />}
       {open.version && (
-        <SchemaDialog title={t.back(open.version)} edit={{ version: open.version }} onClose={onClose}>
+        <SchemaDialog title={t.back(open.version)} edit={{ version: open.version, replaces: newest }} onClose={onClose}>
           <p class="muted">{t.lost}</p>
         </SchemaDialog>
       )}

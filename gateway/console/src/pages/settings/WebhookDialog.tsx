@@ -2,11 +2,12 @@ import type { WebhookChange, WebhookEntry } from 'openapi';
 import type { JSX } from 'preact';
 import { call } from '../../core/api';
 import type { Catalogue } from '../../core/catalogue';
+import type { Lines } from '../../core/saving';
 import { common, texts } from '../../core/texts';
-import { consentName, menuNamespace, valueName } from '../../core/words';
+import { consentName, menuName, menuNamespace, valueName } from '../../core/words';
 import { Check, Checks, Choice, type Choices, Entry } from '../../ui/fields';
 import { Notice } from '../../ui/states';
-import { ChangeDialog, type FormProps, pathOf, SecretDialog, useSecret } from './changes';
+import { ChangeDialog, type FormProps, pathOf, SecretDialog, useEntrySave, useSecret } from './changes';
 import { type Bind, choicesOf, including, numberOf, useDraft } from './inputs';
 import { words } from './words';
 
@@ -67,7 +68,7 @@ const draftOf = (hook?: Partial<WebhookEntry>): Draft => ({
   timeout: String(hook?.timeout_seconds ?? 15),
   posts: String(hook?.cap?.posts ?? ''),
   per: hook?.cap?.per ?? '7d',
-  newSecret: false,
+  newSecret: !hook,
   restart: false,
 });
 
@@ -89,6 +90,19 @@ const bodyOf = (draft: Draft): object => ({
     ? draft.posts && { cap: { posts: Number(draft.posts), per: draft.per } }
     : { from: draft.from, set_aside: numberOf(draft.aside), restart: draft.restart }),
 });
+
+export const webhookLines = (hook: Partial<WebhookEntry>): Lines => [
+  [common.name, hook.name ?? ''],
+  [t.url, hook.host ? new URL(hook.host).origin : ''],
+  [t.subject, hook.segment ? audienceName(hook.segment) : (hook.fields?.map(menuName).join(', ') ?? subjects.steps)],
+  [t.consent, hook.consent ? consentName(hook.consent) : ''],
+  [t.ids, hook.ids?.map(menuNamespace).join(', ') ?? ''],
+  [t.from, subjectOf(hook) === 'steps' ? '' : t[hook.from ?? 'now']],
+  [t.aside, String(hook.set_aside ?? 0)],
+  [t.posts, hook.cap ? `${hook.cap.posts} / ${hook.cap.per}` : ''],
+  [t.parallel, String(hook.parallel ?? 8)],
+  [t.timeout, String(hook.timeout_seconds ?? 15)],
+];
 
 const optional = (all: string[], word: (name: string) => string, chosen: string): Choices =>
   including([['', common.none], ...all.map((name): [string, string] => [name, word(name)])], [chosen]);
@@ -143,9 +157,13 @@ type Props = FormProps<WebhookEntry> & { catalogue: Catalogue; targets: string[]
 export function WebhookDialog({ entry, catalogue, targets, onClose }: Props): JSX.Element {
   const [draft, bind] = useDraft(draftOf(entry));
   const [secret, finish] = useSecret(onClose);
+  const { name } = draft;
+  const save = useEntrySave('webhooks', { entry, name, linesOf: webhookLines, rewrites: draft.newSecret });
   const change = async (): Promise<void> => {
-    const body = { ...bodyOf(draft), version: entry?.version };
-    finish((await call<WebhookChange>('PUT', pathOf('webhooks', draft.name), body)).secret);
+    const mine = webhookLines({ ...bodyOf(draft), name, host: draft.url || entry?.host });
+    const put = (version: number): Promise<WebhookChange> =>
+      call('PUT', pathOf('webhooks', name), { ...bodyOf(draft), version });
+    finish((await save(mine, put))?.secret);
   };
   if (secret) return <SecretDialog title={t.secretOf(draft.name)} text={secret} hint={t.signs} onClose={onClose} />;
   const hasPosition = entry && subjectOf(entry) !== 'steps';

@@ -13,7 +13,7 @@ import { Badge, type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Empty, Loaded, Notice, type Tone } from '../../ui/states';
 import { type FormProps, useChanges } from './changes';
-import { audienceName, subjectOf, subjects, WebhookDialog, webhookWords } from './WebhookDialog';
+import { audienceName, subjectOf, subjects, WebhookDialog, webhookLines, webhookWords } from './WebhookDialog';
 import { words } from './words';
 
 const t = texts({
@@ -68,7 +68,7 @@ export function Webhooks(): JSX.Element {
   const targets = list.data?.targets ?? [];
   const changes = useChanges('webhooks', list.reload, (props: FormProps<WebhookEntry>) => (
     <Loaded load={catalogue}>{(data) => <WebhookDialog {...props} catalogue={data} targets={targets} />}</Loaded>
-  ));
+  ), webhookLines);
   const columns: Column<WebhookEntry>[] = [
     { title: common.name, cell: ({ name }) => <strong>{name}</strong> },
     { title: webhookWords.subject, cell: subjectCell, wideOnly: true },

@@ -2,8 +2,9 @@
 import { Copy, Pencil, Trash2 } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { ApiError, send } from '../../core/api';
+import { ApiError, get, send } from '../../core/api';
 import { useAction } from '../../core/load';
+import { FieldError, type Lines, type Save, useSave } from '../../core/saving';
 import { common, texts } from '../../core/texts';
 import { Button, Dialog } from '../../ui/controls';
 import { Badge, type Column } from '../../ui/data';
@@ -37,6 +38,27 @@ export interface Stored {
 }
 
 export const pathOf = (kind: Kind, name: string): string => `/v1/${kind}/${encodeURIComponent(name)}`;
+
+async function readEntry<E extends Stored>(kind: Kind, name: string): Promise<E | undefined> {
+  if (kind === 'accounts' || kind === 'sources') return get(pathOf(kind, name));
+  return (await get<Record<Kind, E[]>>(`/v1/${kind}`))[kind].find((entry) => entry.name === name);
+}
+
+interface Edited<E> extends Pick<FormProps<E>, 'entry'> {
+  name: string;
+  linesOf: (entry: E) => Lines;
+  /** The answer holds a secret. */
+  rewrites?: boolean;
+}
+
+export function useEntrySave<E extends Stored>(kind: Kind, { entry, name, linesOf, rewrites }: Edited<E>): Save {
+  const read = async (): Promise<{ version: number; lines: Lines } | null> => {
+    const now = await readEntry<E>(kind, name);
+    return now ? { version: now.origin === 'file' ? -1 : (now.version ?? 0), lines: linesOf(now) } : null;
+  };
+  const taken = (): Error => new FieldError(common.name, common.taken);
+  return useSave({ version: entry?.version ?? 0, read, rewrites, taken });
+}
 
 interface ChangeProps {
   title: string;
@@ -127,9 +149,12 @@ export function useSecret(onClose: () => void): [string | undefined, (secret?: s
   return [secret, (made) => (made ? setSecret(made) : finish())];
 }
 
-function Removal({ kind, entry, onClose }: Required<FormProps<Stored>> & { kind: Kind }): JSX.Element {
+type RemovalProps<E> = Required<FormProps<E>> & Pick<Edited<E>, 'linesOf'> & { kind: Kind };
+
+function Removal<E extends Stored>({ kind, entry, linesOf, onClose }: RemovalProps<E>): JSX.Element {
+  const save = useEntrySave(kind, { entry, name: entry.name, linesOf });
   const change = async (): Promise<void> => {
-    await send('DELETE', `${pathOf(kind, entry.name)}?version=${entry.version}`);
+    await save(null, (version) => send('DELETE', `${pathOf(kind, entry.name)}?version=${version}`));
     toast(t.deleted);
     onClose();
   };
@@ -155,6 +180,7 @@ export function useChanges<E extends Stored>(
   kind: Kind,
   reload: () => void,
   form: (props: FormProps<E>) => ComponentChildren,
+  linesOf: (entry: E) => Lines = () => [],
 ): Changes<E> {
   const [open, setOpen] = useState<{ entry?: E; removed?: E }>();
   const onClose = (): void => {
@@ -178,7 +204,7 @@ export function useChanges<E extends Stored>(
         />
       </>
     );
-  const removal = open?.removed && <Removal kind={kind} entry={open.removed} onClose={onClose} />;
+  const removal = open?.removed && <Removal {...{ kind, linesOf, onClose }} entry={open.removed} />;
   return {
     add: () => setOpen({}),
     column: { title: '', cell, number: true },

@@ -2,9 +2,11 @@
 import type { Label, Labels } from 'openapi';
 import { call, get } from '../../core/api';
 import { labels as shownLabels } from '../../core/labels';
+import { type Lines, useSavePart } from '../../core/saving';
 import { declaredEvents, readSchema, type Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { columnName, consentName, fieldName, namespaceName, tableName } from '../../core/words';
+import { words } from './words';
 
 export const kinds = texts({
   trait: ['Trait', '会员属性'],
@@ -74,8 +76,28 @@ export async function readDeclared(signal: AbortSignal): Promise<{ schema: Schem
   return { schema, labels: new Map(Object.entries(labels)) };
 }
 
-/** A label without any text is deleted. */
-export async function saveLabel(key: string, { zh = '', en = '' }: Label): Promise<void> {
-  const labels = { [key]: (zh + en).trim() ? { zh: zh.trim() || undefined, en: en.trim() || undefined } : null };
-  shownLabels.set((await call<Labels>('PUT', '/v1/labels', { labels })).labels);
+type All = Labels['labels'];
+
+const trimmed = ({ zh = '', en = '' }: Label = {}): Label | null =>
+  (zh + en).trim() ? { zh: zh.trim() || undefined, en: en.trim() || undefined } : null;
+
+/** A label without any text is deleted. Each must still be as `seen` has it. */
+export async function saveLabels(changes: All, seen = shownLabels.value): Promise<void> {
+  const each = (labelOf: (key: string) => Label | null): object =>
+    Object.fromEntries(Object.keys(changes).map((key) => [key, labelOf(key)]));
+  const body = { labels: each((key) => trimmed(changes[key])), replaces: each((key) => seen[key] ?? null) };
+  shownLabels.set((await call<Labels>('PUT', '/v1/labels', body)).labels);
+}
+
+/** For an editor of labels, which has opened them as `opened`. */
+export function useLabelsSave(opened: All, changes: All): () => Promise<unknown> {
+  const keys = Object.keys(changes);
+  const linesOf = (all: All): Lines => keys.flatMap((key) => (['zh', 'en'] as const).map((tongue): Lines[0] =>
+    [keys[1] ? `${words[tongue]} · ${key}` : words[tongue], trimmed(all[key])?.[tongue] ?? '']));
+  const read = async (): Promise<All> => {
+    shownLabels.set((await get<Labels>('/v1/labels')).labels);
+    return shownLabels.value;
+  };
+  const save = useSavePart({ opened, read, linesOf });
+  return () => save(linesOf(changes), (now) => saveLabels(changes, now));
 }
