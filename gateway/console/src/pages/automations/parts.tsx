@@ -122,7 +122,8 @@ export const isGift = (counted?: string): counted is 'coupons' | 'grants' =>
 export const countedName = (counted: string): string => (isGift(counted) ? words[counted] : menuName(counted));
 export const titleOf = (name: string, title?: string): string => title || valueName('automation', name);
 export const stepName = (step: string): string => valueName('step', step);
-export const isClosed = ({ definition: { ends } }: Saved): boolean => ends !== undefined && ends < today();
+export const isClosed = ({ definition: { ends } }: Pick<Saved, 'definition'>): boolean =>
+  ends !== undefined && ends < today();
 
 export const toneOf = (state: string): Tone =>
   (({ running: 'good', paused: 'warn', scheduled: 'accent' }) as Record<string, Tone>)[state] ?? 'plain';
