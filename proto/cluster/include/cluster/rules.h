@@ -44,7 +44,7 @@
  *      campaigns, branches and variants, templates, and the records of messages;
  *      predictions, recommenders and `chance`;
  *      a fold leaves rows plain that have not rested; the index's rows lie in sorted files
- *  26  the models of release 0.5 cannot be added
+ *  26  the models of release 0.5 cannot be added; versions guard models and the end of a kind
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
