@@ -8,6 +8,7 @@ export const GATEWAY = {
   marketer_second_counter: '一份预算只对应一种积分或优惠券，请另建自动化发放“$1”',
   marketer_over_stock: '按您账号的预算，可领取的券必须设置库存，且不超过 $1 张；如需更多，请联系管理员',
   marketer_over_budget: '您的账号只能运行设有“$1”预算且不超过 $2 的自动化',
+  marketer_changes_audience: '活动“$1”正在使用该人群，只有管理员才能修改',
   marketer_lets_in: '只有管理员才能让会员进入“$1”，请排除这些会员',
   marketer_only_pauses: '只有管理员才能修改或恢复“$1”',
   no_random_numbers: '系统无法生成随机数',

@@ -285,6 +285,7 @@ export const IMPORTS = {
   items_file_missing: '此对应关系还需要一份商品明细文件，请联系运维人员一并导入。',
   correct_excludes_updated: '更正导入时，请跳过“更新时间”列。',
   import_too_many_rows: '行数过多，请拆分文件，或联系运维人员导入。',
+  automation_has_twin: '自动化“$1”向相同的会员发放相同的内容，他们会重复收到',
   automation_stays_paused: '该自动化已暂停，保存后仍需手动恢复。',
   level_in_earlier_row: 'grant：另一行给了该会员更高的等级或更晚的有效期，以其为准；请为每位会员只保留一行',
   level_end_lost: '这不是有效的等级到期日；请填写日期，长期有效的等级请留空',

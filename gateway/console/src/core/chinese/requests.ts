@@ -88,6 +88,7 @@ export const REQUESTS = {
   campaign_changed: '该活动已被修改，请刷新',
   campaign_charges_fixed: '该活动的赠品和消息已占用月度额度，不能再改；请结束它并新建活动',
   campaign_holds_allowance: '该活动仍占用本月额度，请先结束活动，一分钟后再删除',
+  campaign_has_twin: '$2 的活动“$1”向相同的人群发放相同的内容，会员会重复收到',
   campaign_has_ended: '该活动已结束，请新建活动',
   campaign_is_draft: '该活动还是草稿，请先设置开始时间',
   campaign_lacks_allowance: '创建人的账号没有“$1”的月度额度，请联系管理员',
