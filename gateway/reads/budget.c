@@ -109,7 +109,7 @@ static bool is_concerned(const struct guard *g, const char *name)
         return strcmp(name, exchange_param(g->x, "name")) == 0;
     for (size_t i = 0; i < r->n_entrants; i++) {
         if (strcmp(r->entrants[i].automation, name) == 0)
-            return r->entrants[i].people > 0 || r->n_notes > 0;
+            return !r->change.leaves_out && (r->entrants[i].people > 0 || r->n_notes > 0);
     }
     return false;
 }
@@ -131,6 +131,18 @@ static enum error_code check_stored(const struct guard *g, const struct oneid_au
         stored->name);
 }
 
+static enum error_code check_followers(const struct guard *g, struct error *err)
+{
+    for (const struct review_follower *f = g->review->followers; f; f = f->next) {
+        if (check(g, &f->definition, err) != ERR_OK)
+            return error_wrap(err,
+                              CODED(marketer_changes_audience,
+                                    "only an admin may change the audience of the campaign '%s'"),
+                              f->definition.name);
+    }
+    return ERR_OK;
+}
+
 static void on_automations(void *ctx, const struct oneid_result *result)
 {
     const struct guard *g = ctx;
@@ -143,6 +155,8 @@ static void on_automations(void *ctx, const struct oneid_result *result)
     }
     for (size_t i = 0; rc == ERR_OK && i < all->n_automations; i++)
         rc = check_stored(g, all->automations[i], &err);
+    if (rc == ERR_OK && is_of_audience(g->review))
+        rc = check_followers(g, &err);
     if (rc == ERR_OK && g->review && !is_of_audience(g->review))
         rc = check(g, &g->review->definition, &err);
     if (rc == ERR_OK)
@@ -162,7 +176,8 @@ static void on_schema(void *guard, struct exchange *x)
 static bool is_harmless(const struct review *r)
 {
     if (is_of_audience(r))
-        return r->change.is_dry_run || r->change.leaves_out || r->n_entrants == 0;
+        return r->change.is_dry_run ||
+               (!r->followers && (r->change.leaves_out || r->n_entrants == 0));
     return r && r->change.kind == REVIEW_NO_CHANGE && !r->is_dry_run;
 }
 
