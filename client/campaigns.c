@@ -95,36 +95,41 @@ static struct oneid_call *change(struct oneid_client *c, enum request_type type,
     return start(c, &in, type, name, &whole.base, deadline_ms);
 }
 
-struct oneid_call *campaigns_define(struct oneid_client *c, const char *name, const char *text,
-                                    const char *monthly, bool is_dry_run, uint32_t deadline_ms)
+struct oneid_call *campaigns_define(struct oneid_client *c, const char *name, uint64_t version,
+                                    const char *text, const char *monthly, bool is_dry_run,
+                                    uint32_t deadline_ms)
 {
     return change(c, is_dry_run ? REQUEST_CAMPAIGN_CHECK : REQUEST_CAMPAIGN_DEFINE, name,
-                  CHANGE(.text = lend(text)), monthly, deadline_ms);
+                  CHANGE(.replaces = version, .text = lend(text)), monthly, deadline_ms);
 }
 
-struct oneid_call *campaigns_pause(struct oneid_client *c, const char *name, const char *reason,
-                                   uint32_t deadline_ms)
+struct oneid_call *campaigns_pause(struct oneid_client *c, const char *name, uint64_t version,
+                                   const char *reason, uint32_t deadline_ms)
 {
-    return change(c, REQUEST_CAMPAIGN_PAUSE, name, CHANGE(.text = lend(reason)), NULL, deadline_ms);
+    return change(c, REQUEST_CAMPAIGN_PAUSE, name,
+                  CHANGE(.replaces = version, .text = lend(reason)), NULL, deadline_ms);
 }
 
-struct oneid_call *campaigns_resume(struct oneid_client *c, const char *name,
+struct oneid_call *campaigns_resume(struct oneid_client *c, const char *name, uint64_t version,
                                     const char *const *skips, size_t n_skips, const char *monthly,
                                     uint32_t deadline_ms)
 {
-    return change(c, REQUEST_CAMPAIGN_RESUME, name,
-                  CHANGE(.skips = (char **)(uintptr_t)skips, .n_skips = n_skips), monthly,
-                  deadline_ms);
+    return change(
+        c, REQUEST_CAMPAIGN_RESUME, name,
+        CHANGE(.replaces = version, .skips = (char **)(uintptr_t)skips, .n_skips = n_skips),
+        monthly, deadline_ms);
 }
 
-struct oneid_call *campaigns_end(struct oneid_client *c, const char *name, uint32_t deadline_ms)
+struct oneid_call *campaigns_end(struct oneid_client *c, const char *name, uint64_t version,
+                                 uint32_t deadline_ms)
 {
-    return change(c, REQUEST_CAMPAIGN_END, name, CHANGE(), NULL, deadline_ms);
+    return change(c, REQUEST_CAMPAIGN_END, name, CHANGE(.replaces = version), NULL, deadline_ms);
 }
 
-struct oneid_call *campaigns_drop(struct oneid_client *c, const char *name, uint32_t deadline_ms)
+struct oneid_call *campaigns_drop(struct oneid_client *c, const char *name, uint64_t version,
+                                  uint32_t deadline_ms)
 {
-    return change(c, REQUEST_CAMPAIGN_DROP, name, CHANGE(), NULL, deadline_ms);
+    return change(c, REQUEST_CAMPAIGN_DROP, name, CHANGE(.replaces = version), NULL, deadline_ms);
 }
 
 struct oneid_call *campaigns_end_automation(struct oneid_client *c, const char *name,

@@ -129,6 +129,12 @@ static const char *monthly_of(const struct ask *a)
     return budget_monthly(a->x);
 }
 
+static uint64_t replaced_by(const struct ask *a)
+{
+    const uint64_t expected = a->query.version;
+    return expected == 0 ? 0 : expected == 1 ? CAMPAIGN_NO_VERSION : expected - 1;
+}
+
 static void on_stored(struct ask *a, const struct oneid_result *row)
 {
     struct change *c = exchange_alloc(a->x, sizeof *c);
@@ -204,7 +210,7 @@ static void on_messages_checked(void *ctx)
     const struct review *r = a->ctx;
     a->delay = a->query.dry_run ? count_dry_run : NULL;
     ask_call(a,
-             campaigns_define(exchange_client(a->x), name_of(a),
+             campaigns_define(exchange_client(a->x), name_of(a), replaced_by(a),
                               exchange_keep(a->x, r->definition.text), monthly_of(a),
                               a->query.dry_run, 0),
              write_change);
@@ -234,51 +240,52 @@ static void define(struct ask *a)
 void reads_campaign_define(struct exchange *x)
 {
     static const struct change DEFINE = {.make = define};
-    begin_change(ask_begin_with_url(x, "dry_run"), &DEFINE);
+    begin_change(ask_begin_with_url(x, "dry_run, version"), &DEFINE);
 }
 
 void reads_campaign_pause(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "reason");
+    struct ask *a = ask_begin(x, "reason, version");
     if (a)
-        ask_call(a, campaigns_pause(exchange_client(x), name_of(a), a->query.reason, 0),
-                 write_change);
+        ask_call(
+            a, campaigns_pause(exchange_client(x), name_of(a), replaced_by(a), a->query.reason, 0),
+            write_change);
 }
 
 static void resume(struct ask *a)
 {
     ask_call(a,
-             campaigns_resume(exchange_client(a->x), name_of(a), a->query.skip.names,
-                              a->query.skip.n, monthly_of(a), 0),
+             campaigns_resume(exchange_client(a->x), name_of(a), replaced_by(a),
+                              a->query.skip.names, a->query.skip.n, monthly_of(a), 0),
              write_change);
 }
 
 void reads_campaign_resume(struct exchange *x)
 {
     static const struct change RESUME = {.make = resume};
-    begin_change(ask_begin(x, "skip"), &RESUME);
+    begin_change(ask_begin(x, "skip, version"), &RESUME);
 }
 
 static void end(struct ask *a)
 {
-    ask_call(a, campaigns_end(exchange_client(a->x), name_of(a), 0), write_change);
+    ask_call(a, campaigns_end(exchange_client(a->x), name_of(a), replaced_by(a), 0), write_change);
 }
 
 void reads_campaign_end(struct exchange *x)
 {
     static const struct change END = {.make = end};
-    begin_change(ask_begin(x, ""), &END);
+    begin_change(ask_begin(x, "version"), &END);
 }
 
 static void drop(struct ask *a)
 {
-    ask_call(a, campaigns_drop(exchange_client(a->x), name_of(a), 0), write_change);
+    ask_call(a, campaigns_drop(exchange_client(a->x), name_of(a), replaced_by(a), 0), write_change);
 }
 
 void reads_campaign_drop(struct exchange *x)
 {
     static const struct change DROP = {.make = drop};
-    begin_change(ask_begin(x, ""), &DROP);
+    begin_change(ask_begin(x, "version"), &DROP);
 }
 
 static void end_automation(void *ctx)

@@ -157,6 +157,7 @@ static void emit_entry(struct emit *e, const struct automation *a)
     if (a->is_campaign) {
         emit_string(e, "audience", a->when);
         emit_optional(e, "at", a->at);
+        emit_optional(e, "form", a->form);
         return;
     }
     emit_string(e, "when", a->when);

@@ -503,11 +503,12 @@ static void read_budget(struct config_node n, struct automation *a)
 static void read_campaign(struct config_node n, struct automation *a)
 {
     static const struct config_key KEYS[] = {
-        {"title", false},   {"audience", true}, {"at", false},  {"exit", false},
-        {"control", false}, {"budget", false},  {"steps", true}};
+        {"title", false},   {"audience", true}, {"at", false},   {"exit", false},
+        {"control", false}, {"budget", false},  {"steps", true}, {"form", false}};
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
     a->when = automation_read_optional(n, "audience", AUTOMATION_TEXT_MAX);
     a->at = read_at(n);
+    a->form = a->at ? NULL : automation_read_optional(n, "form", AUTOMATION_TEXT_MAX);
     a->is_from_start = true;
 }
 
@@ -544,7 +545,8 @@ static void read_definition(struct config_node n, void *ctx)
     a->exit = automation_read_optional(n, "exit", AUTOMATION_TEXT_MAX);
     a->control = (uint32_t)config_int(config_get(n, "control"), 0, 99, 0);
     struct config_node steps = config_get(n, "steps");
-    if (!automation_read_tree(steps, a))
+    if ((a->form && config_is_list(steps) && config_count(steps) == 0) ||
+        !automation_read_tree(steps, a))
         return;
     read_budget(config_get(n, "budget"), a);
     if (a->is_campaign &&

@@ -5,11 +5,14 @@
 #include <base/arena_must.h>
 #include <base/text.h>
 #include <cluster/levels.h>
+#include <cluster/rules.h>
 #include <segment/expand.h>
 #include <segment/within.h>
 
 #include <assert.h>
 #include <stdio.h>
+
+enum { GRACE_MS = 60000 };
 
 struct defining {
     struct gather *g;
@@ -20,39 +23,17 @@ struct defining {
 
 /* --- conditions and permissions --- */
 
-static bool is_plain_term(void *ctx, const struct expr *e)
+static enum error_code permit_condition(struct defining *d, const char *key, const char *text)
 {
-    (void)ctx;
-    return e->kind != EXPR_SEGMENT;
-}
-
-static bool is_plain_measure(void *ctx, const struct measure *m)
-{
-    (void)ctx;
-    return m->kind != MEASURE_COMPUTED;
-}
-
-/* A condition without saved names keeps its author's spelling. */
-static enum error_code take_condition(struct defining *d, const char *key, const char **text)
-{
-    const struct measure_walk plain = {.term = is_plain_term, .measure = is_plain_measure};
     struct gather *g = d->g;
     struct expr *e;
-    struct bytes written;
-    if (!*text)
+    if (!text)
         return ERR_OK;
-    const enum error_code rc =
-        expr_parse_in(bytes_of_str(*text), &d->scope, &g->arena, &e, &g->err);
+    const enum error_code rc = expr_parse_in(bytes_of_str(text), &d->scope, &g->arena, &e, &g->err);
     if (permit_parsed(&d->view, rc, &g->err) != ERR_OK ||
         catalogue_check(d->view.catalogue, e, &g->err) != ERR_OK ||
         permit_expr(&d->view, e, &g->err) != ERR_OK)
         return error_wrap(&g->err, "%s", key);
-    if (expr_walk(e, &plain))
-        return ERR_OK;
-    if (catalogue_expand_at_level(d->view.catalogue, bytes_of_str(*text), bytes_of(NULL, 0),
-                                  &g->arena, &written, &g->err) != ERR_OK)
-        return error_wrap(&g->err, "%s", key);
-    *text = campaign_text(&g->arena, written);
     return ERR_OK;
 }
 
@@ -99,11 +80,11 @@ static bool may_give(const struct defining *d, enum built_in kind)
                            bytes_of_str(e ? e->name : BUILT_IN_NAMES[kind].usual));
 }
 
-static enum error_code take_step(struct defining *d, struct automation_step *s)
+static enum error_code permit_step(struct defining *d, const struct automation_step *s)
 {
     struct gather *g = d->g;
-    if (take_condition(d, "if", &s->condition) != ERR_OK ||
-        take_condition(d, "branch", &s->branch) != ERR_OK)
+    if (permit_condition(d, "if", s->condition) != ERR_OK ||
+        permit_condition(d, "branch", s->branch) != ERR_OK)
         return g->err.code;
     for (size_t i = 0; i < s->n_params; i++) {
         if (!s->params[i].list && permit_param(d, &s->params[i]) != ERR_OK)
@@ -124,19 +105,70 @@ static enum error_code take_step(struct defining *d, struct automation_step *s)
     return ERR_OK;
 }
 
-static enum error_code take_texts(struct gather *g, struct automation *a, bool is_limited)
+/* `audience` NULL: it was drawn already, and its saved segment may be gone. */
+static enum error_code permit_all(struct gather *g, const struct automation *a,
+                                  const char *audience, bool is_limited)
 {
     struct catalogue *c;
     if (catalogue_take_built_in(g->catalogue, BUILT_IN_CAMPAIGN_STEP, &c, &g->err) != ERR_OK)
         return g->err.code;
     struct defining d = {g, {.grant = g->grant, .catalogue = c}, .is_limited = is_limited};
     d.scope = permit_scope(&d.view, NULL);
-    enum error_code rc = take_condition(&d, "audience", &a->when);
+    enum error_code rc = permit_condition(&d, "audience", audience);
     if (rc == ERR_OK)
-        rc = take_condition(&d, "exit", &a->exit);
+        rc = permit_condition(&d, "exit", a->exit);
     for (size_t i = 0; rc == ERR_OK && i < a->n_steps; i++) {
-        if (take_step(&d, &a->steps[i]) != ERR_OK)
+        if (permit_step(&d, &a->steps[i]) != ERR_OK)
             rc = error_wrap(&g->err, CODED(in_step, "step '%s'"), a->steps[i].name);
+    }
+    catalogue_drop(c);
+    return rc;
+}
+
+/* --- writing saved segments and computed traits out --- */
+
+static bool is_plain_term(void *ctx, const struct expr *e)
+{
+    (void)ctx;
+    return e->kind != EXPR_SEGMENT;
+}
+
+static bool is_plain_measure(void *ctx, const struct measure *m)
+{
+    (void)ctx;
+    return m->kind != MEASURE_COMPUTED;
+}
+
+/* A condition without saved names keeps its author's spelling. */
+static enum error_code write_out(struct gather *g, const struct catalogue *c, const char *key,
+                                 const char **text)
+{
+    const struct measure_walk plain = {.term = is_plain_term, .measure = is_plain_measure};
+    const struct expr_scope scope = catalogue_scope(c, NULL);
+    struct bytes written = bytes_of_str(*text);
+    struct expr *e;
+    if (!*text)
+        return ERR_OK;
+    if (expr_parse_in(written, &scope, &g->arena, &e, &g->err) != ERR_OK ||
+        (!expr_walk(e, &plain) &&
+         catalogue_expand_at_level(c, written, bytes_of(NULL, 0), &g->arena, &written, &g->err)))
+        return error_wrap(&g->err, "%s", key);
+    *text = campaign_text(&g->arena, written);
+    return ERR_OK;
+}
+
+/* It changes `*audience`, which may be NULL, in place of the definition's own. */
+static enum error_code write_all_out(struct gather *g, struct automation *a, const char **audience)
+{
+    struct catalogue *c;
+    if (catalogue_take_built_in(g->catalogue, BUILT_IN_CAMPAIGN_STEP, &c, &g->err) != ERR_OK)
+        return g->err.code;
+    enum error_code rc = audience ? write_out(g, c, "audience", audience) : ERR_OK;
+    if (rc == ERR_OK)
+        rc = write_out(g, c, "exit", &a->exit);
+    for (struct automation_step *s = a->steps; rc == ERR_OK && s < a->steps + a->n_steps; s++) {
+        if (write_out(g, c, "if", &s->condition) || write_out(g, c, "branch", &s->branch))
+            rc = error_wrap(&g->err, CODED(in_step, "step '%s'"), s->name);
     }
     catalogue_drop(c);
     return rc == ERR_OK ? automation_rewrite(a, &g->arena, &g->err) : rc;
@@ -223,16 +255,17 @@ static enum error_code parse_stored(struct gather *g, const Oneid__V1__Campaign 
 }
 
 /* Checks it as the gateway will run it: within the scope. */
-static enum error_code check(struct gather *g, struct automation a, const char *audience)
-{
-    a.when = audience;
-    return automations_check_campaign(g, &a);
-}
-
-enum error_code campaign_definition_recheck(struct gather *g, const Oneid__V1__Campaign *c)
+Oneid__V1__Campaign *campaign_definition_write_out(struct gather *g, const Oneid__V1__Campaign *c)
 {
     struct automation a;
-    return parse_stored(g, c, &a) == ERR_OK ? check(g, a, c->audience) : g->err.code;
+    const char *audience = c->audience;
+    if (parse_stored(g, c, &a) != ERR_OK || write_all_out(g, &a, &audience) != ERR_OK)
+        return NULL;
+    Oneid__V1__Campaign *plain = arena_must(&g->arena, sizeof *plain);
+    *plain = (Oneid__V1__Campaign){GENERATED(campaign), .text = campaign_text(&g->arena, a.text),
+                                   .audience = campaign_text(&g->arena, bytes_of_str(audience))};
+    a.when = audience;
+    return automations_check_campaign(g, &a) == ERR_OK ? plain : NULL;
 }
 
 /* NULL: the change has a mistake, for which it gets its own refusal. */
@@ -263,7 +296,7 @@ static bool fits(struct gather *g, struct catalogue *next, const Oneid__V1__Camp
     const struct response answer = g->answer; /* the check's notes are not for this request */
     g->catalogue = next ? next : own;
     g->model = next ? model : NULL;
-    const bool does = campaign_definition_recheck(g, c) == ERR_OK;
+    const bool does = campaign_definition_write_out(g, c) != NULL;
     g->catalogue = own;
     g->model = model;
     g->answer = answer;
@@ -293,36 +326,54 @@ void campaign_definition_guard(struct gather *g, const Oneid__V1__CampaignPage *
     g->err = (struct error){0};
 }
 
-/* A mistyped year would make a campaign that pauses at once. */
+/* The present minute has not passed. A stored start may stay, so that an edit can keep it. */
 static enum error_code set_start(struct gather *g, const struct automation *a,
                                  const Oneid__V1__Campaign *old, Oneid__V1__Campaign *c)
 {
     c->at_ms = campaign_start_ms(a, g->time_ms);
     c->day = clock_day_of_ms(c->at_ms ? c->at_ms : old ? old->created_ms : g->time_ms);
-    if (!a->at || c->at_ms >= g->time_ms - MSEC_PER_DAY || (old && old->at_ms == c->at_ms))
+    if (!a->at || c->at_ms > g->time_ms - GRACE_MS || (old && old->at_ms == c->at_ms))
         return ERR_OK;
     return error_set(&g->err, ERR_INVALID,
                      CODED(campaign_at_past, "at: it has passed; give a later time, or 'now'"));
 }
 
+/* Saved names stay until the start, but before RULES_ONE_MODEL a start cannot write them out. */
+static enum error_code take_definition(struct gather *g, struct automation *a,
+                                       const Oneid__V1__Campaign *begun, bool is_limited)
+{
+    struct automation before;
+    if (begun && parse_stored(g, begun, &before) != ERR_OK)
+        return g->err.code;
+    const bool is_drawn = begun && strcmp(a->when, before.when) == 0;
+    if ((a->form && rules_require(g->catalogue->rules, RULES_ONE_MODEL, "'form'", &g->err)) ||
+        permit_all(g, a, is_drawn ? NULL : a->when, is_limited) != ERR_OK)
+        return g->err.code;
+    if ((begun || g->catalogue->rules < RULES_ONE_MODEL) &&
+        write_all_out(g, a, is_drawn ? NULL : &a->when) != ERR_OK)
+        return g->err.code;
+    return begun ? automation_check_edit(&before, a, &g->err) : ERR_OK;
+}
+
 Oneid__V1__Campaign *campaign_definition_plan(struct gather *g, struct bytes text,
                                               const Oneid__V1__Campaign *old, bool is_limited)
 {
-    struct automation a, before;
+    const bool has_begun = old && old->started_ms && old->state != CAMPAIGN_ENDED;
+    const struct bytes scope = old ? bytes_of_str(old->scope) : grant_within(g->grant);
+    struct automation a;
     if (campaign_parse(g->name, text, &g->arena, &a, &g->err) != ERR_OK ||
-        take_texts(g, &a, is_limited) != ERR_OK)
-        return NULL;
-    if (old && old->started_ms && old->state != CAMPAIGN_ENDED &&
-        (parse_stored(g, old, &before) != ERR_OK ||
-         automation_check_edit(&before, &a, &g->err) != ERR_OK))
+        take_definition(g, &a, has_begun ? old : NULL, is_limited) != ERR_OK)
         return NULL;
     Oneid__V1__Campaign *c = arena_must(&g->arena, sizeof *c);
-    *c = (Oneid__V1__Campaign){
-        GENERATED(campaign), .name = campaign_text(&g->arena, g->name),
-        .title = campaign_text(&g->arena, bytes_of_str(a.title)),
-        .text = campaign_text(&g->arena, a.text),
-        .audience = audience_of(g, &a, old ? bytes_of_str(old->scope) : grant_within(g->grant))};
-    if (set_start(g, &a, old, c) != ERR_OK || check(g, a, c->audience) != ERR_OK ||
+    *c = (Oneid__V1__Campaign){GENERATED(campaign), .name = campaign_text(&g->arena, g->name),
+                               .title = campaign_text(&g->arena, bytes_of_str(a.title)),
+                               .text = campaign_text(&g->arena, a.text),
+                               .audience = has_begun ? old->audience : audience_of(g, &a, scope)};
+    if (set_start(g, &a, old, c) != ERR_OK)
+        return NULL;
+    if (a.n_steps == 0) /* an unfinished draft */
+        return c;
+    if (!campaign_definition_write_out(g, c) ||
         automation_check_posts(&a, g->catalogue->rules, &g->err) != ERR_OK)
         return NULL;
     if (old ? old->is_limited : is_limited)

@@ -7,6 +7,7 @@
 #include <automation/automation.h>
 #include <base/arena_must.h>
 #include <base/text.h>
+#include <cluster/rules.h>
 #include <oneid/v1/automations.pb-c.h>
 #include <proto/campaign.h>
 
@@ -151,10 +152,18 @@ static enum error_code join_skips(struct gather *g, const Oneid__V1__Campaign *o
     return rc;
 }
 
-/* The schema may have lost a field since the definition. */
+/* The schema may have lost a field since the definition. A start also fixes its meaning. */
 static enum error_code check_stored(struct gather *g, const Oneid__V1__Campaign *old)
 {
-    if (old->state == CAMPAIGN_ENDED || campaign_definition_recheck(g, old) == ERR_OK)
+    Oneid__V1__CampaignChange *c = &g->campaign->change;
+    if (old->state == CAMPAIGN_DRAFT || old->state == CAMPAIGN_ENDED)
+        return ERR_OK;
+    Oneid__V1__Campaign *plain = campaign_definition_write_out(g, old);
+    if (plain && c->action == CAMPAIGN_ACTION(START) && !old->started_ms &&
+        g->catalogue->rules >= RULES_ONE_MODEL &&
+        (strcmp(plain->text, old->text) != 0 || strcmp(plain->audience, old->audience) != 0))
+        c->written_out = plain;
+    if (plain)
         return ERR_OK;
     const struct error why = g->err;
     return error_set(
@@ -175,8 +184,14 @@ static enum error_code plan(struct gather *g, const Oneid__V1__Campaign *old)
                                CODED(automation_not_listed,
                                      "no such automation: see `oneidctl automation list`"));
     }
-    if (old && !c->replaces)
-        c->replaces = old->version;
+    const uint64_t expected = g->campaign->given->replaces;
+    if (c->action == CAMPAIGN_ACTION(DEFINE) && expected &&
+        expected != (old ? old->version : CAMPAIGN_NO_VERSION) && !(old && old->nonce == c->nonce))
+        return error_set(
+            &g->err, ERR_CONFLICT,
+            CODED(campaign_changed, "the campaign has changed meanwhile: read it again"));
+    if (!expected || c->action == CAMPAIGN_ACTION(DEFINE))
+        c->replaces = old ? old->version : 0;
     if (c->action == CAMPAIGN_ACTION(DEFINE)) {
         c->define = campaign_definition_plan(g, bytes_of_str(g->campaign->given->text), old,
                                              c->has_monthly || c->scope[0]);

@@ -27,12 +27,11 @@ struct campaign_guard {
 /* Adds those of a page that fit the catalogue, and would not after the change. */
 void campaign_definition_guard(struct gather *g, const Oneid__V1__CampaignPage *page,
                                struct campaign_guard *guard);
-/* Checks a definition with the caller's permissions, and writes saved segments and computed traits
- * out. `old` may be NULL. `is_limited`: a monthly allowance binds the caller. NULL: it is refused.
- */
+/* Checks a definition with the caller's permissions. `old` may be NULL. `is_limited`: a monthly
+ * allowance binds the caller. NULL: it is refused. */
 Oneid__V1__Campaign *campaign_definition_plan(struct gather *g, struct bytes text,
                                               const Oneid__V1__Campaign *old, bool is_limited);
-/* Does a stored one still fit the catalogue? */
-enum error_code campaign_definition_recheck(struct gather *g, const Oneid__V1__Campaign *c);
+/* The `text` and `audience` with which it would start now. NULL: it does not fit the catalogue. */
+Oneid__V1__Campaign *campaign_definition_write_out(struct gather *g, const Oneid__V1__Campaign *c);
 
 #endif

@@ -60,15 +60,6 @@ class CampaignStoreTest(unittest.TestCase):
         for name in ("welcome", "gone"):
             self.refuses("had this name", 409, self.root, "PUT", "automations/" + name, automation)
 
-    def test_saved_names_are_written_out(self):
-        self.cluster.ctl("segment", "define", "vips", "tag(vip)")
-        self.cluster.ctl("trait", "define", "twice", "points * 2")
-        self.call(self.root, "PUT", "campaigns/saved", campaign("segment(vips) and twice > 4"))
-        self.cluster.ctl("segment", "drop", "vips")
-        self.cluster.ctl("trait", "drop", "twice")
-        self.assertIn("tag(vip) and points * 2 > 4", str(self.call(self.root, "GET", "campaigns/saved")))
-        self.refuses("it has passed", 400, self.root, "PUT", "campaigns/saved", campaign(at="2021-03-08T10:00"))
-
     def test_a_shop_stays_within_its_scope_and_its_allowance(self):
         self.cluster.events([{"ids": {"member": f"m{i}"}, "traits": {"store": "s1" if i < 3 else "s2"}}
                              for i in range(7)])

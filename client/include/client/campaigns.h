@@ -29,22 +29,26 @@ struct oneid_call *campaigns_list(struct oneid_client *c, const Oneid__V1__Campa
 struct oneid_call *campaigns_changes(struct oneid_client *c, const char *cursor,
                                      uint32_t deadline_ms);
 
-/* --- changing. `monthly` is that of the caller's account (cluster/terms.h); NULL: none --- */
+/* --- changing. `monthly` is that of the caller's account (cluster/terms.h); NULL: none. The
+ * campaign must have `version`, which may be CAMPAIGN_NO_VERSION; 0: any --- */
 
 /* Role admin. Defines or edits a campaign; `text` is YAML or JSON, with its templates copied. The
  * result has notes (oneid_result_note). A dry run needs the role writer, and stores nothing. */
-struct oneid_call *campaigns_define(struct oneid_client *c, const char *name, const char *text,
-                                    const char *monthly, bool is_dry_run, uint32_t deadline_ms);
+struct oneid_call *campaigns_define(struct oneid_client *c, const char *name, uint64_t version,
+                                    const char *text, const char *monthly, bool is_dry_run,
+                                    uint32_t deadline_ms);
 /* Role writer. `reason` may be NULL. A paused one keeps its reason. */
-struct oneid_call *campaigns_pause(struct oneid_client *c, const char *name, const char *reason,
-                                   uint32_t deadline_ms);
+struct oneid_call *campaigns_pause(struct oneid_client *c, const char *name, uint64_t version,
+                                   const char *reason, uint32_t deadline_ms);
 /* Role admin. The codes are added to its `skips`. */
-struct oneid_call *campaigns_resume(struct oneid_client *c, const char *name,
+struct oneid_call *campaigns_resume(struct oneid_client *c, const char *name, uint64_t version,
                                     const char *const *skips, size_t n_skips, const char *monthly,
                                     uint32_t deadline_ms);
 /* Role admin. */
-struct oneid_call *campaigns_end(struct oneid_client *c, const char *name, uint32_t deadline_ms);
-struct oneid_call *campaigns_drop(struct oneid_client *c, const char *name, uint32_t deadline_ms);
+struct oneid_call *campaigns_end(struct oneid_client *c, const char *name, uint64_t version,
+                                 uint32_t deadline_ms);
+struct oneid_call *campaigns_drop(struct oneid_client *c, const char *name, uint64_t version,
+                                  uint32_t deadline_ms);
 /* Role admin. Keeps an automation among the ended campaigns, and then drops it. */
 struct oneid_call *campaigns_end_automation(struct oneid_client *c, const char *name,
                                             uint32_t deadline_ms);

@@ -76,9 +76,17 @@ enum error_code campaigns_start_dry_run(struct review *review, const struct onei
     const enum error_code rc = campaigns_read_row(r, arena, &a, err);
     if (rc != ERR_OK)
         return rc;
-    if (*campaigns_first(r)->scope && !is_scoped)
-        a.when = kept(arena, campaigns_first(r)->audience);
+    const Oneid__V1__Campaign *c = campaigns_first(r);
+    const char *given = a.when;
+    if (a.n_steps == 0)
+        return error_set(err, ERR_INVALID, "steps: an unfinished draft has none; add them first");
+    /* After the start, only the row has the rules that the audience's names stood for. */
+    if ((*c->scope && !is_scoped) || !strstr(c->audience, given))
+        a.when = kept(arena, c->audience);
     review_start_dry_run(review, arena, &a, config);
+    review->twin_audience = given;
+    review->twin_scope = kept(arena, c->scope);
+    review->cursor = c->started_ms ? NULL : "";
     for (size_t i = 0; oneid_result_note(r, i); i++)
         review_note(review, kept(arena, oneid_result_note(r, i)));
     return ERR_OK;
@@ -136,6 +144,7 @@ static void emit_row(struct emit *e, const char *key, const Oneid__V1__Campaign 
     emit_object(e, key);
     emit_string(e, "name", c->name);
     emit_string(e, "title", c->title);
+    emit_unsigned(e, "version", c->version);
     emit_string(e, "kind", c->is_automation ? "automation" : "campaign");
     emit_string(e, "state", campaign_state_name(c->state));
     codes_emit_string(e, "reason", c->reason);

@@ -34,6 +34,8 @@ static void take_stored(struct review *r, const struct oneid_result *result)
         r->replaces = true;
         redefine_prepare(r, all->automations[i], all->step_event);
     }
+    if (r->is_dry_run && !r->definition.is_campaign && !r->replaces)
+        twins_take_automations(r, all);
     steps_take_events(r, result);
     if (!r->replaces && !r->definition.is_campaign)
         redefine_prepare_new(r, all);
@@ -312,6 +314,7 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
     static const struct review_stage STAGES[] = {
         {.ask = ask_check, .take = take_check},
         {.ask = steps_ask_all, .take = take_stored, .excuse = excuse_stored},
+        {twins_ask_campaigns, twins_take_campaigns, NULL, twins_has_campaigns},
         {.ask = ask_counts, .take = take_counts, .excuse = explain_counts},
         {old_posts_ask_stored, old_posts_take_stored, old_posts_excuse_stored,
          old_posts_need_stored},

@@ -1,8 +1,11 @@
 /* The stages before a saved segment or a computed trait is defined: whom would that let into
  * automations? The edit is tried on a copy of the catalogue. Each condition for entering that it
- * changes is written out in full, so the cluster can evaluate it before the edit. */
+ * changes is written out in full, so the cluster can evaluate it before the edit. Campaigns that
+ * have not started follow the edit too. */
 #include "stage.h"
 
+#include <base/arena_must.h>
+#include <client/campaigns.h>
 #include <oneid/admin.h>
 #include <segment/expand.h>
 
@@ -58,7 +61,9 @@ static void add_definition(struct review *r, bool is_trait, struct oneid_str nam
 static void take_automations(struct review *r, const struct oneid_result *result)
 {
     const struct oneid_automations *all = oneid_result_automations(result);
-    if (all->n_automations == 0 && (!r->change.is_dry_run || r->change.kind == REVIEW_LEVELS)) {
+    const bool is_of_levels = r->change.kind == REVIEW_LEVELS;
+    r->cursor = *all->campaign_event && !is_of_levels && !r->change.is_dry_run ? "" : NULL;
+    if (all->n_automations == 0 && !r->cursor && (!r->change.is_dry_run || is_of_levels)) {
         review_end(r);
         return;
     }
@@ -95,6 +100,40 @@ static void take_traits(struct review *r, const struct oneid_result *result)
         add_definition(r, true, all->traits[i]->name, all->traits[i]->measure);
     if (!r->edit->old_text && !r->change.is_dry_run && r->change.kind != REVIEW_LEVELS)
         review_end(r);
+}
+
+/* A `monthly` limits its campaign at the start, whatever the audience has become. */
+static void take_campaigns(struct review *r, const struct oneid_result *result)
+{
+    const Oneid__V1__CampaignPage *page = campaigns_of(result);
+    struct error err;
+    r->cursor = page->more ? review_text(r, "%s", page->cursor) : NULL;
+    for (size_t i = 0; i < page->n_campaigns; i++) {
+        const Oneid__V1__Campaign *c = page->campaigns[i];
+        if (!campaign_awaits_start(c) || c->is_limited)
+            continue;
+        struct review_follower *f = arena_must(r->arena, sizeof *f);
+        f->next = r->followers;
+        if (!campaign_parse(bytes_of_str(c->name), bytes_of_str(c->text), r->arena, &f->definition,
+                            &err))
+            r->followers = f;
+    }
+}
+
+/* An audience that cannot be written out counts as empty. */
+static void keep_changed_followers(struct review *r, const struct catalogue *old,
+                                   const struct catalogue *next)
+{
+    struct error err;
+    for (struct review_follower **f = &r->followers; *f;) {
+        struct bytes when = bytes_of_str((*f)->definition.when), before = {0}, after = {0};
+        (void)catalogue_expand_at_level(old, when, bytes_of(NULL, 0), r->arena, &before, &err);
+        (void)catalogue_expand_at_level(next, when, bytes_of(NULL, 0), r->arena, &after, &err);
+        if (bytes_equal(before, after))
+            *f = (*f)->next;
+        else
+            f = &(*f)->next;
+    }
 }
 
 static enum error_code compare(struct review *r, const struct catalogue *old,
@@ -151,6 +190,8 @@ static enum error_code try_edit(struct review *r, const struct oneid_schema *s, 
     }
     for (size_t i = 0; rc == ERR_OK && next && i < r->edit->n_begun; i++)
         rc = compare(r, old, next, &r->edit->begun[i], err);
+    if (rc == ERR_OK && next)
+        keep_changed_followers(r, old, next);
     catalogue_drop(next);
     catalogue_drop(old);
     schema_version_drop(schema);
@@ -210,6 +251,7 @@ void review_start_edit(struct review *r, struct arena *arena, const struct revie
         {.ask = steps_ask_all, .take = take_automations, .excuse = review_excuse_refusal},
         {.ask = ask_segments, .take = take_segments},
         {.ask = ask_traits, .take = take_traits},
+        {.ask = twins_ask_campaigns, .take = take_campaigns, .has_more = twins_has_campaigns},
         {.ask = risks_ask_schema, .take = take_schema},
         {.ask = ask_count, .take = take_count, .has_more = has_uncounted},
         {.ask = ask_permission, .take = take_permission, .has_more = needs_permission},

@@ -95,6 +95,13 @@ struct oneid_call *redefine_ask_trial(struct review *r, struct oneid_client *cli
 void redefine_take_trial(struct review *r, const struct oneid_result *result);
 bool redefine_needs_trial(const struct review *r);
 
+/* The stages that read the attended campaigns, once `cursor` is set. */
+struct oneid_call *twins_ask_campaigns(struct review *r, struct oneid_client *client);
+bool twins_has_campaigns(const struct review *r);
+/* Notes a campaign or an automation that gives the same to the same people. */
+void twins_take_campaigns(struct review *r, const struct oneid_result *result);
+void twins_take_automations(struct review *r, const struct oneid_automations *all);
+
 /* The stage of sample.c. */
 struct oneid_call *sample_ask(struct review *r, struct oneid_client *client);
 void sample_take(struct review *r, const struct oneid_result *result);

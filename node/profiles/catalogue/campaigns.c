@@ -305,6 +305,11 @@ static enum error_code start(struct changing *x)
         pause_for(x, x->err.msg);
         return ERR_OK;
     }
+    if (x->change->written_out) {
+        c->text = x->change->written_out->text;
+        c->audience = x->change->written_out->audience;
+        c->edited = campaign_rows_head(x->m).version + 1;
+    }
     c->people = people;
     c->state = CAMPAIGN_RUNNING;
     c->started_ms = c->started_ms ? c->started_ms : x->m->clock;

@@ -24,6 +24,9 @@ enum {
     CAMPAIGN_REASON_MAX = 256,
 };
 
+/* As the version that a change replaces: the campaign must not exist. */
+#define CAMPAIGN_NO_VERSION UINT64_MAX
+
 /* The cluster's own reasons for a pause begin so. */
 #define CAMPAIGN_LATE_REASON "it could not start within a day"
 #define CAMPAIGN_MONTHLY_REASON "the monthly allowance is too small"
@@ -45,6 +48,12 @@ Oneid__V1__CampaignState campaign_state_of(const char *name);
 char *campaign_text(struct arena *arena, struct bytes text);
 /* Sets and returns ERR_NOT_FOUND. */
 enum error_code campaign_not_found(struct error *err);
+
+/* Its conditions still follow the saved segments and computed traits that they name. */
+static inline bool campaign_awaits_start(const Oneid__V1__Campaign *c)
+{
+    return !c->started_ms && (c->state == CAMPAIGN_SCHEDULED || c->state == CAMPAIGN_PAUSED);
+}
 
 /* Must the holder of the lease still call campaigns_settle? */
 static inline bool campaign_is_unsettled(const Oneid__V1__Campaign *c)

@@ -88,8 +88,8 @@ static int define(struct session *s, const struct options *o)
         template_copy(s, config, &a, &arena, &err) != ERR_OK) {
         definitions_complain_of_file(o->args[2], o->args[1], err.msg);
     } else if (admits_messages(s, &a, config, &arena)) {
-        struct oneid_call *call =
-            campaigns_define(s->client, o->args[1], (const char *)a.text.data, NULL, o->dry_run, 0);
+        struct oneid_call *call = campaigns_define(s->client, o->args[1], 0,
+                                                   (const char *)a.text.data, NULL, o->dry_run, 0);
         rc = o->dry_run ? count(s, o, call, config, &arena) : change(s, o, call);
     }
     buf_free(&text);
@@ -210,7 +210,7 @@ int campaign_show_results(struct session *s, const struct options *o)
 static int hold(struct session *s, const struct options *o)
 {
     return change(s, o,
-                  campaigns_pause(s->client, o->args[1], o->n_args > 2 ? o->args[2] : NULL, 0));
+                  campaigns_pause(s->client, o->args[1], 0, o->n_args > 2 ? o->args[2] : NULL, 0));
 }
 
 static int resume(struct session *s, const struct options *o)
@@ -220,7 +220,7 @@ static int resume(struct session *s, const struct options *o)
     size_t n = 0;
     int rc = EXIT_USAGE;
     if (!o->skip || names_split(&arena, o->skip, codes, NAMES_MAX, &n))
-        rc = change(s, o, campaigns_resume(s->client, o->args[1], codes, n, NULL, 0));
+        rc = change(s, o, campaigns_resume(s->client, o->args[1], 0, codes, n, NULL, 0));
     else
         complain("campaign: --skip takes up to %d codes, with commas between them", NAMES_MAX);
     arena_close(&arena);
@@ -229,7 +229,7 @@ static int resume(struct session *s, const struct options *o)
 
 static int end(struct session *s, const struct options *o)
 {
-    return change(s, o, campaigns_end(s->client, o->args[1], 0));
+    return change(s, o, campaigns_end(s->client, o->args[1], 0, 0));
 }
 
 int campaign_end_automation(struct session *s, const struct options *o)
@@ -239,7 +239,7 @@ int campaign_end_automation(struct session *s, const struct options *o)
 
 static int drop(struct session *s, const struct options *o)
 {
-    return change(s, o, campaigns_drop(s->client, o->args[1], 0));
+    return change(s, o, campaigns_drop(s->client, o->args[1], 0, 0));
 }
 
 static int run_campaign(const struct options *o)

@@ -87,6 +87,12 @@ struct review_entrants {
     const char *at_level[SCHEMA_LEVELS_MAX + 1]; /* by new rank: would a person match with it? */
 };
 
+/* A campaign that has not started, and whose audience an edit changes. */
+struct review_follower {
+    struct automation definition;
+    struct review_follower *next;
+};
+
 bool new_levels_are_kept(const struct schema *s);
 
 struct review {
@@ -118,10 +124,13 @@ struct review {
     struct review_change change;
     struct review_entrants entrants[CATALOGUE_AUTOMATIONS_MAX]; /* some may have no people */
     size_t n_entrants;
+    struct review_follower *followers; /* only those that no `monthly` limits */
 
     /* Private. */
     struct review_edit *edit;
-    struct review_sample *sample; /* NULL: that of `sampled_step` has not begun */
+    const char *cursor; /* of the next page of campaigns; NULL: none is needed */
+    const char *twin_audience, *twin_scope; /* of a campaign, as its author has written them */
+    struct review_sample *sample;           /* NULL: that of `sampled_step` has not begun */
     size_t sampled_step;
     int64_t created_ms;
     const char *step_events[2]; /* of automations and of campaigns; NULL: the cluster lacks it */

@@ -1,0 +1,148 @@
+"""Until its start a campaign follows its saved audience. Its edits name a version, and its dry run names a twin."""
+import json
+import unittest
+from datetime import UTC, datetime, timedelta
+
+from browser import add_account, session_headers
+from described import Described
+from harness import ALL_RIGHTS, KEY, Cluster
+
+SCHEMA = """identities:
+  - {name: member, limit: 1}
+traits:
+  - {name: points, type: counter}
+  - {name: age, type: number}
+  - {name: store, type: enum}
+"""
+FAR = "2099-01-01T10:00"
+LATER = {"name": "later", "wait": "3d", "tag": ["later"]}
+
+
+def campaign(audience="true", at=FAR, tag="seen", **more):
+    return {"audience": audience, **({"at": at} if at else {}), "steps": [{"name": "mark", "tag": [tag]}], **more}
+
+
+class CampaignEditsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        c = cls.cluster = Cluster(nodes=1, shards=2, gateways=1, gateway_options="console: true", schema=SCHEMA,
+                                  timezone="Asia/Shanghai", sections="accounts: ./accounts.yml",
+                                  sources={"test": (KEY, ALL_RIGHTS)})
+        cls.addClassCleanup(c.stop)
+        add_account(c, "root", "admin")
+        add_account(c, "mei", "marketer")
+        add_account(c, "lan", "marketer", "--scope", "store = s1")
+        c.start().events([{"ids": {"member": f"m{i}"}, "traits": {"age": i, "store": "s1"}} for i in range(10)])
+        c.wait(lambda: c.count("true") == 10, "the members arrive")
+        cls.root, cls.mei, cls.lan = (session_headers(c, name) for name in ("root", "mei", "lan"))
+
+    def call(self, method, path, body=None, status=200, by=None):
+        api = Described(self.cluster.gateway_ports[0], "")
+        return api.call(method, "/v1/" + path, body, status, headers=by or self.root).body
+
+    def refusal(self, method, path, body, status, by=None):
+        return self.call(method, path, body, status, by)["error"]["message"]
+
+    def test_it_follows_its_saved_audience_until_the_start_and_not_afterwards(self):
+        c, path = self.cluster, "campaigns/follows"
+        c.ctl("trait", "define", "twice", "age * 2")
+        c.ctl("segment", "define", "old", "twice >= 4")
+        c.ctl("segment", "define", "even", "age = 0")
+        steps = [{"name": "mark", "if": "segment(even)", "tag": ["followed"]}, LATER]
+        definition = campaign("segment(old)", steps=steps)
+        self.call("PUT", path, definition)
+        self.call("POST", f"{path}/pause")
+        self.call("PUT", path, definition | {"at": "now"})
+        self.assertEqual(self.call("GET", path)["definition"], definition | {"at": "now"})
+        self.assertIn("campaigns need it (1: follows)", self.refusal("DELETE", "segments/old", None, 409))
+        c.ctl("segment", "define", "old", "twice >= 6")
+        c.ctl("trait", "define", "twice", "age")
+        c.ctl("segment", "define", "even", "age = 6 or age = 8")
+        self.call("POST", f"{path}/resume")
+        c.wait(lambda: self.call("GET", path)["steps"][1]["waiting"] == 4, "those of the corrected audience wait")
+        self.assertEqual((c.count("tag(followed) and age >= 6"), self.call("GET", path)["entered"]), (2, 4))
+
+        for kind, name in (("segment", "old"), ("segment", "even"), ("trait", "twice")):
+            c.ctl(kind, "drop", name)
+        stored = self.call("GET", path)["definition"]
+        self.assertEqual((stored["audience"], stored["steps"][0]["if"]), ("segment(old)", "age = 6 or age = 8"))
+        self.assertEqual(self.call("PUT", f"{path}?dry_run=true", stored)["matching"], 4)
+        self.call("PUT", path, stored | {"title": "Edited"})
+        self.call("POST", f"{path}/pause")
+        self.assertEqual(self.call("POST", f"{path}/resume")["campaign"]["state"], "running")
+        self.assertEqual(self.call("GET", f"{path}/results")["entered"], 4)
+        self.assertIn("cannot change", self.refusal("PUT", path, stored | {"audience": "true"}, 409))
+
+    def test_a_marketer_cannot_widen_the_audience_of_gifts_beyond_her_budget(self):
+        for name in ("few", "free"):
+            self.call("PUT", f"segments/{name}", {"expr": "age = 1"}, by=self.mei)
+        self.call("PUT", "campaigns/rich", campaign("segment(few)", steps=[{"name": "g", "add": {"points": 900}}]))
+        self.call("PUT", "campaigns/poor", campaign("segment(free)"))
+        self.assertIn("the campaign 'rich'", self.refusal("PUT", "segments/few", {"expr": "true"}, 403, self.mei))
+        self.call("PUT", "segments/free", {"expr": "true"}, by=self.mei)
+        self.call("PUT", "segments/few", {"expr": "true"})
+
+    def test_a_time_that_has_passed_in_the_clusters_zone_is_refused(self):
+        def at(**span):
+            return (datetime.now(UTC) + timedelta(hours=8, **span)).strftime("%FT%T")
+
+        for query in ("", "?dry_run=true"):
+            self.assertIn("it has passed", self.refusal("PUT", f"campaigns/past{query}", campaign(at=at(minutes=-2)), 400))
+        self.call("PUT", "campaigns/present", campaign("age = 1", at(), steps=[LATER]))
+        self.cluster.wait(lambda: self.call("GET", "campaigns/present")["entered"] == 1, "it starts")
+
+    def test_each_change_names_its_version(self):
+        path = "campaigns/versioned"
+        self.call("PUT", f"{path}?version=7", campaign("false"), 409)
+        first = self.call("PUT", f"{path}?version=0", campaign("false", None))["campaign"]["version"]
+        self.call("PUT", f"{path}?version=0", campaign("false"), 409)
+        second = self.call("PUT", f"{path}?version={first}", campaign("false"))["campaign"]["version"]
+        self.assertEqual(self.call("GET", path)["version"], second)
+        self.assertIn(second, [row["version"] for row in self.call("GET", "campaigns")["campaigns"]])
+        self.call("PUT", f"{path}?version={first}", campaign("false", None), 409)
+        for method, verb in (("POST", "/pause"), ("POST", "/resume"), ("POST", "/end"), ("DELETE", "")):
+            for stale in (0, first):
+                self.assertEqual(self.call(method, f"{path}{verb}?version={stale}", None, 409)["error"]["code"],
+                                 "conflict")
+            second = self.call(method, f"{path}{verb}?version={second}")["campaign"]["version"]
+
+    def test_a_dry_run_names_a_twin(self):
+        def notes(path, definition, by=None):
+            return str(self.call("PUT", f"{path}?dry_run=true", definition, by=by)["notes"])
+
+        c, sent = self.cluster, campaign("age = 3", "now", "twin")
+        self.call("PUT", "campaigns/drafted", campaign("age = 3", None, "twin"))
+        self.assertNotIn("twice", notes("campaigns/second", sent))
+        self.call("PUT", "campaigns/first", sent)
+        c.wait(lambda: self.call("GET", "campaigns/first")["state"] == "ended", "it ends")
+        again = campaign("age = 3", title="Another", control=10, steps=[{"name": "other", "tag": ["twin"]}])
+        self.assertIn("the campaign 'first'", notes("campaigns/second", again, self.mei))
+        said = c.ctl("campaign", "define", "second", "-", "--dry-run", data=json.dumps(again))
+        self.assertIn("the campaign 'first'", said.stdout + said.stderr)
+        for other, by in ((campaign("age = 4", tag="twin"), None), (campaign("age = 3"), None), (sent, self.lan)):
+            self.assertNotIn("twice", notes("campaigns/second", other, by))
+
+        automation = {"when": "age = 99", "steps": sent["steps"]}
+        self.call("PUT", "automations/greeting", automation)
+        self.assertIn("the automation 'greeting'", notes("automations/greeting2", automation | {"title": "Two"}))
+        self.assertNotIn("twice", notes("automations/greeting", automation))
+
+    def test_an_unfinished_draft_is_kept_and_cannot_start(self):
+        c, path = self.cluster, "campaigns/unfinished"
+        draft = {"title": "Half", "audience": "false", "form": '{"at":"2099-01-01T10:00"}', "steps": []}
+        self.assertEqual(self.call("PUT", path, draft, by=self.lan)["campaign"]["state"], "draft")
+        self.assertEqual(self.call("GET", path)["definition"], draft)
+        self.assertEqual(self.call("GET", f"{path}/results")["entered"], 0)
+        c.ctl("campaign", "show", "unfinished")
+        self.call("PUT", f"{path}?dry_run=true", draft, 400)
+        self.call("PUT", path, draft | {"at": "now"}, 400)
+        self.call("POST", f"{path}/resume", None, 409)
+        self.call("PUT", path, campaign(form=draft["form"]))
+        self.assertEqual(self.call("GET", path)["definition"], campaign())
+        self.call("PUT", path, draft)
+        self.call("POST", f"{path}/end")
+        self.assertEqual(self.call("GET", f"{path}/results")["entered"], 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
