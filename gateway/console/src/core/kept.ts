@@ -1,4 +1,4 @@
-/** Questions that outlast a reload. They stay in this tab's storage until the session ends. Answers are never kept. */
+/** Questions and drafts outlast a reload in this tab's storage, until the session ends. Answers are never kept. */
 import { useState } from 'preact/hooks';
 import { session } from './session';
 

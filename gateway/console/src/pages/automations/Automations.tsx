@@ -31,7 +31,7 @@ function One({ view, name = '' }: { view: string; name?: string }): JSX.Element 
       const definition = start && !('lacks' in start) ? { ...start, title: proposals[template] } : { steps: [] };
       return (
         <Form {...setting} start={draftOf('', definition)} hasBegun={false}
-          takenNames={automations.map((one) => one.name)}>
+          takenNames={automations.flatMap((one) => [one.name, one.definition.title ?? one.name])}>
           <Full automations={automations} onDone={load.reload} />
         </Form>
       );
@@ -42,7 +42,8 @@ function One({ view, name = '' }: { view: string; name?: string }): JSX.Element 
       return <Empty icon={SearchX} title={t.missing}><Back kind="automations" /><Back kind="campaigns" /></Empty>;
     }
     if (view === 'saved') return <Results {...setting} kind="automations" name={name} listed={saved} />;
-    return <Form {...setting} start={draftOf(name, { take_back: '', ...saved.definition })} hasBegun takenNames={[]} />;
+    const start = draftOf(name, { take_back: '', ...saved.definition });
+    return <Form {...setting} start={start} stored={saved} hasBegun takenNames={[]} />;
   };
   return <Loaded load={load}>{page}</Loaded>;
 }

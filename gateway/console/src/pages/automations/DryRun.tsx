@@ -1,24 +1,28 @@
 /** Shows whom a definition would reach, and then saves it. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
-import { go } from '../../core/route';
+import { href } from '../../core/route';
 import { texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
+import { Check } from '../../ui/fields';
 import { Stat } from '../../ui/layout';
-import { Loaded, Notice, toast } from '../../ui/states';
-import { type DryRun, type Kind, pathOf, type Step } from './answers';
+import { Loaded, Notice } from '../../ui/states';
+import { type DryRun, pathOf, type Step } from './answers';
 import { Cost, TotalCost } from './Cost';
 import { CouponNotes } from './CouponNotes';
 import { budgetedCounter, budgetedCoupon, definitionOf, type Draft } from './draft';
+import type { Editing } from './editing';
 import { EntrantsNotice } from './Entrants';
 import { FaceValues } from './FaceValues';
 import type { Known } from './Guards';
 import { startText } from './Journey';
+import { withoutSuffix } from './naming';
 import { isGift, titleOf } from './parts';
-import { Remarks } from './Remarks';
+import { atCard } from './refusals';
+import { Remarks, twinIn } from './Remarks';
 import { allSteps, mostOf } from './tree';
 
 const t = texts({
@@ -40,7 +44,8 @@ const t = texts({
   start: ['Start', '启动'],
   schedule: ['Schedule it', '定时启动'],
   replace: ['Save the changes', '保存修改'],
-  saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
+  twin: ['These members get the same from another one, and would get it twice:', '这些会员已在下面这一项中获得相同内容，将会重复收到：'],
+  repeat: ['Send it a second time', '确认再发一次'],
 });
 
 function Outcome({ run, draft, hasBegun, known }: Props & { run: DryRun }): JSX.Element {
@@ -82,34 +87,44 @@ function Outcome({ run, draft, hasBegun, known }: Props & { run: DryRun }): JSX.
 }
 
 interface Props {
-  kind: Kind;
-  name: string;
+  editing: Editing;
   draft: Draft;
   hasBegun: boolean;
   known: Known;
+  onRefused: (error?: Error) => void;
   onClose: () => void;
 }
 
 export function DryRunDialog(props: Props): JSX.Element {
-  const { kind, name, draft, hasBegun, onClose } = props;
-  const [definition, path] = [definitionOf(draft), pathOf(name, kind)];
-  const title = titleOf(name, definition.title);
+  const { editing, draft, hasBegun, onRefused, onClose } = props;
+  const { kind, name, sent } = editing;
+  const definition = definitionOf(draft);
   // The input that was just left may still turn a display name into its code.
   const inputs = [JSON.stringify(definition), props.known.schema.version];
-  const run = useLoad((signal) => call<DryRun>('PUT', `${path}?dry_run=true`, definition, signal), inputs);
+  const check = (signal?: AbortSignal): Promise<DryRun> =>
+    call<DryRun>('PUT', `${pathOf(name, kind)}?dry_run=true`, definition, signal).catch(atCard(draft));
+  const run = useLoad(check, inputs);
   const [leavesOut, setLeavesOut] = useState(!hasBegun); // a new one lists those who have had its gift
-  const entrants = run.data?.automations;
+  const [repeats, setRepeats] = useState(false);
+  const [entrants, twin] = [run.data?.automations, twinIn(run.data?.notes_parts)];
   const save = useAction(async () => {
-    await call('PUT', entrants ? `${path}?leave_out=${leavesOut}` : path, definition);
-    toast(t.saved(title));
-    go(kind, 'saved', name);
+    // A colleague may have started the same while this dialog was open.
+    if (!hasBegun && !twin && !sent && twinIn((await check()).notes_parts)) return run.reload();
+    return editing.save(definition, entrants ? `&leave_out=${leavesOut}` : '').catch(atCard(draft));
   });
+  useEffect(() => onRefused(run.error ?? save.error), [run.error, save.error]);
   const text = hasBegun ? t.replace : (draft.at ?? 'now') === 'now' ? t.start : t.schedule;
-  const confirm = { ...save, text, disabled: !run.data };
+  const confirm = { ...save, text, disabled: !run.data || run.isLoading || (!!twin && !repeats) };
   return (
-    <Dialog title={t.title(title)} onClose={onClose} confirm={confirm}>
+    <Dialog title={t.title(titleOf(name, definition.title))} onClose={onClose} confirm={confirm}>
       <Loaded load={run}>{(data) => <Outcome {...props} run={data} />}</Loaded>
       {entrants && <EntrantsNotice entrants={entrants} leavesOut={leavesOut} onChange={setLeavesOut} />}
+      {twin && (
+        <Notice tone="warn">
+          <p>{t.twin} <a href={href(kind, 'saved', twin)}>{withoutSuffix(titleOf(twin)).replaceAll('_', ' ')}</a></p>
+          <Check label={t.repeat} checked={repeats} onChange={setRepeats} />
+        </Notice>
+      )}
     </Dialog>
   );
 }

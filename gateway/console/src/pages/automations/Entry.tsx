@@ -27,7 +27,10 @@ const t = texts({
   ],
   who: ['Send to', '发给谁'],
   rules: ['By rules', '自定义规则'],
-  drawn: ['The audience is drawn once, at the start.', '名单在活动开始时确定，之后不再变化。'],
+  drawn: [
+    'The audience is drawn once, at the start. Until then, it follows the saved audience.',
+    '名单在活动开始时确定，之后不再变化；开始之前，随已保存的人群变化。',
+  ],
   whenHint: ['A member enters as soon as this holds.', '会员一旦符合条件即进入。'],
   whenEmpty: ['Add a rule that says who enters.', '请添加进入规则。'],
   settings: ['Settings', '基本设置'],
@@ -83,6 +86,7 @@ interface Props {
   /** Members may have entered. */
   hasBegun: boolean;
   names: Names;
+  timeFault?: string;
   set: (part: Partial<Draft>) => void;
 }
 
@@ -149,7 +153,7 @@ function Dates({ draft: { starts, ends }, set }: Props): JSX.Element {
   );
 }
 
-function Start({ draft: { at = 'now' }, set }: Props): JSX.Element {
+function Start({ draft: { at = 'now' }, timeFault, set }: Props): JSX.Element {
   const [day = '', time] = at.split('T');
   const tomorrow = `${format.dateBefore(format.today(), -1)}T10:00`;
   return (
@@ -158,7 +162,7 @@ function Start({ draft: { at = 'now' }, set }: Props): JSX.Element {
         onChange={(kind) => set({ at: kind === 'now' ? kind : tomorrow })} />
       {time && <Entry type="date" label={words.starts} value={day} onChange={(to) => set({ at: `${to}T${time}` })} />}
       {time && (
-        <Field label={t.time}>
+        <Field label={t.time} fault={timeFault}>
           <Select label={t.time} value={time} options={HALF_HOURS.slice(0, -1)}
             onChange={(to) => set({ at: `${day}T${to}` })} />
         </Field>

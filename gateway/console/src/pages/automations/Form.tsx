@@ -1,28 +1,28 @@
 /** The editor of an automation or a campaign. Only the dialog of its check can start it. */
 import { Play } from 'lucide-preact';
 import type { JSX, RenderableProps } from 'preact';
-import { useState } from 'preact/hooks';
-import { call } from '../../core/api';
-import * as format from '../../core/format';
+import { useEffect, useState } from 'preact/hooks';
+import { ApiError } from '../../core/api';
 import { useAction } from '../../core/load';
-import { go } from '../../core/route';
 import { common, sentences, texts } from '../../core/texts';
 import type { Names } from '../../editor/names';
 import { Button, Dialog } from '../../ui/controls';
 import { Badge } from '../../ui/data';
 import { Entry } from '../../ui/fields';
 import { Card, Page } from '../../ui/layout';
-import { Failure, Notice, toast } from '../../ui/states';
-import { useDraft } from '../audiences/draft';
+import { Refusal } from '../../ui/Refusal';
+import { Notice } from '../../ui/states';
 import type { Messaging } from '../messages/answers';
-import { pathOf, type Webhook } from './answers';
+import type { Webhook } from './answers';
 import { Condition } from './Condition';
 import { CouponNotes } from './CouponNotes';
-import { definitionOf, type Draft, faultsOf, faultsOfStep, nameOf, type StepDraft } from './draft';
+import { definitionOf, type Draft, faultOfTime, faultsOf, faultsOfStep, type StepDraft, storedDraftOf } from './draft';
 import { DryRunDialog } from './DryRun';
+import { type Stored, useEditing } from './editing';
 import { EntryPanel, ownLimit } from './Entry';
 import { ENTRY, EXIT, Journey } from './Journey';
 import { Back, titleOf, words } from './parts';
+import { atCard, Misfit, TIME, TITLE } from './refusals';
 import { type Action, Gap, newStep, StepPanel } from './Steps';
 import { allSteps, giftsBefore, laneKey, listOf, mapLists, mapSteps } from './tree';
 
@@ -30,7 +30,6 @@ const t = texts({
   start: ['Check and start…', '检查并启动…'],
   save: ['Check and save…', '检查并保存…'],
   keep: ['Save as a draft', '存为草稿'],
-  timeless: ['A draft keeps no time. Choose it again when you start.', '草稿不保存开始时间，启动时请重新选择。'],
   campaign: ['New campaign', '新建活动'],
   unfinished: ['Something is missing', '还有内容需要完善'],
   journey: ['Journey', '流程'],
@@ -49,37 +48,54 @@ export interface Setting extends Messaging {
 
 interface Props extends Setting {
   start: Draft;
+  /** Absent: it is new. */
+  stored?: Stored;
   /** Members may have entered. */
   hasBegun: boolean;
-  /** Of the other automations. */
+  /** The names and titles of the other automations. */
   takenNames: string[];
 }
 
-/** The month and the day, and letters that tell the campaigns of 2,000 shops apart. */
-const newSuffix = (): string => `${format.today().slice(5).replace('-', '')}_${Math.random().toString(36).slice(2, 7)}`;
-
-export function Form({ start, hasBegun, takenNames, children, ...setting }: RenderableProps<Props>): JSX.Element {
+export function Form(props: RenderableProps<Props>): JSX.Element {
+  const { start, stored, hasBegun, takenNames, children, ...setting } = props;
   const { names, webhooks, templates, onSchema } = setting;
-  const [text, setText] = useDraft(JSON.stringify(start));
-  const [suffix] = useState(newSuffix);
+  const editing = useEditing(start, stored, names);
+  const [refusal, setRefusal] = useState<Misfit>();
   const [isChecking, setChecking] = useState(false);
   const [open, setOpen] = useState(ENTRY);
   /** Where the choice of a new step stands. Absent: at the end. */
   const [place, setPlace] = useState<{ key: string; index: number }>();
-  const draft = JSON.parse(text) as Draft;
+  const { draft, kind, name, sent } = editing;
   const { steps } = draft;
-  const kind = draft.at === undefined ? 'automations' : 'campaigns';
-  const set = (part: Partial<Draft>): void => setText(JSON.stringify({ ...draft, ...part }));
+  const set = (part: Partial<Draft>): void => {
+    setRefusal(undefined);
+    editing.set(part);
+  };
   const [all, saved] = [allSteps(steps), hasBegun ? allSteps(start.steps) : []];
-  const faults = faultsOf(draft, takenNames, saved);
-  const whole = { ...draft, name: nameOf(draft, suffix), budget: draft.budget || String(ownLimit(draft) || '') };
+  const faults = faultsOf(draft, sent ? [] : takenNames, saved, stored?.definition.at);
+  const whole = { ...draft, name, budget: draft.budget || String(ownLimit(draft) || '') };
+  const refusedAt = (where: string): string | undefined => (refusal?.place === where ? refusal.fault : undefined);
+  const timeFault = faultOfTime(draft, stored?.definition.at) ?? refusedAt(TIME);
+  const onRefused = (error?: Error): void => {
+    if (!(error instanceof Misfit) || !error.place) return;
+    setRefusal(error);
+    setOpen(error.place === TIME || error.place === TITLE ? ENTRY : error.place);
+  };
   const close = (): void => setChecking(false);
-  const keep = useAction(async () => {
-    if (faults.length > 0) return setChecking(true);
-    await call('PUT', pathOf(whole.name, kind), { ...definitionOf(whole), at: undefined });
-    if (draft.at !== 'now') toast(t.timeless);
-    go(kind, 'saved', whole.name);
+  const check = useAction(async () => {
+    if (timeFault) setOpen(ENTRY);
+    setChecking(!(await editing.hasArrived(definitionOf(whole))));
   });
+  const keep = useAction(async () => {
+    if (!draft.title.trim()) return setChecking(true);
+    const isWhole = faultsOf(draft, [], [], draft.at).length === 0;
+    const unfinished = (error?: unknown): Promise<void> => {
+      if (error && !(error instanceof ApiError && error.status === 400)) throw error as Error;
+      return editing.save(storedDraftOf(draft, false));
+    };
+    return (isWhole ? editing.save(storedDraftOf(whole, true)).catch(unfinished) : unfinished()).catch(atCard(whole));
+  });
+  useEffect(() => void editing.hasArrived(definitionOf(whole)), []);
 
   const gapOf = (key: string, index: number, depth: number): JSX.Element => {
     const add = (action: Action): void => {
@@ -123,17 +139,18 @@ export function Form({ start, hasBegun, takenNames, children, ...setting }: Rend
     </Card>
   );
   const opened = all.find(({ id }) => id === open);
-  const panel =
-    opened ? stepPanel(opened) : open === EXIT ? exitPanel : <EntryPanel {...{ draft, hasBegun, names, set }} />;
+  const entryPanel = <EntryPanel {...{ draft, hasBegun, names, timeFault, set }} />;
+  const panel = opened ? stepPanel(opened) : open === EXIT ? exitPanel : entryPanel;
   const faultOf = (id: string): JSX.Element | undefined => {
     const step = all.find((one) => one.id === id);
     const fault = step && faultsOfStep(step, all.slice(0, all.indexOf(step)))[0];
+    if (refusedAt(id)) return <p class="field-fault small">{refusedAt(id)}</p>;
     return fault ? <div><Badge tone="warn">{fault}</Badge></div> : undefined;
   };
   const actions = (
     <>
       {kind === 'campaigns' && !hasBegun && <Button busy={keep.isBusy} onClick={keep.run}>{t.keep}</Button>}
-      <Button kind="primary" icon={Play} onClick={() => setChecking(true)}>{hasBegun ? t.save : t.start}</Button>
+      <Button kind="primary" icon={Play} onClick={check.run}>{hasBegun ? t.save : t.start}</Button>
     </>
   );
   const title =
@@ -141,9 +158,10 @@ export function Form({ start, hasBegun, takenNames, children, ...setting }: Rend
   return (
     <Page title={title} hint={<Back kind={kind} />} actions={actions}>
       {children}
-      {keep.error && <Failure error={keep.error} />}
+      <Refusal error={keep.error} run={keep.run} />
       <div class="automations-title">
-        <Entry label={common.name} value={draft.title} onChange={(typed) => set({ title: typed })} />
+        <Entry label={common.name} value={draft.title} fault={refusedAt(TITLE)}
+          onChange={(typed) => set({ title: typed })} />
       </div>
       <Journey {...{ draft, open, panel, gapOf }} title={t.journey} hint={sentences(t.hint, hasBegun && t.fixed)}
         onOpen={setOpen} noteOf={(id, lane) => !lane && faultOf(id)}
@@ -154,7 +172,7 @@ export function Form({ start, hasBegun, takenNames, children, ...setting }: Rend
         </Dialog>
       )}
       {isChecking && faults.length === 0 && (
-        <DryRunDialog {...{ kind, hasBegun }} name={whole.name} draft={whole}
+        <DryRunDialog {...{ editing, hasBegun, onRefused }} draft={whole}
           known={{ schema: names.schema, webhooks, onSchema }} onClose={close} />
       )}
     </Page>

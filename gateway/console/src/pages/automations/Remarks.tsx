@@ -1,6 +1,6 @@
 /** The notes of a dry run or of an automation's figures. */
 import type { JSX } from 'preact';
-import { hasCode, type Parts, reworded } from '../../core/parts';
+import { argsOf, hasCode, type Parts, reworded } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { language } from '../../core/settings';
 import { Notice } from '../../ui/states';
@@ -32,6 +32,10 @@ const ENGLISH: Record<string, string> = {
   gateway_reports_failure: 'A step fails. Tell your operator: $2',
 };
 
+/** The name of a campaign or an automation that gives the same to the same members. */
+export const twinIn = (notes: Parts[] = []): string | undefined =>
+  (argsOf(notes.flat(), 'campaign_has_twin') ?? argsOf(notes.flat(), 'automation_has_twin'))?.[0];
+
 function Remark({ note, parts = [{ text: note }] }: { note: string; parts?: Parts }): JSX.Element {
   const warns =
     hasCode(parts, ...Object.keys(ENGLISH)) && !hasCode(parts, 'present_matches_left_out', 'runs_keep_steps');
@@ -57,7 +61,7 @@ interface Props {
 export function Remarks({ notes, parts, steps, webhooks }: Props): JSX.Element {
   return (
     <>
-      {notes.map((note, i) => <Remark key={note} note={note} parts={parts?.[i]} />)}
+      {notes.map((note, i) => !twinIn(parts?.slice(i, i + 1)) && <Remark key={note} note={note} parts={parts?.[i]} />)}
       <UnansweredOf steps={steps} webhooks={webhooks} />
     </>
   );

@@ -4,7 +4,7 @@ import { get } from '../../core/api';
 
 /** Of either kind. A campaign has `audience` and `at` in place of `when`, `once` and `from`. */
 export type Definition = Partial<AutomationDefinition> & Pick<AutomationDefinition, 'steps'> &
-  { audience?: string; at?: string };
+  { audience?: string; at?: string; form?: string };
 export type Step = Definition['steps'][number];
 export type DryRun = AutomationDryRun;
 export type Report = Automation;
@@ -16,5 +16,5 @@ export type { Campaign };
 export type Kind = 'automations' | 'campaigns';
 
 export const pathOf = (name: string, kind: Kind = 'automations'): string => `/v1/${kind}/${encodeURIComponent(name)}`;
-export const readAutomations = (signal: AbortSignal): Promise<Automations> => get('/v1/automations', signal);
+export const readAutomations = (signal?: AbortSignal): Promise<Automations> => get('/v1/automations', signal);
 export const waitingIn = ({ steps }: Report): number => steps.reduce((sum, step) => sum + step.waiting, 0);

@@ -1,6 +1,6 @@
 /** A definition while it is edited. Values are kept as they were typed. */
 import type { TemplateDefinition } from 'openapi';
-import { today } from '../../core/format';
+import { time, today } from '../../core/format';
 import { isCoupon, type Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { type Grant, lacksLength } from '../../ui/gifts';
@@ -38,6 +38,7 @@ const t = texts({
   change: ['Complete each change.', '请补全每项操作。'],
   amount: ['The amount is a whole number above 0.', '数量须为正整数。'],
   dates: ['Choose days that are not past.', '请选择活动日期，且不能早于今天。'],
+  past: ['This time has passed. Choose a later one.', '该时间已过，请选择之后的时间。'],
   order: ['The last day is before the first.', '截止日期不能早于开始日期。'],
   param: [
     'The console cannot keep the order of numbered variables. Edit this definition with oneidctl.',
@@ -139,9 +140,17 @@ export function stepDraftOf({ add, coupon, grant, tag, untag, set, unset, send, 
   };
 }
 
+/** Any program may have stored it. */
+function formOf(form = '{}'): Partial<Draft> {
+  try {
+    return { ...(JSON.parse(form) as Partial<Draft>) };
+  } catch {
+    return {};
+  }
+}
+
 /** A campaign that is a draft is proposed to start at once. An audience without rules has all members. */
-export const draftOf = (name: string, { audience, ...definition }: Definition): Draft => ({
-  name,
+export const draftOf = (name: string, { audience, form, ...definition }: Definition): Draft => ({
   ...definition,
   title: definition.title ?? name,
   when: audience === 'true' ? '' : (audience ?? definition.when ?? ''),
@@ -155,6 +164,8 @@ export const draftOf = (name: string, { audience, ...definition }: Definition): 
   brake: definition.brake?.replace('/d', ''),
   counter: Object.keys(definition.budget ?? {})[0],
   steps: definition.steps.map(stepDraftOf),
+  ...formOf(form),
+  name,
 });
 
 /** A key that the form does not know stays. */
@@ -238,8 +249,18 @@ export const definitionOf = (draft: Draft): Definition => ({
   exit: draft.exit.trim() || undefined,
   control: Number(draft.control),
   budget: draft.budget ? { [budgetedCounter(draft) ?? '']: Number(draft.budget) } : undefined,
-  steps: draft.steps.map(stepOf),
+  steps: draft.steps.map((step, i) => stepOf(i > 0 || canBeLate(draft) ? step : { ...step, skip_after: undefined })),
 });
+
+/** A member takes an automation's first step as she enters, unless it has a wait. */
+const canBeLate = ({ at, ends, steps }: Draft): boolean => (at ?? ends ?? steps[0]?.wait) !== undefined;
+
+/** A campaign as a draft. Its `form` has the chosen time, or else all inputs, if they are no valid definition yet. */
+export function storedDraftOf(draft: Draft, isWhole: boolean): Definition {
+  const { title, at } = draft;
+  if (!isWhole) return { title: title.trim(), audience: 'false', steps: [], form: JSON.stringify(draft) };
+  return { ...definitionOf(draft), at: undefined, form: at === 'now' ? undefined : JSON.stringify({ at }) };
+}
 
 /** The number and the unit of `7d` or `100/min`. */
 export function partsOf(quantity: string): [amount: string, unit: string] {
@@ -276,17 +297,23 @@ export function faultsOfStep({ changes, lanes, ...step }: StepDraft, earlier: St
   ].filter((fault) => fault !== false);
 }
 
+/** `kept` is the start that is stored, which an edit may keep. The present minute has not passed. */
+export function faultOfTime({ at = 'now' }: Draft, kept?: string): string | undefined {
+  if (at === 'now' || at === kept) return undefined;
+  return at.startsWith('T') ? t.dates : at.replace('T', ' ') < time(Date.now()) ? t.past : undefined;
+}
+
 /** The inputs that cannot be sent yet, in the user's language. The dry run checks all else. `saved` is flat. */
-export function faultsOf(draft: Draft, takenNames: string[], saved: StepDraft[]): string[] {
+export function faultsOf(draft: Draft, takenNames: string[], saved: StepDraft[], keptAt?: string): string[] {
   const { starts, ends, at } = draft;
   const steps = allSteps(draft.steps);
-  const day = at === 'now' ? undefined : at?.split('T')[0];
   const kept = saved.filter((old) => steps.some(({ name }) => name.trim() === old.name)).length;
   return [
     !draft.title.trim() && t.title,
     takenNames.includes(draft.title.trim()) && t.taken,
     at === undefined && !draft.when.trim() && t.when,
-    [starts, ends, day].some((one) => one === '' || (one && saved.length === 0 && one < today())) && t.dates,
+    faultOfTime(draft, keptAt) ?? false,
+    [starts, ends].some((one) => one === '' || (one && saved.length === 0 && one < today())) && t.dates,
     Boolean(starts && ends && ends < starts) && t.order,
     (hasBlank(draft.when) || hasBlank(draft.exit)) && t.blank,
     !/^\d{0,2}$/.test(draft.control) && t.control,

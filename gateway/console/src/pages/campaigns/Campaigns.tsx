@@ -51,11 +51,12 @@ function newDraft(setting: Setting, starter?: string, audience?: string): Draft 
 
 function Edit({ name, copies, ...setting }: Setting & { name: string; copies: boolean }): JSX.Element {
   const load = useLoad((signal) => get<Report>(pathOf(name, 'campaigns'), signal), []);
-  const form = ({ state, definition, entered }: Report): JSX.Element => {
+  const form = ({ state, definition, entered, campaign }: Report): JSX.Element => {
     const saved = draftOf(name, definition);
     const start = copies ? { ...saved, name: '', title: t.copy(saved.title), at: 'now' } : saved;
     const hasBegun = !copies && (state === 'running' || entered > 0);
-    return <Form {...setting} {...{ start, hasBegun }} takenNames={[]} />;
+    const stored = copies ? undefined : { version: campaign?.version ?? 0, definition };
+    return <Form {...setting} {...{ start, stored, hasBegun }} takenNames={[]} />;
   };
   return <Loaded load={load}>{form}</Loaded>;
 }
