@@ -103,8 +103,15 @@ struct oneid_call *campaigns_define(struct oneid_client *c, const char *name, ui
                   CHANGE(.replaces = version, .text = lend(text)), monthly, deadline_ms);
 }
 
-struct oneid_call *campaigns_pause(struct oneid_client *c, const char *name, uint64_t version,
-                                   const char *reason, uint32_t deadline_ms)
+struct oneid_call *campaigns_pause(struct oneid_client *c, const char *name, const char *reason,
+                                   uint32_t deadline_ms)
+{
+    return campaigns_pause_version(c, name, 0, reason, deadline_ms);
+}
+
+struct oneid_call *campaigns_pause_version(struct oneid_client *c, const char *name,
+                                           uint64_t version, const char *reason,
+                                           uint32_t deadline_ms)
 {
     return change(c, REQUEST_CAMPAIGN_PAUSE, name,
                   CHANGE(.replaces = version, .text = lend(reason)), NULL, deadline_ms);

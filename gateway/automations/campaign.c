@@ -309,7 +309,7 @@ static void give_up(struct campaign *c, enum timetable_job job)
                                                      "campaigns ('%s'); check it, and resume it"),
                        c->sponsor + strlen(ACCOUNT_SOURCE_PREFIX));
     log_event(c->runner->g->log, LOG_LEVEL_WARN, "campaign_given_up", "campaign=%s", c->name);
-    ask(c, campaigns_pause(c->runner->g->client, c->name, 0, reason, 0), on_changed);
+    ask(c, campaigns_pause(c->runner->g->client, c->name, reason, 0), on_changed);
 }
 
 /* A new account takes a second to reach this gateway, so a missing one gets two more looks. */

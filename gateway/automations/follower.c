@@ -93,10 +93,9 @@ static void ask(struct follower *f, struct oneid_call *call, oneid_cb cb)
 
 static void ask_to_pause(struct follower *f, const char *reason, oneid_cb cb)
 {
-    struct oneid_client *client = f->runner->g->client;
     ask(f,
-        f->stored ? oneid_automation_pause(client, f->name, reason, 0)
-                  : campaigns_pause(client, f->name, 0, reason, 0),
+        (f->stored ? oneid_automation_pause : campaigns_pause)(f->runner->g->client, f->name,
+                                                               reason, 0),
         cb);
 }
 

@@ -247,9 +247,10 @@ void reads_campaign_pause(struct exchange *x)
 {
     struct ask *a = ask_begin(x, "reason, version");
     if (a)
-        ask_call(
-            a, campaigns_pause(exchange_client(x), name_of(a), replaced_by(a), a->query.reason, 0),
-            write_change);
+        ask_call(a,
+                 campaigns_pause_version(exchange_client(x), name_of(a), replaced_by(a),
+                                         a->query.reason, 0),
+                 write_change);
 }
 
 static void resume(struct ask *a)

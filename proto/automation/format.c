@@ -183,6 +183,6 @@ void automation_emit(struct emit *e, const char *key, const struct automation *a
         emit_integer(e, a->counter, a->budget);
         emit_end(e);
     }
-    emit_steps(e, "steps", a->steps, a->steps + a->n_steps);
+    emit_steps(e, "steps", a->steps, a->steps + (a->is_unfinished ? 0 : a->n_steps));
     emit_end(e);
 }

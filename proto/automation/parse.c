@@ -545,8 +545,10 @@ static void read_definition(struct config_node n, void *ctx)
     a->exit = automation_read_optional(n, "exit", AUTOMATION_TEXT_MAX);
     a->control = (uint32_t)config_int(config_get(n, "control"), 0, 99, 0);
     struct config_node steps = config_get(n, "steps");
-    if ((a->form && config_is_list(steps) && config_count(steps) == 0) ||
-        !automation_read_tree(steps, a))
+    a->is_unfinished = a->form && config_is_list(steps) && config_count(steps) == 0;
+    if (a->is_unfinished && (a->steps = config_doc_alloc(n.doc, 1, sizeof *a->steps)))
+        a->steps[a->n_steps++].name = "unfinished";
+    if (a->is_unfinished || !automation_read_tree(steps, a))
         return;
     read_budget(config_get(n, "budget"), a);
     if (a->is_campaign &&

@@ -369,11 +369,7 @@ Oneid__V1__Campaign *campaign_definition_plan(struct gather *g, struct bytes tex
                                .title = campaign_text(&g->arena, bytes_of_str(a.title)),
                                .text = campaign_text(&g->arena, a.text),
                                .audience = has_begun ? old->audience : audience_of(g, &a, scope)};
-    if (set_start(g, &a, old, c) != ERR_OK)
-        return NULL;
-    if (a.n_steps == 0) /* an unfinished draft */
-        return c;
-    if (!campaign_definition_write_out(g, c) ||
+    if (set_start(g, &a, old, c) != ERR_OK || !campaign_definition_write_out(g, c) ||
         automation_check_posts(&a, g->catalogue->rules, &g->err) != ERR_OK)
         return NULL;
     if (old ? old->is_limited : is_limited)

@@ -87,7 +87,8 @@ class CampaignEditsTest(unittest.TestCase):
             return (datetime.now(UTC) + timedelta(hours=8, **span)).strftime("%FT%T")
 
         for query in ("", "?dry_run=true"):
-            self.assertIn("it has passed", self.refusal("PUT", f"campaigns/past{query}", campaign(at=at(minutes=-2)), 400))
+            said = self.refusal("PUT", f"campaigns/past{query}", campaign(at=at(minutes=-2)), 400)
+            self.assertIn("it has passed", said)
         self.call("PUT", "campaigns/present", campaign("age = 1", at(), steps=[LATER]))
         self.cluster.wait(lambda: self.call("GET", "campaigns/present")["entered"] == 1, "it starts")
 
@@ -134,7 +135,7 @@ class CampaignEditsTest(unittest.TestCase):
         self.assertEqual(self.call("GET", path)["definition"], draft)
         self.assertEqual(self.call("GET", f"{path}/results")["entered"], 0)
         c.ctl("campaign", "show", "unfinished")
-        self.call("PUT", f"{path}?dry_run=true", draft, 400)
+        self.assertEqual(self.call("PUT", f"{path}?dry_run=true", draft)["begin"], 0)
         self.call("PUT", path, draft | {"at": "now"}, 400)
         self.call("POST", f"{path}/resume", None, 409)
         self.call("PUT", path, campaign(form=draft["form"]))

@@ -134,7 +134,7 @@ class CampaignFormTest(ConsoleTest):
         b.fill("Audience and time", "nothing = 1")
         b.click(START)
         b.see("Audience and time: unknown")
-        self.assertNotRegex(b.find("dialog").text, r"column|audience:|:1:")
+        self.assertNotRegex(b.find("form").text, r"column|audience:|:1:")
         b.click("Cancel")
 
     def start_one_automation(self, b):

@@ -38,8 +38,11 @@ struct oneid_call *campaigns_define(struct oneid_client *c, const char *name, ui
                                     const char *text, const char *monthly, bool is_dry_run,
                                     uint32_t deadline_ms);
 /* Role writer. `reason` may be NULL. A paused one keeps its reason. */
-struct oneid_call *campaigns_pause(struct oneid_client *c, const char *name, uint64_t version,
-                                   const char *reason, uint32_t deadline_ms);
+struct oneid_call *campaigns_pause(struct oneid_client *c, const char *name, const char *reason,
+                                   uint32_t deadline_ms);
+struct oneid_call *campaigns_pause_version(struct oneid_client *c, const char *name,
+                                           uint64_t version, const char *reason,
+                                           uint32_t deadline_ms);
 /* Role admin. The codes are added to its `skips`. */
 struct oneid_call *campaigns_resume(struct oneid_client *c, const char *name, uint64_t version,
                                     const char *const *skips, size_t n_skips, const char *monthly,

@@ -62,10 +62,12 @@ enum error_code campaigns_start_show(struct review *review, const struct oneid_r
     const Oneid__V1__Campaign *c = campaigns_first(r);
     struct automation a;
     const enum error_code rc = campaigns_read_row(r, arena, &a, err);
-    if (rc == ERR_OK)
-        review_start_campaign(review, arena, &a, campaign_state_name(c->state),
-                              kept(arena, c->reason), c->started_ms, config);
-    return rc;
+    if (rc != ERR_OK)
+        return rc;
+    review_start_campaign(review, arena, &a, campaign_state_name(c->state), kept(arena, c->reason),
+                          c->started_ms, config);
+    review->version = c->version;
+    return ERR_OK;
 }
 
 enum error_code campaigns_start_dry_run(struct review *review, const struct oneid_result *r,
@@ -78,8 +80,6 @@ enum error_code campaigns_start_dry_run(struct review *review, const struct onei
         return rc;
     const Oneid__V1__Campaign *c = campaigns_first(r);
     const char *given = a.when;
-    if (a.n_steps == 0)
-        return error_set(err, ERR_INVALID, "steps: an unfinished draft has none; add them first");
     /* After the start, only the row has the rules that the audience's names stood for. */
     if ((*c->scope && !is_scoped) || !strstr(c->audience, given))
         a.when = kept(arena, c->audience);

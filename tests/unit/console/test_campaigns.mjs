@@ -129,10 +129,22 @@ test('a step whose numbered variables would be reordered cannot be saved', () =>
 });
 
 test('a new campaign needs a day that is not past, and an automation days that are in order', () => {
-  for (const dates of [{ at: 'T10:00' }, { at: '2027-03-07T10:00' }, { ends: '' }, { starts: '' },
-    { ends: '2027-03-07' }, { starts: '2027-03-09', ends: '2027-03-08' }]) {
+  for (const dates of [{ at: 'T10:00' }, { at: '2027-03-07T10:00' }, { at: '2027-03-08T00:30' }, { ends: '' },
+    { starts: '' }, { ends: '2027-03-07' }, { starts: '2027-03-09', ends: '2027-03-08' }]) {
     assert.equal(faultsOf({ ...campaign(), ...dates }, [], []).length, 1, JSON.stringify(dates));
   }
+});
+
+test('a campaign may start in the present minute, and an edit may keep a start that has passed', () => {
+  assert.deepEqual(faultsOf({ ...campaign(), at: '2027-03-08T01:00' }, [], []), []);
+  assert.deepEqual(faultsOf({ ...campaign(), at: '2027-03-01T10:00' }, [], [], '2027-03-01T10:00'), []);
+});
+
+test('only a first step that cannot be late loses its skip', () => {
+  const skips = (keys, wait) => definitionOf(draftOf('', { ...keys, steps: ['a', 'b'].map((name) =>
+    ({ name, wait, skip_after: '3d', tag: ['x'] })) })).steps.map((step) => step.skip_after);
+  assert.deepEqual(skips({ when: 'true' }), [undefined, '3d']);
+  assert.deepEqual([skips({ when: 'true' }, '1d'), skips({ audience: 'true' })].flat(), ['3d', '3d', '3d', '3d']);
 });
 
 test('a provider’s code is explained, and stays visible', () => {

@@ -210,7 +210,7 @@ int campaign_show_results(struct session *s, const struct options *o)
 static int hold(struct session *s, const struct options *o)
 {
     return change(s, o,
-                  campaigns_pause(s->client, o->args[1], 0, o->n_args > 2 ? o->args[2] : NULL, 0));
+                  campaigns_pause(s->client, o->args[1], o->n_args > 2 ? o->args[2] : NULL, 0));
 }
 
 static int resume(struct session *s, const struct options *o)

@@ -150,9 +150,9 @@ struct automation {
     const char *event;
     const char *field; /* of the event, which has the name: "automation" or "campaign" */
     bool is_campaign;
-    const char *at; /* "now", or a local time such as "2027-03-08T10:00"; NULL: a draft */
-    const char
-        *form; /* the console's unfinished inputs. Only a draft has them, and may lack steps */
+    const char *at;     /* "now", or a local time such as "2027-03-08T10:00"; NULL: a draft */
+    const char *form;   /* the console's unfinished inputs; only a draft has them */
+    bool is_unfinished; /* its text has a `form` and no steps; `steps` has one that does nothing */
     /* Expressions read only the records since this day; 0: all. Set it to the day of the
      * campaign's start, unless the cluster is about to drop that day's records. */
     int32_t first_day;

@@ -312,7 +312,7 @@ export function faultsOf(draft: Draft, takenNames: string[], saved: StepDraft[],
     !draft.title.trim() && t.title,
     takenNames.includes(draft.title.trim()) && t.taken,
     at === undefined && !draft.when.trim() && t.when,
-    faultOfTime(draft, keptAt) ?? false,
+    faultOfTime(draft, keptAt),
     [starts, ends].some((one) => one === '' || (one && saved.length === 0 && one < today())) && t.dates,
     Boolean(starts && ends && ends < starts) && t.order,
     (hasBlank(draft.when) || hasBlank(draft.exit)) && t.blank,
@@ -325,5 +325,5 @@ export function faultsOf(draft: Draft, takenNames: string[], saved: StepDraft[],
     steps.length === 0 && t.steps,
     kept < saved.length && kept < steps.length && t.both,
     ...steps.flatMap((step, i) => faultsOfStep(step, steps.slice(0, i)).map((fault) => t.step(step.name, fault))),
-  ].filter((fault) => fault !== false);
+  ].filter((fault) => typeof fault === 'string');
 }

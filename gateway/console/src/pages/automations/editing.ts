@@ -37,8 +37,9 @@ export interface Editing extends State {
   kind: Kind;
   name: string;
   set: (part: Partial<Draft>) => void;
-  /** Both open the saved thing when they succeed. `hasArrived` looks whether `sent` was this definition, and is stored. */
+  /** Opens the saved thing afterwards. */
   save: (definition: Definition, query?: string) => Promise<void>;
+  /** Opens it, if this definition was sent and is stored. */
   hasArrived: (definition: Definition) => Promise<boolean>;
 }
 

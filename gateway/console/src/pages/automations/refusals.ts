@@ -40,7 +40,7 @@ const t = texts({
   grant_not_declared: ['This level or card does not exist. Choose another.', '没有这个等级或会员卡，请另选一个。'],
   no_such_template: ['The template “$1” was deleted. Choose another.', '模板“$1”已被删除，请另选一个。'],
   run_lacks_coupon: ['The template names a coupon, but no earlier step gives one.', '模板用到了优惠券，但前面的步骤没有发券。'],
-  run_lacks_order: ['The template names an order, so members must enter once for each order.', '模板用到了订单，进入频次须为“每笔订单一次”。'],
+  run_lacks_order: ['The template names an order, so it needs one run for each order.', '模板用到了订单，进入频次须为“每笔订单一次”。'],
   run_needs_order: ['“Once for each order” needs orders in the schema.', '“每笔订单一次”需要数据模型中有订单。'],
   offer_never_fits: [
     'The coupon’s name has $2 characters, but the template has room for $4.',
@@ -77,7 +77,8 @@ export const atCard = (draft: Draft) => (error: unknown): never => {
   const all = error.parts ?? [{ text: error.message }];
   const parts = all.slice(Math.max(0, all.findIndex(({ code }) => code && code !== 'in_step')));
   const own = parts.find(({ code }) => code && code in t);
-  const wording = (code: string) => (code in t ? textOf(t, code) : language.value === 'zh' ? chineseOf(code) : undefined);
+  const wording = (code: string) =>
+    (code in t ? textOf(t, code) : language.value === 'zh' ? chineseOf(code) : undefined);
   const said = own ? reworded([own], wording, false) : withoutColumn(parts.map(({ text }) => text).join(''), parts);
   const fault = said.replace(/^\S+:\d+:\d+: |[;:] [^;:]*(oneidctl|\.yml).*/g, '');
   const place = placeOf(draft, all, all[0]?.text ?? '');
