@@ -168,11 +168,12 @@ def send_a_campaign(r):
         return text["done"] + text["skipped"] + text["control"] >= sleepers and (gift, text)
 
     definition = r.json("campaign", "show", name)["definition"]
-    assert (definition["audience"], definition["control"]) == (rule, 10), definition
+    assert (definition["audience"], definition["control"]) == (f"segment({audience})", 10), definition
     gift, text = r.browser.wait(served_steps, "all are served")
     assert gift["done"] > text["done"] > 0 and gift["control"] > 0 and text["reasons"]["no_consent"] > 0, (gift, text)
     r.follow_section()
-    r.browser.see(r.json("campaign", "show", "comeback")["definition"]["at"].replace("T", " "))
+    started = datetime.datetime.fromisoformat(r.json("campaign", "show", "comeback")["campaign"]["at"])
+    r.browser.see(f"{started.astimezone(now().tzinfo):%F %R}")
     assert not re.search(r"。 \S+。|¥[\d,]+\.\d\b", r.browser.text()), r.browser.text()
 
 
