@@ -145,6 +145,7 @@ static const struct route ROUTES[] = {
     {"PUT", "/v1/segments/{name}", SOURCE_DEFINE, reads_define, ROUTE_DRY_URL, NULL, NULL},
     {"DELETE", "/v1/segments/{name}", SOURCE_DEFINE, reads_drop, 0, NULL, NULL},
     {"GET", "/v1/segments/{name}/sizes", SOURCE_READ, reads_sizes, 0, NULL, NULL},
+    {"GET", "/v1/uses/{kind}/{name}", SOURCE_READ, reads_uses, 0, NULL, NULL},
     {"GET", "/v1/sizes", SOURCE_READ, reads_sizes, 0, NULL, NULL},
     {"GET", "/v1/allowances", SOURCE_READ, allowance_show, 0, NULL, NULL},
     {"GET", "/v1/my/sales", SOURCE_READ, reads_my_sales, 0, NULL, NULL},

@@ -208,7 +208,8 @@ class DescriptionTest(unittest.TestCase):
 
     def try_route(self, api, method, path):
         """One valid request, and one without a key where the route needs one."""
-        url = path.format(key=api.key if path.endswith("/settings") else "member:m1", space="s", name="vips")
+        url = path.format(key=api.key if path.endswith("/settings") else "member:m1", space="s", name="vips",
+                          kind="segments")
         operation = api.description["paths"][path][method.lower()]
         call = {"type": "track", "event": "order", "userId": "u1", "groupId": "g", "previousId": "p", "messageId": path}
         record = {"type": "track", "event": "order", "time": TS, "distinct_id": "u1", "identities": {"$identity_mobile": "13900001111"}}

@@ -165,6 +165,7 @@ ROUTES = {
        for method in ("PUT", "DELETE") for kind in ("segments", "traits", "automations", "reports", "coupon-kinds")},
     "GET /v1/segments/{name}/sizes": DENIED,
     "GET /v1/sizes": DENIED,
+    "GET /v1/uses/{kind}/{name}": DENIED,
     **{route: rule for kind in ("predictions", "recommenders") for route, rule in (
         (f"GET /v1/{kind}", alike()), (f"GET /v1/{kind}/{{name}}", alike(status=404)),
         (f"PUT /v1/{kind}/{{name}}", DENIED), (f"DELETE /v1/{kind}/{{name}}", DENIED),

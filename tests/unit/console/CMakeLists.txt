@@ -18,6 +18,8 @@ if(ONEID_NODE AND EXISTS ${PROJECT_SOURCE_DIR}/gateway/console/node_modules/esbu
     add_test(NAME test_console_reasons COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_reasons.mjs)
     add_test(NAME test_console_translation
         COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_chinese.mjs $<TARGET_FILE:codes_probe>)
+    add_test(NAME test_console_refusals
+        COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_refusals.mjs $<TARGET_FILE:codes_probe>)
     add_test(NAME test_codes
         COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_codes.mjs $<TARGET_FILE:codes_probe> ${CMAKE_COMMAND})
 endif()

@@ -73,6 +73,7 @@ export const REQUESTS = {
   coupon_kind_number: '应为大于 0 且不超过 $1 的数字，实际为$2',
   coupon_kind_value: '立减金额（off）、折扣比例（percent）和礼品（gift）须填且只能填一项',
   coupon_kind_valid: '有效期须填天数（days），或截止日期（until）及可选的开始日期（from）',
+  coupon_kind_blank: '名称不能只有空格',
   coupon_kind_days_order: '开始日期不能晚于截止日期',
   coupon_kind_too_large: '该优惠券占用 $1 KiB，上限为 $2 KiB，请用品类代替单个商品',
   coupon_kind_field: '适用商品须按订单或订单明细的枚举或文本字段指定，“$1”不是这样的字段',
