@@ -1,5 +1,8 @@
 #include <proto/coupon_kinds.h>
 
+#include <cluster/gift.h>
+#include <cluster/schema.h>
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -127,4 +130,14 @@ const Oneid__V1__CouponKind *coupon_kinds_to_give(struct coupon_kinds *c, struct
     }
     buf_put_u32(&c->to_fix, k->serial);
     return k;
+}
+
+bool coupon_kinds_has_rule(const struct schema_event *e, struct bytes kind, int32_t today)
+{
+    for (size_t i = 0; i < e->n_earn; i++) {
+        const struct gift *g = e->earn[i].gift;
+        if (g && g->kind == GIFT_COUPON && bytes_equal(g->name, kind) && e->earn[i].until >= today)
+            return true;
+    }
+    return false;
 }

@@ -33,3 +33,17 @@ size_t spelling_find(struct bytes text, struct spelling *out, size_t max)
     arena_close(&arena);
     return n;
 }
+
+bool spelling_has_segment(struct bytes text, bool (*is_wanted)(void *ctx, struct bytes name),
+                          void *ctx)
+{
+    struct arena arena = {0};
+    struct lexer lx;
+    struct token t;
+    bool has = false, is_sound = lexer_init(&lx, text, &arena, NULL) == ERR_OK;
+    while (is_sound && !has && lexer_next(&lx, &t, NULL) == ERR_OK && t.kind != TOKEN_END)
+        has = token_is_word(&t, "segment") && lexer_peek(&lx, 1).kind == TOKEN_OPEN &&
+              is_wanted(ctx, lexer_peek(&lx, 2).text);
+    arena_close(&arena);
+    return has;
+}

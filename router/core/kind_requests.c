@@ -4,7 +4,6 @@
 #include <base/alloc.h>
 #include <base/arena_must.h>
 #include <base/coded.h>
-#include <cluster/gift.h>
 #include <oneid/v1/automations.pb-c.h>
 
 #include <stdio.h>
@@ -93,16 +92,6 @@ static void add_name(struct kind_request *r, char **names, size_t *n, struct byt
     memcpy(names[(*n)++], name.data, name.len);
 }
 
-static bool has_rule_for(const struct schema_event *e, struct bytes kind, int32_t today)
-{
-    for (size_t i = 0; i < e->n_earn; i++) {
-        const struct gift *g = e->earn[i].gift;
-        if (g && g->kind == GIFT_COUPON && bytes_equal(g->name, kind) && e->earn[i].until >= today)
-            return true;
-    }
-    return false;
-}
-
 static void add_automation(struct kind_request *r, struct bytes packed,
                            Oneid__V1__CouponKindPage *page)
 {
@@ -129,7 +118,7 @@ static void add_givers(struct kind_request *r, Oneid__V1__CouponKindPage *page)
     const struct bytes kind = bytes_of_str(page->kinds[0]->name);
     page->events = arena_must(&r->arena, (s->n_events + 1) * sizeof *page->events);
     for (size_t i = 0; i < s->n_events; i++) {
-        if (has_rule_for(&s->events[i], kind, page->today))
+        if (coupon_kinds_has_rule(&s->events[i], kind, page->today))
             add_name(r, page->events, &page->n_events, bytes_of_str(s->events[i].name));
     }
     page->automations = arena_must(&r->arena, (c->n_traits + 1) * sizeof *page->automations);

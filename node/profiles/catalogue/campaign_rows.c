@@ -357,7 +357,8 @@ static uint64_t narrowest_list(const Oneid__V1__CampaignQuery *q)
                    "");
 }
 
-/* A new copy lists the attended campaigns, and then takes the changes since it began. */
+/* A new copy lists the attended campaigns or the drafts, and then takes the changes since it began.
+ */
 static void list_changes(struct machine *m, struct paging *p)
 {
     const uint64_t version = campaign_rows_head(m).version;
@@ -370,7 +371,7 @@ static void list_changes(struct machine *m, struct paging *p)
         p->place = UINT64_MAX;
     }
     if (p->place)
-        walk(m, p, list_id(LIST_ATTENDED, ""));
+        walk(m, p, list_id(p->query->state == CAMPAIGN_DRAFT ? LIST_DRAFTS : LIST_ATTENDED, ""));
     while (p->version < version && !is_full(p)) {
         p->version++;
         offer(m, p, get_serial(m, key_of_version(m, p->version)), p->version);

@@ -33,4 +33,7 @@ const Oneid__V1__CouponKind *coupon_kinds_by_serial(struct coupon_kinds *c, uint
  * the kind's value and days. The caller tests whether the kind has ended. */
 const Oneid__V1__CouponKind *coupon_kinds_to_give(struct coupon_kinds *c, struct bytes name);
 
+/* Has the event an earning rule that gives this kind today or later? */
+bool coupon_kinds_has_rule(const struct schema_event *e, struct bytes kind, int32_t today);
+
 #endif

@@ -30,6 +30,9 @@ void reads_saved(struct exchange *x);
 void reads_define(struct exchange *x);
 void reads_drop(struct exchange *x);
 
+/* --- uses.c --- */
+void reads_uses(struct exchange *x);
+
 /* --- computed.c --- */
 /* The computed trait {name}, or without one all. */
 void reads_computed(struct exchange *x);

@@ -15,4 +15,8 @@ struct spelling {
  * `text`. */
 size_t spelling_find(struct bytes text, struct spelling *out, size_t max);
 
+/* Has it a segment(NAME) for whose name `is_wanted` holds? It needs no schema either. */
+bool spelling_has_segment(struct bytes text, bool (*is_wanted)(void *ctx, struct bytes name),
+                          void *ctx);
+
 #endif
