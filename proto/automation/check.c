@@ -1,6 +1,8 @@
 /* Checks a definition against the schema, and against the one that it replaces. */
+#include "parse_internal.h"
 #include "words.h"
 
+#include <automation/template.h>
 #include <base/birthday.h>
 #include <cluster/levels.h>
 #include <cluster/rules.h>
@@ -165,6 +167,9 @@ enum error_code automation_check_posts(const struct automation *a, uint32_t rule
 {
     for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
         if (s->is_service && rules_require(rules, RULES_ONE_MODEL, "'service' on a step", err))
+            return ERR_CONFLICT;
+        if (s->send && !automation_is_name(bytes_of_str(s->send->name)) &&
+            rules_require(rules, RULES_ONE_MODEL, "a template's name with spaces or signs", err))
             return ERR_CONFLICT;
         if (rules >= RULES_ONE_MODEL && s->post && !s->send && !s->consent && !s->is_service) {
             (void)error_set(err, ERR_INVALID, AUTOMATION_POST_NEEDS_CONSENT);

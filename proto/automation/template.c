@@ -4,8 +4,10 @@
 
 #include "parse_internal.h"
 
+#include <base/character.h>
 #include <base/coded.h>
 #include <base/emit.h>
+#include <cluster/schema.h>
 
 enum { CODE_MAX = 128, TEXT_MAX = 3000, OF_MAX = 1000, VALUE_MAX = 500, PAGE_MAX = 1000 };
 
@@ -144,6 +146,21 @@ static void check_places(struct config_node n, const struct message_template *t,
     }
 }
 
+#define TEMPLATE_NAME_RULE                                                                         \
+    CODED(word_template_name_form,                                                                 \
+          "1 to 40 bytes (a Chinese character takes 3), without quotes, slashes or colons")
+
+/* People choose a template by its name, so it may have spaces and signs. URLs drop `.` and `..`. */
+static bool is_template_name(const char *text)
+{
+    const struct bytes name = bytes_of_str(text);
+    bool is = name.len <= AUTOMATION_NAME_MAX && bytes_is_utf8(name) && text[strspn(text, ".")] &&
+              !strpbrk(text, "\"'/\\:") && schema_trimmed(name).len == name.len;
+    for (size_t at = 0; is && at < name.len; at += character_at(name, at).len)
+        is = !character_is_control(character_at(name, at).code);
+    return is;
+}
+
 /* A copy also has the key `name`. */
 static void read_template(struct config_node n, bool is_copy, struct message_template *t)
 {
@@ -190,10 +207,10 @@ enum error_code template_parse(const char *name, struct bytes text, struct arena
                                struct message_template *out, struct error *err)
 {
     *out = (struct message_template){0};
-    if (!automation_is_name(bytes_of_str(name)))
+    if (!is_template_name(name))
         return error_set(err, ERR_INVALID,
                          CODED_AROUND(bad_template_name, (1), "expected a template's name of %s"),
-                         NAME_RULE);
+                         TEMPLATE_NAME_RULE);
     out->name = (const char *)arena_copy(arena, bytes_of(name, strlen(name) + 1)).data;
     if (!out->name)
         return error_set(err, ERR_NOMEM, "out of memory");
@@ -210,9 +227,9 @@ const struct message_template *template_read_send(struct config_node send,
     const bool is_copy = config_exists(config_get(send, "channel"));
     struct config_node name = is_copy ? config_get(send, "name") : send;
     t->name = automation_read_text(name, AUTOMATION_TEXT_MAX);
-    if (*t->name && !automation_is_name(bytes_of_str(t->name)))
+    if (*t->name && !is_template_name(t->name))
         config_fail(name, CODED_AROUND(bad_template_name, (1), "expected a template's name of %s"),
-                    NAME_RULE);
+                    TEMPLATE_NAME_RULE);
     if (is_copy)
         read_template(send, true, t);
     s->is_message = true;
