@@ -4,6 +4,7 @@
 #include <base/coded.h>
 #include <cluster/config_node.h>
 #include <cluster/coupon.h>
+#include <cluster/schema.h>
 
 #include <stdlib.h>
 
@@ -57,6 +58,15 @@ static int32_t read_day(struct config_node n)
         config_fail(n, CODED_AROUND(earn_date_form, (1), "expected a date YYYY-MM-DD, found %s"),
                     config_show(n, shown));
     return day;
+}
+
+/* Members and menus show it. Empty if it is absent. */
+static char *read_title(struct config_node n)
+{
+    const char *text = config_text(n, TITLE_MAX);
+    if (*text && schema_trimmed(bytes_of_str(text)).len == 0)
+        config_fail(n, CODED(coupon_kind_blank, "expected words, found only spaces"));
+    return own(text);
 }
 
 static int compare_texts(const void *a, const void *b)
@@ -128,7 +138,7 @@ static void read_value(struct config_node n, Oneid__V1__CouponKind *k)
 {
     k->off = read_number(config_get(n, "off"), MONEY_MAX);
     k->percent = read_number(config_get(n, "percent"), 100);
-    k->gift = own(config_text(config_get(n, "gift"), TITLE_MAX));
+    k->gift = read_title(config_get(n, "gift"));
     k->min_spend = read_number(config_get(n, "min_spend"), MONEY_MAX);
     if (config_doc_ok(n.doc) && (k->off > 0) + (k->percent > 0) + (k->gift[0] != 0) != 1)
         config_fail(n, CODED(coupon_kind_value,
@@ -179,7 +189,7 @@ static void read_kind(struct config_node n, Oneid__V1__CouponKind *k)
 {
     if (!MAP(n, KIND_KEYS))
         return;
-    k->title = own(config_text(config_get(n, "title"), TITLE_MAX));
+    k->title = read_title(config_get(n, "title"));
     k->text = own(config_text_or_empty(config_get(n, "text"), TEXT_MAX));
     read_value(n, k);
     k->products = read_tests(config_get(n, "products"), &k->n_products);
