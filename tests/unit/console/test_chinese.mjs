@@ -7,10 +7,10 @@ import { filled, FORMATS, matched } from './probe.mjs';
 
 Object.defineProperty(globalThis, 'navigator', { value: { language: 'zh-CN' } });
 Object.assign(globalThis, { document: { documentElement: { dataset: {} } }, matchMedia: () => ({}) });
-const { CHINESE, fieldName, headings, labels, pathOfKey, serverText, valueName, withoutColumn, WORDING } = await load(
+const { CHINESE, fieldName, headings, labels, operatorText, pathOfKey, serverText, valueName, WORDING } = await load(
   ['core/chinese/codes', 'core/refusals', 'core/labels', 'core/words', 'editor/tokens', 'pages/data/wording']);
 
-const allInChinese = (texts) => matched(texts).map(({ text, text_parts }) => serverText(text, text_parts));
+const allInChinese = (texts) => matched(texts).map(({ text, text_parts }) => operatorText(text, text_parts));
 const inChinese = (text) => allInChinese([text])[0];
 
 const ROOT = new URL('../../../', import.meta.url);
@@ -102,7 +102,7 @@ test('a page can leave out the place at the beginning', () => {
     assert.equal(serverText(text, matched([place + text])[0].text_parts), chinese);
   }
   const [{ text, text_parts }] = matched(["by: column 12: unknown trait 'x'"]);
-  assert.equal(withoutColumn(text, text_parts), '未定义的属性“x”');
+  assert.equal(serverText(text, text_parts), '未定义的属性“x”');
 });
 
 test('the reason of refused rows follows the sentence of their stop', async () => {

@@ -1,11 +1,16 @@
-/** The servers' refusals, in the reader's language. */
+/** The servers' refusals, in the reader's language, and without the words that are meant for programs. */
 import { ApiError } from './api';
 import { chineseOf } from './chinese/codes';
-import { hasCode, type Parts, partsOf, reworded } from './parts';
+import { hasCode, type Parts, partsOf, reworded, type Wording } from './parts';
 import { language } from './settings';
-import { texts } from './texts';
+import { sentences, textOf, texts } from './texts';
 
-const withPlace = (text: string): string => text.replace(/^schema:(\d+):(\d+)/, '第 $1 行第 $2 列');
+const t = texts({
+  place: ['$&', '第 $1 行第 $2 列'],
+  operator: ['; ask your operator', '，请联系运维人员'],
+});
+
+const withPlace = (text: string): string => text.replace(/^schema:(\d+):(\d+)/, t.place);
 
 const BUDGETS = new Map([['coupons', '优惠券'], ['grants', '等级和会员卡']]);
 
@@ -16,13 +21,66 @@ const withBudgets = (parts: Parts): Parts =>
       ? { ...part, args: part.args?.map((arg) => BUDGETS.get(String(arg)) ?? arg) }
       : part);
 
-/** Of any sentence that a server has written. `parts` is the key beside it in the answer. */
-export const serverText = (text: string, parts: Parts | undefined): string =>
-  language.value === 'zh' ? withPlace(reworded(withBudgets(partsOf(text, parts)), chineseOf, true)) : text;
+/** Sentences that would lose their sense without their command. */
+const ON_PAGES = texts({
+  automations_held: ['After a restore, no step runs until your operator ends the hold.', '数据恢复后自动化已挂起，运维人员解除后才会继续。'],
+  change_needs_convert: ['the stored values must be converted first: $1', '须先转换已有的值：$1'],
+  coupon_kind_expected: ['there is no such coupon', '没有这种优惠券'],
+  import_id_unknown: ['there is no such import', '没有该导入记录'],
+  as_of_out_of_range: ['the time of the export is in the future, or too early', '导出时间晚于现在，或过于久远'],
+  as_of_needs_key: ['the time of the export dates only balances, and orders with a number', '导出时间只适用于余额和带订单号的订单'],
+  choose_sheet: ['$1; choose one: $2', '$1，请选择一个工作表'],
+  bad_event_measure: ['expected a count, or a sum or another figure of a field of $2', '应为次数、人数，或 $2 某个字段的总和等统计值'],
+  walk_ins_need_true: ['a report with walk-ins cannot be limited to an audience', '包含散客的报表不能限定人群'],
+  narrow_events: ['choose fewer days, a narrower filter or fewer groups', '请缩短时段、收窄筛选条件或减少分组'],
+  note_no_period: ['the report covers only the last $1 days of $2', '报表只包含 $2 最近 $1 天的数据'],
+  run_lacks_order: ['the template names an order, so members must enter once for each order', '模板用到了订单信息，进入频次须为“每笔订单一次”'],
+});
 
-/** Of the refusal of an expression: all that follows its position. */
-export const withoutColumn = (text: string, parts: Parts | undefined): string =>
-  serverText(text, parts).replace(/^.*?(column \d+(: |：)|第 \d+ 个字符：)/, '');
+/** A command, its option or a route. */
+const COMMAND = /oneid(ctl|-[a-z]+ -)|\/v1\/|(^|[\s'`(“（，、：；])--[a-z]/;
+/** A key of YAML with its value, or the file that has it. */
+const KEY = /(['`“]|\p{sc=Han} ?)[a-z_]+: [\w[{]|cluster\.yml/u;
+const FOR_OPERATOR = /oneidctl (resume|upgrade|directory|webhook|account|schema|check|hash)|cluster\.yml/;
+
+/** A text says what is wrong, and then how to mend it. Each of its sentences ends before a clause that `isCut`. */
+function without(text: string, isCut: (clause: string, isFirst: boolean) => boolean): string {
+  const split = (all: string, after: RegExp): string[] => all.replace(after, '$&\0').split('\0');
+  const plain = text.replace(/ ?[(（][^()（）]*[)）]/g, (aside) => (COMMAND.test(aside) ? '' : aside));
+  const kept = split(plain, /[;.] |[；。]/g).map((sentence, i) => {
+    const clauses = split(sentence, i > 0 ? /, (?=or )|，(?=或)/g : /[:,] |[：，]/g);
+    const at = clauses.findIndex((clause) => isCut(clause, i === 0));
+    return at < 0 ? sentence : clauses.slice(0, at).join('').replace(/[:,] $/, '; ').replace(/[：，]$/, '；');
+  }).join('');
+  return kept === text ? text : kept.replace(/[;.] ?$|[；。]$/, '') + (FOR_OPERATOR.test(text) ? t.operator : '');
+}
+
+/** Such as `definition:1:29: ` or `if: column 3: `. A time of day and a cell's row and column stay. */
+const withoutPlaces = (text: string): string =>
+  text
+    .replace(/(^|: |：)([^:：]*:\d+:\d+)(: |：)/g, (all, before: string, place: string) =>
+      (/[T ]\d\d:\d\d:\d\d$/.test(place) ? all : before))
+    .replace(/(^|: |：|[(（])([a-z_]+(: |：)|\p{sc=Han}{1,4}：)?(column \d+(: |：)|第 \d+ 个字符：)/gu, '$1');
+
+const inLanguage = (text: string, parts: Parts | undefined, wording: Wording): string =>
+  language.value === 'zh'
+    ? reworded(withBudgets(partsOf(text, parts)), (code) => wording(code) ?? chineseOf(code), true)
+    : reworded(partsOf(text, parts), wording, false);
+
+const onPages: Wording = (code) => (Object.hasOwn(ON_PAGES, code) ? textOf(ON_PAGES, code) : undefined);
+
+/** For the operator's pages, where a command is the remedy. */
+export const operatorText = (text: string, parts: Parts | undefined): string => inLanguage(text, parts, () => undefined);
+
+/** For the editor of the schema's text, whose user needs its places and keys. */
+export const editorText = (text: string, parts: Parts | undefined): string =>
+  withPlace(without(inLanguage(text, parts, onPages), (clause) => COMMAND.test(clause)));
+
+/** Of any sentence that a server has written. `parts` is the key beside it. `english` has a page's own wordings. */
+export function serverText(text: string, parts: Parts | undefined, english: Record<string, string> = {}): string {
+  const worded = inLanguage(text, parts, (code) => (language.value === 'zh' ? undefined : english[code]) ?? onPages(code));
+  return without(withoutPlaces(worded), (clause, isFirst) => COMMAND.test(clause) || (!isFirst && KEY.test(clause)));
+}
 
 const REFUSED = ['The request was refused.', '请求未被接受。'] as const;
 const DENIED = ['Your account may not do this.', '您的账号没有此权限。'] as const;

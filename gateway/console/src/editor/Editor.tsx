@@ -3,7 +3,7 @@ import { CircleAlert } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { partsOfError } from '../core/api';
-import { withoutColumn } from '../core/refusals';
+import { serverText } from '../core/refusals';
 import { texts } from '../core/texts';
 import { Options } from '../ui/Options';
 import { Failure } from '../ui/states';
@@ -48,7 +48,7 @@ function Refusal({ error }: { error: Error }): JSX.Element {
       <CircleAlert size={14} />
       <span>
         {t.at(column)}
-        {withoutColumn(error.message, partsOfError(error))}
+        {serverText(error.message, partsOfError(error))}
       </span>
     </div>
   );

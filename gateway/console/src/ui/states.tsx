@@ -4,7 +4,7 @@ import { type ComponentChildren, type JSX, toChildArray } from 'preact';
 import { partsOfError } from '../core/api';
 import type { Load } from '../core/load';
 import { argsOf, type Parts } from '../core/parts';
-import { headingOf, serverText } from '../core/refusals';
+import { editorText, headingOf, serverText } from '../core/refusals';
 import { Store, useStore } from '../core/store';
 import { common, texts } from '../core/texts';
 import { WithManualLinks } from './manual';
@@ -45,7 +45,14 @@ export function Notice(props: { tone: Tone; action?: ComponentChildren; children
   );
 }
 
-export function Failure({ error, onRetry }: { error: Error; onRetry?: () => void }): JSX.Element {
+interface FailureProps {
+  error: Error;
+  onRetry?: () => void;
+  /** The user edits the very text whose places and keys the error names. */
+  ofText?: boolean;
+}
+
+export function Failure({ error, onRetry, ofText }: FailureProps): JSX.Element {
   const retry = onRetry && (
     <button type="button" class="button little" onClick={onRetry}>
       {common.retry}
@@ -54,8 +61,8 @@ export function Failure({ error, onRetry }: { error: Error; onRetry?: () => void
   return (
     <Notice tone="bad" action={retry}>
       <div>{headingOf(error)}</div>
-      <div class="muted small" title={error.message}>
-        <WithManualLinks text={serverText(error.message, partsOfError(error))} />
+      <div class="muted small">
+        <WithManualLinks text={(ofText ? editorText : serverText)(error.message, partsOfError(error))} />
       </div>
     </Notice>
   );
@@ -108,16 +115,18 @@ export function Empty(props: { icon?: LucideIcon; title: string; children?: Comp
 /** Shows a read in any state. An answer with `partial: true` gets its warning; a failed refresh keeps the old one. */
 export function Loaded<T>({
   load,
+  ofText,
   children,
 }: {
   load: Load<T>;
+  ofText?: boolean;
   children: (data: T) => ComponentChildren;
 }): JSX.Element {
   const { data, error } = load;
   const isPartial = typeof data === 'object' && data !== null && 'partial' in data && data.partial === true;
   return (
     <>
-      {error && <Failure error={error} onRetry={load.reload} />}
+      {error && <Failure error={error} onRetry={load.reload} ofText={ofText} />}
       {isPartial && <PartialNotice />}
       {data !== undefined ? children(data) : load.isLoading && <Loading />}
     </>

@@ -2,7 +2,7 @@
 import { CircleAlert, CircleCheck, TriangleAlert } from 'lucide-preact';
 import type { JSX } from 'preact';
 import * as format from '../../core/format';
-import { serverText } from '../../core/refusals';
+import { operatorText } from '../../core/refusals';
 import { textOf, texts } from '../../core/texts';
 import { Badge } from '../../ui/data';
 import { WithManualLinks } from '../../ui/manual';
@@ -37,12 +37,12 @@ function Detail({ text, text_parts, remedy, remedy_parts }: Remark): JSX.Element
   return (
     <div class="cluster-detail">
       <p title={text}>
-        <WithManualLinks text={serverText(text, text_parts)} />
+        <WithManualLinks text={operatorText(text, text_parts)} />
       </p>
       <p class="muted">
         <strong>{t.remedy}</strong>
         <span title={remedy}>
-          <Commands text={serverText(remedy, remedy_parts)} />
+          <Commands text={operatorText(remedy, remedy_parts)} />
         </span>
       </p>
     </div>

@@ -5,7 +5,7 @@ import type { JSX } from 'preact';
 import { get } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
-import { serverText } from '../../core/refusals';
+import { operatorText } from '../../core/refusals';
 import { texts } from '../../core/texts';
 import { Badge, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
@@ -69,12 +69,12 @@ function Notices(feed: Feed): JSX.Element {
   );
   return (
     <>
-      {reason && notice('bad', serverText(reason, reason_parts))}
+      {reason && notice('bad', operatorText(reason, reason_parts))}
       {rewind && notice('bad', t.rewind)}
       {rejects && age < DAY_MS && notice('warn', t.rejects(rejects))}
       {warnings?.map(({ warning, text, text_parts, remedy, remedy_parts }) => (
         <Notice key={warning} tone="warn">
-          {withHint(serverText(text, text_parts), serverText(remedy, remedy_parts))}
+          {withHint(operatorText(text, text_parts), operatorText(remedy, remedy_parts))}
         </Notice>
       ))}
     </>

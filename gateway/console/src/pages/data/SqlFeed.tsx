@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 import { get, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
-import { serverText } from '../../core/refusals';
+import { operatorText } from '../../core/refusals';
 import { hidesFields, isScoped, may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
@@ -254,7 +254,7 @@ function Rows({ title, hint, rows = [] }: { title: string; hint?: string; rows?:
         rows={rows}
         columns={[
           { title: t.key, cell: ({ key }) => <span class="mono">{key}</span> },
-          { title: t.reason, cell: ({ reason = '', reason_parts }) => serverText(reason, reason_parts) },
+          { title: t.reason, cell: ({ reason = '', reason_parts }) => operatorText(reason, reason_parts) },
         ]}
       />
     </Card>
@@ -339,7 +339,7 @@ export function SqlFeed({ listed, onChanged }: { listed: Feed; onChanged: () => 
         (trouble, i) =>
           trouble.text && (
             <Notice key={i} tone="bad">
-              <strong>{trouble.name}</strong> · {serverText(trouble.text, trouble.parts)}
+              <strong>{trouble.name}</strong> · {operatorText(trouble.text, trouble.parts)}
             </Notice>
           ),
       )}
@@ -351,7 +351,7 @@ export function SqlFeed({ listed, onChanged }: { listed: Feed; onChanged: () => 
         <div class="feed-notes">
           {feed.doubt ? (
             <Notice tone="warn">
-              {(feed.verdict === 'differs' ? '' : t.inDoubt + t.colon) + serverText(feed.doubt, feed.doubt_parts)}
+              {(feed.verdict === 'differs' ? '' : t.inDoubt + t.colon) + operatorText(feed.doubt, feed.doubt_parts)}
             </Notice>
           ) : (
             <Badge tone="good">{t.equalAt(timeOf(feed.compared_ms))}</Badge>

@@ -1,5 +1,5 @@
 /** The gateway's notes and reasons speak of the mapping file. These speak of the page, as their Chinese does. */
-import { type Parts, partsOf, reworded } from '../../core/parts';
+import type { Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { language } from '../../core/settings';
 
@@ -206,7 +206,4 @@ export const madeName = (text: string): string =>
     : text;
 
 /** Plain text stays as it is, such as the name of a column. */
-export function plain(text: string, parts: Parts | undefined): string {
-  if (language.value === 'zh') return madeName(serverText(text, parts));
-  return reworded(partsOf(text, parts), (code) => WORDING[code], false);
-}
+export const plain = (text: string, parts: Parts | undefined): string => madeName(serverText(text, parts, WORDING));

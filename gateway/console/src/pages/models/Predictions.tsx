@@ -112,7 +112,7 @@ function One({ model, page, onChanged }: { model: Prediction; page: All; onChang
   const moved = format.number(waiting?.report.prediction?.moved ?? 0, 1);
   return (
     <Page title={titleOf(model)} hint={back} actions={actions}>
-      <Training kind="predictions" model={model} page={page} />
+      <Training model={model} page={page} />
       {waiting && <Notice tone="warn" action={button}>{in_use ? t.waits(moved) : t.first}</Notice>}
       {accept.error && <Failure error={accept.error} />}
       <div class="columns">

@@ -40,7 +40,7 @@ const t = texts({
     (shops: string, time: string) => `Shops with stock: ${shops}. The oldest was imported at ${time}.`,
     (shops: string, time: string) => `已有 ${shops} 家门店的库存，最早的更新于 ${time}。`,
   ],
-  noStock: ['No stock has been imported: ', '尚未导入库存：'],
+  noStock: ['No stock has been imported.', '尚未导入库存。'],
   edit: [(title: string) => `Edit ${title}`, (title: string) => `编辑 ${title}`],
   preview: ['Preview', '预览'],
   stranger: ['Without a member, it shows what a stranger gets.', '不选会员时，显示陌生访客看到的内容。'],
@@ -117,7 +117,7 @@ function Lists({ model, stock, onChanged }: { model: Recommender; stock: Stock; 
     { title: '', cell: actionsOf },
   ];
   const { shops, oldest_ms: ms } = stock;
-  const hint = ms ? t.stock(format.number(shops), format.time(ms)) : [t.noStock, <code>oneidctl stock import</code>];
+  const hint = ms ? t.stock(format.number(shops), format.time(ms)) : t.noStock;
   const add = may('define') && <Button icon={Plus} onClick={() => setOpen({})}>{terms.add}</Button>;
   const onClose = (): void => {
     setOpen(undefined);
@@ -154,7 +154,7 @@ export function Recommendations({ parts: [wanted] }: PageProps): JSX.Element {
         <Tabs label={titles.recommendations} tabs={all.map((one) => [one.name, titleOf(one)])} value={model?.name ?? ''}
           onChange={(name) => go('recommendations', name)} />
       )}
-      {load.data && model && <Training kind="recommenders" model={model} page={load.data} />}
+      {load.data && model && <Training model={model} page={load.data} />}
       {model && stock && <Lists model={model} stock={stock} onChanged={load.reload} />}
       {model && schema && <Preview key={model.name} model={model} schema={schema} />}
       {model?.reports[0]?.blend && <RecommenderTest report={model.reports[0].blend} />}

@@ -30,7 +30,7 @@ const t = texts({
   runs: ['Training…', '正在训练…'],
   due: ['Training begins as soon as a gateway is free.', '已排队，即将开始训练。'],
   held: ['Nothing trains until the restored cluster is resumed.', '集群刚从备份恢复，解除暂停后才会训练。'],
-  byHand: ['Training is due, but no gateway trains. Ask your admin to set or run: ', '等待训练，但没有网关负责训练。请管理员设置或运行：'],
+  byHand: ['Training is due, but no gateway trains. Ask your operator.', '等待训练，但没有网关负责训练。请联系运维人员。'],
   next: [(day: string) => `The next training is due on ${day}.`, (day: string) => `下次训练：${day}。`],
   failed: [(ms: number) => `Training failed at ${format.time(ms)}:`, (ms: number) => `${format.time(ms)} 训练失败：`],
   lists: ['Lists', '推荐列表'],
@@ -75,16 +75,13 @@ export function ConsentInput(props: { schema: Schema; value: string; onChange: (
 }
 
 interface Props {
-  kind: Kind;
   model: Model;
   page: { is_held: boolean; has_trainer: boolean };
 }
 
-export function Training({ kind, model, page: { is_held, has_trainer } }: Props): JSX.Element {
-  const { name, run, failure, failed_ms = 0, is_due } = model;
-  const command = `oneidctl ${kind === 'predictions' ? 'predict' : 'recommend'} train ${name}`;
-  const byHand = <Notice tone="warn">{t.byHand}<code>train: true</code> / <code>{command}</code></Notice>;
-  const due = has_trainer ? <Notice tone="accent">{t.due}</Notice> : byHand;
+export function Training({ model, page: { is_held, has_trainer } }: Props): JSX.Element {
+  const { run, failure, failed_ms = 0, is_due } = model;
+  const due = <Notice tone={has_trainer ? 'accent' : 'warn'}>{has_trainer ? t.due : t.byHand}</Notice>;
   if (run) return <Notice tone="accent">{t.runs}<Progress label={t.runs} done={run.percent} all={100} /></Notice>;
   return (
     <>

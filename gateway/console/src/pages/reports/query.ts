@@ -6,7 +6,7 @@ import type { Catalogue } from '../../core/catalogue';
 import { dateBefore } from '../../core/format';
 import { type Load, useLoad, useSettled } from '../../core/load';
 import { hasCode, type Parts } from '../../core/parts';
-import { withoutColumn } from '../../core/refusals';
+import { serverText } from '../../core/refusals';
 import { type Days, daysOf, type Unit, unitWithin } from './dates';
 
 export type Cell = string | number | null;
@@ -153,7 +153,7 @@ async function explain(error: unknown, typed: Query, signal: AbortSignal): Promi
   await readFigures({ ...typed, expr: 'false' }, 1, signal);
   if (isExpired(error)) throw new NoPast('expired');
   if (hasCode(error.parts, ...UNKEPT)) throw new NoPast('unkept');
-  throw new ApiError(error.status, error.code, withoutColumn(error.message, error.parts));
+  throw new ApiError(error.status, error.code, serverText(error.message, error.parts));
 }
 
 const TYPING_MS = 250;
