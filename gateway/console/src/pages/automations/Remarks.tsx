@@ -1,8 +1,7 @@
 /** The notes of a dry run or of an automation's figures. */
 import type { JSX } from 'preact';
-import { argsOf, hasCode, type Parts, reworded } from '../../core/parts';
+import { argsOf, hasCode, type Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
-import { language } from '../../core/settings';
 import { Notice } from '../../ui/states';
 import type { Step } from './answers';
 import { type Known, UnansweredOf } from './Guards';
@@ -26,7 +25,7 @@ const ENGLISH: Record<string, string> = {
     'Members who still match when the next period begins enter again at once. Set a rest between runs.',
   tag_gives_points: 'Anybody who may set its tag can give its gifts, outside any allowance. Set a budget or a brake.',
   people_missed: 'Members missed in $1 days: $2. Their day fell in a pause or an outage, or their data came later.',
-  automations_held: 'After a restore, no step runs until your operator ends the hold, with oneidctl resume --release.',
+  automations_held: 'After a restore, no step runs until your operator ends the hold.',
   rehearsal_takes_no_steps: 'This cluster is a rehearsal, which takes no steps.',
   automations_unattended_now: 'No gateway runs the automations at the moment. If this lasts, tell your operator.',
   gateway_reports_failure: 'A step fails. Tell your operator: $2',
@@ -42,7 +41,7 @@ function Remark({ note, parts = [{ text: note }] }: { note: string; parts?: Part
   // This note ends with a condition, which may have come apart at its commas.
   const told = hasCode(parts, 'people_missed') ? parts.slice(0, 1) : parts;
   const original = told.map((part) => part.text).join('');
-  const text = language.value === 'zh' ? serverText(original, told) : reworded(told, (code) => ENGLISH[code], false);
+  const text = serverText(original, told, ENGLISH);
   return (
     <Notice tone={hasCode(parts, 'gateway_reports_failure') ? 'bad' : warns ? 'warn' : 'plain'}>
       <p>{text}</p>

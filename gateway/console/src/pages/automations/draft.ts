@@ -41,8 +41,8 @@ const t = texts({
   past: ['This time has passed. Choose a later one.', '该时间已过，请选择之后的时间。'],
   order: ['The last day is before the first.', '截止日期不能早于开始日期。'],
   param: [
-    'The console cannot keep the order of numbered variables. Edit this definition with oneidctl.',
-    '控制台无法保持以数字命名的变量的顺序，请用 oneidctl 修改。',
+    'The console cannot keep the order of numbered variables. Ask your operator to edit this.',
+    '控制台无法保持以数字命名的变量的顺序，请联系运维人员修改。',
   ],
   gifts: ['A step gives at most one coupon, and one level or card.', '每个步骤最多发放一张优惠券，以及一个等级或一张会员卡。'],
   twice: ['Change each trait or tag only once.', '同一属性或标签只能修改一次。'],

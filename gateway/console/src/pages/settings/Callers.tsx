@@ -30,8 +30,8 @@ const t = texts({
   ],
   paused: [
     'The cluster was restored, so these entries are paused. Delete those that were revoked since the backup. ' +
-      'Then ask your operator to run oneidctl directory resume.',
-    '集群刚从备份恢复，这些条目已暂停。请先删除备份之后已撤销的条目，再请运维人员运行 oneidctl directory resume。',
+      'Then ask your operator to resume them.',
+    '集群刚从备份恢复，这些条目已暂停。请先删除备份之后已撤销的条目，再请运维人员重新启用。',
   ],
 });
 

@@ -5,7 +5,7 @@ import { useRef, useState } from 'preact/hooks';
 import { post } from '../../core/api';
 import { useAction, useLoad, useSettled } from '../../core/load';
 import type { Parts } from '../../core/parts';
-import { serverText } from '../../core/refusals';
+import { editorText, serverText } from '../../core/refusals';
 import { Conflict } from '../../core/saving';
 import { texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
@@ -34,7 +34,7 @@ function Effects(preview: SchemaPreview & { showsText: boolean }): JSX.Element {
   const notices = (all: string[], parts: Parts[] | undefined, tone: Tone): JSX.Element[] =>
     all.map((text, i) => (
       <Notice key={text} tone={tone}>
-        {serverText(text, parts?.[i])}
+        {(preview.showsText ? editorText : serverText)(text, parts?.[i])}
       </Notice>
     ));
   return (
@@ -92,7 +92,9 @@ export function SchemaDialog({ title, edit, onApplied, onClose, children }: Prop
       {children}
       {body && !isSettled && <Loading />}
       {isStale && <Notice tone="warn">{t.stale}</Notice>}
-      <Loaded load={preview}>{(data) => <Effects {...data} showsText={!edit?.add} />}</Loaded>
+      <Loaded load={preview} ofText={Boolean(edit?.text)}>
+        {(data) => <Effects {...data} showsText={!edit?.add} />}
+      </Loaded>
       {shown?.automations && (
         <EntrantsNotice entrants={shown.automations} leavesOut={leavesOut} onChange={setLeavesOut} />
       )}
