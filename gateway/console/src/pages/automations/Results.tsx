@@ -13,6 +13,7 @@ import { quoted } from '../../editor/tokens';
 import { Button, Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Failure, Loaded, Notice } from '../../ui/states';
+import { Gone } from '../messages/Gone';
 import { type Kind, pathOf, type Report, type Saved } from './answers';
 import { CouponEffect } from './CouponNotes';
 import { Delete, End } from './Delete';
@@ -120,6 +121,7 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
     <Page title={title} hint={back} actions={actions}>
       {toggle.error && <Failure error={toggle.error} />}
       {state === 'draft' && <Notice tone="accent">{t.draft}</Notice>}
+      {state !== 'ended' && <Gone {...setting} steps={allSteps(draft.steps)} />}
       {state === 'paused' && (
         <Notice tone="warn">
           <p>{t.paused}</p>

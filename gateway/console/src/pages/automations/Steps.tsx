@@ -8,6 +8,7 @@ import { Button, Field } from '../../ui/controls';
 import { Check } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { NumberInput } from '../audiences/inputs';
+import { Gone } from '../messages/Gone';
 import { Changes, Message, newChange, type StepProps } from './Actions';
 import type { Webhook } from './answers';
 import { Condition } from './Condition';
@@ -189,6 +190,7 @@ export function StepPanel(props: RenderableProps<Props>): JSX.Element {
         {step.branch !== undefined && [<h3 key="">{t.question}</h3>, condition('branch', t.question, t.noQuestion)]}
         {step.lanes && step.branch === undefined && <Variants {...props} />}
         {!step.lanes && ((step.post ?? step.send) === undefined ? <Changes {...props} /> : <Message {...props} />)}
+        <Gone {...props} steps={[{ ...step, copy: undefined }]} />
         {props.children}
         {!step.lanes && (
           <details class="settings-more" open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
