@@ -37,7 +37,7 @@ function NewAudience({ from, selection }: { from?: string; selection?: Selection
 function SavedAudience({ name }: { name: string }): JSX.Element {
   const load = useLoad((signal) => Promise.all([readNames(signal), readSaved(name, signal)]), []);
   const [names, saved] = load.data ?? [];
-  if (names && saved) return <Workbench names={names} name={name} start={saved.expr} onSaved={load.reload} />;
+  if (names && saved) return <Workbench names={names} opened={saved} start={saved.expr} onSaved={load.reload} />;
   return (
     <Page title={name}>
       <Loaded load={load}>

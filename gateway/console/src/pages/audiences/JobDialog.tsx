@@ -7,6 +7,7 @@ import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { serverText } from '../../core/refusals';
 import { href } from '../../core/route';
+import { isLost } from '../../core/saving';
 import { sentences, texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
 import { Progress } from '../../ui/data';
@@ -37,10 +38,11 @@ interface Props extends Target {
   onClose: () => void;
 }
 
-function Summary({ job, outcome }: { job: JobLine; outcome: Props['outcome'] }): JSX.Element {
+/** `left` were changed by an earlier attempt, and have left the audience by that. */
+function Summary({ job, left, outcome }: { job: JobLine; left: number; outcome: Props['outcome'] }): JSX.Element {
   return (
     <Notice tone={job.failed > 0 ? 'warn' : 'good'}>
-      <p>{outcome(format.number(job.changed + job.already_done))}</p>
+      <p>{outcome(format.number(left + job.changed + job.already_done))}</p>
       {job.gone > 0 && <p>{t.gone(format.number(job.gone))}</p>}
       {job.failed > 0 && <p>{t.failed(format.number(job.failed))}</p>}
       {job.failures?.map(({ one_id, reason, reason_parts }) => (
@@ -61,10 +63,15 @@ const newJob = (): string => `console-${crypto.getRandomValues(new BigUint64Arra
 export function JobDialog(props: Props): JSX.Element {
   const [name] = useState(newJob);
   const [job, setJob] = useState<JobLine>();
+  // The size at the first attempt that may have changed somebody. The inputs stay fixed from then on.
+  const [begun, setBegun] = useState<number>();
   const signal = useLeaving();
   const run = useAction(async () => {
     const body = { expr: props.expr, job: name, ...props.change };
-    const response = await send('POST', props.path, body, signal);
+    const response = await send('POST', props.path, body, signal).catch((error: unknown) => {
+      if (isLost(error)) setBegun(begun ?? props.members);
+      throw error;
+    });
     let last: JobLine | undefined;
     try {
       for await (const line of linesOf(response)) setJob((last = JSON.parse(line) as JobLine));
@@ -72,16 +79,19 @@ export function JobDialog(props: Props): JSX.Element {
       // The summary is missing, which the next line reports.
     }
     const why = serverText(last?.error?.message ?? '', last?.error?.message_parts);
-    if (!last?.complete) throw new Error(sentences(t.cut, why));
+    if (last?.complete) return;
+    setBegun(begun ?? last?.members ?? props.members);
+    throw new Error(sentences(t.cut, why));
   });
-  const done = job ? job.changed + job.already_done + job.gone + job.failed : 0;
-  const all = job?.members ?? props.members;
-  const confirm = { ...run, text: job && !run.isBusy ? t.resume : t.start, disabled: !props.change };
+  const members = job?.members ?? props.members;
+  const all = Math.max(members, begun ?? 0);
+  const done = job ? all - members + job.changed + job.already_done + job.gone + job.failed : 0;
+  const confirm = { ...run, text: begun !== undefined && !run.isBusy ? t.resume : t.start, disabled: !props.change };
   const title = props.title(format.number(all));
   return (
     <Dialog title={title} onClose={props.onClose} confirm={job?.complete ? undefined : confirm}>
       {props.isPartial && !job && <PartialNotice />}
-      <fieldset class="audiences-tagging stack" disabled={run.isBusy || job !== undefined}>
+      <fieldset class="audiences-tagging stack" disabled={run.isBusy || (job ?? begun) !== undefined}>
         {props.children}
       </fieldset>
       {run.isBusy && !job?.complete && (
@@ -90,7 +100,7 @@ export function JobDialog(props: Props): JSX.Element {
           <span class="muted small">{t.running(format.number(done), format.number(all))}</span>
         </div>
       )}
-      {job?.complete && <Summary job={job} outcome={props.outcome} />}
+      {job?.complete && <Summary job={job} left={all - members} outcome={props.outcome} />}
     </Dialog>
   );
 }

@@ -27,7 +27,7 @@ import { Live } from './Live';
 import { Members } from './Members';
 import { Overlaps } from './Overlaps';
 import { Reach } from './Reach';
-import { DeleteDialog, SaveDialog } from './saving';
+import { DeleteDialog, type Saved, SaveDialog } from './saving';
 import { TagDialog } from './TagDialog';
 import { finished } from './tree';
 import { Trend } from './Trend';
@@ -52,13 +52,14 @@ interface Props {
   names: Names;
   /** The text to begin with; of a saved audience, its definition. */
   start: string;
-  name?: string;
+  opened?: Saved;
   /** Proposed for a new one. */
   proposal?: string;
   onSaved?: () => void;
 }
 
-export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX.Element {
+export function Workbench({ names, start, opened, proposal, onSaved }: Props): JSX.Element {
+  const name = opened?.name;
   const [text, setText] = useDraft(start);
   const [dialog, setDialog] = useState<'save' | 'delete' | 'export' | 'tag' | 'handover'>();
   const [round, setRound] = useState(0);
@@ -177,8 +178,10 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
           {name !== undefined && may('watch') && <Live name={name} onChange={count.reload} />}
         </div>
       </div>
-      {dialog === 'save' && <SaveDialog expr={expr} proposal={name ?? proposal} onClose={close} onSaved={afterSave} />}
-      {dialog === 'delete' && <DeleteDialog name={name ?? ''} onClose={close} />}
+      {dialog === 'save' && (
+        <SaveDialog {...{ expr, opened }} proposal={name ?? proposal} onClose={close} onSaved={afterSave} />
+      )}
+      {dialog === 'delete' && opened && <DeleteDialog opened={opened} onClose={close} />}
       {dialog === 'export' && (
         <ExportDialog {...target} name={text === start ? name : undefined} names={names} onClose={close} />
       )}

@@ -1,15 +1,17 @@
 /** Reading, saving and deleting an audience's definition. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ApiError, call, get } from '../../core/api';
+import { call, get, unlessMissing } from '../../core/api';
 import type { SegmentDefinitions } from '../../core/catalogue';
 import { useAction } from '../../core/load';
 import { go } from '../../core/route';
+import { type Lines, type Save, useSave } from '../../core/saving';
 import { common, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { Dialog, Field } from '../../ui/controls';
-import { Sentence } from '../../ui/Sentence';
+import { Sentence, useSentence } from '../../ui/Sentence';
 import { Notice, toast } from '../../ui/states';
+import { useUses } from '../../ui/Uses';
 import { useEdit } from '../automations/Entrants';
 
 const t = texts({
@@ -20,10 +22,14 @@ const t = texts({
   ],
   long: ['A name has at most 64 letters, or 21 Chinese characters.', '名称最多 21 个汉字或 64 个字母。'],
   replace: ['Replace', '覆盖'],
-  exists: [
-    'An audience of this name exists. Replacing it also changes all that use it, such as other audiences and webhooks.',
-    '已有同名人群。覆盖后，引用它的其他人群和数据推送也会随之改变。',
+  exists: ['An audience of this name exists. This replaces its condition:', '已有同名人群，将覆盖它现在的条件：'],
+  change: [
+    'They follow the new condition. A campaign that has started keeps its members.',
+    '它们将改用新的条件。已开始的活动不受影响。',
   ],
+  needed: ['They do not work without it, so change them first.', '删除后它们将无法运行，请先修改它们。'],
+  condition: ['Condition', '圈选条件'],
+  text: ['As text', '表达式'],
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
   delete: [(name: string) => `Delete “${name}”?`, (name: string) => `删除“${name}”？`],
   lost: [
@@ -38,39 +44,47 @@ export type Saved = SegmentDefinitions['segments'][number];
 export const pathOf = (name: string): string => `/v1/segments/${encodeURIComponent(name)}`;
 
 /** null: there is none of this name. */
-export async function readSaved(name: string, signal?: AbortSignal): Promise<Saved | null> {
-  try {
-    return (await get<SegmentDefinitions>(pathOf(name), signal)).segments[0] ?? null;
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return null;
-    throw error;
-  }
+export const readSaved = async (name: string, signal?: AbortSignal): Promise<Saved | null> =>
+  (await unlessMissing(get<SegmentDefinitions>(pathOf(name), signal)))?.segments[0] ?? null;
+
+/** Saves onto the version that the workbench has opened. */
+function useOpened({ name = '', version = 0 }: Partial<Saved> = {}): [Save, (expr: string) => Lines] {
+  const say = useSentence();
+  const linesOf = (expr: string): Lines => [[t.condition, say(expr)], [t.text, expr]];
+  const read = () => readSaved(name).then((now) => now && { version: now.version, lines: linesOf(now.expr) });
+  return [useSave({ version, read }), linesOf];
 }
 
 interface SaveProps {
   expr: string;
+  opened?: Saved;
   proposal?: string;
   onSaved: (name: string) => void;
   onClose: () => void;
 }
 
-export function SaveDialog({ expr, proposal = '', onSaved, onClose }: SaveProps): JSX.Element {
+/** Under another name than that of `opened`, it replaces only the condition that it has shown. */
+export function SaveDialog({ expr, opened, proposal = '', onSaved, onClose }: SaveProps): JSX.Element {
   const [typed, setTyped] = useState(proposal);
   const [found, setFound] = useState<Saved>();
   const name = typed.trim();
   const old = found?.name === name ? found : undefined;
   const isLong = new TextEncoder().encode(name).length > 64;
   const edit = useEdit(pathOf(name), { expr });
+  const uses = useUses('segments', old?.name, t.change);
+  const [store, linesOf] = useOpened(opened);
   const save = useAction(async () => {
     const present = await readSaved(name);
+    const isOpened = name === opened?.name && present?.expr !== expr;
+    const known = isOpened ? opened : present;
     const replaces = present && present.expr !== expr;
-    if (replaces && ((await edit.ask()) || present.expr !== old?.expr)) return setFound(present);
-    await edit.save();
+    if (known && replaces && ((await edit.ask()) || known.expr !== old?.expr)) return setFound(known);
+    await (isOpened ? store(linesOf(expr), edit.save) : edit.save(present?.version ?? 0));
     toast(t.saved(name));
     return onSaved(name);
   });
   // A browser takes "." and ".." in a path for folders.
-  const disabled = isLong || /^\.{0,2}$/.test(name);
+  const disabled = isLong || uses.isLoading || /^\.{0,2}$/.test(name);
   const confirm = { ...save, text: old ? t.replace : common.save, danger: old !== undefined, disabled };
   return (
     <Dialog title={t.title} onClose={onClose} confirm={confirm}>
@@ -88,21 +102,26 @@ export function SaveDialog({ expr, proposal = '', onSaved, onClose }: SaveProps)
           <Sentence text={old.expr} />
         </Notice>
       )}
+      {uses.list}
       {edit.notice}
     </Dialog>
   );
 }
 
-export function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
-  const shown = valueName('segment', name);
+export function DeleteDialog({ opened, onClose }: { opened: Saved; onClose: () => void }): JSX.Element {
+  const shown = valueName('segment', opened.name);
+  const uses = useUses('segments', opened.name, t.needed);
+  const [store] = useOpened(opened);
   const drop = useAction(async () => {
-    await call('DELETE', pathOf(name));
+    await store(null, (version) => call('DELETE', `${pathOf(opened.name)}?version=${version}`));
     toast(t.deleted(shown));
     go('audiences');
   });
+  const confirm = { ...drop, text: common.delete, danger: true, disabled: uses.isLoading };
   return (
-    <Dialog title={t.delete(shown)} onClose={onClose} confirm={{ ...drop, text: common.delete, danger: true }}>
+    <Dialog title={t.delete(shown)} onClose={onClose} confirm={confirm}>
       <p>{t.lost}</p>
+      {uses.list}
     </Dialog>
   );
 }

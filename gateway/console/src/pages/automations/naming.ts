@@ -2,7 +2,7 @@
 const BYTES_MAX = 40;
 const STEM_MAX = 27;
 
-const bytesOf = (text: string): number => new TextEncoder().encode(text).length;
+export const bytesOf = (text: string): number => new TextEncoder().encode(text).length;
 
 export const isName = (text: string): boolean => /^(\w|[^\p{ASCII}\s])+$/u.test(text) && bytesOf(text) <= BYTES_MAX;
 

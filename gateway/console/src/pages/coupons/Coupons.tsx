@@ -3,7 +3,9 @@ import { Plus } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
+import { ApiError } from '../../core/api';
 import { useKinds } from '../../core/kinds';
+import { useLoad } from '../../core/load';
 import { go, type PageProps } from '../../core/route';
 import { isGuide, may } from '../../core/session';
 import { texts } from '../../core/texts';
@@ -11,6 +13,7 @@ import { Button, Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Loaded } from '../../ui/states';
 import './coupons.css';
+import { readRows, type Row } from './figures';
 import { KindDialog } from './KindDialog';
 import { Kinds } from './Kinds';
 import { Report } from './Report';
@@ -27,10 +30,18 @@ const t = texts({
   ],
 });
 
-type Tab = 'kinds' | 'report' | 'till';
+const TABS = ['kinds', 'report', 'till'] as const;
+
+/** Null: the account may not see them, as a cashier. */
+const readFigures = (signal: AbortSignal): Promise<Row[] | null> =>
+  readRows(['kind'], undefined, signal).catch((error: unknown) => {
+    if (error instanceof ApiError && error.status === 403) return null;
+    throw error;
+  });
 
 function Tabbed({ parts: [part, by] }: PageProps): JSX.Element {
-  const tabs: Tab[] = may('redeem') ? ['kinds', 'report', 'till'] : ['kinds', 'report'];
+  const report = useLoad(part === 'report' || part === 'till' ? null : readFigures, [], { keep: true });
+  const tabs = TABS.filter((tab) => (tab === 'till' ? may('redeem') : tab === 'kinds' || report.data !== null));
   const open = tabs.find((tab) => tab === part) ?? 'kinds';
   const kinds = useKinds();
   const [isNew, setNew] = useState(false);
@@ -39,9 +50,9 @@ function Tabbed({ parts: [part, by] }: PageProps): JSX.Element {
       {t.new}
     </Button>
   );
-  const onSaved = (): void => {
+  const close = (): void => {
+    setNew(false);
     kinds.reload();
-    go('coupons');
   };
   return (
     <Page title={titles.coupons} hint={t.hint} actions={actions}>
@@ -51,11 +62,12 @@ function Tabbed({ parts: [part, by] }: PageProps): JSX.Element {
         <Till />
       ) : (
         <Loaded load={kinds}>
-          {(all) => (open === 'kinds' ? <Kinds kinds={all} onChanged={kinds.reload} /> : <Report first={by} />)}
+          {(all) =>
+            open === 'kinds' ? <Kinds kinds={all} report={report} onChanged={kinds.reload} /> : <Report first={by} />}
         </Loaded>
       )}
       {isNew && (
-        <KindDialog serial={(kinds.data?.[0]?.serial ?? 0) + 1} onSaved={onSaved} onClose={() => setNew(false)} />
+        <KindDialog serial={(kinds.data?.[0]?.serial ?? 0) + 1} onSaved={() => go('coupons')} onClose={close} />
       )}
     </Page>
   );

@@ -5,8 +5,9 @@ import { useState } from 'preact/hooks';
 import { call, get } from '../../core/api';
 import * as format from '../../core/format';
 import { orderOf } from '../../core/guesses';
-import { type Definition, type Kind, worthOf } from '../../core/kinds';
+import { type Definition, type Kind, readKinds, validityOf, worthOf } from '../../core/kinds';
 import { useAction, useLoad } from '../../core/load';
+import { atField, FieldError, type Lines, useSave } from '../../core/saving';
 import { columnsAfter } from '../../core/tables';
 import { common, texts } from '../../core/texts';
 import { columnsFirst } from '../../core/unsent';
@@ -18,9 +19,12 @@ import { readNames } from '../../editor/vocabulary';
 import { Button, Dialog, Field } from '../../ui/controls';
 import { Check, Choice, Entry } from '../../ui/fields';
 import { Loaded, Notice, toast } from '../../ui/states';
+import { useUses } from '../../ui/Uses';
 import { type Choices, ManyPicker } from '../audiences/Picker';
 import { hasBlank } from '../audiences/tree';
 import { Condition } from '../automations/Condition';
+import { bytesOf } from '../automations/naming';
+import { claimOf } from './words';
 
 const t = texts({
   new: ['New coupon', '新建优惠券'],
@@ -66,6 +70,14 @@ const t = texts({
   who: ['Who may claim it', '领取条件'],
   everybody: ['All members', '全部会员'],
   saved: ['Saved.', '已保存。'],
+  follows: ['They give the changed coupon from now on.', '它们今后发放的是修改后的优惠券。'],
+  words: ['Enter some words, and at most 200 letters or 66 Chinese characters.', '请填写内容，最多 66 个汉字或 200 个字母。'],
+  sameTitle: ['Another open coupon has this title. Choose one that tells them apart.', '已有一张未停发的优惠券使用该券名，请换一个以便区分。'],
+  taken: ['Another coupon has this code. Choose another.', '该编号已被其他优惠券使用，请换一个。'],
+  range: [(most: string) => `It must be above 0, and at most ${most}.`, (most: string) => `须大于 0，且不超过 ${most}。`],
+  overMinimum: ['It is more than the minimum spend. Lower it, or raise or clear the minimum.', '减免金额大于最低消费。请调低金额，或调高、清空最低消费。'],
+  order: ['The last day is before the first day.', '结束日期不能早于开始日期。'],
+  past: ['This day has passed.', '该日期已经过去。'],
 });
 
 const VALUES = ['off', 'percent', 'gift'] as const;
@@ -273,53 +285,102 @@ function finished({ shops, products, shop_columns, ...rest }: Definition): Defin
   return { ...rest, ...(shops?.length && { shops }), products: filled(products), shop_columns: filled(shop_columns) };
 }
 
+/** A stored kind keeps what it has: its value may be fixed, and programs may have chosen it. */
+async function check(name: string, { title, valid, ...kind }: Definition, old?: Definition): Promise<void> {
+  const { off = 0, gift, min_spend = Infinity } = kind;
+  for (const [label, text] of [[t.title, title], [t.gift, gift]] as const) {
+    if (text !== undefined && (!text.trim() || bytesOf(text) > 200)) throw new FieldError(label, t.words);
+  }
+  for (const [label, n, most] of [[t.off, kind.off, 1e9], [t.percent, kind.percent, 100], [t.days, valid.days, 3660],
+    [t.each, kind.claim?.each, 1000]] as const) {
+    if (n !== undefined && (n <= 0 || n > most)) throw new FieldError(label, t.range(format.number(most)));
+  }
+  if (off > min_spend && (off !== old?.off || min_spend !== old.min_spend)) throw new FieldError(t.off, t.overMinimum);
+  if ((valid.from ?? '') > (valid.until ?? '')) throw new FieldError(t.until, t.order);
+  const others = title === old?.title.trim() ? [] : await readKinds();
+  if (others.some((other) => other.name !== name && !other.ended && other.definition.title.trim() === title)) {
+    throw new FieldError(t.title, t.sameTitle);
+  }
+}
+
+/** The cluster sorts each list. */
+function linesOf({ title, text = '', valid, shops = [], shop_columns, products, claim, ...worth }: Definition): Lines {
+  const listed = (values: string[]): string => [...new Set(values)].sort().join(', ');
+  const lists = (all: typeof products = {}): string =>
+    listed(Object.entries(all).map(([name, values]) => `${fieldName(name)}: ${listed(values)}`));
+  return [
+    [t.title, title],
+    [t.text, text],
+    [t.worth, worthOf(worth)],
+    [t.valid, validityOf(valid)],
+    [t.shops, listed(shops) + lists(shop_columns)],
+    [t.products, lists(products)],
+    [t.claim, claimOf(claim)],
+    [t.stock, String(claim?.stock ?? '')],
+    [t.who, claim?.if ?? ''],
+  ];
+}
+
+export const kindPath = (name: string): string => `/v1/coupon-kinds/${name}`;
+
+export async function readKind(name: string, signal?: AbortSignal): Promise<Kind & { lines: Lines }> {
+  const kind = await get<Kind>(kindPath(name), signal);
+  return { ...kind, lines: linesOf(kind.definition) };
+}
+
 interface Props {
   /** Of the kind to edit. */
   name?: string;
   /** The number in a new kind's proposed name. */
   serial?: number;
-  onSaved: () => void;
+  onSaved?: () => void;
   onClose: () => void;
 }
 
-export function KindDialog({ serial, onSaved, onClose, ...props }: Props): JSX.Element {
-  const read = (signal: AbortSignal) =>
-    Promise.all([readNames(signal), props.name ? get<Kind>(`/v1/coupon-kinds/${props.name}`, signal) : undefined]);
-  const load = useLoad(read, []);
-  const stored = load.data?.[1];
-  const [name, setName] = useState(props.name ?? `c${serial}`);
+function Form({ names, stored, serial, onSaved, onClose }: Props & { names: Names; stored?: Kind }): JSX.Element {
+  const [name, setName] = useState(stored?.name ?? `c${serial}`);
   const [changes, setChanges] = useState<Partial<Definition>>({});
   const draft: Definition = { title: '', valid: { days: 7 }, ...stored?.definition, ...changes };
   const set = (part: Partial<Definition>): void => setChanges((old) => ({ ...old, ...part }));
+  const uses = useUses('coupon-kinds', stored?.name, t.follows);
+  const taken = (): Error => new FieldError(t.name, t.taken);
+  const store = useSave({ version: stored?.version ?? 0, read: () => readKind(name), taken });
   const save = useAction(async () => {
-    const definition = finished({ ...draft, ...(load.data && (await coded(changes, load.data[0]))) });
-    await call('PUT', `/v1/coupon-kinds/${name}?version=${stored?.version ?? 0}`, definition);
+    const definition = finished({ ...draft, ...(await coded(changes, names)), title: draft.title.trim() });
+    await check(name, definition, stored?.definition);
+    await store(linesOf(definition), (version) => call('PUT', `${kindPath(name)}?version=${version}`, definition))
+      .catch(atField({ coupon_kind_past: [t.until, t.past] }));
     toast(t.saved);
-    onSaved();
+    onSaved?.();
     onClose();
   });
-  const confirm = { ...save, text: common.save, disabled: !load.data || hasBlank(draft.claim?.if ?? '') };
+  const confirm = { ...save, text: common.save, disabled: hasBlank(draft.claim?.if ?? '') };
   return (
-    <Dialog wide title={props.name ? t.edit : t.new} confirm={confirm} onClose={onClose}>
-      <Loaded load={load}>
-        {([names]) => (
-          <div class="stack coupons-form">
-            {stored?.fixed && <Notice tone="plain">{t.fixed}</Notice>}
-            <div class="coupons-grid">
-              <Entry required label={t.title} hint={t.titleHint} value={draft.title}
-                onChange={(title) => set({ title })} />
-              <fieldset disabled={Boolean(stored)}>
-                <Entry required label={t.name} hint={t.nameHint} pattern="[a-z][a-z0-9_]*"
-                  value={name} onChange={setName} />
-              </fieldset>
-              <Entry label={t.text} value={draft.text ?? ''} onChange={(text) => set({ text: text || undefined })} />
-            </div>
-            <Worth draft={draft} names={names} set={set} isFixed={Boolean(stored?.fixed)} />
-            <Limits draft={draft} names={names} set={set} />
-            <Claim draft={draft} names={names} set={set} />
-          </div>
-        )}
-      </Loaded>
+    <Dialog wide title={stored ? t.edit : t.new} confirm={confirm} onClose={onClose}>
+      <div class="stack coupons-form">
+        {stored?.fixed && <Notice tone="plain">{t.fixed}</Notice>}
+        <div class="coupons-grid">
+          <Entry required label={t.title} hint={t.titleHint} value={draft.title} onChange={(title) => set({ title })} />
+          <fieldset disabled={Boolean(stored)}>
+            <Entry required label={t.name} hint={t.nameHint} pattern="[a-z][a-z0-9_]*"
+              value={name} onChange={setName} />
+          </fieldset>
+          <Entry label={t.text} value={draft.text ?? ''} onChange={(text) => set({ text: text || undefined })} />
+        </div>
+        <Worth draft={draft} names={names} set={set} isFixed={Boolean(stored?.fixed)} />
+        <Limits draft={draft} names={names} set={set} />
+        <Claim draft={draft} names={names} set={set} />
+        {uses.list}
+      </div>
     </Dialog>
   );
+}
+
+export function KindDialog(props: Props): JSX.Element {
+  const { name, onClose } = props;
+  const load = useLoad((signal) => Promise.all([readNames(signal), name ? readKind(name, signal) : undefined]), []);
+  if (load.data) return <Form {...props} names={load.data[0]} stored={load.data[1]} />;
+  return load.error
+    ? <Dialog wide title={name ? t.edit : t.new} onClose={onClose}><Loaded load={load}>{() => null}</Loaded></Dialog>
+    : <span aria-busy="true" />;
 }

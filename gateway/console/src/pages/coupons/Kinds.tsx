@@ -1,23 +1,22 @@
 /** The kinds with their figures, and ending one. */
 import { Ticket } from 'lucide-preact';
-import type { Campaigns } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { call, get } from '../../core/api';
+import { send } from '../../core/api';
 import * as format from '../../core/format';
 import { canBeGiven, type Kind, validityOf, worthOf } from '../../core/kinds';
-import { useAction, useLoad } from '../../core/load';
+import { type Load, useAction } from '../../core/load';
+import { useSave } from '../../core/saving';
 import { may } from '../../core/session';
 import { common, texts } from '../../core/texts';
-import { fieldName, valueName } from '../../core/words';
 import { Button, Dialog } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
-import { Empty, Failure, Notice } from '../../ui/states';
+import { Empty, Failure } from '../../ui/states';
+import { useUses } from '../../ui/Uses';
 import { Some } from '../person/parts';
-import { listed } from '../person/words';
-import { figureColumns, readRows } from './figures';
-import { KindDialog } from './KindDialog';
+import { figureColumns, type Row } from './figures';
+import { KindDialog, kindPath, readKind } from './KindDialog';
 import { claimOf, joined } from './words';
 
 const t = texts({
@@ -37,49 +36,37 @@ const t = texts({
     'Nobody can get or claim it any more, and this cannot be undone. Coupons that were issued stay valid.',
     '停发后不能再发放或领取，且无法恢复。已发出的券仍可正常使用。',
   ],
-  stillGiven: [
-    (title: string, by: string) => `“${title}” has ended, but these still try to give it. Change them: ${by}`,
-    (title: string, by: string) => `“${title}”已停发，但以下设置仍在发放它，请修改：${by}`,
-  ],
-  rule: [(event: string) => `an earning rule of ${event}`, (event: string) => `${event}的积分规则`],
+  skipped: ['They will give no coupon, and send no message about it.', '它们将不再发券，也不会发送提到该券的消息。'],
 });
 
-const pathOf = ({ name }: Kind): string => `/v1/coupon-kinds/${name}`;
-
-function EndDialog(props: { kind: Kind; onEnded: (kind: Kind) => void; onClose: () => void }): JSX.Element {
-  const end = useAction(async () => props.onEnded(await call<Kind>('DELETE', pathOf(props.kind))));
+function EndDialog({ kind, onClose }: { kind: Kind; onClose: () => void }): JSX.Element {
+  const uses = useUses('coupon-kinds', kind.name, t.skipped);
+  const read = () => readKind(kind.name).then((now) => (now.ended ? null : now));
+  const save = useSave({ version: kind.version, read });
+  const end = useAction(() =>
+    save(null, (version) => send('DELETE', `${kindPath(kind.name)}?version=${version}`)).then(onClose));
+  const confirm = { ...end, text: t.confirm, danger: true, disabled: uses.isLoading };
   return (
-    <Dialog title={t.endTitle(props.kind.definition.title)} confirm={{ ...end, text: t.confirm, danger: true }}
-      onClose={props.onClose}>
+    <Dialog title={t.endTitle(kind.definition.title)} confirm={confirm} onClose={onClose}>
       <p>{t.warning}</p>
+      {uses.list}
     </Dialog>
   );
 }
 
-/** The console makes up a campaign's name, so people know only its title. */
-async function readTitles(signal: AbortSignal): Promise<Map<string, string>> {
-  const pages = await Promise.all(['scheduled', 'running', 'paused'].map(
-    (state) => get<Campaigns>(`/v1/campaigns?state=${state}&limit=200`, signal)));
-  return new Map(pages.flatMap(({ campaigns }) => campaigns.map(({ name, title }) => [name, title || name])));
+interface Props {
+  kinds: Kind[];
+  /** Null: the account may not see the figures. */
+  report: Load<Row[] | null>;
+  onChanged: () => void;
 }
 
-const giversOf = ({ given_by: by, campaigns }: Kind, titles?: Map<string, string>): string[] => [
-  ...(by?.rules ?? []).map((event) => t.rule(fieldName(event))),
-  ...(by?.automations ?? []).map((name) => valueName('automation', name)),
-  ...(campaigns ?? []).map((name) => titles?.get(name) ?? name),
-];
-
-export function Kinds({ kinds, onChanged }: { kinds: Kind[]; onChanged: () => void }): JSX.Element {
-  const report = useLoad((signal) => readRows(['kind'], undefined, signal), []);
+export function Kinds({ kinds, report, onChanged }: Props): JSX.Element {
   const rows = new Map(report.data?.map((row) => [row.keys[0], row]));
   const [typed, setTyped] = useState('');
   const [open, setOpen] = useState<{ kind: Kind; action: 'edit' | 'end' }>();
-  const [ended, setEnded] = useState<Kind>();
-  const titles = useLoad(ended?.campaigns?.length ? readTitles : null, [ended]);
-  const onClose = (): void => setOpen(undefined);
-  const onEnded = (kind: Kind): void => {
-    setEnded(kind);
-    onClose();
+  const onClose = (): void => {
+    setOpen(undefined);
     onChanged();
   };
   const wanted = typed.trim().toLowerCase();
@@ -110,8 +97,9 @@ export function Kinds({ kinds, onChanged }: { kinds: Kind[]; onChanged: () => vo
         </div>
       ),
     },
-    ...figureColumns<Kind>(['kind'], ({ name }) => report.data && (rows.get(name) ?? { keys: [], figures: [] })),
   ];
+  const rowOf = ({ name }: Kind) => (report.data ? (rows.get(name) ?? { keys: [], figures: [] }) : undefined);
+  if (report.data !== null) columns.push(...figureColumns(['kind'], rowOf));
   if (may('automate')) columns.push({ title: '', cell: (kind) => !kind.ended && buttons(kind) });
   const search = kinds.length > 10 && (
     <input aria-label={t.search} placeholder={t.search} value={typed}
@@ -119,11 +107,8 @@ export function Kinds({ kinds, onChanged }: { kinds: Kind[]; onChanged: () => vo
   );
   return (
     <>
-      {ended && giversOf(ended).length > 0 && (
-        <Notice tone="warn">{t.stillGiven(ended.definition.title, listed(giversOf(ended, titles.data)))}</Notice>
-      )}
       {report.error && <Failure error={report.error} onRetry={report.reload} />}
-      <Card flush title={`${t.kinds} · ${format.number(kinds.length)}`} hint={t.hint} actions={search}>
+      <Card flush title={`${t.kinds} · ${format.number(kinds.length)}`} hint={report.data && t.hint} actions={search}>
         <div class="coupons-kinds" aria-busy={report.isLoading}>
           {found.length === 0 ? (
             <Empty icon={Ticket} title={wanted ? t.noMatch : t.none} />
@@ -132,8 +117,8 @@ export function Kinds({ kinds, onChanged }: { kinds: Kind[]; onChanged: () => vo
           )}
         </div>
       </Card>
-      {open?.action === 'edit' && <KindDialog name={open.kind.name} onSaved={onChanged} onClose={onClose} />}
-      {open?.action === 'end' && <EndDialog kind={open.kind} onEnded={onEnded} onClose={onClose} />}
+      {open?.action === 'edit' && <KindDialog name={open.kind.name} onClose={onClose} />}
+      {open?.action === 'end' && <EndDialog kind={open.kind} onClose={onClose} />}
     </>
   );
 }

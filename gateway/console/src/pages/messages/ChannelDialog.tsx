@@ -1,13 +1,15 @@
 /** The form of a channel, and the warnings about channels. No answer has a provider's secret. */
-import type { ChannelChange, ChannelForm, WebhookList } from 'openapi';
+import type { ChannelChange, ChannelForm, Channels, WebhookList } from 'openapi';
 import type { JSX } from 'preact';
 import { call, get } from '../../core/api';
 import { useLoad } from '../../core/load';
+import { FieldError, type Lines, useSave } from '../../core/saving';
 import type { Schema } from '../../core/schema';
 import { common, textOf, texts } from '../../core/texts';
 import { consentName, menuNamespace } from '../../core/words';
 import { Check, Choice, type Choices, Entry } from '../../ui/fields';
 import { Notice } from '../../ui/states';
+import { useUses } from '../../ui/Uses';
 import { channelOf, postingOf } from '../automations/templates';
 import { Hours, Quantity } from '../automations/times';
 import { ChangeDialog, type FormProps, pathOf, SecretDialog, useSecret } from '../settings/changes';
@@ -59,6 +61,8 @@ const t = texts({
   value_max: ['Most characters of a variable', '每个变量最多几个字'],
   address: ['Change the provider’s address', '修改服务商的接口地址'],
   own: ['Empty: the provider’s own', '留空表示官方地址'],
+  taken: ['A channel or a webhook has this name. Choose another.', '已有同名的通道或数据推送，请换一个名称。'],
+  follows: ['Their next messages go out with the new settings.', '它们之后的消息将按新的设置发送。'],
   unasked: [
     (name: string) =>
       `The channel ${name} requires no consent, so it sends only templates of service. An admin can edit it.`,
@@ -99,6 +103,26 @@ const draftOf = ({ name, consent, ids, hours, receipts, queues, cap, ...rest }: 
   timeout_seconds: String(rest.timeout_seconds ?? ''),
 });
 
+/** Of a form, or of a stored channel. No answer has the secret or the address. */
+function linesOf({ provider, ids = [], consent, hours = '', receipts = 'off', cap, ...rest }: ChannelForm): Lines {
+  const keys = (Object.entries(labelsOf(provider)) as [Key, string][]).filter(([key]) => key !== 'secret');
+  return [
+    [t.provider, textOf(providers, provider)],
+    ...keys.map(([key, label]): Lines[number] => [label, rest[key] ?? '']),
+    [t.to, ids.map(menuNamespace).join(', ')],
+    [webhookWords.consent, consent ? consentName(consent) : ''],
+    [t.receipts, [t[receipts], rest.queues?.SmsReport, rest.queues?.SmsUp].filter(Boolean).join(' · ')],
+    [t.price, String(rest.price ?? 0)],
+    [t.hours, hours.replace('..', '–')],
+    [t.posts, cap ? `${cap.posts} / ${cap.per}` : ''],
+  ];
+}
+
+async function readChannel(name: string): Promise<{ version: number; lines: Lines } | null> {
+  const found = (await get<Channels>('/v1/channels')).channels.find((one) => one.name === name);
+  return found ? { version: found.version ?? -1, lines: linesOf(found) } : null;
+}
+
 interface Props extends FormProps<Channel> {
   isTrial?: boolean;
   schema: Schema;
@@ -123,20 +147,26 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
   const ways: [typeof receipts, string][] = [
     ['', t.choose], ['pull', t.pull], ['callback', t.callback], ['off', t.off]];
   const hasQueues = provider === 'aliyun_sms' && receipts === 'pull';
+  const uses = useUses('channels', entry?.name, t.follows);
+  // A trial channel has no input for its name.
+  const taken = isReal ? () => new FieldError(common.name, t.taken) : undefined;
+  const save = useSave({ version: entry?.version ?? 0, read: () => readChannel(name), taken, rewrites: true });
   const change = async (): Promise<void> => {
     const keys = inputs.map(([key]) => [key, draft[key].replace(/[【】]/g, '').trim() || undefined] as const);
     const numbers = (['price', 'value_max', 'parallel', 'timeout_seconds'] as const)
       .map((key) => [key, numberOf(draft[key])] as const);
     const body: ChannelForm = {
       ...Object.fromEntries<string | number | undefined>([...keys, ...numbers]),
-      ...{ provider, ids: entry?.ids[0] === to ? entry.ids : [to], hours: draft.hours, version: entry?.version },
+      ...{ provider, ids: entry?.ids[0] === to ? entry.ids : [to], hours: draft.hours },
       consent: consent || undefined,
       url: moves ? draft.url : undefined,
       cap: draft.posts ? { posts: Number(draft.posts), per: draft.per } : undefined,
       receipts: (isSms && receipts) || undefined,
       queues: hasQueues ? { SmsReport: SmsReport || undefined, SmsUp: SmsUp || undefined } : undefined,
     };
-    finish((await call<ChannelChange>('PUT', pathOf('channels', name), body)).callback);
+    const write = (version: number) =>
+      call<ChannelChange>('PUT', pathOf('channels', name), { ...body, version: version || undefined });
+    finish((await save(linesOf(body), write))?.callback);
   };
   if (callback) return <SecretDialog title={t.callbackTitle} text={callback} hint={t.callbackHint} onClose={onClose} />;
   const onAdded = (added: string): void => {
@@ -195,6 +225,7 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
         <Entry type="url" label={webhookWords.url} hint={webhookWords.allowed(targets.join(', '))} placeholder={t.own}
           {...bind('url')} />
       )}
+      {uses.list}
     </ChangeDialog>
   );
 }

@@ -7,6 +7,7 @@ import { send } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { serverText } from '../../core/refusals';
+import { useSave } from '../../core/saving';
 import { may } from '../../core/session';
 import { common, textOf, texts } from '../../core/texts';
 import { consentName } from '../../core/words';
@@ -16,6 +17,7 @@ import { Button, Dialog } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Card, Page } from '../../ui/layout';
 import { Empty, Loaded } from '../../ui/states';
+import { useUses } from '../../ui/Uses';
 import { useChanges } from '../settings/changes';
 import { Search } from '../settings/inputs';
 import { webhookWords } from '../settings/WebhookDialog';
@@ -23,7 +25,7 @@ import { words } from '../settings/words';
 import { type Channel, mayDefineForAll, type Messaging, readMessaging, type Template, templatePath } from './answers';
 import { ChannelDialog, channelName, channelWords, providers, Risks } from './ChannelDialog';
 import { Phone } from './Phone';
-import { TemplateDialog, templateWords } from './TemplateDialog';
+import { readTemplate, TemplateDialog, templateWords } from './TemplateDialog';
 
 const t = texts({
   hint: ['How messages reach your members, and what they say.', '通过什么发给会员，以及发什么内容。'],
@@ -37,6 +39,10 @@ const t = texts({
   noMatch: ['No template has this text', '没有包含该内容的模板'],
   needsChannel: ['A template needs a channel.', '请先开通一个通道。'],
   search: ['Search the templates', '搜索模板'],
+  stays: [
+    'They go on sending their copy of its text. To edit one, you must choose another template.',
+    '它们仍会发送已保存的内容；再次编辑时须改选其他模板。',
+  ],
   shops: ['For shops too', '门店可用'],
   rest: [(n: string) => `${n} more; search to find them.`, (n: string) => `还有 ${n} 个模板，请搜索查找。`],
 });
@@ -92,12 +98,11 @@ function Channels({ channels, names: { schema }, reload }: Props): JSX.Element {
 }
 
 function Removal({ entry: { name, version }, onClose }: { entry: Template; onClose: () => void }): JSX.Element {
-  const drop = useAction(() => send('DELETE', `${templatePath(name)}?version=${version}`).then(onClose));
-  return (
-    <Dialog title={words.remove(name)} confirm={{ ...drop, text: common.delete, danger: true }} onClose={onClose}>
-      <p>{templateWords.copies}</p>
-    </Dialog>
-  );
+  const uses = useUses('templates', name, t.stays);
+  const save = useSave({ version, read: () => readTemplate(name) });
+  const drop = useAction(() => save(null, (n) => send('DELETE', `${templatePath(name)}?version=${n}`)).then(onClose));
+  const confirm = { ...drop, text: common.delete, danger: true, disabled: uses.isLoading };
+  return <Dialog title={words.remove(name)} confirm={confirm} onClose={onClose}>{uses.list}</Dialog>;
 }
 
 function Templates(props: Props): JSX.Element {

@@ -2,17 +2,19 @@
 import type { TemplateValue } from 'openapi';
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { call } from '../../core/api';
+import { call, get } from '../../core/api';
 import { orderOf } from '../../core/guesses';
 import { useAction } from '../../core/load';
 import { type List, useLists } from '../../core/models';
-import { common, texts } from '../../core/texts';
+import { atField, FieldError, type Lines, useSave } from '../../core/saving';
+import { common, textOf, texts } from '../../core/texts';
 import { fieldName, namespaceName } from '../../core/words';
 import type { Names } from '../../editor/names';
 import { quoted } from '../../editor/tokens';
 import { Dialog, Field } from '../../ui/controls';
 import { Check, Choice, type Choices, Entry } from '../../ui/fields';
 import { toast } from '../../ui/states';
+import { useUses } from '../../ui/Uses';
 import { nameFrom } from '../automations/naming';
 import { pointsOf } from '../automations/templates';
 import { words } from '../settings/words';
@@ -26,6 +28,11 @@ const t = texts({
   add: ['New template', '新建模板'],
   name: ['Name of the template', '模板名称'],
   madeUp: ['Empty: its first words', '留空则取内容的开头'],
+  taken: ['Another template has this name. Choose another.', '已有同名模板，请换一个名称。'],
+  nameRule: [
+    'A name has at most 40 letters or 13 Chinese characters, and no quotes, slashes or colons.',
+    '名称最多 13 个汉字或 40 个字母，且不能含英文引号、斜杠或冒号。',
+  ],
   channel: ['Channel', '发送通道'],
   code: ['Template ID', '模板编号'],
   codeHint: ['From the provider’s site, once it has approved this text.', '服务商审核通过后给出的编号。'],
@@ -80,6 +87,21 @@ function choicesOf(names: Names, lists?: List[]): Choices {
   ];
 }
 
+function linesOf({ text, values = {}, channel, code, code_abroad, link, ...is }: TemplateDefinition): Lines {
+  const parts = { text, channel, code, abroad: code_abroad, mini_program: link?.mini_program, page: link?.page,
+    shops: is.shops && '✓', service: is.service && '✓' };
+  return [
+    ...Object.entries(parts).map(([key, part]): Lines[number] => [textOf(t, key), part || '']),
+    ...Object.entries(values).map(([name, value]): Lines[number] =>
+      [t.variable(name), [value.of, value.default, value.max].filter(Boolean).join(' · ')]),
+  ];
+}
+
+export async function readTemplate(name: string): Promise<{ version: number; lines: Lines }> {
+  const { version, definition } = await get<Template>(templatePath(name));
+  return { version, lines: linesOf(definition) };
+}
+
 interface Props extends Messaging {
   /** Absent: a new one. */
   entry?: Template;
@@ -109,11 +131,16 @@ export function TemplateDialog({ entry, names, channels, templates, gifts, onSav
     set({ text, values: { ...whole.values, [name]: value } });
     area.current?.focus();
   };
+  const opening = /[\p{L}\d][\p{L}\d ]*/u.exec(draft.text.replace(/\$\{[^}]*\}/g, ''))?.[0] ?? '';
+  const name = entry?.name ?? (typedName.trim() || nameFrom(opening, '', templates.map((one) => one.name)));
+  const uses = useUses('templates', entry?.name, t.copies);
+  const taken = (): Error => new FieldError(t.name, t.taken);
+  const store = useSave({ version: entry?.version ?? 0, read: () => readTemplate(name), taken });
   const save = useAction(async () => {
-    const opening = /[\p{L}\d][\p{L}\d ]*/u.exec(draft.text.replace(/\$\{[^}]*\}/g, ''))?.[0] ?? '';
-    const taken = templates.map(({ name }) => name);
-    const name = entry?.name ?? (typedName.trim() || nameFrom(opening, '', taken));
-    await call('PUT', `${templatePath(name)}?version=${entry?.version ?? 0}`, whole);
+    // These would change the path itself.
+    if (/^\.+$|\//.test(name)) throw new FieldError(t.name, t.nameRule);
+    await store(linesOf(whole), (version) => call('PUT', `${templatePath(name)}?version=${version}`, whole))
+      .catch(atField({ bad_template_name: [t.name, t.nameRule] }));
     toast(words.saved);
     onSaved(name);
     onClose();
@@ -169,7 +196,7 @@ export function TemplateDialog({ entry, names, channels, templates, gifts, onSav
               <Check label={t.service} checked={!!draft.service} onChange={(service) => set({ service })} />
             </div>
           </details>
-          {entry && <p class="muted small">{t.copies}</p>}
+          {uses.list}
         </div>
         <Phone definition={whole} channels={channels} gifts={gifts} />
       </div>

@@ -1,0 +1,301 @@
+"""Audiences, templates, channels and coupons know what uses them, and their forms save once and refuse plainly."""
+import datetime
+import unittest
+import urllib.parse
+
+from browser import PASSWORD, ConsoleTest, session_headers
+from harness import ALL_RIGHTS, KEY
+from test_activity import zone_at_noon
+
+ZONE, NOW = zone_at_noon()
+TODAY = NOW.date()
+LATER = f"{TODAY + datetime.timedelta(days=3)}T10:00"
+SCHEMA = """identities:
+  - {name: member, limit: 1}
+  - {name: phone, limit: 1, normalize: phone, over_limit: newest}
+consents: [marketing]
+traits:
+  - {name: name, type: string}
+  - {name: guide, type: enum}
+  - {name: points, type: counter, min: 0, ledger: true}
+events:
+  order:
+    key: order_no
+    history_days: 400
+    fields: {order_no: text, amount: number}
+    metrics: [count, sum(amount)]
+    keep_days: 400
+"""
+OFF20 = {"title": "Twenty off", "off": 20, "valid": {"days": 7}}
+TRIAL = {"provider": "trial", "ids": ["phone"], "consent": "marketing", "hours": "00:00..24:00"}
+STEPS = [{"name": "offer", "coupon": "off20"}, {"name": "invite", "send": "双11-预热 A"}]
+USES = "return [...document.querySelectorAll('dialog tbody tr')].map((r) => [...r.cells].map((c) => c.innerText))"
+FAULT = """return [...document.querySelectorAll('.field-fault')]
+    .map((e) => [e.parentElement.querySelector('.field-label').innerText, e.innerText])"""
+
+
+class UsesCase(ConsoleTest):
+    options = {"shards": 1, "schema": SCHEMA, "timezone": ZONE, "sources": {"all": (KEY, ALL_RIGHTS + ", manage")}}
+    accounts = [("admin", "admin"), ("analyst", "analyst"), ("shop", "marketer", "--scope", "guide = g1"),
+                ("cashier", "agent", "--fields", "member,name,points,event:order")]
+
+    def setUp(self):
+        super().setUp()
+        self.cluster.events([{"message_id": f"m{i}", "ids": {"member": f"M{i}"}, "tags": ["vip"],
+                              "traits": {"guide": "g1"}} for i in range(3)])
+        self.put("channels", "trial", TRIAL)
+        self.put("templates", "双11-预热 A", {"channel": "trial", "text": "Hello"})
+        self.put("coupon-kinds", "off20", OFF20)
+        self.put("segments", "vip 会员", {"expr": "tag(vip)"})
+
+    def call(self, method, kind, name, body=None, **options):
+        return self.cluster.http(method, f"/v1/{kind}/{urllib.parse.quote(name)}", body, **options)
+
+    def put(self, kind, name, body):
+        answer = self.call("PUT", kind, name, body)
+        self.assertEqual(answer.status, 200, answer.body)
+
+    def uses(self, kind, name, **options):
+        return self.call("GET", f"uses/{kind}", name, **options).json
+
+    def save(self, b, button="Save"):
+        b.click(button, b.find("dialog"))
+        b.settle()
+        if b.peek("input", "Your own password"):
+            b.fill("Your own password", PASSWORD + "\n")
+            b.settle()
+
+    def closes(self, b):
+        b.wait(lambda: not b.peek("form h2"), "the dialog closes")
+        b.settle()
+
+
+class UsesTest(UsesCase):
+    def setUp(self):
+        super().setUp()
+        self.put("segments", "inner", {"expr": 'SEGMENT ("vip 会员") and points > 0'})
+        self.put("segments", "a_outer", {"expr": "segment(inner)"})
+        self.put("segments", "other", {"expr": 'name = "segment(inner)"'})
+        self.put("traits", "is_vip", {"measure": "case segment(inner): 1, else 0"})
+        self.put("coupon-kinds", "mug", {**OFF20, "title": "Mug", "claim": {"if": "segment(inner)"}})
+        audience = 'segment("vip 会员")'
+        self.put("campaigns", "soon", {"title": "Winter", "audience": audience, "at": LATER, "steps": STEPS})
+        self.put("campaigns", "idea", {"title": "Idea", "audience": audience, "steps": STEPS})
+        self.put("campaigns", "over", {"audience": audience, "at": LATER, "steps": STEPS})
+        self.cluster.ctl("campaign", "end", "over")
+        self.put("campaigns", "begun", {"audience": audience, "at": "now", "steps": [
+            {"name": "mark", "wait": "9d", "tag": ["off20"]}]})
+        self.put("automations", "bday", {"title": "Birthday", "when": "segment(a_outer)", "steps": STEPS})
+        self.cluster.wait(lambda: self.call("GET", "campaigns", "begun").json["state"] == "running", "it starts")
+
+    def test_the_route_lists_each_user_that_the_caller_may_see(self):
+        def names(kind, name):
+            return [use["name"] for use in self.uses(kind, name)["uses"]]
+
+        self.assertEqual(names("segments", "vip 会员"), ["inner", "a_outer", "is_vip", "mug", "bday", "soon", "idea"])
+        self.assertEqual(names("channels", "trial"), ["bday", "双11-预热 A", "soon", "idea"])
+        self.assertEqual(self.uses("coupon-kinds", "off20"), {"more": False, "hidden": False, "uses": [
+            {"kind": "automation", "name": "bday", "title": "Birthday", "state": "running"},
+            {"kind": "campaign", "name": "soon", "title": "Winter", "state": "scheduled"},
+            {"kind": "campaign", "name": "idea", "title": "Idea", "state": "draft"}]})
+        self.assertEqual(names("templates", "双11"), [])
+        self.assertEqual(self.call("GET", "uses/people", "x").status, 404)
+
+        def signed_in(account):
+            return {"key": None, "headers": session_headers(self.cluster, account)}
+
+        self.assertEqual(self.uses("coupon-kinds", "off20", **signed_in("cashier")),
+                         {"uses": [], "more": False, "hidden": True})
+        self.assertEqual(self.call("GET", "uses/coupon-kinds", "off20", **signed_in("shop")).status, 403)
+
+        for i in range(100):
+            self.put("campaigns", f"d{i}", {"audience": "true", "steps": STEPS[:1]})
+        many = self.uses("coupon-kinds", "off20")
+        self.assertEqual((len(many["uses"]), many["more"]), (100, True))
+
+    def test_each_dialog_lists_the_users_and_they_say_what_is_gone(self):
+        b = self.browser("admin")
+        users = [["Birthday", "Automation", "Running"], ["Winter", "Campaign", "Scheduled"],
+                 ["Idea", "Campaign", "Draft"]]
+
+        def lists(*more):
+            b.wait(lambda: all(row in b.script(USES) for row in [*users, *more]), "the dialog lists the users")
+
+        b.open("audiences", "saved", "vip 会员")
+        b.click("Delete")
+        lists(["inner", "Audience", ""], ["Mug", "Coupon", ""])
+        b.check_access()
+        b.click("Cancel")
+        b.fill("Condition", "tag(gold)")
+        b.see("Unsaved changes")
+        b.settle()
+        b.click("Save")
+        self.save(b)
+        lists()
+        b.click("Cancel")
+
+        b.open("coupons")
+        b.click("End…", b.find("tbody tr:last-child"))
+        lists()
+        b.click("End it")
+        self.closes(b)
+        b.open("messages")
+        for button in ("Edit trial", "Delete trial", "Edit 双11-预热 A"):
+            b.click(button)
+            lists()
+            b.click("Cancel")
+            self.closes(b)
+        b.click("Delete 双11-预热 A")
+        lists()
+        self.save(b, "Delete")
+        self.closes(b)
+
+        gone = "The template “双11-预热 A” is gone"
+        b.open("campaigns", "saved", "soon")
+        b.see("The coupon “Twenty off” has ended", gone)
+        b.open("automations", "edit", "bday")
+        b.click("invite")
+        b.see(gone)
+        self.assertEqual(self.call("DELETE", "channels", "trial").status, 204)
+        b.open("campaigns", "saved", "soon")
+        b.see("The channel “trial” is gone")
+
+
+class FormsTest(UsesCase):
+    def refused(self, b, label, words):
+        self.save(b)
+        b.wait(lambda: any(at == label and words in text for at, text in b.script(FAULT)), f"{label}: {words}")
+
+    def overtaken(self, b, *sides, button="Save", anyway="Replace it with mine"):
+        self.save(b, button)
+        b.see("Somebody else has changed this meanwhile.", *sides)
+        self.save(b, anyway)
+        self.closes(b)
+
+    def lose(self, b, method, path, button="Save"):
+        with b.losing(method, path):
+            b.click(button, b.find("dialog"))
+        self.save(b, button)
+        self.closes(b)
+
+    def test_a_coupon_is_refused_at_its_fields_and_saved_once(self):
+        blank = self.call("PUT", "coupon-kinds", "blank", {**OFF20, "title": " \u3000"})
+        self.assertEqual((blank.status, b"only spaces" in blank.body), (400, True))
+        b = self.browser("admin")
+        b.open("coupons")
+        b.click("New coupon")
+        b.fill("Title", "  ")
+        b.fill("Amount off", "200")
+        self.refused(b, "Title", "Enter some words")
+        b.fill("Title", "Twenty off ")
+        b.fill("Minimum spend", "30")
+        self.refused(b, "Amount off", "more than the minimum spend")
+        b.fill("Minimum spend", "300")
+        self.refused(b, "Title", "Another open coupon")
+        b.fill("Title", "Big")
+        b.choose("Valid", "On fixed dates")
+        b.set_date("Last day", TODAY - datetime.timedelta(days=2))
+        self.refused(b, "Last day", "before the first day")
+        b.set_date("First day", TODAY - datetime.timedelta(days=3))
+        self.refused(b, "Last day", "has passed")
+        b.set_date("Last day", TODAY + datetime.timedelta(days=3))
+        b.click("Members can claim it")
+        b.fill("Code", "off20")
+        self.refused(b, "Code", "Another coupon has this code")
+        b.fill("Code", "big")
+        self.lose(b, "PUT", "/v1/coupon-kinds/")
+
+        big = self.call("GET", "coupon-kinds", "big").json["definition"]
+        b.click("Edit", b.find("tbody tr"))
+        b.fill("Title", "Mine")
+        self.put("coupon-kinds", "big", {**big, "min_spend": 500})
+        self.overtaken(b, "on 500 or more", "on 300 or more")
+        b.click("End…", b.find("tbody tr"))
+        self.put("coupon-kinds", "big", {**big, "title": "Theirs"})
+        self.overtaken(b, "Theirs", button="End it", anyway="Delete it all the same")
+        b.click("End…")
+        self.lose(b, "DELETE", "/v1/coupon-kinds/", "End it")
+        self.assertEqual([kind["ended"] for kind in self.cluster.http("GET", "/v1/coupon-kinds").json["kinds"]],
+                         [True, True])
+
+        self.cluster.events([{"message_id": "c", "ids": {"member": "M1"}, "counters": {"points": 1}}])
+        b = self.browser("cashier")
+        b.open("coupons")
+        b.see("Twenty off")
+        b.settle()
+        self.assertIsNone(b.peek("[role=alert]"))
+        self.assertIsNone(b.peek("button", "Report"))
+
+    def test_templates_and_channels_survive_a_lost_answer_and_a_second_editor(self):
+        b = self.browser("admin")
+        b.open("messages")
+        b.click("New template")
+        b.fill("Text", "Hi ${name}")
+        for name, words in (("双11-预热 A", "Another template has this name"), ("a:b", "no quotes"), ("..", "no quotes")):
+            b.fill("Name of the template", name)
+            self.refused(b, "Name of the template", words)
+        b.fill("Name of the template", "双11（返场） 50%")
+        self.lose(b, "PUT", "/v1/templates/")
+        b.click("Edit 双11（返场） 50%")
+        b.fill("Text", "Mine")
+        self.put("templates", "双11（返场） 50%", {"channel": "trial", "text": "Theirs"})
+        self.overtaken(b, "Theirs", "Mine")
+        b.click("Delete 双11（返场） 50%")
+        self.lose(b, "DELETE", "/v1/templates/", "Delete")
+        self.assertEqual(len(self.cluster.http("GET", "/v1/templates").json["templates"]), 1)
+
+        b.click("Edit trial")
+        b.fill("Price of a message", "0.1")
+        version = self.cluster.http("GET", "/v1/channels").json["channels"][0]["version"]
+        self.put("channels", "trial", {**TRIAL, "price": 0.25, "version": version})
+        self.overtaken(b, "0.25")
+        b.click("Edit trial")
+        b.fill("Price of a message", "0.2")
+        self.lose(b, "PUT", "/v1/channels/")
+        self.assertEqual(self.cluster.http("GET", "/v1/channels").json["channels"][0]["price"], 0.2)
+
+    def test_an_audience_and_its_jobs_survive_a_lost_answer_and_a_second_editor(self):
+        b = self.browser("admin")
+
+        def edit(expr):
+            b.fill("Condition", expr)
+            b.see("Unsaved changes")
+            b.settle()
+            b.click("Save")
+            self.save(b)
+
+        def stored():
+            return self.call("GET", "segments", "vip 会员").json["segments"][0]["expr"]
+
+        b.open("audiences", "saved", "vip 会员")
+        b.find("textarea", "Condition")
+        self.put("segments", "vip 会员", {"expr": "tag(theirs)"})
+        edit("tag(mine)")
+        self.overtaken(b, "theirs", "mine", button="Replace")
+        self.assertEqual(stored(), "tag(mine)")
+        edit("guide = g1")
+        self.lose(b, "PUT", "/v1/segments/", "Replace")
+        self.assertEqual(stored(), "guide = g1")
+
+        b.click("Hand over")
+        b.see("Hand over 3 members")
+        b.fill("Hand over to", "g2")
+        with b.losing("POST", "/v1/segments/update"):
+            b.click("Start")
+        self.assertIsNone(b.peek("select:enabled", "Field to change"))
+        b.click("Go on")
+        b.see("3 members were handed over to g2")
+        b.click("Close")
+
+        self.put("segments", "vip 会员", {"expr": "tag(later)"})
+        b.click("Delete")
+        self.save(b, "Delete")
+        b.see("Somebody else has changed this meanwhile.", "later")
+        with b.losing("DELETE", "/v1/segments/"):
+            b.click("Delete it all the same")
+        self.save(b, "Delete")
+        b.see("Deleted")
+
+
+if __name__ == "__main__":
+    unittest.main()
