@@ -1,11 +1,13 @@
 """Audiences, templates, channels and coupons know what uses them, and their forms save once and refuse plainly."""
 import datetime
+import json
 import unittest
 import urllib.parse
 
-from browser import PASSWORD, ConsoleTest, session_headers
+from browser import PASSWORD, ConsoleTest, confirmed, session_headers
 from harness import ALL_RIGHTS, KEY
 from test_activity import zone_at_noon
+from test_push import Receiver
 
 ZONE, NOW = zone_at_noon()
 TODAY = NOW.date()
@@ -13,7 +15,7 @@ LATER = f"{TODAY + datetime.timedelta(days=3)}T10:00"
 SCHEMA = """identities:
   - {name: member, limit: 1}
   - {name: phone, limit: 1, normalize: phone, over_limit: newest}
-consents: [marketing]
+consents: {marketing: [sms]}
 traits:
   - {name: name, type: string}
   - {name: guide, type: enum}
@@ -25,6 +27,7 @@ events:
     fields: {order_no: text, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 400
+    earn: [{coupon: bonus, at_least: 300, from: 2020-01-01}]
 """
 OFF20 = {"title": "Twenty off", "off": 20, "valid": {"days": 7}}
 TRIAL = {"provider": "trial", "ids": ["phone"], "consent": "marketing", "hours": "00:00..24:00"}
@@ -35,7 +38,7 @@ FAULT = """return [...document.querySelectorAll('.field-fault')]
 
 
 class UsesCase(ConsoleTest):
-    options = {"shards": 1, "schema": SCHEMA, "timezone": ZONE, "sources": {"all": (KEY, ALL_RIGHTS + ", manage")}}
+    options = {"shards": 1, "schema": SCHEMA, "timezone": ZONE, "sources": {"all": (KEY, ALL_RIGHTS)}}
     accounts = [("admin", "admin"), ("analyst", "analyst"), ("shop", "marketer", "--scope", "guide = g1"),
                 ("cashier", "agent", "--fields", "member,name,points,event:order")]
 
@@ -43,13 +46,14 @@ class UsesCase(ConsoleTest):
         super().setUp()
         self.cluster.events([{"message_id": f"m{i}", "ids": {"member": f"M{i}"}, "tags": ["vip"],
                               "traits": {"guide": "g1"}} for i in range(3)])
+        self.admin = {"key": None, "headers": confirmed(self.cluster, session_headers(self.cluster, "admin"))}
         self.put("channels", "trial", TRIAL)
         self.put("templates", "双11-预热 A", {"channel": "trial", "text": "Hello"})
         self.put("coupon-kinds", "off20", OFF20)
         self.put("segments", "vip 会员", {"expr": "tag(vip)"})
 
     def call(self, method, kind, name, body=None, **options):
-        return self.cluster.http(method, f"/v1/{kind}/{urllib.parse.quote(name)}", body, **options)
+        return self.cluster.http(method, f"/v1/{kind}/{urllib.parse.quote(name)}", body, **(options or self.admin))
 
     def put(self, kind, name, body):
         answer = self.call("PUT", kind, name, body)
@@ -59,7 +63,7 @@ class UsesCase(ConsoleTest):
         return self.call("GET", f"uses/{kind}", name, **options).json
 
     def save(self, b, button="Save"):
-        b.click(button, b.find("dialog"))
+        b.click(button)
         b.settle()
         if b.peek("input", "Your own password"):
             b.fill("Your own password", PASSWORD + "\n")
@@ -72,6 +76,11 @@ class UsesCase(ConsoleTest):
 
 class UsesTest(UsesCase):
     def setUp(self):
+        receiver = Receiver()
+        self.addCleanup(receiver.close)
+        self.hooks = f"http://127.0.0.1:{receiver.server_port}/"
+        targets = json.dumps([{"url": self.hooks, "networks": ["127.0.0.1"]}])
+        self.options = {**self.options, "sections": f"accounts: ./accounts.yml\nwebhook_targets: {targets}"}
         super().setUp()
         self.put("segments", "inner", {"expr": 'SEGMENT ("vip 会员") and points > 0'})
         self.put("segments", "a_outer", {"expr": "segment(inner)"})
@@ -92,18 +101,23 @@ class UsesTest(UsesCase):
         def names(kind, name):
             return [use["name"] for use in self.uses(kind, name)["uses"]]
 
-        self.assertEqual(names("segments", "vip 会员"), ["inner", "a_outer", "is_vip", "mug", "bday", "soon", "idea"])
+        self.cluster.ctl("directory", "secret")
+        self.put("webhooks", "hook", {"url": self.hooks, "segment": "inner"})
+        self.assertEqual(names("segments", "vip 会员"),
+                         ["inner", "a_outer", "is_vip", "mug", "bday", "hook", "soon", "idea"])
         self.assertEqual(names("channels", "trial"), ["bday", "双11-预热 A", "soon", "idea"])
         self.assertEqual(self.uses("coupon-kinds", "off20"), {"more": False, "hidden": False, "uses": [
             {"kind": "automation", "name": "bday", "title": "Birthday", "state": "running"},
             {"kind": "campaign", "name": "soon", "title": "Winter", "state": "scheduled"},
             {"kind": "campaign", "name": "idea", "title": "Idea", "state": "draft"}]})
+        self.assertEqual(self.uses("coupon-kinds", "bonus")["uses"], [{"kind": "rule", "name": "order"}])
         self.assertEqual(names("templates", "双11"), [])
         self.assertEqual(self.call("GET", "uses/people", "x").status, 404)
 
         def signed_in(account):
             return {"key": None, "headers": session_headers(self.cluster, account)}
 
+        self.assertIn({"kind": "webhook"}, self.uses("segments", "inner", **signed_in("analyst"))["uses"])
         self.assertEqual(self.uses("coupon-kinds", "off20", **signed_in("cashier")),
                          {"uses": [], "more": False, "hidden": True})
         self.assertEqual(self.call("GET", "uses/coupon-kinds", "off20", **signed_in("shop")).status, 403)
@@ -174,7 +188,7 @@ class FormsTest(UsesCase):
 
     def lose(self, b, method, path, button="Save"):
         with b.losing(method, path):
-            b.click(button, b.find("dialog"))
+            b.click(button)
         self.save(b, button)
         self.closes(b)
 
@@ -206,11 +220,11 @@ class FormsTest(UsesCase):
         self.lose(b, "PUT", "/v1/coupon-kinds/")
 
         big = self.call("GET", "coupon-kinds", "big").json["definition"]
-        b.click("Edit", b.find("tbody tr"))
+        b.click("Edit", b.find("tbody tr:first-child"))
         b.fill("Title", "Mine")
         self.put("coupon-kinds", "big", {**big, "min_spend": 500})
         self.overtaken(b, "on 500 or more", "on 300 or more")
-        b.click("End…", b.find("tbody tr"))
+        b.click("End…", b.find("tbody tr:first-child"))
         self.put("coupon-kinds", "big", {**big, "title": "Theirs"})
         self.overtaken(b, "Theirs", button="End it", anyway="Delete it all the same")
         b.click("End…")
@@ -218,7 +232,6 @@ class FormsTest(UsesCase):
         self.assertEqual([kind["ended"] for kind in self.cluster.http("GET", "/v1/coupon-kinds").json["kinds"]],
                          [True, True])
 
-        self.cluster.events([{"message_id": "c", "ids": {"member": "M1"}, "counters": {"points": 1}}])
         b = self.browser("cashier")
         b.open("coupons")
         b.see("Twenty off")

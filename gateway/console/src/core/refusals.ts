@@ -60,7 +60,7 @@ const withoutPlaces = (text: string): string =>
   text
     .replace(/(^|: |：)([^:：]*:\d+:\d+)(: |：)/g, (all, before: string, place: string) =>
       (/[T ]\d\d:\d\d:\d\d$/.test(place) ? all : before))
-    .replace(/(^|: |：|[(（])([a-z_]+(: |：)|\p{sc=Han}{1,4}：)?(column \d+(: |：)|第 \d+ 个字符：)/gu, '$1');
+    .replace(/(^|: |：|[(（])([a-z_]+(: |：)|\p{sc=Han}{1,4}：)?(column \d+(: |：)|第 \d+ 个字符：)+/gu, '$1');
 
 const inLanguage = (text: string, parts: Parts | undefined, wording: Wording): string =>
   language.value === 'zh'
