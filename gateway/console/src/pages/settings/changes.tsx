@@ -10,6 +10,7 @@ import { Button, Dialog } from '../../ui/controls';
 import { Badge, type Column } from '../../ui/data';
 import { Entry } from '../../ui/fields';
 import { Notice, toast } from '../../ui/states';
+import { useUses } from '../../ui/Uses';
 import { words } from './words';
 
 const t = texts({
@@ -153,14 +154,16 @@ type RemovalProps<E> = Required<FormProps<E>> & Pick<Edited<E>, 'linesOf'> & { k
 
 function Removal<E extends Stored>({ kind, entry, linesOf, onClose }: RemovalProps<E>): JSX.Element {
   const save = useEntrySave(kind, { entry, name: entry.name, linesOf });
+  const uses = useUses(kind, kind === 'channels' || kind === 'webhooks' ? entry.name : undefined);
   const change = async (): Promise<void> => {
     await save(null, (version) => send('DELETE', `${pathOf(kind, entry.name)}?version=${version}`));
     toast(t.deleted);
     onClose();
   };
   return (
-    <ChangeDialog deletes title={words.remove(entry.name)} change={change} onClose={onClose}>
+    <ChangeDialog deletes title={words.remove(entry.name)} disabled={uses.isLoading} change={change} onClose={onClose}>
       <p>{t[kind]}</p>
+      {uses.list}
     </ChangeDialog>
   );
 }
