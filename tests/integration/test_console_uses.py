@@ -244,7 +244,7 @@ class FormsTest(UsesCase):
         b.open("messages")
         b.click("New template")
         b.fill("Text", "Hi ${name}")
-        for name, words in (("双11-预热 A", "Another template has this name"), ("a:b", "no quotes"), ("..", "no quotes")):
+        for name, words in (("双11-预热 A", "This name is taken"), ("a:b", "no quotes"), ("..", "no quotes")):
             b.fill("Name of the template", name)
             self.refused(b, "Name of the template", words)
         b.fill("Name of the template", "双11（返场） 50%")

@@ -3,7 +3,7 @@ import { ApiError } from './api';
 import { chineseOf } from './chinese/codes';
 import { hasCode, type Parts, partsOf, reworded, type Wording } from './parts';
 import { language } from './settings';
-import { sentences, textOf, texts } from './texts';
+import { textOf, texts } from './texts';
 
 const t = texts({
   place: ['$&', '第 $1 行第 $2 列'],
@@ -34,7 +34,10 @@ const ON_PAGES = texts({
   walk_ins_need_true: ['a report with walk-ins cannot be limited to an audience', '包含散客的报表不能限定人群'],
   narrow_events: ['choose fewer days, a narrower filter or fewer groups', '请缩短时段、收窄筛选条件或减少分组'],
   note_no_period: ['the report covers only the last $1 days of $2', '报表只包含 $2 最近 $1 天的数据'],
-  run_lacks_order: ['the template names an order, so members must enter once for each order', '模板用到了订单信息，进入频次须为“每笔订单一次”'],
+  run_lacks_order: [
+    'the template names an order, so members must enter once for each order',
+    '模板用到了订单信息，进入频次须为“每笔订单一次”',
+  ],
 });
 
 /** A command, its option or a route. */
@@ -70,7 +73,8 @@ const inLanguage = (text: string, parts: Parts | undefined, wording: Wording): s
 const onPages: Wording = (code) => (Object.hasOwn(ON_PAGES, code) ? textOf(ON_PAGES, code) : undefined);
 
 /** For the operator's pages, where a command is the remedy. */
-export const operatorText = (text: string, parts: Parts | undefined): string => inLanguage(text, parts, () => undefined);
+export const operatorText = (text: string, parts: Parts | undefined): string =>
+  inLanguage(text, parts, () => undefined);
 
 /** For the editor of the schema's text, whose user needs its places and keys. */
 export const editorText = (text: string, parts: Parts | undefined): string =>
@@ -78,7 +82,8 @@ export const editorText = (text: string, parts: Parts | undefined): string =>
 
 /** Of any sentence that a server has written. `parts` is the key beside it. `english` has a page's own wordings. */
 export function serverText(text: string, parts: Parts | undefined, english: Record<string, string> = {}): string {
-  const worded = inLanguage(text, parts, (code) => (language.value === 'zh' ? undefined : english[code]) ?? onPages(code));
+  const own = language.value === 'zh' ? {} : english;
+  const worded = inLanguage(text, parts, (code) => own[code] ?? onPages(code));
   return without(withoutPlaces(worded), (clause, isFirst) => COMMAND.test(clause) || (!isFirst && KEY.test(clause)));
 }
 

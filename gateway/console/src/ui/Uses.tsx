@@ -32,7 +32,7 @@ const t = texts({
 const titleOf = ({ kind, name = '', title }: Use): string =>
   title ?? (kind === 'rule' || kind === 'trait' ? fieldName(name) : valueName(kind, name));
 
-function List({ uses, more, hidden, effect }: Uses & { effect: string }): JSX.Element {
+function List({ uses, more, hidden, effect }: Uses & { effect?: string }): JSX.Element {
   const columns = [
     { title: t.name, cell: titleOf },
     { title: t.kind, cell: ({ kind }: Use) => textOf(t, kind) },
@@ -43,7 +43,7 @@ function List({ uses, more, hidden, effect }: Uses & { effect: string }): JSX.El
       {uses.length > 0 && (
         <Notice tone="warn">
           <p><strong>{t.title}</strong></p>
-          <p>{effect}</p>
+          {effect && <p>{effect}</p>}
           <Table label={t.title} columns={columns} rows={uses} />
           {more && <p>{t.more}</p>}
         </Notice>
@@ -53,12 +53,8 @@ function List({ uses, more, hidden, effect }: Uses & { effect: string }): JSX.El
   );
 }
 
-/** Without a `name`, nothing is read. `effect` says what the change does to the users. */
-export function useUses(
-  kind: 'segments' | 'templates' | 'channels' | 'webhooks' | 'coupon-kinds',
-  name: string | undefined,
-  effect: string,
-): { list: JSX.Element; isLoading: boolean } {
+/** `kind` is that of the route. Without a `name`, nothing is read. `effect` says what the change does to the users. */
+export function useUses(kind: string, name?: string, effect?: string): { list: JSX.Element; isLoading: boolean } {
   const path = name && `/v1/uses/${kind}/${encodeURIComponent(name)}`;
   const load = useLoad(path ? (signal) => get<Uses>(path, signal) : null, [path]);
   const list = <Loaded load={load}>{(all) => <List {...all} effect={effect} />}</Loaded>;

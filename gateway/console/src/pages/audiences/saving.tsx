@@ -1,14 +1,15 @@
 /** Reading, saving and deleting an audience's definition. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { call, get, unlessMissing } from '../../core/api';
+import { get, unlessMissing } from '../../core/api';
 import type { SegmentDefinitions } from '../../core/catalogue';
 import { useAction } from '../../core/load';
 import { go } from '../../core/route';
-import { type Lines, type Save, useSave } from '../../core/saving';
+import { type Lines, useSave } from '../../core/saving';
 import { common, texts } from '../../core/texts';
 import { valueName } from '../../core/words';
 import { Dialog, Field } from '../../ui/controls';
+import { Deletion } from '../../ui/Deletion';
 import { Sentence, useSentence } from '../../ui/Sentence';
 import { Notice, toast } from '../../ui/states';
 import { useUses } from '../../ui/Uses';
@@ -47,12 +48,12 @@ export const pathOf = (name: string): string => `/v1/segments/${encodeURICompone
 export const readSaved = async (name: string, signal?: AbortSignal): Promise<Saved | null> =>
   (await unlessMissing(get<SegmentDefinitions>(pathOf(name), signal)))?.segments[0] ?? null;
 
-/** Saves onto the version that the workbench has opened. */
-function useOpened({ name = '', version = 0 }: Partial<Saved> = {}): [Save, (expr: string) => Lines] {
+/** For a save onto the version that the workbench has opened. */
+function useOpened({ name = '', version = 0 }: Partial<Saved> = {}) {
   const say = useSentence();
   const linesOf = (expr: string): Lines => [[t.condition, say(expr)], [t.text, expr]];
-  const read = () => readSaved(name).then((now) => now && { version: now.version, lines: linesOf(now.expr) });
-  return [useSave({ version, read }), linesOf];
+  const read = () => readSaved(name).then((now) => now && { version: now.version ?? 0, lines: linesOf(now.expr) });
+  return { version, read, linesOf };
 }
 
 interface SaveProps {
@@ -72,7 +73,8 @@ export function SaveDialog({ expr, opened, proposal = '', onSaved, onClose }: Sa
   const isLong = new TextEncoder().encode(name).length > 64;
   const edit = useEdit(pathOf(name), { expr });
   const uses = useUses('segments', old?.name, t.change);
-  const [store, linesOf] = useOpened(opened);
+  const { linesOf, ...stored } = useOpened(opened);
+  const store = useSave(stored);
   const save = useAction(async () => {
     const present = await readSaved(name);
     const isOpened = name === opened?.name && present?.expr !== expr;
@@ -111,17 +113,16 @@ export function SaveDialog({ expr, opened, proposal = '', onSaved, onClose }: Sa
 export function DeleteDialog({ opened, onClose }: { opened: Saved; onClose: () => void }): JSX.Element {
   const shown = valueName('segment', opened.name);
   const uses = useUses('segments', opened.name, t.needed);
-  const [store] = useOpened(opened);
-  const drop = useAction(async () => {
-    await store(null, (version) => call('DELETE', `${pathOf(opened.name)}?version=${version}`));
+  const { version, read } = useOpened(opened);
+  const onDeleted = (): void => {
     toast(t.deleted(shown));
     go('audiences');
-  });
-  const confirm = { ...drop, text: common.delete, danger: true, disabled: uses.isLoading };
+  };
   return (
-    <Dialog title={t.delete(shown)} onClose={onClose} confirm={confirm}>
+    <Deletion title={t.delete(shown)} path={pathOf(opened.name)} disabled={uses.isLoading}
+      {...{ version, read, onDeleted, onClose }}>
       <p>{t.lost}</p>
       {uses.list}
-    </Dialog>
+    </Deletion>
   );
 }

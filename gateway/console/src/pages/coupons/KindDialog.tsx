@@ -75,7 +75,10 @@ const t = texts({
   sameTitle: ['Another open coupon has this title. Choose one that tells them apart.', '已有一张未停发的优惠券使用该券名，请换一个以便区分。'],
   taken: ['Another coupon has this code. Choose another.', '该编号已被其他优惠券使用，请换一个。'],
   range: [(most: string) => `It must be above 0, and at most ${most}.`, (most: string) => `须大于 0，且不超过 ${most}。`],
-  overMinimum: ['It is more than the minimum spend. Lower it, or raise or clear the minimum.', '减免金额大于最低消费。请调低金额，或调高、清空最低消费。'],
+  overMinimum: [
+    'It is more than the minimum spend. Lower it, or raise or clear the minimum.',
+    '减免金额大于最低消费。请调低金额，或调高、清空最低消费。',
+  ],
   order: ['The last day is before the first day.', '结束日期不能早于开始日期。'],
   past: ['This day has passed.', '该日期已经过去。'],
 });

@@ -1,9 +1,9 @@
 /** The form of a channel, and the warnings about channels. No answer has a provider's secret. */
-import type { ChannelChange, ChannelForm, Channels, WebhookList } from 'openapi';
+import type { ChannelChange, ChannelForm, WebhookList } from 'openapi';
 import type { JSX } from 'preact';
 import { call, get } from '../../core/api';
 import { useLoad } from '../../core/load';
-import { FieldError, type Lines, useSave } from '../../core/saving';
+import type { Lines } from '../../core/saving';
 import type { Schema } from '../../core/schema';
 import { common, textOf, texts } from '../../core/texts';
 import { consentName, menuNamespace } from '../../core/words';
@@ -12,7 +12,7 @@ import { Notice } from '../../ui/states';
 import { useUses } from '../../ui/Uses';
 import { channelOf, postingOf } from '../automations/templates';
 import { Hours, Quantity } from '../automations/times';
-import { ChangeDialog, type FormProps, pathOf, SecretDialog, useSecret } from '../settings/changes';
+import { ChangeDialog, type FormProps, pathOf, SecretDialog, useEntrySave, useSecret } from '../settings/changes';
 import { choicesOf, including, numberOf, useDraft } from '../settings/inputs';
 import { NoPurpose, Unanswered, Warning } from '../settings/Safeguards';
 import { NAME, webhookWords } from '../settings/WebhookDialog';
@@ -61,7 +61,6 @@ const t = texts({
   value_max: ['Most characters of a variable', '每个变量最多几个字'],
   address: ['Change the provider’s address', '修改服务商的接口地址'],
   own: ['Empty: the provider’s own', '留空表示官方地址'],
-  taken: ['A channel or a webhook has this name. Choose another.', '已有同名的通道或数据推送，请换一个名称。'],
   follows: ['Their next messages go out with the new settings.', '它们之后的消息将按新的设置发送。'],
   unasked: [
     (name: string) =>
@@ -104,7 +103,8 @@ const draftOf = ({ name, consent, ids, hours, receipts, queues, cap, ...rest }: 
 });
 
 /** Of a form, or of a stored channel. No answer has the secret or the address. */
-function linesOf({ provider, ids = [], consent, hours = '', receipts = 'off', cap, ...rest }: ChannelForm): Lines {
+export function linesOf(channel: ChannelForm): Lines {
+  const { provider, ids = [], consent, hours = '', receipts = 'off', cap, ...rest } = channel;
   const keys = (Object.entries(labelsOf(provider)) as [Key, string][]).filter(([key]) => key !== 'secret');
   return [
     [t.provider, textOf(providers, provider)],
@@ -116,11 +116,6 @@ function linesOf({ provider, ids = [], consent, hours = '', receipts = 'off', ca
     [t.hours, hours.replace('..', '–')],
     [t.posts, cap ? `${cap.posts} / ${cap.per}` : ''],
   ];
-}
-
-async function readChannel(name: string): Promise<{ version: number; lines: Lines } | null> {
-  const found = (await get<Channels>('/v1/channels')).channels.find((one) => one.name === name);
-  return found ? { version: found.version ?? -1, lines: linesOf(found) } : null;
 }
 
 interface Props extends FormProps<Channel> {
@@ -148,9 +143,7 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
     ['', t.choose], ['pull', t.pull], ['callback', t.callback], ['off', t.off]];
   const hasQueues = provider === 'aliyun_sms' && receipts === 'pull';
   const uses = useUses('channels', entry?.name, t.follows);
-  // A trial channel has no input for its name.
-  const taken = isReal ? () => new FieldError(common.name, t.taken) : undefined;
-  const save = useSave({ version: entry?.version ?? 0, read: () => readChannel(name), taken, rewrites: true });
+  const save = useEntrySave<Channel>('channels', { entry, name, linesOf, rewrites: true });
   const change = async (): Promise<void> => {
     const keys = inputs.map(([key]) => [key, draft[key].replace(/[【】]/g, '').trim() || undefined] as const);
     const numbers = (['price', 'value_max', 'parallel', 'timeout_seconds'] as const)

@@ -3,18 +3,17 @@ import { FlaskConical, MessageSquareText, Pencil, Plus, Send, Trash2 } from 'luc
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
-import { send } from '../../core/api';
 import * as format from '../../core/format';
-import { useAction, useLoad } from '../../core/load';
+import { useLoad } from '../../core/load';
 import { serverText } from '../../core/refusals';
-import { useSave } from '../../core/saving';
 import { may } from '../../core/session';
 import { common, textOf, texts } from '../../core/texts';
 import { consentName } from '../../core/words';
 import type { Names } from '../../editor/names';
 import { readNames } from '../../editor/vocabulary';
-import { Button, Dialog } from '../../ui/controls';
+import { Button } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
+import { Deletion } from '../../ui/Deletion';
 import { Card, Page } from '../../ui/layout';
 import { Empty, Loaded } from '../../ui/states';
 import { useUses } from '../../ui/Uses';
@@ -23,7 +22,7 @@ import { Search } from '../settings/inputs';
 import { webhookWords } from '../settings/WebhookDialog';
 import { words } from '../settings/words';
 import { type Channel, mayDefineForAll, type Messaging, readMessaging, type Template, templatePath } from './answers';
-import { ChannelDialog, channelName, channelWords, providers, Risks } from './ChannelDialog';
+import { ChannelDialog, channelName, channelWords, linesOf, providers, Risks } from './ChannelDialog';
 import { Phone } from './Phone';
 import { readTemplate, TemplateDialog, templateWords } from './TemplateDialog';
 
@@ -56,7 +55,7 @@ interface Props extends Messaging {
 
 function Channels({ channels, names: { schema }, reload }: Props): JSX.Element {
   const known = { schema, onSchema: reload };
-  const changes = useChanges<Channel>('channels', reload, (props) => <ChannelDialog {...props} {...known} />);
+  const changes = useChanges<Channel>('channels', reload, (props) => <ChannelDialog {...props} {...known} />, linesOf);
   const trying = useChanges<Channel>('channels', reload, (props) => <ChannelDialog isTrial {...props} {...known} />);
   const money = (n: number): string => format.price(n, schema.currency, 6);
   const columns: Column<Channel>[] = [
@@ -99,10 +98,12 @@ function Channels({ channels, names: { schema }, reload }: Props): JSX.Element {
 
 function Removal({ entry: { name, version }, onClose }: { entry: Template; onClose: () => void }): JSX.Element {
   const uses = useUses('templates', name, t.stays);
-  const save = useSave({ version, read: () => readTemplate(name) });
-  const drop = useAction(() => save(null, (n) => send('DELETE', `${templatePath(name)}?version=${n}`)).then(onClose));
-  const confirm = { ...drop, text: common.delete, danger: true, disabled: uses.isLoading };
-  return <Dialog title={words.remove(name)} confirm={confirm} onClose={onClose}>{uses.list}</Dialog>;
+  return (
+    <Deletion title={words.remove(name)} path={templatePath(name)} version={version} read={() => readTemplate(name)}
+      disabled={uses.isLoading} onDeleted={onClose} onClose={onClose}>
+      {uses.list}
+    </Deletion>
+  );
 }
 
 function Templates(props: Props): JSX.Element {

@@ -28,7 +28,6 @@ const t = texts({
   add: ['New template', '新建模板'],
   name: ['Name of the template', '模板名称'],
   madeUp: ['Empty: its first words', '留空则取内容的开头'],
-  taken: ['Another template has this name. Choose another.', '已有同名模板，请换一个名称。'],
   nameRule: [
     'A name has at most 40 letters or 13 Chinese characters, and no quotes, slashes or colons.',
     '名称最多 13 个汉字或 40 个字母，且不能含英文引号、斜杠或冒号。',
@@ -89,7 +88,7 @@ function choicesOf(names: Names, lists?: List[]): Choices {
 
 function linesOf({ text, values = {}, channel, code, code_abroad, link, ...is }: TemplateDefinition): Lines {
   const parts = { text, channel, code, abroad: code_abroad, mini_program: link?.mini_program, page: link?.page,
-    shops: is.shops && '✓', service: is.service && '✓' };
+    shops: is.shops && common.yes, service: is.service && common.yes };
   return [
     ...Object.entries(parts).map(([key, part]): Lines[number] => [textOf(t, key), part || '']),
     ...Object.entries(values).map(([name, value]): Lines[number] =>
@@ -134,7 +133,7 @@ export function TemplateDialog({ entry, names, channels, templates, gifts, onSav
   const opening = /[\p{L}\d][\p{L}\d ]*/u.exec(draft.text.replace(/\$\{[^}]*\}/g, ''))?.[0] ?? '';
   const name = entry?.name ?? (typedName.trim() || nameFrom(opening, '', templates.map((one) => one.name)));
   const uses = useUses('templates', entry?.name, t.copies);
-  const taken = (): Error => new FieldError(t.name, t.taken);
+  const taken = (): Error => new FieldError(t.name, common.taken);
   const store = useSave({ version: entry?.version ?? 0, read: () => readTemplate(name), taken });
   const save = useAction(async () => {
     // These would change the path itself.

@@ -75,11 +75,12 @@ export function ConsentInput(props: { schema: Schema; value: string; onChange: (
 }
 
 interface Props {
+  kind: Kind;
   model: Model;
   page: { is_held: boolean; has_trainer: boolean };
 }
 
-export function Training({ model, page: { is_held, has_trainer } }: Props): JSX.Element {
+export function Training({ model, page: { is_held, has_trainer } }: Omit<Props, 'kind'>): JSX.Element {
   const { run, failure, failed_ms = 0, is_due } = model;
   const due = <Notice tone={has_trainer ? 'accent' : 'warn'}>{has_trainer ? t.due : t.byHand}</Notice>;
   if (run) return <Notice tone="accent">{t.runs}<Progress label={t.runs} done={run.percent} all={100} /></Notice>;
