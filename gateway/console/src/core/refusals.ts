@@ -82,8 +82,8 @@ export const editorText = (text: string, parts: Parts | undefined): string =>
 
 /** Of any sentence that a server has written. `parts` is the key beside it. `english` has a page's own wordings. */
 export function serverText(text: string, parts: Parts | undefined, english: Record<string, string> = {}): string {
-  const own = language.value === 'zh' ? {} : english;
-  const worded = inLanguage(text, parts, (code) => own[code] ?? onPages(code));
+  const own = new Map(language.value === 'zh' ? [] : Object.entries(english));
+  const worded = inLanguage(text, parts, (code) => own.get(code) ?? onPages(code));
   return without(withoutPlaces(worded), (clause, isFirst) => COMMAND.test(clause) || (!isFirst && KEY.test(clause)));
 }
 
