@@ -21,6 +21,7 @@ traits:
   - {name: issued, type: number}
   - {name: ticket, type: string}
   - {name: points, type: counter, min: 0, ledger: true}
+  - {name: spend, type: counter, ledger: true}
 events:
   order: {key: order_no, history_days: 400, fields: {order_no: text, amount: number},
           metrics: [count, sum(amount)], keep_days: 400}
@@ -38,7 +39,7 @@ LIN = {"ids": {"member": "m1", "account": "a1", "phone": "13912340001"}, "source
 SOURCES = {"all": (KEY, ALL_RIGHTS), "plain": ("plain", "read, export"), "blind": ("blind", "export"),
            "reader": ("reader", "read, reveal, graph, statement"),
            "limited": ("limited", "read, export", None, "daily: {people: 5}")}
-ACCOUNTS = {"admin": ["admin"], "analyst": ["analyst"], "xiaoli": ["desk", "--daily", "points=200,coupons=5,grants=5"],
+ACCOUNTS = {"admin": ["admin"], "analyst": ["analyst"], "xiaoli": ["desk", "--daily", "points=200,spend=5,coupons=5,grants=5"],
             "masked": ["analyst", "--mask", "phone,name,event:note"], "shop": ["analyst", "--scope", "guide = g1"]}
 
 
@@ -91,7 +92,7 @@ class PersonExportTest(unittest.TestCase):
                   {"ids": {"member": "stranger", "phone": "13912340001"}, "traits": {"name": "孙同号", "guide": "g2"}},
                   {"ids": {"member": "m1", "account": "wrongly"}, "tags": ["task:call"]}])
         other = c.json("unlink", "member:m1", "account:wrongly", "--yes")["one_id"]
-        for n, change in enumerate([{"counters": {"points": 100}}, {"note": "对花粉过敏"}, {"coupon": "off20"},
+        for n, change in enumerate([{"counters": {"points": 100, "spend": 1}}, {"note": "对花粉过敏"}, {"coupon": "off20"},
                                     {"opt_out": ["marketing.sms"]}, {"grant": {"card": "plus", "months": 1}}]):
             done = self.ask("xiaoli", path="adjust", request_id=f"r{n}", reason="goodwill", ticket="CS-81", **change)
             self.assertEqual(done.status, 200, done.body)
@@ -114,6 +115,7 @@ class PersonExportTest(unittest.TestCase):
         self.assertEqual(([k["title"] for k in file["coupons"]], [g["card"] for g in file["grants"]]),
                          (["满100减20"], ["plus"]))
         self.assertEqual((file["summed"], file["left_out"]), ({"events": {"view": 3}, "statement": []}, []))
+        self.assertIn("held_feed_rows", file["never_included"])
         for foreign in ("xiaoli", "CS-81", "stranger", "孙同号", "wrongly", other):
             self.assertNotIn(foreign, answer.body.decode())
         self.assertEqual([[line.get(k) for k in ("action", "source", "person", "outcome")] for line in self.lines()],

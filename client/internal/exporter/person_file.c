@@ -40,36 +40,46 @@ static bool is_among(const char *words, const char *key)
     return snprintf(word, sizeof word, " %s ", key) < (int)sizeof word && strstr(words, word);
 }
 
-/* Removes the accounts and tickets of staff, and writes times as text. `is_declared`: the schema
- * has named the keys, so a trait "issued" or a field "ticket" stays as it is. */
-static void edit(json_t *part, bool is_declared)
+/* Who has named the keys of a part. A trait "issued" or a counter "spend" means nothing to us. */
+enum keys { OURS, SCHEMA_THEN_OURS, SCHEMA };
+
+static enum keys keys_below(enum keys keys, const char *key)
 {
-    static const char DECLARED[] = " traits current counters spend sums fields last_fields lines ";
+    if (keys != OURS)
+        return keys == SCHEMA ? SCHEMA : OURS;
+    if (is_among(" traits current counters spend sums fields last_fields lines ", key))
+        return SCHEMA;
+    return is_among(" statement metrics ", key) ? SCHEMA_THEN_OURS : OURS;
+}
+
+/* Removes the accounts and tickets of staff, and writes times as text. */
+static void edit(json_t *part, enum keys keys)
+{
     static const char TIMES[] = " ts updated first last at received last_received issued ";
     const char *key;
     json_t *v;
     void *next;
     for (size_t i = 0; i < json_array_size(part); i++)
-        edit(json_array_get(part, i), is_declared);
+        edit(json_array_get(part, i), keys);
     json_object_foreach_safe(part, next, key, v)
     {
         const char *text = json_string_value(v);
         if (text && (adjustment_is_id(bytes_of_str(text)) ||
-                     (!is_declared && is_among(" operator ticket ", key))))
+                     (keys == OURS && is_among(" operator ticket ", key))))
             (void)json_object_del(part, key);
         else if (text && is_among(" source proof author guide ", key) &&
                  strncmp(text, ACCOUNT_SOURCE_PREFIX, strlen(ACCOUNT_SOURCE_PREFIX)) == 0)
             put(part, key, json_string("staff"));
-        else if (json_is_integer(v) && !is_declared && is_among(TIMES, key))
+        else if (json_is_integer(v) && keys == OURS && is_among(TIMES, key))
             put(part, key,
                 json_integer_value(v) ? json_string(iso_time_local(json_integer_value(v)).text)
                                       : json_null());
         else if (json_is_object(v) || json_is_array(v))
-            edit(v, is_declared || is_among(DECLARED, key));
+            edit(v, keys_below(keys, key));
     }
 }
 
-/* Frees the text. */
+/* Frees the text. `emit` writes only valid UTF-8, and numbers that jansson takes. */
 static json_t *parse(struct buf *text)
 {
     json_t *value = json_loadb((const char *)text->data, text->len, JSON_ALLOW_NUL, NULL);
@@ -155,7 +165,7 @@ static void begin_pass(struct person_file *f, const struct oneid_sidebar *s)
     put(f->parts, "channels", list_channels(json_object_get(f->parts, "channels")));
     buf_reset(&f->history);
     buf_reset(&f->cursor);
-    edit(f->parts, false);
+    edit(f->parts, OURS);
     put(f->parts, "summed",
         json_pack("{soso}", "events", f->unlisted, "statement", list_carried(s->statement)));
 }
@@ -164,7 +174,7 @@ static void begin_pass(struct person_file *f, const struct oneid_sidebar *s)
 static void take_part(struct person_file *f, const char *name, struct buf *text, const char *key)
 {
     json_t *answer = parse(text);
-    edit(answer, false);
+    edit(answer, OURS);
     put(f->parts, name, json_incref(json_object_get(answer, key)));
     json_decref(answer);
 }
@@ -195,7 +205,7 @@ static void take_item(struct person_file *f, const struct oneid_history_item *it
     emit_init_buf(&e, &text);
     history_emit_item(&e, NULL, item, NULL);
     json_t *value = parse(&text), *unlisted = json_object_get(f->unlisted, item->event);
-    edit(value, false);
+    edit(value, OURS);
     text_put(&f->history, f->history.len ? ",\n    " : "\n    ");
     dump(&f->history, value, 0);
     json_decref(value);
@@ -211,6 +221,8 @@ static bool end_pass(struct person_file *f, const char *currency)
 {
     uint64_t before = f->digest;
     put(f->parts, "left_out", f->left_out ? json_incref(f->left_out) : json_array());
+    put(f->parts, "never_included",
+        json_pack("[ssss]", "segments", "computed_traits", "held_feed_rows", "refused_links"));
     if (currency)
         put(f->parts, "currency", json_string(currency));
     buf_reset(&f->head);
