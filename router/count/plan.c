@@ -254,10 +254,15 @@ static enum error_code plan_entry(struct gather *g, const struct gather_start *s
     return set_content(g, &c->base);
 }
 
-/* The values are normalised already, as in a graph. */
-static enum error_code plan_refused(struct gather *g, const struct request *r)
+/* The values are normalised already, as in a graph. An older node would refuse them, and with them
+ * all other reads of the same message. */
+static enum error_code plan_refused(struct gather *g, const struct gather_start *s)
 {
+    const struct request *r = s->request;
     struct command *c = &g->command;
+    if (r->n_ids > 0 && rules_require(s->catalogue ? s->catalogue->rules : RULES_SERVED,
+                                      RULES_ONE_MODEL, "ids", &g->err) != ERR_OK)
+        return g->err.code;
     c->ids = arena_alloc(&g->arena, (r->n_ids + 1) * sizeof *c->ids);
     for (const struct named_identity *id = r->ids; c->n_ids < r->n_ids; id++) {
         const struct schema_namespace *ns = schema_namespace_by_name(g->schema, id->ns);
@@ -310,7 +315,7 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     if (g->type == REQUEST_SEARCH)
         return search_open(g);
     if (g->type == REQUEST_REFUSED)
-        return plan_refused(g, r);
+        return plan_refused(g, s);
     if (g->type == REQUEST_UNDO)
         return plan_undo(g, s);
     return g->type == REQUEST_SCHEMA_APPLY ? plan_schema(g, s) : ERR_OK;

@@ -95,9 +95,11 @@ void others_name(struct others *o, const struct oneid_graph *g)
     }
 }
 
+/* A shard gives no more at once, and has no cursor for the rest. So a full page may be cut. */
+enum { LINKS_MAX = 256 };
+
 struct oneid_call *others_ask(struct oneid_client *c, const struct others *o)
 {
-    enum { LINKS_MAX = 500 };
     return client_refused_of(c, o->ids, o->n_ids, LINKS_MAX, OTHERS_DEADLINE_MS);
 }
 
@@ -109,7 +111,7 @@ static bool keeps_people_apart(const struct oneid_refused_link *l)
 void others_take(struct others *o, const struct oneid_result *r)
 {
     const struct oneid_refused_links *page = oneid_result_refused_links(r);
-    o->is_partial = !page || oneid_result_is_partial(r) || oneid_result_cursor(r)[0];
+    o->is_partial = !page || oneid_result_is_partial(r) || page->n_links == LINKS_MAX;
     for (size_t i = 0; page && i < page->n_links; i++) {
         const struct oneid_refused_link *l = page->links[i];
         if (!keeps_people_apart(l) || is_named(o, &l->id) == is_named(o, &l->with))
