@@ -2,8 +2,8 @@
 
 #include <base/coded.h>
 
-const char REASON_WORDS[] =
-    "wrong_merge, same_person, number_changed_hands, customer_request, legal, test_data, other";
+const char REASON_WORDS[] = "wrong_merge, same_person, number_changed_hands, new_number, "
+                            "customer_request, legal, test_data, other";
 const char ADJUSTMENT_REASONS[] = "goodwill, missing_order, correction, customer_request, other";
 const char TICKET_FORM[] = CODED(
     ticket_form, "up to 24 letters, digits, - and _, with a letter first and at most 10 digits");

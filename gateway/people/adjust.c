@@ -190,7 +190,7 @@ static void send_event(struct job *j, bool is_trial, job_step_cb then)
                  e ? CODED(adjustment_empty,
                            "expected a change: counters, traits, tags, opt_out or note")
                    : why.reason);
-    } else {
+    } else if (job_check_birthdays(j, e->traits, e->n_traits)) {
         struct oneid_event keyed = *e;
         keyed.ids = key_id(&a->key);
         keyed.n_ids = keyed.ids != NULL;

@@ -57,14 +57,18 @@ static void fail_forbidden(struct job *j)
                    "without that restriction"));
 }
 
-static void on_made(struct job *j, const struct oneid_result *r)
+bool change_check(struct job *j, const struct oneid_result *r)
 {
     const struct oneid_outcome *outcome = oneid_result_outcome(r);
-    if (oneid_result_code(r) == ONEID_ERR_CONFLICT && !(outcome && outcome->n_refused > 0)) {
-        change_fail_changed(j);
-        return;
-    }
-    if (!job_check(j, r))
+    if (oneid_result_code(r) != ONEID_ERR_CONFLICT || (outcome && outcome->n_refused > 0))
+        return job_check(j, r);
+    change_fail_changed(j);
+    return false;
+}
+
+static void on_made(struct job *j, const struct oneid_result *r)
+{
+    if (!change_check(j, r))
         return;
     if (oneid_result_receipt(r)) {
         people_emit_receipt(job_answer(j), oneid_result_one_id(r), oneid_result_receipt(r));

@@ -16,7 +16,7 @@ enum action { ACTION_UNLINK, ACTION_LINK, ACTION_FREE, ACTION_ERASE, ACTION_CURR
 /* The content of a token: the state that a preview has shown. */
 struct shown {
     uint64_t request;                    /* a digest of the action and the keys */
-    uint64_t one_id, fingerprint, epoch; /* as in struct oneid_preview */
+    uint64_t one_id, fingerprint, epoch; /* as in struct oneid_preview; a link has link_digest_of */
     uint64_t second;       /* a link's digest of both people, or the One-ID of a new owner */
     uint64_t is_forbidden; /* then only `request` is set: a fingerprint tells of hidden values */
 };
@@ -30,7 +30,8 @@ struct change {
     struct shown shown; /* of the request's token */
     /* NULL: it was not asked for, or found nobody. */
     const struct oneid_result *segments, *second, *first;
-    struct others others; /* of an erase's preview */
+    struct others others;          /* of an erase's preview */
+    struct oneid_identity pair[2]; /* of a new phone's link */
 };
 
 static inline bool change_links(const struct change *c)
@@ -42,13 +43,15 @@ static inline bool change_links(const struct change *c)
 
 void change_answer_done(struct job *j, uint64_t person);
 void change_fail_changed(struct job *j);
+/* As job_check, for the result of a change. Only false ends. */
+bool change_check(struct job *j, const struct oneid_result *r);
 
 /* --- current.c --- */
 
 /* Reads `to` into `other`. False: ENDS the exchange. */
 bool current_take(struct job *j, struct change *c);
 /* ENDS. */
-void current_make(struct job *j, const struct change *c);
+void current_make(struct job *j, struct change *c);
 
 /* --- preview.c --- */
 
@@ -64,10 +67,11 @@ void preview_answer(struct job *j);
 bool link_is_same_person(const struct change *c);
 /* The two identities that the link names. False: the source may change none of a person's. */
 bool link_pair(const struct job *j, const struct change *c, struct oneid_identity pair[2]);
-/* Changes with the identities and separations of either person. */
+/* These change with the identities and separations of one person, and of either. */
+uint64_t link_digest_of(const struct job *j, const struct oneid_result *person);
 uint64_t link_digest(const struct job *j, const struct change *c);
 /* A desk may join two cards of one customer. True if the caller is one, both people exist, and
- * `force` would override a limit and nothing else. */
+ * `force` would override only limits of identities that it may change. */
 bool link_is_for_desk(const struct job *j, const struct change *c);
 /* A free keeps the two people apart. */
 bool link_is_freed(const struct change *c);

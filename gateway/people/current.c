@@ -1,6 +1,7 @@
 /* POST /v1/people/current gives a person a new phone or e-mail address:
  *
- *   [free it from its holder] ──> link it ──> call it current
+ *   [free it from its holder] ──> link it ──┬──> call it current
+ *   or merge with its holder ───────────────┘
  *
  * A repeat finds that nobody has it, or that the person has, and so goes on where a failure left.
  */
@@ -54,8 +55,33 @@ static void state_current(struct job *j)
 
 static void on_linked(struct job *j, const struct oneid_result *r)
 {
-    if (job_check(j, r))
+    if (change_check(j, r))
         state_current(j);
+}
+
+/* The reason tells this link from others in the audit log. So a value that is hers already is
+ * linked again. */
+static void link_value(struct job *j)
+{
+    const struct change *c = j->ctx;
+    j->query.reason = "new_number";
+    job_call(j, oneid_link(job_client(j), &c->pair[0], &c->pair[1], false, 0), on_linked);
+}
+
+static void on_freed(struct job *j, const struct oneid_result *r)
+{
+    if (change_check(j, r))
+        link_value(j);
+}
+
+/* The shard frees it from this holder, and from nobody who has got it since. */
+static void free_value(struct job *j, const struct change *c)
+{
+    const struct oneid_preview *seen = oneid_result_preview(c->second);
+    const struct oneid_preview holder = {.one_id = seen->one_id, .epoch = seen->epoch};
+    const struct oneid_change change = {
+        .size = sizeof change, .kind = ONEID_FREE, .ids = &c->other.id, .n_ids = 1};
+    job_call(j, oneid_make_change(job_client(j), &change, &holder, 0), on_freed);
 }
 
 static bool is_reason(const struct job *j, const char *reason)
@@ -63,29 +89,35 @@ static bool is_reason(const struct job *j, const char *reason)
     return strcmp(j->query.reason, reason) == 0;
 }
 
-/* A value that is hers already is linked again, which leaves the line in the audit log. */
-void current_make(struct job *j, const struct change *c)
+/* After a free the holder is gone, but she must still be the person of the preview. */
+static bool has_changed(const struct job *j, const struct change *c)
+{
+    if (link_is_same_person(c))
+        return false;
+    return c->second ? link_digest(j, c) != c->shown.second
+                     : link_digest_of(j, c->first) != c->shown.fingerprint;
+}
+
+void current_make(struct job *j, struct change *c)
 {
     enum { RIGHTS = SOURCE_ADJUST | SOURCE_FREE };
-    struct oneid_identity pair[2];
-    const bool is_held = c->second && !link_is_same_person(c), has_pair = link_pair(j, c, pair);
-    const struct oneid_change free = {
-        .size = sizeof free, .kind = ONEID_FREE, .ids = &pair[1], .n_ids = 1, .to = &pair[0]};
+    const bool has_pair = link_pair(j, c, c->pair);
     if ((exchange_source(j->x)->rights & RIGHTS) != RIGHTS)
         job_fail(j, 403, "forbidden", "this also needs the rights adjust and free; ask an admin");
-    else if (is_held && link_digest(j, c) != c->shown.second)
+    else if (has_changed(j, c))
         change_fail_changed(j);
     else if (!has_pair && link_is_same_person(c))
         state_current(j);
     else if (!has_pair)
         job_fail(j, 409, "conflict",
                  CODED(link_needs_identity, "a person without a usable identity cannot be linked"));
-    else if (!is_held || is_reason(j, "same_person"))
-        job_call(
-            j, oneid_link(job_client(j), &pair[0], &pair[1], is_held && link_is_for_desk(j, c), 0),
-            on_linked);
+    else if (!c->second || link_is_same_person(c))
+        link_value(j);
+    else if (is_reason(j, "same_person"))
+        job_call(j, oneid_link(job_client(j), &c->pair[0], &c->pair[1], link_is_for_desk(j, c), 0),
+                 on_linked);
     else if (is_reason(j, "number_changed_hands") && !link_is_freed(c))
-        job_call(j, oneid_make_change(job_client(j), &free, NULL, 0), on_linked);
+        free_value(j, c);
     else
         job_fail(j, 409, "conflict",
                  "another person has it: the reason same_person joins the two, and "

@@ -109,7 +109,7 @@ static bool take_traits(struct job *j, struct enrolment *e)
             return false;
     }
     e->n_traits += job_assigned(j, e->traits + e->n_traits);
-    return true;
+    return job_check_birthdays(j, e->traits, e->n_traits);
 }
 
 static bool take_consents(struct job *j, struct enrolment *e)

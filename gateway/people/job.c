@@ -3,6 +3,9 @@
 #include "seal.h"
 #include "turns.h"
 
+#include <base/birthday.h>
+#include <base/clock.h>
+#include <base/text.h>
 #include <cluster/terms.h>
 #include <ingest/schema.h>
 #include <proto/grant.h>
@@ -117,6 +120,23 @@ size_t job_assigned(const struct job *j, struct oneid_value *out)
         out[n++] = (struct oneid_value){exchange_keep(j->x, name), ONEID_TEXT,
                                         .text = {exchange_keep(j->x, value), value.len}};
     return n;
+}
+
+bool job_check_birthdays(struct job *j, const struct oneid_value *traits, size_t n)
+{
+    const int32_t today = clock_day_of_ms(clock_wall_ms());
+    for (const struct oneid_value *v = traits; n-- > 0; v++) {
+        const struct schema_trait *t = schema_trait_by_name(job_schema(j), bytes_of_str(v->name));
+        const struct bytes text = text_trim(bytes_of_str_of(v->text));
+        struct birthday parts;
+        int32_t day, age;
+        if (t && t->is_birthday && v->type == ONEID_TEXT &&
+            (iso_time_parse_day(text, &day) || birthday_parse(text, &day)) &&
+            birthday_split(day, &parts) && parts.year && !birthday_age(day, today, &age))
+            return job_fail(j, 400, "invalid", "traits: '%s' is a birthday in the future; check it",
+                            t->name);
+    }
+    return true;
 }
 
 /* --- calls --- */

@@ -36,6 +36,8 @@ void job_begin_with_url(struct exchange *x, const char *allowed, void (*start)(s
 const struct schema *job_schema(const struct job *j);
 /* Copies the source's `assign`, which a reload may change. Returns at most TERMS_PAIRS_MAX. */
 size_t job_assigned(const struct job *j, struct oneid_value *out);
+/* Refuses a birthday in the future among the traits that staff has typed. False: ENDS. */
+bool job_check_birthdays(struct job *j, const struct oneid_value *traits, size_t n);
 
 /* The client for one call in the source's name, but with only the scope of its permissions: sight.h
  * must filter the result. The call carries the query's reason and ticket. */

@@ -60,7 +60,7 @@ bool link_pair(const struct job *j, const struct change *c, struct oneid_identit
 }
 
 /* A plain key can read its token, so hidden identities count only by their number. */
-static uint64_t digest_of(const struct job *j, const struct oneid_result *person)
+uint64_t link_digest_of(const struct job *j, const struct oneid_result *person)
 {
     const struct oneid_graph *g = oneid_result_graph(person);
     uint64_t digest =
@@ -75,7 +75,9 @@ static uint64_t digest_of(const struct job *j, const struct oneid_result *person
 
 uint64_t link_digest(const struct job *j, const struct change *c)
 {
-    return (hash_u64(digest_of(j, c->first)) + (c->second ? digest_of(j, c->second) : 0)) | 1;
+    return (hash_u64(link_digest_of(j, c->first)) +
+            (c->second ? link_digest_of(j, c->second) : 0)) |
+           1;
 }
 
 /* --- separations --- */
@@ -150,14 +152,27 @@ static bool breaks_limit(const struct change *c, const struct schema_namespace *
            !(ns->keeps_newest && (is_single(a) || is_single(b)));
 }
 
-static bool breaks_limits(const struct job *j, const struct change *c)
+/* A hash shares the limit of its value, and counts only if it breaks that alone. */
+static bool is_obstacle(const struct job *j, const struct schema_namespace *ns)
+{
+    const struct schema_namespace *of =
+        ns->hash ? schema_namespace_by_id(job_schema(j), ns->hash->of) : NULL;
+    return breaks_limit(j->ctx, ns) && !(of && breaks_limit(j->ctx, of));
+}
+
+/* True if a limit is broken, and the source may change the identities of each one that is. */
+static bool breaks_only_own_limits(const struct job *j)
 {
     const struct schema *schema = job_schema(j);
+    bool breaks = false;
     for (size_t i = 0; i < schema->n_namespaces; i++) {
-        if (breaks_limit(c, &schema->namespaces[i]))
-            return true;
+        if (!is_obstacle(j, &schema->namespaces[i]))
+            continue;
+        if (!sight_changes(j, schema->namespaces[i].name))
+            return false;
+        breaks = true;
     }
-    return false;
+    return breaks;
 }
 
 /* `ns` may be NULL. */
@@ -176,19 +191,6 @@ static void emit_obstacle(struct emit *e, const struct job *j, const char *reaso
     emit_end(e);
 }
 
-/* A hash shares the limit of its value, and is named only if it breaks that alone. */
-static void emit_limits(struct emit *e, const struct job *j, const struct change *c)
-{
-    const struct schema *schema = job_schema(j);
-    for (size_t i = 0; i < schema->n_namespaces; i++) {
-        const struct schema_namespace *ns = &schema->namespaces[i];
-        const struct schema_namespace *of =
-            ns->hash ? schema_namespace_by_id(schema, ns->hash->of) : NULL;
-        if (breaks_limit(c, ns) && !(of && breaks_limit(c, of)))
-            emit_obstacle(e, j, "limit", ns, true);
-    }
-}
-
 void link_emit_obstacles(struct emit *e, const struct job *j, const struct change *c)
 {
     struct oneid_identity second;
@@ -202,8 +204,11 @@ void link_emit_obstacles(struct emit *e, const struct job *j, const struct chang
         emit_obstacle(e, j, "bridges", ns, false);
     if (link_is_freed(c))
         emit_obstacle(e, j, "freed", NULL, false);
-    if (c->action == ACTION_LINK)
-        emit_limits(e, j, c);
+    const struct schema *schema = job_schema(j);
+    for (size_t i = 0; c->action == ACTION_LINK && i < schema->n_namespaces; i++) {
+        if (is_obstacle(j, &schema->namespaces[i]))
+            emit_obstacle(e, j, "limit", &schema->namespaces[i], true);
+    }
 }
 
 static bool is_walk_in(const struct oneid_result *person)
@@ -219,8 +224,8 @@ bool link_is_for_desk(const struct job *j, const struct change *c)
         !link_pair(j, c, pair))
         return false;
     const struct schema_namespace *ns = namespace_of(j, &pair[1]);
-    return breaks_limits(j, c) && ns && ns->bridges && !link_is_freed(c) && !is_walk_in(c->first) &&
-           !is_walk_in(c->second);
+    return breaks_only_own_limits(j) && ns && ns->bridges && !link_is_freed(c) &&
+           !is_walk_in(c->first) && !is_walk_in(c->second);
 }
 
 void link_emit_lack_of_room(struct emit *e, const struct job *j, const struct change *c)

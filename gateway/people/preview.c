@@ -52,7 +52,9 @@ static struct shown state_of(const struct job *j, const struct change *c)
     if (!preview_is_permitted(j, c))
         return (struct shown){.request = request, .is_forbidden = true};
     if (change_links(c))
-        return (struct shown){.request = request, .second = link_digest(j, c)};
+        return (struct shown){.request = request,
+                              .fingerprint = link_digest_of(j, c->first),
+                              .second = link_digest(j, c)};
     return (struct shown){.request = request,
                           .one_id = p->one_id,
                           .fingerprint = p->fingerprint,

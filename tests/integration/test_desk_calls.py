@@ -5,7 +5,7 @@ import unittest
 
 from browser import ConsoleTest, session_headers
 from described import Described
-from harness import ALL_RIGHTS, KEY
+from harness import ALL_RIGHTS, KEY, Cluster
 from test_console_board import TASKS
 from test_console_desk import NARROW, OVERFLOWS, SCHEMA, ZONE
 
@@ -24,6 +24,7 @@ class DeskTest(ConsoleTest):
                "secure": True, "timezone": ZONE, "shards": 4, "sources": {"app": (KEY, ALL_RIGHTS)}}
     accounts = [("li", "desk", "--daily", "points=2000"), ("agent", "agent"), ("admin", "admin"),
                 ("blind", "desk", "--mask", "phone", "--write", "tags"),
+                ("narrow", "desk", "--write", "phone,openid"),
                 ("wang", "guide", "--scope", "guide = g1", "--assign", "guide=g1", "--daily", "enrol=1,claim=1")]
 
     def send(self, *events):
@@ -46,7 +47,8 @@ class DeskTest(ConsoleTest):
 class RoutesTest(DeskTest):
     def test_refused_links_two_cards_and_new_phones(self):
         self.sessions = {name: session_headers(self.cluster, name) for name, *_ in self.accounts}
-        for step in self.show_others, self.erase, self.join_cards, self.change_phones, self.take_phones:
+        for step in self.show_others, self.erase, self.join_cards, self.change_phones, self.take_phones, \
+                self.refuse_birthdays:
             step()
 
     def ask(self, route, body, account="li", status=200):
@@ -95,6 +97,8 @@ class RoutesTest(DeskTest):
         self.send(card("A1", "13700000001", counters={"points": 10}), card("A2", "13700000001", counters={"points": 5}))
         keys = {"key": self.one_id("member:A1"), "other": self.one_id("member:A2")}
         self.ask("link", {**self.agreed("link", "same_person", "agent", **keys), "force": True}, "agent", 403)
+        self.send({"ids": {"member": "A2", "openid": "o2"}})
+        self.ask("link", {**self.agreed("link", "same_person", "narrow", **keys), "force": True}, "narrow", 403)
         body = self.agreed("link", "same_person", **keys)
         self.ask("link", body, status=409)
         for _ in range(2):
@@ -132,6 +136,10 @@ class RoutesTest(DeskTest):
         self.change("member:F1", "13700000002", "number_changed_hands", 409)
         self.ask("preview", {"action": "current", "key": "member:P1", "to": "phone:12"}, status=400)
         self.ask("preview", {"action": "current", "key": "member:P1", "to": "member:P2"}, status=400)
+        self.assertEqual(self.audited("link")[-1]["reason"], "new_number")
+        body = self.agreed("current", "new_number", key="phone:13600000011", to="phone:13600000012")
+        self.cluster.ctl("free", "phone:13600000011", "--to", "member:F1", "--yes")
+        self.assertEqual(self.ask("current", body, status=409)["error"]["code"], "changed")
         for account in "agent", "blind":
             body = self.agreed("current", "other", account, key="member:P1", to="phone:13600000009")
             self.ask("current", body, account, 403)
@@ -149,6 +157,24 @@ class RoutesTest(DeskTest):
         self.change("member:T1", "13500000003", "same_person")
         self.assertEqual(self.one_id("member:T1"), self.one_id("member:T2"))
         self.assertEqual(self.audited("free")[-1]["reason"], "number_changed_hands")
+
+    def refuse_birthdays(self):
+        for day, status in ("2131-05-05", 400), ("lunar:2099-05-05", 400), ("--12-31", 200), ("1990-05-05", 200):
+            self.ask("adjust", {"key": "member:P1", "request_id": day, "reason": "correction",
+                                "traits": {"birth": day}}, status=status)
+        self.ask("enrol", {"key": "phone:13400000001", "traits": {"birth": "2131-05-05"}}, "wang", 400)
+
+
+class UpgradeTest(unittest.TestCase):
+    def test_nodes_get_no_identities_before_the_switch(self):
+        c = Cluster(nodes=1, shards=2, rules=25, schema="identities: [{name: member, limit: 1}, {name: phone}]\n")
+        self.addCleanup(c.stop)
+        c.start()
+        for number in "K1", "K2":
+            c.events([{"ids": {"member": number, "phone": SHARED}}])
+        self.assertEqual(c.json("graph", "member:K1").keys() & {"refused", "refused_partial"}, {"refused_partial"})
+        c.upgrade()
+        c.wait(lambda: "refused" in c.json("graph", "member:K1"), "the router has the new rules")
 
 
 class PagesTest(DeskTest):

@@ -74,7 +74,7 @@ export function Known({ person, schema, onDone, onAdjusted }: KnownProps): JSX.E
   const visible = graph.data?.identities.filter(({ hidden }) => !hidden) ?? [];
   const canLink = mayChange('link', schema);
   const canUnlink = mayChange('unlink', schema) && visible.length > 1;
-  const phone = schema?.identities.find(({ name, normalize }) => normalize === 'phone' && mayWrite('id', name))?.name;
+  const phone = schema?.identities.find((n) => n.normalize === 'phone' && n.current && mayWrite('id', n.name))?.name;
   const holders = visible.filter(({ id, has_data }) => has_data && namespaceOf(id) !== 'former');
   holders.sort((a, b) => strengthOf(namespaceOf(a.id), schema) - strengthOf(namespaceOf(b.id), schema));
   const onClose = (isUnsure?: boolean): void => {

@@ -55,7 +55,7 @@ const REASONS: Record<Action, Reason[]> = {
   link: ['same_person', 'customer_request', 'test_data', 'other'],
   free: ['number_changed_hands', 'customer_request', 'test_data', 'other'],
   erase: ['customer_request', 'legal', 'test_data', 'other'],
-  current: ['customer_request', 'other'],
+  current: ['new_number'],
 };
 
 function obstacleText({ reason, namespace, limit }: Obstacle): string {

@@ -5,6 +5,7 @@ import { may } from '../../../core/session';
 import { texts } from '../../../core/texts';
 import { Check } from '../../../ui/fields';
 import { Notice } from '../../../ui/states';
+import { mayWrite } from '../adjust/rights';
 import type { Preview } from '../answers';
 import { Separations } from '../identities/Evidence';
 import { Search } from '../Search';
@@ -35,7 +36,7 @@ export function LinkDialog(props: DialogProps & { oneId: string; other?: string 
   const plan = usePlan('link', other && !isSame ? { key: props.oneId, other, force } : null);
   const show = ({ first, second, same_person, lifts = [], obstacles }: Preview): JSX.Element => {
     const isForceable = force || (obstacles.length > 0 && obstacles.every(({ forceable }) => forceable));
-    const isOfLimits = obstacles.every(({ reason }) => reason === 'limit');
+    const isOfLimits = obstacles.every(({ reason, namespace: ns }) => reason === 'limit' && ns && mayWrite('id', ns));
     const mayForce = may('erase') || (may('adjust') && isOfLimits);
     if (same_person) return <Notice tone="plain">{t.same}</Notice>;
     return (

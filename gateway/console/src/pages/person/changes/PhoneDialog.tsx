@@ -25,8 +25,8 @@ const t = texts({
   phone: ['New phone number', '新手机号'],
   invalid: ['This number is not valid, or is blocked. Check it.', '号码无效或已被禁用，请核对。'],
   barred: [
-    'She cannot get this number: it was freed from her, or is barred after an erase. Ask an admin.',
-    '无法改为该号码：它曾与该客户解绑，或因删除而被永久拒收。请联系管理员。',
+    'She cannot get this number, perhaps because it was freed from her, or barred by an erase. Ask an admin.',
+    '无法改为该号码：它可能曾与该客户解绑，或因删除而被永久拒收。请联系管理员。',
   ],
   free: ['Nobody has this number.', '该号码目前无人使用。'],
   hers: ['This number is hers already. It becomes the one that gets messages.', '该号码已属于这位客户，将改为接收消息的号码。'],

@@ -22,6 +22,7 @@ export const reasons = texts({
   wrong_merge: ['Two people were merged by mistake', '两个人被误合并'],
   same_person: ['They are the same person', '确认是同一个人'],
   number_changed_hands: ['The number has a new owner', '号码已换人（二次放号）'],
+  new_number: ['The customer has a new number', '客户更换了号码'],
   customer_request: ['The customer asked for it', '客户本人要求'],
   goodwill: ['Goodwill', '客户关怀'],
   missing_order: ['A missing order', '漏单补录'],
