@@ -39,7 +39,8 @@ LIN = {"ids": {"member": "m1", "account": "a1", "phone": "13912340001"}, "source
 SOURCES = {"all": (KEY, ALL_RIGHTS), "plain": ("plain", "read, export"), "blind": ("blind", "export"),
            "reader": ("reader", "read, reveal, graph, statement"),
            "limited": ("limited", "read, export", None, "daily: {people: 5}")}
-ACCOUNTS = {"admin": ["admin"], "analyst": ["analyst"], "xiaoli": ["desk", "--daily", "points=200,spend=5,coupons=5,grants=5"],
+ACCOUNTS = {"admin": ["admin"], "analyst": ["analyst"],
+            "xiaoli": ["desk", "--daily", "points=200,spend=5,coupons=5,grants=5"],
             "masked": ["analyst", "--mask", "phone,name,event:note"], "shop": ["analyst", "--scope", "guide = g1"]}
 
 
@@ -178,7 +179,7 @@ class PersonExportTest(unittest.TestCase):
         self.cluster.events([order("big", f"B{n}", THEN - n // 3 * 1000) for n in range(20_000)])
         file = self.file("admin", "member:big")
         self.assertEqual(sorted(o["key"] for o in file["history"]), sorted(f"B{n}" for n in range(20_000)))
-        self.assertEqual(file["summed"], {"events": {}, "statement": ["points"]})
+        self.assertEqual(file["summed"], {"events": {}, "statement": ["points", "spend"]})
         points = file["statement"]["points"]
         self.assertEqual(points["carried"] + sum(e["amount"] for e in points["entries"]), 20_000)
 
