@@ -167,7 +167,8 @@ class RoutesTest(DeskTest):
 
 class UpgradeTest(unittest.TestCase):
     def test_nodes_get_no_identities_before_the_switch(self):
-        c = Cluster(nodes=1, shards=2, rules=25, schema="identities: [{name: member, limit: 1}, {name: phone}]\n")
+        c = Cluster(nodes=1, shards=2, rules=25,
+                    schema="identities: [{name: member, limit: 1}, {name: phone, limit: 1}]\n")
         self.addCleanup(c.stop)
         c.start()
         for number in "K1", "K2":
