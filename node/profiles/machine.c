@@ -423,7 +423,7 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
     uint64_t profiles = m->counters.profiles, merges = m->counters.merges;
     m->merged = 0;
     dispatch(m, c, arena, out);
-    out->merged = m->merged;
+    out->merged = machine_rules(m) >= RULES_ONE_MODEL ? m->merged : 0;
     inbox_desk_clear(m);
     tell_changes(m, c, profiles, merges, out);
     m->table_memo = (struct table_memo){0};
