@@ -13,6 +13,8 @@
 #include <segment/measure.h>
 #include <segment/within.h>
 
+#include <stdio.h>
+
 #define GUIDE "guide"
 
 struct claim {
@@ -62,6 +64,18 @@ static struct oneid_client *unscoped_client(struct job *j)
     return oneid_relay(exchange_gateway(j->x)->client, relay);
 }
 
+/* The audit log lists the fields that a read could see, so this has only those of the claim. */
+static struct oneid_client *outcome_client(struct job *j, const struct claim *c)
+{
+    (void)job_client(j);
+    const char *scope = j->relay.permissions ? j->relay.permissions : "";
+    const size_t size = sizeof "fields=" GUIDE ",\n" + strlen(c->key.id.ns) + strlen(scope);
+    char *lines = exchange_alloc(j->x, size);
+    (void)snprintf(lines, size, "fields=" GUIDE ",%s\n%s", c->key.id.ns, scope);
+    j->relay.permissions = lines;
+    return oneid_relay(exchange_gateway(j->x)->client, &j->relay);
+}
+
 /* False: ENDS the exchange. Errors that tell of the person pass, and all get the same answer. */
 static bool check_call(struct job *j, const struct oneid_result *r)
 {
@@ -91,7 +105,7 @@ static void read_outcome(struct job *j, const struct oneid_result *r)
 {
     const struct claim *c = j->ctx;
     if (check_call(j, r))
-        job_call(j, oneid_get(job_client(j), &c->key.id, 0, 0), on_outcome);
+        job_call(j, oneid_get(outcome_client(j, c), &c->key.id, 0, 0), on_outcome);
 }
 
 /* All claims of one person have the same message id, so only one counts. */
@@ -125,10 +139,11 @@ static void on_found(struct job *j, const struct oneid_result *r)
         read_outcome(j, r);
 }
 
+/* The guide sees nothing of this answer, so the gateway reads in its own name. */
 static void find_person(struct job *j)
 {
     const struct claim *c = j->ctx;
-    job_call(j, oneid_get(unscoped_client(j), &c->key.id, 0, 0), on_found);
+    job_call(j, oneid_get(exchange_gateway(j->x)->client, &c->key.id, 0, 0), on_found);
 }
 
 /* The allowance of a counter that is named `claim` grants nothing here. */

@@ -74,6 +74,18 @@ class ClaimsTest(unittest.TestCase):
         self.claim("blind", "member:d1")
         self.assertEqual(self.person("member:d1")["traits"]["guide"], "blind")
 
+    def test_the_audit_log_does_not_say_that_a_guide_saw_all_fields(self):
+        c = self.cluster
+        self.add(audited={})
+        self.claim("blind", "member:audited")
+        c.terminate("router-1")  # it writes its summaries
+        c.start_router(1)
+        c.wait_gateway(1)
+        c.wait_gateway(2)
+        lines = map(json.loads, pathlib.Path(c.folder, "data/router-1.audit.jsonl").read_text().splitlines())
+        self.assertEqual({field for line in lines if (line["action"], line.get("source")) == ("reads", "blind")
+                          for field in line["fields"]}, {"id:member", "trait:guide"})
+
     def test_an_undo_keeps_a_claim_and_frees_a_wrongly_assigned_member(self):
         self.add(u1={})
         path = pathlib.Path(self.cluster.folder, "wrong.jsonl")
