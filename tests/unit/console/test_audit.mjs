@@ -7,7 +7,7 @@ import { load } from './load.mjs';
 Object.defineProperty(globalThis, 'navigator', { value: { language: 'en' } });
 Object.assign(globalThis, { document: { documentElement: { dataset: {} } }, matchMedia: () => ({}) });
 Object.assign(globalThis, { location: new URL('http://localhost/console/'), addEventListener: () => {} });
-const { actions, detailsOf, isFound, language, rowsOf } = await load(
+const { actions, carriedOn, detailsOf, isFound, language, rowsOf } = await load(
   ['pages/settings/auditWords', 'pages/settings/auditJobs', 'core/settings']);
 
 const ROOT = new URL('../../../', import.meta.url);
@@ -43,6 +43,12 @@ test('a job takes one row, also across pages and routers', () => {
   const last = { action: 'export_end', job: 'j', people: 3, outcome: 'OK' };
   assert.deepEqual(rowsOf([first, first], [last]), [{ action: 'export', job: 'j', people: 3, outcome: 'OK' }]);
   assert.deepEqual(rowsOf([first], [last, first]), []);
+});
+
+test('a long search keeps only the lines that older pages need', () => {
+  const end = { action: 'export_end', job: 'j', outcome: 'OK' };
+  const kept = carriedOn([end, ...Array(5000).fill({ action: 'reads' }), done]);
+  assert.deepEqual([kept[0], kept.at(-1), kept.length], [end, done, 1001]);
 });
 
 test('a row names each person once', () => {

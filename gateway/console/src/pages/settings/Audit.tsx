@@ -13,8 +13,8 @@ import { Badge, type Column, Table } from '../../ui/data';
 import { Check } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { useSentence } from '../../ui/Sentence';
-import { Empty, Loaded, Notice, type Tone } from '../../ui/states';
-import { rowsOf } from './auditJobs';
+import { Empty, Loaded, Loading, Notice, type Tone } from '../../ui/states';
+import { carriedOn, rowsOf } from './auditJobs';
 import { actions, detailsOf, isFound, type Line, outcomeOf, type Say } from './auditWords';
 import { Pager, Search, TYPING_MS, useTrail } from './inputs';
 import { actorOf, words } from './words';
@@ -57,11 +57,24 @@ const actionCell = (line: Line, say: Say): JSX.Element => (
 
 const linesOf = ({ lines }: AuditPage): Line[] => lines.map(({ line, changes_parts }) => ({ ...line, changes_parts }));
 
-function Lines({ page, newer, search }: { page: AuditPage; newer: Line[]; search: string }): JSX.Element {
+interface LinesProps {
+  page: AuditPage;
+  newer: Line[];
+  search: string;
+  say: Say;
+  onSkip: (cursor: string) => void;
+}
+
+function Lines({ page, newer, search, say, onSkip }: LinesProps): JSX.Element {
   const { cursor, missing, damaged } = page;
-  const say = useSentence();
   const [most, setMost] = useState(PAGE_ROWS);
   const rows = rowsOf(linesOf(page), newer).filter((line) => !search || isFound(line, search, say));
+  // An answer covers only a megabyte of each log, so the search goes on by itself.
+  const skip = !rows.length && !missing.length && cursor;
+  useEffect(() => {
+    if (skip) onSkip(skip);
+  }, [skip]);
+  if (skip) return <Loading />;
   const columns: Column<Line>[] = [
     { title: words.time, cell: timeCell },
     { title: words.author, cell: ({ source, name }) => actorOf(source, name) },
@@ -104,12 +117,14 @@ export function Audit(): JSX.Element {
   const [reads, setReads] = useState(false);
   const question = `limit=${search ? SEARCHED_LINES : PAGE_ROWS}&reads=${String(reads)}`;
   const trail = useTrail(`${question} ${search}`);
-  const seen = useMemo((): Line[][] => [], [question]);
+  const say = useSentence();
+  const newerAt = useMemo(() => new Map<unknown, Line[]>(), [question]);
   const cursor = trail.cursors.at(-1);
   const path = `/v1/audit?by_job=true&${question}${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ''}`;
   const page = useLoad((signal) => get<AuditPage>(path, signal), [path]);
-  if (page.data) seen[trail.cursors.length] = linesOf(page.data);
-  const newer = seen.slice(0, trail.cursors.length).flat();
+  const newer = newerAt.get(cursor) ?? [];
+  if (page.data) newerAt.set(page.data.cursor, carriedOn([...newer, ...linesOf(page.data)]));
+  const skip = (next: string): void => trail.set([...trail.cursors.slice(0, -1), next]);
   const controls = (
     <>
       <Check label={t.reads} checked={reads} onChange={setReads} />
@@ -119,7 +134,9 @@ export function Audit(): JSX.Element {
   );
   return (
     <Card flush title={words.audit} hint={t.hint} actions={controls}>
-      <Loaded load={page}>{(data) => <Lines page={data} newer={newer} search={search} />}</Loaded>
+      <Loaded load={page}>
+        {(data) => <Lines page={data} newer={newer} search={search} say={say} onSkip={skip} />}
+      </Loaded>
       <Pager trail={trail} next={page.data?.cursor} />
     </Card>
   );

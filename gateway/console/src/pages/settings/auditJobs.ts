@@ -34,3 +34,10 @@ export function rowsOf(lines: Line[], newer: Line[]): Line[] {
   const rows = [...newer, ...lines].map((line) => ('job' in line ? rowOfJob(line) : rowOfChange(line)));
   return rows.slice(newer.length).flat();
 }
+
+/** A change ends within seconds, so among this many lines. */
+const CHANGE_LINES = 1000;
+
+/** The lines that `rowsOf` needs for older pages. A search may pass a million. */
+export const carriedOn = (lines: Line[]): Line[] =>
+  lines.filter((line, i) => 'job' in line || i >= lines.length - CHANGE_LINES);
