@@ -155,7 +155,11 @@ static const struct account *find_any(const struct exchange *x, struct ticket *s
         *why = account_refusal(x, *why);
     if (!user)
         return find_by_cookie(x, session);
-    return account_name_fold(bytes_of_str(user), name) ? exchange_find_account(x, name) : NULL;
+    const struct account *a =
+        account_name_fold(bytes_of_str(user), name) ? exchange_find_account(x, name) : NULL;
+    if (a)
+        audit_note_proxy(x, a);
+    return a;
 }
 
 /* A browser's tabs share the cookie, so a page says whom it shows. NULL: see `*why`. */

@@ -2,11 +2,10 @@
 
 #include <audit/calls.h>
 #include <base/hash.h>
-#include <base/text.h>
 #include <http/account.h>
 #include <proto/audit_job.h>
 
-#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -14,7 +13,8 @@ enum {
     RETRY_MS = 1000,
     REFUSED_PAUSE_MS = 10000, /* the router awaits its upgrade, or cannot write its log */
     FAILURES_PERIOD_MS = 60000,
-    FAILURES_LISTED = 20 /* in a period; the others share one line */
+    FAILURES_LISTED = 20,              /* in a period; the others share one line */
+    PROXY_PERIOD_MS = 12 * 3600 * 1000 /* like a session */
 };
 
 /* --- the outbox --- */
@@ -32,6 +32,7 @@ static void on_answer(void *ctx, const struct oneid_result *r)
         memmove(o->notes.data, o->notes.data + o->notes.len - reader_left(&rest),
                 reader_left(&rest));
         o->notes.len = reader_left(&rest);
+        o->has_lost &= o->notes.len > 0;
     } else if (!o->is_stuck) {
         log_event(o->gateway->log, LOG_LEVEL_WARN, "audit_lines_wait", "text=\"%s\"",
                   oneid_result_text(r));
@@ -53,20 +54,30 @@ static void send_oldest(void *ctx)
         loop_timer_start(o->gateway->loop, &o->pause, RETRY_MS);
 }
 
-/* @log audit_line_lost: Too many lines for the audit log are waiting, so this one was dropped.
- * Action: See audit_lines_wait. */
+/* @log audit_lines_lost: Lines for the audit log were dropped, because too many were waiting, or
+ * because the gateway has stopped. Action: See audit_lines_wait. */
+static void log_loss(struct audit_outbox *o)
+{
+    if (!o->has_lost)
+        log_event(o->gateway->log, LOG_LEVEL_ERROR, "audit_lines_lost", "waiting_bytes=%zu",
+                  o->notes.len);
+    o->has_lost = true;
+}
+
 static void add(struct audit_outbox *o, Oneid__V1__AuditAccess note)
 {
     struct buf packed = {0};
     const bool was_idle = o->notes.len == 0;
-    note.at_ms = clock_wall_ms();
+    const msec_t now = clock_wall_ms();
+    /* A router takes two equal notes in a row for one. */
+    note.at_ms = o->last_ms = now == o->last_ms ? now + 1 : now;
     if (note.terms.len > AUDIT_JOB_BYTES / 2) /* a refused note would hold up all others */
         note.terms.len = 0;
     generated_pack(&note.base, &packed);
     if (o->notes.len < OUTBOX_MAX)
         buf_put_bytes(&o->notes, buf_bytes(&packed));
     else
-        log_event(o->gateway->log, LOG_LEVEL_ERROR, "audit_line_lost", "kind=%d", (int)note.kind);
+        log_loss(o);
     buf_free(&packed);
     if (was_idle)
         send_oldest(o);
@@ -77,11 +88,10 @@ static void add(struct audit_outbox *o, Oneid__V1__AuditAccess note)
 static void end_period(void *ctx)
 {
     struct audit_outbox *o = ctx;
-    if (o->n_failures > FAILURES_LISTED)
-        add(o, (Oneid__V1__AuditAccess){GENERATED(audit_access), .kind = ACCESS_KIND(SIGN_IN),
-                                        .failures = o->n_failures - FAILURES_LISTED,
-                                        .is_summary = true});
-    o->n_failures = 0;
+    if (o->n_unlisted > 0)
+        add(o, (Oneid__V1__AuditAccess){GENERATED(audit_access), .kind = ACCESS_KIND(ATTEMPTS),
+                                        .failures = o->n_unlisted});
+    o->n_listed = o->n_unlisted = 0;
 }
 
 static void put_without_password(struct account a, struct buf *out)
@@ -90,95 +100,136 @@ static void put_without_password(struct account a, struct buf *out)
     account_write(&a, out);
 }
 
-void exchange_audit_sign_in(const struct exchange *x, const struct account *a, unsigned how)
+static void note_sign_in(const struct exchange *x, const struct account *a,
+                         Oneid__V1__AuditAccessKind kind, bool has_failed)
 {
-    struct audit_outbox *o = &x->server->audit;
     struct buf terms = {0};
-    if (how & SIGN_IN_FAILED && !(how & SIGN_IN_CONFIRMS)) { /* anybody can cause these */
-        if (o->n_failures++ == 0)
-            loop_timer_start(o->gateway->loop, &o->period, FAILURES_PERIOD_MS);
-        if (o->n_failures > FAILURES_LISTED)
-            return;
-    }
     /* The file may have changed while the gateway did not run. */
-    if (!(how & SIGN_IN_FAILED) && accounts_find(exchange_file_accounts(x), a->name))
+    if (!has_failed && accounts_find(exchange_file_accounts(x), a->name))
         put_without_password(*a, &terms);
-    add(o, (Oneid__V1__AuditAccess){
-               GENERATED(audit_access),
-               .kind = how & SIGN_IN_CONFIRMS ? ACCESS_KIND(CONFIRM) : ACCESS_KIND(SIGN_IN),
-               .name = binary_of_bytes(bytes_of_str(a ? a->name : "")),
-               .failures = (how & SIGN_IN_FAILED) != 0, .by_wecom = (how & SIGN_IN_BY_WECOM) != 0,
-               .terms = binary_of_bytes(buf_bytes(&terms))});
+    add(&x->server->audit,
+        (Oneid__V1__AuditAccess){GENERATED(audit_access), .kind = kind, .failures = has_failed,
+                                 .name = binary_of_bytes(bytes_of_str(a ? a->name : "")),
+                                 .terms = binary_of_bytes(buf_bytes(&terms))});
     buf_free(&terms);
 }
 
-/* --- the files. A copy is a text in which a line feed stands before and after each entry --- */
-
-static const char ENTRY_START[] = "\n{name: '";
-
-static bool has_part(const struct buf *copy, const char *part, size_t len)
+void exchange_audit_sign_in(const struct exchange *x, const struct account *a, bool is_by_wecom)
 {
-    char *needle = strndup(part, len);
-    const bool has = needle && strstr((const char *)copy->data, needle);
-    free(needle);
-    return has;
+    note_sign_in(x, a, is_by_wecom ? ACCESS_KIND(WECOM) : ACCESS_KIND(PASSWORD), false);
 }
 
-/* Notes the entries of `copy` that `other` lacks. */
-static void note_entries(struct audit_outbox *o, const struct buf *copy, const struct buf *other,
-                         bool is_source, bool is_old)
+void exchange_audit_failure(const struct exchange *x, const struct account *a,
+                            enum sign_in_failure why)
 {
-    for (const char *at = (const char *)copy->data, *end; (end = strchr(at + 1, '\n')); at = end) {
-        const char *name = at + strlen(ENTRY_START), *quote = strchr(name, '\'');
-        const bool is_known = has_part(other, at, (size_t)(quote + 1 - at));
-        if (is_known && (is_old || has_part(other, at, (size_t)(end + 1 - at))))
-            continue;
-        add(o, (Oneid__V1__AuditAccess){
-                   GENERATED(audit_access),
-                   .kind = is_old     ? ACCESS_KIND(REMOVE)
-                           : is_known ? ACCESS_KIND(CHANGE)
-                                      : ACCESS_KIND(ADD),
-                   .name = binary_of_bytes(bytes_of(name, (size_t)(quote - name))),
-                   .is_source = is_source,
-                   .terms = binary_of_bytes(bytes_of(at, is_old ? 0 : (size_t)(end - at)))});
-    }
+    struct audit_outbox *o = &x->server->audit;
+    if (!o->period.place)
+        loop_timer_start(o->gateway->loop, &o->period, FAILURES_PERIOD_MS);
+    if (why == SIGN_IN_UNCONFIRMED) /* strangers cannot cause these */
+        note_sign_in(x, a, ACCESS_KIND(CONFIRM), true);
+    else if (why != SIGN_IN_THROTTLED && o->n_listed++ < FAILURES_LISTED)
+        note_sign_in(x, a, why == SIGN_IN_WRONG ? ACCESS_KIND(PASSWORD) : ACCESS_KIND(WECOM), true);
+    else
+        o->n_unlisted++;
 }
 
-/* Takes `now`. The first copy is compared with nothing. */
-static void replace_copy(struct audit_outbox *o, struct buf *copy, struct buf now)
+void audit_note_proxy(const struct exchange *x, const struct account *a)
 {
-    buf_put(&now, "\n", sizeof "\n");
-    if (copy->len > 0 && !bytes_equal(buf_bytes(copy), buf_bytes(&now))) {
-        note_entries(o, copy, &now, copy == &o->sources, true);
-        note_entries(o, &now, copy, copy == &o->sources, false);
+    struct source *source = callers_source_of(x->server, a);
+    const msec_t now = loop_now(x->server->gateway->loop);
+    if (!source || now < source->proxy_noted_until)
+        return;
+    source->proxy_noted_until = now + PROXY_PERIOD_MS;
+    note_sign_in(x, a, ACCESS_KIND(PROXY), false);
+}
+
+/* --- the files --- */
+
+/* A copy of a file is a sorted array of these. The two keys of one source share their name. */
+struct mark {
+    char name[SOURCE_NAME_MAX + 8]; /* zeros fill it */
+    uint64_t digest;
+};
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+static int by_all(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct mark));
+}
+
+static bool has_mark(const struct buf *copy, const void *m, int (*by)(const void *, const void *))
+{
+    const size_t size = sizeof(struct mark);
+    return copy->len > 0 && bsearch(m, copy->data, copy->len / size, size, by);
+}
+
+static void note_entry(struct audit_outbox *o, const struct file_copy *f,
+                       Oneid__V1__AuditAccessKind kind, const char *name, struct bytes text)
+{
+    if (f->is_read)
+        add(o, (Oneid__V1__AuditAccess){GENERATED(audit_access), .kind = kind,
+                                        .name = binary_of_bytes(bytes_of_str(name)),
+                                        .is_source = f == &o->sources,
+                                        .terms = binary_of_bytes(text)});
+}
+
+static uint64_t hash_of(const char *text)
+{
+    return hash64(bytes_of_str(text ? text : ""));
+}
+
+/* Frees `text`. `rest` is a hash of the entry's parts that it lacks. */
+static void take_entry(struct audit_outbox *o, struct file_copy *f, const char *name,
+                       struct buf *text, uint64_t rest)
+{
+    struct mark m = {.digest = hash64_seed(buf_bytes(text), rest)};
+    (void)snprintf(m.name, sizeof m.name, "%s", name);
+    buf_put(&f->next, &m, sizeof m);
+    const bool is_known = has_mark(&f->marks, &m, by_name);
+    if (!has_mark(&f->marks, &m, by_all))
+        note_entry(o, f, is_known ? ACCESS_KIND(CHANGE) : ACCESS_KIND(ADD), name, buf_bytes(text));
+    buf_free(text);
+}
+
+static void end_file(struct audit_outbox *o, struct file_copy *f)
+{
+    const size_t size = sizeof(struct mark);
+    if (f->next.len > 0)
+        qsort(f->next.data, f->next.len / size, size, by_all);
+    for (size_t at = 0; at < f->marks.len; at += size) {
+        const char *name = (const char *)f->marks.data + at;
+        if (!has_mark(&f->next, name, by_name))
+            note_entry(o, f, ACCESS_KIND(REMOVE), name, bytes_of(NULL, 0));
     }
-    buf_free(copy);
-    *copy = now;
+    buf_free(&f->marks);
+    *f = (struct file_copy){.marks = f->next, .is_read = true};
 }
 
 void audit_follow_sources(struct audit_outbox *o, const struct cluster_source *list, size_t n)
 {
-    struct buf now = {0};
     for (size_t i = 0; i < n; i++) {
-        text_put(&now, "\n");
-        source_write(&list[i], &now);
+        const struct source_member *m = list[i].member;
+        struct buf text = {0};
+        source_write(&list[i], &text);
+        take_entry(o, &o->sources, list[i].name, &text,
+                   m ? hash_of(m->show) + 3 * hash_of(m->redeem) : 0);
     }
-    replace_copy(o, &o->sources, now);
+    end_file(o, &o->sources);
 }
 
-/* A comment makes a new password a change. */
 void audit_follow_accounts(struct audit_outbox *o, const struct accounts *list)
 {
-    struct buf now = {0};
-    char comment[24];
     for (size_t i = 0; list && i < list->n; i++) {
-        text_put(&now, "\n");
-        put_without_password(list->all[i], &now);
-        (void)snprintf(comment, sizeof comment, " # %016" PRIx64,
-                       hash64(bytes_of_str(list->all[i].password)));
-        text_put(&now, comment);
+        const struct account *a = &list->all[i];
+        struct buf text = {0};
+        put_without_password(*a, &text);
+        take_entry(o, &o->accounts, a->name, &text, hash_of(a->password));
     }
-    replace_copy(o, &o->accounts, now);
+    end_file(o, &o->accounts);
 }
 
 /* --- life --- */
@@ -190,11 +241,26 @@ void audit_outbox_start(struct audit_outbox *o, const struct gateway *g)
                                .period = {.fire = end_period, .ctx = o}};
 }
 
+void audit_outbox_hurry(struct audit_outbox *o)
+{
+    end_period(o);
+    o->is_stuck = false;
+    if (o->pause.place)
+        loop_timer_start(o->gateway->loop, &o->pause, 0);
+}
+
+bool server_is_auditing(const struct server *s)
+{
+    return s->audit.notes.len > 0 && !s->audit.is_stuck;
+}
+
 void audit_outbox_stop(struct audit_outbox *o)
 {
+    if (o->notes.len > 0)
+        log_loss(o);
     loop_timer_stop(o->gateway->loop, &o->pause);
     loop_timer_stop(o->gateway->loop, &o->period);
     buf_free(&o->notes);
-    buf_free(&o->accounts);
-    buf_free(&o->sources);
+    buf_free(&o->accounts.marks);
+    buf_free(&o->sources.marks);
 }

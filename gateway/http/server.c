@@ -161,6 +161,7 @@ void server_drain(struct server *s)
         (void)close(fd);
     release_claim(s);
     connections_cut_if(s, can_go_at_once, CUT_STOPPING);
+    audit_outbox_hurry(&s->audit);
 }
 
 size_t server_connections(const struct server *s)

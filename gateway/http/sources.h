@@ -26,7 +26,8 @@ struct source {
     bool is_of_directory;
     bool has_changed;  /* the last list gave it other permissions */
     msec_t browser_at; /* when a browser last used it; 0: never */
-    int64_t credit;    /* thousandths of a unit of its rate; a batch may overdraw it */
+    msec_t proxy_noted_until;
+    int64_t credit; /* thousandths of a unit of its rate; a batch may overdraw it */
     msec_t credited_at;
     size_t held, open; /* bytes and exchanges */
     size_t uploads;

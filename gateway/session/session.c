@@ -93,7 +93,7 @@ static void on_checked(void *ctx)
     if (!t->check.is_right || !a || !a->password || strcmp(a->password, t->check.hash) != 0) {
         s->outcomes[WRONG]++;
         log_event(log, LOG_LEVEL_WARN, "sign_in_failed", "account=%s", a ? a->name : "-");
-        exchange_audit_sign_in(x, a, SIGN_IN_FAILED | (t->has_session ? SIGN_IN_CONFIRMS : 0U));
+        exchange_audit_failure(x, a, t->has_session ? SIGN_IN_UNCONFIRMED : SIGN_IN_WRONG);
         refuse_wrong(t);
         return;
     }
@@ -123,6 +123,7 @@ static bool admit(struct sessions *s, const struct attempt *t)
     if (wait == 0)
         return true;
     s->outcomes[THROTTLED]++;
+    exchange_audit_failure(t->x, NULL, SIGN_IN_THROTTLED);
     (void)snprintf(seconds, sizeof seconds, "%lld", (long long)(wait + 999) / 1000);
     exchange_add_header(t->x, "Retry-After", seconds);
     exchange_fail(t->x, 429, "rate_limited",
@@ -169,7 +170,7 @@ static bool read_texts(struct exchange *x, const char *first, const char *second
 static void sign_in(struct attempt *t, const struct account *a)
 {
     log_event(exchange_gateway(t->x)->log, LOG_LEVEL_INFO, "signed_in", "account=%s", a->name);
-    exchange_audit_sign_in(t->x, a, 0);
+    exchange_audit_sign_in(t->x, a, false);
     exchange_begin_session(t->x, a);
     send_session(t->x, a, false);
 }

@@ -193,7 +193,7 @@ static void on_client_ready(void *ctx, int fd, unsigned events)
 
 static bool drain(struct run *r)
 {
-    bool is_busy = server_connections(r->server) > 0;
+    bool is_busy = server_connections(r->server) > 0 || server_is_auditing(r->server);
     for (size_t i = 0; i < r->n_started; i++)
         is_busy |= r->service->modules[i]->drain && r->service->modules[i]->drain(r->states[i]);
     return is_busy;

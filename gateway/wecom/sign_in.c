@@ -103,14 +103,14 @@ static void admit(struct exchange *x, const char *userid)
         account_name_fold(bytes_of_str(userid), name) ? exchange_find_account(x, name) : NULL;
     if (a) {
         log_event(g->log, LOG_LEVEL_INFO, "signed_in", "account=%s by=wecom", a->name);
-        exchange_audit_sign_in(x, a, SIGN_IN_BY_WECOM);
+        exchange_audit_sign_in(x, a, true);
         exchange_begin_session(x, a);
         return_to_console(x, NULL);
     } else if (!mirror_is_loaded(g->mirror)) {
         exchange_fail(x, 503, "unavailable", "the gateway cannot read the accounts yet: try again");
     } else {
         log_event(g->log, LOG_LEVEL_WARN, "wecom_no_account", "is_staff=%d", userid != NULL);
-        exchange_audit_sign_in(x, NULL, SIGN_IN_BY_WECOM | SIGN_IN_FAILED);
+        exchange_audit_failure(x, NULL, SIGN_IN_WECOM_UNKNOWN);
         exchange_fail(
             x, 403, "no_account",
             "no account at this gateway is named after your WeCom userid: ask an operator");

@@ -244,7 +244,7 @@ bool audit_summary(const struct turn *t, const struct router_client *who, const 
     }
     emit_end(&l.json);
     emit_array(&l.json, "fields");
-    if (tally->people > tally->in_graphs)
+    if (tally->people > tally->in_graphs + tally->resolved)
         grant_list_visible(grant, schema, emit_visible, &l.json);
     emit_end(&l.json);
     return end_line(t, &l, "SUMMARY", AUDIT_SOON);

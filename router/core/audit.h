@@ -15,6 +15,7 @@ struct tally {
     uint64_t requests[REQUEST_TYPE_END]; /* answered reads */
     uint64_t people;                     /* in these answers, repeats included */
     uint64_t in_graphs;                  /* of these, in answers that a gateway filters */
+    uint64_t resolved;                   /* of these, a source has got only the One-ID */
     uint64_t not_found;                  /* look-ups that found nobody */
     uint64_t denied;
 };

@@ -29,6 +29,7 @@ void audit_access_emit(struct emit *json, bool is_source, struct bytes text)
 static int write_line(const struct turn *t, struct router_client who,
                       const Oneid__V1__AuditAccess *n, const char *name)
 {
+    static const char *const WAYS[] = {"password", "wecom", "proxy", "password"};
     static const char *const VERBS[] = {"add", "change", "remove"};
     const bool is_of_file = n->kind >= ACCESS_KIND(ADD);
     char text[SOURCE_NAME_MAX + 32];
@@ -43,10 +44,10 @@ static int write_line(const struct turn *t, struct router_client who,
         (void)snprintf(text, sizeof text, "%s %s %s", VERBS[n->kind - ACCESS_KIND(ADD)],
                        n->is_source ? "source" : "account", name);
         emit_string(&l.json, "entry", text);
-    } else if (n->is_summary) {
+    } else if (n->kind == ACCESS_KIND(ATTEMPTS)) {
         emit_unsigned(&l.json, "attempts", n->failures);
     } else {
-        emit_string(&l.json, "by", n->by_wecom ? "wecom" : "password");
+        emit_string(&l.json, "by", WAYS[n->kind - ACCESS_KIND(PASSWORD)]);
     }
     if (n->at_ms > 0 && n->at_ms < t->wall_ms - LATE_MS)
         emit_string(&l.json, "at", iso_time_stamp(n->at_ms, ISO_MILLISECONDS).text);
@@ -67,7 +68,7 @@ enum error_code audit_access_note(const struct turn *t, struct router_client who
         generated_unpack(&oneid__v1__audit_access__descriptor, packed, &arena, err);
     if (n && n->name.len > 0 && n->name.len < sizeof name)
         memcpy(name, n->name.data, n->name.len);
-    if (!n || n->kind < ACCESS_KIND(SIGN_IN) || n->kind > ACCESS_KIND(REMOVE) ||
+    if (!n || n->kind < ACCESS_KIND(PASSWORD) || n->kind > ACCESS_KIND(REMOVE) ||
         (n->name.len > 0 && !(n->is_source ? source_name_is_valid : account_name_is_valid)(name)))
         rc = error_set(err, ERR_INVALID,
                        "change: expected an AuditAccess with a kind and a valid name");

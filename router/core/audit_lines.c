@@ -2,6 +2,7 @@
 
 #include "audit_access.h"
 
+#include <base/hash.h>
 #include <proto/audit_job.h>
 
 #include <errno.h>
@@ -81,13 +82,18 @@ static void answer_people(struct tasks *ts, struct task *t, const struct request
     arena_close(&arena);
 }
 
+/* A client repeats a request whose answer is late. A gateway has only one note under way. */
 static void note_access(struct tasks *ts, struct task *t, const struct request *q)
 {
     struct error err;
-    if (audit_access_note(ts->turn, t->caller->who, q->change, &err) == ERR_OK)
-        tasks_end(ts, t, &(struct response){0});
-    else
+    const uint64_t hash = hash64(q->change);
+    if (hash != t->caller->last_note &&
+        audit_access_note(ts->turn, t->caller->who, q->change, &err) != ERR_OK) {
         tasks_fail(ts, t, err.code, err.msg);
+        return;
+    }
+    t->caller->last_note = hash;
+    tasks_end(ts, t, &(struct response){0});
 }
 
 static void on_start(void *owner, struct task *t, const struct request *q)

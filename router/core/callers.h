@@ -28,6 +28,7 @@ struct caller {
     struct tally tally;
     uint64_t sought, reported;         /* people in this period: now, and at the last summary */
     bool was_denied[REQUEST_TYPE_END]; /* in this period */
+    uint64_t last_note;                /* the hash of its last AuditAccess */
     uint32_t n_open;                   /* requests that await their answers */
 
     /* Of a key. */

@@ -235,6 +235,8 @@ static enum error_code check_gateway(struct gate *g, const struct router_client 
     if ((q->type == REQUEST_ALLOWANCE_RESERVE || q->type == REQUEST_ALLOWANCES) &&
         !callers_is_gateway(&g->callers, key))
         return error_set(err, ERR_DENIED, "allowances need a key that is listed as gateway-N");
+    if (q->type == REQUEST_AUDIT_ACCESS && !callers_is_gateway(&g->callers, key))
+        return error_set(err, ERR_DENIED, "sign-ins need a key that is listed as gateway-N");
     if (request_is(q->type, REQUEST_IS_ADJUSTMENT) && c == key &&
         !((who->roles & ROLE_ADMIN) && adjustments_is_of_grant(q)))
         return error_set(
@@ -533,6 +535,7 @@ static uint32_t count_read(struct gate *g, struct caller *c, enum request_type t
         return 0;
     uint32_t people = is_look_up ? 1 : people_in(type, resp);
     c->tally.in_graphs += c->who.source && is_graph(type, resp->aspect) ? people : 0;
+    c->tally.resolved += c->who.source && type == REQUEST_RESOLVE;
     callers_count_read(&g->callers, c, type, people, false);
     return people;
 }

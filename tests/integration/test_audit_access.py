@@ -18,7 +18,8 @@ traits:
   - {name: points, type: counter, min: 0, ledger: true}
 """
 OPTIONS = {"nodes": 1, "shards": 2, "gateways": 1, "secure": True, "schema": SCHEMA,
-           "gateway_options": "console: {proxies: [127.0.0.1]}", "sections": "accounts: ./accounts.yml"}
+           "gateway_options": "console: {user_header: X-User, proxies: [127.0.0.1]}",
+           "sections": "accounts: ./accounts.yml"}
 CASHIER = {"role": "desk", "fields": ["member", "name", "points"], "daily": {"points": 200}}
 SEARCH = "Account, action or One-ID"
 
@@ -59,7 +60,7 @@ class AccessLinesTest(unittest.TestCase):
         c.start()
 
     def test_the_lines(self):
-        for step in self.rights, self.files, self.sign_ins, self.links, self.outage:
+        for step in self.rights, self.files, self.sign_ins, self.proxy, self.links, self.outage:
             with self.subTest(step.__name__):
                 step()
 
@@ -108,6 +109,14 @@ class AccessLinesTest(unittest.TestCase):
                           ("account:admin", "OK", "admin")])
         self.assertNotRegex(log_of(c), "13912340001|secret|not the password")
 
+    def proxy(self):
+        c = self.cluster
+        for name in "g1", "g1", "admin":
+            answer = c.http("GET", "/v1/session", None, None, {"Oneid-Console": "1", "X-User": name})
+            self.assertEqual(answer.status, 200)
+        lines_of(c, by="proxy", source="account:admin")
+        self.assertEqual([line["source"] for line in lines_of(c, by="proxy")], ["account:g1", "account:admin"])
+
     def links(self):
         """Some pairs share a shard, and some do not."""
         for i in range(8):
@@ -122,7 +131,7 @@ class AccessLinesTest(unittest.TestCase):
         session_headers(c, "admin")
         fail_sign_in(c, "g1")
         c.start_router(1)
-        lines_of(c, action="sign_in", source="account:g1")
+        lines_of(c, action="sign_in", source="account:g1", outcome="DENIED")
         self.assertEqual([line["outcome"] for line in lines_of(c, action="sign_in")[before:]], ["OK", "DENIED"])
 
     def test_a_stranger_cannot_flood_the_log(self):
@@ -137,9 +146,28 @@ class AccessLinesTest(unittest.TestCase):
 
         times = [datetime.datetime.fromisoformat(line["time"]) for line in failures()]
         self.assertLessEqual(sum((time - times[0]).total_seconds() < 50 for time in times), 20)
-        c.wait(lambda: datetime.datetime.now(datetime.UTC) > times[0] + datetime.timedelta(seconds=40),
-               "the minute goes by")
-        c.wait(lambda: sum(line.get("attempts", 1) for line in failures()) == 25, "all failures are counted")
+        guess = {"name": "stranger", "password": "not the password"}
+        tried = 1
+        while c.http("POST", "/v1/session", guess, None, {"Oneid-Console": "1"}).status != 429:
+            tried += 1
+        c.terminate("gateway-1")  # it counts the open minute first
+        self.assertEqual(sum(line.get("attempts", 1) for line in failures()), 25 + tried)
+
+    def test_a_gateway_that_stops_delivers_its_lines_or_says_so(self):
+        c = self.cluster
+        c.terminate("router-1")
+        for _ in range(3):
+            session_headers(c, "admin")
+        c.start_router(1)
+        c.terminate("gateway-1")
+        self.assertEqual(log_of(c).count('"sign_in"'), 3)
+        self.assertNotIn("audit_lines_lost", c.log("gateway-1"))
+        c.start_gateway(1)
+        c.wait_gateway(1)
+        c.terminate("router-1")
+        session_headers(c, "admin")
+        c.terminate("gateway-1")
+        self.assertIn("audit_lines_lost", c.log("gateway-1"))
 
 
 class WeComLinesTest(WeComCase):
@@ -200,6 +228,12 @@ class AuditPageTest(ConsoleTest):
         self.assertNotRegex(" ".join(self.search(b, "cashier1 summary", len(reads))), "(?i)phone|birth")
         b.see("only in identity graphs and previews")
         b.check_access()
+
+        summary = json.dumps({**reads[0], "source": "other", "fields": ["x" * 1000]}, separators=(",", ":"))
+        with pathlib.Path(c.folder, "data", "router-1.audit.jsonl").open("ab", buffering=0) as f:
+            f.write(f"{summary}\n".encode() * 3000)  # more than three requests read
+        b.click("With reads")
+        self.search(b, "Goodwill", 1)
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ static enum error_code note_access(Oneid__V1__AuditAccess note, const char *name
 
 static void test_a_late_sign_in_and_wrong_notes(void **state)
 {
-    Oneid__V1__AuditAccess note = {GENERATED(audit_access), .kind = ACCESS_KIND(SIGN_IN),
+    Oneid__V1__AuditAccess note = {GENERATED(audit_access), .kind = ACCESS_KIND(PASSWORD),
                                    .at_ms = 1000};
     (void)state;
     assert_int_equal(note_access(note, "li"), ERR_OK);

@@ -327,6 +327,34 @@ static void test_only_feeds_and_admins_reach_the_sent_rows(void **state)
     }
 }
 
+/* Their lines name other people's accounts. */
+static void test_only_gateways_report_sign_ins(void **state)
+{
+    static const char *const KEYS[] = {"gateway-1", "anna", "feed"};
+    (void)state;
+    for (uint32_t i = 0; i < 3; i++) {
+        struct request q = {.type = REQUEST_AUDIT_ACCESS};
+        struct router_client who = {.key = i, .roles = ROLE_READER | (i > 0 ? ROLE_ADMIN : 0U)};
+        char *subject;
+        rig.name = KEYS[i];
+        assert_int_equal(gate_check(&rig.gate, &who, &q, &rig.caller, &subject, &err),
+                         i == 0 ? ERR_OK : ERR_DENIED);
+    }
+}
+
+static void test_a_source_that_resolves_sees_no_fields(void **state)
+{
+    struct request q = {.type = REQUEST_RESOLVE, .source = B("app")};
+    (void)state;
+    rig.name = "gateway-1";
+    assert_int_equal(check(&q), ERR_OK);
+    (void)gate_answer(&rig.gate, rig.caller, q.type, NULL, NULL, rig.turn.now_us,
+                      &(struct response){.profile = 1});
+    pass(CALLERS_PERIOD_MS);
+    assert_non_null(strstr(rig.line, "\"people\":1,"));
+    assert_non_null(strstr(rig.line, "\"fields\":[]"));
+}
+
 static void test_an_old_gateway_cannot_take_the_lease_of_campaigns(void **state)
 {
     static const struct {
@@ -393,6 +421,9 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_idle_sources_make_room, setup, teardown),
         cmocka_unit_test_setup_teardown(test_only_feeds_and_admins_reach_the_sent_rows, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_only_gateways_report_sign_ins, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_source_that_resolves_sees_no_fields, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_only_gateways_feeds_and_admins_move_webhooks, setup,
                                         teardown),

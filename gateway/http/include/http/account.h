@@ -24,9 +24,16 @@ uint64_t exchange_known_browser(const struct exchange *x, const struct account *
 /* A number for the client's address, also behind a trusted proxy. Call it in the handler's turn. */
 uint64_t exchange_address(const struct exchange *x);
 
-enum { SIGN_IN_FAILED = 1, SIGN_IN_BY_WECOM = 2, SIGN_IN_CONFIRMS = 4 /* it has a session */ };
-/* Queues a line for the audit log. `a` NULL: it has failed, because no account has that name. */
-void exchange_audit_sign_in(const struct exchange *x, const struct account *a, unsigned how);
+enum sign_in_failure {
+    SIGN_IN_WRONG,
+    SIGN_IN_WECOM_UNKNOWN,
+    SIGN_IN_UNCONFIRMED,
+    SIGN_IN_THROTTLED
+};
+/* These queue a line for the audit log. A failure has `a` NULL if no account has the name. */
+void exchange_audit_sign_in(const struct exchange *x, const struct account *a, bool is_by_wecom);
+void exchange_audit_failure(const struct exchange *x, const struct account *a,
+                            enum sign_in_failure why);
 
 /* The header from the cookie's value on. `name` ends with "=". NULL: the request lacks it. */
 const char *exchange_cookie(const struct exchange *x, const char *name);

@@ -50,6 +50,8 @@ void server_metrics(const struct server *s, struct buf *out);
 /* Stops listening, and closes idle connections and streams. Other requests go on. */
 void server_drain(struct server *s);
 size_t server_connections(const struct server *s);
+/* Lines for the audit log are on their way, and no router has just failed to take them. */
+bool server_is_auditing(const struct server *s);
 /* Closes all connections. The handlers learn it in the loop's next turn. */
 void server_cut(struct server *s);
 /* Call it after server_cut, once all exchanges have ended. Accepts NULL. */

@@ -158,6 +158,7 @@ const parts = texts({
   anonymous: ['identity of visitors', '访客的识别号'],
   password: ['by password', '密码登录'],
   wecom: ['by WeCom', '企业微信登录'],
+  proxy: ['by the proxy', '单点登录'],
   wrong_password: ['wrong password', '密码错误'],
   no_account: ['no such account', '账号不存在'],
   attempts: ['further failed attempts in one minute', '一分钟内的其他失败次数'],
