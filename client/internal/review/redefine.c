@@ -4,6 +4,8 @@
 #include "stage.h"
 
 #include <base/coded.h>
+#include <cluster/schema_version.h>
+#include <oneid/admin.h>
 
 #include <inttypes.h>
 
@@ -25,53 +27,105 @@ void redefine_prepare(struct review *r, const struct oneid_automation *stored, c
             .automation = edit.name, .expr = review_text(r, "(%s) and not (%s)", after, before)};
 }
 
-/* Tests for a record of one of the gifts, with its points; without gifts, of one of the posts.
- * NULL: the automation has neither. */
-static const char *test_of_gifts(struct review *r)
-{
-    const struct automation *a = &r->definition;
-    const char *gifts = "", *posts = "", *points = "";
-    bool all_have_points = true;
-    for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
-        if (s->post)
-            posts = review_text(r, "%s, \"%s\"", posts, s->name);
-        if (s->points == 0 && !automation_has_gift(s))
-            continue;
-        gifts = review_text(r, "%s, \"%s\"", gifts, s->name);
-        points = review_text(r, "%s, %" PRId64, points, s->points);
-        all_have_points &= s->points > 0;
-    }
-    if (*gifts && all_have_points)
-        return review_text(r, "step in (%s) and points in (%s)", gifts + 2, points + 2);
-    return *gifts || *posts ? review_text(r, "step in (%s)", (*gifts ? gifts : posts) + 2) : NULL;
-}
-
-/* A drop leaves only records, so these must show that the automation is the same. */
 void redefine_prepare_new(struct review *r, const struct oneid_automations *all)
 {
     const struct automation *a = &r->definition;
-    const char *gifts = r->has_records && a->is_from_start ? test_of_gifts(r) : NULL;
-    const char *names = review_text(r, "\"%s\"", a->name), *rest = "";
-    if (!gifts)
+    if (!r->has_records || !a->is_from_start)
         return;
+    r->live_names = review_text(r, "\"%s\"", a->name);
     for (size_t i = 0; i < all->n_automations; i++)
-        names = review_text(r, "%s, \"%s\"", names, all->automations[i]->name);
+        r->live_names = review_text(r, "%s, \"%s\"", r->live_names, all->automations[i]->name);
+}
+
+bool redefine_needs_gifts(const struct review *r)
+{
+    return r->live_names != NULL;
+}
+
+/* Appends two cases to `tests`: a dropped automation has done a step in this period, or within the
+ * rest. That step passes `more`. `gift` is an event with a test, of the same time; or NULL.
+ * Coupons are kept for 1,100 days. */
+static const char *with_gift(struct review *r, const char *tests, const char *more,
+                             const char *gift)
+{
+    static const char *const PERIODS[] = {[AUTOMATION_EVER] = "1100d",
+                                          [AUTOMATION_YEAR] = "this_year",
+                                          [AUTOMATION_MONTH] = "this_month",
+                                          [AUTOMATION_DAY] = "1d",
+                                          [AUTOMATION_ORDER] = "1100d"};
+    const struct automation *a = &r->definition;
     const char *where =
-        review_text(r,
-                    "where automation not in (%s) and outcome in (done, unknown) and %s and run %s "
-                    "and run %s %d",
-                    names, gifts, a->once == AUTOMATION_EVER ? "= 0" : "> 0",
+        review_text(r, "where automation not in (%s) and outcome = done%s and run %s and run %s %d",
+                    r->live_names, more, a->once == AUTOMATION_EVER ? "= 0" : "> 0",
                     a->once == AUTOMATION_ORDER ? ">=" : "<", AUTOMATION_MINUTES_FROM);
+    tests = review_text(
+        r, "%s or max(%s.run %s) >= %s%s", tests, a->event, where, review_expr(r, AUTOMATION_RUN),
+        gift ? review_text(r, " and count(%s, %s) > 0", gift, PERIODS[a->once]) : "");
+    const uint32_t days = a->rest_days ? a->rest_days : a->rest_minutes / (24 * 60) + 2;
+    const char *lately =
+        gift ? review_text(r, " and count(%s, %ud) > 0", gift, days < 1100 ? days : 1100) : "";
     if (a->rest_days)
-        rest = review_text(r, " or last(%s %s) > %ud ago", a->event, where, a->rest_days);
-    else if (a->rest_minutes)
-        rest = review_text(r, " or count(%s %s, %umin) > 0", a->event, where, a->rest_minutes);
-    r->entrants[0] =
-        (struct review_entrants){.automation = a->name,
-                                 .expr = review_text(r, "(%s) and (max(%s.run %s) >= %s%s)",
-                                                     review_expr(r, AUTOMATION_BEGINS), a->event,
-                                                     where, review_expr(r, AUTOMATION_RUN), rest),
-                                 .unstored = a};
+        return review_text(r, "%s or last(%s %s) > %ud ago%s", tests, a->event, where, days,
+                           lately);
+    return a->rest_minutes ? review_text(r, "%s or count(%s %s, %umin) > 0%s", tests, a->event,
+                                         where, a->rest_minutes, lately)
+                           : tests;
+}
+
+/* A drop leaves no definition. Records show the points, the kind of coupon and the level or card
+ * that were given, but not the text of a message. */
+static const char *test_of_gifts(struct review *r, const struct schema *schema)
+{
+    const struct automation *a = &r->definition;
+    const char *points = "", *kinds = "", *tests = "";
+    for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
+        for (const struct automation_change *c = s->changes; c && c < s->changes + s->n_changes;
+             c++) {
+            if (c->kind == AUTOMATION_ADD &&
+                (strcmp(c->name, a->counter) == 0 || strcmp(c->name, "points") == 0))
+                points = review_text(r, "%s, %" PRId64, points, c->amount);
+        }
+        if (s->coupon && schema->coupons)
+            kinds = review_text(r, "%s, \"%s\"", kinds, s->coupon);
+        if (s->grant.kind && schema->grants)
+            tests = with_gift(r, tests, "",
+                              review_text(r, "%s where cause = step and %s = \"%s\"",
+                                          schema->grants->name,
+                                          s->grant.kind == GIFT_CARD ? "card" : "level",
+                                          (const char *)s->grant.name.data));
+    }
+    if (*points)
+        tests = with_gift(r, tests, review_text(r, " and points in (%s)", points + 2), NULL);
+    if (*kinds)
+        tests = with_gift(
+            r, tests, "",
+            review_text(r, "%s where cause = step and kind in (%s) and campaign not in (%s)",
+                        schema->coupons->name, kinds + 2, r->live_names));
+    return *tests ? tests + strlen(" or ") : NULL;
+}
+
+void redefine_take_gifts(struct review *r, const struct oneid_result *result)
+{
+    const struct oneid_schema *live = oneid_result_schema(result);
+    struct schema_version *v = NULL;
+    struct error err;
+    const char *gifts =
+        live && schema_version_open(live->version, bytes_of_str(live->text), &v, &err) == ERR_OK
+            ? test_of_gifts(r, schema_version_schema(v))
+            : NULL;
+    if (gifts)
+        r->entrants[0] = (struct review_entrants){
+            .automation = r->definition.name,
+            .expr = review_text(r, "(%s) and (%s)", review_expr(r, AUTOMATION_BEGINS), gifts),
+            .unstored = &r->definition};
+    schema_version_drop(v);
+    r->live_names = NULL;
+}
+
+bool redefine_excuse_gifts(struct review *r, const struct oneid_result *result)
+{
+    r->live_names = NULL;
+    return steps_excuse_denial(r, result);
 }
 
 bool redefine_needs_count(const struct review *r)
@@ -95,7 +149,7 @@ void redefine_take_count(struct review *r, const struct oneid_result *result)
     review_note(r,
                 review_text(r,
                             CODED(gift_was_given,
-                                  "%" PRIu64 " people have had the same step in this period, from "
+                                  "%" PRIu64 " people have had the same gift in this period, from "
                                   "a dropped or ended automation; they are left out unless you "
                                   "add --let-in"),
                             r->entrants[0].people));

@@ -87,6 +87,9 @@ bool missed_has_more(const struct review *r);
 void redefine_prepare(struct review *r, const struct oneid_automation *stored, const char *event);
 /* For a name that is not among `all`, after steps_take_events. */
 void redefine_prepare_new(struct review *r, const struct oneid_automations *all);
+bool redefine_needs_gifts(const struct review *r);
+void redefine_take_gifts(struct review *r, const struct oneid_result *result); /* of the schema */
+bool redefine_excuse_gifts(struct review *r, const struct oneid_result *result);
 struct oneid_call *redefine_ask_count(struct review *r, struct oneid_client *client);
 void redefine_take_count(struct review *r, const struct oneid_result *result);
 bool redefine_excuse_count(struct review *r, const struct oneid_result *result);

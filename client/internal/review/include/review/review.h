@@ -139,6 +139,7 @@ struct review {
     const char *missed;      /* selects those whose only day has passed; NULL: nothing to count */
     const char *stored_text; /* of the automation that an edit replaces */
     unsigned n_trials;       /* of that edit */
+    const char *live_names;  /* of automations; NULL: no dropped one's gifts are to be found */
     bool is_refused;
     bool needs_consents;     /* its posts are to run, so one without a consent is refused */
     bool has_unjudged_posts; /* the schema is needed for them */
