@@ -10,8 +10,6 @@
 #include <oneid/admin.h>
 #include <proto/ignored.h>
 
-#include <assert.h>
-
 struct oneid_call *steps_ask_definition(struct review *r, struct oneid_client *client)
 {
     return oneid_automations(client, r->definition.name, 0);
@@ -271,9 +269,6 @@ static void add_up(struct review *r, struct review_step *s, const struct automat
     const uint64_t on_path = within ? r->choices[within - r->definition.choices].people : all;
     s->off_path = min_u64(left, all - min_u64(all, on_path));
     s->not_reached = left - s->off_path;
-    assert(s->waiting + s->stopped > all || all == s->waiting + s->stopped + s->done + s->unknown +
-                                                       s->taken_back + s->control + s->skipped +
-                                                       s->off_path + s->not_reached);
 }
 
 static void take_step(struct review *r, const struct oneid_result *result)

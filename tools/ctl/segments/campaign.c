@@ -23,17 +23,8 @@ static int refuse(const struct error *err)
     return EXIT_PROBLEM;
 }
 
-/* People write a campaign's start in the cluster's zone, so they read it in that zone too. Where
- * the zone is unknown, this machine's zone stays, and the text names its offset. */
-static void show_start(const struct session *s, msec_t at_ms)
-{
-    if (s->config)
-        (void)clock_set_timezone(s->config->timezone);
-    (void)printf("scheduled for %s\n", iso_time_local(at_ms).text);
-}
-
 /* Prints the campaign's state after the change. */
-static int change(const struct session *s, const struct options *o, struct oneid_call *call)
+static int change(const struct options *o, struct oneid_call *call)
 {
     struct oneid_result *r = session_wait(call);
     const Oneid__V1__Campaign *c = campaigns_first(r);
@@ -42,7 +33,7 @@ static int change(const struct session *s, const struct options *o, struct oneid
     if (c && o->json)
         campaigns_emit_change(&e, r);
     else if (c && c->state == CAMPAIGN_SCHEDULED)
-        show_start(s, c->at_ms);
+        (void)printf("scheduled for %s\n", iso_time_local(c->at_ms).text);
     else if (c)
         (void)puts(campaign_state_name(c->state));
     (void)fflush(stdout);
@@ -90,7 +81,7 @@ static int define(struct session *s, const struct options *o)
     } else if (admits_messages(s, &a, config, &arena)) {
         struct oneid_call *call = campaigns_define(s->client, o->args[1], 0,
                                                    (const char *)a.text.data, NULL, o->dry_run, 0);
-        rc = o->dry_run ? count(s, o, call, config, &arena) : change(s, o, call);
+        rc = o->dry_run ? count(s, o, call, config, &arena) : change(o, call);
     }
     buf_free(&text);
     arena_close(&arena);
@@ -209,8 +200,7 @@ int campaign_show_results(struct session *s, const struct options *o)
 
 static int hold(struct session *s, const struct options *o)
 {
-    return change(s, o,
-                  campaigns_pause(s->client, o->args[1], o->n_args > 2 ? o->args[2] : NULL, 0));
+    return change(o, campaigns_pause(s->client, o->args[1], o->n_args > 2 ? o->args[2] : NULL, 0));
 }
 
 static int resume(struct session *s, const struct options *o)
@@ -220,7 +210,7 @@ static int resume(struct session *s, const struct options *o)
     size_t n = 0;
     int rc = EXIT_USAGE;
     if (!o->skip || names_split(&arena, o->skip, codes, NAMES_MAX, &n))
-        rc = change(s, o, campaigns_resume(s->client, o->args[1], 0, codes, n, NULL, 0));
+        rc = change(o, campaigns_resume(s->client, o->args[1], 0, codes, n, NULL, 0));
     else
         complain("campaign: --skip takes up to %d codes, with commas between them", NAMES_MAX);
     arena_close(&arena);
@@ -229,17 +219,17 @@ static int resume(struct session *s, const struct options *o)
 
 static int end(struct session *s, const struct options *o)
 {
-    return change(s, o, campaigns_end(s->client, o->args[1], 0, 0));
+    return change(o, campaigns_end(s->client, o->args[1], 0, 0));
 }
 
 int campaign_end_automation(struct session *s, const struct options *o)
 {
-    return change(s, o, campaigns_end_automation(s->client, o->args[1], 0));
+    return change(o, campaigns_end_automation(s->client, o->args[1], 0));
 }
 
 static int drop(struct session *s, const struct options *o)
 {
-    return change(s, o, campaigns_drop(s->client, o->args[1], 0, 0));
+    return change(o, campaigns_drop(s->client, o->args[1], 0, 0));
 }
 
 static int run_campaign(const struct options *o)
