@@ -44,7 +44,7 @@ export const TEMPLATES: Record<string, string> = {
   template_needs_code: '请填写服务商审核通过的模板编号（code）',
   uses_need_no_scope: '它属于整个品牌，限定了范围的账号不能查看其引用情况',
   template_needs_no_scope: '限定了范围的账号不能修改模板',
-  template_preview_form: '请求只能有正文，其中可以有 key（身份类型:值，或 One-ID）、coupon 和 definition',
+  template_preview_form: '请求只能有正文，其中可以有 key（身份类型:值，或 One-ID）、coupon、day（日期）和 definition',
   template_value_unused: '正文和链接都没有用到变量“$1”；请使用或删除它',
   too_many_callbacks: '回调过多，请稍后重新推送',
   trial_sends_nothing: '试用通道不会真正发送，请删除“$1”',
