@@ -30,6 +30,8 @@ export class Conflict extends Error {
     readonly theirs: Lines | null,
     readonly mine: Lines | null,
     readonly accept: () => void,
+    /** The text of the button that goes on, if the action is no save and no deletion. */
+    readonly verb?: string,
   ) {
     super('conflict');
   }

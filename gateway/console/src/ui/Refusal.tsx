@@ -36,7 +36,9 @@ function Sides({ conflict, run }: { conflict: Conflict; run: () => void }): JSX.
       <p>{conflict.theirs ? t.changed : t.deleted}</p>
       <p>{t.stays}</p>
       {rows.length > 0 && <Table label={t.sides} columns={columns} rows={rows} />}
-      <button type="button" class="button little" onClick={replace}>{conflict.mine ? t.replace : t.remove}</button>
+      <button type="button" class="button little" onClick={replace}>
+        {conflict.verb ?? (conflict.mine ? t.replace : t.remove)}
+      </button>
     </Notice>
   );
 }
