@@ -198,7 +198,9 @@ static void read_kinds(struct test_message *t, const struct oneid_result *r)
 
 static void refuse_rehearsal(struct test_message *t, const struct oneid_result *r)
 {
-    t->gifts = (struct wording_gifts){.automation = &t->definition, .step = t->step};
+    const struct automation *a = &t->definition;
+    t->gifts = (struct wording_gifts){
+        .automation = a, .step = t->step, .starts = a->at ? a->at : a->starts};
     if (t->is_campaign ? campaigns_of(r)->rehearsal : oneid_result_automations(r)->rehearsal)
         refuse(t, ONEID_ERR_CONFLICT, CODED(cluster_is_rehearsal, "the cluster is a rehearsal"));
     else

@@ -2,6 +2,7 @@
 
 #include <lists/lists.h>
 #include <base/coded.h>
+#include <base/iso_time.h>
 #include <formats/value.h>
 #include <http/allowance.h>
 #include <mask/mask.h>
@@ -208,16 +209,17 @@ static void preview(struct exchange *x)
                        : NULL,
            *definition = NULL;
     struct request *q = exchange_alloc(x, sizeof *q);
-    const char *key = NULL, *kind = NULL;
+    const char *key = NULL, *kind = NULL, *day = NULL;
     *q = (struct request){.x = x, .then = answer_preview};
     if (*exchange_raw_query(x) ||
-        json_unpack(body, "{s?s, s?s, s?o !}", "key", &key, "coupon", &kind, "definition",
-                    &definition) != 0 ||
-        (key && !read_key(q, key))) {
+        json_unpack(body, "{s?s, s?s, s?s, s?o !}", "key", &key, "coupon", &kind, "day", &day,
+                    "definition", &definition) != 0 ||
+        (key && !read_key(q, key)) ||
+        (day && !iso_time_parse_day(bytes_of_str(day), &q->specimen.day))) {
         exchange_fail(x, 400, "invalid",
                       CODED(template_preview_form,
                             "expected only a body, which may have 'key' (namespace:value, or a "
-                            "One-ID), 'coupon' and 'definition'"));
+                            "One-ID), 'coupon', 'day' (a date) and 'definition'"));
     } else {
         char *unsaved = definition ? json_dumps(definition, JSON_COMPACT | JSON_ENCODE_ANY) : NULL;
         q->unsaved = unsaved ? exchange_keep(x, bytes_of_str(unsaved)) : NULL;

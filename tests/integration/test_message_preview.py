@@ -112,6 +112,7 @@ class PreviewTest(ConsoleTest):
             c.ctl("campaign", "test", "spring", "tell", f"member:M{i}")
             self.assertEqual(self.texts(), {phone(i): real[phone(i)]})
         self.send_once()
+        self.date_a_later_coupon()
         self.use_the_console({kind: self.preview(1, kind)["text"] for kind in ("long", "back")})
 
     def send_once(self):
@@ -122,8 +123,23 @@ class PreviewTest(ConsoleTest):
                          [("done", ""), ("skipped", "already_sent"), ("done", "")])
         self.assertEqual(list(self.texts()), [phone(1), phone(2)])
 
+    def date_a_later_coupon(self):
+        def day(n):
+            date = self.now + timedelta(days=n)
+            return f"{date.month}月{date.day}日"
+
+        steps = [{"name": "mark", "wait": "48h", "tag": ["x"]}, {"name": "b", "wait": "1d", "coupon": "back"}, STEPS[1]]
+        definition = {"audience": "true", "at": f"{self.now + timedelta(days=10):%F}T10:00", "steps": steps}
+        self.cluster.ctl("campaign", "define", "autumn", "-", data=json.dumps(definition))
+        self.cluster.ctl("campaign", "test", "autumn", "tell", "member:M1")
+        self.later = self.texts()[phone(1)]
+        self.assertIn(f"{day(13)}至{day(20)}", self.later)
+
     def use_the_console(self, texts):
         b = self.browser("marketer")
+        b.open("campaigns", "saved", "autumn")
+        b.click("tell")
+        b.see(self.later.split("，")[1])
         b.open("messages")
         b.see("无关的券", "The coupon is only an example.")
         b.open("campaigns", "saved", "spring")
@@ -138,7 +154,7 @@ class PreviewTest(ConsoleTest):
             b.choose("Gift", title)
         b.click("message1")
         b.choose("Template", "offer")
-        b.see(*texts.values(), "billed as 2", "billed as 1", "as if it were given today")
+        b.see(*texts.values(), "billed as 2", "billed as 1", f"as if it were given on {self.now:%F}")
         self.assertNotRegex(b.find("[role=group]", "Preview").text, "无关的券|only an example|get no coupon")
         b.check_access()
 

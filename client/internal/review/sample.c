@@ -50,7 +50,8 @@ struct oneid_call *sample_ask(struct review *r, struct oneid_client *client)
         .size = sizeof q, .limit = SAMPLE_MAX, .sort = "bucket(\"sample\")"};
     if (!r->sample) {
         r->sample = arena_must_zero(r->arena, sizeof *r->sample);
-        r->sample->gifts = (struct wording_gifts){.automation = &r->definition, .step = step};
+        r->sample->gifts =
+            (struct wording_gifts){.automation = &r->definition, .step = step, .starts = r->starts};
     }
     struct review_sample *s = r->sample;
     if (s->stage == SAMPLE_LABELS)
@@ -69,8 +70,9 @@ static void word(const struct review *r, const struct oneid_sidebar *person)
 {
     const struct automation_step *step = &r->definition.steps[r->sampled_step];
     struct review_sample *s = r->sample;
-    json_t *labels =
-        s->labels.len ? json_loadb((const char *)s->labels.data, s->labels.len, 0, NULL) : NULL;
+    json_t *labels = step->send && s->labels.len
+                         ? json_loadb((const char *)s->labels.data, s->labels.len, 0, NULL)
+                         : NULL;
     const struct wording_case c = {risks_webhook_of(r, step), person, labels,
                                    .example = wording_gifts_choose(&s->gifts, person)};
     struct arena arena = {0};

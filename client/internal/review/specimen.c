@@ -77,7 +77,7 @@ static void take_kind(struct specimen *s, const struct oneid_coupon_kinds *all)
     if (all->n_kinds == 0)
         fail(s, ONEID_ERR_INVALID, CODED(example_kind_unknown, "coupon: there is no such kind"));
     else
-        s->example = wording_example(all->kinds[0], s->arena);
+        s->example = wording_example(all->kinds[0], s->day, s->arena);
 }
 
 void specimen_take_person(struct specimen *s, const struct oneid_sidebar *person)

@@ -622,18 +622,18 @@ static const char *text_at(const json_t *object, const char *key, const char *ab
 }
 
 const struct oneid_sidebar_coupon *wording_example(const struct oneid_coupon_kind *kind,
-                                                   struct arena *arena)
+                                                   int32_t day, struct arena *arena)
 {
     json_t *terms = json_loads(kind->definition, 0, NULL), *valid = json_object_get(terms, "valid");
-    const int32_t today = clock_day_of_ms(clock_wall_ms());
-    const int32_t last = today + (int32_t)json_integer_value(json_object_get(valid, "days"));
-    const char *day = format(arena, "%s", iso_time_date(today).text);
-    const char *first = text_at(valid, "from", day, arena);
+    const int32_t today = clock_day_of_ms(clock_wall_ms()), given = day > today ? day : today;
+    const int32_t last = given + (int32_t)json_integer_value(json_object_get(valid, "days"));
+    const char *date = format(arena, "%s", iso_time_date(given).text);
+    const char *first = text_at(valid, "from", date, arena);
     struct oneid_issued_coupon *issued = arena_must(arena, sizeof *issued);
     struct oneid_sidebar_coupon *k = arena_must(arena, sizeof *k);
     *issued = (struct oneid_issued_coupon){
         .number = "00000000000000000000",
-        .first_day = strcmp(first, day) > 0 ? first : day,
+        .first_day = strcmp(first, date) > 0 ? first : date,
         .title = text_at(terms, "title", NULL, arena),
         .gift = text_at(terms, "gift", NULL, arena),
         .percent = json_number_value(json_object_get(terms, "percent")),
@@ -656,6 +656,25 @@ const char *wording_gifts_next(struct wording_gifts *g)
     return NULL;
 }
 
+/* The day of a step, after the waits that everybody has before it. An automation's next run begins
+ * no earlier than today. */
+static int32_t day_of_step(const struct wording_gifts *g, const struct automation_step *s)
+{
+    const int32_t today = clock_day_of_ms(clock_wall_ms());
+    int32_t day;
+    uint32_t minutes = 0;
+    if (!g->starts || !iso_time_parse_day(bytes_of_str(g->starts), &day) ||
+        (day < today && !g->automation->is_campaign))
+        day = today;
+    for (const struct automation_step *e = g->automation->steps; e <= s; e++) {
+        if (e->within && s >= e->within->end)
+            continue;
+        day += (int32_t)e->wait_days;
+        minutes += e->wait_minutes;
+    }
+    return day + (int32_t)(minutes / (24 * 60));
+}
+
 /* The arm of a later step goes first, because a message names the run's last coupon. */
 void wording_gifts_take(struct wording_gifts *g, const struct oneid_coupon_kinds *all,
                         struct arena *arena)
@@ -663,7 +682,7 @@ void wording_gifts_take(struct wording_gifts *g, const struct oneid_coupon_kinds
     const struct automation_step *s = &g->automation->steps[g->at];
     struct buf way = {0};
     if (all && all->n_kinds > 0)
-        g->last = g->examples[g->at] = wording_example(all->kinds[0], arena);
+        g->last = g->examples[g->at] = wording_example(all->kinds[0], day_of_step(g, s), arena);
     automation_compile_way(g->automation, s->within, &way);
     g->arms = format(arena, "%.*s and (%s)%s: %zu, %s", (int)way.len, (const char *)way.data,
                      s->condition ? s->condition : "true",

@@ -18,6 +18,7 @@ struct specimen {
     const struct oneid_identity *id; /* the person; NULL: by One-ID */
     uint64_t one_id;                 /* 0: nobody */
     const char *kind;                /* of the coupon; NULL: the person's newest */
+    int32_t day;                     /* on which that kind is given; 0: today */
     struct bytes labels;             /* the directory's entry; may be empty */
 
     enum oneid_code code; /* not ONEID_OK: it has failed with `error` */

@@ -77,15 +77,17 @@ const char *wording_address(const struct cluster_webhook *w, const struct oneid_
                             struct arena *arena);
 
 bool wording_uses(const struct message_template *t, enum template_source source);
-/* A coupon of this kind as it would be given today, with a number of zeros. */
+/* A coupon of this kind as it would be given on `day`, or today if that is later, with a number of
+ * zeros. */
 const struct oneid_sidebar_coupon *wording_example(const struct oneid_coupon_kind *kind,
-                                                   struct arena *arena);
+                                                   int32_t day, struct arena *arena);
 
-/* The coupons that a message may name, for a run that has not taken place. Set the first two
+/* The coupons that a message may name, for a run that has not taken place. Set the first three
  * members. Pass each kind of wording_gifts_next to wording_gifts_take, then read `field`. */
 struct wording_gifts {
     const struct automation *automation;
     const struct automation_step *step;
+    const char *starts;                      /* its `at` or `starts`; may be NULL */
     const char *field;                       /* of a sidebar; NULL: it names no coupon */
     const struct oneid_sidebar_coupon *last; /* in the order of the definition */
 

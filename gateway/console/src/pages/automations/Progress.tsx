@@ -180,7 +180,9 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
 
   const details = (step: StepDraft): JSX.Element => (
     <Card title={stepName(step.name)} hint={stepText(step, say)}>
-      {step.copy && <Phone definition={step.copy} channels={channels} gifts={giftsBefore(draft.steps, step.id)} />}
+      {step.copy && (
+        <Phone definition={step.copy} channels={channels} gifts={giftsBefore(draft, step.id, format.today())} />
+      )}
     </Card>
   );
   const opened = all.find(({ id }) => id === open);

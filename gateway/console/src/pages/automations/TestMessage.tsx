@@ -48,7 +48,7 @@ interface Props {
 export function TestDialog({ step, gifts, once, onClose }: Props): JSX.Element {
   const [{ key, answer }, setState] = useState<{ key?: string; answer?: TestMessage }>({});
   const [gift, setGift] = useState(gifts[0]?.step.id ?? '');
-  const coupon = gifts.find((one) => one.step.id === gift)?.kind;
+  const { kind: coupon, day: starts } = gifts.find((one) => one.step.id === gift) ?? {};
   // Only an answer begins a new request, so a retry after a lost one sends nothing.
   const [answers, setAnswers] = useState(0);
   const request_id = useRequestId([coupon, answers]);
@@ -63,7 +63,7 @@ export function TestDialog({ step, gifts, once, onClose }: Props): JSX.Element {
     // Alone it is a first step, which cannot be late.
     const alone = stepOf({ ...step, skip_after: undefined });
     const steps = coupon ? [{ name: alone.name === 'gift' ? 'coupon' : 'gift', coupon }, alone] : [alone];
-    const body = { key, request_id, step: alone.name, definition: { when: 'true', once, steps } };
+    const body = { key, request_id, step: alone.name, definition: { when: 'true', once, starts, steps } };
     setState({ key, answer: await post<TestMessage>(`${pathOf('test')}/test`, body) });
     setAnswers(answers + 1);
   });

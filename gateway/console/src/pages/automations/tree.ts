@@ -1,6 +1,7 @@
 /** Steps within branches and variants. A list of steps goes by a key, and that of the outermost list is empty. */
+import { dateBefore } from '../../core/days';
 import type { Step } from './answers';
-import type { Lane, StepDraft } from './draft';
+import type { Draft, Lane, StepDraft } from './draft';
 
 export const laneKey = (step: StepDraft, lane: Lane): string => `${step.id}/${lane.name}`;
 
@@ -36,15 +37,29 @@ export function wayTo(steps: StepDraft[], id: string): StepDraft[] {
   return [];
 }
 
+type Plan = Pick<Draft, 'steps' | 'at' | 'starts'>;
+
 /** A step that gives a coupon, and the lanes that lead to it. */
 export interface Gift {
   kind: string;
   step: StepDraft;
   lanes: Lane[];
+  /** On which it is given, after the start and the waits that everybody has before it. */
+  day: string;
+}
+
+function dayOf({ steps, at, starts = '' }: Plan, step: StepDraft, today: string): string {
+  const waits = wayTo(steps, step.id).map(({ wait = '' }) => wait);
+  const sum = (unit: string): number =>
+    waits.reduce((all, wait) => all + (wait.endsWith(unit) ? parseInt(wait, 10) || 0 : 0), 0);
+  const start = (at ?? (starts > today ? starts : '')).slice(0, 10);
+  const days = sum('d') + Math.floor((sum('h') * 60 + sum('min')) / (24 * 60));
+  const day = dateBefore(Date.parse(start) ? start : today, -Math.min(days, 36_600));
+  return day > today ? day : today;
 }
 
 /** The coupons that can be a member's last one at this step. `undefined` is among them if she may have none. */
-export function giftsBefore(steps: StepDraft[], id: string): (Gift | undefined)[] {
+export function giftsBefore(plan: Plan, id: string, today: string): (Gift | undefined)[] {
   type Held = (Gift | undefined)[];
   let found: Held = [];
   const walk = (list: StepDraft[], lanes: Lane[], start: Held): Held =>
@@ -52,9 +67,10 @@ export function giftsBefore(steps: StepDraft[], id: string): (Gift | undefined)[
       const kind = step.changes.find((change) => change.kind === 'coupon')?.name;
       if (step.id === id) found = held;
       if (step.lanes) return [...new Set(step.lanes.flatMap((lane) => walk(lane.steps, [...lanes, lane], held)))];
-      return kind ? [...(step.if?.trim() || step.consent ? held : []), { kind, step, lanes }] : held;
+      if (!kind) return held;
+      return [...(step.if?.trim() || step.consent ? held : []), { kind, step, lanes, day: dayOf(plan, step, today) }];
     }, start);
-  walk(steps, [], [undefined]);
+  walk(plan.steps, [], [undefined]);
   return found;
 }
 

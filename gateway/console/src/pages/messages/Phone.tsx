@@ -35,7 +35,10 @@ const t = texts({
   ],
   page: [(page: string) => `Opens ${page}`, (page: string) => `点击后打开 ${page}`],
   anyCoupon: ['The coupon is only an example.', '优惠券仅为示例。'],
-  days: ['The coupon’s dates are as if it were given today.', '优惠券的日期按今天发放计算。'],
+  days: [
+    (day: string) => `The coupon’s dates are as if it were given on ${day}.`,
+    (day: string) => `优惠券的日期按 ${day} 发放计算。`,
+  ],
   number: ['The coupon’s number is only an example.', '券码仅为示例。'],
   order: ['This member’s last order stands as an example.', '订单以这位会员最近的一笔为例。'],
   noCoupon: ['Members who get no coupon before this step do not get the message.', '在此步骤之前没有得到优惠券的会员，不会收到这条消息。'],
@@ -62,9 +65,10 @@ const valuesOf = ({ values = {} }: TemplateDefinition, source: RegExp) =>
 export const namedGifts = (definition: TemplateDefinition, gifts: Props['gifts'] = []): Gift[] =>
   gifts.flatMap((gift) => (gift && valuesOf(definition, COUPON).length > 0 ? [gift] : []));
 
-type BubbleProps = Omit<Props, 'gifts'> & { member?: string; waits: boolean; coupon?: string; title?: string };
+type BubbleProps = Omit<Props, 'gifts'> & { member?: string; waits: boolean; gift?: Gift; title?: string };
 
-function Bubble({ definition, channels, member: key, waits, coupon, title }: BubbleProps): JSX.Element {
+function Bubble({ definition, channels, member: key, waits, gift, title }: BubbleProps): JSX.Element {
+  const { kind: coupon, day } = gift ?? {};
   const { sign_name } = channels.find(({ name }) => name === definition.channel) ?? {};
   const values = Object.values(definition.values ?? {});
   const text = JSON.stringify(definition);
@@ -74,10 +78,10 @@ function Bubble({ definition, channels, member: key, waits, coupon, title }: Bub
     const needsKind = !coupon && valuesOf(definition, COUPON).length > 0;
     const kind = needsKind ? (await readKinds(signal)).find(canBeGiven)?.name : coupon;
     // The provider's id does not change the text, and is often typed last.
-    const body = { key, coupon: kind, definition: { ...definition, code: definition.code || '0' } };
+    const body = { key, coupon: kind, day, definition: { ...definition, code: definition.code || '0' } };
     return post(`${templatePath('preview')}/preview`, body, signal);
   };
-  const load = useLoad(isWhole && isSettled ? read : null, [text, key, coupon], { keep: true });
+  const load = useLoad(isWhole && isSettled ? read : null, [text, key, coupon, day], { keep: true });
   const preview = isWhole && !load.error ? load.data : undefined;
   const plain = definition.text && (sign_name ? `【${sign_name}】` : '') + definition.text;
   return (
@@ -109,14 +113,16 @@ export function Phone({ definition, channels, gifts = [] }: Props): JSX.Element 
   const named = namedGifts(definition, gifts);
   const bubble = { definition, channels, member: key, waits: sample.isLoading };
   const has = (source: RegExp): boolean => valuesOf(definition, source).length > 0;
-  const examples = sentences(has(COUPON) && named.length === 0 && t.anyCoupon, has(/^run\.coupon\.\w+_day/) && t.days,
-    has(/^run\.coupon\.number/) && t.number, has(/^run\.order\./) && t.order);
+  const days = [...new Set(named.map(({ day }) => day))].join(' / ') || format.today();
+  const examples = sentences(has(COUPON) && named.length === 0 && t.anyCoupon,
+    has(/^run\.coupon\.\w+_day/) && t.days(days), has(/^run\.coupon\.number/) && t.number,
+    has(/^run\.order\./) && t.order);
   const skips = gifts.includes(undefined) && valuesOf(definition, COUPON).some((value) => !value.default);
   return (
     <div class="stack tight" role="group" aria-label={t.title}>
       {named.length === 0 && <Bubble {...bubble} />}
       {named.map((gift) => (
-        <Bubble key={gift.step.id} {...bubble} coupon={gift.kind} title={gifts.length > 1 ? giftName(gift) : ''} />
+        <Bubble key={gift.step.id} {...bubble} gift={gift} title={gifts.length > 1 ? giftName(gift) : ''} />
       ))}
       {examples && <p class="muted small">{examples}</p>}
       {skips && <Notice tone="warn">{t.noCoupon}</Notice>}
