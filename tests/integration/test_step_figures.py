@@ -112,6 +112,7 @@ class FiguresTest(FiguresCase):
 
         give("first", [200] * 4)
         self.assertIn("get none twice", str(give("first", [200] * 5)))
+        definition["steps"][0]["name"] = "present"
         self.assertEqual(give("ended", [200] * 6)["automations"], [{"name": "ended", "people": 5, "left_out": True}])
         told = c.ctl("automation", "define", "typed", "-", *PATIENT, data=json.dumps(definition | {"from": "start"}))
         self.assertIn("automation typed: 6 left out", told.stdout)
@@ -119,6 +120,24 @@ class FiguresTest(FiguresCase):
         give("wanted", [400] * 7 + [200], "?leave_out=false")
         definition["steps"][0]["add"]["points"] = 5
         give("other", [405] * 7 + [205, 5])
+
+    def test_only_the_same_gift_leaves_members_out(self):
+        c = self.cluster
+        self.join("kinds", 3)
+        c.ctl("coupon", "define", "off50", "-", data="{title: 50元券, off: 50, valid: {days: 7}}")
+        c.template("plain", {"channel": "sms", "code": "1", "text": "生日快乐，拒收请回复R"})
+        text = {"name": "tell", "send": "plain"}
+        for terms in ({"once": "ever"}, {"once": "year", "rest": "300d"}, {"once": "month", "rest": "2h"}):
+            def left_out(*steps):
+                run = self.put("next", "?dry_run=true", when="tag(kinds)", steps=steps, **terms)
+                return sum(one["people"] for one in run.get("automations", []))
+
+            name = f"old_{terms['once']}"
+            self.put(name, "?leave_out=false", when="tag(kinds)", steps=[GIVE, text], **terms)
+            self.wait(name, lambda shown: shown["steps"][1]["done"] == 3, "automations")
+            c.automation("drop", name)
+            self.assertEqual([left_out(GIVE | {"name": "other"}), left_out(GIVE | {"coupon": "off50"}, text),
+                              left_out(text)], [3, 0, 0], terms)
 
 
 @needs_browser
@@ -221,6 +240,41 @@ class ConsoleFiguresTest(FiguresCase):
         self.twice("End it", "POST", "/end")
         b.see("Ended “Happy birthday!”")
         self.assertEqual(self.cluster.points(newcomer), [0])
+
+    def test_a_stale_turn_shows_what_has_changed(self):
+        b, c = self.b, self.cluster
+
+        def edit(points):
+            self.put("stale", when="tag(none)", steps=[{"name": "present", "add": {"points": points}}])
+
+        def see_change(points):
+            b.see("Somebody else has changed this meanwhile")
+            row, = b.find("dialog tbody").text.splitlines()
+            self.assertRegex(row, f"present.*{points}")
+
+        edit(11)
+        c.automation("pause", "stale")
+        b.open("automations", "saved", "stale")
+        b.see("Paused", "Entered\n0")
+        edit(22)
+        b.click("Resume")
+        see_change(22)
+        self.assertEqual(self.api.get("/v1/automations/stale")["state"], "paused")
+        b.click("Resume it all the same")
+        b.see("Running")
+        c.automation("pause", "stale")
+        b.click("Refresh")
+        b.see("Paused")
+        with b.losing("POST", r"/resume\?version"):
+            b.click("Resume")
+        b.click("Resume now")
+        b.see("Running")
+        b.click("Delete")
+        edit(33)
+        b.click("Delete")
+        see_change(33)
+        b.click("Delete it all the same")
+        b.see("Deleted “stale”")
 
     def test_a_template_is_set_up_again(self):
         b, members = self.b, self.join("anew", 2)

@@ -38,35 +38,38 @@ interface Props {
   shown: Shown;
   title: string;
   onDone: () => void;
-  /** Somebody else has changed it. */
-  onStale: () => void;
+  deletes?: boolean;
 }
 
-function Stop(props: Props & { deletes?: boolean; text?: string }): JSX.Element {
-  const { kind, shown, title, deletes, text, onDone } = props;
-  const path = pathOf(shown.name, kind);
-  const [opened, setOpened] = useState<Shown>();
-  const waiting = useLoad(opened ? (signal) => get<Report>(path, signal).then(waitingIn) : null, []).data;
-  const turn = useTurn(kind, props.onStale);
+function StopDialog({ kind, shown, title, deletes, onDone, onClose }: Props & { onClose: () => void }): JSX.Element {
+  const [opened] = useState(shown);
+  const waiting = useLoad((signal) => get<Report>(pathOf(shown.name, kind), signal).then(waitingIn), []).data;
+  const turn = useTurn(kind, deletes ? 'delete' : 'end', opened);
   const stop = useAction(async () => {
-    await turn(deletes ? 'delete' : 'end', opened ?? shown);
+    await turn();
     toast(t[deletes ? 'deleted' : 'ended'](title));
-    setOpened(undefined);
+    onClose();
     onDone();
   });
-  const verb = deletes ? common.delete : t.stop;
+  return (
+    <Dialog title={t[deletes ? 'delete' : 'end'](title)} onClose={onClose}
+      confirm={{ ...stop, text: deletes ? common.delete : t.stop, danger: true }}>
+      <p>{deletes ? t[kind] : t.final}</p>
+      {waiting ? <Notice tone="warn">{t.waiting(format.number(waiting))}</Notice> : null}
+    </Dialog>
+  );
+}
+
+function Stop({ text, ...props }: Props & { text?: string }): JSX.Element {
+  const [isOpen, setOpen] = useState(false);
+  const verb = props.deletes ? common.delete : t.stop;
   return (
     <>
-      <Button icon={deletes ? Trash2 : CircleStop} label={text && `${verb} ${text}`} onClick={() => setOpened(shown)}>
+      <Button icon={props.deletes ? Trash2 : CircleStop} label={text && `${verb} ${text}`}
+        onClick={() => setOpen(true)}>
         {text ?? verb}
       </Button>
-      {opened && (
-        <Dialog title={t[deletes ? 'delete' : 'end'](title)} confirm={{ ...stop, text: verb, danger: true }}
-          onClose={() => setOpened(undefined)}>
-          <p>{deletes ? t[kind] : t.final}</p>
-          {waiting ? <Notice tone="warn">{t.waiting(format.number(waiting))}</Notice> : null}
-        </Dialog>
-      )}
+      {isOpen && <StopDialog {...props} onClose={() => setOpen(false)} />}
     </>
   );
 }
@@ -82,8 +85,7 @@ export function Full({ automations, onDone }: { automations: Saved[]; onDone: ()
       <div class="row">
         {automations.filter(isClosed).map((shown) => {
           const title = titleOf(shown.name, shown.definition.title);
-          return <Stop key={shown.name} kind="automations" {...{ shown, title, onDone }} onStale={onDone}
-            text={title} />;
+          return <Stop key={shown.name} kind="automations" {...{ shown, title, onDone }} text={title} />;
         })}
       </div>
     </div>

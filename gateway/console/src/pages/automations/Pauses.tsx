@@ -58,27 +58,28 @@ export function reasonText({ reason, reason_parts: parts }: Row): string {
   return hasCode(parts, 'brake_pause_figures') ? t.braked : serverText(reason, parts);
 }
 
+type SkipProps = { kind: Kind; row: Row; onChange: () => void };
+
+function SkipDialog(props: SkipProps & { code: string; onClose: () => void }): JSX.Element {
+  const { kind, row, code, onChange, onClose } = props;
+  const turn = useTurn(kind, 'resume', useState(row)[0]);
+  const skip = useAction(() => turn({ skip: [code] }).then(onClose).then(onChange));
+  return (
+    <Dialog title={t.skipTitle(code)} confirm={{ ...skip, text: t.skipNow }} onClose={onClose}>
+      <p>{t.skipHint}</p>
+    </Dialog>
+  );
+}
+
 /** It is empty unless a provider's code has caused the pause. */
-export function SkipButton(
-  { kind, row, onChange }: { kind: Kind; row: Row; onChange: () => void },
-): JSX.Element | null {
+export function SkipButton(props: SkipProps): JSX.Element | null {
   const [isOpen, setOpen] = useState(false);
-  const [, code = ''] = argsOf(row.reason_parts, 'provider_pause') ?? [];
-  const turn = useTurn(kind, onChange);
-  const skip = useAction(async () => {
-    await turn('resume', row, { skip: [code] });
-    setOpen(false);
-    onChange();
-  });
+  const [, code] = argsOf(props.row.reason_parts, 'provider_pause') ?? [];
   if (!code || !may('automate')) return null;
   return (
     <>
       <Button little onClick={() => setOpen(true)}>{t.skip}</Button>
-      {isOpen && (
-        <Dialog title={t.skipTitle(code)} confirm={{ ...skip, text: t.skipNow }} onClose={() => setOpen(false)}>
-          <p>{t.skipHint}</p>
-        </Dialog>
-      )}
+      {isOpen && <SkipDialog {...props} code={code} onClose={() => setOpen(false)} />}
     </>
   );
 }

@@ -1,6 +1,6 @@
 /** A saved automation or campaign: its state, its results in money, and its members by step. */
-import { Copy, Pause, Pencil, Play, RefreshCw } from 'lucide-preact';
-import type { CampaignResults, ChangeDryRun } from 'openapi';
+import { Copy, Pause, Pencil, RefreshCw } from 'lucide-preact';
+import type { CampaignResults } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { call, get } from '../../core/api';
@@ -24,16 +24,15 @@ import { Back, isClosed, State, titleOf } from './parts';
 import { reasonText, SkipButton } from './Pauses';
 import { Progress } from './Progress';
 import { Remarks } from './Remarks';
-import { ResumeDialog } from './Resume';
+import { Resume } from './Resume';
 import { allSteps } from './tree';
-import { type Shown, useTurn } from './turns';
+import { versionOf } from './turns';
 
 const t = texts({
   refresh: ['Refresh', '刷新'],
   edit: ['Edit', '编辑'],
   copy: ['Copy', '复制'],
   pause: ['Pause', '暂停'],
-  resume: ['Resume', '恢复'],
   paused: ['Nobody enters or gets a step until you resume it.', '恢复之前，不会有会员进入，也不会执行任何步骤。'],
   closed: ['To reach those who have not entered yet, edit the last day.', '如需覆盖尚未进入的会员，请先编辑进入截止日期。'],
   draft: ['This is a draft. Choose Edit to start it.', '这是草稿，不会发送。点击“编辑”即可启动。'],
@@ -70,7 +69,6 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
   const { names: { schema }, webhooks, onSchema } = setting;
   const path = pathOf(name, kind);
   const [days, setDays] = useState(7);
-  const [resuming, setResuming] = useState<{ shown: Shown; run: ChangeDryRun }>();
   const report =
     useLoad((signal) => get<Report>(path, signal), [setting.names], { keep: true, againAfter: pauseAfter });
   const isLive = report.data !== undefined && isBusy(report.data);
@@ -79,14 +77,7 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
   const every = isLive ? 5 * BUSY_MS : undefined;
   const results = useLoad(hasEntries ? readResults : null, [setting.names, days, isLive], { keep: true, every });
   const saved = (report.isLoading || report.error ? listed : undefined) ?? report.data;
-  const turn = saved?.state === 'paused' ? 'resume' : 'pause';
-  const makeTurn = useTurn(kind, onSchema);
-  const toggle = useAction(async (shown: Shown) => {
-    const asks = turn === 'resume' && kind === 'automations';
-    const run = asks ? await call<ChangeDryRun>('POST', `${path}/resume?dry_run=true`) : undefined;
-    if (run?.automations ?? run?.overdue) setResuming({ shown, run });
-    else await makeTurn(turn, shown).then(onSchema);
-  });
+  const pause = useAction(() => call('POST', `${path}/pause`).then(onSchema));
   const back = <Back kind={kind} />;
   if (!saved) return <Page title={titleOf(name)} hint={back}><Loaded load={report}>{() => null}</Loaded></Page>;
 
@@ -97,7 +88,7 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
     ? `${schema.step_event} where automation = ${quoted(name)}`
     : `${schema.campaign_step_event} where campaign = ${quoted(name)}`;
   const isOn = state !== 'draft' && state !== 'ended';
-  const stop = { kind, title, shown: saved, onStale: onSchema };
+  const stop = { kind, title, shown: saved };
   const actions = (
     <>
       <State {...saved} />
@@ -106,10 +97,9 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
         <>
           {(kind === 'automations' || !isOn) && <Delete {...stop} onDone={() => go(kind)} />}
           {isOn && <End {...stop} onDone={kind === 'campaigns' ? onSchema : () => go('campaigns')} />}
-          {isOn && (
-            <Button icon={turn === 'pause' ? Pause : Play} busy={toggle.isBusy} onClick={() => toggle.run(saved)}>
-              {t[turn]}
-            </Button>
+          {state === 'paused' && <Resume key={versionOf(saved)} {...stop} onChange={onSchema} />}
+          {isOn && state !== 'paused' && (
+            <Button icon={Pause} busy={pause.isBusy} onClick={pause.run}>{t.pause}</Button>
           )}
           {draft.at && <Button icon={Copy} onClick={() => go(kind, 'copy', name)}>{t.copy}</Button>}
           {state !== 'ended' && <Button icon={Pencil} onClick={() => go(kind, 'edit', name)}>{t.edit}</Button>}
@@ -119,7 +109,7 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
   );
   return (
     <Page title={title} hint={back} actions={actions}>
-      {toggle.error && <Failure error={toggle.error} />}
+      {pause.error && state !== 'paused' && <Failure error={pause.error} />}
       {state === 'draft' && <Notice tone="accent">{t.draft}</Notice>}
       {state !== 'ended' && <Gone {...setting} steps={allSteps(draft.steps)} />}
       {state === 'paused' && (
@@ -152,9 +142,6 @@ export function Results({ kind, name, listed, ...setting }: Props): JSX.Element 
       </Loaded>
       <Progress {...setting} records={records} report={state === 'draft' ? undefined : report.data}
         draft={{ ...draft, title, at: draft.at && startOf(report.data, draft.at) }} />
-      {resuming && (
-        <ResumeDialog {...resuming} title={title} onChange={onSchema} onClose={() => setResuming(undefined)} />
-      )}
     </Page>
   );
 }

@@ -1,16 +1,20 @@
 /** Shows what a resume would set off, and then does it. */
+import { Play } from 'lucide-preact';
 import type { ChangeDryRun } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { texts } from '../../core/texts';
-import { Dialog } from '../../ui/controls';
+import { Button, Dialog } from '../../ui/controls';
+import { type Kind, pathOf } from './answers';
 import { EntrantsNotice } from './Entrants';
 import { stepName } from './parts';
 import { type Shown, useTurn } from './turns';
 
 const t = texts({
+  button: ['Resume', '恢复'],
   title: [(name: string) => `Resume “${name}”?`, (name: string) => `恢复“${name}”？`],
   resume: ['Resume now', '立即恢复'],
   overdue: [
@@ -21,30 +25,46 @@ const t = texts({
 });
 
 interface Props {
+  kind: Kind;
   shown: Shown;
   title: string;
-  run: ChangeDryRun;
   onChange: () => void;
-  onClose: () => void;
 }
 
-export function ResumeDialog({ shown, title, run, onChange, onClose }: Props): JSX.Element {
+/** It resumes at once, unless the dry run has found people, or the attempt fails. Give it the version as its key. */
+export function Resume({ kind, shown, title, onChange }: Props): JSX.Element {
+  const [asked, setAsked] = useState<Partial<ChangeDryRun>>();
   const [leavesOut, setLeavesOut] = useState(false);
-  const turn = useTurn('automations', onChange);
+  const turn = useTurn(kind, 'resume', shown);
   const resume = useAction(async () => {
-    await turn('resume', shown, { leave_out: leavesOut });
-    onClose();
+    try {
+      const tries = kind === 'automations' && !asked?.automations && !asked?.overdue;
+      const run = tries ? await call<ChangeDryRun>('POST', `${pathOf(shown.name)}/resume?dry_run=true`) : undefined;
+      if (run?.automations ?? run?.overdue) return setAsked(run);
+      await turn(tries || kind === 'campaigns' ? undefined : { leave_out: leavesOut });
+    } catch (error) {
+      setAsked(asked ?? {});
+      throw error;
+    }
+    setAsked(undefined);
     onChange();
   });
   return (
-    <Dialog title={t.title(title)} onClose={onClose} confirm={{ ...resume, text: t.resume }}>
-      {run.automations && <EntrantsNotice entrants={run.automations} leavesOut={leavesOut} onChange={setLeavesOut} />}
-      {run.overdue?.map(({ step, people, too_late }) => (
-        <p key={step}>
-          {t.overdue(stepName(step), format.number(people))}
-          {too_late > 0 && t.late(format.number(too_late))}
-        </p>
-      ))}
-    </Dialog>
+    <>
+      <Button icon={Play} busy={resume.isBusy} onClick={resume.run}>{t.button}</Button>
+      {asked && (
+        <Dialog title={t.title(title)} onClose={() => setAsked(undefined)} confirm={{ ...resume, text: t.resume }}>
+          {asked.automations && (
+            <EntrantsNotice entrants={asked.automations} leavesOut={leavesOut} onChange={setLeavesOut} />
+          )}
+          {asked.overdue?.map(({ step, people, too_late }) => (
+            <p key={step}>
+              {t.overdue(stepName(step), format.number(people))}
+              {too_late > 0 && t.late(format.number(too_late))}
+            </p>
+          ))}
+        </Dialog>
+      )}
+    </>
   );
 }

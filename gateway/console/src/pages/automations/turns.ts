@@ -1,15 +1,18 @@
-/** Pauses, resumes, ends and deletes an automation or a campaign. */
-import { useRef } from 'preact/hooks';
-import { ApiError, call, get, unlessMissing } from '../../core/api';
-import { isLost } from '../../core/saving';
+/** Resumes, ends and deletes an automation or a campaign, unless somebody has changed it meanwhile. */
+import { call, get } from '../../core/api';
+import { Conflict, type Lines, useSave } from '../../core/saving';
 import { texts } from '../../core/texts';
-import { type Kind, pathOf, type Report } from './answers';
+import type { Names } from '../../editor/names';
+import { readNames } from '../../editor/vocabulary';
+import { type Definition, type Kind, pathOf, type Report } from './answers';
+import { linesOf } from './lines';
+import { stateName } from './parts';
 
 const t = texts({
-  changed: [
-    'Somebody else has changed this meanwhile. Look at it again before you go on.',
-    '其他人刚刚修改了此项。请重新查看后再操作。',
-  ],
+  state: ['State', '状态'],
+  gone: ['Removed', '已移除'],
+  resume: ['Resume it all the same', '仍然恢复'],
+  end: ['End it all the same', '仍然结束'],
 });
 
 /** As the page shows it. */
@@ -17,33 +20,47 @@ export interface Shown {
   name: string;
   state: string;
   version?: number;
-  campaign?: { state: string; version?: number };
+  campaign?: { version?: number };
+  definition?: Definition;
 }
 
-type Turn = 'pause' | 'resume' | 'end' | 'delete';
-type Options = { leave_out?: boolean; skip?: string[] };
+type Turn = 'resume' | 'end' | 'delete';
 
-const versionOf = ({ version, campaign }: Shown): number | undefined => version ?? campaign?.version;
+export const versionOf = ({ version, campaign }: Shown): number => version ?? campaign?.version ?? 0;
 
-/** The server may refuse the retry of a turn whose answer was lost. So the state then decides. */
-export function useTurn(kind: Kind, onStale: () => void): (turn: Turn, shown: Shown, body?: Options) => Promise<void> {
-  const lost = useRef<Turn | undefined>(undefined);
-  return async (turn, shown, body) => {
-    const [path, wasLost] = [pathOf(shown.name, kind), lost.current === turn];
-    const version = turn === 'resume' || turn === 'delete' ? versionOf(shown) : undefined;
-    const query = version === undefined ? '' : `?version=${version}`;
+/** A start or a pause is no reason to hold up an end. */
+function changesOf(turn: Turn, shown: Shown, now: Shown, names: Names): Lines {
+  const read = ({ name, state, definition }: Shown): Map<string, string> =>
+    new Map(definition && linesOf(name, definition, names)).set(t.state, turn === 'end' ? '' : stateName(state));
+  const [before, after] = [read(shown), read(now)];
+  return [...new Set([...after.keys(), ...before.keys()])]
+    .filter((label) => (before.get(label) ?? '') !== (after.get(label) ?? ''))
+    .map((label) => [label, after.get(label) ?? t.gone]);
+}
+
+/** It keeps the version of its first render. A refused turn counts as made if the state is already its goal. */
+export function useTurn(kind: Kind, turn: Turn, shown: Shown): (body?: object) => Promise<void> {
+  const path = pathOf(shown.name, kind);
+  let isMade = false;
+  const read = async () => {
+    const [now, names] = await Promise.all([get<Report>(path), readNames()]);
+    isMade = turn === 'resume' ? now.state !== 'paused' : turn === 'end' && now.state === 'ended';
+    return { version: versionOf(now), lines: changesOf(turn, shown, now, names) };
+  };
+  const save = useSave({ version: versionOf(shown), read });
+  return async (body) => {
+    const make = () => save(null, (version) => turn === 'delete'
+      ? call('DELETE', `${path}?version=${version}`)
+      : call('POST', `${path}/${turn}?version=${version}`, body));
     try {
-      await (turn === 'delete' ? call('DELETE', path + query) : call('POST', `${path}/${turn}${query}`, body));
+      await make();
     } catch (error) {
-      if (isLost(error)) lost.current = turn;
-      if (!(error instanceof ApiError && [404, 409].includes(error.status))) throw error;
-      const now = await unlessMissing(get<Report>(path));
-      const hasResumed = turn === 'resume' && wasLost && now?.state !== 'paused';
-      if (!(now ? hasResumed : turn === 'delete' || turn === 'end')) {
-        onStale();
-        throw now?.state === shown.state && versionOf(now) === versionOf(shown) ? error : new Error(t.changed);
-      }
+      if (isMade) return;
+      if (!(error instanceof Conflict)) throw error;
+      const { theirs, accept } = error;
+      if (theirs?.length) throw new Conflict(theirs, null, accept, turn === 'delete' ? undefined : t[turn]);
+      accept();
+      await make();
     }
-    lost.current = undefined;
   };
 }
