@@ -126,7 +126,7 @@ export function Form(props: RenderableProps<Props>): JSX.Element {
     const [onUp, onDown] = [-1, 1].map((by) => swap(list[list.indexOf(step) + by]));
     return (
       <StepPanel {...setting} {...{ step, onUp, onDown }} isSaved={isSaved(step)} onChange={change} onRemove={remove}
-        gifts={giftsBefore(draft, step.id, format.today())} once={draft.once}>
+        gifts={giftsBefore(draft, step.id)} once={draft.once}>
         <CouponNotes plan={draft} id={step.id} />
       </StepPanel>
     );

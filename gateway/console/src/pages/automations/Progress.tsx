@@ -180,9 +180,7 @@ export function Progress({ draft, report, records, names, channels }: Props): JS
 
   const details = (step: StepDraft): JSX.Element => (
     <Card title={stepName(step.name)} hint={stepText(step, say)}>
-      {step.copy && (
-        <Phone definition={step.copy} channels={channels} gifts={giftsBefore(draft, step.id, format.today())} />
-      )}
+      {step.copy && <Phone definition={step.copy} channels={channels} gifts={giftsBefore(draft, step.id)} />}
     </Card>
   );
   const opened = all.find(({ id }) => id === open);

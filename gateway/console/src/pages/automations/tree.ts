@@ -1,5 +1,5 @@
 /** Steps within branches and variants. A list of steps goes by a key, and that of the outermost list is empty. */
-import { dateBefore } from '../../core/days';
+import * as format from '../../core/format';
 import type { Step } from './answers';
 import type { Draft, Lane, StepDraft } from './draft';
 
@@ -48,18 +48,19 @@ export interface Gift {
   day: string;
 }
 
-function dayOf({ steps, at, starts = '' }: Plan, step: StepDraft, today: string): string {
+function dayOf({ steps, at, starts = '' }: Plan, step: StepDraft): string {
+  const today = format.today();
   const waits = wayTo(steps, step.id).map(({ wait = '' }) => wait);
   const sum = (unit: string): number =>
     waits.reduce((all, wait) => all + (wait.endsWith(unit) ? parseInt(wait, 10) || 0 : 0), 0);
   const start = (at ?? (starts > today ? starts : '')).slice(0, 10);
   const days = sum('d') + Math.floor((sum('h') * 60 + sum('min')) / (24 * 60));
-  const day = dateBefore(Date.parse(start) ? start : today, -Math.min(days, 36_600));
+  const day = format.dateBefore(Date.parse(start) ? start : today, -Math.min(days, 36_600));
   return day > today ? day : today;
 }
 
 /** The coupons that can be a member's last one at this step. `undefined` is among them if she may have none. */
-export function giftsBefore(plan: Plan, id: string, today: string): (Gift | undefined)[] {
+export function giftsBefore(plan: Plan, id: string): (Gift | undefined)[] {
   type Held = (Gift | undefined)[];
   let found: Held = [];
   const walk = (list: StepDraft[], lanes: Lane[], start: Held): Held =>
@@ -68,7 +69,7 @@ export function giftsBefore(plan: Plan, id: string, today: string): (Gift | unde
       if (step.id === id) found = held;
       if (step.lanes) return [...new Set(step.lanes.flatMap((lane) => walk(lane.steps, [...lanes, lane], held)))];
       if (!kind) return held;
-      return [...(step.if?.trim() || step.consent ? held : []), { kind, step, lanes, day: dayOf(plan, step, today) }];
+      return [...(step.if?.trim() || step.consent ? held : []), { kind, step, lanes, day: dayOf(plan, step) }];
     }, start);
   walk(plan.steps, [], [undefined]);
   return found;
