@@ -129,7 +129,7 @@ class FiguresTest(FiguresCase):
         text = {"name": "tell", "send": "plain"}
         for terms in ({"once": "ever"}, {"once": "year", "rest": "300d"}, {"once": "month", "rest": "2h"}):
             def left_out(*steps):
-                run = self.put("next", "?dry_run=true", when="tag(kinds)", steps=steps, **terms)
+                run = self.put("next", "?dry_run=true", when="tag(kinds)", steps=list(steps), **terms)
                 return sum(one["people"] for one in run.get("automations", []))
 
             name = f"old_{terms['once']}"
