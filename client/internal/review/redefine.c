@@ -110,7 +110,8 @@ void redefine_take_gifts(struct review *r, const struct oneid_result *result)
     struct schema_version *v = NULL;
     struct error err;
     const char *gifts =
-        live && schema_version_open(live->version, bytes_of_str(live->text), &v, &err) == ERR_OK
+        live && schema_version_open_with(live->version, bytes_of_str(live->text),
+                                         bytes_of_str(live->built_in_events), &v, &err) == ERR_OK
             ? test_of_gifts(r, schema_version_schema(v))
             : NULL;
     if (gifts)
