@@ -63,7 +63,8 @@ export function TestDialog({ step, gifts, once, onClose }: Props): JSX.Element {
     // Alone it is a first step, which cannot be late.
     const alone = stepOf({ ...step, skip_after: undefined });
     const steps = coupon ? [{ name: alone.name === 'gift' ? 'coupon' : 'gift', coupon }, alone] : [alone];
-    const body = { key, request_id, step: alone.name, definition: { when: 'true', once, starts, steps } };
+    const definition = { when: 'true', once, from: starts && 'start', starts, steps };
+    const body = { key, request_id, step: alone.name, definition };
     setState({ key, answer: await post<TestMessage>(`${pathOf('test')}/test`, body) });
     setAnswers(answers + 1);
   });
