@@ -17,6 +17,7 @@ const t = texts({
   hidden: ['Things that your account cannot see may use it too.', '您的账号无权查看的内容也可能在使用它。'],
   segment: ['Audience', '人群'],
   trait: ['Computed trait', '计算属性'],
+  report: ['Saved report', '已保存的报表'],
   coupon: ['Coupon', '优惠券'],
   automation: ['Automation', '自动化'],
   webhook: ['Webhook', '数据推送'],
