@@ -173,6 +173,15 @@ static const char *take(struct search *s, const struct oneid_result *r)
     return NULL;
 }
 
+static void offer_entries(struct search *s, const char *kind, enum oneid_entry_kind entries)
+{
+    const struct mirror *m = exchange_gateway(s->ask.x)->mirror;
+    for (size_t i = 0; i < mirror_count(m, entries); i++) {
+        const struct oneid_directory_entry *e = mirror_at(m, entries, i);
+        offer(s, kind, e->name, NULL, exchange_keep(s->ask.x, bytes_of_str_of(e->value)));
+    }
+}
+
 /* Only those who manage webhooks see their names. */
 static void take_directory(struct search *s)
 {
@@ -184,10 +193,9 @@ static void take_directory(struct search *s)
         if (c->webhooks[i].segment && is_wanted(s, bytes_of_str(c->webhooks[i].segment)))
             add(s, (struct use){.kind = "webhook", .name = name});
     }
-    for (size_t i = 0; i < mirror_count(g->mirror, ONEID_ENTRY_TEMPLATE); i++) {
-        const struct oneid_directory_entry *e = mirror_at(g->mirror, ONEID_ENTRY_TEMPLATE, i);
-        offer(s, "template", e->name, NULL, exchange_keep(x, bytes_of_str_of(e->value)));
-    }
+    offer_entries(s, "template", ONEID_ENTRY_TEMPLATE);
+    if (!s->used->key)
+        offer_entries(s, "report", ONEID_ENTRY_REPORT);
     const struct schema *schema = intake_rules(x).schema;
     for (size_t i = 0; strcmp(s->used->kind, "coupon-kinds") == 0 && i < schema->n_events; i++) {
         if (coupon_kinds_has_rule(&schema->events[i], bytes_of_str(s->name),
