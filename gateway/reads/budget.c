@@ -131,14 +131,16 @@ static enum error_code check_stored(const struct guard *g, const struct oneid_au
         stored->name);
 }
 
+/* The caller must be able to edit them. With a `monthly`, she edits only limited campaigns. */
 static enum error_code check_followers(const struct guard *g, struct error *err)
 {
+    const bool may_edit = exchange_source(g->x)->rights & SOURCE_AUTOMATE && !budget_monthly(g->x);
     for (const struct review_follower *f = g->review->followers; f; f = f->next) {
-        if (check(g, &f->definition, err) != ERR_OK)
-            return error_wrap(err,
-                              CODED(marketer_changes_audience,
-                                    "only an admin may change the audience of the campaign '%s'"),
-                              f->definition.name);
+        if (!may_edit || check(g, &f->definition, err) != ERR_OK)
+            return error_set(err, ERR_DENIED,
+                             CODED(marketer_changes_audience,
+                                   "only an admin may change the audience of the campaign '%s'"),
+                             f->definition.name);
     }
     return ERR_OK;
 }

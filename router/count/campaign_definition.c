@@ -259,7 +259,8 @@ Oneid__V1__Campaign *campaign_definition_write_out(struct gather *g, const Oneid
 {
     struct automation a;
     const char *audience = c->audience;
-    if (parse_stored(g, c, &a) != ERR_OK || write_all_out(g, &a, &audience) != ERR_OK)
+    if (parse_stored(g, c, &a) != ERR_OK ||
+        (!c->started_ms && write_all_out(g, &a, &audience) != ERR_OK))
         return NULL;
     Oneid__V1__Campaign *plain = arena_must(&g->arena, sizeof *plain);
     *plain = (Oneid__V1__Campaign){GENERATED(campaign), .text = campaign_text(&g->arena, a.text),

@@ -159,17 +159,17 @@ static enum error_code check_stored(struct gather *g, const Oneid__V1__Campaign 
     if (old->state == CAMPAIGN_DRAFT || old->state == CAMPAIGN_ENDED)
         return ERR_OK;
     Oneid__V1__Campaign *plain = campaign_definition_write_out(g, old);
-    if (plain && c->action == CAMPAIGN_ACTION(START) && !old->started_ms &&
+    const struct error why = g->err;
+    if (!plain)
+        return error_set(
+            &g->err, ERR_CONFLICT,
+            CODED_AROUND(campaign_pause_unfit, (1), "it no longer fits the cluster (%s); edit it"),
+            why.msg);
+    if (c->action == CAMPAIGN_ACTION(START) && !old->started_ms &&
         g->catalogue->rules >= RULES_ONE_MODEL &&
         (strcmp(plain->text, old->text) != 0 || strcmp(plain->audience, old->audience) != 0))
         c->written_out = plain;
-    if (plain)
-        return ERR_OK;
-    const struct error why = g->err;
-    return error_set(
-        &g->err, ERR_CONFLICT,
-        CODED_AROUND(campaign_pause_unfit, (1), "it no longer fits the cluster (%s); edit it"),
-        why.msg);
+    return ERR_OK;
 }
 
 /* `old` NULL: the caller sees no campaign of this name. */

@@ -31,8 +31,11 @@ class CampaignEditsTest(unittest.TestCase):
         cls.addClassCleanup(c.stop)
         add_account(c, "root", "admin")
         add_account(c, "mei", "marketer")
+        add_account(c, "ana", "analyst")
+        add_account(c, "yue", "marketer", "--monthly", "messages=10")
         add_account(c, "lan", "marketer", "--scope", "store = s1")
-        c.start().events([{"ids": {"member": f"m{i}"}, "traits": {"age": i, "store": "s1"}} for i in range(10)])
+        c.start().events([{"ids": {"member": f"m{i}"}, "traits": {"age": i, "store": "s1" if i < 9 else "s2"}}
+                          for i in range(10)])
         c.wait(lambda: c.count("true") == 10, "the members arrive")
         cls.root, cls.mei, cls.lan = (session_headers(c, name) for name in ("root", "mei", "lan"))
 
@@ -73,14 +76,40 @@ class CampaignEditsTest(unittest.TestCase):
         self.assertEqual(self.call("GET", f"{path}/results")["entered"], 4)
         self.assertIn("cannot change", self.refusal("PUT", path, stored | {"audience": "true"}, 409))
 
-    def test_a_marketer_cannot_widen_the_audience_of_gifts_beyond_her_budget(self):
-        for name in ("few", "free"):
-            self.call("PUT", f"segments/{name}", {"expr": "age = 1"}, by=self.mei)
-        self.call("PUT", "campaigns/rich", campaign("segment(few)", steps=[{"name": "g", "add": {"points": 900}}]))
+    def test_nobody_changes_a_campaign_through_a_saved_segment_that_she_could_not_edit(self):
+        def edit(name, by, status=200, expr="true"):
+            return str(self.call("PUT", f"segments/{name}", {"expr": expr}, status, by))
+
+        guarded = ("few", "of_if", "of_branch", "of_exit")
+        for name in (*guarded, "free", "unused"):
+            edit(name, self.mei, expr="age = 1")
+        steps = [{"name": "g", "if": "segment(of_if)", "add": {"points": 900}},
+                 {"name": "b", "branch": "segment(of_branch)", "then": [LATER]}]
+        self.call("PUT", "campaigns/rich", campaign("segment(few)", steps=steps, exit="segment(of_exit)"))
         self.call("PUT", "campaigns/poor", campaign("segment(free)"))
-        self.assertIn("the campaign 'rich'", self.refusal("PUT", "segments/few", {"expr": "true"}, 403, self.mei))
-        self.call("PUT", "segments/free", {"expr": "true"}, by=self.mei)
-        self.call("PUT", "segments/few", {"expr": "true"})
+        for name in guarded:
+            self.assertIn("the campaign 'rich'", edit(name, self.mei, 403))
+        self.assertIn("agee", edit("unused", self.mei, 400, "agee = 1"))
+        for account in ("ana", "yue"):
+            by = session_headers(self.cluster, account)
+            self.assertIn("the campaign 'poor'", edit("free", by, 403))
+            edit("unused", by, expr=f"store = {account}")
+        edit("free", self.lan, 403)
+        edit("free", self.mei)
+        edit("few", self.root)
+
+    def test_a_shops_campaign_stays_in_its_shop_when_its_audience_grows(self):
+        c, path = self.cluster, "campaigns/of_shop"
+        c.ctl("segment", "define", "grows", "age = 1")
+        self.call("PUT", path, campaign("segment(grows)", steps=[LATER]), by=self.lan)
+        self.call("POST", f"{path}/pause", by=self.lan)
+        self.call("PUT", path, campaign("segment(grows)", "now", steps=[LATER]), by=self.lan)
+        c.ctl("segment", "define", "grows", "age = 9 or age <= 1")
+        self.call("POST", f"{path}/resume", by=self.lan)
+        c.wait(lambda: self.call("GET", path)["steps"][0]["waiting"] >= 2, "they enter")
+        self.assertEqual(c.count("count(campaign_step where campaign = of_shop) > 0 and age = 9"), 0)
+        again = campaign("segment(grows)", "now", steps=[LATER], title="Edited")
+        self.assertEqual(self.call("PUT", f"{path}?dry_run=true", again, by=self.lan)["matching"], 2)
 
     def test_a_time_that_has_passed_in_the_clusters_zone_is_refused(self):
         def at(**span):
@@ -120,7 +149,12 @@ class CampaignEditsTest(unittest.TestCase):
         self.assertIn("the campaign 'first'", notes("campaigns/second", again, self.mei))
         said = c.ctl("campaign", "define", "second", "-", "--dry-run", data=json.dumps(again))
         self.assertIn("the campaign 'first'", said.stdout + said.stderr)
-        for other, by in ((campaign("age = 4", tag="twin"), None), (campaign("age = 3"), None), (sent, self.lan)):
+        c.ctl("segment", "define", "three", "age > 2 and age < 4")
+        for audience in ("age=3", "segment(three)"):
+            self.assertIn("the campaign 'first'", notes("campaigns/second", campaign(audience, tag="twin")))
+        self.call("PUT", "campaigns/shops", campaign("segment(three)", tag="shop"), by=self.lan)
+        self.assertIn("the campaign 'shops'", notes("campaigns/second", campaign("age = 3", tag="shop"), self.lan))
+        for other, by in ((campaign("age >= 3", tag="twin"), None), (campaign("age = 3"), None), (sent, self.lan)):
             self.assertNotIn("twice", notes("campaigns/second", other, by))
 
         automation = {"when": "age = 99", "steps": sent["steps"]}

@@ -315,6 +315,7 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
         {.ask = ask_check, .take = take_check},
         {.ask = steps_ask_all, .take = take_stored, .excuse = excuse_stored},
         {twins_ask_campaigns, twins_take_campaigns, NULL, twins_has_campaigns},
+        {twins_ask_people, twins_take_people, twins_excuse_people, twins_has_people},
         {.ask = ask_counts, .take = take_counts, .excuse = explain_counts},
         {old_posts_ask_stored, old_posts_take_stored, old_posts_excuse_stored,
          old_posts_need_stored},

@@ -120,20 +120,29 @@ static void take_campaigns(struct review *r, const struct oneid_result *result)
     }
 }
 
-/* An audience that cannot be written out counts as empty. */
-static void keep_changed_followers(struct review *r, const struct catalogue *old,
-                                   const struct catalogue *next)
+/* `text` may be NULL. A condition that cannot be written out counts as empty. */
+static bool is_changed(const struct catalogue *old, const struct catalogue *next, const char *text)
 {
+    const struct bytes no_level = {0};
+    struct bytes before = {0}, after = {0};
+    struct arena arena = {0};
     struct error err;
-    for (struct review_follower **f = &r->followers; *f;) {
-        struct bytes when = bytes_of_str((*f)->definition.when), before = {0}, after = {0};
-        (void)catalogue_expand_at_level(old, when, bytes_of(NULL, 0), r->arena, &before, &err);
-        (void)catalogue_expand_at_level(next, when, bytes_of(NULL, 0), r->arena, &after, &err);
-        if (bytes_equal(before, after))
-            *f = (*f)->next;
-        else
-            f = &(*f)->next;
-    }
+    if (!text)
+        return false;
+    (void)catalogue_expand_at_level(old, bytes_of_str(text), no_level, &arena, &before, &err);
+    (void)catalogue_expand_at_level(next, bytes_of_str(text), no_level, &arena, &after, &err);
+    const bool is = !bytes_equal(before, after);
+    arena_close(&arena);
+    return is;
+}
+
+static bool follows(const struct catalogue *old, const struct catalogue *next,
+                    const struct automation *a)
+{
+    bool does = is_changed(old, next, a->when) || is_changed(old, next, a->exit);
+    for (const struct automation_step *s = a->steps; !does && s < a->steps + a->n_steps; s++)
+        does = is_changed(old, next, s->condition) || is_changed(old, next, s->branch);
+    return does;
 }
 
 static enum error_code compare(struct review *r, const struct catalogue *old,
@@ -190,8 +199,12 @@ static enum error_code try_edit(struct review *r, const struct oneid_schema *s, 
     }
     for (size_t i = 0; rc == ERR_OK && next && i < r->edit->n_begun; i++)
         rc = compare(r, old, next, &r->edit->begun[i], err);
-    if (rc == ERR_OK && next)
-        keep_changed_followers(r, old, next);
+    for (struct review_follower **f = &r->followers; *f;) { /* without `next`, the edit is wrong */
+        if (next && follows(old, next, &(*f)->definition))
+            f = &(*f)->next;
+        else
+            *f = (*f)->next;
+    }
     catalogue_drop(next);
     catalogue_drop(old);
     schema_version_drop(schema);

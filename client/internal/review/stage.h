@@ -104,6 +104,11 @@ bool twins_has_campaigns(const struct review *r);
 /* Notes a campaign or an automation that gives the same to the same people. */
 void twins_take_campaigns(struct review *r, const struct oneid_result *result);
 void twins_take_automations(struct review *r, const struct oneid_automations *all);
+/* The stage that tests whether the audience of one of `twins` has the same people. */
+struct oneid_call *twins_ask_people(struct review *r, struct oneid_client *client);
+void twins_take_people(struct review *r, const struct oneid_result *result);
+bool twins_excuse_people(struct review *r, const struct oneid_result *result);
+bool twins_has_people(const struct review *r);
 
 /* The stage of sample.c. */
 struct oneid_call *sample_ask(struct review *r, struct oneid_client *client);

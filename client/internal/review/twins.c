@@ -25,7 +25,9 @@ static bool gives_same(const struct automation_step *a, const struct automation_
     return does;
 }
 
-static bool is_twin(const struct review *r, const char *name, const char *text)
+enum likeness { OTHER, SAME_STEPS, SAME_WORDS };
+
+static enum likeness compare(const struct review *r, const char *name, const char *text)
 {
     const struct automation *a = &r->definition;
     struct arena arena = {0};
@@ -34,19 +36,19 @@ static bool is_twin(const struct review *r, const char *name, const char *text)
     bool is = !is_same(name, a->name) &&
               (a->is_campaign ? campaign_parse : automation_parse)(
                   bytes_of_str(name), bytes_of_str(text), &arena, &other, &err) == ERR_OK &&
-              is_same(other.when, a->is_campaign ? r->twin_audience : a->when) &&
               other.n_steps == a->n_steps;
     for (size_t i = 0; is && i < a->n_steps; i++)
         is = gives_same(&other.steps[i], &a->steps[i]);
+    const bool has_words = is && is_same(other.when, a->is_campaign ? r->twin_audience : a->when);
     arena_close(&arena);
-    return is;
+    return has_words ? SAME_WORDS : is ? SAME_STEPS : OTHER;
 }
 
 void twins_take_automations(struct review *r, const struct oneid_automations *all)
 {
     for (size_t i = 0; i < all->n_automations; i++) {
         const struct oneid_automation *a = all->automations[i];
-        if (!is_twin(r, a->name, a->text))
+        if (compare(r, a->name, a->text) != SAME_WORDS)
             continue;
         review_note(r, review_text(r,
                                    CODED(automation_has_twin,
@@ -74,15 +76,52 @@ void twins_take_campaigns(struct review *r, const struct oneid_result *result)
     r->cursor = page->more ? review_text(r, "%s", page->cursor) : NULL;
     for (size_t i = 0; i < page->n_campaigns; i++) {
         const Oneid__V1__Campaign *c = page->campaigns[i];
-        if (!campaign_is_attended(c) || !is_same(c->scope, r->twin_scope) ||
-            !is_twin(r, c->name, c->text))
+        const enum likeness is = campaign_is_attended(c) && is_same(c->scope, r->twin_scope)
+                                     ? compare(r, c->name, c->text)
+                                     : OTHER;
+        if (is == OTHER || (is == SAME_STEPS && r->n_twins == REVIEW_TWINS_MAX))
             continue;
-        review_note(r, review_text(r,
-                                   CODED(campaign_has_twin,
-                                         "the campaign '%s' of %s gives the same to the same "
-                                         "audience, so people would get it twice"),
-                                   c->name, iso_time_date(c->day).text));
-        r->cursor = NULL;
-        return;
+        const char *note =
+            review_text(r,
+                        CODED(campaign_has_twin, "the campaign '%s' of %s gives the same to the "
+                                                 "same audience, so people would get it twice"),
+                        c->name, iso_time_date(c->day).text);
+        if (is == SAME_WORDS) {
+            review_note(r, note);
+            r->cursor = NULL;
+            r->n_twins = 0;
+            return;
+        }
+        r->twins[r->n_twins++] = (struct review_twin){review_text(r, "%s", c->audience), note};
     }
+}
+
+bool twins_has_people(const struct review *r)
+{
+    return r->n_twins > 0;
+}
+
+struct oneid_call *twins_ask_people(struct review *r, struct oneid_client *client)
+{
+    const char *own = r->definition.when, *other = r->twins[--r->n_twins].audience;
+    return review_report(client, review_text(r, "(%s) or (%s)", own, other), NULL,
+                         review_text(r, "count, count((%s) and (%s))", own, other));
+}
+
+void twins_take_people(struct review *r, const struct oneid_result *result)
+{
+    const struct oneid_table *t = oneid_result_table(result);
+    const uint64_t either = t->n_rows ? review_count(&t->rows[0]->values[0]) : 0;
+    if (either == 0 || either != review_count(&t->rows[0]->values[1]))
+        return;
+    review_note(r, r->twins[r->n_twins].note);
+    r->n_twins = 0;
+}
+
+/* The other audience may name a field that is gone, or hidden from the caller. */
+bool twins_excuse_people(struct review *r, const struct oneid_result *result)
+{
+    (void)r;
+    const enum oneid_code code = oneid_result_code(result);
+    return !oneid_is_retryable(code) && code != ONEID_ERR_CANCELLED;
 }

@@ -357,8 +357,7 @@ static uint64_t narrowest_list(const Oneid__V1__CampaignQuery *q)
                    "");
 }
 
-/* A new copy lists the attended campaigns or the drafts, and then takes the changes since it began.
- */
+/* A new copy lists the attended campaigns or the drafts, and then takes the later changes. */
 static void list_changes(struct machine *m, struct paging *p)
 {
     const uint64_t version = campaign_rows_head(m).version;

@@ -17,7 +17,7 @@
 #include <review/uplift.h>
 #include <segment/catalogue.h>
 
-enum { REVIEW_NOTES_MAX = 16, REVIEW_DAYS_MAX = 400 };
+enum { REVIEW_NOTES_MAX = 16, REVIEW_DAYS_MAX = 400, REVIEW_TWINS_MAX = 8 };
 
 struct review_reason {
     const char *name;
@@ -87,7 +87,7 @@ struct review_entrants {
     const char *at_level[SCHEMA_LEVELS_MAX + 1]; /* by new rank: would a person match with it? */
 };
 
-/* A campaign that has not started, and whose audience an edit changes. */
+/* A campaign that has not started, and of which an edit changes a condition. */
 struct review_follower {
     struct automation definition;
     struct review_follower *next;
@@ -130,7 +130,11 @@ struct review {
     struct review_edit *edit;
     const char *cursor; /* of the next page of campaigns; NULL: none is needed */
     const char *twin_audience, *twin_scope; /* of a campaign, as its author has written them */
-    struct review_sample *sample;           /* NULL: that of `sampled_step` has not begun */
+    struct review_twin {
+        const char *audience, *note;
+    } twins[REVIEW_TWINS_MAX]; /* campaigns that give the same, to an audience of other words */
+    size_t n_twins;
+    struct review_sample *sample; /* NULL: that of `sampled_step` has not begun */
     size_t sampled_step;
     int64_t created_ms;
     const char *step_events[2]; /* of automations and of campaigns; NULL: the cluster lacks it */
