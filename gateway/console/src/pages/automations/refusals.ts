@@ -2,7 +2,7 @@
 import { ApiError } from '../../core/api';
 import { chineseOf } from '../../core/chinese/codes';
 import { argsOf, hasCode, type Parts, reworded } from '../../core/parts';
-import { withoutColumn } from '../../core/refusals';
+import { serverText } from '../../core/refusals';
 import { language } from '../../core/settings';
 import { textOf, texts } from '../../core/texts';
 import { definitionOf, type Draft, stepOf } from './draft';
@@ -79,7 +79,7 @@ export const atCard = (draft: Draft) => (error: unknown): never => {
   const own = parts.find(({ code }) => code && code in t);
   const wording = (code: string) =>
     (code in t ? textOf(t, code) : language.value === 'zh' ? chineseOf(code) : undefined);
-  const said = own ? reworded([own], wording, false) : withoutColumn(parts.map(({ text }) => text).join(''), parts);
+  const said = own ? reworded([own], wording, false) : serverText(parts.map(({ text }) => text).join(''), parts);
   const fault = said.replace(/^\S+:\d+:\d+: |[;:] [^;:]*(oneidctl|\.yml).*/g, '');
   const place = placeOf(draft, all, all[0]?.text ?? '');
   const step = allSteps(draft.steps).find(({ id }) => id === place);
