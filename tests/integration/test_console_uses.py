@@ -103,7 +103,7 @@ class UsesTest(UsesCase):
 
         self.cluster.ctl("directory", "secret")
         self.put("webhooks", "hook", {"url": self.hooks, "segment": "inner"})
-        self.put("reports", "weekly", {"kind": "report", "expr": "segment(inner)", "options": {}})
+        self.call("PUT", "reports", "weekly", {"kind": "report", "expr": "segment(inner)", "options": {}})
         self.assertEqual(names("segments", "vip 会员"),
                          ["inner", "a_outer", "is_vip", "mug", "bday", "hook", "weekly", "soon", "idea"])
         self.assertEqual(names("channels", "trial"), ["bday", "双11-预热 A", "soon", "idea"])
