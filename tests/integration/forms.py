@@ -1,7 +1,7 @@
 """Plays a form of the console as people do: with a lost answer, with Back, and from two editors at once."""
 import unittest
 
-from browser import Browser, ConsoleTest, add_account, needs_browser
+from browser import PASSWORD, Browser, ConsoleTest, add_account, confirmed, needs_browser, session_headers
 from harness import Cluster
 
 # What the second of two editors must meet.
@@ -9,6 +9,14 @@ CONFLICT = "both sides are shown, and nothing changes until she replaces the oth
 REFUSED = "she is told, and nothing changes"
 DONE = "the change is already made, which is no error"
 BOTH = "her change is another one, and both count"
+
+# Otherwise the answer that is lost may be the question for the password.
+CONFIRM = """
+const [password, done] = arguments;
+fetch('../v1/confirm', {method: 'POST', headers: {'Oneid-Console': '1'}, body: JSON.stringify({password})})
+    .then(() => done());
+"""
+IS_DISABLED = "return [...document.querySelectorAll('dialog[open] :disabled')].some((e) => e.innerText == arguments[0])"
 
 
 class Form:
@@ -22,6 +30,16 @@ class Form:
 
     def __init__(self, cluster, name):
         self.cluster, self.name = cluster, name
+
+    def api(self, method, path, body=None):
+        """As a third admin, beneath /v1. Gives None for a 404."""
+        c = self.cluster
+        answer = c.http(method, f"/v1/{path}", body, None, c.third_admin)
+        if answer.status == 403:
+            c.third_admin = confirmed(c, c.third_admin)
+            answer = c.http(method, f"/v1/{path}", body, None, c.third_admin)
+        assert answer.status < 300 or (method, answer.status) == ("GET", 404), (method, path, answer.body)
+        return answer.json if answer.body and answer.status < 300 else None
 
     def prepare(self):
         """Stores what the form edits."""
@@ -42,7 +60,7 @@ class Form:
         b.click(self.button)
 
     def is_open(self, b):
-        return bool(b.peek("button", self.button))
+        return bool(b.peek("button", self.button) or b.script(IS_DISABLED, self.button))
 
     def finish(self, b):
         """Waits until the page has shown the success."""
@@ -69,9 +87,10 @@ class FormsTest(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = Cluster(**{**ConsoleTest.USUAL, **cls.options})
         cls.addClassCleanup(cls.cluster.stop)
-        for account in "admin", "colleague":
+        for account in "admin", "colleague", "third":
             add_account(cls.cluster, account, "admin")
         cls.cluster.start()
+        cls.cluster.third_admin = session_headers(cls.cluster, "third")
         cls.browsers = [Browser(cls.cluster.url()) for _ in range(2)]
         for b, account in zip(cls.browsers, ("admin", "colleague")):
             cls.addClassCleanup(b.close)
@@ -84,6 +103,7 @@ class FormsTest(unittest.TestCase):
             b.script("sessionStorage.clear(); location.hash = '#/person'")
             b.driver.refresh()
             b.find("nav")
+            b.driver.execute_async_script(CONFIRM, PASSWORD)
             form.fill(b, editor)
             b.settle()
         return form, form.state()
@@ -130,7 +150,7 @@ class FormsTest(unittest.TestCase):
         if form.second != BOTH:
             self.assertEqual(form.state(), theirs, form.second)
         if form.second == CONFLICT:
-            second.find(".notice.bad button").click()
+            second.click(second.find(".notice.bad button").text)
             form.finish(second)
         if form.second in (CONFLICT, BOTH):
             self.changed(form, second, theirs)
