@@ -320,6 +320,18 @@ void mirror_await(struct exchange *x, struct oneid_call *call, mirror_written_cb
     await_write(call, (struct waiter){.x = x, .written = done, .ctx = ctx});
 }
 
+/* Programs decide by the codes of templates and webhooks. */
+static const char *conflict_of(enum oneid_entry_kind kind, const struct error *err)
+{
+    if (kind == ONEID_ENTRY_TEMPLATE)
+        return CODED(template_changed, "the template exists, has changed or is gone: read "
+                                       "it again, and send its version");
+    if (kind == ONEID_ENTRY_WEBHOOK)
+        return CODED(webhook_changed, "the webhook exists, has changed or is gone: read the "
+                                      "list again, and send its version");
+    return err->msg;
+}
+
 /* The caller may have lost its right while the handler waited. */
 void mirror_update(struct exchange *x, const struct oneid_entry_change *change,
                    mirror_written_cb done, void (*again)(void *ctx), void *ctx)
@@ -333,7 +345,7 @@ void mirror_update(struct exchange *x, const struct oneid_entry_change *change,
     else if (version && query_take_text(&q, "version", version, &err) != ERR_OK)
         exchange_fail_input(x, &err);
     else if (version_compare(q.version, change->replaces, &err) != ERR_OK)
-        exchange_fail(x, 409, "conflict", "%s", err.msg);
+        exchange_fail(x, 409, "conflict", "%s", conflict_of(change->kind, &err));
     else
         await_write(oneid_directory_set(exchange_client(x), change, 0),
                     (struct waiter){.x = x, .synced = again, .written = done, .ctx = ctx});

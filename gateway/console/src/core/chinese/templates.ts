@@ -40,6 +40,7 @@ export const TEMPLATES: Record<string, string> = {
   step_list_untrained: '步骤“$1”：推荐模型训练之前，列表“$2”为空，所有人都没有这项内容',
   steps_lack_hours: '这些步骤夜间也会发短信：$1；请设置发送时段，或改用消息模板（send）',
   steps_page_is_no_link: '公众号消息的参数 page 不是链接：$1；请改用带链接的消息模板（send）',
+  template_changed: '该模板已存在、已被修改或已删除，请刷新后重试',
   template_lacks_value: '“$1”没有对应的变量；请在变量（values）中添加',
   template_needs_code: '请填写服务商审核通过的模板编号（code）',
   uses_need_no_scope: '它属于整个品牌，限定了范围的账号不能查看其引用情况',
