@@ -55,20 +55,22 @@ THINGS = {
     "channels": Thing(lambda n: {"provider": "trial", "ids": ["phone"], "consent": "marketing.sms", "price": n},
                       is_in_body=True),
 }
+OWN_CODES = {"templates": "template_changed", "webhooks": "webhook_changed", "channels": "webhook_changed"}
 # These name what they replace in their own way, and each has a method below.
 SINGULAR = {"PUT /v1/schema": "schema", "PUT /v1/labels": "labels", "POST /v1/tables/{table}/rows": "rows"}
 # The paths are beneath /v1, unless they begin with a slash. The method is POST, unless one is given.
 UNVERSIONED = {
     "It only reads.": """profiles profiles/{key} people/search people/graph people/why people/statement people/reveal
-        people/preview people/receipt tables/{table}/read names coupons/report segments/count segments/list
-        segments/breakdown segments/overlap segments/report segments/top schema/preview templates/{name}/preview
-        predictions/{name}/explain recommendations export points/report imports/preview
-        tables/{table}/imports/preview segments/{name}/watch watch wecom/signature""",
+        people/preview people/receipt people/export tables/{table}/read names coupons/report segments/count
+        segments/list segments/breakdown segments/overlap segments/report segments/top schema/preview
+        templates/{name}/preview predictions/{name}/explain recommendations export points/report
+        imports/preview tables/{table}/imports/preview segments/{name}/watch watch wecom/signature""",
     "It adds events, which are merged by their times.": """events checkout imports batch import b identify track page
         screen group alias i t p s g a /beacon/v1/batch /sa /sa.gif /debug wecom/events wecom/contact
         channels/{name}/receipts/{token}""",
     "It is about one person, and has a request id or can succeed only once.": """people/adjust people/redeem me/redeem
         people/enrol people/claim coupons/{number}/use coupons/{number}/cancel""",
+    "A repeat goes on where a failure left, and else changes nothing.": "people/current",
     "It has the token of a preview in place of a version.": "people/unlink people/link people/free people/erase",
     "It is a job on the members of a condition, and edits no definition.": "segments/tag segments/update",
     "It loads another system's data, which is the truth.": "stock tables/{table}/imports",
@@ -106,7 +108,7 @@ class VersionsTest(unittest.TestCase):
         for kind in THINGS:
             with self.subTest(kind):
                 self.edit(kind)
-        for name in (*SINGULAR.values(), "leaving_out"):
+        for name in (*SINGULAR.values(), "leaving_out", "leaving_out_at_once"):
             with self.subTest(name):
                 getattr(self, name)()
 
@@ -129,6 +131,7 @@ class VersionsTest(unittest.TestCase):
         answer = self.call(*request)
         self.assertEqual(answer.status, 409, (request, answer.body))
         self.assertEqual(answer.json["error"]["code"], "conflict", request)
+        return [part.get("code") for part in answer.json["error"].get("message_parts", ())]
 
     def race(self, requests):
         """Sends them at once, through both gateways. Gives their statuses."""
@@ -171,7 +174,9 @@ class VersionsTest(unittest.TestCase):
         self.assertNotEqual(fresh, stale)
         for route in routes_of(kind)[1:]:
             method, pattern = route.split()
-            self.conflict(method, f"{pattern.format(name=name)}?version={stale}")
+            codes = self.conflict(method, f"{pattern.format(name=name)}?version={stale}")
+            if kind in OWN_CODES:
+                self.assertIn(OWN_CODES[kind], codes)
         self.conflict(*put(3, stale))
         self.assertEqual(read(2), fresh)
         for round_ in (1, 2, 3):
@@ -229,6 +234,21 @@ class VersionsTest(unittest.TestCase):
         self.ok(*edit(fresh, "false"))
         self.cluster.wait(lambda: self.cluster.count("tag(seen)") == 1, "the member enters")
         self.ok("POST", f"{path}/end?version={self.ok('GET', path)['version']}")
+
+    def leaving_out_at_once(self):
+        """Before it leaves people out, an edit saves the old text to test its right. That undoes no other edit."""
+        self.ok("PUT", "/v1/segments/rich", {"expr": "points > 1000"})
+        self.ok("PUT", "/v1/automations/greet", {"when": "segment(rich) or points > 1000", "steps": STEPS})
+        edits = {"/v1/segments/rich": THINGS["segments"].body,
+                 "/v1/automations/greet": lambda n: {"when": f"segment(rich) or points > {n}", "steps": STEPS}}
+        for limit, (path, body) in zip((900, 800, 700, 600), [*edits.items()] * 2):
+            self.cluster.events([{"ids": {"member": f"r{limit}"}, "counters": {"points": limit + 50}}])
+            read = self.ok("GET", path)
+            version = read.get("segments", [read])[0]["version"]
+            statuses = self.race([("PUT", f"{path}?version={version}&leave_out=true", body(limit + i))
+                                  for i in range(8)])
+            self.assertCountEqual(statuses, [200] + [409] * 7)
+            self.assertIn(f"points > {limit + statuses.index(200)}", json.dumps(self.ok("GET", path)))
 
 
 if __name__ == "__main__":

@@ -6,7 +6,9 @@
 
 #include <base/arena_must.h>
 #include <client/campaigns.h>
+#include <client/versions.h>
 #include <oneid/admin.h>
+#include <proto/versions.h>
 #include <segment/expand.h>
 
 enum { ROWS_MAX = CATALOGUE_SEGMENTS_MAX + CATALOGUE_TRAITS_MAX };
@@ -244,11 +246,14 @@ static bool needs_permission(const struct review *r)
     return !r->edit->is_allowed && review_next_left_out(r, &(size_t){0});
 }
 
-/* A writer may mark people, but not edit. Saving the old text changes nothing, and tests that. */
+/* A writer may mark people, but not edit. Saving the old text changes nothing, and tests that.
+ * Without its version, it would undo an edit that has come between. */
 static struct oneid_call *ask_permission(struct review *r, struct oneid_client *client)
 {
     struct review_change same = r->change;
     same.text = r->edit->old_text;
+    if (same.kind != REVIEW_LEVELS)
+        client = client_expect(client, version_of(bytes_of_str(same.text)) + 1);
     return review_ask_change(&same, client);
 }
 

@@ -6,6 +6,7 @@
 #include <base/coded.h>
 #include <cluster/schema_version.h>
 #include <oneid/admin.h>
+#include <client/versions.h>
 
 #include <inttypes.h>
 
@@ -19,6 +20,7 @@ void redefine_prepare(struct review *r, const struct oneid_automation *stored, c
     }
     r->definition.starts = NULL; /* those count too who would enter on a later day */
     r->stored_text = (const char *)r->definition.text.data;
+    r->version = stored->edited;
     const char *before = review_expr(r, AUTOMATION_BEGINS);
     r->definition = edit;
     const char *after = review_expr(r, AUTOMATION_BEGINS);
@@ -166,7 +168,8 @@ bool redefine_excuse_count(struct review *r, const struct oneid_result *result)
 }
 
 /* Marks cannot be taken back, so two calls first show that the edit will be stored: one checks it,
- * and one saves the stored text again, which changes nothing but needs the same right. */
+ * and one saves the stored text onto its own version, which changes nothing but needs the same
+ * right. */
 bool redefine_needs_trial(const struct review *r)
 {
     return r->n_trials < (r->stored_text ? 2 : 1) && review_next_left_out(r, &(size_t){0});
@@ -174,8 +177,10 @@ bool redefine_needs_trial(const struct review *r)
 
 struct oneid_call *redefine_ask_trial(struct review *r, struct oneid_client *client)
 {
-    return r->n_trials == 0 ? oneid_automation_check(client, r->change.name, r->change.text, 0)
-                            : oneid_automation_define(client, r->change.name, r->stored_text, 0);
+    if (r->n_trials == 0)
+        return oneid_automation_check(client, r->change.name, r->change.text, 0);
+    return oneid_automation_define(client_expect(client, r->version + 1), r->change.name,
+                                   r->stored_text, 0);
 }
 
 void redefine_take_trial(struct review *r, const struct oneid_result *result)
