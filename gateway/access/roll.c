@@ -151,6 +151,8 @@ static void emit_row(struct emit *e, const struct roll_row *r)
     emit_string(e, "name", r->name);
     emit_string(e, "origin", r->entry ? "cluster" : "file");
     emit_unsigned(e, "version", r->entry ? r->entry->version : 0);
+    if (r->entry)
+        emit_string(e, "author", r->entry->author);
     emit_bool(e, "usable", !r->entry || mirror_is_usable(r->entry));
     if (r->source)
         source_emit(r->source, e);

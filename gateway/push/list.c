@@ -22,9 +22,9 @@ static void emit_state(struct emit *e, const struct cluster_webhook *w,
         emit_unsigned(e, "aside", s.n_aside);
 }
 
-/* `off` NULL: it is on. The rest of a URL may hold a token. */
+/* `off` NULL: it is on. `author` may be NULL. The rest of a URL may hold a token. */
 static void emit_webhook(struct emit *e, const struct cluster_webhook *w, const char *off,
-                         const struct oneid_bookmarks *all)
+                         const char *author, const struct oneid_bookmarks *all)
 {
     char host[TARGET_HOST_SIZE];
     emit_object(e, NULL);
@@ -32,6 +32,8 @@ static void emit_webhook(struct emit *e, const struct cluster_webhook *w, const 
     emit_string(e, "origin", w->version ? "cluster" : "file");
     if (w->version)
         emit_unsigned(e, "version", w->version);
+    if (author)
+        emit_string(e, "author", author);
     target_host(w->url ? w->url : "", host);
     emit_string(e, w->topic ? "topic" : "host", w->topic ? w->topic : host);
     webhook_emit(e, w);
@@ -46,14 +48,14 @@ static void emit_webhook(struct emit *e, const struct cluster_webhook *w, const 
 
 /* The provider's account is only for admins. */
 static void emit_channel(struct emit *e, struct exchange *x, struct cluster_webhook w,
-                         const char *off)
+                         const char *off, const char *author)
 {
     struct cluster_provider p = *w.provider;
     if (!(exchange_source(x)->rights & SOURCE_MANAGE))
-        w.url = p.key_id = p.app_id = p.region = p.receipt_queue = p.reply_queue = NULL;
+        author = w.url = p.key_id = p.app_id = p.region = p.receipt_queue = p.reply_queue = NULL;
     p.has_channel_keys = true; /* shows the defaults too */
     w.provider = &p;
-    emit_webhook(e, &w, off, NULL);
+    emit_webhook(e, &w, off, author, NULL);
 }
 
 static void list_channels(void *x)
@@ -63,7 +65,7 @@ static void list_channels(void *x)
     emit_array(&e, "channels");
     for (size_t i = 0; i < g->config->n_step_webhooks; i++) {
         if (g->config->step_webhooks[i].provider)
-            emit_channel(&e, x, g->config->step_webhooks[i], NULL);
+            emit_channel(&e, x, g->config->step_webhooks[i], NULL, NULL);
     }
     for (size_t i = 0; i < mirror_count(g->mirror, ONEID_ENTRY_WEBHOOK); i++) {
         const struct oneid_directory_entry *entry = mirror_at(g->mirror, ONEID_ENTRY_WEBHOOK, i);
@@ -71,7 +73,7 @@ static void list_channels(void *x)
         struct error err;
         bool is_on = stored_read(g, entry, exchange_arena(x), &w, &err) == ERR_OK;
         if (w.provider)
-            emit_channel(&e, x, w, is_on ? NULL : err.msg);
+            emit_channel(&e, x, w, is_on ? NULL : err.msg, entry->author);
     }
     emit_end(&e);
     emit_end(&e);
@@ -94,13 +96,13 @@ static void on_bookmarks(void *x, const struct oneid_result *r)
     emit_end(&e);
     emit_array(&e, "webhooks");
     for (size_t i = 0; i < c->n_webhooks + c->n_step_webhooks; i++)
-        emit_webhook(&e, &c->webhooks[i], NULL, oneid_result_bookmarks(r));
+        emit_webhook(&e, &c->webhooks[i], NULL, NULL, oneid_result_bookmarks(r));
     for (size_t i = 0; i < mirror_count(g->mirror, ONEID_ENTRY_WEBHOOK); i++) {
         const struct oneid_directory_entry *entry = mirror_at(g->mirror, ONEID_ENTRY_WEBHOOK, i);
         struct cluster_webhook w;
         struct error err;
         bool is_on = stored_read(g, entry, exchange_arena(x), &w, &err) == ERR_OK;
-        emit_webhook(&e, &w, is_on ? NULL : err.msg, oneid_result_bookmarks(r));
+        emit_webhook(&e, &w, is_on ? NULL : err.msg, entry->author, oneid_result_bookmarks(r));
     }
     emit_end(&e);
     emit_end(&e);

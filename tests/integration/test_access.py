@@ -82,7 +82,7 @@ class AccessTest(AccessCase):
         made = self.call("PUT", "accounts/G021", GUIDE)
         self.assertEqual(self.call("GET", "accounts/g021"), {
             **GUIDE, "name": "g021", "origin": "cluster", "version": made["version"], "usable": True,
-            "has_password": True})
+            "has_password": True, "author": "account:root"})
         guide = session_headers(c, "g021", made["password"])
         self.await_known(guide)
         self.assertEqual(self.call("POST", "segments/count", {"expr": "true"}, by=guide)["count"], 1)
@@ -141,7 +141,8 @@ class AccessTest(AccessCase):
         terms = {"rights": ["read"], "rate": 5000, "mask": ["phone"]}
         second = self.call("PUT", "sources/till", {**terms, "version": first["version"]})
         self.assertEqual(self.call("GET", "sources/till"),
-                         {**terms, **second, "origin": "cluster", "usable": True, "public": False})
+                         {**terms, **second, "origin": "cluster", "usable": True, "public": False,
+                          "author": "account:root"})
         self.await_known(first["key"])
         third = self.call("PUT", "sources/till", {**terms, "version": second["version"], "new_key": True})
         self.await_known(third["key"])

@@ -40,8 +40,10 @@ export class Conflict extends Error {
 interface Versioned {
   /** 0: the thing is new. */
   version: number;
-  /** The thing as it is stored now. Null, or a 404: there is none. */
-  read: () => Promise<{ version: number; lines: Lines } | null>;
+  /** The user types the thing's name, so `version` may change. */
+  follows?: boolean;
+  /** The thing as it is stored now. Null, or a 404: there is none. `isForeign`: another account has saved it. */
+  read: () => Promise<{ version: number; lines: Lines; isForeign?: boolean } | null>;
   /** The error for a new thing whose name is taken. Without it, the user may replace that thing. */
   taken?: () => Error;
   /** The answer holds a secret, so a save whose answer was lost is written again. */
@@ -58,20 +60,23 @@ const hasStatus = (error: unknown, ...statuses: number[]): boolean =>
 export const isLost = (error: unknown): boolean => error instanceof TypeError || hasStatus(error, 0, 502, 503, 504);
 
 /** The version is that of the first render, so a list that reloads behind the editor hides no conflict. */
-export function useSave({ version, read, taken, rewrites }: Versioned): Save {
-  const state = useRef({ version, lost: new Set<string>() }).current;
+export function useSave({ version, follows, read, taken, rewrites }: Versioned): Save {
+  const state = useRef({ version, given: version, lost: new Set<string>() }).current;
+  if (follows && state.given !== version) state.version = state.given = version;
   const save: Save = async (mine, write) => {
+    // The lost answer may be a refusal, and an equal thing that was there before must keep its secret.
+    const isFutile = rewrites && ((await unlessMissing(read()))?.version ?? 0) !== state.version;
     try {
       return await write(state.version);
     } catch (error) {
-      if (isLost(error)) state.lost.add(JSON.stringify(mine));
+      if (isLost(error) && !isFutile) state.lost.add(JSON.stringify(mine));
       if (!hasStatus(error, 404, 409)) throw error;
       const now = await unlessMissing(read());
       const accept = (): void => void (state.version = now?.version ?? 0);
       if (!now && !mine) return undefined;
       if ((now?.version ?? 0) === state.version) throw error;
       const stored = JSON.stringify(now?.lines);
-      if (!state.lost.has(stored)) {
+      if (!state.lost.has(stored) || now?.isForeign) {
         throw taken && state.version === 0 ? taken() : new Conflict(now?.lines ?? null, mine, accept);
       }
       accept();

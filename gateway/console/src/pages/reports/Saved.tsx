@@ -61,7 +61,8 @@ const put = (name: string, report: SavedReport, version = 0): Promise<unknown> =
 
 export async function setPinned(name: string, pinned: boolean): Promise<void> {
   const { version, ...report } = await readSaved(name);
-  await put(name, { ...report, pinned }, version).finally(noteChange);
+  if (Boolean(report.pinned) === pinned) noteChange();
+  else await put(name, { ...report, pinned }, version).finally(noteChange);
 }
 
 /** The values of a tab's inputs, in the order of their keys. */
@@ -80,9 +81,6 @@ const linesOf = ({ kind, expr, options, pinned }: SavedReport): Lines => [
 const readLines = (name: string): Promise<{ version: number; lines: Lines }> =>
   readSaved(name).then((report) => ({ version: report.version ?? 0, lines: linesOf(report) }));
 
-/** Until a conflict is accepted, a save replaces the version that the dialog's list has. */
-const AS_LISTED = -1;
-
 function SaveDialog({ report, onClose }: { report: SavedReport; onClose: () => void }): JSX.Element {
   const [typed, setTyped] = useState('');
   const [isPinned, setIsPinned] = useState<boolean>();
@@ -91,9 +89,9 @@ function SaveDialog({ report, onClose }: { report: SavedReport; onClose: () => v
   const old = list.data?.find((entry) => entry.name === name);
   const replaces = old !== undefined;
   const mine = { ...report, pinned: isPinned ?? old?.pinned ?? false };
-  const store = useSave({ version: AS_LISTED, read: () => readLines(name) });
+  const store = useSave({ version: old?.version ?? 0, follows: true, read: () => readLines(name) });
   const save = useAction(async () => {
-    await store(linesOf(mine), (version) => put(name, mine, version === AS_LISTED ? old?.version : version));
+    await store(linesOf(mine), (version) => put(name, mine, version));
     noteChange();
     toast(t.saved(name));
     onClose();

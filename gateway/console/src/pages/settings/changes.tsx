@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, get, send } from '../../core/api';
 import { useAction } from '../../core/load';
 import { FieldError, type Lines, type Save, useSave } from '../../core/saving';
+import { session } from '../../core/session';
 import { common, texts } from '../../core/texts';
 import { Button, Dialog } from '../../ui/controls';
 import { Badge, type Column } from '../../ui/data';
@@ -36,6 +37,7 @@ export interface Stored {
   name: string;
   origin: 'file' | 'cluster';
   version?: number;
+  author?: string;
 }
 
 export const pathOf = (kind: Kind, name: string): string => `/v1/${kind}/${encodeURIComponent(name)}`;
@@ -53,9 +55,11 @@ interface Edited<E> extends Pick<FormProps<E>, 'entry'> {
 }
 
 export function useEntrySave<E extends Stored>(kind: Kind, { entry, name, linesOf, rewrites }: Edited<E>): Save {
-  const read = async (): Promise<{ version: number; lines: Lines } | null> => {
+  const read = async (): Promise<{ version: number; lines: Lines; isForeign: boolean } | null> => {
     const now = await readEntry<E>(kind, name);
-    return now ? { version: now.origin === 'file' ? -1 : (now.version ?? 0), lines: linesOf(now) } : null;
+    if (!now) return null;
+    const isForeign = now.author !== `account:${session.value?.name ?? ''}`;
+    return { version: now.origin === 'file' ? -1 : (now.version ?? 0), lines: linesOf(now), isForeign };
   };
   const taken = (): Error => new FieldError(common.name, common.taken);
   return useSave({ version: entry?.version ?? 0, read, rewrites, taken });
