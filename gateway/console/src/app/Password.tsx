@@ -1,9 +1,10 @@
 /** An account of the directory changes its own password. */
 import { KeyRound } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { post, send } from '../core/api';
 import { useAction } from '../core/load';
+import { isLost } from '../core/saving';
 import { type Session, session } from '../core/session';
 import { common, texts } from '../core/texts';
 import { Button, Dialog } from '../ui/controls';
@@ -27,11 +28,19 @@ function PasswordDialog({ onClose }: { onClose: () => void }): JSX.Element {
   const [old, setOld] = useState('');
   const [fresh, setFresh] = useState('');
   const [again, setAgain] = useState('');
+  const isUnsure = useRef(false);
   const save = useAction(async () => {
     const name = session.value?.name;
-    await send('PUT', '/v1/session/password', { old, new: fresh });
+    const signIn = (): Promise<Session | null> =>
+      post<Session>('/v1/session', { name, password: fresh }).catch(() => null);
+    const account = await send('PUT', '/v1/session/password', { old, new: fresh }).then(signIn, async (e: unknown) => {
+      // After a lost answer, only a sign-in shows which password holds.
+      isUnsure.current ||= isLost(e);
+      const found = isUnsure.current && (await signIn());
+      if (!found) throw e;
+      return found;
+    });
     // The session has ended, and a page's refresh may notice that before the new one begins.
-    const account = await post<Session>('/v1/session', { name, password: fresh }).catch(() => null);
     if (!account || !session.value) session.set(account);
     toast(t.changed);
     onClose();

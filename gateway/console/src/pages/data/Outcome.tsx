@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { ApiError, download } from '../../core/api';
 import * as format from '../../core/format';
+import { useAction } from '../../core/load';
 import { useSchema } from '../../core/schema';
 import { sentences, textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
@@ -171,6 +172,7 @@ function Refusals({ list, all = list.length, ...frame }: Frame & { list: Refusal
 }
 
 function Actions({ work, now }: { work: Work; now: Run }): JSX.Element {
+  const again = useAction(() => start(work, now.mapping));
   if (isRunning(now)) return <Button onClick={cancel}>{t.cancel}</Button>;
   const isDone = now.stage === 'done' || now.stage === 'undone';
   return (
@@ -178,11 +180,7 @@ function Actions({ work, now }: { work: Work; now: Run }): JSX.Element {
       <Button icon={ArrowLeft} onClick={() => run.set(null)}>
         {t.back}
       </Button>
-      <Button
-        kind="primary"
-        icon={isDone ? FileUp : Play}
-        onClick={() => (isDone ? putAway() : void start(work, now.mapping))}
-      >
+      <Button kind="primary" icon={isDone ? FileUp : Play} onClick={isDone ? putAway : again.run}>
         {isDone ? t.next : t.again}
       </Button>
     </>
@@ -196,6 +194,8 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
   const schema = useSchema();
   const status = useRef<HTMLSpanElement>(null);
   const isEmpty = stage === 'done' && summary?.accepted === 0 && summary.duplicates === 0 && !summary.opt_outs;
+  // An import whose answer was lost has no known id, and shows only by the rows that it has brought.
+  const isPart = now.isContinued || (now.followsLoss && Boolean(summary?.duplicates));
   const title = (
     <span ref={status} class="row data-stage" role="status" tabIndex={-1}>
       {isRunning(now) && <LoaderCircle size={16} class="spin" />}
@@ -237,7 +237,7 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
             <Notice tone="plain">{automationsText(summary.automations, summary.backfill ?? false)}</Notice>
           )}
           {head?.import && !isRunning(now) && stage !== 'undone' && !isEmpty && (
-            <UndoOffer begun={head.import} name={file.name} isPart={now.isContinued} />
+            <UndoOffer begun={head.import} name={file.name} isPart={isPart} />
           )}
         </div>
       </Card>

@@ -153,7 +153,7 @@ function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check
   const set = (changed: Mapping): void => work.set({ ...at, mapping: changed, decisions: [] });
   const source = mapping.options.source ?? '';
   const setSource = (to: string): void => work.set({ ...at, mapping: withOption(base, ['source'], to || undefined) });
-  const begin = (): void => void start(at, withOption(mapping, ['source'], source.trim() || undefined));
+  const begin = useAction(() => start(at, withOption(mapping, ['source'], source.trim() || undefined)));
   return (
     <>
       {at.isForConsents && <OnlyConsents mapping={mapping} />}
@@ -199,7 +199,7 @@ function Editor(props: { at: Work; base: Mapping; mapping: Mapping; check: Check
             <Field label={t.source} hint={t.sourceHint}>
               <Picker label={t.source} choices={{ by: 'channels' }} value={source} onInput={setSource} />
             </Field>
-            <Button kind="primary" icon={Play} disabled={obstacle !== undefined} onClick={begin}>
+            <Button kind="primary" icon={Play} disabled={obstacle !== undefined} onClick={begin.run}>
               {t.start}
             </Button>
             {obstacle && <p class="muted small">{obstacle}</p>}

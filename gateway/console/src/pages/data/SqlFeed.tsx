@@ -3,10 +3,11 @@ import type { SqlFeed as Feed, SqlFeedMonth as Month, SqlFeedRows } from 'openap
 import type { SqlFeedSum as Sum, SqlFeedTotals as Totals } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { get, post } from '../../core/api';
+import { get, partsOfError, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { operatorText } from '../../core/refusals';
+import { hasCode } from '../../core/parts';
 import { hidesFields, isScoped, may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
@@ -266,9 +267,14 @@ function Brake({ feed, query, onConfirmed }: { feed: string; query: Query; onCon
   const [rows, setRows] = useState(0);
   const vanished = query.totals ? t.vanishedOrders : t.vanished;
   const confirm = async (): Promise<void> => {
-    await post(`${pathOf(feed)}/queries/${encodeURIComponent(query.name)}/confirm`, { rows });
+    try {
+      await post(`${pathOf(feed)}/queries/${encodeURIComponent(query.name)}/confirm`, { rows });
+      toast(t.confirmed);
+    } catch (error) {
+      // The rows have gone by an earlier confirmation, or are back.
+      if (!hasCode(partsOfError(error), 'brake_holds_nothing')) throw error;
+    }
     setRows(0);
-    toast(t.confirmed);
     onConfirmed();
   };
   const button = may('manage') && (

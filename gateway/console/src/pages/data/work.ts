@@ -1,5 +1,6 @@
 /** The file at hand, and its import. They outlive the page, so an import goes on while other pages are open. */
 import { ApiError } from '../../core/api';
+import { isLost } from '../../core/saving';
 import { session } from '../../core/session';
 import { Store } from '../../core/store';
 import { onlyConsents } from './consents';
@@ -28,6 +29,8 @@ export interface Run {
   head?: Head;
   /** An earlier import of this file was interrupted, and has the first rows. */
   isContinued: boolean;
+  /** An earlier attempt got no answer. */
+  followsLoss: boolean;
   /** By performance.now(). */
   begunAt: number;
   progress: Progress;
@@ -66,7 +69,8 @@ export async function start(at: Work, mapping: Mapping): Promise<void> {
   const progress = { bytes: 0, rows: 0, rejected: 0 };
   let error = new ApiError(0, 'network', '');
   const isContinued = Boolean(run.value?.head?.import ?? run.value?.isContinued);
-  run.set({ stage: 'sending', mapping, isContinued, begunAt: 0, progress, refused: [], leftOut: [] });
+  const followsLoss = Boolean(run.value?.followsLoss) || isLost(run.value?.error);
+  run.set({ stage: 'sending', mapping, isContinued, followsLoss, begunAt: 0, progress, refused: [], leftOut: [] });
   try {
     for await (const line of importFile(at.upload, fileOf(mapping), at, signal)) {
       if (!signal.aborted) take(line);

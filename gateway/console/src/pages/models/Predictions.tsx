@@ -114,7 +114,7 @@ function One({ model, page, onChanged }: { model: Prediction; page: All; onChang
     <Page title={titleOf(model)} hint={back} actions={actions}>
       <Training model={model} page={page} />
       {waiting && <Notice tone="warn" action={button}>{in_use ? t.waits(moved) : t.first}</Notice>}
-      {accept.error && <Failure error={accept.error} />}
+      {waiting && accept.error && <Failure error={accept.error} />}
       <div class="columns">
         {in_use && <Slider key={in_use.report.ended_ms} model={model} />}
         <Card title={t.definition}>

@@ -85,7 +85,8 @@ interface Listed {
 
 export function ListRemoval({ model, old, onClose }: Pick<Props, 'onClose'> & Listed): JSX.Element {
   const save = useListSave(model, old.name);
-  const confirm = { ...useAction(() => save().then(onClose)), text: common.delete, danger: true };
+  const drop = useAction(() => save().then(onClose));
+  const confirm = { ...drop, text: common.delete, danger: true };
   return <Dialog title={words.delete(old.title)} confirm={confirm} onClose={onClose}><p>{words.lost}</p></Dialog>;
 }
 
@@ -116,8 +117,8 @@ export function RecommenderDialog({ schema, hasStock, onClose }: Props & { schem
   };
   const draft = { title: t.title, of, consent, lists };
   const store = useNewModel('recommenders', 'goods', draft);
-  const save = useAction(() => store().then(onClose));
-  const confirm = { ...save, text: common.save, disabled: !of || !consent || isUnfinished(where) };
+  const create = useAction(() => store().then(onClose));
+  const confirm = { ...create, text: common.save, disabled: !of || !consent || isUnfinished(where) };
   const choose = (field: string): void => {
     setOf(field);
     setWhere(undefined);

@@ -95,7 +95,9 @@ export function Training({ model, page: { is_held, has_trainer } }: Omit<Props, 
 
 export function Actions({ kind, model, onChanged }: Omit<Props, 'page'> & { onChanged: () => void }): JSX.Element {
   const path = modelPath(kind, model.name);
-  const train = useAction(() => send('POST', `${path}/train`).then(onChanged));
+  const train = useAction(async () => {
+    await send('POST', `${path}/train`).finally(onChanged);
+  });
   const isUnderWay = model.run !== undefined || model.is_due;
   const [isDeleting, setDeleting] = useState(false);
   const title = words.delete(titleOf(model));
@@ -105,7 +107,7 @@ export function Actions({ kind, model, onChanged }: Omit<Props, 'page'> & { onCh
   };
   return (
     <>
-      {train.error && <Failure error={train.error} />}
+      {train.error && !isUnderWay && <Failure error={train.error} />}
       <Button kind="quiet" icon={Trash2} label={title} onClick={() => setDeleting(true)} />
       {isDeleting && (
         <Deletion {...{ title, path, onClose }} version={model.version} read={() => readModel(path)}

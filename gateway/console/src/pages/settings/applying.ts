@@ -12,7 +12,8 @@ export async function applyEdit(edit: SchemaEdit, shown: SchemaPreview | undefin
   try {
     await send('PUT', '/v1/schema', { ...edit, replaces });
   } catch (error) {
-    if (isOvertaken(error)) {
+    // A change of lines that the text has elsewhere too leaves no trace here.
+    if (isOvertaken(error) && replaces === from && added.length + removed.length > 0) {
       const lines = (await get<SchemaText>(`/v1/schema/versions/${replaces + 1}`)).text.split('\n');
       if (added.every((line) => lines.includes(line)) && !removed.some((line) => lines.includes(line))) return;
     }
