@@ -89,12 +89,16 @@ class FormsTest(unittest.TestCase):
         cls.addClassCleanup(cls.cluster.stop)
         for account in "admin", "colleague", "third":
             add_account(cls.cluster, account, "admin")
-        cls.cluster.start()
+        cls.start()
         cls.cluster.third_admin = session_headers(cls.cluster, "third")
         cls.browsers = [Browser(cls.cluster.url()) for _ in range(2)]
         for b, account in zip(cls.browsers, ("admin", "colleague")):
             cls.addClassCleanup(b.close)
             b.sign_in(account)
+
+    @classmethod
+    def start(cls):
+        cls.cluster.start()
 
     def begin(self, kind, play, editors=1):
         form = kind(self.cluster, f"{kind.__name__.lower()}_{play}")
@@ -154,6 +158,18 @@ class FormsTest(unittest.TestCase):
             form.finish(second)
         if form.second in (CONFLICT, BOTH):
             self.changed(form, second, theirs)
+
+    def delete_all_the_same(self, form):
+        """Somebody has edited the thing since its dialog opened."""
+        b, edited = self.browsers[0], form.state()
+        form.submit(b)
+        b.see("Somebody else has changed")
+        b.check_access()
+        self.assertEqual(form.state(), edited)
+        with b.losing(*form.request):
+            b.click("Delete it all the same")
+        self.succeeds(form, b)
+        self.assertFalse(form.state())
 
     def play(self, kind):
         self.lose_the_answer_and_go_back(kind)
