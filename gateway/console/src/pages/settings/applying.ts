@@ -5,6 +5,12 @@ import { isLost } from '../../core/saving';
 
 export const isOvertaken = (error: unknown): boolean => error instanceof ApiError && error.code === 'conflict';
 
+/** Those of a version and some more, in no order. */
+async function linesOf(version: number, more: string[]): Promise<string> {
+  const { text } = await get<SchemaText>(`/v1/schema/versions/${version}`);
+  return [...text.split('\n'), ...more].filter(Boolean).sort().join('\n');
+}
+
 /** A retry after a lost answer finds its change in the next version. Any other refusal renews the preview. */
 export async function applyEdit(edit: SchemaEdit, shown: SchemaPreview | undefined, renew: () => void): Promise<void> {
   const { from = 0, added = [], removed = [] } = shown ?? {};
@@ -12,10 +18,8 @@ export async function applyEdit(edit: SchemaEdit, shown: SchemaPreview | undefin
   try {
     await send('PUT', '/v1/schema', { ...edit, replaces });
   } catch (error) {
-    // A change of lines that the text has elsewhere too leaves no trace here.
-    if (isOvertaken(error) && replaces === from && added.length + removed.length > 0) {
-      const lines = (await get<SchemaText>(`/v1/schema/versions/${replaces + 1}`)).text.split('\n');
-      if (added.every((line) => lines.includes(line)) && !removed.some((line) => lines.includes(line))) return;
+    if (isOvertaken(error) && replaces === from) {
+      if ((await linesOf(from, added)) === (await linesOf(from + 1, removed))) return;
     }
     if (!isLost(error)) renew();
     throw error;

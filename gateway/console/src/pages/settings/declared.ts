@@ -81,12 +81,17 @@ type All = Labels['labels'];
 const trimmed = ({ zh = '', en = '' }: Label = {}): Label | null =>
   (zh + en).trim() ? { zh: zh.trim() || undefined, en: en.trim() || undefined } : null;
 
-/** A label without any text is deleted. Each must still be as `seen` has it. */
+/** A label without any text is deleted. Each must still be as `seen` has it, or have the new text. */
 export async function saveLabels(changes: All, seen = shownLabels.value): Promise<void> {
   const each = (labelOf: (key: string) => Label | null): object =>
     Object.fromEntries(Object.keys(changes).map((key) => [key, labelOf(key)]));
   const body = { labels: each((key) => trimmed(changes[key])), replaces: each((key) => seen[key] ?? null) };
-  shownLabels.set((await call<Labels>('PUT', '/v1/labels', body)).labels);
+  const saved = await call<Labels>('PUT', '/v1/labels', body).catch(async (error: unknown) => {
+    const now = await get<Labels>('/v1/labels');
+    if (JSON.stringify(each((key) => trimmed(now.labels[key]))) !== JSON.stringify(body.labels)) throw error;
+    return now;
+  });
+  shownLabels.set(saved.labels);
 }
 
 /** For an editor of labels, which has opened them as `opened`. */
