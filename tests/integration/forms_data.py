@@ -22,8 +22,19 @@ CHANGES_NOTHING = {
 }
 
 
-class OnPage:
-    """The button stands on a page, and goes or is disabled once it has had its effect."""
+class Polled:
+    """The button may go at any time, because its page finds out by itself that the change is made."""
+
+    def submit(self, b):
+        def press():
+            button = b.peek("button", self.button)
+            return not button or b.script("arguments[0].click(); return true", button)
+
+        b.wait(press, f"{self.button} is pressed")
+
+
+class OnPage(Polled):
+    """The button stands on a page."""
 
     second = DONE
 
@@ -96,6 +107,7 @@ class Pin(OnPage, ReplaceReport):
     def fill(self, b, editor):
         b.open("reports", "report")
         b.click("Saved reports")
+        b.find("button", self.button)
 
 
 class Unpin(OnPage, SaveReport):
@@ -215,7 +227,7 @@ class OfPrediction(OfModel):
         b.find("button", self.button)
 
 
-class DeletePrediction(Deleting, OfPrediction):
+class DeletePrediction(Polled, Deleting, OfPrediction):
     def fill(self, b, editor):
         b.open("predictions", self.name)
         b.click(f"Delete {self.name}")
@@ -289,7 +301,7 @@ class DeleteList(EditList):
     opener, button, second = "Delete First", "Delete", DONE
 
 
-class DeleteRecommender(Deleting, EditList):
+class DeleteRecommender(Polled, Deleting, EditList):
     opener = None
 
 
@@ -446,6 +458,9 @@ class UploadTable(NewRow):
         give(self, b, f"key,name,price\n{self.name}{'_b' * editor},Milk,5\n")
         b.find("button", self.button)
 
+    def is_open(self, b):
+        return bool(b.peek("dialog[open] > form"))  # a tab has the button's name too
+
 
 @plays(NewRow, EditRow, DeleteRow, UploadTable)
 class TablesTest(FormsTest):
@@ -461,7 +476,7 @@ class TablesTest(FormsTest):
 # --- feeds ---
 
 
-class ConfirmBrake(Form):
+class ConfirmBrake(Polled, Form):
     """An emptied table holds the brake."""
 
     actions = ("pages/settings/changes.tsx:action",)
@@ -478,10 +493,6 @@ class ConfirmBrake(Form):
         b.open("data", "feeds")
         b.click("Confirm…")
 
-    def submit(self, b):
-        """The dialog goes by itself once the page has seen that the rows are removed."""
-        b.script("document.querySelector('dialog[open] [type=submit]')?.click()")
-
     def state(self):
         return self.cluster.count("count(order, ever) >= 1")
 
@@ -497,7 +508,7 @@ class FeedsTest(FormsTest):
         db = cls.cluster.shop = ShopDatabase(server, "shop")
         cls.addClassCleanup(db.close)
         db.run("CREATE TABLE orders (id VARCHAR(40) PRIMARY KEY, made DATETIME DEFAULT NOW())")
-        sql = 'SELECT id, id AS "field order_no", id AS "id member", made AS "time", 5 AS "field amount" FROM orders'
+        sql = 'SELECT id, id AS "field order_no", id AS "id member", made AS "time", 5.0 AS "field amount" FROM orders'
         feed = SqlFeed(cls.cluster, db, {"orders": query("orders", sql, event="order")})
         super().start()
         feed.start()

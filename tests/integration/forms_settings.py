@@ -106,7 +106,8 @@ class NewAccount(New, EditAccount):
 
 class NewSource(New, EditSource):
     def use(self, secret):
-        assert self.cluster.http("POST", "/v1/events", {"ids": {"member": "m"}, "message_id": "1"}, secret).status == 200
+        event = {"ids": {"member": "m"}, "message_id": "1"}
+        assert self.cluster.http("POST", "/v1/events", event, secret).status == 200
 
 
 class NewWebhook(New, EditWebhook):
@@ -254,8 +255,8 @@ class Programme(OfSchema):
 
 
 @plays(NewAccount, EditAccount, DeleteAccount, NewSource, EditSource, DeleteSource, NewWebhook, EditWebhook,
-       DeleteWebhook, TryKey, EditLabel, NewLabel, NewField, SchemaText, SchemaBack, Programme)
-class SettingsTest(FormsTest):
+       DeleteWebhook, TryKey)
+class CallersTest(FormsTest):
     options = {"schema": SCHEMA.replace("events:", "events:\n  visit: {metrics: [count], keep_days: 30}"),
                "secure": True, "sections": SECTIONS}
 
@@ -292,6 +293,11 @@ class SettingsTest(FormsTest):
         form.change_elsewhere()
         self.delete_all_the_same(form)
 
+
+@plays(EditLabel, NewLabel, NewField, SchemaText, SchemaBack, Programme)
+class SchemaTest(FormsTest):
+    options = {"schema": SCHEMA, "secure": True}
+
     def test_an_edit_of_another_part_stays(self):
         b = self.browsers[0]
         form, _ = self.begin(EditLabel, "part")
@@ -300,20 +306,13 @@ class SettingsTest(FormsTest):
         self.assertLessEqual({"member", "tag.other"}, set(form.state()["labels"]))
 
     def test_another_change_does_not_pass_for_mine(self):
-        """The text has the new field's line already, under another event."""
+        """The other admin has removed the same trait, and one more."""
         b = self.browsers[0]
-        form = OfSchema(self.cluster, "")
-        form.edit(text=form.api("GET", f"schema/versions/{form.state()}")["text"].replace(
-            "events:", "events:\n  a:\n    keep_days: 31\n    metrics: [count]\n  b:\n    keep_days: 31\n"
-            "    history_days: 31\n    metrics: [count]"))
-        form, _ = self.begin(SchemaText, "same")
-        b.script("arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))", b.find("textarea"),
-                 form.api("GET", f"schema/versions/{form.state()}")["text"].replace(
-                     "  a:\n", "  a:\n    history_days: 31\n"))
-        b.wait(lambda: "+ " not in b.text() and b.peek("button", "Apply"), "the preview is new")
-        form.edit(add={"traits": [{"name": "shoe", "type": "number"}]})
+        form, version = self.begin(SchemaBack, "more")
+        form.edit(version=form.first)
         form.submit(b)
         b.see("Somebody else has changed")
+        self.assertEqual(form.state(), version + 1)
 
 
 class OwnPassword(Form):
