@@ -7,6 +7,7 @@ import type { PageProps } from '../../core/route';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { readNames } from '../../editor/vocabulary';
+import { Page } from '../../ui/layout';
 import { Empty, Loaded } from '../../ui/states';
 import { readMessaging } from '../messages/answers';
 import { readAutomations } from './answers';
@@ -14,7 +15,7 @@ import { Full } from './Delete';
 import { draftOf } from './draft';
 import { Form } from './Form';
 import { Listing } from './Listing';
-import { Back } from './parts';
+import { Back, titleOf } from './parts';
 import { Results } from './Results';
 import { proposals, startOf, TEMPLATES } from './templates';
 
@@ -39,7 +40,11 @@ function One({ view, name = '' }: { view: string; name?: string }): JSX.Element 
     const saved = automations.find((other) => other.name === name);
     if (!saved) {
       // One that was ended stands among the campaigns.
-      return <Empty icon={SearchX} title={t.missing}><Back kind="automations" /><Back kind="campaigns" /></Empty>;
+      return (
+        <Page title={titleOf(name)}>
+          <Empty icon={SearchX} title={t.missing}><Back kind="automations" /><Back kind="campaigns" /></Empty>
+        </Page>
+      );
     }
     if (view === 'saved') return <Results {...setting} kind="automations" name={name} listed={saved} />;
     const start = draftOf(name, { take_back: '', ...saved.definition });

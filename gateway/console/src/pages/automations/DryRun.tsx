@@ -1,7 +1,6 @@
 /** Shows whom a definition would reach, and then saves it. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { href } from '../../core/route';
@@ -10,7 +9,7 @@ import { Dialog } from '../../ui/controls';
 import { Check } from '../../ui/fields';
 import { Stat } from '../../ui/layout';
 import { Loaded, Notice } from '../../ui/states';
-import { type DryRun, pathOf, type Step } from './answers';
+import type { DryRun, Step } from './answers';
 import { Cost, TotalCost } from './Cost';
 import { CouponNotes } from './CouponNotes';
 import { budgetedCounter, budgetedCoupon, definitionOf, type Draft } from './draft';
@@ -101,8 +100,7 @@ export function DryRunDialog(props: Props): JSX.Element {
   const definition = definitionOf(draft);
   // The input that was just left may still turn a display name into its code.
   const inputs = [JSON.stringify(definition), props.known.schema.version];
-  const check = (signal?: AbortSignal): Promise<DryRun> =>
-    call<DryRun>('PUT', `${pathOf(name, kind)}?dry_run=true`, definition, signal).catch(atCard(draft));
+  const check = (signal?: AbortSignal): Promise<DryRun> => editing.check(definition, signal).catch(atCard(draft));
   const run = useLoad(check, inputs);
   const [leavesOut, setLeavesOut] = useState(!hasBegun); // a new one lists those who have had its gift
   const [repeats, setRepeats] = useState(false);

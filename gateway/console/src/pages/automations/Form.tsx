@@ -59,7 +59,7 @@ interface Props extends Setting {
 export function Form(props: RenderableProps<Props>): JSX.Element {
   const { start, stored, hasBegun, takenNames, children, ...setting } = props;
   const { names, webhooks, templates, onSchema } = setting;
-  const editing = useEditing(start, stored, names);
+  const editing = useEditing(start, stored, hasBegun, names);
   const [refusal, setRefusal] = useState<Misfit>();
   const [isChecking, setChecking] = useState(false);
   const [open, setOpen] = useState(ENTRY);

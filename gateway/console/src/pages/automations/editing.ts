@@ -1,5 +1,5 @@
 /** The state of the editor, which outlasts a reload, and its saves. However often it is sent, it makes one thing. */
-import { ApiError, call, get } from '../../core/api';
+import { ApiError, call, get, unlessMissing } from '../../core/api';
 import * as format from '../../core/format';
 import { go } from '../../core/route';
 import { Conflict, isLost, useSave } from '../../core/saving';
@@ -7,7 +7,7 @@ import { texts } from '../../core/texts';
 import type { Names } from '../../editor/names';
 import { toast } from '../../ui/states';
 import { useDraft } from '../audiences/draft';
-import { type Definition, type Kind, pathOf, readAutomations, type Report } from './answers';
+import { type Definition, type DryRun, type Kind, pathOf, readAutomations, type Report } from './answers';
 import { type Draft, nameOf } from './draft';
 import { linesOf } from './lines';
 import { titleOf } from './parts';
@@ -16,6 +16,7 @@ import { Misfit, TITLE } from './refusals';
 const t = texts({
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
   taken: ['This name is in use. Choose another.', '该名称已被使用，请换一个。'],
+  gone: ['Somebody else has ended and deleted this campaign meanwhile.', '其他人刚刚结束并删除了该活动。'],
 });
 
 export interface Stored {
@@ -37,6 +38,7 @@ export interface Editing extends State {
   kind: Kind;
   name: string;
   set: (part: Partial<Draft>) => void;
+  check: (definition: Definition, signal?: AbortSignal) => Promise<DryRun>;
   /** Opens the saved thing afterwards. */
   save: (definition: Definition, query?: string) => Promise<void>;
   /** Opens it, if this definition was sent and is stored. */
@@ -51,7 +53,7 @@ async function readStored(kind: Kind, name: string, sent?: Definition): Promise<
   return { version: campaign?.version ?? 0, definition: isSent ? sent : definition };
 }
 
-export function useEditing(start: Draft, stored: Stored | undefined, names: Names): Editing {
+export function useEditing(start: Draft, stored: Stored | undefined, hasBegun: boolean, names: Names): Editing {
   const suffix = `${format.today().slice(5).replace('-', '')}_${Math.random().toString(36).slice(2, 7)}`;
   const [text, setText, forget] = useDraft(JSON.stringify({ draft: start, opened: stored, suffix }), true);
   const state = JSON.parse(text) as State;
@@ -68,6 +70,22 @@ export function useEditing(start: Draft, stored: Stored | undefined, names: Name
   const taken = (): Error => new Misfit(new ApiError(409, 'conflict', t.taken), TITLE, t.taken);
   const mayBeTaken = kind === 'automations' && !sent;
   const write = useSave({ version: opened?.version ?? 0, read, taken: mayBeTaken ? taken : undefined });
+  /** A deleted campaign's name stays taken, so the draft gets a new one. One that had begun would be sent twice. */
+  const renameIfDeleted = async (): Promise<string | undefined> => {
+    if (kind !== 'campaigns' || !opened || (await unlessMissing(read()))) return undefined;
+    if (hasBegun) throw new ApiError(404, 'not_found', t.gone);
+    const fresh = { draft: { ...draft, name: '' }, suffix };
+    setText(JSON.stringify(fresh));
+    return nameOf(fresh.draft, suffix);
+  };
+  const check = async (definition: Definition, signal?: AbortSignal): Promise<DryRun> => {
+    const under = (one: string) => call<DryRun>('PUT', `${pathOf(one, kind)}?dry_run=true`, definition, signal);
+    return under(name).catch(async (error: unknown) => {
+      const fresh = error instanceof ApiError && !isLost(error) && (await renameIfDeleted());
+      if (!fresh) throw error;
+      return under(fresh);
+    });
+  };
   const finish = (): true => {
     forget();
     toast(t.saved(titleOf(name, draft.title.trim())));
@@ -89,6 +107,7 @@ export function useEditing(start: Draft, stored: Stored | undefined, names: Name
       });
     } catch (error) {
       if (!isLost(error)) update({ sent });
+      if (error instanceof Conflict && !error.theirs) await renameIfDeleted();
       throw error;
     }
     finish();
@@ -96,5 +115,5 @@ export function useEditing(start: Draft, stored: Stored | undefined, names: Name
   const hasArrived = async (definition: Definition): Promise<boolean> =>
     !!sent && says(linesOf(name, definition, names), sent.definition) &&
     says((await read().catch(() => null))?.lines, definition) && finish();
-  return { ...state, kind, name, save, hasArrived, set: (part) => update({ draft: { ...draft, ...part } }) };
+  return { ...state, kind, name, check, save, hasArrived, set: (part) => update({ draft: { ...draft, ...part } }) };
 }
