@@ -42,10 +42,23 @@ test('a sentence that a page can get still says what is wrong', () => {
   assert.deepEqual(lost.map(({ code }) => code).sort(), NEVER_ON_PAGES);
 });
 
+test("a form's refusal names no key of the definition", () => {
+  const ofForms = /^(coupon_(kind_(days|past|fixed|shops)|claim|without)|claim_|grant_in|marketer_|link_|template_needs)/;
+  for (const shown of inBoth(SENTENCES.filter((_, i) => ofForms.test(FORMATS[i].code)))) {
+    assert.deepEqual(shown.filter((text) => /['“（][a-z_]+['”）]/.test(text)), []);
+  }
+});
+
+test("a feed's command gives way to the operator", () => {
+  const [english, chinese] = inBoth(SENTENCES.filter((text) => /oneid-feed -/.test(text)));
+  assert.deepEqual(english.filter((text) => !text.endsWith('ask your operator')), []);
+  assert.deepEqual(chinese.filter((text) => !text.endsWith('请联系运维人员')), []);
+});
+
 test('the rest of a sentence stays', () => {
   for (const [text, ...shown] of [
     ["definition:1:29: expected a 'from' that is not after 'until'",
-      "expected a 'from' that is not after 'until'", '开始日期不能晚于截止日期'],
+      'the last day is before the first', '开始日期不能晚于截止日期'],
     ["step 'a': if: column 3: unknown trait 'x'", "step 'a': unknown trait 'x'", '步骤“a”：未定义的属性“x”'],
     ['no such campaign: see `oneidctl campaign list`', 'no such campaign', '没有这个活动'],
     ['it is held after a restore: oneidctl resume --release',

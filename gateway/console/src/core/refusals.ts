@@ -21,7 +21,7 @@ const withBudgets = (parts: Parts): Parts =>
       ? { ...part, args: part.args?.map((arg) => BUDGETS.get(String(arg)) ?? arg) }
       : part);
 
-/** Sentences that would lose their sense without their command. */
+/** Sentences that would lose their sense without their command, or that name a key which a form has a label for. */
 const ON_PAGES = texts({
   automations_held: ['After a restore, no step runs until your operator ends the hold.', '数据恢复后自动化已挂起，运维人员解除后才会继续。'],
   change_needs_convert: ['the stored values must be converted first: $1', '须先转换已有的值：$1'],
@@ -38,13 +38,39 @@ const ON_PAGES = texts({
     'the template names an order, so members must enter once for each order',
     '模板用到了订单信息，进入频次须为“每笔订单一次”',
   ],
+  coupon_kind_days_order: ['the last day is before the first', '开始日期不能晚于截止日期'],
+  earn_ends_too_early: ['the last day is before the first', '截止日期不能早于开始日期'],
+  bad_starts: ['a first day needs members who match already, and is not after the last', '开始日期须包含已符合条件的会员，且不能晚于截止日期'],
+  coupon_kind_past: ['the last day has passed', '有效期的截止日期不能早于今天'],
+  grant_in_past: ['the last day has passed', '截止日期不能早于今天'],
+  grant_length_form: ['the length is 1 to $1 days, or 1 to $2 months', '时长须为 1 到 $1 天，或 1 到 $2 个月'],
+  coupon_kind_fixed: ['“$1” has been given, so its benefit and its days are fixed', '优惠券“$1”已发放，面值和有效期不能再修改'],
+  coupon_kind_shops: ['limit it either to shops or to their properties', '限定门店和限定门店属性只能选其一'],
+  coupon_claimed_enough: ['the member has claimed this coupon as often as one may', '该会员领取这种优惠券的次数已达上限'],
+  coupon_without_claim: ['“$1” cannot be claimed, only given', '“$1”未开放领取，只能发放'],
+  coupon_name_shared: ['a counter has the code “$1”; choose another', '编号“$1”已被一个累计值使用，请换一个'],
+  claim_condition_unfit: [
+    'the rules for claiming “$1” cannot be tested, so nothing was spent; save the coupon again',
+    '无法判断“$1”的领取条件，未扣除积分，请重新保存该优惠券',
+  ],
+  in_claim_condition: ['who may claim it', '领取条件'],
+  marketer_over_stock: ['your budget allows a stock of at most $1; set one, or ask an admin', '按您的预算，须设置不超过 $1 张的库存'],
+  claim_not_granted: ['your account cannot claim members; ask an admin', '您的账号不能认领会员，请联系管理员'],
+  sales_need_assign: ['your account names no guide; ask an admin', '您的账号没有对应的导购：请管理员在“新客归属”中填写导购工号'],
+  template_needs_code: ['enter the provider’s ID of the approved text', '请填写服务商审核通过的模板编号'],
+  abroad_needs_sms: ['only an SMS has a template ID for foreign numbers', '只有短信才有境外号码的模板编号'],
+  link_needs_wechat: ['only a WeChat message opens a page', '只有微信消息才能带链接'],
+  link_needs_program: ['an official account’s link needs the mini-program’s AppID', '公众号消息的链接需要填写小程序 AppID'],
+  queues_need_pull: ['fetching from Aliyun needs the names of the queues', '从阿里云主动拉取时，须填写队列名称'],
+  step_changes_kind: ['step “$1” cannot change its kind; add one with another name', '步骤“$1”不能改变类型，请另加一个不同名称的步骤'],
 });
 
 /** A command, its option or a route. */
 const COMMAND = /oneid(ctl|-[a-z]+ -)|\/v1\/|(^|[\s'`(“（，、：；])--[a-z]/;
 /** A key of YAML with its value, or the file that has it. */
 const KEY = /(['`“]|\p{sc=Han} ?)[a-z_]+: [\w[{]|cluster\.yml/u;
-const FOR_OPERATOR = /oneidctl (resume|upgrade|directory|webhook|account|schema|check|hash)|cluster\.yml/;
+const FOR_OPERATOR =
+  /oneidctl (resume|upgrade|directory|webhook|account|schema|check|hash|node|key|status)|oneid-feed|cluster\.yml/;
 
 /** A text says what is wrong, and then how to mend it. Each of its sentences ends before a clause that `isCut`. */
 function without(text: string, isCut: (clause: string, isFirst: boolean) => boolean): string {

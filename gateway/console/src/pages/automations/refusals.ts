@@ -79,8 +79,7 @@ export const atCard = (draft: Draft) => (error: unknown): never => {
   const own = parts.find(({ code }) => code && code in t);
   const wording = (code: string) =>
     (code in t ? textOf(t, code) : language.value === 'zh' ? chineseOf(code) : undefined);
-  const said = own ? reworded([own], wording, false) : serverText(parts.map(({ text }) => text).join(''), parts);
-  const fault = said.replace(/^\S+:\d+:\d+: |[;:] [^;:]*(oneidctl|\.yml).*/g, '');
+  const fault = own ? reworded([own], wording, false) : serverText(parts.map(({ text }) => text).join(''), parts);
   const place = placeOf(draft, all, all[0]?.text ?? '');
   const step = allSteps(draft.steps).find(({ id }) => id === place);
   const cards: Record<string, string> = { [ENTRY]: entryTitle(draft), [EXIT]: words.exit };
