@@ -1,9 +1,9 @@
 /** The form of a channel, and the warnings about channels. No answer has a provider's secret. */
 import type { ChannelChange, ChannelForm, WebhookList } from 'openapi';
 import type { JSX } from 'preact';
-import { call, get } from '../../core/api';
+import { ApiError, call, get } from '../../core/api';
 import { useLoad } from '../../core/load';
-import type { Lines } from '../../core/saving';
+import { FieldError, type Lines } from '../../core/saving';
 import type { Schema } from '../../core/schema';
 import { common, textOf, texts } from '../../core/texts';
 import { consentName, menuNamespace } from '../../core/words';
@@ -34,6 +34,7 @@ const t = texts({
     'It sends nothing, costs nothing, and counts each message as delivered. Coupons and points are really given.',
     '试用通道不会真实发送，也不收费，每条消息都记为已送达。优惠券和积分仍会真实发放。',
   ],
+  hasTrial: ['Somebody else has just added a trial channel. Close this window to see it.', '其他人刚刚开通了试用通道，关闭此窗口即可看到。'],
   provider: ['Provider', '服务商'],
   sign_name: ['Approved signature', '短信签名'],
   region: ['Region', '地域'],
@@ -159,7 +160,11 @@ export function ChannelDialog({ entry, isTrial, schema, onSchema, onClose }: Pro
     };
     const write = (version: number) =>
       call<ChannelChange>('PUT', pathOf('channels', name), { ...body, version: version || undefined });
-    finish((await save(linesOf(body), write))?.callback);
+    const saved = await save(linesOf(body), write).catch((error: unknown) => {
+      // A trial channel's form has no field for the name.
+      throw error instanceof FieldError && !isReal ? new ApiError(409, 'conflict', t.hasTrial) : error;
+    });
+    finish(saved?.callback);
   };
   if (callback) return <SecretDialog title={t.callbackTitle} text={callback} hint={t.callbackHint} onClose={onClose} />;
   const onAdded = (added: string): void => {
