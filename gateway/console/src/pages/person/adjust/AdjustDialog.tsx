@@ -51,6 +51,8 @@ interface FrameProps extends AdjustProps {
   path?: string;
   /** A new value makes the same change a new request. */
   round?: number;
+  /** Throws if the change must not be sent. A retry is not checked. */
+  check?: () => Promise<void>;
   onRefused?: () => void;
   /** It gives or takes something, so a joined profile asks for whom. */
   isGift?: boolean;
@@ -87,6 +89,7 @@ export function AdjustDialog({ oneId, change, onAdjusted, onClose, ...props }: F
   };
   const save = useAction(async () => {
     await checkPerson();
+    if (!isLocked) await props.check?.();
     const ref = change && 'opt_out' in change ? undefined : holder.ref; // all sides keep a no by One-ID
     const body = unanswered ?? { key: await keyOf(oneId, ref), request_id, ...reason.values, ...change };
     try {

@@ -1,11 +1,13 @@
 /** Corrects or removes one trait. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
+import { Conflict, type Lines } from '../../../core/saving';
 import type { Schema } from '../../../core/schema';
 import { texts } from '../../../core/texts';
 import { fieldName, valueName } from '../../../core/words';
 import { Check, Choice } from '../../../ui/fields';
 import type { Values } from '../answers';
+import { readProfile } from '../reads';
 import { valueText } from '../words';
 import { AdjustDialog, type AdjustProps } from './AdjustDialog';
 import type { Trait } from './rights';
@@ -36,9 +38,17 @@ export function TraitDialog(props: AdjustProps & { schema?: Schema; traits: Trai
   const trait = traits.find((other) => other.name === name);
   const lastDay = end && until ? { [end.name]: until } : {};
   const clear = (is: boolean): void => setDraft({ name, value: is ? null : undefined });
+  const seen = useRef({ ...values }).current;
+  const check = async (): Promise<void> => {
+    const now = (await readProfile(props.oneId, ['traits']))?.traits?.[name];
+    const side = (one: typeof now): Lines => [[fieldName(name), valueText(one, name)]];
+    if (now === seen[name] || now === (value ?? undefined)) return;
+    throw new Conflict(side(now), side(value ?? undefined), () => Object.assign(seen, { [name]: now }));
+  };
   return (
     <AdjustDialog
       {...props}
+      check={check}
       title={t.title}
       reasons={['correction', 'customer_request', 'other']}
       change={value === undefined ? null : { traits: { [name]: value, ...lastDay } }}
