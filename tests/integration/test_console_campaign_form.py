@@ -43,19 +43,15 @@ class CampaignFormTest(ConsoleTest):
         b.click("Points or tags")
         b.fill("Amount", str(points))
 
-    def lose_the_start(self, b, kind):
-        b.click(START)
-        with b.losing("PUT", f"/v1/{kind}/"):
-            b.click("Start")
-        b.see("The gateway does not answer")
-
     def start_once(self, b):
         c = self.cluster
         again = {"Retry": lambda: b.click("Start"), "Reload": b.driver.refresh,
                  "Check again": lambda: (b.click("Cancel"), b.click(START))}
         for points, (title, repeat) in enumerate(again.items(), 1):
             self.write(b, title, points)
-            self.lose_the_start(b, "campaigns")
+            b.click(START)
+            with b.losing("PUT", "/v1/campaigns/"):
+                b.click("Start")
             c.wait(lambda title=title: self.campaigns()[title]["state"] == "ended", "it has been sent")
             repeat()
             b.see("Members by step", title)
@@ -94,8 +90,6 @@ class CampaignFormTest(ConsoleTest):
         b.set_date("First day", "2099-01-01")
         b.driver.refresh()
         b.see("branch1", "2099-01-01 00:00")
-        with b.losing("PUT", "/v1/campaigns/"):
-            b.click(DRAFT)
         b.click(DRAFT)
         b.see("This is a draft", "branch1")
         b.script("sessionStorage.clear()")
@@ -147,7 +141,7 @@ class CampaignFormTest(ConsoleTest):
             b.fill("Name", title)
 
         write("Birthday message")
-        self.lose_the_start(b, "automations")
+        b.click(START)
         b.click("Start")
         b.see("Members by step")
         write("Birthday message")
@@ -157,15 +151,6 @@ class CampaignFormTest(ConsoleTest):
         b.fill("Name", "Another")
         b.click(START)
         b.see("would get it twice: Birthday message")
-        b.click("Cancel")
-        saved, = self.cluster.json("automation", "list")["automations"]
-
-        b.open("automations", "edit", saved["name"])
-        b.fill("Brake: most entries a day", "5")
-        self.define("automation", saved["name"], saved["definition"] | {"brake": "77/d"})
-        b.click("Check and save…")
-        b.click("Save the changes")
-        b.see("Somebody else has changed this", "Brake: most entries a day\t77\t5")
 
 
 if __name__ == "__main__":

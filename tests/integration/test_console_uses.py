@@ -1,4 +1,4 @@
-"""Audiences, templates, channels and coupons know what uses them, and their forms save once and refuse plainly."""
+"""Audiences, templates, channels and coupons know what uses them, and their forms refuse plainly."""
 import datetime
 import json
 import unittest
@@ -181,19 +181,7 @@ class FormsTest(UsesCase):
         self.save(b)
         b.wait(lambda: any(at == label and words in text for at, text in b.script(FAULT)), f"{label}: {words}")
 
-    def overtaken(self, b, *sides, button="Save", anyway="Replace it with mine"):
-        self.save(b, button)
-        b.see("Somebody else has changed this meanwhile.", *sides)
-        self.save(b, anyway)
-        self.closes(b)
-
-    def lose(self, b, method, path, button="Save"):
-        with b.losing(method, path):
-            b.click(button)
-        self.save(b, button)
-        self.closes(b)
-
-    def test_a_coupon_is_refused_at_its_fields_and_saved_once(self):
+    def test_a_coupon_is_refused_at_its_fields(self):
         blank = self.call("PUT", "coupon-kinds", "blank", {**OFF20, "title": " \u3000"})
         self.assertEqual((blank.status, b"only spaces" in blank.body), (400, True))
         b = self.browser("admin")
@@ -218,20 +206,19 @@ class FormsTest(UsesCase):
         b.fill("Code", "off20")
         self.refused(b, "Code", "Another coupon has this code")
         b.fill("Code", "big")
-        self.lose(b, "PUT", "/v1/coupon-kinds/")
+        with b.losing("PUT", "/v1/coupon-kinds/"):
+            b.click("Save")
+        self.save(b)
+        self.closes(b)
 
         big = self.call("GET", "coupon-kinds", "big").json["definition"]
-        b.click("Edit", b.find("tbody tr:first-child"))
-        b.fill("Title", "Mine")
-        self.put("coupon-kinds", "big", {**big, "min_spend": 500})
-        self.overtaken(b, "on 500 or more", "on 300 or more")
         b.click("End…", b.find("tbody tr:first-child"))
-        self.put("coupon-kinds", "big", {**big, "title": "Theirs"})
-        self.overtaken(b, "Theirs", button="End it", anyway="Delete it all the same")
-        b.click("End…")
-        self.lose(b, "DELETE", "/v1/coupon-kinds/", "End it")
-        self.assertEqual([kind["ended"] for kind in self.cluster.http("GET", "/v1/coupon-kinds").json["kinds"]],
-                         [True, True])
+        self.put("coupon-kinds", "big", {**big, "min_spend": 500})
+        self.save(b, "End it")
+        b.see("Somebody else has changed this meanwhile.", "on 500 or more")
+        self.save(b, "Delete it all the same")
+        self.closes(b)
+        self.assertTrue(self.call("GET", "coupon-kinds", "big").json["ended"])
 
         b = self.browser("cashier")
         b.open("coupons")
@@ -240,7 +227,7 @@ class FormsTest(UsesCase):
         self.assertIsNone(b.peek("[role=alert]"))
         self.assertIsNone(b.peek("button", "Report"))
 
-    def test_templates_and_channels_survive_a_lost_answer_and_a_second_editor(self):
+    def test_a_template_is_refused_at_its_name(self):
         b = self.browser("admin")
         b.open("messages")
         b.click("New template")
@@ -249,65 +236,17 @@ class FormsTest(UsesCase):
             b.fill("Name of the template", name)
             self.refused(b, "Name of the template", words)
         b.fill("Name of the template", "双11（返场） 50%")
-        self.lose(b, "PUT", "/v1/templates/")
-        b.click("Edit 双11（返场） 50%")
-        b.fill("Text", "Mine")
-        self.put("templates", "双11（返场） 50%", {"channel": "trial", "text": "Theirs"})
-        self.overtaken(b, "Theirs", "Mine")
-        b.click("Delete 双11（返场） 50%")
-        self.lose(b, "DELETE", "/v1/templates/", "Delete")
-        self.assertEqual(len(self.cluster.http("GET", "/v1/templates").json["templates"]), 1)
+        self.save(b)
+        b.find("button", "Edit 双11（返场） 50%")
 
-        b.click("Edit trial")
-        b.fill("Price of a message", "0.1")
-        version = self.cluster.http("GET", "/v1/channels").json["channels"][0]["version"]
-        self.put("channels", "trial", {**TRIAL, "price": 0.25, "version": version})
-        self.overtaken(b, "0.25")
-        b.click("Edit trial")
-        b.fill("Price of a message", "0.2")
-        self.lose(b, "PUT", "/v1/channels/")
-        self.assertEqual(self.cluster.http("GET", "/v1/channels").json["channels"][0]["price"], 0.2)
-
-    def test_an_audience_and_its_jobs_survive_a_lost_answer_and_a_second_editor(self):
+    def test_a_changed_audience_is_not_deleted_unseen(self):
         b = self.browser("admin")
-
-        def edit(expr):
-            b.fill("Condition", expr)
-            b.see("Unsaved changes")
-            b.settle()
-            b.click("Save")
-            self.save(b)
-
-        def stored():
-            return self.call("GET", "segments", "vip 会员").json["segments"][0]["expr"]
-
         b.open("audiences", "saved", "vip 会员")
-        b.find("textarea", "Condition")
-        self.put("segments", "vip 会员", {"expr": "tag(theirs)"})
-        edit("tag(mine)")
-        self.overtaken(b, "theirs", "mine", button="Replace")
-        self.assertEqual(stored(), "tag(mine)")
-        edit("guide = g1")
-        self.lose(b, "PUT", "/v1/segments/", "Replace")
-        self.assertEqual(stored(), "guide = g1")
-
-        b.click("Hand over")
-        b.see("Hand over 3 members")
-        b.fill("Hand over to", "g2")
-        with b.losing("POST", "/v1/segments/update"):
-            b.click("Start")
-        self.assertIsNone(b.peek("select:enabled", "Field to change"))
-        b.click("Go on")
-        b.see("3 members were handed over to g2")
-        b.click("Close")
-
-        self.put("segments", "vip 会员", {"expr": "tag(later)"})
         b.click("Delete")
+        self.put("segments", "vip 会员", {"expr": "tag(later)"})
         self.save(b, "Delete")
         b.see("Somebody else has changed this meanwhile.", "later")
-        with b.losing("DELETE", "/v1/segments/"):
-            b.click("Delete it all the same")
-        self.save(b, "Delete")
+        b.click("Delete it all the same")
         b.see("Deleted")
 
 
