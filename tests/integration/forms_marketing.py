@@ -17,7 +17,6 @@ consents: {marketing: [sms]}
 # A hidden page does not renew itself, so an editor's buttons stay as she saw them.
 HIDE = "Object.defineProperty(document, 'hidden', {value: true})"
 GIFT, LATER = {"name": "gift", "add": {"points": 5}}, {"name": "later", "wait": "9d", "tag": ["later"]}
-CHANGED = "Somebody else has changed this meanwhile."
 
 CHANGES_NOTHING = {
     "pages/audiences/ExportDialog.tsx:run": "It downloads the members.",
@@ -410,21 +409,29 @@ class Turn(Journey):
 
 
 class PauseCampaign(Turn):
-    actions, request, button = ("pages/automations/Results.tsx:toggle",), ("POST", "/pause"), "Pause"
+    actions, request, button = ("pages/automations/Results.tsx:pause",), ("POST", "/pause"), "Pause"
 
 
 class PauseAutomation(PauseCampaign):
     kind = "automations"
 
 
-class ResumeCampaign(PauseCampaign):
-    request, button, is_paused, second, told = ("POST", "/resume"), "Resume", True, REFUSED, CHANGED
+class ResumeCampaign(Turn):
+    """After a failure, a dialog has the button."""
+
+    actions, request, button, is_paused = ("pages/automations/Resume.tsx:resume",), ("POST", "/resume"), "Resume", True
+
+    def submit(self, b):
+        b.click("Resume now" if b.peek("button", "Resume now") else self.button)
+
+    def is_open(self, b):
+        return bool(b.peek("button", "Resume now")) or super().is_open(b)
 
 
 class ResumeAutomation(ResumeCampaign):
     """A newcomer waits to enter, so a dialog asks."""
 
-    actions, kind, opener, button = ("pages/automations/Resume.tsx:resume",), "automations", "Resume", "Resume now"
+    kind, opener, button = "automations", "Resume", "Resume now"
 
     def prepare(self):
         super().prepare()
