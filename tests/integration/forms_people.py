@@ -186,6 +186,7 @@ class Free(Change):
 
 class ChangePhone(Change):
     action, opener, button = "current", "Change the phone", "Change it"
+    reason = "The customer has a new number"
 
     def set(self, b, editor):
         b.fill("New phone number", next(PHONES))
