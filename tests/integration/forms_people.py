@@ -97,7 +97,8 @@ class GiveLevel(Adjustment):
 
 
 class EndCard(Adjustment):
-    opener, button, has, second = "End…", "End it now", {"grant": {"card": "plus", "days": 30}}, DONE
+    opener, button, has = "End…", "End it now", {"grant": {"card": "plus", "days": 30}}
+    second, told = REFUSED, "This has ended already."
 
 
 class VoidCard(EndCard):
@@ -136,7 +137,8 @@ class OptOut(Adjustment):
 
 
 class FinishTask(Adjustment):
-    actions, button, reason, has, second = ("pages/person/Tasks.tsx:finish",), "Done", None, {"tags": ["task:call"]}, DONE
+    actions, button, second = ("pages/person/Tasks.tsx:finish",), "Done", DONE
+    reason, has = None, {"tags": ["task:call"]}
 
     def is_open(self, b):
         return bool(b.peek("button", self.button))
@@ -144,7 +146,7 @@ class FinishTask(Adjustment):
 
 class Change(OfPerson):
     actions = ("pages/person/changes/ChangeDialog.tsx:change",)
-    second, told = REFUSED, "The person has changed meanwhile"
+    second = DONE
 
     @property
     def request(self):
@@ -186,7 +188,7 @@ class Free(Change):
 
 class ChangePhone(Change):
     action, opener, button = "current", "Change the phone", "Change it"
-    reason = "The customer has a new number"
+    reason, second, told = "The customer has a new number", REFUSED, "The person has changed meanwhile"
 
     def set(self, b, editor):
         b.fill("New phone number", next(PHONES))
@@ -194,7 +196,7 @@ class ChangePhone(Change):
 
 
 class Erase(Change):
-    action, opener, button, second = "erase", "Erase…", "Erase", DONE
+    action, opener, button = "erase", "Erase…", "Erase"
 
     def set(self, b, editor):
         b.click("I understand that this cannot be undone")

@@ -163,7 +163,7 @@ export const headings = texts({
   not_eligible: ['This person may not claim it.', '该客户不符合领取条件。'],
   ended: ['It can no longer be claimed.', '已停止领取。'],
   bad_token: ['The token is not valid.', '令牌无效。'],
-  not_open: ['This task is no longer open.', '该任务已完成或已收回。'],
+  not_open: ['This has ended already.', '该项已经结束或已收回。'],
   erased: ['This person was erased.', '该客户已被删除。'],
   too_old: ['This is no longer available. Begin again.', '内容已过期，请重新开始。'],
   undone: ['This import was undone.', '该导入已撤销。'],
