@@ -89,7 +89,8 @@ class UseCoupon(Adjustment):
 
 
 class CancelCoupon(Adjustment):
-    request, opener, button, has, second = ("POST", "/cancel"), "Cancel…", "Cancel the coupon", {"coupon": "mug"}, DONE
+    request, opener, button = ("POST", "/cancel"), "Cancel…", "Cancel the coupon"
+    has, second = {"coupon": "mug"}, DONE
 
 
 class GiveLevel(Adjustment):
@@ -265,10 +266,10 @@ class ClaimMember(Enrol):
 
 
 class MarkContacted(Enrol):
-    """It writes a note. The play's customer is the guide's only one."""
+    """Each guide writes one note a day. The play's customer is the guide's only one."""
 
     actions, request = ("pages/guide/Customers.tsx:mark",), ("POST", "people/adjust")
-    button, second = "Mark as contacted", DONE
+    button, second = "Mark as contacted", BOTH
 
     def prepare(self):
         self.cluster.ctl("update", "true", "--set", "guide=g2", "--job", self.name)
@@ -289,7 +290,7 @@ class MarkContacted(Enrol):
 class MarkTask(MarkContacted):
     """Where a colleague has finished the task, the mark is a note of another contact."""
 
-    has, second = {"tags": ["task:call"]}, BOTH
+    has = {"tags": ["task:call"]}
 
     def fill(self, b, editor):
         self.open_list(b)

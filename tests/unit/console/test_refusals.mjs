@@ -43,7 +43,8 @@ test('a sentence that a page can get still says what is wrong', () => {
 });
 
 test("a form's refusal names no key of the definition", () => {
-  const ofForms = /^(coupon_(kind_(days|past|fixed|shops)|claim|without)|claim_|grant_in|marketer_|link_|template_needs)/;
+  const ofForms =
+    /^(coupon_(kind_(days|past|fixed|shops)|claim|without)|claim_|grant_in|marketer_|link_|template_needs)/;
   for (const shown of inBoth(SENTENCES.filter((_, i) => ofForms.test(FORMATS[i].code)))) {
     assert.deepEqual(shown.filter((text) => /['“（][a-z_]+['”）]/.test(text)), []);
   }
