@@ -68,7 +68,7 @@ class Form:
 
     def resend(self, b):
         """After Back: sends whatever the page has kept of the form. A form that is a page overrides this."""
-        if b.peek("dialog[open]") and self.is_open(b):
+        if b.script("return document.querySelector('dialog[open]') !== null") and b.peek("button", self.button):
             self.submit(b)
 
     def repeated(self, before, after):

@@ -1,0 +1,33 @@
+"""Every form of the console that changes something is sent twice. forms.py has the plays, and forms_*.py the forms."""
+import pathlib
+import re
+import unittest
+
+import forms_data
+import forms_marketing
+import forms_people
+import forms_settings
+from forms import FormsTest
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2] / "gateway/console/src"
+MODULES = forms_data, forms_marketing, forms_people, forms_settings
+
+
+def load_tests(loader, tests, pattern):
+    for module in MODULES:
+        tests.addTests(loader.loadTestsFromModule(module))
+    return tests
+
+
+class CompletenessTest(unittest.TestCase):
+    def test_each_action_is_played_or_changes_nothing(self):
+        found = []
+        for file in sorted(SOURCE.rglob("*.ts*")):
+            for line in re.findall(r".*(?<!function )\buseAction[(<].*", file.read_text()):
+                variable = re.match(r"\s*const (\w+) = ", line)
+                self.assertTrue(variable, f"{file}: give this action a name: {line}")
+                found.append(f"{file.relative_to(SOURCE)}:{variable[1]}")
+        played = {action for test in FormsTest.__subclasses__() for form in test.forms for action in form.actions}
+        exempt = {action for module in MODULES for action in module.CHANGES_NOTHING}
+        self.assertEqual(sorted(set(found)), sorted(played | exempt), "add the form to a file forms_*.py")
+        self.assertEqual(played & exempt, set())
