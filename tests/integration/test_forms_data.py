@@ -5,7 +5,7 @@ import time
 import test_model_commands
 from databases import MariaDB
 from forms import BOTH, DONE, REFUSED, Form, FormsTest, plays
-from forms_settings import SCHEMA, OfSchema
+from test_forms_settings import SCHEMA, OfSchema
 from sql_feeding import ShopDatabase, SqlFeed, query
 
 TABLES = "tables:\n  products: {for: [order.line.sku], columns: {price: number}}\n"

@@ -1,22 +1,16 @@
-"""Every form of the console that changes something is sent twice. forms.py has the plays, and forms_*.py the forms."""
+"""Every form of the console that changes something is sent twice, by the plays of forms.py."""
 import pathlib
 import re
 import unittest
 
-import forms_data
-import forms_marketing
-import forms_people
-import forms_settings
+import test_forms_data
+import test_forms_marketing
+import test_forms_people
+import test_forms_settings
 from forms import FormsTest
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2] / "gateway/console/src"
-MODULES = forms_data, forms_marketing, forms_people, forms_settings
-
-
-def load_tests(loader, tests, pattern):
-    for module in MODULES:
-        tests.addTests(loader.loadTestsFromModule(module))
-    return tests
+MODULES = test_forms_data, test_forms_marketing, test_forms_people, test_forms_settings
 
 
 class CompletenessTest(unittest.TestCase):
@@ -29,5 +23,5 @@ class CompletenessTest(unittest.TestCase):
                 found.append(f"{file.relative_to(SOURCE)}:{variable[1]}")
         played = {action for test in FormsTest.__subclasses__() for form in test.forms for action in form.actions}
         exempt = {action for module in MODULES for action in module.CHANGES_NOTHING}
-        self.assertEqual(sorted(set(found)), sorted(played | exempt), "add the form to a file forms_*.py")
+        self.assertEqual(sorted(set(found)), sorted(played | exempt), "add the form to a file test_forms_*.py")
         self.assertEqual(played & exempt, set())
