@@ -42,7 +42,7 @@ static const struct parameter {
     ROW(text, TEXT) ROW(action, TEXT) ROW(other, TEXT) ROW(to, TEXT) ROW(ref, TEXT)
     ROW(token, TEXT) ROW(reason, TEXT) ROW(ticket, TEXT) ROW(leaves, LIST) ROW(force, FLAG)
     ROW(forever, FLAG) ROW(of, TEXT) ROW(during, TEXT) ROW(where, TEXT)
-    ROW(walk_ins, FLAG)
+    ROW(walk_ins, FLAG) ROW(keep_old, FLAG)
     ROW(booked, FLAG) ROW(history, TEXT) ROW(lines, FLAG) ROW(dry_run, FLAG) ROW(leave_out, FLAG)
     ROW(request_id, TEXT) ROW(coupon, TEXT) ROW(note, TEXT) ROW(opt_out, LIST) ROW(traits, NESTED)
     ROW(counters, NESTED) ROW(tags, TAGS) ROW(set, NESTED) ROW(task, TEXT) ROW(opt_in, LIST)

@@ -20,7 +20,7 @@ struct query {
     bool raw, counts, excel, bom, ascending, lines, progress, booked, walk_ins;
     const char *text, *action, *other, *to, *ref, *token, *reason, *ticket;
     struct names leaves; /* not split at commas */
-    bool force, forever, dry_run, leave_out, only_new;
+    bool force, forever, keep_old, dry_run, leave_out, only_new;
     const char *request_id, *note, *coupon, *task;
     const char *traits, *counters, *tags; /* objects or arrays, as compact JSON with sorted keys */
     const char *grant;                    /* likewise */
