@@ -148,7 +148,7 @@ void audit_note_proxy(const struct exchange *x, const struct account *a)
 /* A copy of a file is a sorted array of these. The two keys of one source share their name. */
 struct mark {
     char name[SOURCE_NAME_MAX + 8]; /* zeros fill it */
-    uint64_t digest;
+    uint64_t digest, rest;
 };
 
 static int by_name(const void *a, const void *b)
@@ -161,10 +161,11 @@ static int by_all(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct mark));
 }
 
-static bool has_mark(const struct buf *copy, const void *m, int (*by)(const void *, const void *))
+static const struct mark *find_mark(const struct buf *copy, const void *m,
+                                    int (*by)(const void *, const void *))
 {
     const size_t size = sizeof(struct mark);
-    return copy->len > 0 && bsearch(m, copy->data, copy->len / size, size, by);
+    return copy->len > 0 ? bsearch(m, copy->data, copy->len / size, size, by) : NULL;
 }
 
 static void note_entry(struct audit_outbox *o, const struct file_copy *f,
@@ -182,16 +183,20 @@ static uint64_t hash_of(const char *text)
     return hash64(bytes_of_str(text ? text : ""));
 }
 
-/* Frees `text`. `rest` is a hash of the entry's parts that it lacks. */
+/* Frees `text`. `rest` is a hash of the entry's parts that it lacks. A change without a text
+ * stands for an account's new password. */
 static void take_entry(struct audit_outbox *o, struct file_copy *f, const char *name,
                        struct buf *text, uint64_t rest)
 {
-    struct mark m = {.digest = hash64_seed(buf_bytes(text), rest)};
+    struct mark m = {.digest = hash64(buf_bytes(text)), .rest = rest};
     (void)snprintf(m.name, sizeof m.name, "%s", name);
     buf_put(&f->next, &m, sizeof m);
-    const bool is_known = has_mark(&f->marks, &m, by_name);
-    if (!has_mark(&f->marks, &m, by_all))
-        note_entry(o, f, is_known ? ACCESS_KIND(CHANGE) : ACCESS_KIND(ADD), name, buf_bytes(text));
+    const struct mark *was = find_mark(&f->marks, &m, by_name);
+    const bool is_reset = was && f == &o->accounts && was->rest != rest;
+    if (is_reset)
+        note_entry(o, f, ACCESS_KIND(CHANGE), name, bytes_of(NULL, 0));
+    if (is_reset ? was->digest != m.digest : !find_mark(&f->marks, &m, by_all))
+        note_entry(o, f, was ? ACCESS_KIND(CHANGE) : ACCESS_KIND(ADD), name, buf_bytes(text));
     buf_free(text);
 }
 
@@ -202,7 +207,7 @@ static void end_file(struct audit_outbox *o, struct file_copy *f)
         qsort(f->next.data, f->next.len / size, size, by_all);
     for (size_t at = 0; at < f->marks.len; at += size) {
         const char *name = (const char *)f->marks.data + at;
-        if (!has_mark(&f->next, name, by_name))
+        if (!find_mark(&f->next, name, by_name))
             note_entry(o, f, ACCESS_KIND(REMOVE), name, bytes_of(NULL, 0));
     }
     buf_free(&f->marks);

@@ -32,12 +32,14 @@ static int write_line(const struct turn *t, struct router_client who,
     static const char *const WAYS[] = {"password", "wecom", "proxy", "password"};
     static const char *const VERBS[] = {"add", "change", "remove"};
     const bool is_of_file = n->kind >= ACCESS_KIND(ADD);
+    const bool is_reset = n->kind == ACCESS_KIND(CHANGE) && !n->is_source && n->terms.len == 0;
     char text[SOURCE_NAME_MAX + 32];
     struct audit_line l;
     (void)snprintf(text, sizeof text, ACCOUNT_SOURCE_PREFIX "%s", name);
     who.source = is_of_file || !name[0] ? NULL : text;
     audit_line_begin(&l, t, &who,
-                     is_of_file                        ? "file_change"
+                     is_reset                          ? "file_password"
+                     : is_of_file                      ? "file_change"
                      : n->kind == ACCESS_KIND(CONFIRM) ? "confirm"
                                                        : "sign_in");
     if (is_of_file) {
