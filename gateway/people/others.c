@@ -15,17 +15,31 @@ struct finding {
 
 static void resolve_next(struct finding *f);
 
+static void on_why(void *ctx, const struct oneid_result *r)
+{
+    struct finding *f = ctx;
+    others_sift(&f->others->list[f->at++], r);
+    if (oneid_result_code(r) == ONEID_ERR_TIMEOUT) {
+        f->at = f->others->n;
+        f->others->is_partial = true;
+    }
+    resolve_next(f);
+}
+
+/* A scope hides separations, so the gateway asks for them in its own name. */
 static void on_resolved(void *ctx, const struct oneid_result *r)
 {
     struct finding *f = ctx;
-    struct other *other = &f->others->list[f->at++];
+    struct other *other = &f->others->list[f->at];
+    struct oneid_client *own = exchange_gateway(f->job->x)->client;
     others_settle(f->others, other, r, f->self);
     allowance_note_result(f->job->x, r);
     other->id = sight_sees(f->job, other->id.ns) ? mask_identity(mask_of(f->job->x), other->id)
                                                  : (struct oneid_identity){0};
-    if (oneid_result_code(r) == ONEID_ERR_TIMEOUT)
-        f->at = f->others->n;
-    resolve_next(f);
+    if (!other->one_id ||
+        oneid_then(oneid_ask_why(own, &other->own, &other->key, OTHERS_DEADLINE_MS), on_why, f) !=
+            ONEID_OK)
+        on_why(f, r);
 }
 
 static void resolve_next(struct finding *f)

@@ -105,6 +105,11 @@ struct oneid_result *others_of_graph(struct oneid_client *c, const struct oneid_
         struct oneid_result *r = session_wait(oneid_resolve(c, &o->key, OTHERS_DEADLINE_MS));
         others_settle(out, o, r, oneid_result_one_id(graph));
         oneid_result_free(r);
+        if (!o->one_id)
+            continue;
+        r = session_wait(oneid_ask_why(c, &o->own, &o->key, OTHERS_DEADLINE_MS));
+        others_sift(o, r);
+        oneid_result_free(r);
     }
     return links;
 }

@@ -122,6 +122,7 @@ void others_take(struct others *o, const struct oneid_result *r)
         else
             o->list[o->n++] = (struct other){.id = l->id,
                                              .key = is_holder ? l->id : l->with,
+                                             .own = is_holder ? l->with : l->id,
                                              .is_holder = is_holder,
                                              .reason = l->reason,
                                              .at_ms = l->at_ms};
@@ -139,6 +140,12 @@ void others_settle(struct others *o, struct other *other, const struct oneid_res
             person = 0;
     }
     other->one_id = person == self ? 0 : person;
+}
+
+void others_sift(struct other *other, const struct oneid_result *r)
+{
+    if (oneid_result_why(r) && oneid_result_why(r)->n_apart > 0)
+        other->one_id = 0;
 }
 
 void others_emit(struct emit *e, const struct others *o)
