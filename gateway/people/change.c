@@ -14,7 +14,7 @@ static const struct {
     [ACTION_LINK] = {"link", "key, other, force" REASONED, 0},
     [ACTION_FREE] = {"free", "key, to" REASONED, ONEID_FREE},
     [ACTION_ERASE] = {"erase", "key, forever" REASONED, ONEID_ERASE},
-    [ACTION_CURRENT] = {"current", "key, to" REASONED, 0},
+    [ACTION_CURRENT] = {"current", "key, to, keep_old" REASONED, 0},
 };
 
 static struct oneid_change change_of(const struct job *j, const struct change *c)
@@ -131,7 +131,7 @@ static void finish(struct job *j)
 
 /* --- looking at the people --- */
 
-static struct oneid_call *ask_person(struct job *j, const struct key *k)
+struct oneid_call *change_ask_person(struct job *j, const struct key *k)
 {
     struct oneid_change change = {.size = sizeof change,
                                   .kind = ONEID_ERASE,
@@ -162,11 +162,11 @@ static void ask_first(struct job *j)
     const struct change *c = j->ctx;
     struct oneid_change change = change_of(j, c);
     if (change_links(c))
-        job_call(j, ask_person(j, &c->key), on_first);
+        job_call(j, change_ask_person(j, &c->key), on_first);
     else if (!c->is_preview && !sight_is_restricted(j) && c->action != ACTION_UNLINK)
         finish(j);
     else if (!c->is_preview && c->action == ACTION_ERASE)
-        job_call(j, ask_person(j, &(struct key){.one_id = c->shown.one_id}), on_first);
+        job_call(j, change_ask_person(j, &(struct key){.one_id = c->shown.one_id}), on_first);
     else
         job_call(j, oneid_preview_change(job_client(j), &change, 0), on_first);
 }
@@ -184,6 +184,9 @@ static void on_second(struct job *j, const struct oneid_result *r)
                  c->action == ACTION_LINK ? "other" : "to");
     } else if (job_check(j, r)) {
         c->second = job_keep(j, r);
+        /* A repeat's key may be the number that she has given up. */
+        if (c->action == ACTION_CURRENT && oneid_result_one_id(r) == c->shown.one_id)
+            c->key = (struct key){.one_id = c->shown.one_id};
         ask_first(j);
     }
 }
@@ -192,7 +195,7 @@ static void ask_second(struct job *j)
 {
     const struct change *c = j->ctx;
     if (key_id(&c->other) || c->other.one_id)
-        job_call(j, ask_person(j, &c->other), on_second);
+        job_call(j, change_ask_person(j, &c->other), on_second);
     else
         ask_first(j);
 }
@@ -273,7 +276,8 @@ static bool has_foreign_parameter(const struct query *q, enum action a)
 {
     return (q->leaves.n > 0 && a != ACTION_UNLINK) ||
            ((q->other || q->force) && a != ACTION_LINK) ||
-           (q->to && a != ACTION_FREE && a != ACTION_CURRENT) || (q->forever && a != ACTION_ERASE);
+           (q->to && a != ACTION_FREE && a != ACTION_CURRENT) ||
+           (q->forever && a != ACTION_ERASE) || (q->keep_old && a != ACTION_CURRENT);
 }
 
 static void start_preview(struct job *j)
@@ -306,7 +310,7 @@ static void start_change(struct job *j)
 
 void people_preview(struct exchange *x)
 {
-    job_begin(x, "action, key, leaves, other, to, force, forever", start_preview);
+    job_begin(x, "action, key, leaves, other, to, force, forever, keep_old", start_preview);
 }
 
 void people_unlink(struct exchange *x)

@@ -18,6 +18,7 @@ struct shown {
     uint64_t request;                    /* a digest of the action and the keys */
     uint64_t one_id, fingerprint, epoch; /* as in struct oneid_preview; a link has link_digest_of */
     uint64_t second;       /* a link's digest of both people, or the One-ID of a new owner */
+    uint64_t old;          /* of current_old */
     uint64_t is_forbidden; /* then only `request` is set: a fingerprint tells of hidden values */
 };
 
@@ -39,8 +40,11 @@ static inline bool change_links(const struct change *c)
     return c->action == ACTION_LINK || c->action == ACTION_CURRENT;
 }
 
-/* --- change.c; all END --- */
+/* --- change.c --- */
 
+/* The person's graph and profile, as the preview of an erase. */
+struct oneid_call *change_ask_person(struct job *j, const struct key *k);
+/* These two END. */
 void change_answer_done(struct job *j, uint64_t person);
 void change_fail_changed(struct job *j);
 /* As job_check, for the result of a change. Only false ends. */
@@ -50,6 +54,8 @@ bool change_check(struct job *j, const struct oneid_result *r);
 
 /* Reads `to` into `other`. False: ENDS the exchange. */
 bool current_take(struct job *j, struct change *c);
+/* A digest of the value that `other` replaces as the current one of `first`. 0: none. */
+uint64_t current_old(const struct change *c);
 /* ENDS. */
 void current_make(struct job *j, struct change *c);
 
@@ -65,6 +71,7 @@ void preview_answer(struct job *j);
 /* --- link.c; all need `first` --- */
 
 bool link_is_same_person(const struct change *c);
+bool link_is_other(const struct change *c, const struct oneid_identity *id);
 /* The two identities that the link names. False: the source may change none of a person's. */
 bool link_pair(const struct job *j, const struct change *c, struct oneid_identity pair[2]);
 /* These change with the identities and separations of one person, and of either. */
@@ -75,6 +82,8 @@ uint64_t link_digest(const struct job *j, const struct change *c);
 bool link_is_for_desk(const struct job *j, const struct change *c);
 /* A free keeps the two people apart. */
 bool link_is_freed(const struct change *c);
+/* The second person has only one identity, and that was freed from the first. */
+bool link_is_return(const struct change *c);
 /* These two write obstacles into an array that is open: those of a link, and of the link with which
  * a free ends if it has a new owner. */
 void link_emit_obstacles(struct emit *e, const struct job *j, const struct change *c);

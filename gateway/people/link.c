@@ -23,7 +23,7 @@ static bool is_better(const struct schema_namespace *ns, const struct schema_nam
     return !than || (ns->bridges != than->bridges ? ns->bridges : ns->priority < than->priority);
 }
 
-static bool is_other(const struct change *c, const struct oneid_identity *id)
+bool link_is_other(const struct change *c, const struct oneid_identity *id)
 {
     return key_id(&c->other) && strcmp(c->other.id.ns, id->ns) == 0 &&
            bytes_equal(bytes_of_str_of(c->other.id.value), bytes_of_str_of(id->value));
@@ -44,7 +44,7 @@ static bool choose(const struct job *j, const struct key *k, const struct oneid_
         const struct schema_namespace *ns = namespace_of(j, id);
         struct bytes value;
         if (ns && is_better(ns, best) && sight_changes(j, id->ns) &&
-            !(c->action == ACTION_CURRENT && is_other(c, id)) &&
+            !(c->action == ACTION_CURRENT && link_is_other(c, id)) &&
             schema_normalize(ns, bytes_of_str_of(id->value), exchange_arena(j->x), &value) ==
                 IDENTITY_OK) {
             best = ns;
@@ -144,6 +144,11 @@ static bool is_single(const struct oneid_graph *g)
     return true;
 }
 
+bool link_is_return(const struct change *c)
+{
+    return link_is_freed(c) && is_single(oneid_result_graph(c->second));
+}
+
 static bool breaks_limit(const struct change *c, const struct schema_namespace *ns)
 {
     const struct oneid_graph *a = oneid_result_graph(c->first), *b = oneid_result_graph(c->second);
@@ -202,7 +207,7 @@ void link_emit_obstacles(struct emit *e, const struct job *j, const struct chang
         choose(j, &c->other, c->second, &second) ? namespace_of(j, &second) : NULL;
     if (ns && !ns->bridges)
         emit_obstacle(e, j, "bridges", ns, false);
-    if (link_is_freed(c))
+    if (c->action == ACTION_LINK && link_is_freed(c))
         emit_obstacle(e, j, "freed", NULL, false);
     const struct schema *schema = job_schema(j);
     for (size_t i = 0; c->action == ACTION_LINK && i < schema->n_namespaces; i++) {

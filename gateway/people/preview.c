@@ -18,6 +18,8 @@ bool preview_is_permitted(const struct job *j, const struct change *c)
     struct oneid_identity pair[2];
     if (!sight_is_restricted(j))
         return true;
+    if (c->action == ACTION_CURRENT && link_is_same_person(c))
+        return may_name(j, &c->key) && may_name(j, &c->other);
     if (change_links(c))
         return link_pair(j, c, pair);
     if (c->action == ACTION_FREE && !(may_name(j, &c->key) && may_name(j, &c->other)))
@@ -36,7 +38,7 @@ static uint64_t add_identity(uint64_t digest, const struct oneid_identity *id)
     return hash64_seed(bytes_of_str_of(id->value), hash64_seed(bytes_of_str(id->ns), digest));
 }
 
-/* Without `force` and `forever`, which change nothing in a preview. */
+/* Without `force`, `forever` and `keep_old`, which change nothing in a preview. */
 static uint64_t digest_of_request(const struct change *c)
 {
     uint64_t digest = hash_u64(hash_u64(c->key.one_id + c->action) + c->other.one_id);
@@ -53,6 +55,8 @@ static struct shown state_of(const struct job *j, const struct change *c)
         return (struct shown){.request = request, .is_forbidden = true};
     if (change_links(c))
         return (struct shown){.request = request,
+                              .one_id = p->one_id,
+                              .old = c->action == ACTION_CURRENT ? current_old(c) : 0,
                               .fingerprint = link_digest_of(j, c->first),
                               .second = link_digest(j, c)};
     return (struct shown){.request = request,
@@ -64,8 +68,8 @@ static struct shown state_of(const struct job *j, const struct change *c)
 
 static const char *make_token(const struct job *j, const struct shown *s)
 {
-    const uint64_t words[] = {s->request, s->one_id, s->fingerprint,
-                              s->epoch,   s->second, s->is_forbidden};
+    const uint64_t words[] = {s->request, s->one_id,       s->fingerprint, s->epoch,
+                              s->second,  s->is_forbidden, s->old};
     struct buf content = {0};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         buf_put_u64(&content, words[i]);
@@ -79,8 +83,8 @@ static const char *make_token(const struct job *j, const struct shown *s)
 bool preview_open_token(struct job *j, struct change *c)
 {
     struct shown *s = &c->shown;
-    uint64_t *const words[] = {&s->request, &s->one_id, &s->fingerprint,
-                               &s->epoch,   &s->second, &s->is_forbidden};
+    uint64_t *const words[] = {&s->request, &s->one_id,       &s->fingerprint, &s->epoch,
+                               &s->second,  &s->is_forbidden, &s->old};
     struct bytes content = {0};
     if (!j->query.token)
         return job_fail(j, 400, "invalid", "token: missing; /v1/people/preview gives it");

@@ -48,7 +48,7 @@ class RoutesTest(DeskTest):
     def test_refused_links_two_cards_and_new_phones(self):
         self.sessions = {name: session_headers(self.cluster, name) for name, *_ in self.accounts}
         for step in self.show_others, self.erase, self.join_cards, self.change_phones, self.take_phones, \
-                self.refuse_birthdays:
+                self.release_phones, self.undo_slips, self.forget_parted, self.refuse_birthdays:
             step()
 
     def ask(self, route, body, account="li", status=200):
@@ -115,9 +115,10 @@ class RoutesTest(DeskTest):
         for key, other in ("member:F1", "member:F2"), ("member:A1", "device:own"), ("member:A1", "member:nobody"):
             self.ask("link", {**self.agreed("link", "same_person", key=key, other=other), "force": True}, status=403)
 
-    def change(self, key, phone, reason="customer_request", status=200):
+    def change(self, key, phone, reason="customer_request", status=200, **more):
         """Sends it twice, as after a lost answer."""
-        body = self.agreed("current", reason, key=self.one_id(key), to=f"phone:{phone}")
+        body = self.agreed("current", reason, key=self.one_id(key), to=f"phone:{phone}", **more)
+        key = body["key"]
         for _ in range(2):
             self.ask("current", body, status=status)
         if status == 200:
@@ -126,14 +127,16 @@ class RoutesTest(DeskTest):
     def change_phones(self):
         self.send(card("P1", "13600000000", consent={"marketing.sms": True}), {"ids": {"phone": "13600000010"}})
         for last in "1", "0", "1", "2", "3", "4":
-            self.change("member:P1", f"1360000000{last}")
+            self.change("member:P1", f"1360000000{last}", keep_old=True)
         self.send({"ids": {"phone": "13600000003"}, "event": {"name": "order", "order_no": "old", "amount": 5}},
                   card("P1", "13600000003"))
         self.assertEqual(self.person("member:P1")["current"], {"phone": "+8613600000004"})
         self.assertEqual(self.cluster.count("consent(marketing.sms) and count(order, 2d) = 1"), 1)
         for phone in "13600000011", "13600000010":
-            self.change("phone:13600000010", phone)
-        self.change("member:F1", "13700000002", "number_changed_hands", 409)
+            self.change("phone:13600000010", phone, keep_old=True)
+        self.change("member:F1", "13700000002", "same_person", 409)
+        self.ask("preview", {"action": "current", "key": "member:P1", "to": "phone:1390000010"}, status=400)
+        self.ask("preview", {"action": "current", "key": "member:P1", "to": "phone:021-62345678"})
         self.ask("preview", {"action": "current", "key": "member:P1", "to": "phone:12"}, status=400)
         self.ask("preview", {"action": "current", "key": "member:P1", "to": "member:P2"}, status=400)
         self.assertEqual(self.audited("link")[-1]["reason"], "new_number")
@@ -156,7 +159,69 @@ class RoutesTest(DeskTest):
         self.assertEqual((old["counters"], old.get("current", {})), ({"points": 7}, {}))
         self.change("member:T1", "13500000003", "same_person")
         self.assertEqual(self.one_id("member:T1"), self.one_id("member:T2"))
-        self.assertEqual(self.audited("free")[-1]["reason"], "number_changed_hands")
+        self.assertEqual([line["reason"] for line in self.audited("free")[-2:]], ["number_changed_hands", "new_number"])
+
+    def phones(self, key):
+        return [phone.removeprefix("+86") for phone in self.person(key)["identities"].get("phone", [])]
+
+    def release_phones(self):
+        row = card("N1", "13900000100", "甲", consent={"marketing.sms": True})
+        self.send(row)
+        self.change("member:N1", "13900000200")
+        self.send(row, {"ids": {"openid": "wxN", "phone": "13900000100"}, "traits": {"name": "新人"}},
+                  {"ids": {"phone": "13900000100"}, "consent": {"marketing.sms": False}}, row)
+        self.send({**row, "current": {"phone": "13900000100"}})
+        members = self.cluster.path_of("members.csv")
+        members.write_text("member,phone,name\nN1,13900000100,甲\n", "utf-8")
+        self.cluster.ctl("import", str(members), "--guess", "--yes")
+        self.assertEqual(self.person("member:N1")["current"], {"phone": "+8613900000200"})
+        self.assertEqual([self.phones("member:N1"), self.phones("openid:wxN")], [["13900000200"], ["13900000100"]])
+        self.assertEqual(self.cluster.count('name = "甲" and consent(marketing.sms)'), 1)
+
+        for account, old, new, yes in ("li", "13900000300", "13900000301", True), \
+                ("narrow", "13900000302", "13900000303", False):
+            self.send({"ids": {"phone": old}, "consent": {"marketing.sms": yes}, "counters": {"points": 3}})
+            before = self.person(f"phone:{old}")
+            body = self.agreed("current", "new_number", account, key=f"phone:{old}", to=f"phone:{new}")
+            for _ in range(2):
+                self.assertEqual(self.ask("current", body, account)["one_id"], before["one_id"])
+                self.send({"ids": {"openid": f"next{old}", "phone": old}})
+            after = self.person(before["one_id"])
+            self.assertEqual((after["identities"], after["counters"], after["consents"]),
+                             ({"phone": [f"+86{new}"]}, before["counters"], before["consents"]))
+
+        self.send(card("N2", "13900000400"))
+        body = self.agreed("current", "new_number", key="member:N2", to="phone:13900000401")
+        self.ask("current", {**body, "keep_old": True})  # the state that a failure before the free leaves
+        self.assertEqual(len(self.phones("member:N2")), 2)
+        self.ask("current", body)
+        self.assertEqual(self.phones("member:N2"), ["13900000401"])
+
+    def undo_slips(self):
+        self.send(card("D", "13900000500"), card("E", "13900000600"))
+        for _ in range(2):
+            self.change("member:D", "13900000600", "number_changed_hands")
+            self.change("member:E", "13900000600", "number_changed_hands")
+            self.change("member:D", "13900000500")
+            self.assertEqual([self.phones("member:D"), self.phones("member:E")], [["13900000500"], ["13900000600"]])
+        self.change("member:D", "13900000501")
+        self.send({"ids": {"phone": "13900000500"}, "counters": {"points": 4}})
+        self.change("member:D", "13900000500", "same_person")
+        self.assertEqual((self.phones("member:D"), self.person("member:D")["counters"]), (["13900000500"], {"points": 4}))
+        self.send(card("X", "13900000501"))
+        self.cluster.ctl("erase", "member:X", "--forever", "--yes")
+        self.change("member:D", "13900000501", status=409)
+        self.assertEqual(self.phones("member:D"), ["13900000500"])
+
+    def forget_parted(self):
+        self.send(*(card(f"R{n}", "13900000700") for n in (1, 2, 3)))
+        self.cluster.ctl("link", "member:R1", "member:R2", "--force", "--yes")
+        self.cluster.ctl("unlink", "member:R1", "member:R2", "--yes")
+        for answer in (self.ask("graph", {"key": "member:R1"}), self.ask("graph", {"key": "member:R1"}, "wang"),
+                       self.ask("search", {"text": "13900000700"}), self.cluster.json("graph", "member:R1"),
+                       self.ask("preview", {"action": "erase", "key": "member:R1"})):
+            self.assertEqual([other["one_id"] for other in answer["refused"]], [self.one_id("member:R3")])
+        self.assertNotIn("refused", self.ask("graph", {"key": "member:R2"}))
 
     def refuse_birthdays(self):
         for day, status in ("2131-05-05", 400), ("lunar:2099-05-05", 400), ("--12-31", 200), ("1990-05-05", 200):
@@ -265,6 +330,8 @@ class PagesTest(DeskTest):
         b.fill("New phone number", "13600000002")
         self.assertIn("何旧主", b.find("section", "Has the number now").text)
         b.choose("Reason", "The number has a new owner")
+        b.click("She still uses the old number: keep both")
+        b.settle()
         b.check_access()
         self.twice(b, "Change it", "current")
         b.see("The phone is changed")
@@ -296,6 +363,28 @@ class PagesTest(DeskTest):
             b.fill("Find a person", text + "\n")
             b.click("Was this person erased?")
             b.see(answer)
+
+    def test_a_crowded_phone_and_the_numbers_after_an_unlink(self):
+        self.send(*(card(f"C{n}", SHARED) for n in range(23)), card("Y1", "13900000801"), card("Y2", "13900000802"),
+                  {"ids": {"phone": "13900000803"}})
+        b = self.browser("li")
+        b.click("Person")
+        b.fill("Find a person", SHARED + "\n")
+        b.see("At least 21 people match")
+        b.open("person", self.one_id("member:Y1"))
+        b.click("Change the phone")
+        b.fill("New phone number", "13900000803")
+        b.see("it cannot be given back")
+        b.fill("New phone number", "13900000802")
+        b.see("+86139****0802")
+        b.choose("Reason", "They are the same person")
+        b.click("Change it")
+        b.see("The phone is changed")
+        b.settle()
+        self.assertEqual(self.person("member:Y1")["identities"]["phone"], ["+8613900000802"])
+        b.click("Unlink…")
+        b.act("[aria-label$='Y2'][type=checkbox]", None, None, lambda box: box.click())
+        b.see("Stays: messages will go to Phone +86139****0802", "Leaves: no number will get")
 
     def test_a_guide_taps_twice(self):
         def tap_twice(selector, toast, served):

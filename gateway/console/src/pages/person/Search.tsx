@@ -20,6 +20,10 @@ const t = texts({
   search: ['Search', '搜索'],
   keys: ['Phone, last 4 digits, name, card, order…', '手机号、尾号、姓名、卡号、订单号'],
   several: [(n: number) => `${n} people match. Choose one.`, (n: number) => `找到 ${n} 位客户，请选择。`],
+  atLeast: [
+    (n: number) => `At least ${n} people match. If she is not listed, search by her card or name.`,
+    (n: number) => `至少有 ${n} 位客户符合。如未列出，请改用卡号或姓名搜索。`,
+  ],
   nobody: ['Nobody has this key', '没有找到这位客户'],
   whole: [
     'Type the whole key. The search by name, last digits or order is not turned on for your account.',
@@ -137,7 +141,7 @@ export function Search({ label, takesFocus, withErased, onPick }: SearchProps): 
       {more && <Notice tone="plain">{t.more}</Notice>}
       {people.length > 1 && !more && (
         <p class="muted" role="status">
-          {t.several(people.length)}
+          {(found.data?.refused_partial ? t.atLeast : t.several)(people.length)}
         </p>
       )}
       {people.length > 0 && !only && (

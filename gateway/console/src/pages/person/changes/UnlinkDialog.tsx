@@ -73,6 +73,14 @@ const t = texts({
       `Gifts of automations: ${lost} taken back, ${regained} given back. The two sides do not show this yet.`,
     (lost: number, regained: number) => `自动化的赠礼将收回 ${lost} 份、恢复 ${regained} 份，双方的预览数据尚未计入。`,
   ],
+  reached: [
+    (side: string, ids: string) => `${side}: messages will go to ${ids}.`,
+    (side: string, ids: string) => `${side}：消息将发往${ids}。`,
+  ],
+  unreached: [
+    (side: string) => `${side}: no number will get this person's messages.`,
+    (side: string) => `${side}：将没有可接收消息的号码。`,
+  ],
   founder: [
     'The One-ID was first given to the person who leaves. If other systems have stored it, swap the sides.',
     '这个 One-ID 最初属于分出的一方。如果其他系统保存过它，请交换双方。',
@@ -114,6 +122,9 @@ function Warnings({ graph, preview, onSwap }: { graph: Graph; preview: Preview; 
     for (const [counter, balance] of Object.entries(preview[side]?.counters ?? {})) {
       if (balance < 0) warnings.push(t.debt(t[side], fieldName(counter)));
     }
+    const current = Object.entries(preview[side]?.current ?? {}).map((id) => labelOf(id.join(':')));
+    if (preview.stays?.current ?? preview.leaves?.current)
+      warnings.push(current.length > 0 ? t.reached(t[side], listed(current)) : t.unreached(t[side]));
     const lost = preview.lost_withdrawals?.filter((no) => no.side === side) ?? [];
     const given = lost.filter((no) => no.given);
     if (lost.length > 0)
