@@ -116,7 +116,7 @@ class PersonExportTest(unittest.TestCase):
         self.assertEqual(([k["title"] for k in file["coupons"]], [g["card"] for g in file["grants"]]),
                          (["满100减20"], ["plus"]))
         self.assertEqual((file["summed"], file["left_out"]), ({"events": {"view": 3}, "statement": []}, []))
-        self.assertIn("held_feed_rows", file["never_included"])
+        self.assertLess({"held_feed_rows", "overruled_values"}, set(file["never_included"]))
         for foreign in ("xiaoli", "CS-81", "stranger", "孙同号", "wrongly", other):
             self.assertNotIn(foreign, answer.body.decode())
         self.assertEqual([[line.get(k) for k in ("action", "source", "person", "outcome")] for line in self.lines()],
@@ -144,7 +144,8 @@ class PersonExportTest(unittest.TestCase):
 
     def command(self):
         c, out = self.cluster, Path(self.cluster.folder, "lin.json")
-        c.ctl("export-person", "member:m1", "--out", str(out))
+        told = c.ctl("export-person", "member:m1", "--out", str(out)).stderr
+        self.assertIn(f'{c.json("get", "member:stranger")["one_id"]} also gave phone:****', told)
         file, line = json.loads(out.read_text()), self.lines()[-1]
         self.assertEqual((out.stat().st_mode & 0o777, line["name"], line["person"]), (0o600, "admin", file["one_id"]))
         self.assertEqual({**file, "exported": 0}, {**self.file("admin"), "exported": 0})
@@ -220,10 +221,13 @@ class PersonExportPageTest(ConsoleTest):
 
     def test_her_page_and_the_erase_dialog_give_the_file(self):
         self.cluster.events([LIN, order("m1", "A1")])
+        self.cluster.events([{"ids": {"member": "m2", "phone": "13912340001"}, "traits": {"name": "孙同号"}}])
         one_id = self.cluster.json("get", "member:m1")["one_id"]
         b = self.browser("admin")
         b.open("person", one_id)
         b.click("Export data…")
+        b.see("are not in the file")
+        b.wait(lambda: "孙同号" in b.find("dialog").text, "the dialog names the other card")
         with b.losing("POST", "/v1/people/export"):
             b.click("Download the data")
         b.find("dialog [role=alert]")

@@ -222,7 +222,8 @@ static bool end_pass(struct person_file *f, const char *currency)
     uint64_t before = f->digest;
     put(f->parts, "left_out", f->left_out ? json_incref(f->left_out) : json_array());
     put(f->parts, "never_included",
-        json_pack("[ssss]", "segments", "computed_traits", "held_feed_rows", "refused_links"));
+        json_pack("[sssss]", "segments", "computed_traits", "overruled_values", "held_feed_rows",
+                  "refused_links"));
     if (currency)
         put(f->parts, "currency", json_string(currency));
     buf_reset(&f->head);

@@ -9,6 +9,17 @@
 
 #include <sys/stat.h>
 
+static void warn_of_others(struct oneid_client *c, uint64_t person)
+{
+    struct others others = {0};
+    struct oneid_result *graph = session_wait(oneid_graph_of(c, NULL, person, 0));
+    others.is_partial = !oneid_result_graph(graph);
+    struct oneid_result *links = others.is_partial ? NULL : others_of_graph(c, graph, &others);
+    others_show(stderr, &others, true);
+    oneid_result_free(links);
+    oneid_result_free(graph);
+}
+
 static int gather(struct person_file *f, const struct options *o)
 {
     struct session s;
@@ -24,6 +35,8 @@ static int gather(struct person_file *f, const struct options *o)
         }
         oneid_result_free(r);
     }
+    if (rc == EXIT_OK && !f->left_out) /* a restricted key gets no graph */
+        warn_of_others(s.client, f->person);
     session_close(&s);
     return rc;
 }

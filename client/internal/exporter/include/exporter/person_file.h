@@ -28,9 +28,11 @@ struct person_file {
     enum person_file_step step;
     struct buf head, history; /* the file's two parts; they may leave only at PERSON_FILE_DONE */
     const char *text;         /* of an error; it may borrow from the result */
+    uint64_t person;
+    struct json_t *left_out; /* NULL: nothing */
     /* private */
-    struct json_t *parts, *left_out, *unlisted;
-    uint64_t person, digest;
+    struct json_t *parts, *unlisted;
+    uint64_t digest;
     unsigned n_passes;
     struct buf cursor;
 };

@@ -3,11 +3,13 @@ import { Download } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, download, send } from '../../core/api';
-import { useAction } from '../../core/load';
+import { useAction, useLoad } from '../../core/load';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Button, Dialog } from '../../ui/controls';
 import { Failure, Notice } from '../../ui/states';
+import { Others } from './Others';
+import { readGraph } from './reads';
 
 const t = texts({
   open: ['Export data…', '导出数据…'],
@@ -18,6 +20,10 @@ const t = texts({
     '全部识别号、属性、授权、订单、积分、卡券、消息和备注将导出为一个文件。手机号不脱敏，导出会记入审计日志。',
   ],
   first: ['If the customer wants a copy, download it before you erase.', '客户如需个人信息副本，请在删除前下载。'],
+  others: [
+    'These profiles share an identity with her, and are not in the file. If one is hers, export it too.',
+    '以下档案与其使用同一号码，不在本文件中。如果也属于该客户，请分别导出。',
+  ],
   download: ['Download the data', '下载个人信息'],
   done: [
     'The file is downloaded. Read its notes before you hand it over.',
@@ -56,6 +62,7 @@ export function ExportData({ oneId, hint = t.first }: { oneId: string; hint?: st
 
 export function ExportButton({ oneId }: { oneId: string }): JSX.Element | null {
   const [isOpen, setOpen] = useState(false);
+  const graph = useLoad(isOpen && may('graph') ? (signal) => readGraph(oneId, signal) : null, [oneId]);
   if (!may('export')) return null;
   return (
     <>
@@ -64,6 +71,7 @@ export function ExportButton({ oneId }: { oneId: string }): JSX.Element | null {
       </Button>
       {isOpen && (
         <Dialog title={t.title} onClose={() => setOpen(false)}>
+          <Others of={graph.error ? { refused_partial: true } : graph.data} text={t.others} />
           <ExportData oneId={oneId} hint={t.hint} />
         </Dialog>
       )}
