@@ -89,6 +89,8 @@ class AccessLinesTest(unittest.TestCase):
         lines_of(c, action="file_change", entry="add account anna", role="agent", mask=["birth"])
         c.ctl("account", "set", "anna", "--role", "desk")
         lines_of(c, action="file_change", entry="change account anna", role="desk")
+        c.ctl("account", "password", "anna", "--generate")
+        self.assertEqual([line["entry"] for line in lines_of(c, action="file_password")], ["change account anna"])
         c.ctl("account", "remove", "anna")
         lines_of(c, action="file_change", entry="remove account anna")
         self.assertEqual(len(lines_of(c, action="file_change")), 3)
@@ -224,6 +226,13 @@ class AuditPageTest(ConsoleTest):
             self.assertEqual(row.count(kept), 1)
         [row] = self.search(b, merged, 1)
         self.assertIn(f"person {kept} · merged with {merged}", row)
+        c.events([{"ids": {"member": "m3", "phone": "13900000100"}}])
+        admin, keys = session_headers(c, "admin"), {"key": "member:m3", "to": "phone:13900000200"}
+        token = c.http("POST", "/v1/people/preview", {"action": "current", **keys}, None, admin).json["token"]
+        c.http("POST", "/v1/people/current", {**keys, "token": token, "reason": "new_number"}, None, admin)
+        b.click("Refresh")
+        self.assertNotIn("link-", self.search(b, "更换手机号", 1)[0])
+        self.assertIn("Sign in Failed", " ".join(self.search(b, "admin 登录 失败", 1)[0].split()))
         b.click("With reads")
         self.assertNotRegex(" ".join(self.search(b, "cashier1 summary", len(reads))), "(?i)phone|birth")
         b.see("only in identity graphs and previews")

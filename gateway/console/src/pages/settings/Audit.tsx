@@ -7,7 +7,7 @@ import { get } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad, useSettled } from '../../core/load';
 import { serverText } from '../../core/refusals';
-import { common, textOf, texts } from '../../core/texts';
+import { common, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Check } from '../../ui/fields';
@@ -15,7 +15,7 @@ import { Card } from '../../ui/layout';
 import { useSentence } from '../../ui/Sentence';
 import { Empty, Loaded, Loading, Notice, type Tone } from '../../ui/states';
 import { carriedOn, rowsOf } from './auditJobs';
-import { actions, detailsOf, isFound, type Line, outcomeOf, type Say } from './auditWords';
+import { actionOf, detailsOf, isFound, type Line, outcomeOf, type Say } from './auditWords';
 import { Pager, Search, TYPING_MS, useTrail } from './inputs';
 import { actorOf, words } from './words';
 
@@ -50,7 +50,7 @@ const timeCell = ({ time }: Line): JSX.Element => (
 
 const actionCell = (line: Line, say: Say): JSX.Element => (
   <div class="settings-text">
-    {textOf(actions, line.action)} <Badge tone={TONES[line.outcome] ?? 'bad'}>{outcomeOf(line)}</Badge>
+    {actionOf(line)} <Badge tone={TONES[line.outcome] ?? 'bad'}>{outcomeOf(line)}</Badge>
     <div class="muted small">{detailsOf(line, say)}</div>
   </div>
 );

@@ -19,6 +19,7 @@ export const actions = texts({
   sign_in: ['Sign in', '登录'],
   confirm: ['Confirm with the password', '验证登录密码'],
   file_change: ['Change a gateway’s file', '修改网关配置文件'],
+  file_password: ['Reset a password', '重置密码'],
   directory_set: ['Change settings', '修改设置'],
   directory_password: ['Change a password', '修改密码'],
   directory_resume: ['Resume restored access', '恢复账号和数据源'],
@@ -64,6 +65,7 @@ export const actions = texts({
   enrol_trial: ['Try an enrolment', '预检录入会员'],
   reveal: ['Reveal', '查看完整号码'],
   link: ['Link', '合并客户'],
+  current: ['Change the phone or e-mail', '更换手机号或邮箱'],
   unlink: ['Unlink', '拆分客户'],
   free: ['Free an identity', '解绑身份'],
   erase: ['Erase', '删除客户'],
@@ -171,6 +173,10 @@ const parts = texts({
   not_found: ['not found', '未找到'],
 });
 
+const isNewNumber = (line: Line): boolean => line.action === 'link' && line['reason'] === 'new_number';
+
+export const actionOf = (line: Line): string => textOf(actions, isNewNumber(line) ? 'current' : line.action);
+
 const IN_COLUMNS = ['time', 'name', 'fingerprint', 'source', 'action', 'outcome'];
 const LIMITS = ['fields', 'mask', 'write', 'watch', 'daily', 'budget', 'monthly'];
 
@@ -225,6 +231,7 @@ function detailOf(line: Line, key: string, say: Say): string {
   const value = line[key];
   const access = 'rights' in line ? accessOf(line, key, say) : undefined;
   if (access !== undefined) return access;
+  if (key === 'message' && isNewNumber(line)) return String(value).endsWith(' forced') ? parts.forced : '';
   if (key === 'by') return signInOf(line, String(value));
   if (key === 'result' && 'person' in line) return resultOf(line, String(value));
   if (key === 'is_new') return value ? parts.new_person : parts.known_person;
@@ -257,10 +264,13 @@ export const detailsOf = (line: Line, say: Say): string =>
     .filter(Boolean)
     .join(' · ');
 
-export const outcomeOf = ({ outcome }: Line): string => textOf(outcomes, outcome in outcomes ? outcome : 'FAILED');
+export function outcomeOf({ action, outcome }: Line): string {
+  const isWrongPassword = outcome === 'DENIED' && (action === 'sign_in' || action === 'confirm');
+  return textOf(outcomes, outcome in outcomes && !isWrongPassword ? outcome : 'FAILED');
+}
 
 const shownOf = (line: Line, say: Say): string =>
-  [actorOf(line.source, line.name), textOf(actions, line.action), outcomeOf(line), detailsOf(line, say)].join(' ');
+  [actorOf(line.source, line.name), actionOf(line), outcomeOf(line), detailsOf(line, say)].join(' ');
 
 /** Is each word of the search in the row, in either language, or among the line's own values? Case is ignored. */
 export function isFound(line: Line, search: string, say: Say): boolean {
