@@ -2,6 +2,7 @@
 import json
 import os
 import unittest
+from pathlib import Path
 
 from browser import ConsoleTest, session_headers
 from described import Described
@@ -171,7 +172,7 @@ class RoutesTest(DeskTest):
         self.send(row, {"ids": {"openid": "wxN", "phone": "13900000100"}, "traits": {"name": "新人"}},
                   {"ids": {"phone": "13900000100"}, "consent": {"marketing.sms": False}}, row)
         self.send({**row, "current": {"phone": "13900000100"}})
-        members = self.cluster.path_of("members.csv")
+        members = Path(self.cluster.folder, "members.csv")
         members.write_text("member,phone,name\nN1,13900000100,甲\n", "utf-8")
         self.cluster.ctl("import", str(members), "--guess", "--yes")
         self.assertEqual(self.person("member:N1")["current"], {"phone": "+8613900000200"})
@@ -207,7 +208,8 @@ class RoutesTest(DeskTest):
         self.change("member:D", "13900000501")
         self.send({"ids": {"phone": "13900000500"}, "counters": {"points": 4}})
         self.change("member:D", "13900000500", "same_person")
-        self.assertEqual((self.phones("member:D"), self.person("member:D")["counters"]), (["13900000500"], {"points": 4}))
+        self.assertEqual((self.phones("member:D"), self.person("member:D")["counters"]),
+                         (["13900000500"], {"points": 4}))
         self.send(card("X", "13900000501"))
         self.cluster.ctl("erase", "member:X", "--forever", "--yes")
         self.change("member:D", "13900000501", status=409)

@@ -227,7 +227,7 @@ class PersonExportPageTest(ConsoleTest):
         b.open("person", one_id)
         b.click("Export data…")
         b.see("are not in the file")
-        b.wait(lambda: "孙同号" in b.find("dialog").text, "the dialog names the other card")
+        b.wait(lambda: "孙同号" in b.find("dialog .person-briefs").text, "the dialog names the other card")
         with b.losing("POST", "/v1/people/export"):
             b.click("Download the data")
         b.find("dialog [role=alert]")
