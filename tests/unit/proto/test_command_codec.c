@@ -147,7 +147,7 @@ static void test_command_required_fields(void **state)
             refuse(f, c, "missing profile and identity");
         c = full_command(f, t);
         c.n_ids = 2;
-        if (!of_event && t != COMMAND_UNLINK && t != COMMAND_FREE)
+        if (!of_event && t != COMMAND_UNLINK && t != COMMAND_FREE && t != COMMAND_REFUSED)
             refuse(f, c, "too many identities for its type");
         c = full_command(f, t);
         c.expr = c.by = (struct bytes){0};
