@@ -21,8 +21,12 @@ int64_t timetable_period(const struct agenda *a, bool is_often)
 static int64_t period_of(const struct agenda_flow *f)
 {
     bool waits_minutes = false;
-    for (size_t i = 0; i < f->definition->n_steps; i++)
-        waits_minutes |= f->definition->steps[i].wait_minutes > 0;
+    for (size_t i = 0; i < f->definition->n_steps; i++) {
+        const uint32_t minutes = f->definition->steps[i].wait_minutes;
+        if (minutes > 0 && minutes < 60)
+            return (int64_t)f->agenda->day * 24 * 60 + f->agenda->second / 60 + 1;
+        waits_minutes |= minutes > 0;
+    }
     return timetable_period(f->agenda, waits_minutes);
 }
 

@@ -155,6 +155,13 @@ static void test_a_wait_in_hours_costs_one_in_five_minutes(void **state)
     assert_int_equal(count_listings(w, HOUR_MS), 12);
 }
 
+static void test_a_wait_under_an_hour_costs_one_in_a_minute(void **state)
+{
+    struct world *w = *state;
+    open_drawn(w, "{name: gift, wait: 1min, add: {points: 100}}");
+    assert_int_equal(count_listings(w, HOUR_MS), 60);
+}
+
 static void test_a_closed_step_is_left_out_until_it_opens(void **state)
 {
     struct world *w = *state;
@@ -258,6 +265,7 @@ int main(void)
         TEST(test_a_drawn_audience_is_never_drawn_again_and_a_doubtful_one_once),
         TEST(test_a_wait_in_days_costs_two_listings_after_each_midnight),
         TEST(test_a_wait_in_hours_costs_one_in_five_minutes),
+        TEST(test_a_wait_under_an_hour_costs_one_in_a_minute),
         TEST(test_a_closed_step_is_left_out_until_it_opens),
         TEST(test_records_bring_a_listing_soon_only_if_nobody_is_ready),
         TEST(test_it_does_not_end_on_a_listing_during_which_it_had_a_task),
