@@ -46,7 +46,21 @@ static void start_call(struct agenda_task *t, struct oneid_call *call, oneid_cb 
         fail(t, code, oneid_error_text());
 }
 
-/* NULL: the failure is not about the step's coupon, grant or tag, so the step is tried again. */
+/* Would a later message go out without this step's coupon? Its text may promise that coupon. */
+static bool may_be_announced(const struct automation *a, const struct automation_step *gift)
+{
+    for (const struct automation_step *s = gift; s < a->steps + a->n_steps; s++) {
+        bool needs_coupon = false;
+        for (size_t i = 0; s->send && i < s->send->n_values; i++)
+            needs_coupon |=
+                s->send->values[i].source == TEMPLATE_COUPON && !s->send->values[i].fallback;
+        if (s->post && !needs_coupon && template_may_name(s, gift))
+            return true;
+    }
+    return false;
+}
+
+/* NULL: the step is not skipped, but tried again. */
 static const char *reason_of_refused_gift(const struct agenda_task *t, const struct oneid_result *r)
 {
     const struct bytes text = bytes_of_str(oneid_result_text(r));
@@ -55,7 +69,12 @@ static const char *reason_of_refused_gift(const struct agenda_task *t, const str
     if (oneid_result_code(r) == ONEID_ERR_OVER_LIMIT ||
         clause_find(text, CODE(too_many_grants), NULL))
         return "over_limit";
-    return clause_find(text, CODE(coupon_kind_ended), NULL) ? "kind_ended" : NULL;
+    if (!clause_find(text, CODE(coupon_kind_ended), NULL))
+        return NULL;
+    if (!may_be_announced(&follower_of(t)->definition, t->due.step))
+        return "kind_ended";
+    follower_of(t)->ended_coupon = t->due.step->coupon;
+    return NULL;
 }
 
 static void record(struct agenda_task *t, oneid_cb cb);

@@ -287,22 +287,27 @@ bool campaign_tick(struct campaign *c, char reason[AGENDA_REASON_SIZE])
 }
 
 /* @log campaign_given_up: The gateway pauses a campaign that has not drawn its audience within a
- * day, whose account or channel is gone, or whose conditions the cluster refuses. Action: `oneidctl
- * campaign show NAME` has the reason. */
+ * day, whose account, channel or coupon is gone, or whose conditions the cluster refuses. Action:
+ * `oneidctl campaign show NAME` has the reason. */
 static void give_up(struct campaign *c, enum timetable_job job)
 {
     char reason[TEXT_SIZE] =
         CODED(campaign_pause_late, "it could not start within a day; resume it to start it now");
-    char why[AGENDA_REASON_SIZE];
+    char why[AGENDA_REASON_SIZE] = "";
     const struct automation_step *s = job == TIMETABLE_UNFIT ? find_lacking(c) : NULL;
     if (s)
         (void)snprintf(why, sizeof why, CODED(campaign_lacks_channel, "the channel '%s' is gone"),
                        s->post);
+    else if (job == TIMETABLE_UNFIT && c->follower->ended_coupon)
+        (void)snprintf(
+            why, sizeof why,
+            CODED(coupon_kind_ended, "coupon: the kind '%s' has ended; give another one"),
+            c->follower->ended_coupon);
     if (job == TIMETABLE_UNFIT)
         (void)snprintf(
             reason, sizeof reason,
             CODED_AROUND(campaign_pause_unfit, (1), "it no longer fits the cluster (%s); edit it"),
-            s ? why : c->follower->watch_error);
+            *why ? why : c->follower->watch_error);
     if (job == TIMETABLE_DRAW)
         (void)snprintf(reason, sizeof reason,
                        CODED(campaign_pause_sponsor, "its account is gone, or may no longer run "
@@ -330,6 +335,8 @@ enum timetable_job campaign_next_job(const struct campaign *c, msec_t wall_ms)
     const struct agenda *a = &c->runner->agenda;
     if (c->job != TIMETABLE_NONE || (f && (f->is_retired || !f->flow.definition)))
         return TIMETABLE_NONE;
+    if (is_active(c) && f && f->ended_coupon)
+        return a->now >= c->timetable.rest_ms ? TIMETABLE_UNFIT : TIMETABLE_NONE;
     if (is_active(c) && f && find_lacking(c))
         return c->n_lacking >= LACKING_MAX && a->now >= c->timetable.rest_ms ? TIMETABLE_UNFIT
                                                                              : TIMETABLE_NONE;

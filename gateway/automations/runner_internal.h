@@ -38,6 +38,7 @@ struct follower {
     bool is_resting, has_asked; /* no fetch, and none of those, before the next tick */
     char watch_error[AGENDA_REASON_SIZE], ask_error[AGENDA_REASON_SIZE]; /* "": none */
     bool is_stalled;
+    const char *ended_coupon; /* a kind for which people wait. It pauses a campaign */
 };
 
 struct runner {

@@ -138,7 +138,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct gathers *g = owner;
     struct grant *grant = gate_grant(g->tasks->gate, t->caller);
-    struct gather_start start = {.request = q, .grant = grant};
+    struct gather_start start = {.request = q, .grant = grant, .kinds = &g->kind_sync->kinds};
     struct router_key_name key = {0};
     _Static_assert((int)KEY_NAME_MAX <= (int)NAME_MAX_LEN, "an author travels as a name");
     if (stops_at_kinds(g, t, q))

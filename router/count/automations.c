@@ -236,6 +236,37 @@ enum error_code gather_check_kinds(const struct request *q, struct coupon_kinds 
     return rc;
 }
 
+/* The least number of days from the entry to the step. */
+static int32_t days_before(const struct automation *a, const struct automation_step *step)
+{
+    int64_t days = 0, minutes = 0;
+    for (const struct automation_step *s = a->steps; s <= step; s++) {
+        const bool is_on_way = !s->within || step < s->within->end;
+        days += is_on_way ? s->wait_days : 0;
+        minutes += is_on_way ? s->wait_minutes : 0;
+    }
+    return (int32_t)(days + minutes / (24 * 60));
+}
+
+enum error_code automations_check_coupons(struct gather *g, const struct automation *a, int32_t day)
+{
+    for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
+        const Oneid__V1__CouponKind *k =
+            s->coupon ? coupon_kinds_by_name(g->kinds, bytes_of_str(s->coupon)) : NULL;
+        const int32_t due = day + days_before(a, s);
+        if (!k || !coupon_kind_has_ended(k, due))
+            continue;
+        if (check_kind(s->coupon, g->kinds, clock_day_of_ms(g->time_ms), &g->err) == ERR_OK)
+            (void)error_set(&g->err, ERR_INVALID,
+                            CODED(coupon_kind_too_early,
+                                  "coupon: the kind '%s' is valid until %s, but the step comes on "
+                                  "%s or later; give another one"),
+                            s->coupon, iso_time_date(k->last_day).text, iso_time_date(due).text);
+        return error_wrap(&g->err, CODED(in_step, "step '%s'"), s->name);
+    }
+    return ERR_OK;
+}
+
 /* It leaves out a name that does not fit. */
 static void list_name(char *names, size_t size, const char *name)
 {
@@ -449,7 +480,10 @@ static enum error_code define(struct gather *g, Oneid__V1__Automation *stored)
         stored->created_ms = stored->edited_ms;
         stored->begun = a.is_from_start;
     }
-    if (compile(g, stored) != ERR_OK)
+    int32_t first = clock_day_of_ms(stored->created_ms), starts;
+    if (a.starts && clock_parse_date(a.starts, &starts) == 0 && starts > first)
+        first = starts;
+    if (compile(g, stored) != ERR_OK || (is_changed && automations_check_coupons(g, &a, first)))
         return g->err.code;
     return is_changed ? automation_check_posts(&a, g->catalogue->rules, &g->err) : ERR_OK;
 }

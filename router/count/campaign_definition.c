@@ -3,6 +3,7 @@
 
 #include <automation/automation.h>
 #include <base/arena_must.h>
+#include <base/order.h>
 #include <base/text.h>
 #include <cluster/levels.h>
 #include <cluster/rules.h>
@@ -150,6 +151,7 @@ static enum error_code write_out(struct gather *g, const struct catalogue *c, co
     if (!*text)
         return ERR_OK;
     if (expr_parse_in(written, &scope, &g->arena, &e, &g->err) != ERR_OK ||
+        catalogue_check(c, e, &g->err) != ERR_OK ||
         (!expr_walk(e, &plain) &&
          catalogue_expand_at_level(c, written, bytes_of(NULL, 0), &g->arena, &written, &g->err)))
         return error_wrap(&g->err, "%s", key);
@@ -269,6 +271,18 @@ Oneid__V1__Campaign *campaign_definition_write_out(struct gather *g, const Oneid
     return automations_check_campaign(g, &a) == ERR_OK ? plain : NULL;
 }
 
+static int32_t entry_day(const struct gather *g, const Oneid__V1__Campaign *c)
+{
+    return clock_day_of_ms(c->started_ms ? c->started_ms : max_i64(c->at_ms, g->time_ms));
+}
+
+bool campaign_definition_has_coupons(struct gather *g, const Oneid__V1__Campaign *c)
+{
+    struct automation a;
+    return parse_stored(g, c, &a) == ERR_OK &&
+           automations_check_coupons(g, &a, entry_day(g, c)) == ERR_OK;
+}
+
 /* NULL: the change has a mistake, for which it gets its own refusal. */
 static struct catalogue *catalogue_after(struct gather *g, const struct command *change)
 {
@@ -371,6 +385,7 @@ Oneid__V1__Campaign *campaign_definition_plan(struct gather *g, struct bytes tex
                                .text = campaign_text(&g->arena, a.text),
                                .audience = has_begun ? old->audience : audience_of(g, &a, scope)};
     if (set_start(g, &a, old, c) != ERR_OK || !campaign_definition_write_out(g, c) ||
+        automations_check_coupons(g, &a, entry_day(g, has_begun ? old : c)) != ERR_OK ||
         automation_check_posts(&a, g->catalogue->rules, &g->err) != ERR_OK)
         return NULL;
     if (old ? old->is_limited : is_limited)

@@ -152,15 +152,16 @@ static enum error_code join_skips(struct gather *g, const Oneid__V1__Campaign *o
     return rc;
 }
 
-/* The schema may have lost a field since the definition. A start also fixes its meaning. */
+/* A field or a coupon may be gone since the definition. A start also fixes its meaning. */
 static enum error_code check_stored(struct gather *g, const Oneid__V1__Campaign *old)
 {
     Oneid__V1__CampaignChange *c = &g->campaign->change;
     if (old->state == CAMPAIGN_DRAFT || old->state == CAMPAIGN_ENDED)
         return ERR_OK;
     Oneid__V1__Campaign *plain = campaign_definition_write_out(g, old);
+    const bool fits = plain && (old->started_ms || campaign_definition_has_coupons(g, old));
     const struct error why = g->err;
-    if (!plain)
+    if (!fits)
         return error_set(
             &g->err, ERR_CONFLICT,
             CODED_AROUND(campaign_pause_unfit, (1), "it no longer fits the cluster (%s); edit it"),
@@ -270,6 +271,14 @@ static void take_guarded(struct gather *g, const struct reply *r, msec_t now,
         sending_fail(g, g->err.code, fx);
     } else if (page->more) {
         ask_guarded(g, page->cursor, now, fx);
+    } else if (guard->n > 0 && g->type == REQUEST_SEGMENT_DROP) {
+        sending_fail(
+            g,
+            error_set(&g->err, ERR_CONFLICT,
+                      CODED(segment_in_campaigns,
+                            "campaigns use this segment (%zu: %s); edit or end them first"),
+                      guard->n, guard->names),
+            fx);
     } else if (guard->n > 0) {
         sending_fail(
             g,

@@ -33,5 +33,7 @@ Oneid__V1__Campaign *campaign_definition_plan(struct gather *g, struct bytes tex
                                               const Oneid__V1__Campaign *old, bool is_limited);
 /* The `text` and `audience` with which it would start now. NULL: it does not fit the catalogue. */
 Oneid__V1__Campaign *campaign_definition_write_out(struct gather *g, const Oneid__V1__Campaign *c);
+/* Could each step give its coupon, if it started at its time or now? */
+bool campaign_definition_has_coupons(struct gather *g, const Oneid__V1__Campaign *c);
 
 #endif

@@ -65,6 +65,7 @@ struct gather {
     struct crossings crossings; /* of all shards, as they were read */
     int64_t now;                /* for the commands */
     msec_t time_ms;             /* the cluster's, at the start */
+    struct coupon_kinds *kinds; /* the router's; may be NULL */
     uint64_t listing;           /* of this query's pages; 0: none */
     bool is_new;                /* it has not begun: the shards are asked to hold it */
     unsigned n_holds;           /* that failed because of a merge in flight */
@@ -157,6 +158,9 @@ enum error_code automations_plan(struct gather *g);
  */
 struct automation;
 enum error_code automations_check_campaign(struct gather *g, struct automation *a);
+/* Can each step give its coupon to a person who enters on `day`? Errors in `g->err`. */
+enum error_code automations_check_coupons(struct gather *g, const struct automation *a,
+                                          int32_t day);
 /* Answers AUTOMATIONS and AUTOMATION_CHECK. */
 enum error_code automations_list(struct gather *g);
 /* Shard 0 knows an automation's conditions, but not its changes and its `params`. */

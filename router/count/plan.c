@@ -300,6 +300,7 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     c->today = s->today;
     g->now = s->now;
     g->time_ms = s->time_ms;
+    g->kinds = s->kinds;
     g->given_cursor = arena_copy(&g->arena, r->cursor);
     copy_arguments(&g->arena, *r, c);
     c->within = grant_within(g->grant);

@@ -57,7 +57,8 @@ class CampaignEditsTest(unittest.TestCase):
         self.call("POST", f"{path}/pause")
         self.call("PUT", path, definition | {"at": "now"})
         self.assertEqual(self.call("GET", path)["definition"], definition | {"at": "now"})
-        self.assertIn("campaigns need it (1: follows)", self.refusal("DELETE", "segments/old", None, 409))
+        self.assertEqual(self.refusal("DELETE", "segments/old", None, 409),
+                         "campaigns use this segment (1: follows); edit or end them first")
         c.ctl("segment", "define", "old", "twice >= 6")
         c.ctl("trait", "define", "twice", "age")
         c.ctl("segment", "define", "even", "age = 6 or age = 8")

@@ -166,6 +166,63 @@ class ChangeTest(ClockCase):
                          ["the campaign off_later still gives it: edit or end it"])
         self.assertEqual(c.http("DELETE", "/v1/coupon-kinds/off2").json["campaigns"], ["off2_later"])
 
+    def kind(self, name, **valid):
+        self.cluster.ctl("coupon", "define", name, "-", *PATIENT,
+                         data=json.dumps({"title": name, "off": 5, "valid": valid}))
+
+    def trial(self, kind, name, definition):
+        return self.cluster.ctl(kind, "define", name, "-", "--dry-run", *PATIENT, data=json.dumps(definition),
+                                check=False)
+
+    def test_no_message_follows_a_coupon_that_has_ended(self):
+        c = self.start()
+        gift, tell = {"name": "gift", "coupon": "off"}, {"name": "tell", "post": "sms", "service": True}
+        self.kind("off", days=7)
+        self.kind("other", days=7)
+        c.launch("waits", "true", [gift, tell], self.in_an_hour())
+        c.launch("runs", "true", [gift | {"wait": "1d"}, tell])
+        c.launch("silent", "true", [gift | {"wait": "1d"}, MARK])
+        c.define("always", "tag(new)", [gift, tell])
+        for name in ("runs", "silent"):
+            c.wait_taken(name, "entry", 2)
+        c.ctl("coupon", "end", "off", *PATIENT)
+        ended = "the kind 'off' has ended"
+        c.wait(lambda: ended in self.trial("campaign", "x", {"audience": "true", "steps": [gift]}).stderr,
+               "the router knows of the end")
+        self.travel(hours=13)
+        for name in ("waits", "runs"):
+            self.assertIn(ended, c.wait_state(name, "paused")["reason"])
+        self.assertIn(ended, c.ctl("campaign", "resume", "waits", *PATIENT, check=False).stderr)
+        c.wait_state("silent", "ended")
+        c.send(["member:a"], tags=["new"])
+        c.wait(lambda: ended in c.ctl("check", "--quick", check=False).stdout, "the automation waits")
+        self.assertEqual((c.taken("waits", "entry"), c.total("count(campaign_step where step = tell)"),
+                          c.records("always")), (0, 0, 0))
+
+        other = gift | {"coupon": "other"}
+        c.launch("runs", "true", [other | {"wait": "1d"}, tell])
+        c.ctl("campaign", "resume", "runs", *PATIENT)
+        c.define("always", "tag(new)", [other, tell])
+        c.wait_taken("runs", "tell", 2)
+        c.wait_records("always", 2)
+
+    def test_a_step_that_comes_after_its_coupons_last_day_is_refused(self):
+        c = self.start()
+        self.kind("march", **{"from": "2027-03-01", "until": "2027-03-05"})
+        gift = {"name": "gift", "coupon": "march"}
+        late = "step 'gift': coupon: the kind 'march' is valid until 2027-03-05, but the step comes on 2027-03-06"
+        fork = {"name": "fork", "wait": "48h", "branch": "true", "then": [MARK | {"wait": "9d"}]}
+        for kind, definition in (("campaign", {"audience": "true", "at": "2027-03-06T10:00", "steps": [gift]}),
+                                 ("campaign", {"audience": "true", "at": "now", "steps": [fork, gift | {"wait": "3d"}]}),
+                                 ("automation", {"when": "true", "from": "start", "starts": "2027-03-06",
+                                                 "steps": [gift]})):
+            self.assertIn(late, self.trial(kind, "late", definition).stderr)
+        steps = [fork, gift | {"wait": "2d"}]
+        c.launch("fits", "true", steps)
+        c.wait_taken("fits", "entry", 2)
+        self.travel(days=3)
+        c.launch("fits", "true", [*steps, LATER])  # its waits count from its start
+
     def test_an_ended_automation_gets_final_figures_after_a_restart(self):
         c = self.start()
         c.define("welcome", "true", [MARK])

@@ -96,6 +96,7 @@ struct gather_start {
     shard_id fetch_from; /* the shard to fetch the catalogue from; 0 if there is a request */
     shard_id n_shards;
     const struct cluster_map *map; /* kept; may be NULL if no shard has split */
+    struct coupon_kinds *kinds;    /* kept; may be NULL */
     int32_t today;
     int64_t now;      /* as in struct moment */
     msec_t time_ms;   /* the cluster's */
@@ -103,7 +104,6 @@ struct gather_start {
     msec_t deadline_ms; /* monotonic */
 };
 
-struct coupon_kinds;
 /* For AUTOMATION_DEFINE and AUTOMATION_CHECK: can the steps give their kinds of coupon? Other
  * mistakes are left to the gather. ERR_UNKNOWN_NAME, ERR_INVALID. */
 enum error_code gather_check_kinds(const struct request *q, struct coupon_kinds *kinds,
