@@ -79,10 +79,19 @@ static bool is_in_condition(struct search *s, struct bytes text)
     return !s->used->key && spelling_has_segment(text, is_wanted, s);
 }
 
-/* `key` is that of `v`. A step's `send` is a name, or a copy that has one. */
+/* `key` is that of `v`. A step's `send` is a name, or a copy that has one. A draft's `form` is JSON
+ * in a text, and has a gift as {kind, name}. */
 static bool is_in_value(struct search *s, const char *key, json_t *v)
 {
+    if (strcmp(key, "form") == 0 && json_is_string(v)) {
+        json_t *form = json_loads(json_string_value(v), 0, NULL);
+        const bool is = is_in_value(s, "", form);
+        json_decref(form);
+        return is;
+    }
     const struct used *u = s->used;
+    if (!*key && json_is_string(json_object_get(v, "kind")))
+        key = json_string_value(json_object_get(v, "kind"));
     const char *text = json_string_value(json_is_object(v) ? json_object_get(v, "name") : v);
     if (text && (u->key ? (strcmp(key, u->key) == 0 || strcmp(key, u->other_key) == 0) &&
                               strcmp(text, s->name) == 0
