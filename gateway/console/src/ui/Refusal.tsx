@@ -1,5 +1,6 @@
 /** Why a form's action has failed: an error at a field, a conflict with both sides, or any other failure. */
 import { createContext, type JSX } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
 import { Conflict, FieldError } from '../core/saving';
 import { common, texts } from '../core/texts';
 import { Table } from './data';
@@ -45,7 +46,12 @@ function Sides({ conflict, run }: { conflict: Conflict; run: () => void }): JSX.
 
 /** Only its own button replaces the other version, so a double click on Save cannot. */
 export function Refusal({ error, run }: { error?: Error; run: () => void }): JSX.Element | null {
-  if (error instanceof Conflict) return <Sides conflict={error} run={run} />;
-  if (error instanceof FieldError) return <Notice tone="bad">{t.check(error.label)}</Notice>;
-  return error ? <Failure error={error} /> : null;
+  const ref = useRef<HTMLDivElement>(null);
+  useEffect(() => void ref.current?.scrollIntoView({ block: 'nearest' }), [error]);
+  if (!error) return null;
+  const said =
+    error instanceof Conflict ? <Sides conflict={error} run={run} />
+    : error instanceof FieldError ? <Notice tone="bad">{t.check(error.label)}</Notice>
+    : <Failure error={error} />;
+  return <div ref={ref} class="refusal">{said}</div>;
 }

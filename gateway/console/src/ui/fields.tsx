@@ -1,6 +1,10 @@
 /** Inputs with their labels. */
-import type { JSX } from 'preact';
+import type { JSX, TargetedEvent } from 'preact';
+import { useState } from 'preact/hooks';
+import { texts } from '../core/texts';
 import { Field } from './controls';
+
+const t = texts({ form: ['This is not in the right form.', '格式不正确。'] });
 
 export type Choices = [value: string, text: string][];
 
@@ -25,9 +29,18 @@ interface EntryProps extends Bound<string> {
 export function Entry({ label, hint, fault, type, onChange, ...rest }: EntryProps): JSX.Element {
   // Preact's types take no union as an input's type.
   const typed: object = { type, min: type === 'number' ? 0 : undefined };
+  const [misfit, setMisfit] = useState<string>();
+  // The browser's own message is in the browser's language, and hides the hint that has the rule.
+  const onInvalid = (event: TargetedEvent<HTMLInputElement>): void => {
+    if (!event.currentTarget.validity.patternMismatch) return;
+    event.preventDefault();
+    event.currentTarget.focus();
+    setMisfit(rest.value);
+  };
   return (
-    <Field {...{ label, hint, fault }}>
+    <Field {...{ label, hint }} fault={fault ?? (misfit === rest.value ? t.form : undefined)}>
       <input
+        onInvalid={onInvalid}
         autocomplete="off"
         autocapitalize="none"
         spellcheck={false}
