@@ -26,6 +26,7 @@ const ON_PAGES = texts({
   automations_held: ['After a restore, no step runs until your operator ends the hold.', '数据恢复后自动化已挂起，运维人员解除后才会继续。'],
   change_needs_convert: ['the stored values must be converted first: $1', '须先转换已有的值：$1'],
   coupon_kind_expected: ['there is no such coupon', '没有这种优惠券'],
+  segment_in_campaigns: ['campaigns use this audience; edit or end them first', '有活动正在使用该人群，请先修改或结束这些活动'],
   import_id_unknown: ['there is no such import', '没有该导入记录'],
   as_of_out_of_range: ['the time of the export is in the future, or too early', '导出时间晚于现在，或过于久远'],
   as_of_needs_key: ['the time of the export dates only balances, and orders with a number', '导出时间只适用于余额和带订单号的订单'],
