@@ -213,7 +213,7 @@ class ChangeTest(ClockCase):
         late = "step 'gift': coupon: the kind 'march' is valid until 2027-03-05, but the step comes on 2027-03-06"
         fork = {"name": "fork", "wait": "48h", "branch": "true", "then": [MARK | {"wait": "9d"}]}
         for kind, definition in (("campaign", {"audience": "true", "at": "2027-03-06T10:00", "steps": [gift]}),
-                                 ("campaign", {"audience": "true", "at": "now", "steps": [fork, gift | {"wait": "3d"}]}),
+                                 ("campaign", {"audience": "true", "steps": [fork, gift | {"wait": "3d"}]}),
                                  ("automation", {"when": "true", "from": "start", "starts": "2027-03-06",
                                                  "steps": [gift]})):
             self.assertIn(late, self.trial(kind, "late", definition).stderr)

@@ -185,7 +185,7 @@ class CampaignTest(ConsoleTest):
 
     def edit(self, b):
         before = json.dumps(self.shown()["definition"])
-        for button in ("编辑", "检查并启动…", "定时启动"):
+        for button in ("编辑", "检查并保存…", "定时启动"):
             b.click(button)
         b.see("各步骤人数")
         self.assertEqual(json.dumps(self.shown()["definition"]), before)

@@ -260,7 +260,7 @@ class CampaignTest(CouponsCase):
         self.define("nov11", {"title": "双11券", "off": 20, "valid": {"from": str(day), "until": str(day)},
                               "claim": {"each": 1}})
         admin = session_headers(c, "admin")
-        for name, dates in (("early", {}), ("late", {"starts": str(late), "ends": str(late)})):
+        for name, dates in (("early", {}), ("late", {"starts": str(day), "ends": str(late)})):
             definition = {"when": "points > 0", "from": "start", **dates,
                           "steps": [{"name": "gift", "coupon": "nov11"}]}
             answer = c.http("PUT", f"/v1/automations/{name}", definition, None, admin)
@@ -284,18 +284,12 @@ class CampaignTest(CouponsCase):
 
         b.open("automations", "edit", "late")
         b.click("gift")
-        warning = f"最早在 {late} 执行，已过“双11券”的有效期"
-        b.see(f"“双11券”有效期：{day}", "已领过的会员仍会再得一张", warning)
-        b.click("检查并保存…")
-        b.wait(lambda: b.text().count(warning) == 2, "the dry run warns too")
-        b.click("取消")
-        b.click("进入条件")
-        b.set_date("开始日期", day)
-        b.click("gift")
-        b.see("“双11券”有效期")
-        b.wait(lambda: "已过“双11券”" not in b.text(), "the last day is in time")
+        b.see(f"“双11券”有效期：{day}", "已领过的会员仍会再得一张")
         b.click("先等待")
-        b.see(warning)
+        b.click("检查并保存…")
+        b.see(f"该优惠券的有效期至 {day}，但此步骤最早在")
+        b.click("取消")
+        self.assertIn("有效期至", b.find("[role=group]", "gift").text)
 
         b = self.browser("marketer", language="zh")
         b.open("automations", "edit", "early")

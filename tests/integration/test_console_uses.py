@@ -123,6 +123,13 @@ class UsesTest(UsesCase):
                          {"uses": [], "more": False, "hidden": True})
         self.assertEqual(self.call("GET", "uses/coupon-kinds", "off20", **signed_in("shop")).status, 403)
 
+        form = {"when": 'segment("vip 会员")', "steps": [{"changes": [{"kind": "coupon", "name": "mug"}]},
+                                                       {"changes": [{"kind": "tag", "name": "off20"}], "send": "t"}]}
+        self.put("campaigns", "half", {"audience": "false", "steps": [], "form": json.dumps(form, ensure_ascii=False)})
+        self.assertEqual(["half" in names(*used) for used in (("segments", "vip 会员"), ("coupon-kinds", "mug"),
+                                                              ("templates", "t"), ("coupon-kinds", "off20"))],
+                         [True, True, True, False])
+
         for i in range(100):
             self.put("campaigns", f"d{i}", {"audience": "true", "steps": STEPS[:1]})
         many = self.uses("coupon-kinds", "off20")
@@ -181,6 +188,35 @@ class FormsTest(UsesCase):
         self.save(b)
         b.wait(lambda: any(at == label and words in text for at, text in b.script(FAULT)), f"{label}: {words}")
 
+    def test_a_scheduled_campaign_keeps_its_audience_and_its_time(self):
+        definition = {"title": "Winter", "audience": 'segment("vip 会员")', "at": LATER, "steps": STEPS}
+        self.put("campaigns", "k139", definition)
+        b = self.browser("admin", size=(1280, 600))
+        b.open("audiences", "saved", "vip 会员")
+        b.click("Delete")
+        b.see("Winter")
+        self.save(b, "Delete")
+        b.see("use this audience; edit or end them first")
+        self.assertNotIn("k139", b.text())
+        b.click("Cancel")
+
+        b.open("campaigns", "edit", "k139")
+        b.fill("Name", "Mine")
+        b.click("Check and save…")
+        b.find("button", "Schedule it")
+        self.put("campaigns", "k139", definition | {"title": "Theirs", "control": 20})
+        b.click("Schedule it")
+        button = b.find("button", "Replace it with mine")
+        b.wait(lambda: b.script("const r = arguments[0].getBoundingClientRect();"
+                                "return document.elementFromPoint(r.x + 9, r.y + 9) === arguments[0]", button),
+               "the conflict is in view")
+        b.click("Cancel")
+        b.click("Unschedule…")
+        b.see("will not start until you schedule it again")
+        b.click("Save as a draft")
+        b.click("Replace it with mine")
+        b.see("This is a draft")
+
     def test_a_coupon_is_refused_at_its_fields(self):
         blank = self.call("PUT", "coupon-kinds", "blank", {**OFF20, "title": " \u3000"})
         self.assertEqual((blank.status, b"only spaces" in blank.body), (400, True))
@@ -203,6 +239,8 @@ class FormsTest(UsesCase):
         self.refused(b, "Last day", "has passed")
         b.set_date("Last day", TODAY + datetime.timedelta(days=3))
         b.click("Members can claim it")
+        b.fill("Code", "双11")
+        self.refused(b, "Code", "not in the right form")
         b.fill("Code", "off20")
         self.refused(b, "Code", "Another coupon has this code")
         b.fill("Code", "big")

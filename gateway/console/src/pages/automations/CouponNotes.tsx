@@ -7,7 +7,6 @@ import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
 import { sentences, texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
-import { Notice } from '../../ui/states';
 import { couponOf, type Draft, partsOf } from './draft';
 import { allSteps, wayTo } from './tree';
 
@@ -18,11 +17,6 @@ const t = texts({
     'Its limit is on claims, so members who have claimed one get another. ' +
       'The audience, or “Only for some members”, can leave them out.',
     '每人限领只限制领取，已领过的会员仍会再得一张。可在人群条件或“仅对部分会员执行”中排除他们。',
-  ],
-  late: [
-    (title: string, day: string) =>
-      `This step comes on ${day} or later, after the last day of “${title}”. It will be skipped, and give nothing.`,
-    (title: string, day: string) => `此步骤最早在 ${day} 执行，已过“${title}”的有效期，届时会被跳过，不会发券。`,
   ],
   outside: [
     (title: string, days: string) =>
@@ -54,13 +48,7 @@ export function CouponNotes({ plan, id }: { plan: Draft; id: string }): JSX.Elem
   const kind = useKind(plan, id);
   if (!kind) return null;
   const { title, valid, claim } = kind.definition;
-  const day = dayOf(plan, id);
-  return (
-    <>
-      <p class="muted small">{sentences(t.valid(title, validityOf(valid)), claim?.each && t.each)}</p>
-      {valid.until && day > valid.until && <Notice tone="warn">{t.late(title, day)}</Notice>}
-    </>
-  );
+  return <p class="muted small">{sentences(t.valid(title, validityOf(valid)), claim?.each && t.each)}</p>;
 }
 
 interface EffectProps {

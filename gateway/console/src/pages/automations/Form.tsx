@@ -30,6 +30,8 @@ const t = texts({
   start: ['Check and start…', '检查并启动…'],
   save: ['Check and save…', '检查并保存…'],
   keep: ['Save as a draft', '存为草稿'],
+  unschedule: ['Unschedule…', '取消定时…'],
+  stays: ['It becomes a draft, and will not start until you schedule it again.', '活动将变为草稿，重新定时之前不会启动。'],
   campaign: ['New campaign', '新建活动'],
   unfinished: ['Something is missing', '还有内容需要完善'],
   journey: ['Journey', '流程'],
@@ -62,6 +64,7 @@ export function Form(props: RenderableProps<Props>): JSX.Element {
   const editing = useEditing(start, stored, hasBegun, names);
   const [refusal, setRefusal] = useState<Misfit>();
   const [isChecking, setChecking] = useState(false);
+  const [isAsking, setAsking] = useState(false);
   const [open, setOpen] = useState(ENTRY);
   /** Where the choice of a new step stands. Absent: at the end. */
   const [place, setPlace] = useState<{ key: string; index: number }>();
@@ -87,6 +90,7 @@ export function Form(props: RenderableProps<Props>): JSX.Element {
     setChecking(!(await editing.hasArrived(definitionOf(whole))));
   });
   const keep = useAction(async () => {
+    setAsking(false);
     if (!draft.title.trim()) return setChecking(true);
     const isWhole = faultsOf(draft, [], [], draft.at).length === 0;
     const unfinished = (error?: unknown): Promise<void> => {
@@ -147,10 +151,12 @@ export function Form(props: RenderableProps<Props>): JSX.Element {
     if (refusedAt(id)) return <p class="field-fault small">{refusedAt(id)}</p>;
     return fault ? <div><Badge tone="warn">{fault}</Badge></div> : undefined;
   };
+  const isScheduled = !!editing.opened?.definition.at;
+  const [keepText, onKeep] = isScheduled ? [t.unschedule, () => setAsking(true)] : [t.keep, keep.run];
   const actions = (
     <>
-      {kind === 'campaigns' && !hasBegun && <Button busy={keep.isBusy} onClick={keep.run}>{t.keep}</Button>}
-      <Button kind="primary" icon={Play} onClick={check.run}>{hasBegun ? t.save : t.start}</Button>
+      {kind === 'campaigns' && !hasBegun && <Button busy={keep.isBusy} onClick={onKeep}>{keepText}</Button>}
+      <Button kind="primary" icon={Play} onClick={check.run}>{hasBegun || isScheduled ? t.save : t.start}</Button>
     </>
   );
   const title =
@@ -166,6 +172,11 @@ export function Form(props: RenderableProps<Props>): JSX.Element {
       <Journey {...{ draft, open, panel, gapOf }} title={t.journey} hint={sentences(t.hint, hasBegun && t.fixed)}
         onOpen={setOpen} noteOf={(id, lane) => !lane && faultOf(id)}
         messageOf={({ send }) => templates.find(({ name }) => name === send)?.definition.text} />
+      {isAsking && (
+        <Dialog title={t.keep} confirm={{ text: t.keep, run: keep.run }} onClose={() => setAsking(false)}>
+          <p>{t.stays}</p>
+        </Dialog>
+      )}
       {isChecking && faults.length > 0 && (
         <Dialog title={t.unfinished} onClose={close}>
           <Notice tone="warn">{faults.map((fault) => <p key={fault}>{fault}</p>)}</Notice>

@@ -23,6 +23,10 @@ const t = texts({
   open: ['Open it', '去处理'],
   rest: [(n: string) => `${n} more have paused themselves.`, (n: string) => `另有 ${n} 个已自动暂停。`],
   spent: ['Its budget covers no further gift. Raise it, and then resume.', '优惠券或积分预算已不足。请先提高预算，再恢复运行。'],
+  coupon: [
+    'One of its coupons has ended, or ends too early. Choose another, then resume.',
+    '优惠券已停发或来不及发放。请改选其他优惠券，再恢复运行。',
+  ],
   braked: [
     'More members would enter than its brake allows in a day. When you resume it, you can leave them out.',
     '当日进入人数已达上限。恢复运行时，可以排除正在等待的会员。',
@@ -55,6 +59,7 @@ export function reasonText({ reason, reason_parts: parts }: Row): string {
   const [channel, code] = argsOf(parts, 'provider_pause') ?? [];
   if (channel && code) return t.refuses(channel, reasonName(code));
   if (hasCode(parts, 'budget_pause_figures')) return t.spent;
+  if (hasCode(parts, 'coupon_kind_ended', 'coupon_kind_too_early')) return t.coupon;
   return hasCode(parts, 'brake_pause_figures') ? t.braked : serverText(reason, parts);
 }
 

@@ -37,6 +37,10 @@ const t = texts({
   post_needs_consent: ['Choose the consent that it needs, or mark it as a service notice.', '请选择“所需授权”，或将它标为服务通知。'],
   coupon_kind_expected: ['This coupon does not exist. Choose another.', '没有这种优惠券，请另选一种。'],
   coupon_kind_ended: ['This coupon has ended. Choose another.', '该优惠券已结束发放，请选择另一种。'],
+  coupon_kind_too_early: [
+    'The coupon is valid until $2, but this step comes on $3 or later. Choose another coupon, or an earlier time.',
+    '该优惠券的有效期至 $2，但此步骤最早在 $3 执行。请改选其他优惠券，或提前时间。',
+  ],
   grant_not_declared: ['This level or card does not exist. Choose another.', '没有这个等级或会员卡，请另选一个。'],
   no_such_template: ['The template “$1” was deleted. Choose another.', '模板“$1”已被删除，请另选一个。'],
   run_lacks_coupon: ['The template names a coupon, but no earlier step gives one.', '模板用到了优惠券，但前面的步骤没有发券。'],

@@ -32,7 +32,7 @@ const t = texts({
   title: ['Title', '券名'],
   titleHint: ['Members read it.', '会员会看到这个名称。'],
   name: ['Code', '编号'],
-  nameHint: ['For tills and automations: a to z, digits and _.', '供收银和自动化引用，可用小写字母、数字和下划线。'],
+  nameHint: ['For tills and automations: a to z first, then also digits and _.', '供收银和自动化引用，以小写字母开头，可含数字和下划线。'],
   text: ['Terms (optional)', '使用说明（选填）'],
   worth: ['Benefit', '优惠方式'],
   off: ['Amount off', '减免金额'],

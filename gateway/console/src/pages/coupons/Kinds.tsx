@@ -36,7 +36,11 @@ const t = texts({
     'Nobody can get or claim it any more, and this cannot be undone. Coupons that were issued stay valid.',
     '停发后不能再发放或领取，且无法恢复。已发出的券仍可正常使用。',
   ],
-  skipped: ['They will give no coupon, and send no message about it.', '它们将不再发券，也不会发送提到该券的消息。'],
+  skipped: [
+    'They will give it no more. A scheduled campaign will pause at its start. ' +
+      'Elsewhere the step is skipped, but members wait there if a later message could promise the coupon.',
+    '它们将不再发这张券。待开始的活动到时会自动暂停；其余的跳过发券步骤，但如果后面的消息可能提到该券，会员会停在这一步，等您换券。',
+  ],
 });
 
 function EndDialog({ kind, onClose }: { kind: Kind; onClose: () => void }): JSX.Element {

@@ -1,6 +1,6 @@
 /** Warns of the steps whose coupon has ended, or whose template or channel is gone. */
 import type { JSX } from 'preact';
-import { readKinds } from '../../core/kinds';
+import { canBeGiven, readKinds } from '../../core/kinds';
 import { useLoad } from '../../core/load';
 import { texts } from '../../core/texts';
 import { Notice } from '../../ui/states';
@@ -9,8 +9,8 @@ import type { Messaging } from './answers';
 
 const t = texts({
   coupon: [
-    (title: string) => `The coupon “${title}” has ended, so nobody gets it or a message about it. Choose another.`,
-    (title: string) => `优惠券“${title}”已停发，不会再发放，提到它的消息也不会发出。请改选其他优惠券。`,
+    (title: string) => `The coupon “${title}” has ended, so nobody gets it, and messages may wait. Choose another.`,
+    (title: string) => `优惠券“${title}”已停发或到期，不会再发放，后续消息也可能因此暂不发送。请改选其他优惠券。`,
   ],
   template: [
     (name: string) => `The template “${name}” is gone. Its saved text is still sent, but an edit needs another one.`,
@@ -32,7 +32,7 @@ export function Gone({ steps, templates, channels }: Messaging & { steps: StepDr
     if (channel && !channels.some(({ name }) => name === channel)) return t.channel(channel);
     return send && !template ? t.template(send) : [];
   });
-  const ended = kinds.filter((kind) => kind.ended && given.includes(kind.name));
+  const ended = kinds.filter((kind) => !canBeGiven(kind) && given.includes(kind.name));
   const all = new Set([...ended.map(({ definition }) => t.coupon(definition.title)), ...ofMessages]);
   return <>{[...all].map((text) => <Notice key={text} tone="warn">{text}</Notice>)}</>;
 }
