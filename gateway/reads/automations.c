@@ -58,11 +58,9 @@ static void define(void *ctx, struct exchange *x)
         return;
     }
     const struct cluster_config *config = stored_join_file(exchange_gateway(x), arena);
-    if (a->query.dry_run)
-        review_start_dry_run(&r, arena, &d, config);
-    else
-        review_start_define(&r, arena, &d, config, a->query.leave_out,
-                            query_is_given(&a->query, "leave_out") && !a->query.leave_out);
+    (a->query.dry_run ? review_start_dry_run : review_start_define)(
+        &r, arena, &d, config, a->query.leave_out,
+        query_is_given(&a->query, "leave_out") && !a->query.leave_out);
     a->delay = begin_automation;
     reviewer_run(a, &r);
 }

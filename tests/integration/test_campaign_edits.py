@@ -34,6 +34,7 @@ class CampaignEditsTest(unittest.TestCase):
         add_account(c, "ana", "analyst")
         add_account(c, "yue", "marketer", "--monthly", "messages=10")
         add_account(c, "lan", "marketer", "--scope", "store = s1")
+        add_account(c, "shop", "marketer", "--scope", "store = s1", "--monthly", "points=100")
         c.start().events([{"ids": {"member": f"m{i}"}, "traits": {"age": i, "store": "s1" if i < 9 else "s2"}}
                           for i in range(10)])
         c.wait(lambda: c.count("true") == 10, "the members arrive")
@@ -141,27 +142,43 @@ class CampaignEditsTest(unittest.TestCase):
         def notes(path, definition, by=None):
             return str(self.call("PUT", f"{path}?dry_run=true", definition, by=by)["notes"])
 
-        c, sent = self.cluster, campaign("age = 3", "now", "twin")
-        self.call("PUT", "campaigns/drafted", campaign("age = 3", None, "twin"))
-        self.assertNotIn("twice", notes("campaigns/second", sent))
-        self.call("PUT", "campaigns/first", sent)
-        c.wait(lambda: self.call("GET", "campaigns/first")["state"] == "ended", "it ends")
-        again = campaign("age = 3", title="Another", control=10, steps=[{"name": "other", "tag": ["twin"]}])
-        self.assertIn("the campaign 'first'", notes("campaigns/second", again, self.mei))
-        said = c.ctl("campaign", "define", "second", "-", "--dry-run", data=json.dumps(again))
-        self.assertIn("the campaign 'first'", said.stdout + said.stderr)
-        c.ctl("segment", "define", "three", "age > 2 and age < 4")
-        for audience in ("age=3", "segment(three)"):
-            self.assertIn("the campaign 'first'", notes("campaigns/second", campaign(audience, tag="twin")))
-        self.call("PUT", "campaigns/shops", campaign("segment(three)", tag="shop"), by=self.lan)
-        self.assertIn("the campaign 'shops'", notes("campaigns/second", campaign("age = 3", tag="shop"), self.lan))
-        for other, by in ((campaign("age >= 3", tag="twin"), None), (campaign("age = 3"), None), (sent, self.lan)):
-            self.assertNotIn("twice", notes("campaigns/second", other, by))
+        def gives(audience, points=7, at=FAR, *more):
+            return campaign(audience, at, steps=[{"name": f"give{len(more)}", "add": {"points": points}}, *more])
 
-        automation = {"when": "age = 99", "steps": sent["steps"]}
+        def twin(name, had, waits):
+            return f"'{name}' gives the same: {had} of these people have had it in the last 7 days, and {waits} wait"
+
+        c, second = self.cluster, "campaigns/second"
+        c.ctl("segment", "define", "young", "age < 4")
+        self.call("PUT", "campaigns/drafted", gives("segment(young)", at=None))
+        self.assertEqual(notes(second, gives("true")), "[]")
+        self.call("PUT", "campaigns/first", gives("segment(young)", at="now"))
+        c.wait(lambda: self.call("GET", "campaigns/first")["state"] == "ended", "it ends")
+        c.wait(lambda: c.count("count(campaign_step where points = 7, 2d) = 1") == 4, "its records are counted")
+        self.assertIn(twin("first", 4, 0), notes(second, gives("true", 7, "now", LATER)))
+        said = c.ctl("campaign", "define", "second", "-", "--dry-run", data=json.dumps(gives("age in (3, 4)")))
+        self.assertIn(twin("first", 1, 0), said.stdout + said.stderr)
+        c.ctl("segment", "define", "young", "age > 7")
+        for other in (gives("segment(young)"), gives("true", 8), campaign()):
+            self.assertEqual(notes(second, other), "[]")
+
+        self.assertIn("4 of these people have had perhaps the same",
+                      notes(second, gives("true"), session_headers(c, "shop")))
+        self.call("DELETE", "campaigns/first")
+        self.assertIn("2 of these people have had perhaps the same", notes(second, gives("age > 1")))
+        self.assertEqual(notes(second, gives("age > 3")), "[]")
+
+        self.call("PUT", "campaigns/planned", gives("segment(young)", 9))
+        self.assertIn(twin("planned", 0, 2), notes(second, gives("age > 5", 9)))
+        self.assertEqual(notes("campaigns/planned", gives("age > 5", 9)), "[]")
+        self.call("DELETE", "campaigns/planned")
+
+        automation = {"when": "age = 9", "from": "start", "steps": gives("")["steps"]}
         self.call("PUT", "automations/greeting", automation)
         self.assertIn("the automation 'greeting'", notes("automations/greeting2", automation | {"title": "Two"}))
-        self.assertNotIn("twice", notes("automations/greeting", automation))
+        c.wait(lambda: twin("greeting", 1, 0) in notes("automations/wider", automation | {"when": "age > 5"}),
+               "its member has had the gift")
+        self.assertNotIn("the same", notes("automations/greeting", automation))
 
     def test_an_unfinished_draft_is_kept_and_cannot_start(self):
         c, path = self.cluster, "campaigns/unfinished"

@@ -71,7 +71,7 @@ class CampaignFormTest(ConsoleTest):
         self.define("campaign", "colleague", {"title": "Theirs", "audience": "true", "at": "now",
                                               "steps": [{"name": "gift", "add": {"points": 5}}]})
         b.click("Start")
-        b.see("would get it twice: colleague")
+        b.see("would get it twice", "Theirs")
         b.check_access()
         self.assertIsNone(b.peek("button", "Start"))
         self.assertNotIn("Twin", self.campaigns())

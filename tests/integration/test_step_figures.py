@@ -139,6 +139,54 @@ class FiguresTest(FiguresCase):
             self.assertEqual([left_out(GIVE | {"name": "other"}), left_out(GIVE | {"coupon": "off50"}, text),
                               left_out(text)], [3, 0, 0], terms)
 
+    def test_the_check_counts_who_has_had_a_message_and_follows_the_choice(self):
+        c = self.cluster
+        self.join("texted", 3)
+        c.template("wish", {"channel": "sms", "code": "2", "text": "生日快乐，拒收请回复R"})
+        text, gift = {"name": "tell", "send": "wish"}, {"name": "gift", "add": {"points": 70}}
+        self.put("wishes", when="tag(texted)", once="year", steps=[text, gift])
+        self.wait("wishes", lambda shown: shown["steps"][1]["done"] == 3, "automations")
+        c.automation("drop", "wishes")
+        self.join("texted", 1)
+        c.wait(lambda: c.count("tag(texted)") == 4, "the newcomer arrives")
+
+        def check(query, *steps, once="year"):
+            run = self.put("again2", f"?dry_run=true{query}", when="tag(texted)", once=once, steps=list(steps))
+            asks = "3 people have had a step of a dropped" in str(run["notes"])
+            return run["begin"], run["points"], run["messages"][0]["people"], asks
+
+        more = gift | {"add": {"points": 100}}
+        self.assertEqual(check("", text), (4, 0, 4, True))
+        self.assertEqual(check("", text, more, once="day"), (4, 400, 4, True))
+        self.assertEqual(check("&leave_out=true", text, more), (1, 100, 1, True))
+        self.assertEqual(check("", text, gift), (1, 70, 1, False))
+        self.assertEqual(check("&leave_out=false", text, gift), (4, 280, 4, False))
+        typed = {"when": "tag(texted)", "once": "year", "from": "start", "steps": [text, gift]}
+        self.assertIn("4 match now, 1 would begin",
+                      c.ctl("automation", "define", "again2", "-", "--dry-run", data=json.dumps(typed)).stdout)
+        self.put("again2", "?leave_out=true", when="tag(texted)", once="year", steps=[text])
+        self.assertEqual(self.wait("again2", lambda shown: shown["steps"][0]["done"] and not shown["steps"][0]["waiting"],
+                                   "automations")["tell"], {"done": 1})
+        c.automation("drop", "again2")
+
+        self.put("offer", audience="tag(texted)", steps=[text])
+        self.assertEqual(self.finish("offer")["tell"], {"done": 4})
+        c.ctl("campaign", "drop", "offer")
+        self.assertIn("4 of these people have had perhaps the same",
+                      str(self.put("offer2", "?dry_run=true", audience="tag(texted)", steps=[text])["notes"]))
+
+    def test_nobody_has_had_a_refused_message(self):
+        self.join("refused", 3)
+        self.cluster.template("refused", {"channel": "sms", "code": "3", "text": "新品上市，拒收请回复R"})
+        definition = {"audience": "tag(refused)", "steps": [{"name": "tell", "send": "refused"}]}
+        self.mock.answer("FailedOperation.InsufficientBalanceInSmsPackage")
+        self.put("refused", **definition)
+        self.wait("refused", lambda shown: shown["state"] == "paused" and shown["steps"][0]["waiting"] == 3)
+        self.assertIn("0 of these people have had it in the last 7 days, and 3 wait for it",
+                      str(self.put("copy", "?dry_run=true", **definition)["notes"]))
+        self.cluster.ctl("campaign", "end", "refused")
+        self.assertEqual(self.put("copy", "?dry_run=true", **definition)["notes"], [])
+
 
 @needs_browser
 class ConsoleFiguresTest(FiguresCase):
@@ -279,29 +327,34 @@ class ConsoleFiguresTest(FiguresCase):
     def test_a_template_is_set_up_again(self):
         b, members = self.b, self.join("anew", 2)
 
-        def set_up(title, *notes):
+        def set_up(title, *notes, amount="200"):
             b.open("automations", "new")
             b.click("Edit as text")
             b.fill("Entry", "tag(anew)")
             b.fill("Name", title)
             b.choose("Members who match already", "enter at once")
             b.click("Points or tags")
-            b.fill("Amount", "200")
+            b.fill("Amount", amount)
             b.click("Check and start…")
             b.see("Begin at once", *notes)
             self.assertNotIn("another name", b.text())
+            if amount != "200":
+                self.assertIsNone(b.peek("button", "Start"))
+                b.click("Keep these members out")
+                b.see("Begin at once\n0")
             b.click("Start")
             b.see("Members by step")
             members.extend(self.join("anew", 1))
             self.cluster.wait(lambda: all(self.cluster.points(*members)), "the newcomer has her gift")
-            self.assertEqual(set(self.cluster.points(*members)), {200})
+            self.assertEqual(self.cluster.points(*members), [200] * (len(members) - 1) + [int(amount)])
             b.click("Delete")
             self.twice("Delete", "DELETE", f"/automations/{title}")
             b.see("Start from a template")
 
         set_up("anew")
         set_up("anew", "nobody gets a step twice")
-        set_up("renamed", "from a deleted or ended automation in this period: 4")
+        set_up("renamed", "from a deleted or ended automation in this period: 4", "Begin at once\n0")
+        set_up("raised", "perhaps the same: 5", "Begin at once\n5", amount="300")
 
 
 if __name__ == "__main__":

@@ -79,12 +79,11 @@ enum error_code campaigns_start_dry_run(struct review *review, const struct onei
     if (rc != ERR_OK)
         return rc;
     const Oneid__V1__Campaign *c = campaigns_first(r);
-    const char *given = a.when;
     /* After the start, only the row has the rules that the audience's names stood for. */
-    if ((*c->scope && !is_scoped) || !strstr(c->audience, given))
+    if ((*c->scope && !is_scoped) || !strstr(c->audience, a.when))
         a.when = kept(arena, c->audience);
-    review_start_dry_run(review, arena, &a, config);
-    review->twin_audience = given;
+    review_start_dry_run(review, arena, &a, config, false, false);
+    review->listed_names = "";
     review->twin_scope = kept(arena, c->scope);
     review->cursor = c->started_ms ? NULL : "";
     for (size_t i = 0; oneid_result_note(r, i); i++)

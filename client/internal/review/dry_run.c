@@ -4,6 +4,7 @@
 #include <automation/template.h>
 #include <base/coded.h>
 #include <base/iso_time.h>
+#include <base/order.h>
 #include <formats/clause.h>
 
 #include <inttypes.h>
@@ -45,6 +46,15 @@ static bool excuse_stored(struct review *r, const struct oneid_result *result)
 {
     r->has_records = r->replaces;
     return r->definition.is_campaign && steps_excuse_denial(r, result);
+}
+
+/* Selects those who would begin, and are not left out. */
+static const char *beginning(struct review *r)
+{
+    const char *all = review_expr(r, r->has_records ? AUTOMATION_BEGINS : AUTOMATION_MATCHES);
+    return r->change.leaves_out && r->entrants[0].people > 0
+               ? review_text(r, "%s and not (%s)", all, r->entrants[0].expr)
+               : all;
 }
 
 static struct oneid_call *ask_counts(struct review *r, struct oneid_client *client)
@@ -111,6 +121,8 @@ static void take_counts(struct review *r, const struct oneid_result *result)
     /* A campaign draws its audience only once. */
     if (r->has_records && r->definition.is_campaign && review_count(&v[ENTERED]) > 0)
         ready = 0;
+    if (r->change.leaves_out)
+        ready -= min_u64(ready, r->entrants[0].people);
     r->matching = review_count(&v[MATCHING]);
     r->under_way = r->has_records ? review_count(&v[UNDER_WAY]) : 0;
     r->begin = r->has_begun ? ready : 0;
@@ -165,7 +177,7 @@ static const char *way_of(struct review *r, const struct automation_choice *c)
 /* Selects those who would begin, and whose way would lead to the step. */
 static const char *reaching(struct review *r, const struct automation_step *s)
 {
-    const char *begin = review_expr(r, r->has_records ? AUTOMATION_BEGINS : AUTOMATION_MATCHES);
+    const char *begin = beginning(r);
     return s->within ? review_text(r, "%s and %s", begin, way_of(r, s->within)) : begin;
 }
 
@@ -309,20 +321,20 @@ static void take_message(struct review *r, const struct oneid_result *result)
 }
 
 void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a,
-                          const struct cluster_config *config)
+                          const struct cluster_config *config, bool leaves_out, bool lets_in)
 {
     static const struct review_stage STAGES[] = {
         {.ask = ask_check, .take = take_check},
         {.ask = steps_ask_all, .take = take_stored, .excuse = excuse_stored},
-        {twins_ask_campaigns, twins_take_campaigns, NULL, twins_has_campaigns},
-        {twins_ask_people, twins_take_people, twins_excuse_people, twins_has_people},
+        {risks_ask_schema, redefine_take_gifts, redefine_excuse_gifts, redefine_needs_gifts},
+        {redefine_ask_count, redefine_take_count, redefine_excuse_count, redefine_needs_count},
         {.ask = ask_counts, .take = take_counts, .excuse = explain_counts},
         {old_posts_ask_stored, old_posts_take_stored, old_posts_excuse_stored,
          old_posts_need_stored},
         {risks_ask_schema, old_posts_take_rules, old_posts_excuse_rules, old_posts_are_added},
         {listed_ask, listed_take, NULL, listed_is_due},
-        {risks_ask_schema, redefine_take_gifts, redefine_excuse_gifts, redefine_needs_gifts},
-        {redefine_ask_count, redefine_take_count, redefine_excuse_count, redefine_needs_count},
+        {twins_ask_campaigns, twins_take_campaigns, NULL, twins_has_campaigns},
+        {twins_ask_people, twins_take_people, twins_excuse_people, twins_has_people},
         {ask_fork, take_fork, explain_counts, has_more_forks},
         {ask_message, take_message, explain_counts, has_more_messages},
         {nameless_ask, nameless_take, nameless_excuse, nameless_has_more},
@@ -331,6 +343,8 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
         {.ask = NULL},
     };
     *r = (struct review){.definition = *a, .is_dry_run = true, .arena = arena, .stage = STAGES};
+    r->change =
+        (struct review_change){.is_dry_run = true, .leaves_out = leaves_out, .lets_in = lets_in};
     r->stage += a->is_campaign; /* its caller has had it checked */
     r->has_begun = a->is_campaign;
     r->needs_consents = true;

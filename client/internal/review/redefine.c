@@ -1,6 +1,7 @@
 /* The stages before an automation is edited: whom would that let in? Those are the people who would
  * begin by the new definition, and not by the stored one. A new automation may instead be a dropped
- * one under another name, and then leaves out the people who have had its gift. */
+ * one under another name, and then leaves out the people who have had its gift. Of other steps,
+ * records do not tell whether they were the same, so the caller chooses. */
 #include "stage.h"
 
 #include <base/coded.h>
@@ -44,17 +45,18 @@ bool redefine_needs_gifts(const struct review *r)
     return r->live_names != NULL;
 }
 
+/* Coupons are kept for 1,100 days. */
+static const char *const PERIODS[] = {[AUTOMATION_EVER] = "1100d",
+                                      [AUTOMATION_YEAR] = "this_year",
+                                      [AUTOMATION_MONTH] = "this_month",
+                                      [AUTOMATION_DAY] = "1d",
+                                      [AUTOMATION_ORDER] = "1100d"};
+
 /* Appends two cases to `tests`: a dropped automation has done a step in this period, or within the
- * rest. That step passes `more`. `gift` is an event with a test, of the same time; or NULL.
- * Coupons are kept for 1,100 days. */
+ * rest. That step passes `more`. `gift` is an event with a test, of the same time; or NULL. */
 static const char *with_gift(struct review *r, const char *tests, const char *more,
                              const char *gift)
 {
-    static const char *const PERIODS[] = {[AUTOMATION_EVER] = "1100d",
-                                          [AUTOMATION_YEAR] = "this_year",
-                                          [AUTOMATION_MONTH] = "this_month",
-                                          [AUTOMATION_DAY] = "1d",
-                                          [AUTOMATION_ORDER] = "1100d"};
     const struct automation *a = &r->definition;
     const char *where =
         review_text(r, "where automation not in (%s) and outcome = done%s and run %s and run %s %d",
@@ -111,16 +113,22 @@ void redefine_take_gifts(struct review *r, const struct oneid_result *result)
     const struct oneid_schema *live = oneid_result_schema(result);
     struct schema_version *v = NULL;
     struct error err;
-    const char *gifts =
+    const struct automation *a = &r->definition;
+    r->same_gift =
         live && schema_version_open_with(live->version, bytes_of_str(live->text),
                                          bytes_of_str(live->built_in_events), &v, &err) == ERR_OK
             ? test_of_gifts(r, schema_version_schema(v))
             : NULL;
-    if (gifts)
-        r->entrants[0] = (struct review_entrants){
-            .automation = r->definition.name,
-            .expr = review_text(r, "(%s) and (%s)", review_expr(r, AUTOMATION_BEGINS), gifts),
-            .unstored = &r->definition};
+    /* The dropped one may have had another `once`, so that only the time of its steps tells. */
+    r->entrants[0] = (struct review_entrants){
+        .automation = a->name,
+        .expr = review_text(r,
+                            "(%s) and (count(%s where automation not in (%s) and outcome in (done, "
+                            "unknown), %s) > 0%s)",
+                            review_expr(r, AUTOMATION_BEGINS), a->event, r->live_names,
+                            a->once == AUTOMATION_ORDER ? "1d" : PERIODS[a->once],
+                            with_gift(r, "", "", NULL)),
+        .unstored = a};
     schema_version_drop(v);
     r->live_names = NULL;
 }
@@ -139,15 +147,30 @@ bool redefine_needs_count(const struct review *r)
 struct oneid_call *redefine_ask_count(struct review *r, struct oneid_client *client)
 {
     r->n_entrants = 1;
-    return review_report(client, r->entrants[0].expr, NULL, "count");
+    return review_report(client, r->entrants[0].expr, NULL,
+                         review_text(r, "count, count(%s)", r->same_gift ? r->same_gift : "false"));
 }
 
 void redefine_take_count(struct review *r, const struct oneid_result *result)
 {
     const struct oneid_table *t = oneid_result_table(result);
-    r->entrants[0].people = t->n_rows ? review_count(t->rows[0]->values) : 0;
-    if (!r->entrants[0].unstored || r->entrants[0].people == 0 || r->change.lets_in)
+    struct review_entrants *e = r->entrants;
+    const uint64_t same = t->n_rows ? review_count(&t->rows[0]->values[1]) : 0;
+    e->people = t->n_rows ? review_count(t->rows[0]->values) : 0;
+    if (e->unstored && e->people > same)
+        review_note(
+            r, review_text(r,
+                           CODED(step_was_taken,
+                                 "%" PRIu64
+                                 " people have had a step of a dropped or ended automation in this "
+                                 "period, perhaps the same; they enter unless you add --leave-out"),
+                           e->people - same));
+    if (!e->unstored || r->change.leaves_out)
         return;
+    e->people = same;
+    if (same == 0 || r->change.lets_in)
+        return;
+    e->expr = review_text(r, "%s and (%s)", e->expr, r->same_gift);
     r->change.leaves_out = true;
     review_note(r,
                 review_text(r,
@@ -155,7 +178,7 @@ void redefine_take_count(struct review *r, const struct oneid_result *result)
                                   "%" PRIu64 " people have had the same gift in this period, from "
                                   "a dropped or ended automation; they are left out unless you "
                                   "add --let-in"),
-                            r->entrants[0].people));
+                            same));
 }
 
 /* The router explains a wrong condition better. Any other failure must let nobody in unasked. */

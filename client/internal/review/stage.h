@@ -101,10 +101,10 @@ bool redefine_needs_trial(const struct review *r);
 /* The stages that read the attended campaigns, once `cursor` is set. */
 struct oneid_call *twins_ask_campaigns(struct review *r, struct oneid_client *client);
 bool twins_has_campaigns(const struct review *r);
-/* Notes a campaign or an automation that gives the same to the same people. */
+/* Both fill `twins`. */
 void twins_take_campaigns(struct review *r, const struct oneid_result *result);
 void twins_take_automations(struct review *r, const struct oneid_automations *all);
-/* The stage that tests whether the audience of one of `twins` has the same people. */
+/* The stage that counts the people of one of `twins`, once `begin` is known. */
 struct oneid_call *twins_ask_people(struct review *r, struct oneid_client *client);
 void twins_take_people(struct review *r, const struct oneid_result *result);
 bool twins_excuse_people(struct review *r, const struct oneid_result *result);

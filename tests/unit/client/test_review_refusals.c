@@ -16,10 +16,11 @@ static void refuse(struct review *r, const char *text)
 
 static bool blames_steps(const char *text)
 {
-    enum { COUNTS = 2 }; /* the stage */
+    enum { COUNTS = 4 }; /* the stage */
     struct arena arena = {0};
     struct review r;
-    review_start_dry_run(&r, &arena, &(struct automation){.name = "a", .when = "true"}, NULL);
+    review_start_dry_run(&r, &arena, &(struct automation){.name = "a", .when = "true"}, NULL, false,
+                         false);
     r.stage += COUNTS;
     refuse(&r, text);
     arena_close(&arena);

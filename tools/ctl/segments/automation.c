@@ -41,7 +41,7 @@ static int define(struct session *s, const struct options *o)
         template_copy(s, config, &a, &arena, &err) != ERR_OK) {
         definitions_complain_of_file(o->args[2], o->args[1], err.msg);
     } else if (o->dry_run) {
-        review_start_dry_run(&r, &arena, &a, config);
+        review_start_dry_run(&r, &arena, &a, config, o->leave_out, o->let_in);
         rc = reviewed_run(s, o, &r);
     } else {
         review_start_define(&r, &arena, &a, config, o->leave_out, o->let_in);

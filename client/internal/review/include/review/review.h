@@ -17,7 +17,7 @@
 #include <review/uplift.h>
 #include <segment/catalogue.h>
 
-enum { REVIEW_NOTES_MAX = 16, REVIEW_DAYS_MAX = 400, REVIEW_TWINS_MAX = 8 };
+enum { REVIEW_NOTES_MAX = 16, REVIEW_DAYS_MAX = 400, REVIEW_TWINS_MAX = 32 };
 
 struct review_reason {
     const char *name;
@@ -128,12 +128,12 @@ struct review {
 
     /* Private. */
     struct review_edit *edit;
-    const char *cursor; /* of the next page of campaigns; NULL: none is needed */
-    const char *twin_audience, *twin_scope; /* of a campaign, as its author has written them */
+    const char *cursor;                    /* of the next page of campaigns; NULL: none is needed */
+    const char *twin_scope, *listed_names; /* a campaign's scope; those that lately took steps */
     struct review_twin {
-        const char *audience, *note;
-    } twins[REVIEW_TWINS_MAX]; /* campaigns that give the same, to an audience of other words */
-    size_t n_twins;
+        const char *name, *had, *waits; /* the last two select people */
+    } twins[REVIEW_TWINS_MAX + 1];      /* one without a name stands for dropped campaigns */
+    size_t n_twins, n_twin_notes;
     struct review_sample *sample; /* NULL: that of `sampled_step` has not begun */
     size_t sampled_step;
     int64_t created_ms;
@@ -144,6 +144,7 @@ struct review {
     const char *stored_text; /* of the automation that an edit replaces */
     unsigned n_trials;       /* of that edit */
     const char *live_names;  /* of automations; NULL: no dropped one's gifts are to be found */
+    const char *same_gift;   /* selects those of the entrants who have had it; NULL: nobody */
     bool is_refused;
     bool needs_consents;     /* its posts are to run, so one without a consent is refused */
     bool has_unjudged_posts; /* the schema is needed for them */
@@ -182,7 +183,7 @@ void review_start_campaign(struct review *r, struct arena *arena, const struct a
 /* `a` comes from review_read or review_read_campaign, with the same `config`. For a campaign it
  * only counts: the caller has had the cluster check it, and may set `replaces`. */
 void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a,
-                          const struct cluster_config *config);
+                          const struct cluster_config *config, bool leaves_out, bool lets_in);
 
 /* Before a campaign is defined: fails if it adds a post to a provider without `send`, or if a
  * message names a list that no recommender has. */
