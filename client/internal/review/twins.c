@@ -64,7 +64,7 @@ static void consider(struct review *r, const char *name, const char *text, const
                         LATELY_DAYS),
             row && row->state == CAMPAIGN_ENDED
                 ? "false"
-                : review_text(r, "count(%s%s) = 0 and ((%s) or (%s))", records, row ? "" : ", 7d",
+                : review_text(r, "count(%s) = 0 and (%s) or (%s)", records,
                               review_expr(r, AUTOMATION_UNDER_WAY),
                               row && row->drawn ? "false" : review_expr(r, AUTOMATION_BEGINS))};
         r->definition = own;
