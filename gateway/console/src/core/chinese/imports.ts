@@ -295,6 +295,7 @@ export const IMPORTS = {
   budget_nearly_spent: '预算仅剩 $1 积分（优惠券按张计），可能在全部发完之前自动暂停。',
   present_matches_left_out: '已符合条件的会员不会进入。如需包含他们，请在启动前修改基本设置。',
   name_was_used: '部分会员已参加过同名的自动化（已删除），将接着原有记录继续，不会重复发放。',
+  step_was_taken: '有 $1 位会员本周期内收到过已删除或已结束的自动化的消息或权益，内容可能相同。',
   gift_was_given: '有 $1 位会员本周期内已从删除或结束的自动化中获得过相同内容。',
   runs_keep_steps: '进行中的会员保留已完成的步骤，并按新规则继续。',
   brake_will_pause: '进入 $1 人后将达到每日上限并暂停。',
