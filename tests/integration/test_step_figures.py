@@ -176,13 +176,13 @@ class FiguresTest(FiguresCase):
                       str(self.put("offer2", "?dry_run=true", audience="tag(texted)", steps=[text])["notes"]))
 
     def test_nobody_has_had_a_refused_message(self):
-        self.join("refused", 3)
+        self.join("refused", 8)
         self.cluster.template("refused", {"channel": "sms", "code": "3", "text": "新品上市，拒收请回复R"})
         definition = {"audience": "tag(refused)", "steps": [{"name": "tell", "send": "refused"}]}
-        self.mock.answer("FailedOperation.InsufficientBalanceInSmsPackage")
+        self.mock.answer("FailedOperation.Odd")
         self.put("refused", **definition)
-        self.wait("refused", lambda shown: shown["state"] == "paused" and shown["steps"][0]["waiting"] == 3)
-        self.assertIn("0 of these people have had it in the last 7 days, and 3 wait for it",
+        self.wait("refused", lambda shown: shown["state"] == "paused" and shown["steps"][0]["waiting"] == 8)
+        self.assertIn("0 of these people have had it in the last 7 days, and 8 wait for it",
                       str(self.put("copy", "?dry_run=true", **definition)["notes"]))
         self.cluster.ctl("campaign", "end", "refused")
         self.assertEqual(self.put("copy", "?dry_run=true", **definition)["notes"], [])

@@ -17,8 +17,9 @@ const AUTOMATIONS_MAX = 128;
 const t = texts({
   delete: [(name: string) => `Delete “${name}”?`, (name: string) => `删除“${name}”？`],
   automations: [
-    'Members under way get no further step. Gifts and frequency caps stay. Setting it up again repeats no gift.',
-    '进行中的会员不再执行后续步骤。已发放的积分、标签和发送频次记录会保留；重新创建不会重复发放。',
+    'Members under way get no further step. Gifts and frequency caps stay. If you set it up again, members may ' +
+      'get the same again. The check counts those who would enter at once and have had a step in this period.',
+    '进行中的会员不再执行后续步骤。已发放的积分、标签和发送频次记录会保留。重新创建后，会员可能再次收到；启动前检查会统计立即进入的会员中，本周期内已收到过的人数。',
   ],
   campaigns: ['Its results are lost. Gifts and frequency caps stay.', '活动的效果数据将无法再查看。已发放的优惠券、积分和发送频次记录会保留。'],
   deleted: [(name: string) => `Deleted “${name}”`, (name: string) => `已删除“${name}”`],

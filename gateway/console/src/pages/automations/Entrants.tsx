@@ -20,6 +20,10 @@ const t = texts({
     (name: string, n: string) => `Members who would enter the automation “${name}” at once: ${n} (or when it begins)`,
     (name: string, n: string) => `将有 ${n} 位会员立即进入自动化“${name}”。待开始的活动在开始当天进入。`,
   ],
+  stayOut: [
+    (name: string, n: string) => `Members who are left out of the automation “${name}”: ${n}`,
+    (name: string, n: string) => `${n} 位会员将被排除，不进入自动化“${name}”。`,
+  ],
   about: ['about ', '约 '],
   leaveOut: ['Leave them out', '排除这些会员'],
   forced: ['Your account cannot start automations, so they are left out.', '您的账号无权启动自动化，这些会员将被排除。'],
@@ -37,15 +41,17 @@ interface Props {
 
 export function EntrantsNotice({ entrants, leavesOut, onChange }: Props): JSX.Element {
   const all = useLoad(seesAutomations() ? readAutomations : null, []).data?.automations;
+  const staysOut = leavesOut || !may('automate');
+  const word = staysOut ? t.stayOut : t.enter;
   const titleOf = (name: string): string =>
     all?.find((one) => one.name === name)?.definition.title ?? withoutSuffix(valueName('automation', name));
   return (
     <Notice tone="warn">
       {entrants.map(({ name, people, approximate }) => (
-        <p key={name}>{t.enter(titleOf(name), (approximate ? t.about : '') + format.number(people))}</p>
+        <p key={name}>{word(titleOf(name), (approximate ? t.about : '') + format.number(people))}</p>
       ))}
       {may('automate') ? <Check label={t.leaveOut} checked={leavesOut} onChange={onChange} /> : <p>{t.forced}</p>}
-      {(leavesOut || !may('automate')) && <p>{t.final}</p>}
+      {staysOut && <p>{t.final}</p>}
     </Notice>
   );
 }

@@ -1,10 +1,16 @@
 /** The notes of a dry run or of an automation's figures. */
 import type { JSX } from 'preact';
-import { argsOf, hasCode, type Parts } from '../../core/parts';
+import { get } from '../../core/api';
+import * as format from '../../core/format';
+import { useLoad } from '../../core/load';
+import { hasCode, type Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
+import { href } from '../../core/route';
+import { texts } from '../../core/texts';
 import { Notice } from '../../ui/states';
-import type { Step } from './answers';
+import { type Kind, pathOf, type Report, type Step } from './answers';
 import { type Known, UnansweredOf } from './Guards';
+import { titleOf } from './parts';
 
 /** The server's English names keys of the definition. Its Chinese speaks of the form already. */
 const ENGLISH: Record<string, string> = {
@@ -31,9 +37,46 @@ const ENGLISH: Record<string, string> = {
   gateway_reports_failure: 'A step fails. Tell your operator: $2',
 };
 
-/** The name of a campaign or an automation that gives the same to the same members. */
-export const twinIn = (notes: Parts[] = []): string | undefined =>
-  (argsOf(notes.flat(), 'campaign_has_twin') ?? argsOf(notes.flat(), 'automation_has_twin'))?.[0];
+const t = texts({
+  automation_has_twin: [
+    'These members get the same from another one, and would get it twice:',
+    '这些会员会从下面这一项获得相同内容，将会重复收到：',
+  ],
+  twin_has_people: ['Another one gives the same. Its members would get it twice:', '下面这一项发放相同内容，会员可能重复收到：'],
+  counts: [
+    (had: string, waits: string) => `Had it in the last 7 days: ${had}. Still wait for it there: ${waits}.`,
+    (had: string, waits: string) => `最近 7 天已收到 ${had} 人，尚在等待发放 ${waits} 人。`,
+  ],
+  twin_is_unknown: [
+    (n: string) =>
+      `Members who have had perhaps the same since yesterday, from a campaign that is deleted or not yours to see: ${n}.`,
+    (n: string) => `昨天以来，有 ${n} 位会员收到过已删除（或您无权查看）的活动的消息或权益，内容可能相同。`,
+  ],
+  step_was_taken: [
+    (n: string) =>
+      `Members who have had a step of a deleted or ended automation in this period, perhaps the same: ${n}.`,
+    (n: string) => `有 ${n} 位会员本周期内收到过已删除或已结束的自动化的消息或权益，内容可能相同。`,
+  ],
+});
+
+/** The notes that members may get the same twice. The user must answer them. */
+export const repeatsIn = (notes: Parts[] = []): Parts =>
+  notes.flat().filter((part) =>
+    hasCode([part], 'automation_has_twin', 'twin_has_people', 'twin_is_unknown', 'step_was_taken'));
+
+export function Repeat({ kind, note: { code, args = [] } }: { kind: Kind; note: Parts[number] }): JSX.Element {
+  const [name = '', ...counts] = args.map(String);
+  const isNamed = code === 'automation_has_twin' || code === 'twin_has_people';
+  const twin = useLoad(isNamed ? (signal) => get<Report>(pathOf(name, kind), signal) : null, [name]).data;
+  const [had, waits = ''] = counts.map((n) => format.number(Number(n)));
+  if (!isNamed) return <p>{t[code === 'step_was_taken' ? code : 'twin_is_unknown'](format.number(Number(name)))}</p>;
+  return (
+    <p>
+      {t[code]} <a href={href(kind, 'saved', name)}>{titleOf(name, twin?.definition.title)}</a>
+      {had && <><br />{t.counts(had, waits)}</>}
+    </p>
+  );
+}
 
 function Remark({ note, parts = [{ text: note }] }: { note: string; parts?: Parts }): JSX.Element {
   const warns =
@@ -60,7 +103,8 @@ interface Props {
 export function Remarks({ notes, parts, steps, webhooks }: Props): JSX.Element {
   return (
     <>
-      {notes.map((note, i) => !twinIn(parts?.slice(i, i + 1)) && <Remark key={note} note={note} parts={parts?.[i]} />)}
+      {notes.map((note, i) =>
+        !repeatsIn(parts?.slice(i, i + 1)).length && <Remark key={note} note={note} parts={parts?.[i]} />)}
       <UnansweredOf steps={steps} webhooks={webhooks} />
     </>
   );
