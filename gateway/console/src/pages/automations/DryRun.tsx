@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
-import { href } from '../../core/route';
+import { hasCode } from '../../core/parts';
 import { texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
 import { Check } from '../../ui/fields';
@@ -18,10 +18,9 @@ import { EntrantsNotice } from './Entrants';
 import { FaceValues } from './FaceValues';
 import type { Known } from './Guards';
 import { startText } from './Journey';
-import { withoutSuffix } from './naming';
 import { isGift, titleOf } from './parts';
 import { atCard } from './refusals';
-import { Remarks, twinIn } from './Remarks';
+import { Remarks, Repeat, repeatsIn } from './Remarks';
 import { allSteps, mostOf } from './tree';
 
 const t = texts({
@@ -43,7 +42,7 @@ const t = texts({
   start: ['Start', '启动'],
   schedule: ['Schedule it', '定时启动'],
   replace: ['Save the changes', '保存修改'],
-  twin: ['These members get the same from another one, and would get it twice:', '这些会员已在下面这一项中获得相同内容，将会重复收到：'],
+  spare: ['Keep these members out', '不再发给这些会员'],
   repeat: ['Send it a second time', '确认再发一次'],
 });
 
@@ -100,28 +99,36 @@ export function DryRunDialog(props: Props): JSX.Element {
   const definition = definitionOf(draft);
   // The input that was just left may still turn a display name into its code.
   const inputs = [JSON.stringify(definition), props.known.schema.version];
-  const check = (signal?: AbortSignal): Promise<DryRun> => editing.check(definition, signal).catch(atCard(draft));
-  const run = useLoad(check, inputs);
-  const [leavesOut, setLeavesOut] = useState(!hasBegun); // a new one lists those who have had its gift
-  const [repeats, setRepeats] = useState(false);
-  const [entrants, twin] = [run.data?.automations, twinIn(run.data?.notes_parts)];
+  const [leavesOut, setLeavesOut] = useState(!hasBegun); // by itself, a new one leaves out those who have had its gift
+  const [spares, setSpares] = useState(false); // also those who have had another step
+  const [insists, setInsists] = useState(false);
+  const choice = spares ? '&leave_out=true' : leavesOut === hasBegun ? `&leave_out=${leavesOut}` : '';
+  const check = (signal?: AbortSignal): Promise<DryRun> =>
+    editing.check(definition, choice, signal).catch(atCard(draft));
+  const run = useLoad(check, [...inputs, choice], { keep: true });
+  const [entrants, repeats] = [run.data?.automations, repeatsIn(run.data?.notes_parts)];
+  const isAnswered = insists || repeats.every(({ code }) => spares && code === 'step_was_taken');
   const save = useAction(async () => {
     // A colleague may have started the same while this dialog was open.
-    if (!hasBegun && !twin && !sent && twinIn((await check()).notes_parts)) return run.reload();
-    return editing.save(definition, entrants ? `&leave_out=${leavesOut}` : '').catch(atCard(draft));
+    if (!hasBegun && !sent && repeatsIn((await check()).notes_parts).length > repeats.length) return run.reload();
+    return editing.save(definition, choice || (hasBegun && entrants ? '&leave_out=false' : '')).catch(atCard(draft));
   });
   useEffect(() => onRefused(run.error ?? save.error), [run.error, save.error]);
   const text = hasBegun ? t.replace : (draft.at ?? 'now') === 'now' ? t.start : t.schedule;
-  const confirm = { ...save, text, disabled: !run.data || run.isLoading || (!!twin && !repeats) };
+  const confirm = { ...save, text, disabled: !run.data || run.isLoading || !isAnswered };
   return (
     <Dialog title={t.title(titleOf(name, definition.title))} onClose={onClose} confirm={confirm}>
       <Loaded load={run}>{(data) => <Outcome {...props} run={data} />}</Loaded>
-      {entrants && <EntrantsNotice entrants={entrants} leavesOut={leavesOut} onChange={setLeavesOut} />}
-      {twin && (
+      {repeats.length > 0 && (
         <Notice tone="warn">
-          <p>{t.twin} <a href={href(kind, 'saved', twin)}>{withoutSuffix(titleOf(twin)).replaceAll('_', ' ')}</a></p>
-          <Check label={t.repeat} checked={repeats} onChange={setRepeats} />
+          {repeats.map((note) => <Repeat key={note.text} kind={kind} note={note} />)}
+          {hasCode(repeats, 'step_was_taken') && <Check label={t.spare} checked={spares} onChange={setSpares} />}
+          <Check label={t.repeat} checked={insists} onChange={setInsists} />
         </Notice>
+      )}
+      {entrants && (
+        <EntrantsNotice entrants={entrants} leavesOut={spares || leavesOut}
+          onChange={spares ? setSpares : setLeavesOut} />
       )}
     </Dialog>
   );

@@ -38,7 +38,7 @@ export interface Editing extends State {
   kind: Kind;
   name: string;
   set: (part: Partial<Draft>) => void;
-  check: (definition: Definition, signal?: AbortSignal) => Promise<DryRun>;
+  check: (definition: Definition, query: string, signal?: AbortSignal) => Promise<DryRun>;
   /** Opens the saved thing afterwards. */
   save: (definition: Definition, query?: string) => Promise<void>;
   /** Opens it, if this definition was sent and is stored. */
@@ -78,8 +78,9 @@ export function useEditing(start: Draft, stored: Stored | undefined, hasBegun: b
     setText(JSON.stringify(fresh));
     return nameOf(fresh.draft, suffix);
   };
-  const check = async (definition: Definition, signal?: AbortSignal): Promise<DryRun> => {
-    const under = (one: string) => call<DryRun>('PUT', `${pathOf(one, kind)}?dry_run=true`, definition, signal);
+  const check = async (definition: Definition, query: string, signal?: AbortSignal): Promise<DryRun> => {
+    const under = (one: string) =>
+      call<DryRun>('PUT', `${pathOf(one, kind)}?dry_run=true${query}`, definition, signal);
     return under(name).catch(async (error: unknown) => {
       const fresh = error instanceof ApiError && !isLost(error) && (await renameIfDeleted());
       if (!fresh) throw error;
