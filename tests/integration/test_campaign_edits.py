@@ -159,7 +159,7 @@ class CampaignEditsTest(unittest.TestCase):
         said = c.ctl("campaign", "define", "second", "-", "--dry-run", data=json.dumps(gives("age in (3, 4)")))
         self.assertIn(twin("first", 1, 0), said.stdout + said.stderr)
         c.ctl("segment", "define", "young", "age > 7")
-        for other in (gives("segment(young)"), gives("true", 8), campaign()):
+        for other in (gives("segment(young)"), gives("true", 8, FAR, LATER), campaign(tag="fresh")):
             self.assertEqual(notes(second, other), "[]")
 
         self.assertIn("4 of these people have had perhaps the same",

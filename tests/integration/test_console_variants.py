@@ -144,7 +144,7 @@ class VariantsTest(ConsoleTest):
         b.see("按 1 条计费")
         b.click("存为草稿")
         b.see("这是草稿")
-        for button in ("编辑", "检查并启动…"):
+        for button in ("编辑", "检查并启动…", "确认再发一次"):  # her members have had the brand's message
             b.click(button)
         name = self.start(b)
         b.see("已结束", "是 · 1 人", f"否 · {MEMBERS // 3 - 1} 人", f"共 {MEMBERS // 3} 条")

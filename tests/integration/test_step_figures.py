@@ -165,8 +165,9 @@ class FiguresTest(FiguresCase):
         self.assertIn("4 match now, 1 would begin",
                       c.ctl("automation", "define", "again2", "-", "--dry-run", data=json.dumps(typed)).stdout)
         self.put("again2", "?leave_out=true", when="tag(texted)", once="year", steps=[text])
-        self.assertEqual(self.wait("again2", lambda shown: shown["steps"][0]["done"] and not shown["steps"][0]["waiting"],
-                                   "automations")["tell"], {"done": 1})
+        columns = self.wait("again2", lambda shown: shown["steps"][0]["done"] and not shown["steps"][0]["waiting"],
+                            "automations")
+        self.assertEqual(columns["tell"], {"done": 1})
         c.automation("drop", "again2")
 
         self.put("offer", audience="tag(texted)", steps=[text])

@@ -14,8 +14,15 @@ static bool is_same(const char *a, const char *b)
     return bytes_equal(bytes_of_str(a), bytes_of_str(b));
 }
 
-/* Nobody can get a tag or a trait twice. */
-static bool gives_same(const struct automation_step *a, const struct automation_step *b)
+static int64_t gives(const struct automation_step *s, const void *ctx)
+{
+    (void)ctx;
+    return s->post || s->points || automation_has_gift(s);
+}
+
+/* A tag counts only `by_tags`: without messages and gifts, it makes somebody else act. */
+static bool gives_same(const struct automation_step *a, const struct automation_step *b,
+                       bool by_tags)
 {
     if (a->send && b->send)
         return is_same(a->send->name, b->send->name);
@@ -25,7 +32,8 @@ static bool gives_same(const struct automation_step *a, const struct automation_
     for (size_t i = 0; i < a->n_changes * b->n_changes; i++) {
         const struct automation_change *x = &a->changes[i / b->n_changes],
                                        *y = &b->changes[i % b->n_changes];
-        does |= x->kind == AUTOMATION_ADD && x->amount == y->amount && is_same(x->name, y->name);
+        does |= x->kind == (by_tags ? AUTOMATION_TAG : AUTOMATION_ADD) && x->kind == y->kind &&
+                x->amount == y->amount && is_same(x->name, y->name);
     }
     return does;
 }
@@ -39,11 +47,12 @@ static void consider(struct review *r, const char *name, const char *text, const
     struct automation other;
     struct error err;
     const char *steps = "";
+    const bool by_tags = automation_most(&own, gives, NULL) == 0;
     const bool is_read = !is_same(name, own.name) && (row ? campaign_parse : automation_parse)(
                                                          bytes_of_str(name), bytes_of_str(text),
                                                          &arena, &other, &err) == ERR_OK;
     for (size_t i = 0; is_read && i < other.n_steps * own.n_steps; i++) {
-        if (gives_same(&other.steps[i / own.n_steps], &own.steps[i % own.n_steps]))
+        if (gives_same(&other.steps[i / own.n_steps], &own.steps[i % own.n_steps], by_tags))
             steps = review_text(r, "%s, \"%s\"", steps, other.steps[i / own.n_steps].name);
     }
     if (*steps && !row && is_same(other.when, own.when)) {

@@ -49,7 +49,7 @@ const t = texts({
   ],
   twin_is_unknown: [
     (n: string) =>
-      `Members who have had perhaps the same since yesterday, from a campaign that is deleted or not yours to see: ${n}.`,
+      `Members who have had perhaps the same since yesterday, from a deleted campaign or one you cannot see: ${n}.`,
     (n: string) => `昨天以来，有 ${n} 位会员收到过已删除（或您无权查看）的活动的消息或权益，内容可能相同。`,
   ],
   step_was_taken: [
