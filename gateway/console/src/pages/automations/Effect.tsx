@@ -39,8 +39,8 @@ const t = texts({
   net: [(sum: string) => `after ${sum} of coupons`, (sum: string) => `已扣除优惠 ${sum}`],
   rate: [(share: string) => `${share} of those who entered`, (share: string) => `下单率 ${share}`],
   messages: [(n: string) => `for ${n} messages`, (n: string) => `共 ${n} 条`],
-  perhaps: [(n: string) => `at most, if the ${n} unknown were sent`, (n: string) => `上限，含 ${n} 条结果未知的消息`],
-  unknown: ['Perhaps sent', '结果未知条数'],
+  perhaps: [(n: string) => `at most, if the ${n} unknown were sent`, (n: string) => `上限，含 ${n} 条可能已发送的消息`],
+  unknown: ['Perhaps sent', '可能已发送'],
   treated: ['Target group', '目标组人数'],
   stopped: [
     (n: string) => `The early end stopped ${n} members. They still count, so that the groups stay comparable.`,
