@@ -1,4 +1,5 @@
 """The forms of audiences, coupons, messages, campaigns and automations."""
+import datetime
 import json
 import pathlib
 
@@ -257,7 +258,7 @@ class Journey(InDialog):
         def read():
             rows = [(kind, row["name"]) for kind in ("campaigns", "automations") for row in self.api("GET", kind)[kind]]
             found[:] = [self.api("GET", f"{kind}/{name}") for kind, name in rows if name.startswith(self.name)]
-            return all(one["state"] in ("draft", "paused", "ended") or one["steps"][-1]["waiting"] == 2
+            return all(one["state"] in ("draft", "scheduled", "paused", "ended") or one["steps"][-1]["waiting"] == 2
                        for one in found)
 
         found = []
@@ -367,6 +368,14 @@ class EditDraft(Editor):
 
     def is_open(self, b):
         return Form.is_open(self, b)
+
+
+class Unschedule(EditDraft):
+    at, button = f"{datetime.date.today().year + 1}-01-15T10:00", "Unschedule…"
+
+    def submit(self, b):
+        b.click(self.button)
+        b.click(EditDraft.button)
 
 
 class NewDraft(EditDraft):
@@ -522,7 +531,8 @@ class ThingsTest(Marketing, FormsTest):
     pass
 
 
-@plays(StartCampaign, CopyCampaign, StartDraft, EditCampaign, NewDraft, EditDraft, StartAutomation, EditAutomation)
+@plays(StartCampaign, CopyCampaign, StartDraft, EditCampaign, NewDraft, EditDraft, Unschedule, StartAutomation,
+       EditAutomation)
 class EditorTest(Marketing, FormsTest):
     def test_a_deleted_draft_is_saved_under_a_new_name(self):
         b = self.browsers[0]

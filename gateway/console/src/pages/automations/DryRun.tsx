@@ -108,6 +108,10 @@ export function DryRunDialog(props: Props): JSX.Element {
   const run = useLoad(check, [...inputs, choice], { keep: true });
   const [entrants, repeats] = [run.data?.automations, repeatsIn(run.data?.notes_parts)];
   const isAnswered = insists || repeats.every(({ code }) => spares && code === 'step_was_taken');
+  const leaveOut = (does: boolean): void => {
+    setLeavesOut(does);
+    setSpares(false);
+  };
   const save = useAction(async () => {
     // A colleague may have started the same while this dialog was open.
     if (!hasBegun && !sent && repeatsIn((await check()).notes_parts).length > repeats.length) return run.reload();
@@ -126,10 +130,7 @@ export function DryRunDialog(props: Props): JSX.Element {
           <Check label={t.repeat} checked={insists} onChange={setInsists} />
         </Notice>
       )}
-      {entrants && (
-        <EntrantsNotice entrants={entrants} leavesOut={spares || leavesOut}
-          onChange={spares ? setSpares : setLeavesOut} />
-      )}
+      {entrants && <EntrantsNotice entrants={entrants} leavesOut={spares || leavesOut} onChange={leaveOut} />}
     </Dialog>
   );
 }

@@ -2,7 +2,7 @@
 import { RefreshCw, Trash2 } from 'lucide-preact';
 import type { Prediction, Recommender } from 'openapi';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { get, send } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
@@ -95,10 +95,13 @@ export function Training({ model, page: { is_held, has_trainer } }: Omit<Props, 
 
 export function Actions({ kind, model, onChanged }: Omit<Props, 'page'> & { onChanged: () => void }): JSX.Element {
   const path = modelPath(kind, model.name);
+  const hasBegun = useRef(false); // then a lost answer is no failure
   const train = useAction(async () => {
+    hasBegun.current = false;
     await send('POST', `${path}/train`).finally(onChanged);
   });
   const isUnderWay = model.run !== undefined || model.is_due;
+  hasBegun.current ||= isUnderWay;
   const [isDeleting, setDeleting] = useState(false);
   const title = words.delete(titleOf(model));
   const onClose = (): void => {
@@ -107,7 +110,7 @@ export function Actions({ kind, model, onChanged }: Omit<Props, 'page'> & { onCh
   };
   return (
     <>
-      {train.error && !isUnderWay && <Failure error={train.error} />}
+      {train.error && !hasBegun.current && <Failure error={train.error} />}
       <Button kind="quiet" icon={Trash2} label={title} onClick={() => setDeleting(true)} />
       {isDeleting && (
         <Deletion {...{ title, path, onClose }} version={model.version} read={() => readModel(path)}
