@@ -17,7 +17,7 @@ class CompletenessTest(unittest.TestCase):
     def test_each_action_is_played_or_changes_nothing(self):
         found = []
         for file in sorted(SOURCE.rglob("*.ts*")):
-            for line in re.findall(r".*(?<!function )\buseAction[(<].*", file.read_text()):
+            for line in re.findall(r"^.*(?<!function )\buseAction[(<].*", file.read_text(), re.M):
                 variable = re.match(r"\s*const (\w+) = ", line)
                 self.assertTrue(variable, f"{file}: give this action a name: {line}")
                 found.append(f"{file.relative_to(SOURCE)}:{variable[1]}")
