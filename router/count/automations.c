@@ -245,7 +245,7 @@ static int32_t days_before(const struct automation *a, const struct automation_s
         days += is_on_way ? s->wait_days : 0;
         minutes += is_on_way ? s->wait_minutes : 0;
     }
-    return (int32_t)(days + minutes / (24 * 60));
+    return (int32_t)(days + minutes / 60 / 24);
 }
 
 enum error_code automations_check_coupons(struct gather *g, const struct automation *a, int32_t day)
