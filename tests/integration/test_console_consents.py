@@ -65,7 +65,7 @@ class PlainInitTest(FolderTest):
         b.click("更多选项")
         b.click("限定时段")
         b.click("检查并启动…")
-        b.see("步骤“消息1”：消息必须要求授权")
+        b.see("步骤“消息1”：请选择“所需授权”，或将它标为服务通知")
         b.click("取消")
         b.see("该消息必须要求授权，除非它是服务通知")
 

@@ -36,7 +36,7 @@ SENSORS_TYPES = ["track", "track_signup", "track_id_bind", "track_id_unbind", "p
 GROWTH_KB = 64 << 10
 ROUND_S = 15  # a confirmed password lasts five minutes, and the versions of a Round go stale
 # A success needs a token or ref of an earlier answer, or of WeCom, or a training.
-NEEDS_MORE = re.compile(r"/v1/people/(unlink|link|free|erase|receipt|reveal)|/wecom|/accept")
+NEEDS_MORE = re.compile(r"/v1/people/(unlink|link|free|erase|current|receipt|reveal)|/wecom|/accept")
 FOR_ADMINS = re.compile(r"/v1/(accounts|sources|webhooks|audit|schema|labels|feeds/)|GET /v1/session|(PUT|DELETE) /v1/channels")
 WITH_PASSWORD = ("/v1/confirm", "/v1/session/password")
 UPLOADS = ("/v1/imports", "/v1/imports/preview", "/v1/tables/{table}/imports", "/v1/tables/{table}/imports/preview")
@@ -119,7 +119,7 @@ def parameters_for(r, method, pattern):
 def person_for(r, route):
     key, other = (f"{r.choice(['member', 'device'])}:p{r.randrange(50)}" for _ in range(2))
     changes = {"unlink": {"key": key, "leaves": [other]}, "link": {"key": key, "other": other}, "free": {"key": key},
-               "erase": {"key": key}}
+               "erase": {"key": key}, "current": {"key": key, "to": f"phone:139000500{r.randrange(100):02}"}}
     if route == "preview":
         return {"action": (action := r.choice(list(changes))), **changes[action]}
     if route in changes:
@@ -247,6 +247,9 @@ def request_for(r, state, method, pattern):
         names.update(folder="zh-CN", subfolder="recipes", file="index.html")
     if pattern.startswith("/v1/traits"):
         names["name"] = "twice"
+    if pattern.startswith("/v1/uses"):
+        names.update(kind=r.choice(["segments", "templates", "channels", "webhooks", "coupon-kinds", "nothing"]),
+                     name="all")
     if pattern.startswith(("/v1/automations", "/v1/campaigns")):
         names["name"] = f"{state.prefix}{pattern[4]}{r.randrange(4)}"
     if pattern.startswith(("/v1/predictions", "/v1/recommenders")):
