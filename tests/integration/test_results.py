@@ -16,7 +16,7 @@ ZONE = timezone(timedelta(hours=8))
 ENTRY = (datetime.now(ZONE) - timedelta(days=10)).replace(hour=10, minute=0, second=0, microsecond=0)
 OFFER = {"name": "offer", "variants": {"A": {"share": 50, "steps": [{"name": "big", "coupon": "off30"}]},
                                        "B": {"share": 50, "steps": [{"name": "small", "coupon": "off20"}]}}}
-EXAMPLE = """entered 10000 (control 1000), sent 8000, delivered 7600, bought 900, coupons used 600
+EXAMPLE = """entered 10000 (control 1000), sent 8000, of them unknown 400, delivered 7600, bought 900, coupons used 600
 sales 180000, after 15500 of coupons; messages cost 360
 extra sales 90000 (60046 to 114225), more
 offer: A 22.22, B 17.78 a person; difference 4.44 (1.97 to 6.93), more
