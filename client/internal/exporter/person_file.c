@@ -40,7 +40,7 @@ static bool is_among(const char *words, const char *key)
     return snprintf(word, sizeof word, " %s ", key) < (int)sizeof word && strstr(words, word);
 }
 
-/* Who has named the keys of a part. A trait "issued" or a counter "spend" means nothing to us. */
+/* The source of the keys in a part. A trait "issued" or a counter "spend" is never edited. */
 enum keys { OURS, SCHEMA_THEN_OURS, SCHEMA };
 
 static enum keys keys_below(enum keys keys, const char *key)
