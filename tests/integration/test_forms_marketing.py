@@ -258,8 +258,12 @@ class Journey(InDialog):
         def read():
             rows = [(kind, row["name"]) for kind in ("campaigns", "automations") for row in self.api("GET", kind)[kind]]
             found[:] = [self.api("GET", f"{kind}/{name}") for kind, name in rows if name.startswith(self.name)]
-            return all(one["state"] in ("draft", "scheduled", "paused", "ended") or one["steps"][-1]["waiting"] == 2
-                       for one in found)
+            return all(map(rests, found))
+
+        def rests(one):
+            if one["state"] == "scheduled":
+                return one["definition"]["at"] != "now"
+            return one["state"] in ("draft", "paused", "ended") or one["steps"][-1]["waiting"] == 2
 
         found = []
         self.cluster.wait(read, "all members wait for the last step")
