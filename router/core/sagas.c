@@ -223,7 +223,7 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     resp.ignored += resp.code == ERR_OK && has_dropped_tag(a);
     if (resp.doubts)
         listing_note_doubts(s->listing, p->source, resp.doubts, a->profile);
-    if (p->record.len > 0 && a->code == ERR_OK && a->profile)
+    if (p->record.len > 0 && a->code == ERR_OK && a->profile && (!a->duplicate || p->has_lost_copy))
         moves_note(s->moves, p->record,
                    (struct move_order){.person = a->profile,
                                        .import = p->activity.import,

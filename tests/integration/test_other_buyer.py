@@ -240,5 +240,22 @@ class EventsTest(BuyerCase):
         self.assertEqual(self.sales("keeps", "early", "later"), [100, 100, 100])
 
 
+class ReplayTest(BuyerCase):
+    options = {**BuyerCase.options, "rules": 25}
+
+    def test_a_replay_leaves_a_bill_that_was_shared_before_the_switch(self):
+        def send(number, *buyers):
+            for who in buyers:
+                self.post({"message_id": who, "ids": {"member": who}, "ts": f"{DAY}T09:00:00",
+                           "event": {"name": "order", "order_no": number, "shop": "north", "amount": 100}})
+
+        send("A", "half1", "half2")
+        self.cluster.upgrade()
+        send("A", "half1", "half2")
+        send("B", "ahead", "behind")
+        self.await_sales({"ahead": 0})  # orders are looked up in their order
+        self.assertEqual(self.sales("half1", "half2"), [100, 100])
+
+
 if __name__ == "__main__":
     unittest.main()
