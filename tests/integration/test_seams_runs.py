@@ -124,6 +124,23 @@ class EditTest(SharedClusterTest):
         self.assertRegex(c.ctl("check", "--quick", *PATIENT, check=False).stdout, "automation_budget_spent: .*: poor\n")
 
 
+class OutageTest(unittest.TestCase):
+    def test_an_edit_lets_nobody_in_uncounted(self):
+        c = AutomatedCluster(nodes=2)
+        self.addCleanup(c.stop)
+        c.start().send(members("m", 20), traits={"city": "甲"})
+        c.ctl("segment", "define", "vips", "tag(vip)", *PATIENT)
+        c.define("vip", "segment(vips)", [GIFT])
+        c.kill("node-2")
+        wider = json.dumps({"when": "city = 甲", "from": "start", "steps": [GIFT]})
+        for words in ("segment", "define", "vips", "city = 甲"), ("automation", "define", "vip", "-"):
+            refused = c.ctl(*words, "--deadline", "1000", data=wider, check=False)
+            self.assertEqual((refused.returncode, refused.stdout), (1, ""), words)
+        c.restart("node-2")
+        c.wait_serving()
+        self.assertEqual((c.count("segment(vips)"), c.state("vip")["definition"]["when"]), (0, "segment(vips)"))
+
+
 @unsanitized
 @unittest.skipUnless(faketime_library(), "skipped: needs Debian's libfaketime")
 class CalendarTest(unittest.TestCase):

@@ -181,12 +181,10 @@ void redefine_take_count(struct review *r, const struct oneid_result *result)
                             same));
 }
 
-/* The router explains a wrong condition better. Any other failure must let nobody in unasked. */
+/* The router explains a wrong condition better. */
 bool redefine_excuse_count(struct review *r, const struct oneid_result *result)
 {
     const enum oneid_code code = oneid_result_code(result);
-    if (oneid_is_retryable(code) && !r->change.lets_in)
-        review_refuse(r, code, review_text(r, "%s", oneid_result_text(result)));
     return !oneid_is_retryable(code) && code != ONEID_ERR_CANCELLED && !r->change.leaves_out;
 }
 

@@ -198,6 +198,16 @@ static void demand_choice(struct review *r)
     }
 }
 
+/* An edit lets uncounted people in only by its caller's choice, and only into automations that are
+ * known. A lasting failure before that is a mistake in the edit, which the router explains better.
+ */
+static bool may_go_on(const struct review *r)
+{
+    if (r->change.kind == REVIEW_RESUME)
+        return true;
+    return r->n_entrants > 0 ? r->change.lets_in : !oneid_is_retryable(r->code);
+}
+
 static void take(struct review *r, const struct oneid_result *result)
 {
     const struct review_stage *s = r->stage;
@@ -210,7 +220,7 @@ static void take(struct review *r, const struct oneid_result *result)
     else if (!s->excuse || !s->excuse(r, result))
         review_fail(r, code, review_text(r, "%s", oneid_result_text(result)));
     if (r->code != ONEID_OK && code != ONEID_ERR_CANCELLED && r->stage->ask &&
-        !review_needs_figures(r)) {
+        !review_needs_figures(r) && may_go_on(r)) {
         r->code = ONEID_OK;
         review_note(r, review_text(r,
                                    CODED_AROUND(automation_effect_unknown, (1),

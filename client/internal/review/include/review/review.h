@@ -190,7 +190,7 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
 void review_start_messages(struct review *r, struct arena *arena, const struct automation *a,
                            const struct cluster_config *config);
 
-/* The reviews of changes. Missing figures fail only a dry run, or one that leaves people out. */
+/* The reviews of changes. Only a resume, or an edit that lets people in, goes on uncounted. */
 void review_start_define(struct review *r, struct arena *arena, const struct automation *a,
                          const struct cluster_config *config, bool leaves_out, bool lets_in);
 /* Of a saved segment, a computed trait or the levels. */
