@@ -98,10 +98,15 @@ class PersonExportTest(unittest.TestCase):
             done = self.ask("xiaoli", path="adjust", request_id=f"r{n}", reason="goodwill", ticket="CS-81", **change)
             self.assertEqual(done.status, 200, done.body)
         self.assertEqual(self.ask("xiaoli", path="adjust", request_id="call", task="call").status, 200)
+        computed = {"cards": ("count(order, 30d)", 2), "allergic": ("count(note, 30d) > 0", True),
+                    **{f"第{n}": (f"issued + {n}", 7 + n) for n in range(64)}}
+        for name, (measure, _) in computed.items():
+            c.ctl("trait", "define", name, measure)
         answer = self.ask("admin", "phone:13912340001")
         file = answer.json
         self.assertEqual(file["identities"], {"member": ["m1"], "account": ["a1"], "phone": ["+8613912340001"]})
         self.assertEqual((file["traits"], file["tags"], file["currency"]), (LIN["traits"], ["vip"], "CNY"))
+        self.assertEqual(file["computed_traits"], {name: value for name, (_, value) in computed.items()})
         self.assertEqual({link["to"] for link in file["links"]}, {"account:a1", "phone:+8613912340001"})
         self.assertEqual([(s["name"], s["given"], s["proof"]) for s in file["consent_statements"]],
                          [("marketing.sms", False, "staff"), ("marketing", True, "")])
@@ -139,7 +144,8 @@ class PersonExportTest(unittest.TestCase):
         masked = self.file("masked")
         self.assertEqual(masked["left_out"],
                          ["id:phone", "trait:name", "event:note", "proofs_and_message_ids", "links"])
-        self.assertNotRegex(json.dumps(masked, ensure_ascii=False), "12340001|林悦|过敏")
+        self.assertNotRegex(json.dumps(masked, ensure_ascii=False), "12340001|林悦|过敏|allergic")
+        self.assertEqual(len(masked["computed_traits"]), 65)
         self.assertEqual(len(items(masked, "order")), 4)
 
     def command(self):

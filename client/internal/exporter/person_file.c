@@ -12,12 +12,13 @@
 #include <formats/people.h>
 #include <formats/sidebar.h>
 #include <formats/statement.h>
+#include <oneid/segments.h>
 #include <proto/points.h>
 
 #include <jansson.h>
 #include <stdlib.h>
 
-enum { PASSES_MAX = 5, PAGE_ITEMS = 1000 };
+enum { PASSES_MAX = 5, PAGE_ITEMS = 1000, PAGE_TRAITS = 64 };
 
 /* --- the customer's copy --- */
 
@@ -147,14 +148,19 @@ static json_t *list_carried(const struct oneid_statement *s)
     return list;
 }
 
-static void begin_pass(struct person_file *f, const struct oneid_sidebar *s)
+static json_t *parse_sidebar(const struct oneid_sidebar *s)
 {
     struct buf text = {0};
     struct emit e = emit_begin_buf(&text);
     sidebar_emit(&e, s, NULL, NULL);
     emit_end(&e);
+    return parse(&text);
+}
+
+static void begin_pass(struct person_file *f, const struct oneid_sidebar *s)
+{
     json_decref(f->parts);
-    f->parts = parse(&text);
+    f->parts = parse_sidebar(s);
     f->person = s->profile->one_id;
     f->unlisted = json_object();
     for (size_t i = 0; i < s->profile->n_metrics; i++) {
@@ -168,6 +174,46 @@ static void begin_pass(struct person_file *f, const struct oneid_sidebar *s)
     edit(f->parts, OURS);
     put(f->parts, "summed",
         json_pack("{soso}", "events", f->unlisted, "statement", list_carried(s->statement)));
+}
+
+/* In brackets, a name is no part of the profile, such as `cards`. */
+static void take_definitions(struct person_file *f, const struct oneid_computed_traits *all)
+{
+    json_decref(f->unread);
+    f->unread = json_array();
+    put(f->parts, "computed_traits", json_object());
+    for (size_t i = 0; i < all->n_traits; i++) {
+        if (*all->traits[i]->type)
+            append(f->unread, json_sprintf("(%s)", all->traits[i]->name.data));
+    }
+}
+
+static struct oneid_call *ask_computed(const struct person_file *f, struct oneid_client *c)
+{
+    const char *fields[PAGE_TRAITS];
+    size_t n = 0;
+    for (; n < PAGE_TRAITS && n < json_array_size(f->unread); n++)
+        fields[n] = json_string_value(json_array_get(f->unread, n));
+    return oneid_get_sidebar(c, NULL, f->person, fields, n, 0);
+}
+
+/* A trait fails if the person has too many events for it. */
+static void take_computed(struct person_file *f, const struct oneid_sidebar *s)
+{
+    json_t *answer = parse_sidebar(s), *all = json_object_get(f->parts, "computed_traits");
+    for (size_t n = 0; n < PAGE_TRAITS && json_array_size(f->unread) > 0; n++) {
+        const char *field = json_string_value(json_array_get(f->unread, 0));
+        json_t *value = json_object_get(json_object_get(answer, "measures"), field);
+        json_t *name = json_stringn(field + 1, strlen(field) - 2);
+        if (value)
+            put(all, json_string_value(name), json_incref(value));
+        else if (!leaves_out(f, "computed_traits"))
+            person_file_leave_out(f, "", "computed_traits");
+        json_decref(name);
+        (void)json_array_remove(f->unread, 0);
+    }
+    edit(all, SCHEMA);
+    json_decref(answer);
 }
 
 /* Takes one key of an answer, and frees its text. */
@@ -222,8 +268,7 @@ static bool end_pass(struct person_file *f, const char *currency)
     uint64_t before = f->digest;
     put(f->parts, "left_out", f->left_out ? json_incref(f->left_out) : json_array());
     put(f->parts, "never_included",
-        json_pack("[sssss]", "segments", "computed_traits", "overruled_values", "held_feed_rows",
-                  "refused_links"));
+        json_pack("[ssss]", "segments", "overruled_values", "held_feed_rows", "refused_links"));
     if (currency)
         put(f->parts, "currency", json_string(currency));
     buf_reset(&f->head);
@@ -266,6 +311,10 @@ struct oneid_call *person_file_ask(struct person_file *f, struct oneid_client *c
     if (f->step == PERSON_FILE_PROFILE)
         return oneid_get_sidebar(c, f->id, f->one_id, FIELDS, leaves_out(f, "statement") ? 1 : 2,
                                  0);
+    if (f->step == PERSON_FILE_DEFINITIONS)
+        return oneid_computed_traits(c, NULL, 0);
+    if (f->step == PERSON_FILE_COMPUTED)
+        return ask_computed(f, c);
     if (f->step == PERSON_FILE_CONSENTS)
         return oneid_get_consents(c, NULL, f->person, 0);
     if (f->step == PERSON_FILE_GRAPH)
@@ -283,6 +332,10 @@ enum oneid_code person_file_take(struct person_file *f, const struct oneid_resul
         person_file_leave_out(f, "", "restricted_key");
     } else if (oneid_result_code(r) != ONEID_OK) {
         return oneid_result_code(r);
+    } else if (f->step == PERSON_FILE_DEFINITIONS) {
+        take_definitions(f, oneid_result_computed_traits(r));
+    } else if (f->step == PERSON_FILE_COMPUTED) {
+        take_computed(f, s);
     } else if (s && s->n_failed_fields > 0) {
         f->text = s->failed_fields[0]->text;
         return ONEID_ERR_UNAVAILABLE;
@@ -295,7 +348,10 @@ enum oneid_code person_file_take(struct person_file *f, const struct oneid_resul
     } else if (f->step == PERSON_FILE_HISTORY) {
         return take_page(f, r);
     }
-    f->step++;
+    if (f->step == PERSON_FILE_DEFINITIONS || f->step == PERSON_FILE_COMPUTED)
+        f->step = json_array_size(f->unread) > 0 ? PERSON_FILE_COMPUTED : PERSON_FILE_CONSENTS;
+    else
+        f->step++;
     if (f->step == PERSON_FILE_GRAPH && leaves_out(f, "restricted_key"))
         f->step++; /* routers count denials */
     return ONEID_OK;
@@ -305,6 +361,7 @@ void person_file_close(struct person_file *f)
 {
     json_decref(f->parts);
     json_decref(f->left_out);
+    json_decref(f->unread);
     buf_free(&f->head);
     buf_free(&f->history);
     buf_free(&f->cursor);

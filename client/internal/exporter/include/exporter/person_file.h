@@ -1,8 +1,8 @@
 /* All data of one person as one JSON file (docs/reference/exports.md#one-person). It never waits:
  * the caller makes the call of person_file_ask, and passes its result to person_file_take.
  *
- *     PROFILE -> CONSENTS -> GRAPH -> HISTORY, each page -> AUDIT -> DONE
- *        ^------------------------------'
+ *     PROFILE -> DEFINITIONS -> COMPUTED* -> CONSENTS -> GRAPH -> HISTORY* -> AUDIT -> DONE
+ *        ^-----------------------------------------------------------'        (* in pages)
  *
  * These reads are no snapshot, so they are repeated until two passes give the same text. Times are
  * in the zone of clock_set_timezone. */
@@ -14,6 +14,8 @@
 
 enum person_file_step {
     PERSON_FILE_PROFILE,
+    PERSON_FILE_DEFINITIONS, /* of the computed traits */
+    PERSON_FILE_COMPUTED,
     PERSON_FILE_CONSENTS,
     PERSON_FILE_GRAPH, /* only a restricted cluster key is denied: relay no lists of permissions */
     PERSON_FILE_HISTORY,
@@ -31,7 +33,7 @@ struct person_file {
     uint64_t person;
     struct json_t *left_out; /* NULL: nothing */
     /* private */
-    struct json_t *parts, *unlisted;
+    struct json_t *parts, *unlisted, *unread;
     uint64_t digest;
     unsigned n_passes;
     struct buf cursor;
