@@ -21,10 +21,10 @@
 
 static const char LINE_START[] = "{\"time\":\"";
 static const char *const DETAILS[] = {
-    "segment", "trait",     "automation", "campaign", "import", "entry",  "job",    "condition",
-    "person",  "namespace", "result",     "changes",  "people", "is_new", "name",   "source",
-    "ticket",  "model",     "merged",     "role",     "rights", "scope",  "fields", "mask",
-    "write",   "watch",     "assign",     "daily",    "budget", "monthly"};
+    "segment", "trait",     "automation", "campaign", "import", "entry",   "job",    "condition",
+    "person",  "namespace", "result",     "changes",  "people", "is_new",  "name",   "source",
+    "ticket",  "model",     "merged",     "role",     "rights", "scope",   "fields", "mask",
+    "write",   "watch",     "assign",     "daily",    "budget", "monthly", "reason"};
 static const char OPT_OUT[] = "opt_out ";
 
 /* An erase may outlive its answer, and its line has a router's time instead of the shards'. */
@@ -130,6 +130,7 @@ void audited_take(struct audited *a, const struct resume_note *note, struct byte
     if (is_old && was_taken_back(note, json, at_ms) &&
         !json_object_getn(a->lines, (const char *)line.data, line.len)) {
         (void)json_object_setn_nocheck(a->lines, (const char *)line.data, line.len, json);
+        a->has_new_numbers |= strcmp(text_of(json, "reason"), "new_number") == 0;
         if (at_ms > note->withdrawals_until_ms && strcmp(text_of(json, "action"), "adjust") == 0)
             take_opt_outs(a, json);
     }

@@ -16,7 +16,8 @@ struct audited {
      * is the line's `person`. */
     struct json_t *erases;
     size_t n_files;
-    bool has_old_lines; /* some are from before the restore, so the logs have survived */
+    bool has_new_numbers; /* some `lines` are of a desk's change of a phone */
+    bool has_old_lines;   /* some are from before the restore, so the logs have survived */
 };
 
 /* Takes a line of an audit log, if it is such a change. No I/O. */

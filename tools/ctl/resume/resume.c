@@ -322,6 +322,22 @@ static bool has_note(struct resuming *r)
     return access(path, F_OK) == 0;
 }
 
+/* The audit log lacks the numbers, so only a person can repeat these changes, or knows that she
+ * has. A text is not taken back. */
+static bool are_numbers_repeated(const struct resuming *r)
+{
+    struct options asking = r->o;
+    asking.yes = r->wishes.is_confirmed;
+    if (!r->audited.has_new_numbers || r->facts.hold == HOLD_NONE)
+        return true;
+    audited_show(&r->audited, stdout);
+    (void)fflush(stdout);
+    complain("the restore has taken back the changes of phones above (reason new_number), and the "
+             "old numbers may have new owners. Before the release, change each again on the "
+             "person's page, or free the old number");
+    return is_agreed(&asking, "Is that done?");
+}
+
 /* Without the withdrawals it needs no note, so a hold can always be ended. */
 static int release(struct resuming *r)
 {
@@ -338,6 +354,9 @@ static int release(struct resuming *r)
         rc = resume_choose_hold(r);
     if (rc != EXIT_OK)
         return rc;
+    if (!are_numbers_repeated(r))
+        return EXIT_PROBLEM;
+    r->wishes.is_confirmed = true;
     enum resume_state state = withdraws ? withdraw(r) : RESUME_DECLINED;
     r->facts.states[RESUME_WITHDRAWALS] = state;
     r->o.leave_out |= r->facts.hold != HOLD_NONE && r->note.n_posts > 0;
@@ -488,9 +507,8 @@ static int resume_on_standard_error(struct resuming *r)
 
 static int run_resume(const struct options *o)
 {
-    struct resume_wishes wishes = {.is_confirmed = o->yes || o->releases,
-                                   .can_ask = isatty(STDIN_FILENO) == 1,
-                                   .releases = o->releases};
+    struct resume_wishes wishes = {
+        .is_confirmed = o->yes, .can_ask = isatty(STDIN_FILENO) == 1, .releases = o->releases};
     if (o->releases && (o->holds || o->delete_old)) {
         complain("--release goes with neither --hold nor --delete-old; run it by itself");
         return EXIT_USAGE;
