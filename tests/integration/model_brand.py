@@ -102,13 +102,13 @@ class Person:
         return set(self.all("task")) - set(self.all("finished_task"))
 
     def orders(self):
-        """The standing ones, less their refunds."""
+        """The standing ones, less their refunds, which give their share of a spend back."""
         newest = {v.key: v.amount for v in self.all("version")}
         spends = {v.key: v.spend for v in self.all("version") if v.spend is not None}
         lines = {v.key: v.lines for v in self.all("version") if v.lines is not None}
-        return [Version(key, amount - sum(r.amount for r in self.all("refund") if r.key == key), spends.get(key, 0),
-                        lines.get(key, ()))
-                for key, amount in newest.items() if amount is not None]
+        return [Version(key, amount - back, spend - spend * back // amount, lines.get(key, ()))
+                for key, amount in newest.items() if amount is not None
+                for spend, back in [(spends.get(key, 0), sum(r.amount for r in self.all("refund") if r.key == key))]]
 
     def revenue(self):
         return sum(order.amount for order in self.orders())
