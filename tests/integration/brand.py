@@ -197,11 +197,12 @@ class BrandCluster(YearCluster):
             path.write_text(secret, encoding="ascii")
         file, wecom = pathlib.Path(self.file), self.wecom.config(self.folder, self.url())
         del wecom["align"]  # the year's clock is at noon
-        console = json.dumps({"roles": ["guide", "analyst", "admin", "marketer"], "wecom": wecom})
+        console = json.dumps({"roles": ["guide", "analyst", "admin", "marketer", "desk"], "wecom": wecom})
         file.write_text(file.read_text("utf-8").replace("console: true", f"console: {console}"), "utf-8")
         add_account(self, "g1", "guide", "--scope", "guide = g1", "--assign", "guide=g1")
         add_account(self, "analyst", "analyst")
         add_account(self, "admin", "admin")
+        add_account(self, "li", "desk")
         add_account(self, "marketer", "marketer", "--budget", "points=1000")
 
     def stop(self):
@@ -215,6 +216,18 @@ class BrandCluster(YearCluster):
         out = self.ctl("get", "-", "--json", "--fields", FIELDS, *PATIENT, data="\n".join(keys) + "\n", check=False)
         assert len(out.stdout.splitlines()) == len(keys), out.stderr
         return dict(zip(keys, (view_of(json.loads(line)) for line in out.stdout.splitlines()), strict=True))
+
+    def own_file(self, who):
+        """Some keys of Person.view, and the amounts of the standing orders. None: there is no file."""
+        if not (text := self.ctl("export-person", who, *PATIENT, check=False).stdout):
+            return None
+        file = json.loads(text)
+        points = file["statement"]["points"]
+        return {"identities": by_strength(f"{ns}:{v}" for ns, values in file["identities"].items() for v in values),
+                "points": points["balance"] + points.get("pending", 0),
+                "consents": file.get("consents", {}).get("marketing.sms", False),
+                "orders": {item["key"]: item["fields"]["amount"] for item in file["history"]
+                           if item["event"] == "order" and item["state"] != "void"}}
 
     def totals(self):
         """People, revenue and points, as the index has them at a moment without merges."""

@@ -1,12 +1,12 @@
-"""The two campaigns of a brand's year, whose messages and results are worked out by hand. See brand_stories.py.
+"""The three campaigns of a brand's year, whose messages and results are worked out by hand. See brand_stories.py.
 
 Their people live in the model's journal like all others. No other story chooses them, and these draw no random number.
 """
 import collections
 import json
-from datetime import datetime, time
+from datetime import datetime, time, timedelta
 
-from brand import NEWS, TOKEN
+from brand import NEWS, PENDING_DAYS, TOKEN
 from harness import PATIENT
 from model_brand import Message, Version, number_for
 from model_brand_programme import Sale
@@ -18,7 +18,7 @@ NAME_OF = {number_for("aliyun_sms", phone): name for name, phone in PHONES.items
 
 
 class Campaigns:
-    """`spring` is under way all year, and `autumn` around the restore."""
+    """`spring` is under way all year, and `autumn` and `winter` around the restore."""
 
     def __init__(self, stories, end_round):
         self.stories, self.end_round = stories, end_round
@@ -40,11 +40,14 @@ class Campaigns:
                   "then": [{"name": "thanks", "send": f"{name}_thanks"}],
                   "else": [{"name": "remind", "send": f"{name}_remind"}]},
                  *({**step, "send": f"{name}_{step['name']}"} for step in more_steps)]
-        for step in ("invite", "thanks", "remind", *(step["name"] for step in more_steps)):
+        self.define(name, {"audience": f"tag({name})", "at": "now", "steps": steps},
+                    "invite", "thanks", "remind", *(step["name"] for step in more_steps))
+
+    def define(self, name, definition, *sending_steps):
+        for step in sending_steps:
             self.cluster.ctl("template", "define", f"{name}_{step}", "-", *PATIENT,
                              data=json.dumps({"channel": NEWS, "code": f"{NEWS}_{name}_{step}", "text": "拒收请回复R"}))
-        self.cluster.ctl("campaign", "define", name, "-", *PATIENT,
-                         data=json.dumps({"audience": f"tag({name})", "at": "now", "steps": steps}))
+        self.cluster.ctl("campaign", "define", name, "-", *PATIENT, data=json.dumps(definition))
 
     def buy(self, name, amount, hour):
         """The campaigns start at noon."""
@@ -129,11 +132,12 @@ class Campaigns:
         self.wait_ended("spring")
         self.expect_messages("spring", thanks="anna chen fang", remind="dai")
         self.expect_messages("autumn")
+        self.expect_messages("winter")
         self.report(self.requests("spring_thanks"), n_failed=1)
         self.expect_results("spring", entered=5, sent=10, delivered=8, failed=1, bought=2, sales=500, n_removed=2,
                             restored=True)
 
-    # --- autumn ---
+    # --- autumn and winter ---
 
     def before_backup(self):
         """A step begins with one open message. The gateway is killed during that one, which gets no receipt."""
@@ -150,10 +154,14 @@ class Campaigns:
         self.wait_records("autumn", "invite", 4)
         self.report(self.requests("autumn")[1:], n_failed=1)
         self.reply_no("kong")
+        c.ctl("segment", "define", "invited", "tag(autumn)", *PATIENT)
+        self.define("winter", {"audience": "segment(invited)", "steps": [{"name": "invite", "send": "winter_invite"}],
+                               "at": f"{self.model.today + timedelta(PENDING_DAYS)}T09:00"}, "invite")
 
     def after_backup(self):
-        """The restore loses this order, which is sent again."""
+        """The restore loses this order, which is sent again, and the correction of winter's audience."""
         self.buy("jin", 250, 13)
+        self.cluster.ctl("segment", "define", "invited", "tag(spring)", *PATIENT)
 
     def a_week_later(self):
         """Li's reply reaches the archive."""
@@ -161,18 +169,23 @@ class Campaigns:
         self.wait_records("autumn", "thanks", 1)
         self.wait_records("autumn", "remind", 3)
         self.reply_no("li")
+        self.wait_ended("winter")
+        self.expect_messages("winter", invite="anna chen fang")
 
     def after_archive(self):
         """Only the audit log has this reply."""
         self.reply_no("ma")
 
     def resume(self):
-        """All take the branch again, and nobody gets its message again."""
-        for name in "spring", "autumn":
+        """All take the branch again, winter starts again with its corrected audience, and no message goes again."""
+        for name in "spring", "autumn", "winter":
             self.test.assertEqual(self.row(name)["state"], "paused")
             self.cluster.ctl("campaign", "resume", name, *PATIENT)
         self.wait_records("autumn", "thanks", 1, "skipped")
         self.wait_records("autumn", "remind", 4, "skipped")
+        self.wait_ended("winter")
+        self.expect_messages("winter")
+        self.wait_records("winter", "invite", 4, "skipped")
 
     def a_day_after_restore(self):
         """The restore has lost the records of the branch's four messages, so the results count their marks."""

@@ -1,10 +1,14 @@
 """The stories of a brand's year about providers, the till, the member centre and WeCom. See brand_stories.py."""
+from datetime import date
 from urllib.parse import quote
 
 from brand import EMPTY_ACCOUNT, REVENUE
 from brand_programme import ProgrammeStories
 from model_brand import PROVIDERS, Message, Step, number_for
 from model_brand_programme import level
+
+MOVER, HEIR = "member:guestmover", "member:guestheir"
+NUMBERS = [f"phone:+861340000000{i}" for i in range(3)]  # the mover's, in turn
 
 
 class ReachStories(ProgrammeStories):
@@ -37,6 +41,27 @@ class ReachStories(ProgrammeStories):
         yield
         ids = card, self.phone()
         self.send([(self.event(*ids), Message(ids))])
+        yield
+
+    def join_as_guest(self, *ids):
+        """No story chooses her, and this draws no random number."""
+        self.guests.add(ids[0])
+        self.reserved.add(ids[0])
+        self.send([(self.event(*ids, traits={"birth": "1985-06-01"}, consent=self.yes()),
+                    Message(ids, birth=date(1985, 6, 1), consent=(self.model.today, "agrees")))])
+
+    def change_at_desk(self, phone):
+        c, keys = self.cluster, {"key": MOVER, "to": phone}
+        token = c.call("li", "people/preview", {"action": "current", **keys}).json["token"]
+        c.call("li", "people/current", {**keys, "token": token, "reason": "customer_request"})
+        self.model.change_phone(MOVER, phone)
+
+    def moved_number(self):
+        """The desk changes a member's phone, and the old one gets a new owner. Each gets her own texts."""
+        self.join_as_guest(MOVER, NUMBERS[0])
+        yield
+        self.change_at_desk(NUMBERS[1])
+        self.join_as_guest(HEIR, NUMBERS[0])
         yield
 
     def checkout(self):

@@ -277,5 +277,11 @@ class Brand:
     def unlink(self, a, b):
         self.part([m for m in self.journal if set(m.ids) != {a, b}])
 
+    def change_phone(self, who, new):
+        """The old one is freed, so no message has named it."""
+        old = self.person(who).current_phone()
+        for m in self.journal:
+            m.ids = tuple(new if named == old else named for named in m.ids)
+
     def erase(self, identities):
         self.journal = [m for m in self.journal if m.ids[0] not in identities]

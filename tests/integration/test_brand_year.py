@@ -23,7 +23,7 @@ from brand_account import AccountCluster
 from brand_account_stories import AccountStories
 from brand_campaigns import Campaigns
 from brand_database import DatabaseShop
-from brand_reach import ReachStories
+from brand_reach import NUMBERS, ReachStories
 from harness import PATIENT, faketime_library, read_files
 from marks import long_form, unsanitized
 from model_brand import AUTOMATIONS, Brand, Message, key_of
@@ -34,6 +34,7 @@ RESTORE_DAYS = 32
 ACCOUNT_JUMPS = (1, 1, 2, 6, 7, 14, 20, 25, 28, 29, 30, 31, 35, 45, 45, 45)  # new thresholds take the last day
 AT_ONCE = 4
 CHAPTER_ROUNDS = 25  # between two chapters of the database's story
+FILE_ROUNDS = ("wrong_merge", "split", "restore")  # after these, members ask for their data
 
 
 class Year:
@@ -77,6 +78,17 @@ class Year:
             tasks = [name for p in self.model.people() if p.guide() == "g1" for name in p.open_tasks()]
             self.test.assertEqual(c.own_tasks(), collections.Counter(tasks), moment)
 
+    def compare_files(self):
+        """Those with the most orders ask, and each with a Tmall account, which merges and undos move."""
+        people, moment = self.model.people(), f"after {', '.join(self.told)}"
+        buyers = sorted(people, key=lambda p: len(p.all("version")))[-5:]
+        for p in {*buyers, *(p for p in people if any(who.startswith("tmall:") for who in p.identities))}:
+            self.test.assertEqual(self.cluster.own_file(p.who),
+                                  {"identities": p.identities, "points": p.points(), "consents": p.consents(),
+                                   "orders": {order.key: order.amount for order in p.orders()}}, f"{p.who} {moment}")
+        for one_id, identities in list(self.stories.erased.items())[-2:]:
+            self.test.assertEqual([self.cluster.own_file(who) for who in (one_id, identities[0])], [None] * 2, moment)
+
     def end_round(self, name, crash=None):
         self.model.return_gifts(lambda who, key: self.cluster.steps(who).get(key) == "done")
         known, posts = len(self.model.journal), self.model.take_steps()
@@ -86,6 +98,8 @@ class Year:
             self.crash(crash)
         self.told.append(name)
         self.compare(posts)
+        if name in FILE_ROUNDS:
+            self.compare_files()
 
     def wait_texts(self, steps):
         """A message that is under way when its gateway dies has no single right result."""
@@ -109,6 +123,8 @@ class Year:
         self.end_round("the first orders")
         self.survey()
         self.end_round("a survey")
+        for _ in s.moved_number():
+            self.end_round("a moved number")
         self.campaigns.begin()
         self.database.begin()
 
@@ -145,6 +161,7 @@ class Year:
         s.sent.clear()
         self.campaigns.after_backup()
         self.database.after_backup()
+        s.change_at_desk(NUMBERS[2])  # lost with the restore, and listed
         caller, late_caller, leaver = s.some(3, lambda person: person.consents() and s.is_free(person))
         (card, _), = s.join([s.newcomer()])
         self.end_round("a member after the backup")
@@ -176,9 +193,13 @@ class Year:
                                 if m.step and m.step.outcome == "done" and not m.step.adds and m not in restored}
         model.journal = [m for m in model.journal if m is not lost and (not m.step or m in restored)]
         self.database.after_restore()
+        unconfirmed = c.ctl("resume", "--release", *PATIENT, check=False)
+        self.test.assertEqual(unconfirmed.returncode, 1, "texts would go to the old number")
+        self.test.assertRegex(unconfirmed.stderr, "link .* account:li .*reason new_number")
+        s.change_at_desk(NUMBERS[2])
         self.told.append("the hold")
         self.compare(set())
-        c.ctl("resume", "--release", "--leave-out", *PATIENT)
+        c.ctl("resume", "--release", "--leave-out", "--yes", *PATIENT)
         for path in pathlib.Path(c.folder, "data").glob("restore-*"):  # as its list says
             path.unlink()
         self.end_round("the release")
