@@ -226,8 +226,9 @@ class FilesTest(MallCase):
     def test_two_ledgers_keep_their_rows_apart(self):
         by_key = PER_TABLE.replace("id: message_id, ", "") + "key: [id]\n"
         for buyer, mapping, points in ("shared", POINTS, 100), ("apart", PER_TABLE, 110), ("keyed", by_key, 110):
+            messages = recorded("3-two-tables", buyer=buyer)
             for table in ("order_points", "checkin_points") * 2:
-                self.load(recorded("3-two-tables", buyer=buyer), table, mapping)
+                self.load(messages, table, mapping)
             self.assertEqual(self.person(buyer)["counters"]["points"], points)
         export = self.write("points.csv", f"id,buyer,points,at\n1,apart,10,{T}\n{'2' * 127},apart,1,{T}\n")
         self.assertIn("--table PATTERN", self.run_import(export, PER_TABLE, status=1))
