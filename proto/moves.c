@@ -167,6 +167,8 @@ struct move_verdict move_judge(const struct move_order *o, const struct holding 
     const struct holding *own = all, *rival = NULL, *former = NULL;
     size_t n_rivals = 0, n_near = 0;
     assert(n > 0);
+    if ((o->flags & ORDER_IS_REPEATED) && !is(own, HOLDING_IS_FRESH))
+        return (struct move_verdict){0};
     for (const struct holding *h = all + 1; h < all + n; h++) {
         if (!is(h, HOLDING_STANDS | HOLDING_IS_CANCELLED) || differ(own->channel, h->channel))
             continue;

@@ -223,11 +223,12 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     resp.ignored += resp.code == ERR_OK && has_dropped_tag(a);
     if (resp.doubts)
         listing_note_doubts(s->listing, p->source, resp.doubts, a->profile);
-    if (p->record.len > 0 && a->code == ERR_OK && a->profile && (!a->duplicate || p->has_lost_copy))
+    if (p->record.len > 0 && a->code == ERR_OK && a->profile)
         moves_note(s->moves, p->record,
                    (struct move_order){.person = a->profile,
                                        .import = p->activity.import,
-                                       .flags = p->is_backfill ? ORDER_IS_BACKFILL : 0});
+                                       .flags = (p->is_backfill ? ORDER_IS_BACKFILL : 0) |
+                                                (a->duplicate ? ORDER_IS_REPEATED : 0)});
     if (a->duplicate && p->has_lost_copy)
         resp.doubts |= LOST_COPY_BIT;
     if (!error_is_retryable(resp.code) &&

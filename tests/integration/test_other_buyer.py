@@ -206,6 +206,18 @@ class EventsTest(BuyerCase):
         self.cluster.ctl("check", *PATIENT, check=False)
         self.await_sales({"lost": 0, "found": 100})
 
+    def test_a_retry_finds_what_a_stopped_router_has_lost(self):
+        sale = {"message_id": "retried", "ids": {"member": "retried"}, "ts": f"{DAY}T09:00:00", "source": "till",
+                "event": {"name": "order", "order_no": "J", "shop": "north", "amount": 100}}
+        self.sell("mistaken", "J")
+        self.post(sale)
+        self.cluster.kill("router-1")
+        self.cluster.start_router(1)
+        self.cluster.wait_serving()
+        self.cluster.wait_gateway(1)
+        self.post(sale)
+        self.await_sales({"mistaken": 0, "retried": 100})
+
     def test_a_source_with_a_scope_takes_no_order(self):
         self.post({"message_id": "joins", "ids": {"member": "guesser"}, "traits": {"guide": "g1"}})
         self.sell("owner", "G")

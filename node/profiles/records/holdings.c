@@ -148,6 +148,14 @@ static bool is_overruled(const struct sheet_group *g)
            !(best->corrects && best->seq == 0);
 }
 
+static bool is_fresh(const struct machine *m, const struct sheet *s)
+{
+    bool has_patch = false;
+    for (size_t i = 0; i < s->n; i++)
+        has_patch |= s->versions[i].v.is_patch;
+    return has_patch && s->received >= m->today - 1;
+}
+
 static unsigned flags_of(const struct machine *m, const struct profile *p, const struct sheet *s,
                          const struct standing *now)
 {
@@ -165,7 +173,8 @@ static unsigned flags_of(const struct machine *m, const struct profile *p, const
            (v->corrects && v->seq == 0 ? HOLDING_CORRECTS : 0U) |
            (g.is_cancelled && find_move(&g) ? HOLDING_HAS_MOVED : 0U) |
            (v->flags & VERSION_HAS_UPDATED ? HOLDING_HAS_UPDATED : 0U) |
-           (v->lines.len > 0 ? HOLDING_HAS_LINES : 0U) | (has_rest ? HOLDING_HAS_REST : 0U);
+           (is_fresh(m, s) ? HOLDING_IS_FRESH : 0U) | (v->lines.len > 0 ? HOLDING_HAS_LINES : 0U) |
+           (has_rest ? HOLDING_HAS_REST : 0U);
 }
 
 static struct record_value field_of(const struct standing *s, const char *name)

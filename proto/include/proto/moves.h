@@ -18,7 +18,8 @@ enum { MOVES_BATCH_MAX = 256 };
 enum move_order_flag {
     ORDER_IS_BACKFILL = 1 << 0,
     ORDER_HAS_REFUND = 1 << 1, /* only a refund has arrived */
-    ORDER_IS_ALONE = 1 << 2    /* its file has no other buyer for it */
+    ORDER_IS_ALONE = 1 << 2,   /* its file has no other buyer for it */
+    ORDER_IS_REPEATED = 1 << 3 /* its message was a duplicate: a retry, or a replay */
 };
 struct move_order {
     one_id person;
@@ -46,8 +47,9 @@ enum holding_flag {
     HOLDING_HAS_LINES = 1 << 8,
     HOLDING_HAS_REST = 1 << 9, /* refunds or a receipt, which follow the order */
     HOLDING_CORRECTS = 1 << 10,
-    HOLDING_HAS_MOVED = 1 << 11, /* a move has cancelled it */
-    HOLDING_IS_WALK_IN = 1 << 12 /* it is weak for no other reason */
+    HOLDING_HAS_MOVED = 1 << 11,  /* a move has cancelled it */
+    HOLDING_IS_WALK_IN = 1 << 12, /* it is weak for no other reason */
+    HOLDING_IS_FRESH = 1 << 13    /* it has changed yesterday or today, under RULES_ONE_MODEL */
 };
 /* What one person has of an order. Without flags, she has nothing. */
 struct holding {
