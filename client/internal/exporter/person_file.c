@@ -181,6 +181,7 @@ static void take_definitions(struct person_file *f, const struct oneid_computed_
 {
     json_decref(f->unread);
     f->unread = json_array();
+    f->lacks_computed = false;
     put(f->parts, "computed_traits", json_object());
     for (size_t i = 0; i < all->n_traits; i++) {
         if (*all->traits[i]->type)
@@ -207,8 +208,7 @@ static void take_computed(struct person_file *f, const struct oneid_sidebar *s)
         json_t *name = json_stringn(field + 1, strlen(field) - 2);
         if (value)
             put(all, json_string_value(name), json_incref(value));
-        else if (!leaves_out(f, "computed_traits"))
-            person_file_leave_out(f, "", "computed_traits");
+        f->lacks_computed |= !value;
         json_decref(name);
         (void)json_array_remove(f->unread, 0);
     }
@@ -266,7 +266,9 @@ static void take_item(struct person_file *f, const struct oneid_history_item *it
 static bool end_pass(struct person_file *f, const char *currency)
 {
     uint64_t before = f->digest;
-    put(f->parts, "left_out", f->left_out ? json_incref(f->left_out) : json_array());
+    put(f->parts, "left_out", f->left_out ? json_copy(f->left_out) : json_array());
+    if (f->lacks_computed)
+        append(json_object_get(f->parts, "left_out"), json_string("computed_traits"));
     put(f->parts, "never_included",
         json_pack("[ssss]", "segments", "overruled_values", "held_feed_rows", "refused_links"));
     if (currency)

@@ -36,6 +36,7 @@ struct person_file {
     struct json_t *parts, *unlisted, *unread;
     uint64_t digest;
     unsigned n_passes;
+    bool lacks_computed;
     struct buf cursor;
 };
 
