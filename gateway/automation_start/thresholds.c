@@ -64,6 +64,7 @@ static void note_failure(struct thresholds *t)
                                 "The people who would enter automations cannot be counted: %s"),
                    t->reason);
     schema_preview_add_note(t->preview, note);
+    (void)snprintf(t->preview->uncounted, sizeof t->preview->uncounted, "%s", t->reason);
 }
 
 /* Each callback ends with this. */
@@ -380,6 +381,8 @@ enum error_code thresholds_refuse_entrants(const struct schema_preview *p, struc
 {
     struct reader r = reader_of(buf_bytes(&p->entrants));
     char name[AUTOMATION_NAME_MAX + 1];
+    if (*p->uncounted)
+        return error_set(err, ERR_CONFLICT, REVIEW_UNCOUNTED, p->uncounted);
     if (reader_left(&r) == 0)
         return ERR_OK;
     const struct bytes first = reader_bytes(&r);

@@ -115,6 +115,16 @@ class EditTest(SharedClusterTest):
         c.wait_records("wider", 4)
         self.assertEqual(c.points(*members("甲", 2), *members("乙", 2)), [0, 0, 100, 100])
 
+    def test_an_edit_that_is_too_large_to_count_demands_a_choice(self):
+        def define(first, *flags):
+            when = " or ".join(f"sum(order.amount, {first + n}d) > growth" for n in range(40))
+            return self.cluster.ctl("automation", "define", "large", "-", *flags, *PATIENT, check=False,
+                                    data=json.dumps({"when": f"tag(large) and ({when})", "steps": [GIFT]}))
+
+        self.assertEqual(define(1).returncode, 0)
+        self.assertRegex(define(100).stderr, "cannot be counted .*at most 64 .* add --let-in")
+        self.assertEqual(define(100, "--let-in").returncode, 0)
+
     def test_check_warns_of_a_spent_budget(self):
         """Case 05."""
         c = self.cluster
@@ -126,19 +136,23 @@ class EditTest(SharedClusterTest):
 
 class OutageTest(unittest.TestCase):
     def test_an_edit_lets_nobody_in_uncounted(self):
-        c = AutomatedCluster(nodes=2)
+        c = AutomatedCluster(nodes=2, schema=SCHEMA + "levels: {by: growth, steps: {gold: 9}}\n")
         self.addCleanup(c.stop)
-        c.start().send(members("m", 20), traits={"city": "甲"})
+        c.start().send(members("m", 20), traits={"city": "甲"}, counters={"growth": 5})
         c.ctl("segment", "define", "vips", "tag(vip)", *PATIENT)
-        c.define("vip", "segment(vips)", [GIFT])
+        c.define("vip", "segment(vips) or level = gold", [GIFT])
         c.kill("node-2")
-        wider = json.dumps({"when": "city = 甲", "from": "start", "steps": [GIFT]})
-        for words in ("segment", "define", "vips", "city = 甲"), ("automation", "define", "vip", "-"):
-            refused = c.ctl(*words, "--deadline", "1000", data=wider, check=False)
-            self.assertEqual((refused.returncode, refused.stdout), (1, ""), words)
+        file, wider = pathlib.Path(c.file), json.dumps({"when": "city = 甲", "from": "start", "steps": [GIFT]})
+        file.write_text(file.read_text("utf-8").replace("gold: 9", "gold: 5"), "utf-8")
+        edits = ("segment", "define", "vips", "city = 甲"), ("automation", "define", "vip", "-")
+        for words in *edits, ("schema", "apply", "--yes"):
+            refused = c.ctl(*words, "--deadline", "3000", data=wider, check=False)
+            self.assertEqual(refused.returncode, 1, words)
+            self.assertRegex(refused.stderr, "cannot be counted .* add --let-in")
         c.restart("node-2")
         c.wait_serving()
-        self.assertEqual((c.count("segment(vips)"), c.state("vip")["definition"]["when"]), (0, "segment(vips)"))
+        self.assertEqual((c.count("segment(vips) or level = gold"), c.state("vip")["definition"]["when"]),
+                         (0, "segment(vips) or level = gold"))
 
 
 @unsanitized

@@ -6,6 +6,7 @@
 
 #include <base/coded.h>
 #include <cluster/schema_version.h>
+#include <formats/clause.h>
 #include <oneid/admin.h>
 #include <client/versions.h>
 
@@ -181,11 +182,17 @@ void redefine_take_count(struct review *r, const struct oneid_result *result)
                             same));
 }
 
-/* The router explains a wrong condition better. */
+/* The router explains a wrong condition better. But two right ones may be too large together. */
 bool redefine_excuse_count(struct review *r, const struct oneid_result *result)
 {
+    static const char *const TOO_LARGE[] = {CODE(expression_over_limit), CODE(expression_too_long),
+                                            CODE(too_many_terms), CODE(too_many_expanded_terms),
+                                            NULL};
     const enum oneid_code code = oneid_result_code(result);
-    return !oneid_is_retryable(code) && code != ONEID_ERR_CANCELLED && !r->change.leaves_out;
+    struct clause c;
+    return !oneid_is_retryable(code) && code != ONEID_ERR_CANCELLED && !r->change.leaves_out &&
+           (r->is_dry_run ||
+            !clause_find_any(bytes_of_str(oneid_result_text(result)), TOO_LARGE, &c));
 }
 
 /* Marks cannot be taken back, so two calls first show that the edit will be stored: one checks it,

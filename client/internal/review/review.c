@@ -201,11 +201,19 @@ static void demand_choice(struct review *r)
 /* An edit lets uncounted people in only by its caller's choice, and only into automations that are
  * known. A lasting failure before that is a mistake in the edit, which the router explains better.
  */
-static bool may_go_on(const struct review *r)
+static void go_on_uncounted(struct review *r)
 {
-    if (r->change.kind == REVIEW_RESUME)
-        return true;
-    return r->n_entrants > 0 ? r->change.lets_in : !oneid_is_retryable(r->code);
+    const bool is_edit = r->change.kind != REVIEW_RESUME;
+    if (is_edit && r->n_entrants > 0 && !r->change.lets_in) {
+        r->error = review_text(r, REVIEW_UNCOUNTED, r->error);
+    } else if (!is_edit || r->n_entrants > 0 || !oneid_is_retryable(r->code)) {
+        r->code = ONEID_OK;
+        review_note(r, review_text(r,
+                                   CODED_AROUND(automation_effect_unknown, (1),
+                                                "its effect on automations is unknown: %s"),
+                                   r->error));
+        review_end(r);
+    }
 }
 
 static void take(struct review *r, const struct oneid_result *result)
@@ -220,14 +228,8 @@ static void take(struct review *r, const struct oneid_result *result)
     else if (!s->excuse || !s->excuse(r, result))
         review_fail(r, code, review_text(r, "%s", oneid_result_text(result)));
     if (r->code != ONEID_OK && code != ONEID_ERR_CANCELLED && r->stage->ask &&
-        !review_needs_figures(r) && may_go_on(r)) {
-        r->code = ONEID_OK;
-        review_note(r, review_text(r,
-                                   CODED_AROUND(automation_effect_unknown, (1),
-                                                "its effect on automations is unknown: %s"),
-                                   r->error));
-        review_end(r);
-    }
+        !review_needs_figures(r))
+        go_on_uncounted(r);
     if (review_is_over(r))
         return;
     if (!s->has_more)

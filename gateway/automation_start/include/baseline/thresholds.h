@@ -26,7 +26,7 @@ void thresholds_wait(struct thresholds *t);
 /* True: it calls `done` later, once, and `t` must not move until then. False: it is done. */
 bool thresholds_start(struct thresholds *t);
 
-/* For a preview that has been counted. ERR_CONFLICT: people would enter an automation. */
+/* For a preview that has been counted. ERR_CONFLICT: people would enter an automation, or may. */
 enum error_code thresholds_refuse_entrants(const struct schema_preview *p, struct error *err);
 
 /* An account of a statement as the basis of a level. `lots` has room for its entries and lots. */

@@ -23,6 +23,7 @@ struct schema_preview {
     size_t judged;        /* bytes of `changes` that have their sentence */
     struct buf sentences; /* in their order, each u8 kind and `bytes` */
     struct buf entrants;  /* each `bytes` automation, varint people, u8 approximate, u8 left out */
+    char uncounted[256];  /* why `entrants` may lack some; empty: it lacks none */
 };
 
 bool schema_preview_is_same(const struct schema_preview *p);

@@ -76,6 +76,12 @@ struct review_change {
           "this change would let people enter the automation '%s' at once; add --leave-out to "    \
           "keep them out, or --let-in (over HTTP: leave_out=true or false)")
 
+/* Takes the reason. */
+#define REVIEW_UNCOUNTED                                                                           \
+    CODED_AROUND(edit_is_uncounted, (1),                                                           \
+                 "the people who would enter automations cannot be counted (%s); try again, or "   \
+                 "add --let-in (over HTTP: leave_out=false)")
+
 /* The people whom a change lets into one automation. */
 struct review_entrants {
     const char *automation;

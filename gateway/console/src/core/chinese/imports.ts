@@ -328,6 +328,7 @@ export const IMPORTS = {
   service_needs_post: '只有 post 步骤可以标为服务通知；使用模板时，请在模板中设置',
   consent_of_other_channel: '该步骤要求的授权不涵盖“$1”，在该渠道退订的会员也会收到。请将“所需授权”改为 $2',
   channel_needs_receipts: '请为通道“$1”选择“送达回执和回复”的接收方式：会员回复“R”即表示退订',
+  edit_is_uncounted: '无法统计将进入自动化的人数（$1），请重试',
   edit_lets_people_in: '该修改会让会员立即进入自动化“$1”。请重新检查，并选择是否排除这些会员',
   import_history_or_news: '这些数据可能触发自动化，请先选择它们是历史数据还是新数据',
   consent_channel_removed: '删除授权 $1，它的退订记录将随之失效。',
