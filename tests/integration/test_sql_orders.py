@@ -621,9 +621,11 @@ class ChangesTest(Shop):
             feed.send(db.update(SALES, next(clock), other, **cells))
             other.update(cells)
         self.expect((2, 367), c=0)
+        feed.send(db.insert(RETURNS, next(clock), {**self.sale("SO-000001", "a", 4, 2), "id": 3}))
+        self.expect((2, 363), a=0)
         feed.rewind()
         self.cluster.wait(lambda: feed.metric("messages_total") >= 2 * sum(broker.ends(feed.topic)), "the replay")
-        feed.send(db.insert(RETURNS, next(clock), {**self.sale("SO-000001", "a", 9, 2), "id": 2}))
+        feed.send(db.insert(RETURNS, next(clock), {**self.sale("SO-000001", "a", 5, 2), "id": 2}))
         feed.settle()
         self.expect((2, 358), a=0, b=0, c=0)
         return feed, row, clock

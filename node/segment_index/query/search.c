@@ -9,6 +9,7 @@ struct finding {
     const struct session *session;
     const struct set *named; /* the members with the term's value; NULL: it has none */
     uint32_t term;
+    bool finds_walk_ins;
     struct index_candidates *out;
 };
 
@@ -23,8 +24,9 @@ static bool is_wanted(const struct finding *f, uint32_t ordinal)
     uint64_t rows_read = 0;
     bool is_merging =
         ids_is_away(&c->ids, ordinal) && !narrow_excludes(c, ids_member(&c->ids, ordinal));
-    return !ids_is_walk_in(&c->ids, ordinal) &&
-           (is_merging || bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal))) &&
+    return (ids_is_walk_in(&c->ids, ordinal)
+                ? f->finds_walk_ins
+                : is_merging || bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal))) &&
            (!f->named || set_has(f->named, ordinal)) &&
            (!f->session->within || program_matches_held(f->session->within, ordinal, &rows_read));
 }
@@ -66,6 +68,7 @@ static void find_term(struct finding *f, const struct index_search_term *t)
     const struct trait_index *trait = core_trait(c, t->trait);
     const uint32_t value = trait ? dict_find(&trait->dict, t->value) : DICT_NONE;
     f->out->is_filling |= (pairs && pairs->is_refilling) || (trait && trait->is_refilling);
+    f->finds_walk_ins = t->finds_walk_ins;
     f->named = value != DICT_NONE ? &trait->dict.values[value].set : NULL;
     if ((t->field && !pairs) || (t->trait && !f->named))
         return;

@@ -35,7 +35,7 @@ enum error_code candidates_run(struct query_run *r, struct reply *out)
     for (size_t i = 0; i < q->n_terms; i++) {
         const Oneid__V1__SearchTerm *t = q->terms[i];
         terms[i] = (struct index_search_term){t->field, bytes_of_binary(t->text), t->trait,
-                                              bytes_of_binary(t->value)};
+                                              bytes_of_binary(t->value), false};
     }
     struct index_candidate items[SEARCH_CANDIDATES_MAX];
     struct index_candidates found = {.items = items, .cap = SEARCH_CANDIDATES_MAX};
@@ -65,7 +65,9 @@ enum error_code candidates_run_holders(struct query_run *r, struct reply *out)
     struct buf holders = {0};
     struct move_order o;
     for (size_t i = 0; rc == ERR_OK && move_order_next(&orders, &o); i++) {
-        const struct index_search_term term = {.field = o.event, .text = schema_key_number(o.key)};
+        const struct index_search_term term = {.field = o.event,
+                                               .text = schema_key_number(o.key),
+                                               .finds_walk_ins = o.flags & ORDER_HAS_REFUND};
         struct index_candidates found = {.items = items, .cap = SEARCH_CANDIDATES_MAX};
         rc = index_search(r->state->index, &r->query, &term, 1, &found, &r->err);
         put_holders(&holders, i, o.person, &found);

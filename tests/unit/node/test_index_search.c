@@ -61,7 +61,7 @@ static struct index_candidates find(struct rig *r, const char *key, const char *
     static struct index_candidate items[ROOM];
     struct index_candidates out = {.items = items, .cap = ROOM};
     struct index_search_term term = {key ? r->schema->events[0].id : 0, bytes_of_str(key),
-                                     name ? r->schema->traits[0].id : 0, bytes_of_str(name)};
+                                     name ? r->schema->traits[0].id : 0, bytes_of_str(name), false};
     struct index_query q = rig_query(NULL);
     rig_publish(r);
     assert_int_equal(index_search(r->ix, &q, &term, 1, &out, &r->err), ERR_OK);

@@ -13,6 +13,7 @@ struct index_search_term {
     struct bytes text;
     name_id trait; /* a string */
     struct bytes value;
+    bool finds_walk_ins; /* beside members */
 };
 
 struct index_candidate {
