@@ -153,6 +153,10 @@ class OutageTest(unittest.TestCase):
         c.wait_serving()
         self.assertEqual((c.count("segment(vips) or level = gold"), c.state("vip")["definition"]["when"]),
                          (0, "segment(vips) or level = gold"))
+        c.kill("node-2")
+        self.assertIn("defined", c.ctl(*edits[0], "--let-in", "--deadline", "3000").stdout)
+        c.restart("node-2")
+        c.wait_records("vip", 20)
 
 
 @unsanitized
